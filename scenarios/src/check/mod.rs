@@ -152,6 +152,11 @@ impl Scenario {
         own.unwrap_or(&self.file.lesson)
     }
 
+    /// Returns true if it has the tag `slow`: a run takes seconds.
+    pub fn is_slow(&self) -> bool {
+        self.file.tags.iter().any(|tag| tag == "slow")
+    }
+
     /// The names of its systems, in order.
     pub fn systems(&self) -> Vec<&str> {
         self.file.systems.iter().map(|system| system.name.as_str()).collect()

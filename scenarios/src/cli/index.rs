@@ -17,6 +17,7 @@ pub(crate) struct Indexed {
     pub(super) protocols: Vec<String>,
     pub(super) title: String,
     pub(super) lesson: String,
+    pub(super) tags: Vec<String>,
     pub(super) mutants: Vec<String>,
     /// The invariants that it is expected to violate.
     pub(super) violates: Vec<String>,
@@ -59,6 +60,7 @@ fn indexed(scenario: &Scenario) -> Indexed {
         protocols,
         title: scenario.title().to_owned(),
         lesson: scenario.lesson().to_owned(),
+        tags: file.tags.clone(),
         mutants: mutants.chain(variant.and_then(|variant| variant.mutant.clone())).collect(),
         violates: std::iter::once(expect).chain(own).flat_map(violates).collect(),
         faults: steps.chain(drawn).collect(),
@@ -89,10 +91,11 @@ pub(super) fn matching(words: &[String], family: Option<&str>) -> Result<Vec<Ind
 }
 
 impl Indexed {
-    /// Whether a word occurs in the names, the title or the lesson, under any of its aliases.
+    /// Whether a word occurs in the names, tags, title or lesson, under any of its aliases.
     pub(super) fn contains(&self, word: &str) -> bool {
         let text = [&self.name, &self.title, &self.lesson, &self.family].into_iter();
         let lists = self.systems.iter().chain(&self.protocols).chain(&self.mutants);
+        let lists = lists.chain(&self.tags);
         let text = text.chain(lists).map(|text| plain(text)).collect::<Vec<_>>().join(" ");
         let mut names = vec![plain(word)];
         names.extend(terms::aliases(word).into_iter().map(plain));

@@ -72,7 +72,7 @@ pub(crate) fn stages(entry: &Entry) -> Result<Vec<Stage>, Problem> {
         for name in names {
             all.push(base.clone().at_variant(&name)?);
         }
-        for scenario in all {
+        for scenario in all.into_iter().filter(|scenario| !scenario.is_slow()) {
             for system in scenario.systems() {
                 let prepared = prepare(&scenario, system, None)?;
                 let expect = prepared.expectation.expected();

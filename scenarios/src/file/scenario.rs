@@ -31,6 +31,10 @@ pub(crate) struct ScenarioFile {
     pub(crate) family: String,
     pub(crate) title: String,
     pub(crate) lesson: String,
+    /// Words by which `list` and `test` find it. With `slow`, `test` runs it only
+    /// with `--slow`.
+    #[serde(default)]
+    pub(crate) tags: Vec<String>,
     #[schemars(length(min = 1, max = SYSTEMS_MAX))]
     pub(crate) systems: Vec<SystemFile>,
     /// The nodes of every system that has none of its own.
@@ -67,12 +71,13 @@ pub(crate) struct ScenarioFile {
 }
 
 /// The top-level fields of a file, for hints. A test compares them with [`ScenarioFile`].
-pub(crate) const FIELDS: [&str; 19] = [
+pub(crate) const FIELDS: [&str; 20] = [
     "format",
     "name",
     "family",
     "title",
     "lesson",
+    "tags",
     "systems",
     "nodes",
     "network",

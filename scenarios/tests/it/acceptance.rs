@@ -12,7 +12,7 @@ use scenarios::{Prepared, Scenario, prepare, run};
 use serde_json::Value;
 use sim_engine::{EventKind, FactView, InvariantInfo, MutantClass, MutantInfo, Recording, Status};
 
-use crate::catalog::every_name;
+use crate::selection::{protocols, scenarios, systems};
 
 /// Seeds for a protocol under random faults, divided among its scenarios.
 const SEEDS: u64 = 200;
@@ -36,10 +36,8 @@ fn violated(prepared: &Prepared, seed: u64) -> Vec<&'static str> {
 
 fn stages(protocol: &Entry) -> Vec<Stage> {
     let mut stages = Vec::new();
-    for name in every_name() {
-        let scenario = Scenario::load(&name).unwrap();
-        for system in scenario.systems() {
-            let prepared = prepare(&scenario, system, None).unwrap();
+    for scenario in scenarios().iter().filter(|it| it.source().contains(protocol.name)) {
+        for prepared in systems(scenario) {
             let is_clean = prepared.mutant.is_none() && prepared.expectation.violates().is_empty();
             if prepared.protocol == protocol.name && is_clean {
                 let is_random = !scenario.value()["chaos"].is_null();
@@ -53,7 +51,7 @@ fn stages(protocol: &Entry) -> Vec<Stage> {
 
 #[test]
 fn invariants_hold_and_are_exercised_under_random_faults() {
-    for protocol in registry::ALL.iter() {
+    for protocol in protocols() {
         let stages = stages(protocol);
         let n = u64::try_from(stages.iter().filter(|stage| stage.is_random).count()).unwrap();
         let exercised = stages.iter().flat_map(|stage| {
@@ -100,7 +98,7 @@ fn violation(stages: &[Stage], mutant: &MutantInfo, wanted: &[&str]) -> Option<&
 
 #[test]
 fn each_mutant_violates_an_invariant_and_each_invariant_is_violated_by_a_mutant() {
-    for protocol in registry::ALL.iter() {
+    for protocol in protocols() {
         let stages = stages(protocol);
         let bugs = protocol.mutants.iter().filter(|info| info.class == MutantClass::Bug);
         let bugs: Vec<&MutantInfo> = bugs.collect();
@@ -136,7 +134,7 @@ fn flaw(protocol: &Entry, fact: &FactView) -> Option<String> {
 
 #[test]
 fn facts_are_listed_and_have_complete_captions() {
-    for protocol in registry::ALL.iter() {
+    for protocol in protocols() {
         let flaws = stages(protocol).into_iter().flat_map(|stage| {
             let trace = run(&stage.prepared, 0, Recording::Everything).trace;
             let facts = trace.events.into_iter().filter_map(|event| {
@@ -154,7 +152,7 @@ fn facts_are_listed_and_have_complete_captions() {
 fn each_setting_is_drawn_or_fixed_for_a_reason() {
     let schema: Value = serde_json::from_str(&scenarios::schema()).unwrap();
     let systems = schema["$defs"]["SystemFile"]["allOf"].as_array().unwrap();
-    for protocol in registry::ALL.iter() {
+    for protocol in protocols() {
         let is_own =
             |system: &&Value| system["if"]["properties"]["protocol"]["const"] == protocol.name;
         let system = systems.iter().find(is_own).unwrap();

@@ -4,44 +4,23 @@ use std::collections::BTreeSet;
 use std::fmt::Write;
 use std::path::Path;
 
-use scenarios::{Prepared, Scenario, catalog, prepare, run};
+use scenarios::{Scenario, catalog, run};
 use serde_json::Value;
 use sim_engine::{EventKind, Recording};
+
+use crate::selection::{every_system, only, systems};
 
 /// Few: `.ci/run` sweeps fifty of each with the program that users run.
 const SEEDS: std::ops::Range<u64> = 0..10;
 
-/// Every scenario and every variant, by the name one runs it by.
-pub(crate) fn every_name() -> Vec<String> {
-    catalog::ALL
-        .iter()
-        .flat_map(|entry| {
-            let scenario = Scenario::load(entry.name).unwrap_or_else(|problem| panic!("{problem}"));
-            let variants = scenario.variants();
-            let variants = variants.iter().map(|variant| format!("{}@{variant}", entry.name));
-            std::iter::once(entry.name.to_owned()).chain(variants).collect::<Vec<_>>()
-        })
-        .collect()
-}
-
-/// Every system of a scenario, ready to run, with the scenario's own seed.
-fn every_system(name: &str) -> Vec<(Prepared, u64)> {
-    let scenario = Scenario::load(name).unwrap_or_else(|problem| panic!("{problem}"));
-    let prepared = |system: &str| {
-        prepare(&scenario, system, None).unwrap_or_else(|problem| panic!("{name}: {problem}"))
-    };
-    scenario.systems().into_iter().map(|system| (prepared(system), scenario.seed())).collect()
-}
-
 #[test]
 fn every_scenario_meets_its_expectation_at_its_own_seed_and_at_ten_others() {
     let mut failures = String::new();
-    for name in every_name() {
-        for (prepared, seed) in every_system(&name) {
-            for seed in std::iter::once(seed).chain(SEEDS) {
-                for why in run(&prepared, seed, Recording::Nothing).unmet {
-                    writeln!(failures, "{name} {} seed {seed}: {why}", prepared.system).unwrap();
-                }
+    for (scenario, prepared) in every_system() {
+        let (name, seed) = (scenario.label(), scenario.seed());
+        for seed in std::iter::once(seed).chain(SEEDS) {
+            for why in run(&prepared, seed, Recording::Nothing).unmet {
+                writeln!(failures, "{name} {} seed {seed}: {why}", prepared.system).unwrap();
             }
         }
     }
@@ -56,8 +35,9 @@ fn every_regression_file_meets_its_expectation() {
     let mut failures = String::new();
     for file in files {
         let name = file.to_str().unwrap();
-        for (prepared, seed) in every_system(name) {
-            for why in run(&prepared, seed, Recording::Nothing).unmet {
+        let scenario = Scenario::load(name).unwrap();
+        for prepared in systems(&scenario) {
+            for why in run(&prepared, scenario.seed(), Recording::Nothing).unmet {
                 writeln!(failures, "{name}: {why}").unwrap();
             }
         }
@@ -102,22 +82,20 @@ fn captions_name_nodes_and_numbers_only_by_placeholders() {
 #[test]
 fn every_caption_is_shown_at_the_seed_of_its_scenario() {
     let mut missing = String::new();
-    for name in every_name() {
-        let scenario = Scenario::load(&name).unwrap();
-        for (prepared, seed) in every_system(&name) {
-            let trace = run(&prepared, seed, Recording::Everything).trace;
-            let mut shown = BTreeSet::new();
-            for event in &trace.events {
-                if let EventKind::Step { step, say: Some(_), .. } = &event.what {
-                    shown.insert(usize::try_from(*step).unwrap());
-                }
+    for (scenario, prepared) in every_system() {
+        let (name, seed) = (scenario.label(), scenario.seed());
+        let trace = run(&prepared, seed, Recording::Everything).trace;
+        let mut shown = BTreeSet::new();
+        for event in &trace.events {
+            if let EventKind::Step { step, say: Some(_), .. } = &event.what {
+                shown.insert(usize::try_from(*step).unwrap());
             }
-            let steps = scenario.value()["steps"].as_array().map_or(&[][..], Vec::as_slice);
-            for (index, step) in steps.iter().enumerate() {
-                assert!(step["only"].is_null(), "the numbers of steps would differ by system");
-                if step["say"].is_string() && !shown.contains(&index) {
-                    writeln!(missing, "{name}: steps[{index}]: {}", step["say"]).unwrap();
-                }
+        }
+        let steps = scenario.value()["steps"].as_array().map_or(&[][..], Vec::as_slice);
+        for (index, step) in steps.iter().enumerate() {
+            assert!(step["only"].is_null(), "the numbers of steps would differ by system");
+            if step["say"].is_string() && !shown.contains(&index) {
+                writeln!(missing, "{name}: steps[{index}]: {}", step["say"]).unwrap();
             }
         }
     }
@@ -126,12 +104,11 @@ fn every_caption_is_shown_at_the_seed_of_its_scenario() {
 
 #[test]
 fn what_is_recorded_changes_nothing() {
-    for name in every_name() {
-        for (prepared, seed) in every_system(&name) {
-            let quiet = run(&prepared, seed, Recording::Nothing).outcome;
-            for recording in [Recording::Ring(100), Recording::Everything] {
-                assert_eq!(run(&prepared, seed, recording).outcome, quiet, "{name} {recording:?}");
-            }
+    for (scenario, prepared) in every_system() {
+        let (name, seed) = (scenario.label(), scenario.seed());
+        let quiet = run(&prepared, seed, Recording::Nothing).outcome;
+        for recording in [Recording::Ring(100), Recording::Everything] {
+            assert_eq!(run(&prepared, seed, recording).outcome, quiet, "{name} {recording:?}");
         }
     }
 }
@@ -141,12 +118,14 @@ fn what_is_recorded_changes_nothing() {
 #[test]
 #[expect(clippy::disallowed_methods, reason = "a switch for the person who runs the test")]
 fn golden_digests_are_what_they_were() {
+    if only().is_some() {
+        return;
+    }
     let mut digests = String::new();
-    for name in every_name() {
-        for (prepared, seed) in every_system(&name) {
-            let outcome = run(&prepared, seed, Recording::Nothing).outcome;
-            writeln!(digests, "{name} {} {seed} {}", prepared.system, outcome.digest).unwrap();
-        }
+    for (scenario, prepared) in every_system() {
+        let (name, seed) = (scenario.label(), scenario.seed());
+        let outcome = run(&prepared, seed, Recording::Nothing).outcome;
+        writeln!(digests, "{name} {} {seed} {}", prepared.system, outcome.digest).unwrap();
     }
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/golden-digests.txt");
     if std::env::var("REWRITE").is_ok() {

@@ -1,6 +1,6 @@
 //! A concrete scenario has the same run as the seed from which it was made.
 
-use scenarios::{Prepared, Scenario, catalog, concrete, prepare, run};
+use scenarios::{Prepared, Scenario, concrete, prepare, run};
 use sim_engine::{ChaosKind, Recording};
 
 fn written(scenario: &Scenario, system: &Prepared, seed: u64) -> String {
@@ -24,12 +24,8 @@ fn assert_same(scenario: &Scenario, seed: u64) -> usize {
 
 #[test]
 fn concrete_scenario_has_the_same_run() {
-    for entry in catalog::ALL {
-        let scenario = Scenario::load(entry.name).unwrap();
-        assert_same(&scenario, 1);
-        for variant in scenario.variants() {
-            assert_same(&scenario.clone().at_variant(variant).unwrap(), 2);
-        }
+    for scenario in crate::selection::scenarios() {
+        assert_same(scenario, 1);
     }
 }
 

@@ -5,8 +5,10 @@ use std::fmt::Write;
 
 use reports::figure::{Figure, Options, Preset, render};
 use reports::{Contrast, Report, terminal};
-use scenarios::{Prepared, Scenario, catalog, prepare, run};
+use scenarios::{Prepared, Scenario, prepare, run};
 use sim_engine::{CauseGraph, Chain, EventId, EventKind, Recording, Trace};
+
+use crate::selection::{every_system, only};
 
 /// Figures with too many labels at one place: some overlap or are left out.
 const CROWDED: [&str; 8] = [
@@ -21,25 +23,10 @@ const CROWDED: [&str; 8] = [
 ];
 
 /// The reports of all systems of all scenarios and variants.
-fn every_report() -> Vec<(String, Report)> {
-    let mut reports = Vec::new();
-    for entry in catalog::ALL {
-        let scenario = Scenario::load(entry.name).unwrap_or_else(|problem| panic!("{problem}"));
-        let variants = scenario.variants();
-        let variants = variants.iter().map(|variant| format!("{}@{variant}", entry.name));
-        for name in std::iter::once(entry.name.to_owned()).chain(variants) {
-            if CROWDED.iter().any(|crowded| name.starts_with(crowded)) {
-                continue;
-            }
-            let scenario = Scenario::load(&name).unwrap_or_else(|problem| panic!("{problem}"));
-            for system in scenario.systems() {
-                let prepared = prepare(&scenario, system, None)
-                    .unwrap_or_else(|problem| panic!("{name}: {problem}"));
-                reports.push((name.clone(), report(&prepared, scenario.seed())));
-            }
-        }
-    }
-    reports
+fn every_report() -> impl Iterator<Item = (String, Report)> {
+    let is_crowded = |name: &str| CROWDED.iter().any(|crowded| name.starts_with(crowded));
+    let systems = every_system().filter(move |(scenario, _)| !is_crowded(&scenario.label()));
+    systems.map(|(scenario, prepared)| (scenario.label(), report(&prepared, scenario.seed())))
 }
 
 fn report(prepared: &Prepared, seed: u64) -> Report {
@@ -137,7 +124,7 @@ fn violations_have_a_short_chain_of_causes() {
         let drawn = render(&report, &Options::default()).svg.contains("id=\"fig-chain\"");
         assert_eq!(drawn, has_links.unwrap_or(false), "{name}");
     }
-    assert!(violations >= 3, "too few violations");
+    assert!(violations >= 3 || only().is_some(), "too few violations");
 }
 
 #[test]
@@ -146,7 +133,7 @@ fn all_presets_are_complete_and_have_their_size() {
     let mut failures = String::new();
     // Variants have the same layout, and long titles of partitions do not fit on slides.
     let is_base = |name: &str| !name.contains('@') && name != "sen-partition-split-brain";
-    for (name, mut report) in every_report().into_iter().filter(|(name, _)| is_base(name)) {
+    for (name, mut report) in every_report().filter(|(name, _)| is_base(name)) {
         for (preset, width) in sizes {
             report.contrast = None;
             if preset == Preset::Poster {

@@ -2,6 +2,7 @@
 
 mod folder;
 mod mutation;
+mod selection;
 
 mod acceptance;
 mod bad_input;

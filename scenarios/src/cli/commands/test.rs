@@ -37,6 +37,9 @@ pub(crate) struct TestArguments {
     /// Also draw the settings of scenarios with random faults
     #[arg(long)]
     randomize: bool,
+    /// Also run scenarios with the tag `slow`
+    #[arg(long)]
+    slow: bool,
     /// Directory with failure files, which are replayed first
     #[arg(long, value_name = "DIR", default_value = "regressions")]
     regressions: PathBuf,
@@ -87,7 +90,8 @@ pub(crate) fn answer(arguments: &TestArguments) -> Result<Answer, Problem> {
     let began = Clock::now();
     let replayed = replay_all(&arguments.regressions)?;
     let sweep = arguments.sweep();
-    let cases = cases(arguments)?;
+    let mut cases = cases(arguments)?;
+    cases.retain(|case| arguments.slow || !case.scenario.is_slow());
     let folder = (!arguments.no_files).then(|| arguments.out.clone());
     let (summaries, extent) = run_cases(&cases, &sweep, folder.as_ref())?;
     if let Some(file) = &arguments.junit {

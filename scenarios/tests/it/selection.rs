@@ -1,0 +1,53 @@
+//! The scenarios that tests of the whole catalog run. `PARTITURA_ONLY=zab cargo test` restricts
+//! them to those with that word in their name or protocol.
+
+use std::sync::LazyLock;
+
+use scenarios::registry::{self, Entry};
+use scenarios::{Prepared, Scenario, catalog, prepare};
+
+/// The word that restricts the tests.
+#[expect(clippy::disallowed_methods, reason = "a switch for the person who runs the tests")]
+pub(crate) fn only() -> Option<String> {
+    std::env::var("PARTITURA_ONLY").ok()
+}
+
+fn is_selected(name: &str) -> bool {
+    only().is_none_or(|word| name.contains(&word))
+}
+
+/// The selected protocols.
+pub(crate) fn protocols() -> impl Iterator<Item = &'static Entry> {
+    registry::ALL.iter().filter(|protocol| is_selected(protocol.name))
+}
+
+/// The selected scenarios and variants. Those with the tag `slow` are checked but not returned.
+pub(crate) fn scenarios() -> &'static [Scenario] {
+    static SELECTED: LazyLock<Vec<Scenario>> = LazyLock::new(|| {
+        let load = |name: &str| Scenario::load(name).unwrap_or_else(|problem| panic!("{problem}"));
+        let mut all = Vec::new();
+        for entry in catalog::ALL {
+            let base = load(entry.name);
+            all.push(base.clone());
+            all.extend(base.variants().iter().map(|it| load(&format!("{}@{it}", entry.name))));
+        }
+        all.retain(|scenario| {
+            let has_protocol = systems(scenario).iter().any(|it| is_selected(it.protocol));
+            !scenario.is_slow() && (has_protocol || is_selected(&scenario.label()))
+        });
+        assert!(!all.is_empty(), "PARTITURA_ONLY selects no scenario");
+        all
+    });
+    &SELECTED
+}
+
+/// All systems of a scenario, ready to run.
+pub(crate) fn systems(scenario: &Scenario) -> Vec<Prepared> {
+    let prepared = |system| prepare(scenario, system, None).unwrap_or_else(|why| panic!("{why}"));
+    scenario.systems().into_iter().map(prepared).collect()
+}
+
+/// All systems of the selected scenarios.
+pub(crate) fn every_system() -> impl Iterator<Item = (&'static Scenario, Prepared)> {
+    scenarios().iter().flat_map(|it| systems(it).into_iter().map(move |system| (it, system)))
+}
