@@ -10,9 +10,11 @@
 //! the real system and maps its events and options.
 
 mod answers;
+mod cases;
 mod clients;
 mod driver;
 mod edges;
+mod limits;
 mod micros;
 mod observed;
 mod order;
@@ -29,8 +31,9 @@ mod verdict;
 mod windows;
 mod words;
 
+pub(crate) use cases::judge_together;
 pub(crate) use recording::Recording;
-pub(crate) use verdict::Conformity;
+pub(crate) use verdict::{Conformity, Verdict};
 
 use std::ops::Range;
 
@@ -52,7 +55,7 @@ pub(crate) fn conform(
     let work = |prepared: &Prepared, seed| (perform(&stage, prepared, seed), false);
     let runs = workers.each(seeds.clone(), None, &prepare, &work)?.results;
     let recorded = Observed::recorded(recording, &stage);
-    Ok(verdict::judge(&stage, &recorded, &runs, &seeds))
+    Ok(verdict::judge(&stage.subject(), &recorded, &runs, &seeds))
 }
 
 /// One run. Some driver actions wait for the first successful write: a shorter run determines its

@@ -1,5 +1,7 @@
 //! Observations of the real system or of a simulated run.
 
+use std::collections::BTreeMap;
+
 use sim_engine::{EventKind as Happened, NodeId, OperationRecord, Outcome, Recorded, Trace};
 
 use super::answers;
@@ -51,6 +53,10 @@ pub(super) struct Observed {
     pub(super) gap: Option<Micros>,
     /// The number of its failed writes.
     pub(super) failed: Option<i64>,
+    /// Further results by name: a recorded one must occur in a run.
+    pub(super) results: BTreeMap<String, String>,
+    /// Further times by name: a recorded one must be in the range of the runs.
+    pub(super) times: BTreeMap<String, Micros>,
 }
 
 impl Observed {
@@ -91,6 +97,7 @@ impl Observed {
             failed: number(&["failed_puts", "put_failures"])
                 .filter(|_| has_writer)
                 .map(|failed| failed.over(Micros::millis(1))),
+            ..Self::default()
         }
     }
 

@@ -54,6 +54,9 @@ pub(super) fn results(recorded: &Observed, runs: &[Observed], table: &Recorded) 
         };
         lines.push(one_of(request, recorded, runs, answer));
     }
+    for what in recorded.results.keys() {
+        lines.push(one_of(what, recorded, runs, |seen| seen.results.get(what).cloned()));
+    }
     if recorded.failed.is_some() {
         lines.push(between("writes that failed", recorded, runs, |seen| seen.failed));
     }

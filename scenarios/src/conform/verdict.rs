@@ -10,9 +10,36 @@ use super::edges;
 use super::micros::Micros;
 use super::observed::Observed;
 use super::order::{Match, Order, compare, order_of};
+use super::recording::Recording;
 use super::results::{ResultLine, results};
 use super::stage::Stage;
-use super::windows::{Window, phases, windows};
+use super::windows::{self, RUNS_MIN, Window, phases, windows};
+
+/// What is compared, independent of how the recording is played.
+#[derive(Debug)]
+pub(super) struct Subject<'r> {
+    pub(super) recording: &'r Recording,
+    /// The members with their situations. Members in the same one are interchangeable.
+    pub(super) members: Vec<(&'r str, String)>,
+    /// The time and the name of each driver action.
+    pub(super) actions: Vec<(Micros, &'static str)>,
+    /// The events whose order within a member is compared.
+    pub(super) ordered: &'static [&'static str],
+    /// The actions and replies of the recording that the runs do not contain.
+    pub(super) not_played: Vec<String>,
+}
+
+/// Whether a recording conforms.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[serde(rename_all = "kebab-case")]
+pub(crate) enum Verdict {
+    Conforms,
+    /// Too few runs are like the recording, or a part of it was not played.
+    Undecided,
+    /// The recording contains nothing that runs can be compared with.
+    NothingCompared,
+    Differs,
+}
 
 /// The result of the comparison.
 #[derive(Clone, Debug, Serialize)]
@@ -28,7 +55,41 @@ pub(crate) struct Conformity {
     pub(crate) edges: Vec<EdgeLine>,
     pub(crate) windows: Vec<Window>,
     pub(crate) results: Vec<ResultLine>,
+    pub(crate) not_played: Vec<String>,
+    pub(crate) verdict: Verdict,
     pub(crate) conforms: bool,
+}
+
+impl Conformity {
+    /// The result before anything is compared.
+    pub(super) fn new(recording: &Recording, seeds: &Range<u64>) -> Self {
+        Self {
+            format: "partitura-conform/1",
+            recording: format!("{}-{}", recording.file.case, recording.file.run),
+            system: recording.file.system.clone(),
+            seeds: Seeds { from: seeds.start, to: seeds.end, run: seeds.end - seeds.start },
+            runs_with_the_same_orders: 0,
+            processes: Vec::new(),
+            edges: Vec::new(),
+            windows: Vec::new(),
+            results: Vec::new(),
+            not_played: Vec::new(),
+            verdict: Verdict::NothingCompared,
+            conforms: false,
+        }
+    }
+
+    pub(super) fn decide(&mut self, verdict: Verdict) {
+        (self.verdict, self.conforms) = (verdict, verdict == Verdict::Conforms);
+    }
+
+    /// True if a comparison has failed.
+    pub(super) fn differs(&self) -> bool {
+        self.processes.iter().any(|line| line.order != "equal")
+            || self.edges.iter().any(|edge| !edge.ok)
+            || self.windows.iter().any(|window| !window.inside && !window.is_undecided())
+            || self.results.iter().any(|line| !line.ok)
+    }
 }
 
 /// The order of one member.
@@ -55,53 +116,55 @@ pub(crate) struct EdgeLine {
 
 /// Compares the recorded observations with those of all runs.
 pub(super) fn judge(
-    stage: &Stage<'_>,
+    subject: &Subject<'_>,
     recorded: &Observed,
     runs: &[Observed],
     seeds: &Range<u64>,
 ) -> Conformity {
-    let recording = stage.recording;
+    let recording = subject.recording;
     let table = recording.table;
-    let (processes, runs_with_the_same_orders) = processes(stage, recorded, runs);
+    let (processes, runs_with_the_same_orders) = processes(subject, recorded, runs);
     let edges = table.edges.iter().map(|edge| {
         let in_runs = || runs.iter().find_map(|run| edges::violation(run, edge, table));
         let in_runs = || in_runs().map(|why| format!("in a run, {why}"));
         let why = edges::violation(recorded, edge, table).or_else(in_runs);
         EdgeLine { from: edge.from, to: edge.to, ok: why.is_none(), why }
     });
-    let edges: Vec<_> = edges.collect();
-    let windows = windows(recorded, runs, &phases(&stage.driver.actions), table.moments);
-    let results = results(recorded, runs, table);
-    let conforms = processes.iter().all(|line| line.order == "equal")
-        && edges.iter().all(|edge| edge.ok)
-        && windows.iter().all(|window| window.inside)
-        && results.iter().all(|line| line.ok);
-    Conformity {
-        format: "partitura-conform/1",
-        recording: format!("{}-{}", recording.file.case, recording.file.run),
-        system: recording.file.system.clone(),
-        seeds: Seeds {
-            from: seeds.start,
-            to: seeds.end,
-            run: u64::try_from(runs.len()).unwrap_or(u64::MAX),
-        },
+    let mut one = Conformity {
         runs_with_the_same_orders,
         processes,
-        edges,
-        windows,
-        results,
-        conforms,
-    }
+        edges: edges.collect(),
+        windows: windows(recorded, runs, &phases(&subject.actions), table.moments),
+        results: results(recorded, runs, table),
+        not_played: subject.not_played.clone(),
+        ..Conformity::new(recording, seeds)
+    };
+    let is_empty = recorded.since_fault().next().is_none()
+        && recorded.results.is_empty()
+        && recorded.answers.is_empty()
+        && one.windows.is_empty();
+    one.decide(if is_empty {
+        Verdict::NothingCompared
+    } else if runs.len() < RUNS_MIN {
+        Verdict::Undecided
+    } else if one.differs() {
+        Verdict::Differs
+    } else if one.windows.iter().any(Window::is_undecided) || !one.not_played.is_empty() {
+        Verdict::Undecided
+    } else {
+        Verdict::Conforms
+    });
+    one
 }
 
 /// Compares the orders of all members. Also returns the number of runs with all recorded orders.
 fn processes(
-    stage: &Stage<'_>,
+    subject: &Subject<'_>,
     recorded: &Observed,
     runs: &[Observed],
 ) -> (Vec<ProcessLine>, usize) {
-    let kinds = stage.recording.table.kinds;
-    let names = stage.recording.names();
+    let kinds = subject.ordered;
+    let names: Vec<&str> = subject.members.iter().map(|(name, _)| *name).collect();
     let orders =
         |name: &&str| -> Vec<Order> { runs.iter().map(|run| order_of(run, name, kinds)).collect() };
     let simulated: Vec<Vec<Order>> = names.iter().map(orders).collect();
@@ -110,8 +173,7 @@ fn processes(
         |run: &usize| simulated.iter().zip(&wanted).all(|(own, order)| own[*run] == *order);
     let same = (0..runs.len()).filter(is_same).count();
     let lines = names.iter().enumerate().map(|(index, name)| {
-        let situation = stage.situation_of(name);
-        let is_alike = |other: &usize| stage.situation_of(names[*other]) == situation;
+        let is_alike = |other: &usize| subject.members[*other].1 == subject.members[index].1;
         let alike: Vec<&Order> =
             (0..names.len()).filter(is_alike).flat_map(|other| &simulated[other]).collect();
         line(name, &wanted[index], &compare(&wanted[index], &simulated[index], &alike), kinds)
@@ -120,6 +182,18 @@ fn processes(
 }
 
 impl Stage<'_> {
+    /// What is compared.
+    pub(super) fn subject(&self) -> Subject<'_> {
+        let (names, actions) = (self.recording.names(), self.driver.actions.iter());
+        Subject {
+            recording: self.recording,
+            members: names.into_iter().map(|name| (name, self.situation_of(name))).collect(),
+            actions: actions.map(|action| (action.at, windows::name(&action.what))).collect(),
+            ordered: self.recording.table.kinds,
+            not_played: Vec::new(),
+        }
+    }
+
     /// The situation of a member: its role and the actions that concern it. Members in the same
     /// situation are interchangeable.
     fn situation_of(&self, name: &str) -> String {

@@ -2,7 +2,7 @@
 
 use serde::Serialize;
 
-use super::driver::{DriverAction, EventKind};
+use super::driver::EventKind;
 use super::micros::Micros;
 use super::observed::Observed;
 
@@ -11,9 +11,9 @@ const MARGIN: Micros = Micros::millis(50);
 /// The tolerance for the longest gap between writes, which depends more on the load.
 const GAP_MARGIN: Micros = Micros::millis(150);
 /// The resolution of recorded times.
-const GRAIN: Micros = Micros::millis(10);
+pub(super) const GRAIN: Micros = Micros::millis(10);
 /// The fewest runs with an event that give a window.
-const RUNS_MIN: usize = 20;
+pub(super) const RUNS_MIN: usize = 20;
 /// Actions within this time are one fault.
 const ONE_FAULT: Micros = Micros::millis(100);
 
@@ -30,6 +30,8 @@ pub(crate) struct Window {
     pub(crate) inside: bool,
     /// True outside p5 to p95. That is normal for single times, but not for all of them.
     pub(crate) outer: bool,
+    /// Why the simulated times vary too much, if they do: a wide range would contain any time.
+    pub(crate) too_wide: Option<String>,
 }
 
 /// The distribution of simulated times.
@@ -43,11 +45,19 @@ pub(crate) struct Spread {
 }
 
 impl Spread {
-    fn of(mut times: Vec<Micros>) -> Option<Self> {
+    pub(super) fn of(mut times: Vec<Micros>) -> Option<Self> {
         times.sort_unstable();
         let last = times.len().checked_sub(1)?;
-        let at = |percent: usize| times[last * percent / 100];
-        Some(Self { min: at(0), p5: at(5), p50: at(50), p95: at(95), max: at(100) })
+        let at = |per_mille: usize| times[(last * per_mille + 500) / 1000];
+        // The ends are quantiles, too: more seeds must not widen the range.
+        let rare = last / 1000;
+        let (min, max) = (times[rare], times[last - rare]);
+        Some(Self { min, p5: at(50), p50: at(500), p95: at(950), max })
+    }
+
+    /// The distance from p5 to p95.
+    pub(super) fn width(&self) -> Micros {
+        self.p95 - self.p5
     }
 
     fn holds(&self, time: Micros, margin: Micros) -> bool {
@@ -70,22 +80,21 @@ pub(super) struct Phase {
     next: Option<usize>,
 }
 
-/// Groups the driver actions into phases.
-pub(super) fn phases(actions: &[DriverAction]) -> Vec<Phase> {
+/// Groups the driver actions, each a time and a name, into phases.
+pub(super) fn phases(actions: &[(Micros, &'static str)]) -> Vec<Phase> {
     let is_first = |index: &usize| {
-        index
-            .checked_sub(1)
-            .is_none_or(|before| actions[*index].at - actions[before].at > ONE_FAULT)
+        index.checked_sub(1).is_none_or(|before| actions[*index].0 - actions[before].0 > ONE_FAULT)
     };
     let starts: Vec<usize> = (0..actions.len()).filter(is_first).collect();
     let phase = |(index, action): (usize, &usize)| {
         let next = starts.get(index + 1).copied();
-        Phase { name: name(&actions[*action].what), action: *action, next }
+        Phase { name: actions[*action].1, action: *action, next }
     };
     starts.iter().enumerate().map(phase).collect()
 }
 
-fn name(what: &EventKind) -> &'static str {
+/// The name of an action in recordings.
+pub(super) fn name(what: &EventKind) -> &'static str {
     match what {
         EventKind::Start(_) => "start",
         EventKind::Kill(_) => "kill",
@@ -129,6 +138,10 @@ pub(super) fn windows(
             windows.extend(window(event, phase.first(recorded, kind), times, (began, MARGIN)));
         }
     }
+    for (event, time) in &recorded.times {
+        let times = runs.iter().filter_map(|run| run.times.get(event).copied()).collect();
+        windows.extend(window(event.clone(), Some(*time), times, (runs.len(), MARGIN)));
+    }
     let writes: Vec<_> = runs.iter().filter_map(|run| run.first_write).collect();
     windows.extend(window(
         "first-write".to_owned(),
@@ -161,12 +174,17 @@ fn window(
         (None, _) if always => false,
         (None, _) => return None,
         (Some(_), None) => false,
-        // Rare events have no window; their order is compared.
-        (Some(_), Some(_)) if runs < RUNS_MIN => return None,
         (Some(time), Some(spread)) => spread.holds(time, margin),
     };
     let outer = recorded.zip(simulated_ms).is_some_and(|(time, spread)| spread.is_outer(time));
-    Some(Window { event, recorded_ms: recorded, simulated_ms, runs, inside, outer })
+    Some(Window { event, recorded_ms: recorded, simulated_ms, runs, inside, outer, too_wide: None })
+}
+
+impl Window {
+    /// True if the time was recorded, but too few runs have the event to exclude that time.
+    pub(crate) fn is_undecided(&self) -> bool {
+        !self.inside && (1..RUNS_MIN).contains(&self.runs)
+    }
 }
 
 #[cfg(test)]

@@ -2,10 +2,10 @@
 
 use std::fmt::Write;
 
-use crate::cli::answer::{Answer, MET, UNMET};
+use crate::cli::answer::{Answer, MET, UNDECIDED, UNMET};
 use crate::cli::args::{ConformArguments, Format};
 use crate::cli::output;
-use crate::conform::{Conformity, Recording, conform};
+use crate::conform::{Conformity, Recording, Verdict, conform, judge_together};
 use crate::document::Problem;
 use crate::sweep::Workers;
 
@@ -23,28 +23,62 @@ pub(crate) fn answer(arguments: &ConformArguments) -> Result<Answer, Problem> {
     let workers = Workers::new(arguments.jobs);
     let mutant = arguments.mutant.as_deref();
     let compare = |recording| conform(recording, seeds.clone(), mutant, &workers);
-    let all: Vec<Conformity> = recordings.iter().map(compare).collect::<Result<_, _>>()?;
+    let mut all: Vec<Conformity> = recordings.iter().map(compare).collect::<Result<_, _>>()?;
+    judge_together(&recordings, &mut all);
     let out = match (arguments.format, all.as_slice()) {
         (Format::Json, [one]) => output::pretty(one),
         (Format::Json, several) => output::pretty(&several),
-        (Format::Text, all) => all.iter().map(text).collect(),
+        (Format::Text, [one]) => text(one),
+        (Format::Text, all) => all.iter().map(text).chain([summary(all)]).collect(),
     };
-    let code = if all.iter().all(|one| one.conforms) { MET } else { UNMET };
+    let code = match all.iter().map(|one| one.verdict).max() {
+        Some(Verdict::Conforms) => MET,
+        Some(Verdict::Undecided) => UNDECIDED,
+        Some(Verdict::NothingCompared | Verdict::Differs) | None => UNMET,
+    };
     Ok(Answer { out, code, ..Answer::default() })
+}
+
+fn summary(all: &[Conformity]) -> String {
+    let conforming = all.iter().filter(|one| one.conforms).count();
+    format!("{conforming} of {} recordings conform\n", all.len())
+}
+
+fn headline(one: &Conformity) -> String {
+    let (sign, verdict) = match one.verdict {
+        Verdict::Conforms => ("✓", "conforms"),
+        Verdict::Undecided if one.not_played.is_empty() => ("?", "undecided (too few runs)"),
+        Verdict::Undecided => ("?", "undecided (played in part)"),
+        Verdict::NothingCompared => ("✕", "does not conform (nothing to compare)"),
+        Verdict::Differs => ("✕", "does not conform"),
+    };
+    let same = one.runs_with_the_same_orders;
+    let extent = match one.seeds.run {
+        0 => format!("{} results without a run", one.results.len()),
+        seeds => format!("{seeds} seeds, {same} of them with the same order of events"),
+    };
+    format!("{sign} {} ({}): {verdict}, {extent}\n", one.recording, one.system)
 }
 
 /// The verdict, the times, and all differences.
 fn text(one: &Conformity) -> String {
-    let (sign, verdict) =
-        if one.conforms { ("✓", "conforms") } else { ("✕", "does not conform") };
-    let mut out = format!(
-        "{sign} {} ({}): {verdict}, {} seeds, {} of them with the same order of events\n",
-        one.recording, one.system, one.seeds.run, one.runs_with_the_same_orders
-    );
+    let mut out = headline(one);
     let system = one.system.split_whitespace().next().unwrap_or_default();
     for window in &one.windows {
-        let sign = if window.inside { " " } else { "✕" };
+        let sign = if window.inside {
+            " "
+        } else if window.is_undecided() {
+            "?"
+        } else {
+            "✕"
+        };
         let _infallible = writeln!(out, "  {sign} {}", window.sentence(system));
+        if let Some(why) = &window.too_wide {
+            let _infallible = writeln!(out, "  ✕ {}: {why}", window.event);
+        }
+    }
+    for line in &one.not_played {
+        let _infallible = writeln!(out, "  ? not played: {line}");
     }
     for process in &one.processes {
         if let Some(difference) = &process.first_difference {
