@@ -68,6 +68,7 @@ pub const ALL: &[CatalogEntry] = embed![
     "raft" / "raft-learner-must-vote",
     "raft" / "raft-three-rooms",
     "raft" / "raft-chaos",
+    "raft" / "raft-chaos-combined",
     "raft" / "raft-chaos-reads",
     "raft" / "raft-chaos-members",
     "raft" / "raft-steady",

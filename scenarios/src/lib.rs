@@ -33,4 +33,6 @@ mod tests;
 pub use check::Scenario;
 pub use document::{Part, Path, Position, Problem};
 pub use failure::concrete;
-pub use run::{Expectation, Prepared, Run, judge, prepare, registry, run, schema};
+pub use run::{
+    Expectation, Prepared, Randomized, Run, judge, prepare, randomized, registry, run, schema,
+};

@@ -36,6 +36,10 @@ pub const HAND_OVER_UNPREPARED: Mutant = Mutant("hand-over-unprepared");
 pub const IMPATIENT_COORDINATOR: Mutant = Mutant("impatient-coordinator");
 /// The abort quorum is one participant too small to intersect every commit quorum.
 pub const DISJOINT_QUORUMS: Mutant = Mutant("disjoint-quorums");
+/// A participant that has decided refuses a late PRE-COMMIT.
+pub const REFUSES_LATE: Mutant = Mutant("refuses-late-pre-commit");
+/// A participant that takes over decides by the state it had before a PRE-COMMIT.
+pub const OWN_STATE_BEFORE: Mutant = Mutant("own-state-before");
 const fn bug(mutant: Mutant, about: &'static str, violates: &'static [&'static str]) -> MutantInfo {
     MutantInfo { mutant, about, class: MutantClass::Bug, violates }
 }
@@ -140,6 +144,12 @@ pub(super) const ALL_3: &[MutantInfo] = &[
     bug(
         DISJOINT_QUORUMS,
         "the abort quorum is one participant too small to intersect every commit quorum",
+        &["agreement"],
+    ),
+    bug(REFUSES_LATE, "a participant that has decided refuses a late PRE-COMMIT", &["agreement"]),
+    bug(
+        OWN_STATE_BEFORE,
+        "a participant that takes over decides by the state it had before a PRE-COMMIT",
         &["agreement"],
     ),
 ];

@@ -68,6 +68,14 @@ pub const TIMER_RESET_ON_REFUSE: Mutant = Mutant("timer-reset-on-refuse");
 pub const LEARNER_REFUSES: Mutant = Mutant("learner-refuses");
 /// All servers have the same election timeout.
 pub const SAME_TIMEOUTS: Mutant = Mutant("same-timeouts");
+/// A restarted server takes its configuration from a log that its snapshot has replaced.
+pub const OBSOLETE_MEMBERS: Mutant = Mutant("obsolete-members");
+/// A restarted server ignores its stored commit index.
+pub const FORGETS_COMMIT: Mutant = Mutant("forgets-commit");
+/// A server votes or starts an election during a lease that it has confirmed.
+pub const VOTES_IN_LEASE: Mutant = Mutant("votes-in-lease");
+/// A server keeps writing after a failed sync.
+pub const WRITES_AFTER_FAILURE: Mutant = Mutant("writes-after-failed-sync");
 
 const fn bug(mutant: Mutant, about: &'static str, violates: &'static [&'static str]) -> MutantInfo {
     MutantInfo { mutant, about, class: MutantClass::Bug, violates }
@@ -217,5 +225,21 @@ pub(super) const ALL: &[MutantInfo] = &[
         SAME_TIMEOUTS,
         "all servers have the same election timeout",
         &["election-liveness", "requests-answered"],
+    ),
+    bug(
+        OBSOLETE_MEMBERS,
+        "a restarted server takes its configuration from a log that its snapshot has replaced",
+        &["quorum-overlap", "election-safety", "leader-completeness", "durability"],
+    ),
+    bug(
+        FORGETS_COMMIT,
+        "a restarted server of the etcd profile ignores its stored commit index",
+        &["quorum-overlap", "election-safety", "leader-completeness", "durability"],
+    ),
+    bug(VOTES_IN_LEASE, "a server votes during a lease that it has confirmed", &["no-stale-reads"]),
+    bug(
+        WRITES_AFTER_FAILURE,
+        "a server keeps writing after a failed sync",
+        &["log-matching", "durability"],
     ),
 ];

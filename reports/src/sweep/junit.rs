@@ -55,12 +55,17 @@ fn suite(sweep: &SweepSummary) -> TestSuite {
         !sweep.invariants.iter().any(|invariant| why.starts_with(&format!("`{}`", invariant.name)))
     });
     let mut rest = match others.cloned().collect::<Vec<_>>() {
+        unmet if unmet.is_empty() && sweep.expectation == "undecided" => {
+            let mut status = TestCaseStatus::skipped();
+            status.set_message("undecided");
+            status
+        }
         unmet if unmet.is_empty() => TestCaseStatus::success(),
         unmet => {
             let has_panicked = sweep.panicked.is_some();
             let kind = if has_panicked { NonSuccessKind::Error } else { NonSuccessKind::Failure };
             let mut status = TestCaseStatus::non_success(kind);
-            status.set_message(unmet.join("; "));
+            status.set_message(unmet.join("; ")).set_description(sweep.sweep_command());
             status
         }
     };
@@ -68,7 +73,7 @@ fn suite(sweep: &SweepSummary) -> TestSuite {
         rest.set_description(format!("{}\n{}", panic.message, panic.command));
     }
     let mut case = TestCase::new("expectation", rest);
-    case.set_classname(name);
+    case.set_classname(name).set_time(sweep.timing.wall_s.0);
     suite.add_test_case(case);
     suite
 }
@@ -79,7 +84,7 @@ fn status(sweep: &SweepSummary, invariant: &InvariantTally) -> TestCaseStatus {
     if let Some(why) = sweep.unmet.iter().find(|why| why.starts_with(&subject)) {
         let mut status = TestCaseStatus::non_success(NonSuccessKind::Failure);
         let Some(violation) = violation else {
-            status.set_message(why.clone());
+            status.set_message(why.clone()).set_description(sweep.sweep_command());
             return status;
         };
         status.set_message(format!("{why} at {}: {}", violation.at, violation.why));

@@ -245,6 +245,14 @@ pub struct Timing {
 }
 
 impl SweepSummary {
+    /// The command that repeats the sweep.
+    pub fn sweep_command(&self) -> String {
+        let Self { scenario, system, seeds: Seeds { from, to, .. }, .. } = self;
+        let changes = self.changes.join(" ");
+        let command = format!("partitura sweep {scenario} --system {system} --seeds {from}..{to}");
+        format!("{command} {changes}").trim_end().to_owned()
+    }
+
     /// True if the expectation is met.
     pub fn is_met(&self) -> bool {
         self.expectation == "met"

@@ -99,6 +99,13 @@ impl Scenario {
         Self::typed(document, Some(variant), argument)
     }
 
+    /// The scenario, followed by each of its variants unless it is one itself.
+    pub fn with_variants(self) -> Result<Vec<Self>, Problem> {
+        let names = if self.variant.is_none() { self.variants() } else { Vec::new() };
+        let variants = names.into_iter().map(|name| self.clone().at_variant(name));
+        std::iter::once(Ok(self.clone())).chain(variants).collect()
+    }
+
     /// The scenario with changes, each `PATH=VALUE`.
     pub fn with_sets<S: AsRef<str>>(self, sets: &[S]) -> Result<Self, Problem> {
         let mut document = self.document;
@@ -199,7 +206,7 @@ impl Scenario {
     }
 }
 
-fn is_path(text: &str) -> bool {
+pub(crate) fn is_path(text: &str) -> bool {
     text.contains(['/', '\\'])
         || std::path::Path::new(text).extension().is_some_and(|end| end == "json")
 }

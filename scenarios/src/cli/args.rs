@@ -267,6 +267,9 @@ pub(crate) struct ShrinkArguments {
     /// Run only this system of the scenario
     #[arg(long, value_name = "NAME")]
     pub(super) system: Option<String>,
+    /// Draw the settings from the seed, as `sweep --randomize` does
+    #[arg(long)]
+    pub(super) randomize: bool,
     /// Invariant to violate [default: the first that the seed violates]
     #[arg(long, value_name = "NAME")]
     pub(super) invariant: Option<String>,

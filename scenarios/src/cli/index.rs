@@ -27,15 +27,9 @@ pub(crate) struct Indexed {
 
 /// All scenarios of the catalog, each followed by its variants.
 pub(super) fn all() -> Vec<Indexed> {
-    let mut all = Vec::new();
-    for entry in catalog::ALL {
-        // A test loads every scenario of the catalog and every variant.
-        let Ok(base) = Scenario::load(entry.name) else { continue };
-        let variants = base.variants().into_iter().filter_map(|v| base.clone().at_variant(v).ok());
-        let variants: Vec<Scenario> = variants.collect();
-        all.extend(std::iter::once(&base).chain(&variants).map(indexed));
-    }
-    all
+    // A test loads every scenario of the catalog and every variant.
+    let loaded = catalog::ALL.iter().flat_map(|entry| Scenario::load(entry.name)?.with_variants());
+    loaded.flatten().map(|scenario| indexed(&scenario)).collect()
 }
 
 fn indexed(scenario: &Scenario) -> Indexed {

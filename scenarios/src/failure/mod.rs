@@ -4,6 +4,7 @@
 mod fewer_nodes;
 mod mutants;
 mod pinned;
+mod settings;
 mod shrink;
 mod simplify;
 mod without_chance;
@@ -167,6 +168,11 @@ impl Failure {
         Ok(self.ready()?.find_violation(&self.invariant))
     }
 
+    /// The settings that its run states, as for `--set`.
+    pub(crate) fn settings(&self) -> Vec<String> {
+        settings::in_words(&self.run)
+    }
+
     /// The size of its run.
     pub(crate) fn size(&self) -> Size {
         let length = |field: &str| self.run[field].as_array().map_or(0, Vec::len);
@@ -175,6 +181,11 @@ impl Failure {
 }
 
 impl Ready {
+    /// Returns true if the settings allow a violation of `invariant`.
+    fn is_exempt(&self, invariant: &str) -> bool {
+        self.prepared.exemptions.iter().any(|exempt| exempt.invariant == invariant)
+    }
+
     /// The violation of `invariant`, if there is one.
     pub(crate) fn find_violation(&self, invariant: &str) -> Option<ViolationRecord> {
         let outcome = run(&self.prepared, self.seed, Recording::Nothing).outcome;

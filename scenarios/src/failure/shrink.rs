@@ -1,10 +1,10 @@
 //! Minimizes a failure: removes all parts of its run that the violation does not need.
 //!
-//! Delta debugging: removes large parts first, then halves of them, then single elements. The
-//! result is 1-minimal: without any one step, operation or node there is no violation. Between
-//! these rounds the rest is simplified: round times, shorter faults, fixed delays. Candidates run
-//! in parallel, and the first one with the violation is taken, so the result does not depend on the
-//! number of threads.
+//! Settings return to their defaults first. Then delta debugging removes large parts, halves of
+//! them, and single elements. The result is 1-minimal: without any one setting, step, operation or
+//! node there is no violation. Between these rounds the rest is simplified: round times, shorter
+//! faults, fixed delays. Candidates run in parallel, and the first one with the violation is taken,
+//! so the result does not depend on the number of threads.
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
@@ -96,6 +96,7 @@ impl Shrinker<'_> {
         loop {
             let last = self.best.run.clone();
             self.end_with_violation()?;
+            self.restore_defaults()?;
             self.remove_from("steps")?;
             self.remove_from("operations")?;
             while self
@@ -103,6 +104,20 @@ impl Shrinker<'_> {
                 .is_some()
             {}
             if self.best.run == last {
+                return Ok(());
+            }
+        }
+    }
+
+    /// Removes settings, unless the default allows the violation: that would be another finding.
+    fn restore_defaults(&mut self) -> Result<(), Problem> {
+        let is_exempt = |it: &Failure| it.ready().is_ok_and(|ready| ready.is_exempt(&it.invariant));
+        loop {
+            let mut runs = super::settings::without_each(&self.best.run);
+            if !is_exempt(&self.best) {
+                runs.retain(|run| !is_exempt(&Failure { run: run.clone(), ..self.best.clone() }));
+            }
+            if self.try_each(&runs)?.is_none() {
                 return Ok(());
             }
         }
@@ -211,6 +226,18 @@ mod tests {
                 Some(small.why)
             );
         }
+    }
+
+    #[test]
+    fn only_necessary_settings_remain() {
+        let sets = ["config.reads=local", "config.snapshot_chunk=2", "config.max_inflight=99"];
+        let scenario = Scenario::load("raft-chaos").unwrap().with_sets(&sets).unwrap();
+        let prepared = prepare(&scenario, "raft", None).unwrap();
+        let of = |seed| Failure::of(&scenario, &prepared, seed, "no-stale-reads", String::new());
+        let failure = (0..50).find_map(|seed| of(seed).ok()).unwrap();
+        let mut settings = shrink(&failure, &Workers::new(Some(1))).unwrap().failure.settings();
+        settings.retain(|setting| setting.starts_with("config."));
+        assert_eq!(settings, ["config.reads=local"]);
     }
 
     #[test]

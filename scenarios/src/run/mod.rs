@@ -17,5 +17,5 @@ mod workload;
 pub use judge::{Expectation, judge};
 pub use prepared::{Prepared, Run, prepare, run};
 pub(crate) use protocol::{Drawn, Entry, Timetable};
-pub(crate) use randomize::{Randomized, randomized};
+pub use randomize::{Randomized, randomized};
 pub use schema::schema;

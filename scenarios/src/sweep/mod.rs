@@ -68,7 +68,10 @@ impl Sweep<'_> {
         if !self.randomizes {
             return run_seed(prepared, seed);
         }
-        let Ok((_, prepared)) = self.of_seed(seed) else { return run_seed(prepared, seed) };
+        let prepared = match self.of_seed(seed) {
+            Ok((_, prepared)) => prepared,
+            Err(problem) => return SeedResult { seed, end: Err(problem.to_string()) },
+        };
         let mut result = run_seed(&prepared, seed);
         if let Ok(ended) = &mut result.end {
             ended.exempt = prepared.exemptions;

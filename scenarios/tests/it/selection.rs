@@ -24,13 +24,9 @@ pub(crate) fn protocols() -> impl Iterator<Item = &'static Entry> {
 /// The selected scenarios and variants. Those with the tag `slow` are checked but not returned.
 pub(crate) fn scenarios() -> &'static [Scenario] {
     static SELECTED: LazyLock<Vec<Scenario>> = LazyLock::new(|| {
-        let load = |name: &str| Scenario::load(name).unwrap_or_else(|problem| panic!("{problem}"));
-        let mut all = Vec::new();
-        for entry in catalog::ALL {
-            let base = load(entry.name);
-            all.push(base.clone());
-            all.extend(base.variants().iter().map(|it| load(&format!("{}@{it}", entry.name))));
-        }
+        let loaded = catalog::ALL.iter().map(|entry| Scenario::load(entry.name)?.with_variants());
+        let mut all: Vec<Scenario> =
+            loaded.flat_map(|it| it.unwrap_or_else(|why| panic!("{why}"))).collect();
         all.retain(|scenario| {
             let has_protocol = systems(scenario).iter().any(|it| is_selected(it.protocol));
             !scenario.is_slow() && (has_protocol || is_selected(&scenario.label()))

@@ -10,7 +10,8 @@ use crate::atomic_commit::config::{Phases, Variant};
 use crate::atomic_commit::facts::{Fact, Reason, Source};
 use crate::atomic_commit::message::{Message, State, Vote};
 use crate::atomic_commit::mutants::{
-    NEVER_ASK, READY_TIMEOUT_DECIDES, SKIP_PRE_COMMIT, UNCERTAIN_SAYS_ABORT,
+    NEVER_ASK, OWN_STATE_BEFORE, READY_TIMEOUT_DECIDES, REFUSES_LATE, SKIP_PRE_COMMIT,
+    UNCERTAIN_SAYS_ABORT,
 };
 use crate::atomic_commit::resolution::{Inquiry, Resolution, pre_decided_state, quorums};
 use crate::atomic_commit::roles::{Alarm, CommitRole};
@@ -284,7 +285,7 @@ impl Participant {
         out: &mut Out,
     ) {
         let txn = plan.txn;
-        if self.reply_if_decided(from, txn, out) {
+        if !cx.mutant(REFUSES_LATE) && self.reply_if_decided(from, txn, out) {
             return;
         }
         if self.log.doubts.contains(txn) {
@@ -351,7 +352,8 @@ impl Participant {
         if let Some(doubt) = self.doubts.get_mut(txn) {
             doubt.last_message = cx.monotonic();
             // An own round of inquiries must not decide by the state before.
-            if let Some(inquiry) = doubt.inquiry.as_mut() {
+            let is_known = to == self.id || !cx.mutant(OWN_STATE_BEFORE);
+            if let Some(inquiry) = doubt.inquiry.as_mut().filter(|_| is_known) {
                 inquiry.states.insert(self.id, pre_decided_state(side));
             }
         }

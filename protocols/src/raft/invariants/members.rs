@@ -9,7 +9,8 @@ use crate::raft::state::Membership;
 use crate::raft::{RaftNode, topics};
 
 /// The majorities of configurations that can elect a leader overlap (dissertation 4.1, figure 4.3,
-/// and the correction of 2015), and a log has at most one uncommitted configuration.
+/// and the correction of 2015). That requires that a log has at most one uncommitted configuration,
+/// and that a server uses no configuration but those of its log and snapshot.
 ///
 /// A configuration can elect a leader if the logs of a majority of its voters are no more
 /// up-to-date than that of the server that uses it. Checked whenever a configuration takes effect.
@@ -28,13 +29,18 @@ impl Invariant<RaftNode> for QuorumOverlap {
     }
 
     fn reads(&self, _: &RaftConfig) -> Reads {
-        Reads::facts(topics::COMMITS.and(topics::MEMBERS))
+        Reads::facts(topics::COMMITS.and(topics::MEMBERS).and(topics::ROLES))
     }
 
     fn look(&mut self, look: &Look<'_, RaftNode>) -> Result<(), Violation> {
         for (event, fact) in look.facts() {
             if let Fact::Committed { index, .. } = fact {
                 self.committed = self.committed.max(*index);
+            }
+            if let Fact::BecameFollower { .. } = fact
+                && let Some(why) = find_unlogged(look)
+            {
+                return Err(Violation::new(why, [event]));
             }
             let Fact::Upkeep(Upkeep::MembersChanged { .. }) = fact else { continue };
             self.exercised += 1;
@@ -60,6 +66,16 @@ impl Invariant<RaftNode> for QuorumOverlap {
     fn exercised(&self) -> u64 {
         self.exercised
     }
+}
+
+/// Describes the latest configuration of a server if that is neither in its log nor its snapshot.
+fn find_unlogged(look: &Look<'_, RaftNode>) -> Option<String> {
+    let server = server(look, look.node)?;
+    let (index, members) = server.configs.latest();
+    let name = look.node_list().name(look.node);
+    (*index > server.durable.log.last_index()).then(|| {
+        format!("{name} has configuration {members} of log index {index}, which is not in its log")
+    })
 }
 
 /// Describes two uncommitted configurations in the log of a server, if there are two.

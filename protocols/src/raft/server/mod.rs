@@ -31,7 +31,7 @@ use crate::kit::Machine;
 use crate::raft::config::Profile;
 use crate::raft::facts::{Fact, LogEnd, StepDown};
 use crate::raft::message::Message;
-use crate::raft::mutants::{SAME_TIMEOUTS, TERM_NOT_DURABLE};
+use crate::raft::mutants::{FORGETS_COMMIT, SAME_TIMEOUTS, TERM_NOT_DURABLE, WRITES_AFTER_FAILURE};
 use crate::raft::roles::Alarm;
 use crate::raft::state::{Delta, Durable, Incoming, Membership, Payload};
 use crate::raft::state::{apply, restore};
@@ -129,7 +129,7 @@ impl Server {
             heartbeat_elapsed: 0,
             last_contact: cx.monotonic(),
             lease_acked_at: (durable.term > 0).then(|| cx.monotonic()),
-            commit: durable.commit_at_boot(),
+            commit: if cx.mutant(FORGETS_COMMIT) { 0 } else { durable.commit_at_boot() },
             applied: 0,
             machine: Machine::default(),
             awaiting_apply: BTreeMap::new(),
@@ -139,6 +139,7 @@ impl Server {
         };
         if let Some(snapshot) = &durable.snapshot {
             server.applied = snapshot.last.index;
+            server.commit = server.commit.max(server.applied);
             server.machine = restore(&snapshot.records, cx);
         }
         server.members = server.configs.in_effect(cx.config().profile, server.applied);
@@ -159,7 +160,8 @@ impl Server {
             Event::Synced(ticket) => self.on_synced(cx, ticket, out),
             // After a failed sync the persistent state is unknown: the server exits and reads it
             // again when it restarts.
-            Event::DiskFailed => out.halt(),
+            Event::DiskFailed if !cx.mutant(WRITES_AFTER_FAILURE) => out.halt(),
+            Event::DiskFailed => {}
             // Only clients receive these events.
             Event::Timer(Alarm::Retry | Alarm::GiveUp) | Event::Command { .. } => {}
             Event::Admin(admin) => self.on_admin(cx, &admin, out),

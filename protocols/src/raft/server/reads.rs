@@ -9,7 +9,9 @@ use crate::kit::Answer;
 use crate::raft::config::Reads;
 use crate::raft::facts::{Fact, Upkeep};
 use crate::raft::message::{Message, ReadId};
-use crate::raft::mutants::{LEASE_AFTER_TIMEOUT_NOW, LOCAL_READ, NO_NOOP_READ, READ_ID_REUSE};
+use crate::raft::mutants::{
+    LEASE_AFTER_TIMEOUT_NOW, LOCAL_READ, NO_NOOP_READ, READ_ID_REUSE, VOTES_IN_LEASE,
+};
 
 /// A pending read of a client.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -241,6 +243,8 @@ impl Server {
     /// restarted, or to a leader that it has forgotten because of a higher term.
     pub(super) fn may_have_acked_lease(&self, cx: &Cx<'_>) -> bool {
         let is_recent = |at| cx.monotonic() - at < cx.config().election_timeout.min;
-        cx.config().reads == Reads::Lease && self.lease_acked_at.is_some_and(is_recent)
+        cx.config().reads == Reads::Lease
+            && self.lease_acked_at.is_some_and(is_recent)
+            && !cx.mutant(VOTES_IN_LEASE)
     }
 }

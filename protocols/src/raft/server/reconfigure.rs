@@ -10,7 +10,7 @@ use crate::raft::admin::Admin;
 use crate::raft::config::Profile;
 use crate::raft::facts::{Fact, StepDown, Upkeep};
 use crate::raft::mutants::{
-    CONFIG_NO_NOOP, JOINT_ONE_MAJORITY, OVERLAPPING_CHANGES, SWITCH_IN_ONE_STEP,
+    CONFIG_NO_NOOP, JOINT_ONE_MAJORITY, OBSOLETE_MEMBERS, OVERLAPPING_CHANGES, SWITCH_IN_ONE_STEP,
 };
 use crate::raft::roles::RaftRole;
 use crate::raft::state::{Change, Durable, Entry, Membership, Payload};
@@ -39,7 +39,7 @@ impl Configs {
             None => (0, Arc::clone(&initial)),
         };
         let mut configs = Self { initial, first, later: Vec::new() };
-        if !durable.has_obsolete_log() {
+        if !durable.has_obsolete_log() || cx.mutant(OBSOLETE_MEMBERS) {
             configs.note_appended(durable, configs.first.0 + 1);
         }
         configs

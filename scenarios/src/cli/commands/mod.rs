@@ -16,4 +16,5 @@ mod summaries;
 pub(crate) mod sweep;
 pub(crate) mod test;
 pub(crate) mod upgrade;
+mod verdict;
 pub(crate) mod verify;

@@ -90,7 +90,11 @@ fn drawn(systems: &[Randomized]) -> String {
     let mut out = String::new();
     for system in systems.iter().filter(|system| !system.changes.is_empty()) {
         for (path, value) in &system.changes {
-            let _infallible = writeln!(out, "{}: {path}={value}", system.prepared.system);
+            let change = match value.as_array().filter(|_| path == "steps") {
+                Some(steps) => format!("{} steps with commands or aimed faults", steps.len()),
+                None => format!("{path}={value}"),
+            };
+            let _infallible = writeln!(out, "{}: {change}", system.prepared.system);
         }
     }
     out

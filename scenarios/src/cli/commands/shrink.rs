@@ -1,5 +1,6 @@
 //! `partitura shrink`: minimizes a run that violates an invariant.
 
+use std::collections::BTreeMap;
 use std::fmt::Write;
 use std::path::{Path, PathBuf};
 
@@ -17,7 +18,7 @@ use crate::cli::{command, files, folder, output};
 use crate::document::{Problem, suggest};
 use crate::failure::{Failure, Shrunk, Small, shrink};
 use crate::file::is_failure_file;
-use crate::run::{Prepared, prepare, run};
+use crate::run::{Prepared, prepare, randomized, run};
 use crate::sweep::{Clock, Workers, panics_are_results};
 
 #[derive(Serialize)]
@@ -28,6 +29,7 @@ struct Printed<'f> {
     seed: &'f str,
     invariant: &'f str,
     why: &'f str,
+    settings: Vec<String>,
     shrunk: Option<Shrunk>,
     runs: u64,
     file: String,
@@ -59,6 +61,7 @@ pub(crate) fn answer(arguments: &ShrinkArguments) -> Result<Answer, Problem> {
             seed: &failure.seed,
             invariant: &failure.invariant,
             why: &failure.why,
+            settings: failure.settings(),
             shrunk: failure.shrunk,
             runs,
             file: file.display().to_string(),
@@ -85,8 +88,9 @@ fn load_failure(arguments: &ShrinkArguments) -> Result<Option<Failure>, Problem>
     if !is_failure_file(&text) {
         return Ok(None);
     }
-    if arguments.seed.is_some() || !arguments.sets.is_empty() || arguments.mutant.is_some() {
-        let what = "`--seed`, `--set` and `--mutant` cannot change a failure file";
+    let has_changes = arguments.randomize || !arguments.sets.is_empty();
+    if arguments.seed.is_some() || has_changes || arguments.mutant.is_some() {
+        let what = "`--seed`, `--set`, `--randomize` and `--mutant` cannot change a failure file";
         return Err(Problem::new(what));
     }
     Failure::parse(&arguments.name, &text).map(Some)
@@ -105,10 +109,16 @@ fn find_failure(arguments: &ShrinkArguments) -> Result<Result<Failure, String>, 
     };
     let mutant = arguments.mutant.as_deref();
     for system in systems {
-        let prepared = prepare(&scenario, system, mutant)?;
+        let (scenario, prepared) = if arguments.randomize {
+            let drawn = randomized(&scenario, system, mutant, seed)?;
+            (drawn.scenario, drawn.prepared)
+        } else {
+            (scenario.clone(), prepare(&scenario, system, mutant)?)
+        };
         let wanted = arguments.invariant.as_deref();
         if let Some((invariant, _)) = first_violation(&prepared, seed, wanted)? {
             let mut changes = command::changes(Some(system), &arguments.sets, mutant);
+            changes.extend(arguments.randomize.then(|| "--randomize".to_owned()));
             changes.push(format!("--seed {seed}"));
             let command = command::command(&scenario, &changes);
             return Failure::of(&scenario, &prepared, seed, invariant, command).map(Ok);
@@ -174,10 +184,25 @@ fn write(failure: &Failure, file: &Path) -> Result<(), Problem> {
     all.write(folder).map_err(|error| io_problem(folder, &error))
 }
 
+/// What the violation needs: "`config.compact_after=1` and 1 `crash`".
+fn needs(failure: &Failure, scenario: &Scenario) -> String {
+    let mut kinds = BTreeMap::<&str, usize>::new();
+    for step in &scenario.file.steps {
+        *kinds.entry(step.action.kind()).or_default() += 1;
+    }
+    let mut parts: Vec<String> = failure.settings().iter().map(|it| format!("`{it}`")).collect();
+    if parts.is_empty() {
+        parts.push("default settings".to_owned());
+    }
+    parts.extend(kinds.iter().map(|(kind, n)| format!("{n} `{kind}`")));
+    let last = if kinds.is_empty() { None } else { parts.pop() };
+    format!("{} and {}", parts.join(", "), last.as_deref().unwrap_or("no fault"))
+}
+
 fn in_words(failure: &Failure, time: &str, file: &Path) -> Result<String, Problem> {
-    let mut out =
-        format!("`{}` is violated at {}: {}\n\n", failure.invariant, failure.at, failure.why);
     let scenario = failure.scenario()?;
+    let (Failure { invariant, at, why, .. }, needs) = (failure, needs(failure, &scenario));
+    let mut out = format!("`{invariant}` is violated at {at}: {why}\nIt fails with {needs}.\n\n");
     for (index, step) in scenario.file.steps.iter().enumerate() {
         let _infallible = writeln!(out, "  {index:>2}  {}: {}", when(step), action(&step.action));
     }

@@ -5,17 +5,18 @@ use std::io::Write;
 use std::path::{Path, PathBuf};
 
 use reports::sweep;
-use reports::sweep::SweepSummary;
+use reports::sweep::{Replayed, SweepSummary};
 
-use crate::cli::answer::{Answer, MET, UNMET, io_problem};
+use crate::cli::answer::{Answer, MET, UNDECIDED, UNMET, io_problem};
 use crate::cli::args::Format;
+use crate::cli::commands::verdict::Verdict;
 use crate::cli::program::localize;
 use crate::cli::{files, output};
 use crate::document::Problem;
 use crate::sweep::Extent;
 
-/// The time limit was reached.
-const UNDECIDED: u8 = 3;
+/// More sweeps than this are printed as one verdict.
+const PRINTED_MAX: usize = 32;
 /// A bug in this program.
 const OUR_BUG: u8 = 101;
 
@@ -42,6 +43,25 @@ impl Printing {
         }
         Ok(Self { format, junit: junit.map(Path::to_owned) })
     }
+
+    /// Writes the JUnit report. On GitHub, returns the annotations of the workflow.
+    pub(super) fn report_to_ci(
+        &self,
+        summaries: &[SweepSummary],
+        replayed: &[Replayed],
+    ) -> Result<String, Problem> {
+        if let Some(file) = &self.junit {
+            let mut draft = files::Drafts::default();
+            let text = sweep::junit(summaries, replayed);
+            draft.add(file, &text).map_err(|error| io_problem(file, &error))?;
+            draft.keep().map_err(|(path, error)| io_problem(&path, &error))?;
+        }
+        if std::env::var_os("GITHUB_ACTIONS").is_none_or(|value| value != *"true") {
+            return Ok(String::new());
+        }
+        summarize(std::env::var_os("GITHUB_STEP_SUMMARY"), summaries);
+        Ok(sweep::annotations(&localized(summaries)))
+    }
 }
 
 /// Prints summaries, writes the JUnit report, and annotates a workflow on GitHub. `folders` may
@@ -52,27 +72,20 @@ pub(super) fn printed(
     folders: &[PathBuf],
 ) -> Result<Answer, Problem> {
     let located = &locate_failures(summaries, folders);
-    if let Some(file) = &printing.junit {
-        let mut draft = files::Drafts::default();
-        draft.add(file, &sweep::junit(located, &[])).map_err(|error| io_problem(file, &error))?;
-        draft.keep().map_err(|(path, error)| io_problem(&path, &error))?;
-    }
+    let notes = printing.report_to_ci(located, &[])?;
     let out = match printing.format {
         Format::Json => json(summaries),
+        Format::Text if located.len() > PRINTED_MAX => localize(&Verdict::of(&[], located).text()),
         Format::Text => localize(&located.iter().map(output::sweep).collect::<Vec<_>>().join("\n")),
-    };
-    let notes = match std::env::var_os("GITHUB_ACTIONS") {
-        Some(value) if value == *"true" => {
-            summarize(std::env::var_os("GITHUB_STEP_SUMMARY"), summaries);
-            sweep::annotations(&localized(located))
-        }
-        Some(_) | None => String::new(),
     };
     Ok(Answer { out, notes, code: MET })
 }
 
 /// The same summaries with paths of failure files from the current directory.
-fn locate_failures(summaries: &[SweepSummary], folders: &[PathBuf]) -> Vec<SweepSummary> {
+pub(super) fn locate_failures(
+    summaries: &[SweepSummary],
+    folders: &[PathBuf],
+) -> Vec<SweepSummary> {
     let mut located = summaries.to_vec();
     let failures = located.iter_mut().flat_map(|summary| &mut summary.violated);
     for failure in failures.filter_map(|violation| violation.failure.as_mut()) {

@@ -1,31 +1,26 @@
 //! `partitura test`: replays known failures and runs every scenario with many seeds, with one
 //! result for all.
 
-use std::fmt::Write;
 use std::path::{Path, PathBuf};
 
 use clap::Args;
-use reports::sweep::{Replayed, SweepSummary, junit};
-use serde::Serialize;
+use reports::sweep::Replayed;
 
-use crate::check::Scenario;
-use crate::cli::answer::{Answer, MET, UNDECIDED, UNMET, io_problem};
+use crate::check::{Scenario, is_path};
+use crate::cli::answer::{Answer, MET, UNDECIDED, UNMET};
 use crate::cli::args::{Format, SweepArguments};
-use crate::cli::commands::summaries::code;
+use crate::cli::commands::summaries::{Printing, code, locate_failures};
 use crate::cli::commands::sweep::{Case, run_cases};
+use crate::cli::commands::verdict::Verdict;
 use crate::cli::program::localize;
 use crate::cli::ranges::{SeedRange, Shard, budget};
-use crate::cli::{command, files, index, output};
+use crate::cli::{command, index, output};
 use crate::document::Problem;
 use crate::failure::Failure;
-use crate::sweep::Clock;
-
-/// The number of scenarios listed as the slowest.
-const SLOWEST: usize = 3;
 
 #[derive(Debug, Args)]
 pub(crate) struct TestArguments {
-    /// Run only scenarios that contain these words, such as `2pc` or `lost vote`
+    /// Run only scenarios that contain these words, such as `2pc` or `lost vote`, or these files
     #[arg(value_name = "WORD")]
     words: Vec<String>,
     /// Run only scenarios of this protocol
@@ -40,9 +35,9 @@ pub(crate) struct TestArguments {
     /// Also run scenarios with the tag `slow`
     #[arg(long)]
     slow: bool,
-    /// Directory with failure files, which are replayed first
-    #[arg(long, value_name = "DIR", default_value = "regressions")]
-    regressions: PathBuf,
+    /// Directory with failure files, which are replayed first [default: regressions]
+    #[arg(long, value_name = "DIR")]
+    regressions: Option<PathBuf>,
     /// Number of threads [default: number of CPUs]
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..=1024))]
     jobs: Option<u16>,
@@ -66,68 +61,62 @@ pub(crate) struct TestArguments {
     no_files: bool,
 }
 
-/// The result of all tests.
-#[derive(Debug, Serialize)]
-struct Results {
-    format: &'static str,
-    passed: usize,
-    failed: usize,
-    undecided: usize,
-    /// One entry for each failed or undecided test.
-    problems: Vec<Finding>,
-}
-
-/// A failed or undecided test.
-#[derive(Debug, Serialize)]
-struct Finding {
-    name: String,
-    why: Vec<String>,
-    command: String,
-    is_undecided: bool,
-}
-
 pub(crate) fn answer(arguments: &TestArguments) -> Result<Answer, Problem> {
-    let began = Clock::now();
-    let replayed = replay_all(&arguments.regressions)?;
-    let sweep = arguments.sweep();
-    let mut cases = cases(arguments)?;
-    cases.retain(|case| arguments.slow || !case.scenario.is_slow());
+    let printing = Printing::new(arguments.format, arguments.junit.as_deref())?;
+    let cases = cases(arguments)?;
+    let replayed = replay_all(arguments.regressions.as_deref())?;
     let folder = (!arguments.no_files).then(|| arguments.out.clone());
-    let (summaries, extent) = run_cases(&cases, &sweep, folder.as_ref())?;
-    if let Some(file) = &arguments.junit {
-        let mut draft = files::Drafts::default();
-        let text = localize(&junit(&summaries, &replayed));
-        draft.add(file, &text).map_err(|error| io_problem(file, &error))?;
-        draft.keep().map_err(|(path, error)| io_problem(&path, &error))?;
-    }
-    let results = results(&replayed, &summaries, folder.as_deref());
+    let (summaries, extent) = run_cases(&cases, &arguments.sweep(), folder.as_ref())?;
+    let located = locate_failures(&summaries, folder.as_slice());
+    let notes = printing.report_to_ci(&located, &replayed)?;
+    let verdict = Verdict::of(&replayed, &located);
     let out = match arguments.format {
-        Format::Json => output::pretty(&results),
-        Format::Text => localize(&text(&results, &summaries, began.elapsed())),
+        Format::Json => output::pretty(&verdict),
+        Format::Text => localize(&verdict.text()),
     };
     let again = replayed.iter().any(|replayed| replayed.why.is_some());
     let code = match code(&summaries, extent) {
         MET | UNDECIDED if again => UNMET,
         code => code,
     };
-    Ok(Answer { out, code, ..Answer::default() })
+    Ok(Answer { out, notes, code })
 }
 
-/// Every scenario that matches, with its variants.
+/// The scenarios that match, or those of the given files, with their variants.
 fn cases(arguments: &TestArguments) -> Result<Vec<Case>, Problem> {
-    let found = index::matching(&arguments.words, arguments.family.as_deref())?;
-    let case = |name: &str| {
-        let scenario = Scenario::load(name)?;
+    let words = &arguments.words;
+    let mut scenarios = Vec::new();
+    if words.iter().any(|word| is_path(word)) {
+        for word in words {
+            scenarios.extend(Scenario::load(word)?.with_variants()?);
+        }
+    } else {
+        for found in index::matching(words, arguments.family.as_deref())? {
+            scenarios.push(Scenario::load(&found.name)?);
+        }
+    }
+    scenarios.retain(|scenario| arguments.slow || !scenario.is_slow());
+    if scenarios.is_empty() {
+        let hint = "`--slow` runs them".to_owned();
+        return Err(Problem::new("all selected scenarios have the tag `slow`").hint(hint));
+    }
+    let case = |scenario: Scenario| {
         let randomizes = arguments.randomize && scenario.file.chaos.is_some();
-        Ok(Case { scenario, sets: Vec::new(), varied: Vec::new(), randomizes })
+        Case { scenario, sets: Vec::new(), varied: Vec::new(), randomizes }
     };
-    found.iter().map(|one| case(&one.name)).collect()
+    Ok(scenarios.into_iter().map(case).collect())
 }
 
 /// Replays the failure files in a folder. One with a mutant must violate its invariant again, one
 /// without must not.
-fn replay_all(folder: &Path) -> Result<Vec<Replayed>, Problem> {
-    let Ok(entries) = std::fs::read_dir(folder) else { return Ok(Vec::new()) };
+fn replay_all(folder: Option<&Path>) -> Result<Vec<Replayed>, Problem> {
+    let entries = match (std::fs::read_dir(folder.unwrap_or(Path::new("regressions"))), folder) {
+        (Ok(entries), _) => entries,
+        (Err(_), None) => return Ok(Vec::new()),
+        (Err(error), Some(folder)) => {
+            return Err(Problem::new(format!("cannot read `{}`: {error}", folder.display())));
+        }
+    };
     let mut files: Vec<PathBuf> = entries.flatten().map(|entry| entry.path()).collect();
     files.retain(|path| path.extension().is_some_and(|end| end == "json"));
     files.sort_unstable();
@@ -150,69 +139,6 @@ fn replay(file: &str) -> Result<Replayed, Problem> {
     };
     let command = format!("partitura replay {}", command::quoted(file));
     Ok(Replayed { file: file.to_owned(), why, command })
-}
-
-fn results(replayed: &[Replayed], summaries: &[SweepSummary], folder: Option<&Path>) -> Results {
-    let mut problems: Vec<Finding> = replayed.iter().filter_map(again).collect();
-    let open = summaries.iter().filter(|summary| !summary.is_met());
-    problems.extend(open.map(|summary| finding(summary, folder)));
-    let undecided = problems.iter().filter(|problem| problem.is_undecided).count();
-    Results {
-        format: "partitura-test/1",
-        passed: replayed.len() + summaries.len() - problems.len(),
-        failed: problems.len() - undecided,
-        undecided,
-        problems,
-    }
-}
-
-fn again(replayed: &Replayed) -> Option<Finding> {
-    let Replayed { file, why, command } = replayed.clone();
-    Some(Finding { name: file, why: vec![why?], command, is_undecided: false })
-}
-
-fn finding(summary: &SweepSummary, folder: Option<&Path>) -> Finding {
-    let first = summary.violated.iter().find(|violated| !violated.expected);
-    let file = first.and_then(|violated| Some(folder?.join(violated.failure.as_ref()?)));
-    let own = first.map(|violated| violated.command.clone());
-    let panicked = summary.panicked.as_ref().map(|panicked| panicked.command.clone());
-    let whole = || {
-        let seeds = format!("--seeds {}..{}", summary.seeds.from, summary.seeds.to);
-        let changes = summary.changes.join(" ");
-        format!("partitura sweep {} {seeds} {changes}", summary.scenario).trim_end().to_owned()
-    };
-    let replay = file
-        .map(|file| format!("partitura replay {}", command::quoted(&file.display().to_string())));
-    Finding {
-        name: summary.label(),
-        why: summary.unmet.clone(),
-        command: replay.or(own).or(panicked).unwrap_or_else(whole),
-        is_undecided: summary.expectation == "undecided",
-    }
-}
-
-fn text(results: &Results, summaries: &[SweepSummary], time: std::time::Duration) -> String {
-    let mut out = String::new();
-    for Finding { name, why, command, is_undecided } in &results.problems {
-        let sign = if *is_undecided { '?' } else { '✕' };
-        let _infallible = writeln!(out, "{sign} {name}: {}\n    {command}", why.join("; "));
-    }
-    let seeds: u64 = summaries.iter().map(|summary| summary.seeds.run).sum();
-    let Results { passed, failed, undecided, .. } = results;
-    let undecided = if *undecided > 0 { format!(", {undecided} undecided") } else { String::new() };
-    let _infallible = writeln!(
-        out,
-        "{passed} passed, {failed} failed{undecided}: {seeds} seeds in {}.{} s",
-        time.as_secs(),
-        time.subsec_millis() / 100
-    );
-    let mut slowest: Vec<&SweepSummary> = summaries.iter().collect();
-    slowest.sort_by_key(|summary| std::cmp::Reverse(summary.timing.wall_s));
-    let slowest = slowest.iter().take(SLOWEST);
-    let slowest: Vec<String> =
-        slowest.map(|one| format!("{} {} s", one.scenario, one.timing.wall_s)).collect();
-    let _infallible = writeln!(out, "slowest: {}", slowest.join(", "));
-    out
 }
 
 impl TestArguments {

@@ -1,0 +1,107 @@
+//! One verdict for many sweeps: a line for each failure, and a closing line.
+
+use std::fmt::Write;
+
+use reports::sweep::{Replayed, SweepSummary};
+use serde::Serialize;
+
+use crate::cli::command;
+
+/// The number of scenarios listed as the slowest.
+const SLOWEST: usize = 3;
+
+/// The result of all tests.
+#[derive(Debug, Serialize)]
+pub(super) struct Verdict {
+    format: &'static str,
+    passed: usize,
+    failed: usize,
+    undecided: usize,
+    /// Parts of sweeps without a failure whose expectation depends on the other shards.
+    awaiting_merge: usize,
+    seeds: u64,
+    /// One entry for each failed or undecided test.
+    problems: Vec<Finding>,
+    #[serde(skip)]
+    slowest: Vec<String>,
+}
+
+/// A failed or undecided test.
+#[derive(Debug, Serialize)]
+struct Finding {
+    name: String,
+    why: Vec<String>,
+    command: String,
+    is_undecided: bool,
+}
+
+impl Verdict {
+    /// The paths of failure files in the summaries start at the current directory.
+    pub(super) fn of(replayed: &[Replayed], summaries: &[SweepSummary]) -> Self {
+        let awaits_merge = |it: &&SweepSummary| {
+            it.whole.is_some() && it.unmet.is_empty() && it.seeds.run == it.seeds.to - it.seeds.from
+        };
+        let (awaiting, open): (Vec<_>, Vec<_>) =
+            summaries.iter().filter(|summary| !summary.is_met()).partition(awaits_merge);
+        let mut problems: Vec<Finding> = replayed.iter().filter_map(Finding::of_replay).collect();
+        problems.extend(open.into_iter().map(Finding::of_sweep));
+        let undecided = problems.iter().filter(|problem| problem.is_undecided).count();
+        let mut slowest: Vec<&SweepSummary> = summaries.iter().collect();
+        slowest.sort_by_key(|summary| std::cmp::Reverse(summary.timing.wall_s));
+        let slowest = slowest.iter().take(SLOWEST);
+        Self {
+            format: "partitura-test/1",
+            passed: replayed.len() + summaries.len() - problems.len() - awaiting.len(),
+            failed: problems.len() - undecided,
+            undecided,
+            awaiting_merge: awaiting.len(),
+            seeds: summaries.iter().map(|summary| summary.seeds.run).sum(),
+            problems,
+            slowest: slowest.map(|it| format!("{} {} s", it.scenario, it.timing.wall_s)).collect(),
+        }
+    }
+
+    pub(super) fn text(&self) -> String {
+        let mut out = String::new();
+        for Finding { name, why, command, is_undecided } in &self.problems {
+            let sign = if *is_undecided { '?' } else { '✕' };
+            let _infallible = writeln!(out, "{sign} {name}: {}\n    {command}", why.join("; "));
+        }
+        let _infallible =
+            writeln!(out, "{} runs; slowest: {}", self.seeds, self.slowest.join(", "));
+        let _infallible = write!(out, "{} passed, {} failed", self.passed, self.failed);
+        let others = [(self.undecided, "undecided"), (self.awaiting_merge, "decided by `merge`")];
+        for (n, word) in others.into_iter().filter(|(n, _)| *n > 0) {
+            let _infallible = write!(out, ", {n} {word}");
+        }
+        out + "\n"
+    }
+}
+
+impl Finding {
+    fn of_replay(replayed: &Replayed) -> Option<Self> {
+        let Replayed { file, why, command } = replayed.clone();
+        Some(Self { name: file, why: vec![why?], command, is_undecided: false })
+    }
+
+    fn of_sweep(summary: &SweepSummary) -> Self {
+        let seeds = summary.seeds;
+        let first = summary.violated.iter().find(|violated| !violated.expected);
+        let violated = first.map(|violated| match &violated.failure {
+            Some(file) => format!("partitura replay {}", command::quoted(file)),
+            None => violated.command.clone(),
+        });
+        let panicked = summary.panicked.as_ref().map(|panicked| panicked.command.clone());
+        let mut why = summary.unmet.clone();
+        if why.is_empty() {
+            let all = seeds.to - seeds.from;
+            why.push(format!("the time limit was reached after {} of {all} seeds", seeds.run));
+        }
+        Self {
+            name: summary.label(),
+            why,
+            command: violated.or(panicked).unwrap_or_else(|| summary.sweep_command()),
+            is_undecided: summary.expectation == "undecided",
+        }
+    }
+}

@@ -1,0 +1,39 @@
+//! The settings of a failing run that its file states, and the runs with defaults in their place.
+
+use serde_json::Value;
+
+/// The objects with settings: the JSON pointer, and the prefix of their names for `--set`.
+const GROUPS: [(&str, &str); 3] =
+    [("/systems/0/config", "config"), ("/network", "network"), ("/disk", "disk")];
+
+/// Each setting with its group, name and value.
+fn stated(run: &Value) -> impl Iterator<Item = ((&'static str, &'static str), &String, &Value)> {
+    GROUPS.into_iter().flat_map(|group| {
+        let fields = run.pointer(group.0).and_then(Value::as_object).into_iter().flatten();
+        fields.map(move |(name, value)| (group, name, value))
+    })
+}
+
+/// The settings as for `--set`: `config.compact_after=1`.
+pub(super) fn in_words(run: &Value) -> Vec<String> {
+    let words = stated(run).map(|((_, prefix), name, value)| {
+        let value = value.as_str().map_or_else(|| value.to_string(), str::to_owned);
+        format!("{prefix}.{name}={value}")
+    });
+    words.collect()
+}
+
+/// The runs in which one setting has its default.
+pub(super) fn without_each(run: &Value) -> Vec<Value> {
+    let without = |pointer: &str, name: &str| {
+        let mut run = run.clone();
+        let fields = run.pointer_mut(pointer)?.as_object_mut()?;
+        fields.remove(name);
+        if fields.is_empty() {
+            let (parent, group) = pointer.rsplit_once('/')?;
+            run.pointer_mut(parent)?.as_object_mut()?.remove(group);
+        }
+        Some(run)
+    };
+    stated(run).filter_map(|((pointer, _), name, _)| without(pointer, name)).collect()
+}
