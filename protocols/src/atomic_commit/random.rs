@@ -56,7 +56,8 @@ const fn with(own: &[Setting; 7]) -> [Setting; 17] {
 /// What the settings may violate.
 pub(super) fn exemptions(config: &Config) -> Vec<Exemption> {
     let exempt = |invariant| move |reason| Exemption { invariant, reason };
-    let blocks = exempt("non-blocking")("participants in doubt wait while faults last");
+    let blocks =
+        exempt("non-blocking")("participants in doubt wait while faults last (Skeen 1982)");
     match (config.phases, config.variant) {
         (Phases::Two, _) => Vec::new(),
         (Phases::Three, Variant::Quorum) => vec![blocks],

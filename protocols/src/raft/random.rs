@@ -43,19 +43,19 @@ pub(super) const COMMANDS: &[&str] = &[
 /// The invariants of reads.
 const OF_READS: [&str; 2] = ["no-stale-reads", "linearizability"];
 
+/// The largest difference between the rates of two clocks with random drift.
+const DRIFT_PERCENT: u32 = 23;
+
 /// What the settings may violate.
 pub(super) fn exemptions(config: &RaftConfig, faults: &[&str]) -> Vec<Exemption> {
     of_reads(config, faults).into_iter().chain(of_slow_leaders(config, faults)).collect()
 }
 
 fn of_reads(config: &RaftConfig, faults: &[&str]) -> Vec<Exemption> {
-    let ends_lease = ["clock-drift", "pause", "slow-cpu"];
+    let drifts = faults.contains(&"clock-drift") && config.lease_drift_percent < DRIFT_PERCENT;
     let reason = match config.reads {
-        Reads::Local => "a local read can be stale",
-        Reads::Lease if faults.iter().any(|kind| ends_lease.contains(kind)) => {
-            "a lease requires clocks with nearly the same rate and processes without pauses \
-             (dissertation 6.4.1)"
-        }
+        Reads::Local => "a local read can be stale (dissertation 6.4)",
+        Reads::Lease if drifts => "clocks drift by more than the lease allows (dissertation 6.4.1)",
         Reads::Lease | Reads::ReadIndex | Reads::Log => return Vec::new(),
     };
     OF_READS.map(|invariant| Exemption { invariant, reason }).to_vec()
@@ -66,6 +66,6 @@ fn of_slow_leaders(config: &RaftConfig, faults: &[&str]) -> Option<Exemption> {
     let is_slow = faults.iter().any(|kind| ["pause", "slow-cpu"].contains(kind));
     (config.check_quorum && is_slow).then_some(Exemption {
         invariant: "isolated-leader-steps-down",
-        reason: "a process without CPU time cannot step down",
+        reason: "a process without CPU time cannot step down (dissertation 6.2)",
     })
 }

@@ -219,6 +219,11 @@ fn split_variant(argument: &str) -> (&str, Option<&str>) {
 }
 
 pub(crate) fn read(path: &str) -> Result<String, Problem> {
+    read_at_most(path, BYTES_MAX)
+}
+
+/// Reads a text file of at most `most` bytes.
+pub(crate) fn read_at_most(path: &str, most: usize) -> Result<String, Problem> {
     let problem = |what: String| Problem { origin: Some(path.to_owned()), ..Problem::new(what) };
     let about = std::fs::metadata(path).map_err(|error| problem(io_words(&error)))?;
     if about.is_dir() {
@@ -228,17 +233,17 @@ pub(crate) fn read(path: &str) -> Result<String, Problem> {
         let hint = "use `/dev/stdin` to read from a pipe".to_owned();
         return Err(problem("this is a named pipe, not a file".to_owned()).hint(hint));
     }
-    if usize::try_from(about.len()).is_ok_and(|bytes| bytes > BYTES_MAX) {
-        let what = format!("a file can have at most {BYTES_MAX} bytes; found {}", about.len());
+    if usize::try_from(about.len()).is_ok_and(|bytes| bytes > most) {
+        let what = format!("a file can have at most {most} bytes; found {}", about.len());
         return Err(problem(what));
     }
     // The length of a pipe or a device is unknown, and it may be endless.
-    let limit = u64::try_from(BYTES_MAX).unwrap_or(u64::MAX).saturating_add(1);
+    let limit = u64::try_from(most).unwrap_or(u64::MAX).saturating_add(1);
     let mut bytes = Vec::new();
     let file = std::fs::File::open(path).map_err(|error| problem(io_words(&error)))?;
     file.take(limit).read_to_end(&mut bytes).map_err(|error| problem(io_words(&error)))?;
-    if bytes.len() > BYTES_MAX {
-        return Err(problem(format!("a file can have at most {BYTES_MAX} bytes")));
+    if bytes.len() > most {
+        return Err(problem(format!("a file can have at most {most} bytes")));
     }
     String::from_utf8(bytes).map_err(|_| problem("this file is not UTF-8 text".to_owned()))
 }

@@ -4,14 +4,15 @@
 mod balance;
 mod decisions;
 mod doubts;
+mod history;
 mod votes;
 
 pub use balance::TotalBalance;
 pub use decisions::{Agreement, Integrity, NoUnilateralDecision};
 pub use doubts::{NonBlocking, StrictTwoPhaseLocking, Termination};
+pub use history::LinearizableTransactions;
 pub use votes::{AbortValidity, CommitValidity};
 
-use history_checkers::Model;
 use sim_engine::{Effect, EventId, Invariant, InvariantInfo, InvariantKind, Look, NodeId};
 
 use super::CommitNode;
@@ -20,7 +21,7 @@ use crate::atomic_commit::facts::Fact;
 use crate::atomic_commit::message::Message;
 use crate::atomic_commit::participant::Participant;
 use crate::atomic_commit::state::Txn;
-use crate::kit::{LINEARIZABILITY, LinearizableHistory};
+use crate::kit::LINEARIZABILITY;
 
 const fn info(name: &'static str, short: &'static str, statement: &'static str) -> InvariantInfo {
     InvariantInfo { name, kind: InvariantKind::Safety, statement, short }
@@ -109,8 +110,7 @@ pub(super) fn of(phases: Phases) -> Vec<Box<dyn Invariant<CommitNode>>> {
         Box::<StrictTwoPhaseLocking>::default(),
         Box::<TotalBalance>::default(),
         Box::<NonBlocking>::default(),
-        // Strict serializability: locks are held to the decision, and reads wait for them.
-        Box::new(LinearizableHistory::new(Model::Bank, &[])),
+        Box::<LinearizableTransactions>::default(),
     ];
     if phases == Phases::Two {
         all.push(Box::<NoUnilateralDecision>::default());

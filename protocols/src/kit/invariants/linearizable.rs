@@ -36,22 +36,14 @@ impl LinearizableHistory {
     pub const fn new(model: Model, refusals: &'static [&'static str]) -> Self {
         Self { model, refusals, answered: 0, is_undecided: false }
     }
-}
 
-impl<N: Node> Invariant<N> for LinearizableHistory {
-    fn name(&self) -> &'static str {
-        LINEARIZABILITY.name
-    }
-
-    fn reads(&self, _: &N::Config) -> Reads {
-        Reads::NOTHING
-    }
-
-    fn look(&mut self, _look: &Look<'_, N>) -> Result<(), Violation> {
-        Ok(())
-    }
-
-    fn at_end(&mut self, end: &End<'_, N>) -> Result<(), Violation> {
+    /// Checks the history of a run. `guess` is that history with outcomes in place of unknown ones:
+    /// if it is linearizable, so is the history. A wrong guess costs only time.
+    pub fn judge<N: Node>(
+        &mut self,
+        end: &End<'_, N>,
+        guess: Option<&History>,
+    ) -> Result<(), Violation> {
         let mut history = client_history(end.history, self.refusals);
         for (id, node_spec) in end.node_list().iter() {
             history.name_process(u64::from(id.number()), node_spec.name.clone());
@@ -59,6 +51,9 @@ impl<N: Node> Invariant<N> for LinearizableHistory {
         let answered = |answer| matches!(answer, Answer::Ok(_) | Answer::Refused);
         let answers = history.operations.iter().map(|operation| operation.answer);
         self.answered = u64::try_from(answers.filter(|a| answered(*a)).count()).unwrap_or(0);
+        if guess.is_some_and(|guess| self.is_legal(guess)) {
+            return Ok(());
+        }
         let mut check = match Linearizability::new(self.model, &history) {
             Ok(check) => check,
             Err(unsupported) => {
@@ -76,6 +71,30 @@ impl<N: Node> Invariant<N> for LinearizableHistory {
                 |finding| violation(&history, end.history, &finding),
             )),
         }
+    }
+
+    fn is_legal(&self, history: &History) -> bool {
+        let history = client_history(history, self.refusals);
+        Linearizability::new(self.model, &history)
+            .is_ok_and(|mut check| matches!(check.advance(STEPS), Verdict::Legal))
+    }
+}
+
+impl<N: Node> Invariant<N> for LinearizableHistory {
+    fn name(&self) -> &'static str {
+        LINEARIZABILITY.name
+    }
+
+    fn reads(&self, _: &N::Config) -> Reads {
+        Reads::NOTHING
+    }
+
+    fn look(&mut self, _look: &Look<'_, N>) -> Result<(), Violation> {
+        Ok(())
+    }
+
+    fn at_end(&mut self, end: &End<'_, N>) -> Result<(), Violation> {
+        self.judge(end, None)
     }
 
     fn exercised(&self) -> u64 {

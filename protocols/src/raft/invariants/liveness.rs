@@ -3,13 +3,12 @@
 
 use std::sync::Arc;
 
-use sim_engine::{Duration, Invariant, Look, NodeId, NodeSpec, Phase, Reads, Recovery, Violation};
+use sim_engine::{Duration, Invariant, Look, NodeId, Phase, Reads, Recovery, Violation};
 
 use super::server;
 use crate::kit::{Recovers, RecoveryWatch, impairment, with_clients};
 use crate::raft::config::RaftConfig;
 use crate::raft::facts::Fact;
-use crate::raft::roles::RaftRole;
 use crate::raft::server::Role;
 use crate::raft::state::Membership;
 use crate::raft::{RaftNode, topics};
@@ -19,18 +18,15 @@ const ELECTIONS: u64 = 6;
 /// The tolerated message loss per million.
 const LOSS_MAX: u32 = 50_000;
 
-/// The configuration, if all of its running members have it and it is not joint.
+/// The configuration of the most up-to-date log, if it is not joint. Other servers may lag.
 pub(super) fn settled_members(recovery: &Recovery<'_, RaftNode>) -> Option<Arc<Membership>> {
-    let latest = |id| match recovery.memory(id) {
-        Some(RaftNode::Server(server)) => Some(server.configs.latest()),
-        Some(RaftNode::Client(_)) | None => None,
-    };
-    let is_settled = |config: &(u64, Arc<Membership>)| {
-        let running: Vec<_> = config.1.all_nodes().into_iter().filter_map(latest).collect();
-        !config.1.is_joint() && running.iter().all(|other| *other == config)
-    };
-    let mut configs = recovery.node_list().ids().filter_map(latest);
-    configs.find(|config| is_settled(config)).map(|(_, members)| Arc::clone(members))
+    let servers = recovery.node_list().ids().filter_map(|id| match recovery.memory(id)? {
+        RaftNode::Server(server) => Some(server),
+        RaftNode::Client(_) => None,
+    });
+    let newest = servers.max_by_key(|it| (it.durable.log.last_term(), it.durable.log.last_index()));
+    let (_, members) = newest?.configs.latest();
+    (!members.is_joint()).then(|| Arc::clone(members))
 }
 
 /// Raft requires a majority of voters that run with working disks and are connected in both
@@ -53,11 +49,11 @@ impl Recovers for RaftNode {
 
 /// A removed server that can disrupt elections.
 fn removed(recovery: &Recovery<'_, RaftNode>, members: &Membership) -> Option<String> {
-    let is_removed = |(id, node_spec): &(NodeId, &NodeSpec<RaftRole>)| {
-        let was_voter = matches!(node_spec.role, RaftRole::Server {});
-        was_voter && !members.is_voter(*id) && recovery.is_up(*id)
+    let is_removed = |id: &NodeId| match recovery.memory(*id) {
+        Some(RaftNode::Server(server)) => server.members.is_voter(*id) && !members.is_voter(*id),
+        Some(RaftNode::Client(_)) | None => false,
     };
-    let (id, _) = recovery.node_list().iter().find(is_removed)?;
+    let id = recovery.node_list().ids().find(is_removed)?;
     let name = recovery.node_list().name(id);
     (!recovery.config().check_quorum)
         .then(|| format!("{name} is removed and can disrupt elections without CheckQuorum"))

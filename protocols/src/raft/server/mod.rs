@@ -161,9 +161,10 @@ impl Server {
             // After a failed sync the persistent state is unknown: the server exits and reads it
             // again when it restarts.
             Event::DiskFailed if !cx.mutant(WRITES_AFTER_FAILURE) => out.halt(),
-            Event::DiskFailed => {}
-            // Only clients receive these events.
-            Event::Timer(Alarm::Retry | Alarm::GiveUp) | Event::Command { .. } => {}
+            // Only clients receive these timers and commands.
+            Event::DiskFailed
+            | Event::Timer(Alarm::Retry | Alarm::GiveUp)
+            | Event::Command { .. } => {}
             Event::Admin(admin) => self.on_admin(cx, &admin, out),
         }
         if cx.config().profile == Profile::Etcd {

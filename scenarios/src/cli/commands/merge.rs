@@ -5,13 +5,16 @@ use std::path::{Path, PathBuf};
 use reports::sweep::{FORMAT, SweepSummary, append};
 use serde_json::Value;
 
-use crate::check::read;
+use crate::check::read_at_most;
 use crate::cli::answer::{Answer, io_problem};
 use crate::cli::args::MergeArguments;
 use crate::cli::commands::summaries::{Printing, add_files, code, printed};
 use crate::cli::files;
 use crate::document::Problem;
 use crate::sweep::{Extent, judge_sweep};
+
+/// The summary of a whole suite has several megabytes.
+const BYTES_MAX: usize = 64 << 20;
 
 pub(crate) fn answer(arguments: &MergeArguments) -> Result<Answer, Problem> {
     let printing = Printing::new(arguments.format, arguments.junit.as_deref())?;
@@ -34,7 +37,7 @@ pub(crate) fn answer(arguments: &MergeArguments) -> Result<Answer, Problem> {
 /// The summaries in a file: one, or a list.
 fn summaries(file: &str) -> Result<Vec<SweepSummary>, Problem> {
     let problem = |what: String| Problem { origin: Some(file.to_owned()), ..Problem::new(what) };
-    let value: Value = serde_json::from_str(&read(file)?)
+    let value: Value = serde_json::from_str(&read_at_most(file, BYTES_MAX)?)
         .map_err(|error| problem(format!("not JSON: {error}")))?;
     let list = value.as_array().cloned().unwrap_or_else(|| vec![value]);
     let summary = |value: Value| match value["format"].as_str() {

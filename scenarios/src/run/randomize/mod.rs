@@ -187,16 +187,18 @@ impl Draw<'_> {
     fn recovery(&mut self) {
         let (until, duration) = (self.chaos.until, self.scenario.file.duration);
         let rest = Duration::nanos(duration.as_nanos().saturating_sub(until.as_nanos()));
-        if rest > Duration::ZERO && self.is(50) {
-            self.change("chaos.within", json!(rest.times(3)));
-            self.change("duration", json!(until + rest.times(3) + Duration::millis(100)));
+        let factor = if self.is(50) { 3 } else { 1 };
+        if rest > Duration::ZERO && (factor > 1 || self.chaos.within.is_none()) {
+            self.change("chaos.within", json!(rest.times(factor)));
+            self.change("duration", json!(until + rest.times(factor) + Duration::millis(100)));
         }
     }
 
     /// Up to four commands, and aimed faults, after the steps of the file.
     fn steps(&mut self, servers: &[String], aims: bool) {
         let count = if self.is(50) { self.rng.between(1, 4) } else { 0 };
-        let mut drawn: Vec<Value> = (0..count).filter_map(|_| self.command(servers)).collect();
+        let mut drawn: Vec<Value> =
+            (0..count).filter_map(|_| self.repeated_command(servers)).collect();
         if aims {
             drawn.extend(self.aimed_faults(servers));
         }

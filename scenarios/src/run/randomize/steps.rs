@@ -7,10 +7,20 @@ use serde_json::{Value, json};
 use super::Draw;
 
 /// The kinds of faults that a protocol must survive for aimed faults.
-pub(super) const AIMED: [&str; 3] = ["cut", "reorder", "crash-in-step"];
+pub(super) const AIMED: [&str; 4] = ["cut", "reorder", "kill-process", "crash-in-step"];
 
 /// The largest number of aimed faults in a run.
-const EPISODES_MAX: u64 = 12;
+const EPISODES_MAX: u64 = 8;
+
+/// The optional parts of episodes.
+struct Parts {
+    /// The kinds of messages that are held until just before the cut.
+    late: Vec<&'static str>,
+    /// The followers restart when the cut begins.
+    restarts: bool,
+    /// The target crashes in the middle of a step after the cut has healed.
+    crashes: bool,
+}
 
 fn millis(n: u64) -> String {
     format!("{n}ms")
@@ -32,64 +42,88 @@ impl Draw<'_> {
         (self.chaos.from.as_nanos() / 1_000_000, self.chaos.until.as_nanos() / 1_000_000)
     }
 
-    /// A command that is repeated while faults last. `None` if the protocol has no commands.
-    pub(super) fn command(&mut self, servers: &[String]) -> Option<Value> {
+    /// A command for `node`; `None` if the protocol has no commands.
+    fn command(&mut self, node: &str, servers: &[String]) -> Option<Value> {
         let mut text = (*self.pick(self.entry.commands)?).to_owned();
         while text.contains("{server}") {
             text = text.replacen("{server}", self.pick(servers)?, 1);
         }
         let command: Value = serde_json::from_str(&text).ok()?;
+        Some(json!({ "admin": { "node": node, "command": command } }))
+    }
+
+    /// A command that is repeated while faults last.
+    pub(super) fn repeated_command(&mut self, servers: &[String]) -> Option<Value> {
+        let command = self.command("server", servers)?;
         let (from, until) = self.window();
         let at = self.rng.between(from, from.midpoint(until));
         let times = self.rng.between(2, 8);
         let every = self.rng.between(1, ((until - at) / times).max(1));
-        let mut step = step(at, &json!({ "admin": { "node": "server", "command": command } }));
+        let mut step = step(at, &command);
         step["repeat"] = json!({ "every": millis(every), "times": times });
         Some(step)
     }
 
-    /// Episodes of equal length. In each, some messages are held; they arrive just when a server is
-    /// cut off, and that server crashes in the middle of a step after it is connected again.
+    /// Episodes of equal length. Each seed selects the parts that its episodes have.
     pub(super) fn aimed_faults(&mut self, servers: &[String]) -> Vec<Value> {
         let (from, until) = self.window();
         let episodes = self.rng.between(3, EPISODES_MAX);
         let length = (until - from) / episodes;
-        if length < 10 {
+        if length < 100 {
             return Vec::new();
         }
         let mut late = self.entry.messages.to_vec();
-        late.retain(|_| self.is(20));
-        let (cuts, crashes) = (self.is(75), self.is(50));
+        let percent = if self.is(67) { 25 } else { 0 };
+        late.retain(|_| self.is(percent));
+        let parts = Parts { late, restarts: self.is(25), crashes: self.is(67) };
+        (0..episodes)
+            .flat_map(|n| self.episode(from + n * length, length, &parts, servers))
+            .collect()
+    }
+
+    /// A server, usually the leader, is cut off and receives a command meanwhile.
+    fn episode(
+        &mut self,
+        begin: u64,
+        length: u64,
+        parts: &Parts,
+        servers: &[String],
+    ) -> Vec<Value> {
+        let released = begin + self.rng.between(1, length * 2 / 5);
+        let cut = released + self.rng.between(0, 5);
+        let lasts = self.rng.between(length / 10, length / 2);
         let mut steps = Vec::new();
-        for begin in (0..episodes).map(|n| from + n * length) {
-            let cut_at = begin + self.rng.between(1, length / 2);
-            let healed_at = cut_at + self.rng.between(1, length * 2 / 5);
-            let end = begin + length - 1;
-            for kind in &late {
-                let count = self.rng.between(1, 3);
-                steps.push(step(begin, &json!({ "hold": { "kind": kind, "count": count } })));
-                steps.push(step(cut_at, &json!({ "release": { "kind": kind } })));
-            }
-            let target = self.pick(servers).filter(|_| self.is(33));
-            let target = target.map_or("leader", String::as_str);
-            let bind = json!({ "target": target });
-            steps.push(json!({ "at": millis(cut_at), "may_miss": true, "bind": bind }));
-            if cuts {
-                let cut = json!({ "from": servers, "to": "target", "both": self.is(75) });
-                steps.push(lasting(cut_at, healed_at - cut_at, &json!({ "cut": cut })));
-            }
-            if crashes && healed_at < end {
-                let faults = self.crash_in_step().into_iter();
-                steps.extend(faults.map(|fault| lasting(healed_at, end - healed_at, &fault)));
-            }
+        for kind in &parts.late {
+            let count = self.rng.between(1, 3);
+            steps.push(step(begin, &json!({ "hold": { "kind": kind, "count": count } })));
+            steps.push(step(released, &json!({ "release": { "kind": kind } })));
+        }
+        let target = self.pick(servers).filter(|_| self.is(25)).map_or("leader", String::as_str);
+        steps.push(json!({ "at": millis(cut), "may_miss": true, "bind": { "target": target } }));
+        let action = if self.is(33) {
+            json!({ "cut": { "from": ["target", "client"], "to": "rest", "both": true } })
+        } else {
+            json!({ "cut": { "from": servers, "to": "target", "both": self.is(50) } })
+        };
+        steps.push(lasting(cut, lasts, &action));
+        if parts.restarts {
+            let crash = json!({ "crash": { "node": "followers", "of": "process" } });
+            steps.push(lasting(cut, self.rng.between(1, 10), &crash));
+        }
+        if let Some(command) = self.command("target", servers).filter(|_| self.is(50)) {
+            steps.push(step(cut + self.rng.between(1, lasts / 2), &command));
+        }
+        if parts.crashes {
+            let (healed, end) = (cut + lasts, begin + length - 1);
+            steps.extend(self.crash_in_step().iter().map(|it| lasting(healed, end - healed, it)));
         }
         steps
     }
 
     /// A crash of the target while it handles a kind of message, which can tear its last write.
     fn crash_in_step(&mut self) -> Vec<Value> {
-        let of = if self.is(50) { "process" } else { "machine" };
-        let (on, after) = (self.pick(self.entry.messages), self.rng.between(1, 2));
+        let of = if self.is(67) { "process" } else { "machine" };
+        let (on, after) = (self.pick(self.entry.messages), if self.is(75) { 1 } else { 2 });
         let crash = json!({ "node": "target", "of": of, "on": on, "after": after });
         let tears = of == "machine" && self.entry.survives.contains(&"torn-write") && self.is(50);
         let tear = tears.then(|| json!({ "torn-write": { "node": "target" } }));
