@@ -59,8 +59,8 @@ pub use protocol::node::{
 };
 pub use protocol::{
     EdgeBy, Exemption, InvariantInfo, InvariantKind, MutantClass, MutantInfo, Protocol, Recorded,
-    RecordedEdge, RecordedOption, Replay, SURVIVED, Scale, Setting, SetupError, SetupPart,
-    embedding as embed,
+    RecordedEdge, RecordedNode, RecordedOption, Replay, SURVIVED, Scale, Setting, SetupError,
+    SetupPart, embedding as embed,
 };
 pub use rate::PerMillion;
 pub use rng::{Rng, RngPurpose};

@@ -56,19 +56,32 @@ pub enum Admin {
         Command,
     ),
     /// `SET` for several keys: `count` times, with a number added to the key if there are several.
-    Set {
-        /// The key, or the beginning of the keys.
+    Set(Series),
+    /// Report the role, and the number of keys of a series.
+    Inspect {
+        /// The beginning of the keys.
         key: Key,
-        /// The number of keys.
-        #[serde(default = "one")]
-        count: u32,
-        /// The length of each value in bytes.
-        #[serde(default)]
-        value_bytes: u32,
-        /// Write one of this many keys instead, chosen at random.
-        #[serde(default)]
-        one_of: u64,
     },
+}
+
+/// Writes to keys with the same beginning.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct Series {
+    /// The key, or the beginning of the keys.
+    pub key: Key,
+    /// The number of keys.
+    #[serde(default = "one")]
+    pub count: u32,
+    /// The length of each value in bytes.
+    #[serde(default)]
+    pub value_bytes: u32,
+    /// Write one of this many keys instead, chosen at random.
+    #[serde(default)]
+    pub one_of: u64,
+    /// Write the next key instead, with its number as the value: `SET w0 0`, then `SET w1 1`.
+    #[serde(default)]
+    pub next: bool,
 }
 
 /// A command that only Sentinels execute.
@@ -117,8 +130,11 @@ impl fmt::Display for Admin {
             Self::KillReplicas {} => f.write_str("CLIENT KILL TYPE replica"),
             Self::Shutdown { save: true } => f.write_str("SHUTDOWN SAVE"),
             Self::Shutdown { save: false } => f.write_str("SHUTDOWN NOSAVE"),
-            Self::Set { key, count: 1, .. } => write!(f, "SET {key}"),
-            Self::Set { key, count, .. } => write!(f, "SET {key}0..{}", count.saturating_sub(1)),
+            Self::Inspect { key } => write!(f, "KEYS {key}*"),
+            Self::Set(Series { key, count: 1, .. }) => write!(f, "SET {key}"),
+            Self::Set(Series { key, count, .. }) => {
+                write!(f, "SET {key}0..{}", count.saturating_sub(1))
+            }
         }
     }
 }

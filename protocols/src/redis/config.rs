@@ -88,6 +88,9 @@ pub struct SentinelConfig {
     pub failover_timeout: Duration,
     /// The number of replicas that synchronize with the new master at the same time.
     pub parallel_syncs: u32,
+    /// `master-reboot-down-after-period`: time without a `PONG` after which a master that has
+    /// restarted is considered down, also while it replies `LOADING`; 0 disables this.
+    pub master_reboot_down_after: Duration,
 }
 
 impl Default for SentinelConfig {
@@ -97,6 +100,7 @@ impl Default for SentinelConfig {
             down_after: Duration::secs(30),
             failover_timeout: Duration::secs(180),
             parallel_syncs: 1,
+            master_reboot_down_after: Duration::ZERO,
         }
     }
 }

@@ -146,6 +146,16 @@ pub enum SentinelEvent {
         /// The epoch.
         epoch: u64,
     },
+    /// The vote of another Sentinel has reached a candidate.
+    #[fact(weight = 5, topics = Topics::OTHER)]
+    VoteReply {
+        /// The voter.
+        from: NodeId,
+        /// The candidate that it voted for.
+        leader: NodeId,
+        /// The epoch.
+        epoch: u64,
+    },
     /// The Sentinel may execute the failover.
     #[fact(
         name = "+elected-leader",
@@ -336,7 +346,7 @@ pub enum SentinelEvent {
         weight = 70,
         caption = "{node} replies to `{command}`: {reply}",
         topics = Topics::OTHER,
-        details = text(&format!("{command} => {reply:?}"))
+        details = reply_details(command, reply)
     )]
     Reply {
         /// The command.
@@ -348,6 +358,12 @@ pub enum SentinelEvent {
 
 fn text(text: &str) -> Vec<(&'static str, Detail)> {
     vec![("", Detail::Text(text.to_owned()))]
+}
+
+/// The command, and the reply as JSON.
+fn reply_details(command: &str, reply: &str) -> Vec<(&'static str, Detail)> {
+    let quote = if reply.parse::<u64>().is_ok() { "" } else { "\"" };
+    text(&format!("{command} => {quote}{reply}{quote}"))
 }
 
 fn number(number: u64) -> Vec<(&'static str, Detail)> {

@@ -122,7 +122,7 @@ pub enum Fact {
     FullResync {
         /// The replica.
         to: NodeId,
-        /// The reason: `requested`, `id-mismatch`, `second-offset` or `not-in-backlog`.
+        /// The reason: `requested`, `id-mismatch`, `beyond-second-offset` or `not-in-backlog`.
         reason: &'static str,
         /// The reason as a part of a sentence.
         #[fact(hidden)]
@@ -271,6 +271,26 @@ pub enum Fact {
     Reply {
         /// The command and the reply: `SET x 1 => "OK"`.
         text: String,
+    },
+    /// The result of an administrator's series of writes.
+    #[fact(weight = 1, topics = Topics::OTHER)]
+    ClientReply {
+        /// The beginning of the keys.
+        series: String,
+        /// The number of acknowledged writes.
+        acked: u64,
+        /// The last reply.
+        reply: String,
+    },
+    /// The result of an inspection.
+    #[fact(weight = 1, topics = Topics::OTHER)]
+    State {
+        /// The beginning of the counted keys.
+        series: String,
+        /// Their number at a master; 0 at a replica.
+        serves: u64,
+        /// `master`, or `replica of redis1, link up`.
+        role: String,
     },
     /// A server did not execute the command of an administrator.
     #[fact(

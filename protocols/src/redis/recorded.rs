@@ -1,7 +1,7 @@
 //! The comparison with recordings of Redis 7.0.
 
 use sim_engine::EdgeBy::CauseNames;
-use sim_engine::{EdgeBy, Recorded, RecordedEdge, RecordedOption, Replay, Scale};
+use sim_engine::{EdgeBy, Recorded, RecordedEdge, RecordedNode, RecordedOption, Replay, Scale};
 
 /// Recordings of masters and replicas without Sentinel and Cluster.
 pub(super) const REPLICATION: Recorded = Recorded {
@@ -17,6 +17,13 @@ pub(super) const REPLICATION: Recorded = Recorded {
         option("client-output-buffer-limit", Scale::Bytes, "replica_output_buffer_limit"),
         option("min-replicas-to-write", Scale::Same, "min_replicas_to_write"),
         option("min-replicas-max-lag", Scale::Seconds, "min_replicas_max_lag"),
+        option("repl-backlog-ttl", Scale::Seconds, "repl_backlog_ttl"),
+        option("replica-serve-stale-data", Scale::Same, "replica_serve_stale_data"),
+        option("quorum", Scale::Same, "sentinel.quorum"),
+        option("down-after-milliseconds", MILLIS, "sentinel.down_after"),
+        option("failover-timeout", MILLIS, "sentinel.failover_timeout"),
+        option("parallel-syncs", Scale::Same, "sentinel.parallel_syncs"),
+        option("master-reboot-down-after-period", MILLIS, "sentinel.master_reboot_down_after"),
     ],
     member: r#"{"server": {}}"#,
     client: "",
@@ -26,6 +33,8 @@ pub(super) const REPLICATION: Recorded = Recorded {
     commands: &[],
     kinds: &[
         "reply",
+        "client-reply",
+        "state",
         "ready",
         "promoted",
         "psync-request",
@@ -52,19 +61,29 @@ pub(super) const REPLICATION: Recorded = Recorded {
     leads: "promoted",
     epoch: "",
     cold_step: None,
-    replay: Some(Replay {
-        fits,
-        command,
-        details: &[
-            ("continue", "offset"),
-            ("continue", "bytes"),
-            ("full-resync", "reason"),
-            ("id-change", "second_offset"),
-            ("rdb-loaded", "keys"),
-            ("link-up", "after"),
-        ],
-    }),
+    replay: Some(REPLAY),
 };
+
+/// The set-up and the commands of all recordings of Redis.
+pub(super) const REPLAY: Replay = Replay {
+    fits,
+    role,
+    other_options: &["master-name", "replica-priority", "replicaof"],
+    disk_sync: ("100us", "400us"),
+    command,
+    inspect,
+    details: &[
+        ("continue", "offset"),
+        ("continue", "bytes"),
+        ("full-resync", "reason"),
+        ("id-change", "second_offset"),
+        ("rdb-loaded", "keys"),
+        ("link-up", "after"),
+    ],
+    is_verbatim: |_| false,
+};
+
+const MILLIS: Scale = Scale::Millis { percent: 100 };
 
 const fn option(option: &'static str, scale: Scale, setting: &'static str) -> RecordedOption {
     RecordedOption { option, setting, scale }
@@ -80,10 +99,27 @@ fn fits(roles: &[&str], options: &[&str]) -> bool {
         && !options.contains(&"cluster-node-timeout")
 }
 
+fn role(node: &RecordedNode<'_>) -> String {
+    if node.role == "sentinel" {
+        return r#"{"sentinel": {"discovers": true}}"#.to_owned();
+    }
+    let id = node.id.map_or_else(|| "null".to_owned(), |id| id.to_string());
+    let priority = node.options.get("replica-priority").map_or("100", String::as_str);
+    format!(r#"{{"server": {{"run_id": {id}, "replica_priority": {priority}}}}}"#)
+}
+
+fn inspect(words: &str) -> String {
+    format!(r#"{{"inspect": {{"key": "{}"}}}}"#, series(words).map_or("k", |(key, _)| key))
+}
+
 const BUFFER_LIMIT: &str = "CONFIG SET client-output-buffer-limit replica ";
 
 /// Converts a command of the driver, or a series such as `SET k0..k19, 100-byte values`.
 fn command(words: &str) -> Option<String> {
+    if let Some((key, which)) = series(words) {
+        let bytes = words.split(' ').find_map(|word| word.strip_suffix("-byte")).unwrap_or("0");
+        return Some(format!(r#"{{"set": {{"key": "{key}", "value_bytes": {bytes}, {which}}}}}"#));
+    }
     let text = words.split([';', '(']).next()?.trim();
     let json = match text {
         "REPLICAOF NO ONE" => r#"{"replicaof-no-one": {}}"#.to_owned(),
@@ -97,24 +133,32 @@ fn command(words: &str) -> Option<String> {
                 format!(r#"{{"output-buffer-limit": {{"limit": "{limit}"}}}}"#)
             } else if let Some(target) = text.strip_prefix("FAILOVER TO ") {
                 format!(r#"{{"failover": {{"to": "{target}"}}}}"#)
+            } else if let Some(rest) = text.strip_prefix("SENTINEL ") {
+                format!(r#"{{"sentinel": "{}"}}"#, rest.split(' ').next()?.to_lowercase())
             } else {
-                series(text).unwrap_or_else(|| format!(r#"{{"run": "{text}"}}"#))
+                format!(r#"{{"run": "{text}"}}"#)
             }
         }
     };
     Some(json)
 }
 
-/// Converts `SET k0..k19, 100-byte values`, or `SET s<i mod 200>, 2000-byte values`.
-fn series(text: &str) -> Option<String> {
-    let (keys, rest) = text.strip_prefix("SET ")?.split_once(", ")?;
-    let bytes = rest.split_once("-byte")?.0;
-    let (key, which) = if let Some((key, n)) = keys.split_once("<i mod ") {
-        (key, format!(r#""one_of": {}"#, n.trim_end_matches('>')))
-    } else {
-        let (key, last) = keys.split_once("0..")?;
-        let count = last.strip_prefix(key)?.parse::<u32>().ok()? + 1;
-        (key, format!(r#""count": {count}"#))
+/// Returns the beginning of the keys of a series, and the field that selects them: `SET k0..k19`,
+/// `SET s<i mod 200>`, `20 x (SET k<i> <i>)`, or `SET w<i>` for a write that is repeated.
+fn series(words: &str) -> Option<(&str, String)> {
+    let mut all = words.split([' ', ',', ';']);
+    let next = r#""next": true"#.to_owned();
+    let Some(keys) = all.find(|word| word.contains("0..") || word.contains("<i")) else {
+        return words.contains("pipelined").then_some(("w", next));
     };
-    Some(format!(r#"{{"set": {{"key": "{key}", "value_bytes": {bytes}, {which}}}}}"#))
+    if let Some((key, last)) = keys.split_once("0..") {
+        let count = last.strip_prefix(key)?.parse::<u32>().ok()?.checked_add(1)?;
+        return Some((key, format!(r#""count": {count}"#)));
+    }
+    let which = match (all.next(), words.split_once(" x (")) {
+        (Some("mod"), _) => format!(r#""one_of": {}"#, all.next()?.trim_end_matches('>')),
+        (_, Some((count, _))) => format!(r#""count": {count}"#),
+        _ => next,
+    };
+    Some((keys.split_once("<i")?.0, which))
 }

@@ -6,7 +6,7 @@ use super::micros::Micros;
 use super::observed::{Observed, Seen};
 
 /// How much later than its effect a cause may be logged: log times are whole milliseconds.
-const TOLERANCE: Micros = Micros::millis(2);
+pub(super) const TOLERANCE: Micros = Micros::millis(2);
 
 /// The first effect without a cause. Effects of epochs from before the recording are ignored.
 pub(super) fn violation(

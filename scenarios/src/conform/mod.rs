@@ -21,6 +21,7 @@ mod order;
 #[cfg(test)]
 mod own_tests;
 mod recording;
+mod replayed;
 mod results;
 mod scene;
 mod settings;

@@ -22,8 +22,12 @@ pub(super) struct Seen {
 }
 
 impl Seen {
-    /// The value of a detail: in `to=m1,m2 term=3`, `term` is `3`.
+    /// The value of a detail: in `to=m1,m2 term=3`, `term` is `3`. A number is the position of a
+    /// word, from 0.
     pub(super) fn detail(&self, name: &str) -> Option<&str> {
+        if let Ok(position) = name.parse() {
+            return self.details.split(' ').nth(position);
+        }
         let pairs = self.details.split(' ').filter_map(|pair| pair.split_once('='));
         pairs.into_iter().find(|(key, _)| *key == name).map(|(_, value)| value)
     }
@@ -99,6 +103,7 @@ impl Observed {
                 .map(|failed| failed.over(Micros::millis(1))),
             ..Self::default()
         }
+        .with_recorded_writes(recording)
     }
 
     /// The observations in a run.
@@ -129,7 +134,7 @@ impl Observed {
             let own: Vec<_> = all.iter().filter(|record| record.client == node_spec).collect();
             observed.note(requester, &own, all, &since);
         }
-        observed
+        observed.with_simulated_writes(stage.recording)
     }
 
     /// Adds the results of one client.

@@ -38,6 +38,8 @@ pub(crate) struct MemberFile {
     pub(crate) name: String,
     #[serde(default)]
     pub(crate) role: Option<String>,
+    #[serde(default)]
+    pub(crate) id: Value,
 }
 
 /// An action of the driver.
@@ -144,7 +146,8 @@ fn table(file: &RecordingFile) -> Result<(&'static str, &'static Recorded), Comp
             && table.replay.is_none_or(|replay| (replay.fits)(&roles, &options))
     };
     all().find(|(_, table)| fits(table)).ok_or_else(|| {
-        let known: Vec<&str> = all().map(|(_, table)| table.system).collect();
+        let mut known: Vec<&str> = all().map(|(_, table)| table.system).collect();
+        known.dedup();
         let what = format!("no protocol stands in for `{}` yet", file.system);
         let hint = format!("recordings of these systems can be compared: {}", quoted(&known));
         Complaint::new(&Path::root().key("system"), what).hint(hint)

@@ -6,6 +6,7 @@ use serde::Serialize;
 use sim_engine::Recorded;
 
 use super::observed::Observed;
+use super::replayed;
 
 /// The most simulated results in a line.
 const LISTED_MAX: usize = 12;
@@ -28,14 +29,7 @@ pub(super) fn results(recorded: &Observed, runs: &[Observed], table: &Recorded) 
         one_of("last to lead", recorded, runs, |seen| Some(leader(seen, table, true))),
     ];
     match table.replay {
-        Some(replay) => {
-            lines.extend(replay.details.iter().map(|(kind, detail)| {
-                one_of(&format!("{detail} of {kind}"), recorded, runs, |seen| {
-                    Some(details(seen, kind, detail))
-                })
-            }));
-            lines.push(one_of("replies", recorded, runs, |seen| Some(replies(seen))));
-        }
+        Some(replay) => lines.extend(replayed::results(recorded, runs, &replay)),
         None => lines.extend([
             one_of("epochs between leaders", recorded, runs, |seen| steps(seen, table)),
             between("epochs in all", recorded, runs, |seen| risen(seen, table)),
@@ -63,23 +57,6 @@ pub(super) fn results(recorded: &Observed, runs: &[Observed], table: &Recorded) 
     lines
 }
 
-/// The values of a detail, in the order of the events.
-fn details(observed: &Observed, kind: &str, detail: &str) -> String {
-    let own = observed.since_fault().filter(|seen| seen.kind == kind);
-    let values = own.filter_map(|seen| seen.detail(detail)).filter(|value| *value != "none");
-    values.collect::<Vec<_>>().join(" ")
-}
-
-/// The replies to the driver, without the time that they took.
-fn replies(observed: &Observed) -> String {
-    let own = observed.since_fault().filter(|seen| seen.kind == "reply");
-    let text = own.map(|seen| {
-        let text = seen.details.split(" took_ms=").next().unwrap_or_default();
-        text.strip_prefix("text=").unwrap_or(text)
-    });
-    text.collect::<Vec<_>>().join("; ")
-}
-
 /// The first or the last new leader after the first fault.
 fn leader(observed: &Observed, table: &Recorded, is_last: bool) -> String {
     let mut led = observed.since_fault().filter(|seen| seen.kind == table.leads);
@@ -102,7 +79,7 @@ fn risen(observed: &Observed, table: &Recorded) -> Option<i64> {
 }
 
 /// The recorded result must occur in a run.
-fn one_of(
+pub(super) fn one_of(
     what: &str,
     recorded: &Observed,
     runs: &[Observed],

@@ -5,8 +5,10 @@ use serde_json::{Value, json};
 
 use super::driver::EventKind;
 use super::micros::Micros;
-use super::recording::Recording;
-use super::stage::Stage;
+use super::recording::{MemberFile, Recording};
+use super::replayed::is_flood;
+use super::settings::role;
+use super::stage::{AFTERWARDS, Stage};
 use super::words::{Links, interval_in};
 use crate::check::Scenario;
 use crate::document::{Complaint, Path, Problem};
@@ -15,9 +17,11 @@ use crate::run::{Prepared, prepare};
 /// The median and the 99th percentile of the delays and disk syncs on one machine.
 const NETWORK: (&str, &str) = ("1ms", "25ms");
 const DISK: (&str, &str) = ("1ms", "12ms");
-/// The same for a recording that is played from the beginning, with its exact times.
+/// The delays of a recording that is played from the beginning, with its exact times.
 const EXACT: (&str, &str) = ("100us", "400us");
 
+/// The interval of writes that the driver sent as fast as it could.
+const FLOOD_INTERVAL: Micros = Micros::millis(1);
 /// The most repetitions of a command.
 const REPEATS_MAX: i64 = 100_000;
 
@@ -30,6 +34,8 @@ pub(super) enum Cue {
     Lead,
     /// The driver action with this index.
     DriverAction(usize),
+    /// The inspection of a node at the end.
+    End,
 }
 
 impl Stage<'_> {
@@ -49,7 +55,7 @@ impl Stage<'_> {
             }
             step
         });
-        let (network, disk) = if table.replay.is_some() { (EXACT, EXACT) } else { (NETWORK, DISK) };
+        let (network, disk) = table.replay.map_or((NETWORK, DISK), |it| (EXACT, it.disk_sync));
         let scenario = json!({
             "format": 2,
             "name": "recorded",
@@ -78,21 +84,22 @@ impl Stage<'_> {
         let Cue::DriverAction(index) = cue else { return None };
         let action = &self.driver.actions[index];
         let EventKind::Command { words, .. } = &action.what else { return None };
-        let every = interval_in(words)?;
-        let last = self.recording.file.events.last().map(|event| event.at)?;
+        let every = interval_in(words).or_else(|| is_flood(words).then_some(FLOOD_INTERVAL))?;
+        let last = self.end(None) + AFTERWARDS;
         Some((every, (last - action.at).over(every).clamp(2, REPEATS_MAX)))
     }
 
     fn members(&self) -> Vec<Value> {
         let table = self.recording.table;
         let names = self.recording.names();
-        let member = |name: &&str| {
+        let member = |node: &MemberFile| {
+            let (name, role) = (node.name.as_str(), role(self.recording, node));
             let is_late = self.driver.starts_late(name);
-            let leads = self.recording.leader() == Some(*name);
+            let leads = self.recording.leader() == Some(name);
             let disk = read(&fill_disk(&for_leader(table.disk, leads), names.len()));
-            json!({"name": name, "role": read(table.member), "durable": disk, "late": is_late})
+            json!({"name": name, "role": role, "durable": disk, "late": is_late})
         };
-        names.iter().map(member).collect()
+        self.recording.file.nodes.iter().map(member).collect()
     }
 
     /// All steps in order, each with its time.
@@ -115,6 +122,7 @@ impl Stage<'_> {
             let own = self.step_actions(&action.what).into_iter();
             steps.extend(own.map(|step| (Cue::DriverAction(index), step)));
         }
+        steps.extend(self.inspections().into_iter().map(|step| (Cue::End, step)));
         steps
     }
 
@@ -126,7 +134,10 @@ impl Stage<'_> {
     }
 
     fn step_actions(&self, what: &EventKind) -> Vec<Value> {
-        let cut = |links: &Links| json!({"from": links.one, "to": links.other, "both": true});
+        let each = |fault: &str, links: &[Links]| {
+            let step = |it: Links| json!({fault: {"from": it.one, "to": it.other, "both": true}});
+            links.iter().flat_map(Links::singles).map(step).collect()
+        };
         match what {
             EventKind::Start(node) => {
                 self.cold(node).into_iter().chain([json!({"start": {"node": node}})]).collect()
@@ -146,11 +157,9 @@ impl Stage<'_> {
             EventKind::Resume(node) => {
                 vec![json!({"resume": {"node": node}}), json!({"release": {"to": node}})]
             }
-            EventKind::Cut(links) => links.iter().map(|links| json!({"cut": cut(links)})).collect(),
+            EventKind::Cut(links) => each("cut", links),
             EventKind::Heal(links) if links.is_empty() => vec![json!({"heal": {}})],
-            EventKind::Heal(links) => {
-                links.iter().map(|links| json!({"heal": cut(links)})).collect()
-            }
+            EventKind::Heal(links) => each("heal", links),
             EventKind::Command { node, words } => {
                 let command = command(self.recording, words).unwrap_or_default();
                 vec![json!({"admin": {"node": node, "command": command}})]

@@ -1,9 +1,10 @@
 //! Converts options of the recorded system to settings of the protocol.
 
 use serde_json::{Map, Value, json};
-use sim_engine::Scale;
+use sim_engine::{RecordedNode, Scale};
 
-use super::recording::Recording;
+use super::recording::{MemberFile, Recording};
+use super::replayed::stops_within_write;
 use super::scene::read;
 use crate::document::{Complaint, Path};
 
@@ -15,9 +16,7 @@ pub(super) fn settings(recording: &Recording) -> Result<Value, Complaint> {
     for option in recording.table.options {
         let Some(value) = recording.file.config.get(option.option) else { continue };
         let path = Path::root().key("config").key(option.option);
-        // A value that only one node has is the setting of all: the others do not use it.
-        let own = value.as_object().and_then(|nodes| nodes.values().next());
-        let value = own.unwrap_or(value);
+        let value = common(value, &path)?;
         let value = match option.scale {
             Scale::Same => value.clone(),
             Scale::Micros => json!(format!("{}us", value.as_u64().unwrap_or_default())),
@@ -49,4 +48,42 @@ pub(super) fn settings(recording: &Recording) -> Result<Value, Complaint> {
         }
     }
     Ok(Value::Object(config))
+}
+
+/// Returns the value of an option for all nodes. Nodes without a value do not use the option.
+fn common<'v>(value: &'v Value, path: &Path) -> Result<&'v Value, Complaint> {
+    let mut values = value.as_object().into_iter().flat_map(Map::values);
+    let first = values.next().unwrap_or(value);
+    if values.all(|other| other == first) {
+        return Ok(first);
+    }
+    Err(Complaint::new(path, "this option must have the same value for all nodes"))
+}
+
+/// Returns the role of a node in the scenario.
+pub(super) fn role(recording: &Recording, node: &MemberFile) -> Value {
+    let Some(replay) = recording.table.replay else { return read(recording.table.member) };
+    let options = recording.file.config.iter().filter_map(|(option, value)| {
+        let own = if value.is_object() { value.get(&node.name)? } else { value };
+        Some((option.as_str(), own.to_string()))
+    });
+    let id = node.id.as_str().filter(|_| !stops_within_write(recording));
+    read(&(replay.role)(&RecordedNode {
+        role: node.role.as_deref().unwrap_or_default(),
+        id: id.and_then(|id| u64::from_str_radix(id.get(..16)?, 16).ok()),
+        options: options.collect(),
+    }))
+}
+
+/// Returns the options of a recording that have no effect on the runs.
+pub(super) fn ignored_options(recording: &Recording) -> Vec<String> {
+    let table = recording.table;
+    let is_known = |name: &str| {
+        table.options.iter().any(|option| option.option == name)
+            || table.replay.is_some_and(|replay| replay.other_options.contains(&name))
+    };
+    let is_off = |value: &Value| *value == false || *value == "";
+    let options = recording.file.config.iter();
+    let ignored = options.filter(|(name, value)| !is_known(name) && !is_off(value));
+    ignored.map(|(name, _)| name.clone()).collect()
 }

@@ -12,6 +12,7 @@ use super::micros::Micros;
 use super::recording::Recording;
 use super::scene::Cue;
 use super::settings::settings;
+use super::words::completion_in;
 use crate::document::{Complaint, Path, Problem};
 use crate::run::Timetable;
 
@@ -28,7 +29,9 @@ const LED_LONGER: u64 = 1_000_000;
 /// The delay of an admin command in microseconds: minimum and range.
 const COMMAND_TAKES: (i64, u64) = (10_000, 140_000);
 /// The duration of a run after the last recorded event.
-const AFTERWARDS: Micros = Micros::secs(2);
+pub(super) const AFTERWARDS: Micros = Micros::secs(2);
+/// The time for the inspection of the nodes at the end.
+const SETTLING: Micros = Micros::millis(50);
 /// How much later than in the recording the first write may succeed.
 const LATER: Micros = Micros::secs(4);
 
@@ -104,13 +107,19 @@ impl<'r> Stage<'r> {
             let at = self.time(self.takes_effect(action), written);
             moments.push(at.map(|at| zero + at + later));
         }
+        // The end of a recording is unknown, and periodic events continue after it.
+        let afterwards =
+            replayed.map_or(AFTERWARDS, |_| SETTLING + up_to(&mut rng, AFTERWARDS - SETTLING));
+        let end = self.end(written) + afterwards;
         let steps = self.cues.iter().map(|cue| match cue {
             Cue::Tick { started, length } => Some((zero + *started).within(*length)),
             Cue::Lead => Some(STANDS_AT),
-            Cue::DriverAction(index) => moments[*index],
+            Cue::DriverAction(index) => {
+                moments[*index].map(|at| at + up_to(&mut rng, self.duration(*index)))
+            }
+            Cue::End => Some(zero + end - SETTLING),
         });
         let steps = steps.map(|at| at.map(Micros::in_run)).collect();
-        let end = self.end(written) + AFTERWARDS;
         let end = match first_write {
             Written::Unknown(until) => until.min(end),
             Written::Never | Written::At(_) => end,
@@ -121,6 +130,12 @@ impl<'r> Stage<'r> {
             zero,
             actions,
         }
+    }
+
+    /// The duration of an action: the driver cuts and heals one link after the other.
+    fn duration(&self, action: usize) -> Micros {
+        let action = &self.recording.file.faults[self.driver.actions[action].index];
+        completion_in(&action.details).map_or(Micros::ZERO, |end| end - action.at)
     }
 
     /// The end of a run that only determines its first successful write: nearly all have one
@@ -156,14 +171,19 @@ impl<'r> Stage<'r> {
     }
 
     /// The time of the last recorded event in the run.
-    fn end(&self, written: Option<Micros>) -> Micros {
+    pub(super) fn end(&self, written: Option<Micros>) -> Micros {
         let events = self.recording.file.events.iter().map(|event| event.at);
         let actions = self.driver.actions.iter().map(|action| action.at);
         let requests = self.driver.requesters.iter();
         let requests = requests.map(|requester| {
             requester.from + requester.every.times(requester.count) + requester.timeout
         });
-        let end = events.chain(actions).chain(requests).max().unwrap_or_default();
+        let end = events
+            .chain(actions)
+            .chain(requests)
+            .chain(self.last_snapshot())
+            .max()
+            .unwrap_or_default();
         self.time(end, written).unwrap_or(end + LATER)
     }
 
@@ -219,4 +239,11 @@ impl<'r> Stage<'r> {
 
 fn drawn(rng: &mut Rng, (from, longer): (i64, u64)) -> Micros {
     Micros::whole(from + i64::try_from(rng.below(longer)).unwrap_or(0))
+}
+
+fn up_to(rng: &mut Rng, length: Micros) -> Micros {
+    match u64::try_from(length.over(Micros::whole(1))) {
+        Ok(micros @ 1..) => drawn(rng, (0, micros)),
+        Ok(0) | Err(_) => Micros::ZERO,
+    }
 }

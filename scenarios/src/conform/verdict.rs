@@ -12,6 +12,7 @@ use super::observed::Observed;
 use super::order::{Match, Order, compare, order_of};
 use super::recording::Recording;
 use super::results::{ResultLine, results};
+use super::settings::ignored_options;
 use super::stage::Stage;
 use super::windows::{self, RUNS_MIN, Window, phases, windows};
 
@@ -48,6 +49,8 @@ pub(crate) struct Conformity {
     /// The case and the run: `etcd-kill-leader-n3-prevote-3`.
     pub(crate) recording: String,
     pub(crate) system: String,
+    /// The options of the recording that have no effect on the runs.
+    pub(crate) ignored_options: Vec<String>,
     pub(crate) seeds: Seeds,
     /// The number of runs in which all members have the recorded order.
     pub(crate) runs_with_the_same_orders: usize,
@@ -67,6 +70,7 @@ impl Conformity {
             format: "partitura-conform/1",
             recording: format!("{}-{}", recording.file.case, recording.file.run),
             system: recording.file.system.clone(),
+            ignored_options: ignored_options(recording),
             seeds: Seeds { from: seeds.start, to: seeds.end, run: seeds.end - seeds.start },
             runs_with_the_same_orders: 0,
             processes: Vec::new(),

@@ -12,6 +12,17 @@ pub(super) struct Links {
     pub(super) other: Vec<String>,
 }
 
+impl Links {
+    /// Returns each link alone.
+    pub(super) fn singles(&self) -> impl Iterator<Item = Self> {
+        self.one.iter().flat_map(|one| {
+            self.other
+                .iter()
+                .map(|other| Self { one: vec![one.clone()], other: vec![other.clone()] })
+        })
+    }
+}
+
 /// Parses a target: `a,b|c,d` are the links between groups, `a-b,c-d` single links, `a` all links
 /// of a node, `all but a-b` the others, `all` every link.
 pub(super) fn links(target: &str, names: &[&str]) -> Result<Vec<Links>, String> {
@@ -98,6 +109,13 @@ pub(super) fn interval_in(text: &str) -> Option<Micros> {
     let words = words(text);
     let index = words.iter().position(|word| *word == "every")? + 1;
     length_at(&words, index).filter(|every| *every > Micros::ZERO)
+}
+
+/// Finds the time at which an action was complete: `rules complete at 51 ms`, `gone by 94 ms`.
+pub(super) fn completion_in(text: &str) -> Option<Micros> {
+    let words = words(text);
+    let is_end = |pair: &[&str]| matches!(pair, ["complete", "at"] | ["gone", "by"]);
+    length_at(&words, words.windows(2).position(is_end)? + 2)
 }
 
 /// The number at the beginning of a sentence: `three puts`, `20 puts`; otherwise 1.

@@ -7,7 +7,7 @@ mod random;
 mod recorded;
 
 pub use random::{Exemption, SURVIVED, Setting};
-pub use recorded::{EdgeBy, Recorded, RecordedEdge, RecordedOption, Replay, Scale};
+pub use recorded::{EdgeBy, Recorded, RecordedEdge, RecordedNode, RecordedOption, Replay, Scale};
 
 use crate::id::NodeId;
 use crate::protocol::invariants::Invariant;

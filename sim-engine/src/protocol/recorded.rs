@@ -1,5 +1,7 @@
 //! The mapping between a protocol and the recordings of a real system.
 
+use std::collections::BTreeMap;
+
 /// A real system that a protocol models. Comparisons between runs and recordings use only this
 /// table.
 #[derive(Clone, Copy, Debug)]
@@ -52,10 +54,35 @@ pub struct Replay {
     /// Returns `true` for the recordings of this protocol: by the roles of the nodes, and the
     /// options of the system.
     pub fits: fn(&[&str], &[&str]) -> bool,
-    /// Converts a command or a series of writes to an administrator's command as JSON.
+    /// Returns the role of a node as JSON.
+    pub role: fn(&RecordedNode<'_>) -> String,
+    /// The options that are no settings: `role` reads them, the set-up repeats them as commands, or
+    /// they do not concern the protocol. All other unknown options are reported as ignored.
+    pub other_options: &'static [&'static str],
+    /// The duration of a disk sync: median and 99th percentile.
+    pub disk_sync: (&'static str, &'static str),
+    /// Converts a command or a series of writes to an administrator's command as JSON. A node
+    /// reports a series with the fact `client-reply`: `series`, `acked`, and `reply` at the end.
     pub command: fn(&str) -> Option<String>,
-    /// Details that are compared: event and detail.
+    /// Returns the command that each node receives at the end, for the last series of writes. The
+    /// node emits the fact `state`: `series`, `serves` (the number of its writes that the node has
+    /// as a leader), and `role` at the end.
+    pub inspect: fn(&str) -> String,
+    /// Details that are compared: event and detail. A number is the position of a word.
     pub details: &'static [(&'static str, &'static str)],
+    /// Returns `true` for the events whose whole text is compared.
+    pub is_verbatim: fn(&str) -> bool,
+}
+
+/// A node of a recording.
+#[derive(Clone, Debug)]
+pub struct RecordedNode<'a> {
+    /// The role at the first fault.
+    pub role: &'a str,
+    /// The first 64 bits of its ID, which decides ties.
+    pub id: Option<u64>,
+    /// The options that apply to this node, with JSON values.
+    pub options: BTreeMap<&'a str, String>,
 }
 
 /// An option of a real system and the corresponding setting of the protocol.

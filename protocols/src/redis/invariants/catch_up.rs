@@ -9,7 +9,7 @@ use crate::redis::config::RedisConfig;
 use crate::redis::roles::servers;
 
 /// The time for connection attempts, beside the timeouts of both sides. The kernel repeats an
-/// attempt after 1, 3 and 7 s.
+/// attempt five times after 1 s, then after 2 and 4 s.
 const ATTEMPTS: Duration = Duration::secs(8);
 
 /// After a recovery, the link of each replica to its master is up.

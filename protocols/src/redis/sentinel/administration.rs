@@ -17,6 +17,8 @@ impl Sentinel {
             Admin::Sentinel(SentinelAdmin::Failover) => self.force_failover(cx, out).to_owned(),
             Admin::Sentinel(SentinelAdmin::Reset) => self.forget_all(cx, out),
             Admin::Sentinel(SentinelAdmin::Ckquorum) => self.check_quorum(cx),
+            // A Sentinel has no keys.
+            Admin::Inspect { .. } => return,
             _ => Refusal::UnknownCommand.text().to_owned(),
         };
         out.emit(Fact::Sentinel(SentinelEvent::Reply { command, reply }));

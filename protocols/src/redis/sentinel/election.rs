@@ -75,11 +75,14 @@ impl Sentinel {
         &mut self,
         now: Instant,
         from: NodeId,
-        is_down: bool,
-        vote: Option<(NodeId, u64)>,
+        (is_down, vote): (bool, Option<(NodeId, u64)>),
+        out: &mut Out,
     ) {
         if let Some(peer) = self.peer_mut(from) {
             (peer.says_down, peer.answered_at) = (is_down, Some(now));
+            if let Some((leader, epoch)) = vote.filter(|_| vote != peer.vote) {
+                out.emit(Fact::Sentinel(SentinelEvent::VoteReply { from, leader, epoch }));
+            }
             peer.vote = vote.or(peer.vote);
         }
     }

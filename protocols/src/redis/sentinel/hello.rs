@@ -96,10 +96,10 @@ impl Sentinel {
         }
         self.replicas.clear();
         self.master.link.close(out);
-        // The time of the last `INFO` remains.
-        let at = self.master.info.at;
+        // The times of the last `INFO` and of the last connection attempt remain.
+        let kept = (self.master.info.at, self.master.link.last_attempt);
         self.master = Monitored::new(master, SubjectKind::Master, now);
-        self.master.info.at = at;
+        (self.master.info.at, self.master.link.last_attempt) = kept;
         self.is_odown = false;
         self.failover = super::Failover::new(now);
         self.vote = None;

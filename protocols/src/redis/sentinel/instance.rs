@@ -28,6 +28,8 @@ pub struct Monitored {
     pub down_since: Option<Instant>,
     /// When it was considered down the last time.
     pub(super) last_down: Option<Instant>,
+    /// When a new run ID was noticed, until the next `PONG`.
+    pub(super) rebooted_at: Option<Instant>,
     /// What `INFO` returned.
     pub info: Report,
 }
@@ -82,7 +84,7 @@ impl Monitored {
             offset: 0,
         };
         let link = Link::new(node, kind != SubjectKind::Sentinel, now);
-        Self { node, kind, link, down_since: None, last_down: None, info }
+        Self { node, kind, link, down_since: None, last_down: None, rebooted_at: None, info }
     }
 
     /// Returns `true` if the Sentinel considers the instance down.
@@ -125,8 +127,12 @@ impl Monitored {
         let has_wrong_role = self.kind == SubjectKind::Master
             && !self.info.is_master
             && now.since(self.info.role_since) > down_after + INFO_PERIOD.times(2);
+        let limit = tick.config.master_reboot_down_after;
+        let is_rebooting = self.kind == SubjectKind::Master
+            && limit > Duration::ZERO
+            && self.rebooted_at.is_some_and(|at| now.since(at) > limit);
         let of = self.subject(tick.master);
-        if silent > down_after || has_wrong_role {
+        if silent > down_after || has_wrong_role || is_rebooting {
             if self.down_since.is_none() {
                 let silent = Duration::millis(silent.as_millis() / 100 * 100);
                 out.emit(Fact::Sentinel(SentinelEvent::SubjectivelyDown { of, silent }));

@@ -38,7 +38,7 @@ pub struct Link {
     /// The subscription to `__sentinel__:hello`. Sentinels have none.
     subscription: Option<Open>,
     subscribes: bool,
-    last_attempt: Option<Instant>,
+    pub(super) last_attempt: Option<Instant>,
     /// The number of commands without a reply.
     pending: u32,
     /// When the first ping without a reply was sent. Survives a reconnect.

@@ -30,8 +30,8 @@
 //!
 //! # What is left out
 //!
-//! Several masters for each Sentinel, notification scripts, `master-reboot-down-after-period`,
-//! authentication, and instances whose address changes.
+//! Several masters for each Sentinel, notification scripts, authentication, and instances whose
+//! address changes.
 
 mod administration;
 mod client;
@@ -44,6 +44,7 @@ pub mod invariants;
 mod link;
 pub mod mutants;
 mod protocol;
+mod recorded;
 mod report;
 mod selection;
 mod start;
@@ -214,9 +215,10 @@ impl Sentinel {
         let Some(instance) = self.instance_mut(from) else { return };
         instance.link.on_reply(now, number, reply);
         match reply {
+            Reply::Pong => instance.rebooted_at = None,
             Reply::Info(info) if number == number::INFO => self.on_info(cx, from, info, out),
             Reply::MasterDown { is_down, vote } => {
-                self.on_master_down_reply(now, from, *is_down, *vote);
+                self.on_master_down_reply(now, from, (*is_down, *vote), out);
             }
             _ => {}
         }

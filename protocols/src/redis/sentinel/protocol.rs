@@ -1,10 +1,11 @@
 //! The protocol `redis-sentinel`: replication with automatic failover.
 
 use sim_engine::{
-    Invariant, InvariantInfo, Lexicon, MutantInfo, NodeList, Protocol, SetupError, SetupPart,
+    Invariant, InvariantInfo, Lexicon, MutantInfo, NodeList, Protocol, Recorded, SetupError,
+    SetupPart,
 };
 
-use super::{invariants, mutants};
+use super::{invariants, mutants, recorded};
 use crate::redis::client::REFUSALS;
 use crate::redis::facts::Fact;
 use crate::redis::message::Message;
@@ -28,6 +29,7 @@ impl Protocol for RedisSentinel {
     const FACTS: &'static [&'static str] = Fact::NAMES;
     const MESSAGES: &'static [&'static str] = Message::KINDS;
     const TIMERS: &'static [&'static str] = Timer::NAMES;
+    const RECORDED: &'static [Recorded] = &[recorded::SENTINEL];
     const ROLES: &'static [&'static str] = &[
         "master", "replica", "syncing", "client", "sentinel", "sdown", "odown", "election",
         "failover",

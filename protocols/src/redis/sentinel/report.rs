@@ -48,6 +48,7 @@ impl Sentinel {
         let report = &mut instance.info;
         let last_info = report.at.replace(now);
         if report.run_id.replace(info.run_id).is_some_and(|known| known != info.run_id) {
+            instance.rebooted_at = Some(now);
             let was_down = instance.last_down.is_some_and(|down| Some(down) >= last_info);
             out.emit(Fact::Sentinel(SentinelEvent::Reboot { of, was_down, down_after }));
         }

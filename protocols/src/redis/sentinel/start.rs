@@ -42,9 +42,12 @@ impl Sentinel {
     pub(super) fn start(&mut self, cx: &mut Cx<'_>, out: &mut Out) {
         let of = self.master.subject(self.master.node);
         let quorum = cx.config().sentinel.quorum;
+        out.emit(Fact::Ready);
         out.emit(Fact::Sentinel(SentinelEvent::Monitor { of, quorum }));
-        // Sentinels that start together get different phases.
-        out.set_timer_between(Timer::Tick, Duration::millis(1), Duration::secs(1));
+        // A deployment that begins with known replicas has run before: its phases differ.
+        let is_settled = cx.incarnation() == 0 && !self.replicas.is_empty();
+        let latest = Duration::millis(if is_settled { 1000 } else { 100 });
+        out.set_timer_between(Timer::Tick, Duration::millis(1), latest);
     }
 }
 

@@ -53,12 +53,13 @@ impl Sentinel {
     /// What a Sentinel decides about its master.
     fn decide(&mut self, cx: &mut Cx<'_>, now: Instant, out: &mut Out) {
         self.check_odown(cx, out);
-        if self.is_failover_due(cx, now) {
+        let is_due = self.is_failover_due(cx, now);
+        if is_due {
             self.start_failover(cx, false, out);
-            self.ask_sentinels(cx, true, out);
         }
+        // Requests leave the process after the tick, when the own vote is on disk.
         self.continue_failover(cx, now, out);
-        self.ask_sentinels(cx, false, out);
+        self.ask_sentinels(cx, is_due, out);
     }
 
     /// Enters or leaves the mode TILT.

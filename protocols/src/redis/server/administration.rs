@@ -2,13 +2,13 @@
 
 use std::fmt::Display;
 
-use sim_engine::{LinkId, Scale};
+use sim_engine::{Key, LinkId, Scale};
 
 use super::{Caller, Server};
-use crate::redis::admin::Admin;
+use crate::redis::admin::{Admin, Series};
 use crate::redis::facts::Fact;
 use crate::redis::roles::Port;
-use crate::redis::state::{Change, Entry, Item, Rdb, Refusal, Reply, Value};
+use crate::redis::state::{Change, Command, Rdb, Refusal, Reply, Value};
 use crate::redis::{Cx, Out};
 
 impl Server {
@@ -26,7 +26,7 @@ impl Server {
         admin: &Admin,
         out: &mut Out,
     ) -> Result<Option<Reply>, Refusal> {
-        if self.is_loading() {
+        if self.is_loading() && !matches!(admin, Admin::Set(_) | Admin::Inspect { .. }) {
             return Err(Refusal::Loading);
         }
         let find = |name: &str| {
@@ -47,11 +47,7 @@ impl Server {
                 let target = to.as_deref().map(find).transpose()?;
                 self.fail_over(cx, target, (*timeout, *force), out)?;
             }
-            Admin::Run(command) => {
-                // The connection of the administrator is that of the server to itself.
-                let link = LinkId::accepted(cx.id(), Port::Commands);
-                return Ok(self.execute(cx, Caller { link, number: 0 }, command, out));
-            }
+            Admin::Run(command) => return Ok(self.execute(cx, administrator(cx), command, out)),
             Admin::KillReplicas {} => {
                 let replicas = i64::try_from(self.replicas.len()).unwrap_or(i64::MAX);
                 self.drop_replicas(cx, out, |_| true);
@@ -68,24 +64,55 @@ impl Server {
                 self.shut_down(*save, out);
                 return Ok(None);
             }
-            Admin::Set { key, count, value_bytes, one_of } => {
-                let item = Item { value: Value::padded(0, *value_bytes), expires_at: None };
-                let numbers = match (one_of, count) {
-                    (0, 1) => None,
-                    (0, count) => Some(0..u64::from(*count)),
-                    (one_of, _) => Some(cx.choose(*one_of)).map(|n| n..n + 1),
-                };
-                match numbers {
-                    None => self.write(cx, Entry::Set { key: *key, item }, out),
-                    // A key that would be too long is left out.
-                    Some(numbers) => numbers
-                        .filter_map(|n| format!("{key}{n}").parse().ok())
-                        .for_each(|key| self.write(cx, Entry::Set { key, item }, out)),
-                }
+            Admin::Set(series) => {
+                self.write_series(cx, series, out, |_, _| None);
+                return Ok(None);
+            }
+            Admin::Inspect { key } => {
+                self.inspect(cx, *key, out);
                 return Ok(None);
             }
         }
         Ok(Some(Reply::Ok))
+    }
+
+    /// Executes the writes of a series for which `refusal` returns no reply.
+    pub fn write_series(
+        &mut self,
+        cx: &mut Cx<'_>,
+        series: &Series,
+        out: &mut Out,
+        refusal: impl Fn(&Self, &Command) -> Option<Reply>,
+    ) {
+        let Series { key, count, value_bytes, one_of, next } = *series;
+        let number = if next { self.series_next } else { 0 };
+        self.series_next += u32::from(next);
+        let first = if one_of > 0 { cx.choose(one_of) } else { u64::from(number) };
+        let is_numbered = next || one_of > 0 || count > 1;
+        // A key that would be too long is left out.
+        let nth = |n| if is_numbered { format!("{key}{n}").parse().ok() } else { Some(key) };
+        let value = Value::padded(i64::from(number), value_bytes);
+        let (mut acked, mut last) = (0, Reply::Nil);
+        for key in (first..first.saturating_add(u64::from(count))).filter_map(nth) {
+            let set = Command::Set { key, value, if_absent: false, expires: None };
+            let reply =
+                refusal(self, &set).or_else(|| self.execute(cx, administrator(cx), &set, out));
+            last = reply.unwrap_or(Reply::Nil);
+            acked += u64::from(last == Reply::Ok);
+        }
+        out.emit(Fact::ClientReply { series: key.to_string(), acked, reply: last.as_json() });
+    }
+
+    fn inspect(&self, cx: &Cx<'_>, series: Key, out: &mut Out) {
+        let series = series.to_string();
+        let (serves, role) = match &self.master {
+            None => (self.keyspace.count_with_prefix(&series), "master".to_owned()),
+            Some(master) => {
+                let link = if master.is_up() { "up" } else { "down" };
+                (0, format!("replica of {}, link {link}", cx.node_list().name(master.node())))
+            }
+        };
+        out.emit(Fact::State { series, serves, role });
     }
 
     /// Ends the process.
@@ -98,6 +125,11 @@ impl Server {
         }
         out.halt();
     }
+}
+
+/// The connection of the administrator is that of the server to itself.
+fn administrator(cx: &Cx<'_>) -> Caller {
+    Caller { link: LinkId::accepted(cx.id(), Port::Commands), number: 0 }
 }
 
 /// Reports the reply to a command.

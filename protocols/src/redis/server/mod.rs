@@ -62,6 +62,8 @@ pub struct Server {
     failover: Option<Failover>,
     /// `replica_output_buffer_limit`, which an administrator can change.
     buffer_limit: u64,
+    /// The number of the next key in an administrator's series of writes.
+    series_next: u32,
     disk: Disk,
     /// How often the periodic work was done.
     cron_loops: u64,

@@ -16,7 +16,7 @@ type Reason = (&'static str, &'static str);
 const REQUESTED: Reason = ("requested", "the replica has no data of a master");
 const ID_MISMATCH: Reason = ("id-mismatch", "its replication ID belongs to another history");
 const SECOND_OFFSET: Reason =
-    ("second-offset", "it has executed writes that are not part of this history");
+    ("beyond-second-offset", "it has executed writes that are not part of this history");
 const NOT_IN_BACKLOG: Reason = ("not-in-backlog", "the backlog no longer reaches back that far");
 
 impl Server {

@@ -37,6 +37,7 @@ impl Server {
             buffer_limit: cx.config().replica_output_buffer_limit,
             disk: disk.clone(),
             cron_loops: 0,
+            series_next: 0,
         }
     }
 

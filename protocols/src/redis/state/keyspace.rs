@@ -58,6 +58,11 @@ impl Hash for Keyspace {
 }
 
 impl Keyspace {
+    /// Returns the number of keys that begin with `prefix`.
+    pub fn count_with_prefix(&self, prefix: &str) -> u64 {
+        self.items.keys().map(|key| u64::from(key.to_string().starts_with(prefix))).sum()
+    }
+
     /// Returns what is stored under a key, even if it has expired.
     pub fn get(&self, key: Key) -> Option<&Item> {
         self.items.get(&key)

@@ -94,6 +94,10 @@ impl Reply {
         match self {
             Self::Ok | Self::Pong => format!("\"{self}\""),
             Self::Nil => "null".to_owned(),
+            // The filler of a series of writes.
+            Self::Value(Value { number: 0, bytes: bytes @ 2.. }) => {
+                format!("\"{}\"", (0..*bytes).map(|_| 'x').collect::<String>())
+            }
             Self::Value(value) => format!("\"{}\"", value.number),
             Self::Number(number) => number.to_string(),
             Self::Error(why) => format!("\"(error) {}\"", why.text()),

@@ -64,6 +64,9 @@ fn headline(one: &Conformity) -> String {
 fn text(one: &Conformity) -> String {
     let mut out = headline(one);
     let system = one.system.split_whitespace().next().unwrap_or_default();
+    if !one.ignored_options.is_empty() {
+        let _infallible = writeln!(out, "    ignored options: {}", one.ignored_options.join(", "));
+    }
     for window in &one.windows {
         let sign = if window.inside {
             " "

@@ -10,6 +10,8 @@ use crate::time::{Duration, Instant};
 const RETRY_AFTER: Duration = Duration::millis(200);
 /// The first retransmission timeout during connection setup.
 const SETUP_RETRY_AFTER: Duration = Duration::secs(1);
+/// How often it is repeated before it doubles: `tcp_syn_linear_timeouts` of Linux.
+const SETUP_LINEAR: u32 = 4;
 /// The timeout doubles with each loss, up to this maximum.
 const RETRY_AFTER_MAX: Duration = Duration::secs(120);
 
@@ -160,7 +162,8 @@ impl Stream {
         }
         let is_set_up = self.segments.front().is_some_and(|first| first.content.is_set_up());
         let first = if is_set_up { SETUP_RETRY_AFTER } else { RETRY_AFTER };
-        let after = first.as_nanos().saturating_mul(1 << self.losses.min(16));
+        let doublings = self.losses.saturating_sub(if is_set_up { SETUP_LINEAR } else { 0 });
+        let after = first.as_nanos().saturating_mul(1 << doublings.min(16));
         self.losses += 1;
         self.retry_at = now + Duration::nanos(after).min(RETRY_AFTER_MAX);
         Some(self.retry_at)

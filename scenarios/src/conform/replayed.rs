@@ -1,0 +1,213 @@
+//! The results of a recording that is played from its beginning: replies, the texts of events, lost
+//! writes, and the roles at the end.
+
+use std::collections::BTreeSet;
+
+use serde_json::{Value, json};
+use sim_engine::Replay;
+
+use super::edges::TOLERANCE;
+use super::micros::Micros;
+use super::observed::{Observed, Seen};
+use super::recording::Recording;
+use super::results::{ResultLine, one_of};
+use super::scene::read;
+use super::stage::Stage;
+use super::words::interval_in;
+
+/// A change in the replies to a client that writes continuously.
+const CLIENT_REPLY: &str = "client-reply";
+/// The result of the inspection of a node.
+const STATE: &str = "state";
+const LOST: &str = "acknowledged writes lost";
+const OK: &str = "\"OK\"";
+
+/// True for writes without a number and without pauses.
+pub(super) fn is_flood(words: &str) -> bool {
+    (words.contains("pipelined") || words.contains("full speed")) && !words.contains("..")
+}
+
+/// True if a node was killed or paused while it received writes. It may have sent the last one to
+/// only some of its peers. Steps of a run are atomic, so random IDs stand for this difference.
+pub(super) fn stops_within_write(recording: &Recording) -> bool {
+    let actions = || recording.file.faults.iter();
+    let is_endless = |words| interval_in(words).is_some() || is_flood(words);
+    actions().filter(|it| it.action == "write" && is_endless(&it.details)).any(|write| {
+        actions().any(|it| it.target == write.target && ["kill", "pause"].contains(&&*it.action))
+    })
+}
+
+impl Stage<'_> {
+    /// The steps that inspect all nodes.
+    pub(super) fn inspections(&self) -> Vec<Value> {
+        let Some(replay) = self.recording.table.replay else { return Vec::new() };
+        let writes = self.recording.file.faults.iter().filter(|action| action.action == "write");
+        let is_series =
+            |words: &&str| words.contains("..") || words.contains("<i") || is_flood(words);
+        let series = writes.map(|action| action.details.as_str()).rfind(is_series);
+        let command = read(&(replay.inspect)(series.unwrap_or_default()));
+        let step = |node| json!({"admin": {"node": node, "command": command}});
+        self.recording.names().into_iter().map(step).collect()
+    }
+
+    /// The time of the last snapshot: the recording lasted at least as long.
+    pub(super) fn last_snapshot(&self) -> Option<Micros> {
+        self.recording.table.replay?;
+        let snapshots = self.recording.file.observations.get("snapshots")?.as_array()?;
+        snapshots.iter().filter_map(|snapshot| time(&snapshot["t_ms"])).max()
+    }
+}
+
+impl Observed {
+    /// Adds what a recording states about writes and final roles.
+    pub(super) fn with_recorded_writes(mut self, recording: &Recording) -> Self {
+        if recording.table.replay.is_none() {
+            return self;
+        }
+        self.align_with_commands(recording);
+        let observation = |name: &str| recording.file.observations.get(name);
+        let entries = |name| observation(name).and_then(Value::as_object).into_iter().flatten();
+        let number = |name| observation(name).and_then(Value::as_u64);
+        if let Some((acked, lost)) = number("acked").zip(number("lost")) {
+            self.results.insert(LOST.to_owned(), share(lost, acked));
+        }
+        for (node, role) in entries("final_roles") {
+            self.results
+                .extend(role.as_str().map(|role| (final_role(node), role.replace(", ", ","))));
+        }
+        let events = self.take(CLIENT_REPLY);
+        let replies = events.iter().map(|seen| (seen.at, after(seen, " => ")));
+        let errors = entries("client_errors").filter(|(error, _)| !error.starts_with("EXC"));
+        let errors = errors.filter_map(|(error, when)| {
+            Some((time(&when["first_ms"])?, format!("\"(error) {error}\"")))
+        });
+        self.add_changes(replies.chain(errors).collect());
+        self
+    }
+
+    /// Replaces the facts about writes and inspections by what a recording states about them.
+    pub(super) fn with_simulated_writes(mut self, recording: &Recording) -> Self {
+        if recording.table.replay.is_none() {
+            return self;
+        }
+        let (states, mut writes) = (self.take(STATE), self.take(CLIENT_REPLY));
+        let series = states.first().and_then(|state| state.detail("series"));
+        let end = states.first().map(|state| state.at);
+        writes.retain(|seen| seen.detail("series") == series && Some(seen.at) <= end);
+        let number = |name| move |seen: &Seen| seen.detail(name)?.parse::<u64>().ok();
+        let acked: u64 = writes.iter().filter_map(number("acked")).sum();
+        let served = states.iter().filter_map(number("serves")).sum();
+        self.results.insert(LOST.to_owned(), share(acked.saturating_sub(served), acked));
+        for node in recording.names() {
+            let state = states.iter().find(|state| state.source == node);
+            let role = state.map_or_else(|| "down".to_owned(), |state| after(state, "role="));
+            self.results.insert(final_role(node), role);
+        }
+        let file = &recording.file;
+        if file.observations.contains_key("client_errors")
+            || file.events.iter().any(|event| event.event == CLIENT_REPLY)
+        {
+            self.add_changes(writes.iter().map(|seen| (seen.at, after(seen, "reply="))).collect());
+        }
+        self.events.shrink_to_fit();
+        self
+    }
+
+    /// Logs round times down, so that an event can appear before the command that caused it.
+    fn align_with_commands(&mut self, recording: &Recording) {
+        for command in recording.file.faults.iter().filter(|action| action.action == "command") {
+            let before = command.at - TOLERANCE..command.at;
+            let own = self.events.iter_mut().filter(|seen| seen.source == command.target);
+            for seen in own.filter(|seen| seen.kind != "reply" && before.contains(&seen.at)) {
+                seen.at = command.at;
+            }
+        }
+    }
+
+    fn take(&mut self, kind: &str) -> Vec<Seen> {
+        self.events.extract_if(.., |seen| seen.kind == kind).collect()
+    }
+
+    /// Adds the replies that differ from the one before. A lost connection is no reply.
+    fn add_changes(&mut self, mut replies: Vec<(Micros, String)>) {
+        replies.retain(|(_, reply)| reply == OK || reply.starts_with("\"(error)"));
+        replies.sort_by_key(|(at, _)| *at);
+        replies.dedup_by(|next, last| next.1 == last.1);
+        for (at, details) in replies.into_iter().skip_while(|(_, reply)| reply == OK) {
+            self.events.push(Seen { at, source: "driver".to_owned(), kind: CLIENT_REPLY, details });
+        }
+        self.events.sort_by_key(|seen| seen.at);
+    }
+}
+
+/// A time in an observation, if it is within an hour of the first fault.
+fn time(value: &Value) -> Option<Micros> {
+    value.to_string().parse().ok().filter(|at| *at <= Micros::secs(3_600))
+}
+
+fn after(seen: &Seen, mark: &str) -> String {
+    seen.details.split_once(mark).map_or("", |(_, rest)| rest).to_owned()
+}
+
+fn final_role(node: &str) -> String {
+    format!("{node} at the end")
+}
+
+/// The exact number of lost writes depends on the speed of the client.
+fn share(lost: u64, acked: u64) -> String {
+    let word = match lost {
+        0 => "none",
+        _ if lost < acked => "some",
+        _ => "all",
+    };
+    word.to_owned()
+}
+
+/// Compares all results.
+pub(super) fn results(recorded: &Observed, runs: &[Observed], replay: &Replay) -> Vec<ResultLine> {
+    let details = replay.details.iter().map(|(kind, detail)| {
+        let what = format!("{detail} of {kind}");
+        one_of(&what, recorded, runs, |seen| Some(details(seen, kind, detail)))
+    });
+    let replies = [("replies", "reply"), ("replies to the writer", CLIENT_REPLY)]
+        .map(|(what, kind)| one_of(what, recorded, runs, |seen| Some(replies(seen, kind))));
+    details.chain(replies).chain(texts(recorded, runs, replay)).collect()
+}
+
+/// The values of a detail, in the order of the events.
+fn details(observed: &Observed, kind: &str, detail: &str) -> String {
+    let own = observed.since_fault().filter(|seen| seen.kind == kind);
+    let values = own.filter_map(|seen| seen.detail(detail)).filter(|value| *value != "none");
+    values.collect::<Vec<_>>().join(" ")
+}
+
+/// The replies of one node after the other, without the time that they took.
+fn replies(observed: &Observed, kind: &str) -> String {
+    let mut own: Vec<&Seen> = observed.since_fault().filter(|seen| seen.kind == kind).collect();
+    own.sort_by_key(|seen| &seen.source);
+    let text = own.iter().map(|seen| {
+        let text = seen.details.split(" took_ms=").next().unwrap_or_default();
+        text.strip_prefix("text=").unwrap_or(text)
+    });
+    text.collect::<Vec<_>>().join("; ")
+}
+
+/// Each recorded text of an event must occur in a run, letter for letter.
+fn texts(recorded: &Observed, runs: &[Observed], replay: &Replay) -> Vec<ResultLine> {
+    fn of<'o>(all: &'o [Observed], kind: &str) -> BTreeSet<&'o str> {
+        let events = all.iter().flat_map(|one| &one.events).filter(|seen| seen.kind == kind);
+        events.map(|seen| seen.details.as_str()).collect()
+    }
+    let kinds: BTreeSet<&str> = recorded.events.iter().map(|seen| seen.kind).collect();
+    let line = |kind: &str| {
+        let (wanted, simulated) = (of(std::slice::from_ref(recorded), kind), of(runs, kind));
+        let missing = wanted.difference(&simulated).next();
+        ResultLine {
+            what: format!("text of {kind}"),
+            recorded: missing.or(wanted.first()).map(ToString::to_string).unwrap_or_default(),
+            simulated: simulated.iter().map(ToString::to_string).collect(),
+            ok: missing.is_none(),
+        }
+    };
+    kinds.into_iter().filter(|kind| (replay.is_verbatim)(kind)).map(line).collect()
+}
