@@ -28,8 +28,8 @@ pub trait Port: Data + Copy + Ord {
 ///   half a round trip later. Nothing can be sent before. A running process accepts every link; a
 ///   node that does not want it closes it.
 /// - **Messages arrive once and in order** while the link is up. The sender's kernel retransmits
-///   lost and corrupted segments after 200 ms (1 s during setup) and doubles the interval each
-///   time, up to two minutes. Later messages wait behind them. Duplicates are discarded.
+///   lost and corrupted segments after 200 ms (five times 1 s during setup) and doubles the
+///   interval, up to two minutes. Later messages wait behind them. Duplicates are discarded.
 /// - **A silent peer causes no event.** During a partition or a power failure of the peer nothing
 ///   happens. Afterwards the next retransmission succeeds; the number of attempts is unlimited. A
 ///   node that must not wait sets a timer.

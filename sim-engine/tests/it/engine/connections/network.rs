@@ -54,9 +54,9 @@ fn queued_messages_are_lost_if_link_is_reset() {
 
 #[test]
 fn dial_into_partition_succeeds_after_heal() {
-    let steps = vec![partition(5, &[&["n0"], &["n1"]]), dial(10), inject(3_100, Fault::Heal)];
+    let steps = vec![partition(5, &[&["n0"], &["n1"]]), dial(10), inject(5_100, Fault::Heal)];
     let (_, trace) = caller::play(2, steps);
-    // Lost at 10 ms and at the retransmissions 1 and 2 s later; the next one follows after 4 s.
+    // Lost at 10 ms and at five retransmissions 1 s apart; the next one follows after 2 s.
     assert_eq!(lines(&trace), ["7020 n0 up to n1 red", "7025 n1 up from n0 red"]);
 }
 
