@@ -76,6 +76,7 @@ fn set_heights(canvas: &mut Canvas<'_, '_>) {
     }
     canvas.lanes.bottom += top;
     canvas.layout.axis.y = axis_y;
+    canvas.layout.axis.knots.clone_from(&canvas.axis.knots);
     canvas.layout.axis.grid = (axis_y + 140, canvas.lanes.bottom);
     canvas.layout.axis.ticks = layout::ticks(&canvas.axis);
     canvas.layout.axis.breaks =

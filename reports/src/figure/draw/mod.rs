@@ -3,6 +3,7 @@
 mod blocks;
 mod marks;
 mod node_faults;
+mod panel;
 mod plot;
 mod rows;
 
@@ -36,7 +37,7 @@ pub(super) fn draw(pages: &[(&Layout, Px)], prefix: &str) -> String {
         }
         pen.hatches();
         pen.head();
-        pen.plot();
+        pen.panel();
         pen.blocks();
         if n > 0 {
             pen.svg.close("g");

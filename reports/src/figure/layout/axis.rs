@@ -26,7 +26,7 @@ pub(crate) struct Room {
 #[derive(Clone, Debug)]
 pub(crate) struct Axis {
     /// Times with their x, both strictly increasing.
-    knots: Vec<(u64, Px)>,
+    pub(crate) knots: Vec<(u64, Px)>,
     /// For each gap after a knot: whether it is compressed.
     breaks: Vec<bool>,
 }

@@ -72,6 +72,8 @@ pub(crate) struct AxisLine {
     pub(crate) breaks: Vec<Px>,
     /// The vertical extent of the grid lines.
     pub(crate) grid: (Px, Px),
+    /// Times in nanoseconds with their x; linear in between. The player moves along them.
+    pub(crate) knots: Vec<(u64, Px)>,
 }
 
 /// The lane of a node.
