@@ -5,10 +5,10 @@
 
 #![expect(clippy::unwrap_used, reason = "a test that cannot be set up must fail")]
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use scenarios::registry::{self, Entry};
-use scenarios::{Prepared, Scenario, prepare, run};
+use scenarios::{Prepared, Scenario, prepare, randomized, run};
 use serde_json::Value;
 use sim_engine::{EventKind, FactView, InvariantInfo, MutantClass, MutantInfo, Recording, Status};
 
@@ -16,6 +16,8 @@ use crate::selection::{protocols, scenarios, systems};
 
 /// Seeds for a protocol under random faults, divided among its scenarios.
 const SEEDS: u64 = 200;
+/// Seeds for a protocol with random settings.
+const SEEDS_OF_SETTINGS: u64 = 20;
 /// Seeds until a mutant must have violated an invariant.
 const SEEDS_OF_MUTANTS: u64 = 300;
 /// Seeds of a scenario without random faults: nearly all of its runs are alike.
@@ -49,25 +51,72 @@ fn stages(protocol: &Entry) -> Vec<Stage> {
     stages
 }
 
+/// The invariants that at least a tenth of the seeds exercise. All seeds meet the expectation.
+fn often_exercised(stage: &Stage, seeds: u64) -> Vec<&'static str> {
+    let mut counts = BTreeMap::<_, u64>::new();
+    for seed in 0..seeds {
+        let run = run(&stage.prepared, seed, Recording::Nothing);
+        assert_eq!(run.unmet, [""; 0], "{}, seed {seed}", stage.prepared.scenario);
+        for invariant in run.outcome.invariants.iter().filter(|it| it.exercised > 0) {
+            *counts.entry(invariant.name).or_default() += 1;
+        }
+    }
+    counts.into_iter().filter(|(_, n)| n * 10 >= seeds).map(|(name, _)| name).collect()
+}
+
 #[test]
 fn invariants_hold_and_are_exercised_under_random_faults() {
+    let mut rare = Vec::new();
     for protocol in protocols() {
-        let stages = stages(protocol);
-        let n = u64::try_from(stages.iter().filter(|stage| stage.is_random).count()).unwrap();
-        let exercised = stages.iter().flat_map(|stage| {
-            let seeds = if stage.is_random { SEEDS.div_ceil(n) } else { 1 };
-            (0..seeds).flat_map(move |seed| {
-                let run = run(&stage.prepared, seed, Recording::Nothing);
-                assert_eq!(run.unmet, [""; 0], "{}, seed {seed}", stage.prepared.scenario);
-                let exercised = run.outcome.invariants.into_iter().filter(|it| it.exercised > 0);
-                exercised.map(|it| it.name).collect::<Vec<_>>()
-            })
-        });
-        let exercised: BTreeSet<&str> = exercised.collect();
-        let idle = protocol.invariants.iter().filter(|info| !exercised.contains(info.name));
-        let idle: Vec<_> = idle.filter(|info| !is_inherited(protocol, info)).collect();
-        assert!(idle.is_empty(), "{}: never exercised: {idle:?}", protocol.name);
+        let stages = random_stages(protocol);
+        let seeds = SEEDS.div_ceil(u64::try_from(stages.len()).unwrap());
+        let often: Vec<_> = stages.iter().flat_map(|stage| often_exercised(stage, seeds)).collect();
+        let own = protocol.invariants.iter().filter(|info| !is_inherited(protocol, info));
+        rare.extend(own.filter(|it| !often.contains(&it.name)).map(|it| (protocol.name, it.name)));
     }
+    assert!(rare.is_empty(), "no random scenario exercises these in 10 % of its seeds: {rare:?}");
+}
+
+fn random_stages(protocol: &Entry) -> Vec<Stage> {
+    stages(protocol).into_iter().filter(|stage| stage.is_random).collect()
+}
+
+/// A scenario that draws every kind of fault that the protocol survives.
+fn complete_stage(protocol: &Entry) -> Stage {
+    let is_complete = |stage: &Stage| {
+        let kinds = stage.scenario.value()["chaos"]["kinds"].as_array();
+        protocol.survives.iter().all(|kind| kinds.is_some_and(|all| all.contains(&(*kind).into())))
+    };
+    let found = random_stages(protocol).into_iter().find(is_complete);
+    found.unwrap_or_else(|| panic!("{}: no scenario draws all of SURVIVES", protocol.name))
+}
+
+/// Invalid settings are drawn again, so a value that is never valid would go unnoticed.
+#[test]
+fn random_settings_reach_every_value_and_violate_nothing() {
+    let mut failures = Vec::new();
+    for protocol in protocols() {
+        let Stage { scenario, prepared, .. } = complete_stage(protocol);
+        let values =
+            protocol.settings.iter().flat_map(|it| it.values.iter().map(|v| (it.name, *v)));
+        let mut missing: Vec<(&str, Value)> =
+            values.map(|(name, it)| (name, it.parse().unwrap_or_else(|_| it.into()))).collect();
+        for seed in 0..SEEDS {
+            if seed >= SEEDS_OF_SETTINGS && missing.is_empty() {
+                break;
+            }
+            let drawn = randomized(&scenario, &prepared.system, None, seed).unwrap();
+            for (path, value) in &drawn.changes {
+                missing.retain(|(name, wanted)| !(path.ends_with(name) && value == wanted));
+            }
+            if seed < SEEDS_OF_SETTINGS {
+                let unmet = run(&drawn.prepared, seed, Recording::Nothing).unmet.into_iter();
+                failures.extend(unmet.map(|why| format!("{} {seed}: {why}", prepared.scenario)));
+            }
+        }
+        failures.extend(missing.iter().map(|it| format!("{}: never {it:?}", protocol.name)));
+    }
+    assert!(failures.is_empty(), "{failures:#?}");
 }
 
 /// Returns true if an earlier protocol has the same invariant.

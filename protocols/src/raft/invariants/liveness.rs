@@ -50,7 +50,7 @@ impl Recovers for RaftNode {
 /// A removed server that can disrupt elections.
 fn removed(recovery: &Recovery<'_, RaftNode>, members: &Membership) -> Option<String> {
     let is_removed = |id: &NodeId| match recovery.memory(*id) {
-        Some(RaftNode::Server(server)) => server.members.is_voter(*id) && !members.is_voter(*id),
+        Some(RaftNode::Server(server)) => server.is_promotable() && !members.is_voter(*id),
         Some(RaftNode::Client(_)) | None => false,
     };
     let id = recovery.node_list().ids().find(is_removed)?;

@@ -124,9 +124,13 @@ impl Server {
         }
     }
 
-    /// Returns true if the server can become candidate.
-    pub(super) fn is_promotable(&self) -> bool {
+    /// Returns true if the server can become candidate. Until its removal is committed, its log may
+    /// be the only one that can win an election (dissertation 4.2.2).
+    pub(in crate::raft) fn is_promotable(&self) -> bool {
+        let (index, latest) = self.configs.latest();
+        let is_uncommitted = *index > self.commit && *latest == self.members;
         self.members.is_voter(self.id)
+            || is_uncommitted && self.configs.as_of(index - 1).is_voter(self.id)
     }
 
     /// The configuration that determines a majority.

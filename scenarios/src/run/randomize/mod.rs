@@ -153,14 +153,14 @@ impl Draw<'_> {
         }
     }
 
-    /// The weights of the operations.
+    /// The weights of the operations. Sometimes one kind dominates.
     fn workload(&mut self) {
         let workloads = self.scenario.value()["workload"].as_array().into_iter().flatten();
         for (index, workload) in workloads.enumerate().filter(|(_, one)| one["mix"].is_object()) {
             let kinds = workload["mix"].as_object().into_iter().flat_map(|mix| mix.keys());
             for kind in kinds {
                 if self.is(33) {
-                    let weight = self.rng.between(0, 5);
+                    let weight = if self.is(25) { 30 } else { self.rng.between(0, 5) };
                     self.change(format!("workload.{index}.mix.{kind}"), json!(weight));
                 }
             }
