@@ -4,10 +4,10 @@ use proc_macro2::TokenStream;
 use quote::quote;
 use syn::DeriveInput;
 
-use crate::variant::{Variant, variants};
+use crate::variant::{Variant, joined, variants};
 
 const ARGUMENTS: &[&str] =
-    &["name", "names", "weight", "caption", "mark", "topics", "details", "inner", "hidden"];
+    &["name", "names", "weight", "caption", "mark", "span", "topics", "details", "inner", "hidden"];
 
 pub(crate) fn derive(input: &DeriveInput) -> syn::Result<TokenStream> {
     let (name, variants) = (&input.ident, variants(input, "fact", ARGUMENTS)?);
@@ -29,17 +29,15 @@ pub(crate) fn derive(input: &DeriveInput) -> syn::Result<TokenStream> {
         let fields = variant.fields()?;
         Ok(pairs(fields.iter().filter(|(_, is_hidden)| !is_hidden).map(|(field, _)| field)))
     })?;
-    let weight = arms(quote!(weight), &|variant| {
-        Ok(variant.value("weight").map_or(quote!(0), |value| quote!(#value)))
-    })?;
+    let value_or = |method: TokenStream, default: TokenStream| {
+        let argument = method.to_string();
+        arms(method, &|variant| Ok(variant.value(&argument).unwrap_or(&default).clone()))
+    };
+    let weight = value_or(quote!(weight), quote!(0))?;
     let caption = arms(quote!(caption), &caption)?;
-    let mark = arms(quote!(mark), &|variant| {
-        Ok(variant.value("mark").map_or(quote!(::sim_engine::Mark::None), |mark| quote!(#mark)))
-    })?;
-    let topics = arms(quote!(topics), &|variant| {
-        let unknown = quote!(::sim_engine::Topics::UNKNOWN);
-        Ok(variant.value("topics").map_or(unknown, |topics| quote!(#topics)))
-    })?;
+    let mark = value_or(quote!(mark), quote!(::sim_engine::Mark::None))?;
+    let span = value_or(quote!(span), quote!(None))?;
+    let topics = value_or(quote!(topics), quote!(::sim_engine::Topics::UNKNOWN))?;
     Ok(quote! {
         impl #name {
             /// The names of all facts.
@@ -54,6 +52,8 @@ pub(crate) fn derive(input: &DeriveInput) -> syn::Result<TokenStream> {
             fn weight(&self) -> u8 { match self { #weight } }
             fn caption(&self) -> Option<::sim_engine::Caption> { match self { #caption } }
             fn mark(&self) -> ::sim_engine::Mark { match self { #mark } }
+            fn span(&self) -> Option<::sim_engine::FactSpan> { match self { #span } }
+            #[inline]
             fn topics(&self) -> ::sim_engine::Topics { match self { #topics } }
         }
     })
@@ -69,14 +69,11 @@ fn names(variants: &[Variant<'_>]) -> TokenStream {
             }
             (_, []) => {
                 let name = name_of(variant);
-                quote!(&[#name])
+                variant.value("names").map_or(quote!(&[#name]), Clone::clone)
             }
             (_, names) => quote!(&[#(#names),*]),
         });
-    quote! {{
-        const PARTS: &[&[&str]] = &[#(#parts),*];
-        &::protocols::kit::joined::<{ ::protocols::kit::count(PARTS) }>(PARTS)
-    }}
+    joined(parts)
 }
 
 fn name_of(variant: &Variant<'_>) -> TokenStream {

@@ -1,7 +1,8 @@
 //! Derives the traits of facts, messages and timers from one attribute line a variant.
 //!
 //! Attribute values are expressions. They can use `self` and the fields of the variant, by name;
-//! the field of a variant such as `Vote(VoteReply)` is called `it`. Fields are references.
+//! the field of a variant such as `Vote(VoteReply)` is called `it`. Fields are references. An
+//! attribute on the enum has the defaults of all variants.
 //!
 //! The generated code names the crates `protocols` and `sim_engine`.
 
@@ -21,6 +22,7 @@ use syn::{DeriveInput, parse_macro_input};
 /// | `weight = 85` | the importance for captions, from 0 to 100 | 0 |
 /// | `caption = "{node} leads term {term}."` | a sentence with fields as placeholders | none |
 /// | `mark = Mark::Majority` | the symbol in figures | none |
+/// | `span = Some(blocked)` | the `FactSpan` that the fact begins or ends | none |
 /// | `topics = ROLES` | the topics for invariants | `Topics::UNKNOWN` |
 /// | `details = of.payload()` | the details, if they differ from the fields | the fields |
 /// | `inner` | the variant contains another enum of facts, which has all of this | |
@@ -28,7 +30,7 @@ use syn::{DeriveInput, parse_macro_input};
 /// The details of a fact are its fields, converted by `protocols::kit::ToDetail`. A field with
 /// `#[fact(hidden)]` is only available to the caption. A caption can also be an expression of type
 /// `Option<Caption>`. If one variant has several names, `name` is an expression and
-/// `names("a", "b")` lists them.
+/// `names("a", "b")` or `names = Other::NAMES` lists them.
 #[proc_macro_derive(Fact, attributes(fact))]
 pub fn derive_fact(input: TokenStream) -> TokenStream {
     answer(fact::derive(&parse_macro_input!(input as DeriveInput)))
@@ -40,9 +42,10 @@ pub fn derive_fact(input: TokenStream) -> TokenStream {
 /// |---|---|---|
 /// | `label = "vote {term}"` | the label in figures: a format string or an expression | the kind |
 /// | `bytes = 64` | the size on the wire | 32 |
-/// | `epoch = term` | the epoch that the message carries, a `u64` | none |
+/// | `epoch = term` | the epoch that the message carries, a `u64` or an `Option` of it | none |
 /// | `topics = VOTES` | the topics for invariants | `Topics::UNKNOWN` |
 /// | `routine`, `routine = entries.is_empty()` | a heartbeat, a ping or the reply to one | no |
+/// | `kind = it.kind(), kinds = Other::KINDS` | the kinds of an embedded protocol | |
 /// | `request`, `response` | contains a `kit::Request`, a `kit::Response` | |
 ///
 /// The kind is the name of the variant. With `request` and `response` the enum also implements

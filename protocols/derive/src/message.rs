@@ -4,19 +4,23 @@ use proc_macro2::TokenStream;
 use quote::quote;
 use syn::{DeriveInput, Error};
 
-use crate::variant::{Variant, variants};
+use crate::variant::{Variant, joined, variants};
 
-const ARGUMENTS: &[&str] = &["label", "bytes", "epoch", "topics", "routine", "request", "response"];
+const ARGUMENTS: &[&str] =
+    &["kind", "kinds", "label", "bytes", "epoch", "topics", "routine", "request", "response"];
 
 pub(crate) fn derive(input: &DeriveInput) -> syn::Result<TokenStream> {
     let (name, variants) = (&input.ident, variants(input, "message", ARGUMENTS)?);
-    let kinds: Vec<String> = variants.iter().map(|variant| variant.name.to_string()).collect();
+    let kinds = joined(variants.iter().map(|variant| {
+        let kind = variant.name.to_string();
+        variant.value("kinds").map_or(quote!(&[#kind]), Clone::clone)
+    }));
     let arms = |body: &dyn Fn(&Variant<'_>) -> TokenStream| -> TokenStream {
         variants.iter().map(|variant| variant.arm(body(variant))).collect()
     };
     let kind = arms(&|variant| {
         let kind = variant.name.to_string();
-        quote!(#kind)
+        variant.value("kind").map_or(quote!(#kind), Clone::clone)
     });
     let bytes = arms(&|variant| match variant.value("bytes") {
         Some(bytes) => quote!(#bytes),
@@ -25,7 +29,7 @@ pub(crate) fn derive(input: &DeriveInput) -> syn::Result<TokenStream> {
     });
     let epoch = arms(&|variant| {
         let epoch = variant.value("epoch");
-        epoch.map_or(quote!(None), |epoch| quote!(Some(u64::clone(&#epoch))))
+        epoch.map_or(quote!(None), |epoch| quote!(Option::<u64>::from((#epoch).to_owned())))
     });
     let topics = arms(&|variant| {
         let unknown = quote!(::sim_engine::Topics::UNKNOWN);
@@ -41,7 +45,7 @@ pub(crate) fn derive(input: &DeriveInput) -> syn::Result<TokenStream> {
     Ok(quote! {
         impl #name {
             /// The kinds of all messages.
-            pub const KINDS: &'static [&'static str] = &[#(#kinds),*];
+            pub const KINDS: &'static [&'static str] = #kinds;
         }
 
         impl ::sim_engine::Payload for #name {

@@ -65,7 +65,9 @@ pub(crate) fn variants<'a>(
         return Err(Error::new_spanned(&input.ident, "only an enum can derive this"));
     };
     let of_variant = |variant: &'a syn::Variant| {
-        let arguments = arguments(&variant.attrs, attribute)?;
+        let defaults = arguments(&input.attrs, attribute)?;
+        let mut arguments = arguments(&variant.attrs, attribute)?;
+        arguments.extend(defaults);
         if let Some(other) = arguments.iter().find(|it| !known.iter().any(|name| it.name == name)) {
             let accepted = known.join("`, `");
             let what = format!("unknown argument; accepted are `{accepted}`");
@@ -158,4 +160,12 @@ fn words(tokens: &TokenStream, found: &mut Vec<String>) {
             TokenTree::Punct(_) => {}
         }
     }
+}
+
+/// The constant list of all names in `parts`, which are lists.
+pub(crate) fn joined(parts: impl Iterator<Item = TokenStream>) -> TokenStream {
+    quote! {{
+        const PARTS: &[&[&str]] = &[#(#parts),*];
+        &::protocols::kit::joined::<{ ::protocols::kit::count(PARTS) }>(PARTS)
+    }}
 }

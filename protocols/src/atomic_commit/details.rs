@@ -2,16 +2,9 @@
 
 use sim_engine::Detail;
 
-use crate::atomic_commit::coordinator::Coordinator;
-use crate::atomic_commit::facts::text;
 use crate::atomic_commit::participant::Participant;
 use crate::atomic_commit::state::{Decision, PreDecision};
-
-impl Coordinator {
-    pub(super) fn details(&self) -> Vec<(&'static str, Detail)> {
-        vec![("state", text(self.standing().role))]
-    }
-}
+use crate::kit::details;
 
 impl Participant {
     /// The state of the oldest undecided transaction or else of the last one, the locked keys, and
@@ -30,6 +23,6 @@ impl Participant {
         let locks: Vec<String> = self.locks.iter().map(|(key, _)| key.to_string()).collect();
         let locks = if locks.is_empty() { "none".to_owned() } else { locks.join(", ") };
         let balance: i64 = self.accounts.keys().filter_map(|key| self.value(*key)).sum();
-        vec![("state", text(state)), ("locks", text(locks)), ("balance", text(balance))]
+        details![state, locks, balance]
     }
 }

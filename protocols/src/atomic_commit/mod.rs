@@ -126,7 +126,7 @@ mod script;
 mod state;
 mod view;
 
-pub use client::{Client, Request};
+pub use client::Contacts;
 pub use config::{Config, LockPhase, Phases, Presumption, Variant};
 pub use coordinator::{ActiveTxn, Coordinator, Phase};
 pub use directory::Directory;
@@ -144,9 +144,11 @@ pub use state::{
 };
 
 use sim_engine::{
-    Detail, Effects, Event, Exemption, Invariant, InvariantInfo, Lexicon, MutantInfo, Never, Node,
+    Detail, Effects, Event, Exemption, Invariant, InvariantInfo, Lexicon, MutantInfo, Never,
     NodeList, NodeView, Protocol, Setting, SetupError, SetupPart, Standing, StepContext,
 };
+
+use crate::kit::{APPEND, ClientOptions, ClientTimes, LOCKS, Only, Service, ServiceNode, ToDetail};
 
 type Cx<'a> = StepContext<'a, CommitNode>;
 type Out = Effects<CommitNode>;
@@ -160,49 +162,46 @@ pub struct TwoPhaseCommit;
 pub struct ThreePhaseCommit;
 
 /// A node of either protocol.
+pub type CommitNode = ServiceNode<Server>;
+
+/// A node that is no client.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub enum CommitNode {
+pub enum Server {
     /// Runs transactions and decides them.
-    Coordinator(Box<Coordinator>),
+    Coordinator(Coordinator),
     /// Stores values and executes its part of transactions.
-    Participant(Box<Participant>),
-    /// Sends operations.
-    Client(Box<Client>),
+    Participant(Participant),
 }
 
-impl Node for CommitNode {
+impl Service for Server {
     type Config = Config;
     type Role = CommitRole;
     type Message = Message;
     type Port = Never;
     type Timer = Alarm;
     type Durable = Log;
-    type Command = Request;
+    type Command = Only<{ !(APPEND | LOCKS) }>;
     type Admin = Administration;
     type Fact = Fact;
+    type Router = Contacts;
 
-    fn boot(cx: &StepContext<'_, Self>, durable: &Log) -> Self {
-        match &cx.node_spec().role {
-            CommitRole::Coordinator(_) => {
-                Self::Coordinator(Box::new(Coordinator::boot(cx, durable)))
-            }
-            CommitRole::Participant(_) => {
-                Self::Participant(Box::new(Participant::boot(cx, durable)))
-            }
-            CommitRole::Client(settings) => Self::Client(Box::new(Client::boot(cx, settings))),
+    fn client(cx: &Cx<'_>) -> ClientOptions {
+        let Config { client_retry, client_give_up, .. } = *cx.config();
+        ClientTimes { client_retry, client_give_up }.into()
+    }
+
+    fn boot(cx: &Cx<'_>, durable: &Log) -> Self {
+        if matches!(cx.node_spec().role, CommitRole::Coordinator(_)) {
+            Self::Coordinator(Coordinator::boot(cx, durable))
+        } else {
+            Self::Participant(Participant::boot(cx, durable))
         }
     }
 
-    fn step(
-        &mut self,
-        cx: &mut StepContext<'_, Self>,
-        event: Event<Self>,
-        out: &mut Effects<Self>,
-    ) {
+    fn step(&mut self, cx: &mut Cx<'_>, event: Event<CommitNode>, out: &mut Out) {
         match self {
             Self::Coordinator(coordinator) => coordinator.step(cx, event, out),
             Self::Participant(participant) => participant.step(cx, event, out),
-            Self::Client(client) => client.step(cx, &event, out),
         }
     }
 
@@ -210,7 +209,6 @@ impl Node for CommitNode {
         match self {
             Self::Coordinator(coordinator) => coordinator.standing(),
             Self::Participant(participant) => participant.standing(),
-            Self::Client(_) => Client::standing(),
         }
     }
 
@@ -218,15 +216,15 @@ impl Node for CommitNode {
         match self {
             Self::Coordinator(coordinator) => coordinator.view(),
             Self::Participant(participant) => participant.view(),
-            Self::Client(client) => client.view(),
         }
     }
 
     fn details(&self) -> Vec<(&'static str, Detail)> {
         match self {
-            Self::Coordinator(coordinator) => coordinator.details(),
+            Self::Coordinator(coordinator) => {
+                vec![("state", coordinator.standing().role.to_detail())]
+            }
             Self::Participant(participant) => participant.details(),
-            Self::Client(_) => Vec::new(),
         }
     }
 
@@ -263,7 +261,7 @@ impl Protocol for TwoPhaseCommit {
     const MUTANTS: &'static [MutantInfo] = mutants::ALL_2;
     const FACTS: &'static [&'static str] = facts::NAMES_2;
     const MESSAGES: &'static [&'static str] = message::KINDS_2;
-    const TIMERS: &'static [&'static str] = &Alarm::NAMES;
+    const TIMERS: &'static [&'static str] = Alarm::NAMES;
     const ROLES: &'static [&'static str] = ROLES.split_at(11).0;
     const SETTINGS: &'static [Setting] = random::SETTINGS_2;
 
@@ -303,7 +301,7 @@ impl Protocol for ThreePhaseCommit {
     const MUTANTS: &'static [MutantInfo] = mutants::ALL_3;
     const FACTS: &'static [&'static str] = facts::NAMES_3;
     const MESSAGES: &'static [&'static str] = message::KINDS_3;
-    const TIMERS: &'static [&'static str] = &Alarm::NAMES;
+    const TIMERS: &'static [&'static str] = Alarm::NAMES;
     const ROLES: &'static [&'static str] = ROLES;
     const SETTINGS: &'static [Setting] = random::SETTINGS_3;
 

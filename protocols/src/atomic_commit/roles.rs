@@ -5,9 +5,10 @@ use std::fmt;
 
 use schemars::JsonSchema;
 use serde::Deserialize;
-use sim_engine::{Key, NodeId, NodeList, Role, SetupError, SetupPart, TimerSlot};
+use sim_engine::{Key, NodeId, NodeList, Role, SetupError, SetupPart};
 
 use crate::atomic_commit::state::{Log, Txn};
+use crate::kit::Timer;
 
 /// The accounts of a participant with their initial balances.
 pub(super) type Accounts = BTreeMap<Key, i64>;
@@ -68,7 +69,7 @@ impl Role for CommitRole {
 }
 
 /// The timers, most of them one per transaction.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Timer)]
 pub enum Alarm {
     /// Timeout of a coordinator for votes, or for acknowledgements of a pre-commit.
     Votes(Txn),
@@ -86,58 +87,6 @@ pub enum Alarm {
     Retry,
     /// A client gives up.
     GiveUp,
-}
-
-impl Alarm {
-    /// One timer of each name, those of the first transaction.
-    const ALL: [Self; 8] = [
-        Self::Votes(Txn(1)),
-        Self::Resend(Txn(1)),
-        Self::Doubt(Txn(1)),
-        Self::DoubtMax(Txn(1)),
-        Self::Lock(Txn(1)),
-        Self::Collect(Txn(1)),
-        Self::Retry,
-        Self::GiveUp,
-    ];
-    /// The names, in the same order.
-    pub(super) const NAMES: [&'static str; 8] =
-        ["votes", "resend", "doubt", "doubt-max", "lock", "collect", "retry", "give-up"];
-}
-
-impl sim_engine::Timer for Alarm {
-    const PLAIN: u16 = 2;
-
-    fn slot(self) -> TimerSlot {
-        match self {
-            Self::Retry => TimerSlot::Plain(0),
-            Self::GiveUp => TimerSlot::Plain(1),
-            Self::Votes(txn) => TimerSlot::Keyed(0, u64::from(txn.0)),
-            Self::Resend(txn) => TimerSlot::Keyed(1, u64::from(txn.0)),
-            Self::Doubt(txn) => TimerSlot::Keyed(2, u64::from(txn.0)),
-            Self::DoubtMax(txn) => TimerSlot::Keyed(3, u64::from(txn.0)),
-            Self::Lock(txn) => TimerSlot::Keyed(4, u64::from(txn.0)),
-            Self::Collect(txn) => TimerSlot::Keyed(5, u64::from(txn.0)),
-        }
-    }
-
-    fn name(self) -> &'static str {
-        match self {
-            Self::Votes(_) => "votes",
-            Self::Resend(_) => "resend",
-            Self::Doubt(_) => "doubt",
-            Self::DoubtMax(_) => "doubt-max",
-            Self::Lock(_) => "lock",
-            Self::Collect(_) => "collect",
-            Self::Retry => "retry",
-            Self::GiveUp => "give-up",
-        }
-    }
-
-    /// Returns the timer of the first transaction if there is one per transaction.
-    fn named(name: &str) -> Option<Self> {
-        Self::ALL.into_iter().find(|alarm| alarm.name() == name)
-    }
 }
 
 /// An administrative command for a participant: `{"read-only": true}`.

@@ -1,13 +1,14 @@
 //! Atomic commit in test scripts: the nodes, messages and states as text.
 
 use sim_engine::script::{Scripted, ScriptedNodes};
-use sim_engine::{Node, NodeList, NodeSpec, Payload, Role};
+use sim_engine::{Node, NodeList, Payload};
 
 use super::config::{Config, Phases, Presumption, Variant};
 use super::message::{Message, State, Verdict, Vote};
 use super::roles::{ClientSettings, CommitRole, CoordinatorSettings, ParticipantSettings};
-use super::{CommitNode, ThreePhaseCommit, TwoPhaseCommit};
+use super::{CommitNode, Server, ThreePhaseCommit, TwoPhaseCommit};
 use crate::atomic_commit::state::Log;
+use crate::kit::script_node;
 
 impl Scripted for TwoPhaseCommit {
     fn node_list(words: &[&str]) -> Result<ScriptedNodes<CommitNode>, String> {
@@ -70,23 +71,19 @@ fn node_list(words: &[&str], phases: Phases) -> Result<ScriptedNodes<CommitNode>
         }
     }
     let coordinator = |name: &str, backup| {
-        node_spec(name.to_owned(), CommitRole::Coordinator(CoordinatorSettings { backup }))
+        script_node(name.to_owned(), CommitRole::Coordinator(CoordinatorSettings { backup }))
     };
     let participant = |n| {
         let name = format!("p{n}");
         let accounts = name.parse().map(|key| [(key, 100)].into()).unwrap_or_default();
-        node_spec(name, CommitRole::Participant(ParticipantSettings { accounts }))
+        script_node(name, CommitRole::Participant(ParticipantSettings { accounts }))
     };
-    let client = |n| node_spec(format!("c{n}"), CommitRole::Client(ClientSettings::default()));
+    let client = |n| script_node(format!("c{n}"), CommitRole::Client(ClientSettings::default()));
     let node_specs = std::iter::once(coordinator("co", false))
         .chain((0..backups).map(|_| coordinator("bk", true)))
         .chain((1..=participants).map(participant))
         .chain((1..=clients).map(client));
     Ok((config, NodeList::new(node_specs.collect())))
-}
-
-fn node_spec(name: String, role: CommitRole) -> NodeSpec<CommitRole> {
-    NodeSpec { name, kind: role.kind().to_owned(), is_client: role.is_client(), role, place: None }
 }
 
 /// A message in one line: its kind, its transaction and its contents.
@@ -137,9 +134,9 @@ fn summary(node: &CommitNode, durable: &Log) -> String {
     let records: Vec<String> =
         durable.tail().map(|(_, word, txn)| format!("{} {txn}", word.text())).collect();
     let log = records.join(", ");
-    match node {
-        CommitNode::Coordinator(_) => format!("{role:18}  log=[{log}]"),
-        CommitNode::Participant(participant) => {
+    match node.server() {
+        Some(Server::Coordinator(_)) => format!("{role:18}  log=[{log}]"),
+        Some(Server::Participant(participant)) => {
             let locks: Vec<String> = participant
                 .locks
                 .iter()
@@ -153,6 +150,6 @@ fn summary(node: &CommitNode, durable: &Log) -> String {
                 values.join(" ")
             )
         }
-        CommitNode::Client(_) => role.to_owned(),
+        None => role.to_owned(),
     }
 }

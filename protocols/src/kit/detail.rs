@@ -55,15 +55,34 @@ impl<T: ToDetail> ToDetail for Option<T> {
 /// Implements [`ToDetail`] for types that are shown as text.
 macro_rules! text_details {
     ($($type:ty),*) => {
-        $(impl ToDetail for $type {
-            fn to_detail(&self) -> Detail {
-                Detail::Text(self.to_string())
+        $(impl $crate::kit::ToDetail for $type {
+            fn to_detail(&self) -> sim_engine::Detail {
+                sim_engine::Detail::Text(self.to_string())
             }
         })*
     };
 }
 
 text_details!(i64, String, &'static str, Key, Operation, Request);
+
+/// Lists named values: `details![term, own_term = self.term]`.
+macro_rules! details {
+    (@value $name:ident) => { $name };
+    (@value $name:ident $value:expr) => { $value };
+    ($($name:ident $(= $value:expr)?),* $(,)?) => {{
+        use $crate::kit::ToDetail as _;
+        vec![$((stringify!($name), $crate::kit::details!(@value $name $($value)?).to_detail())),*]
+    }};
+}
+
+/// Creates a caption from a template and named values: `caption!("{node} asks {to}.", to = peer)`.
+macro_rules! caption {
+    ($template:expr, $($values:tt)*) => {
+        sim_engine::Caption { template: $template, values: $crate::kit::details![$($values)*] }
+    };
+}
+
+pub(crate) use {caption, details, text_details};
 
 /// Returns the number of names in all lists.
 pub const fn count(lists: &[&[&str]]) -> usize {
@@ -87,5 +106,24 @@ pub const fn joined<const N: usize>(lists: &[&[&'static str]]) -> [&'static str;
         }
         list += 1;
     }
+    names
+}
+
+/// Returns the `N` names of `all` that are not in `omitted`.
+pub const fn without<const N: usize>(all: &[&'static str], omitted: &[&str]) -> [&'static str; N] {
+    let mut names = [""; N];
+    let (mut name, mut n) = (0, 0);
+    while name < all.len() {
+        let mut other = 0;
+        while other < omitted.len() && !all[name].eq_ignore_ascii_case(omitted[other]) {
+            other += 1;
+        }
+        if other == omitted.len() {
+            names[n] = all[name];
+            n += 1;
+        }
+        name += 1;
+    }
+    assert!(n == N, "`N` is the number of remaining names");
     names
 }

@@ -32,23 +32,24 @@ mod store;
 
 pub use client::{Client, Pending};
 pub use connection::Connection;
-pub use detail::{ToDetail, count, joined};
+pub use detail::{ToDetail, count, joined, without};
+pub(crate) use detail::{caption, details, text_details};
 pub use durable::Saved;
 pub use invariants::{
     Checked, Durability, ElectionSafety, FactInvariant, LINEARIZABILITY, LeaderCompleteness,
     LinearizableHistory, Milestone, REGULARITY, REQUESTS_ANSWERED, Recovers, RecoveryWatch,
-    RegularHistory, Replicated, RequestsAnswered, StateMachineSafety, client_history,
-    connection_fault, each_fact, impairment, node_fault, with_clients,
+    RegularHistory, Replicated, RequestsAnswered, StateMachineSafety, boxed, client_history,
+    connection_fault, each_fact, impairment, liveness, node_fault, safety, with_clients,
 };
 pub use log::{Entry, Log, LogStart};
 pub use protocols_derive::{Fact, Message, Timer};
 pub use request::{
     APPEND, Answer, CAS, ClientMessage, ClientTimer, ClientTimers, INCREMENT, LOCKS, Only, READ,
-    Request, RequestId, Response, TRANSFER, WRITE,
+    Request, RequestId, Response, TRANSFER, WRITE, message_bytes,
 };
 pub use role::{ClientOptions, ClientSettings, ClientTimes, Role};
 pub use round::Round;
 pub use router::{Next, Router, Servers};
-pub use script::{script_nodes, script_nodes_with};
+pub use script::{script_node, script_nodes, script_nodes_with};
 pub use service::{Cx, EventOf, Out, Service, ServiceNode};
 pub use store::{Machine, REFUSALS, Record, Sessions, StateDigest, Store};

@@ -109,6 +109,11 @@ pub trait ClientMessage: Payload {
     fn into_response(self) -> Option<Response>;
 }
 
+/// The size of a message with a header and `n` items of `each` bytes.
+pub fn message_bytes(header: u32, n: usize, each: u32) -> u32 {
+    u32::try_from(n).unwrap_or(u32::MAX).saturating_mul(each).saturating_add(header)
+}
+
 /// The timers of clients; derived with [`Timer`](super::Timer).
 pub trait ClientTimers: sim_engine::Timer {
     /// The client repeats its request.

@@ -26,14 +26,12 @@ pub fn script_nodes_with<R: sim_engine::Role>(
     if servers == 0 {
         return Err(usage());
     }
-    let node_spec = |name: String, role: &R| NodeSpec {
-        name,
-        kind: role.kind().to_owned(),
-        is_client: role.is_client(),
-        role: role.clone(),
-        place: None,
-    };
-    let server = |n| node_spec(format!("{n}"), server);
-    let client = |n| node_spec(format!("c{n}"), client);
+    let server = |n| script_node(format!("{n}"), server.clone());
+    let client = |n| script_node(format!("c{n}"), client.clone());
     Ok(NodeList::new((1..=servers).map(server).chain((1..=clients).map(client)).collect()))
+}
+
+/// Returns one node of a script.
+pub fn script_node<R: sim_engine::Role>(name: String, role: R) -> NodeSpec<R> {
+    NodeSpec { name, kind: role.kind().to_owned(), is_client: role.is_client(), role, place: None }
 }

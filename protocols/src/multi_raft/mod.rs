@@ -64,7 +64,7 @@ mod server;
 mod standing;
 
 pub use admin::Admin;
-pub use client::Client;
+pub use client::RouteCache;
 pub use config::MultiRaftConfig;
 pub use durable::{Delta, Durable, Initial};
 pub use facts::Fact;
@@ -74,10 +74,10 @@ pub use roles::{Alarm, ClientSettings, MultiRaftRole};
 pub use server::Server;
 
 use sim_engine::{
-    ClientCommand, Effects, Event, Invariant, InvariantInfo, Lexicon, MutantInfo, Never, Node,
-    NodeList, NodeView, Operation, Protocol, Setting, SetupError, Standing, StepContext,
+    Invariant, InvariantInfo, Lexicon, MutantInfo, NodeList, Protocol, Setting, SetupError,
 };
 
+use crate::kit::ServiceNode;
 use crate::raft;
 
 /// The protocol.
@@ -85,79 +85,7 @@ use crate::raft;
 pub struct MultiRaft;
 
 /// A node of a run.
-#[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub enum MultiRaftNode {
-    /// A server.
-    Server(Box<Server>),
-    /// A client.
-    Client(Box<Client>),
-}
-
-/// A command on a single key, and therefore on a single group.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub struct Command(pub Operation);
-
-impl ClientCommand for Command {
-    fn from_operation(operation: &Operation) -> Option<Self> {
-        map::key_of(operation).map(|_| Self(*operation))
-    }
-}
-
-impl Node for MultiRaftNode {
-    type Config = MultiRaftConfig;
-    type Role = MultiRaftRole;
-    type Message = Message;
-    type Port = Never;
-    type Timer = Alarm;
-    type Durable = Durable;
-    type Command = Command;
-    type Admin = Admin;
-    type Fact = Fact;
-
-    fn boot(cx: &StepContext<'_, Self>, durable: &Durable) -> Self {
-        match &cx.node_spec().role {
-            MultiRaftRole::Server {} => Self::Server(Box::new(Server::boot(cx, durable))),
-            MultiRaftRole::Client(settings) => Self::Client(Box::new(Client::boot(cx, settings))),
-        }
-    }
-
-    fn step(
-        &mut self,
-        cx: &mut StepContext<'_, Self>,
-        event: Event<Self>,
-        out: &mut Effects<Self>,
-    ) {
-        match self {
-            Self::Server(server) => server.step(cx, event, out),
-            Self::Client(client) => client.step(cx, event, out),
-        }
-    }
-
-    fn standing(&self) -> Standing {
-        match self {
-            Self::Server(server) => server.standing(),
-            Self::Client(_) => Client::standing(),
-        }
-    }
-
-    fn view(&self) -> NodeView {
-        match self {
-            Self::Server(server) => server.view(),
-            Self::Client(client) => client.view(),
-        }
-    }
-}
-
-/// Concatenates two lists.
-const fn concat<const N: usize>(one: &[&'static str], two: &[&'static str]) -> [&'static str; N] {
-    let mut all = [""; N];
-    let mut index = 0;
-    while index < N {
-        all[index] = if index < one.len() { one[index] } else { two[index - one.len()] };
-        index += 1;
-    }
-    all
-}
+pub type MultiRaftNode = ServiceNode<Server>;
 
 impl Protocol for MultiRaft {
     type Node = MultiRaftNode;
@@ -169,14 +97,8 @@ impl Protocol for MultiRaft {
     const INVARIANTS: &'static [InvariantInfo] = invariants::INFO;
     const REFUSALS: &'static [&'static str] = raft::REFUSALS;
     const MUTANTS: &'static [MutantInfo] = mutants::ALL;
-    const FACTS: &'static [&'static str] = &concat::<
-        { <raft::Raft as Protocol>::FACTS.len() + facts::NAMES.len() },
-    >(<raft::Raft as Protocol>::FACTS, &facts::NAMES);
-    const MESSAGES: &'static [&'static str] =
-        &concat::<{ <raft::Raft as Protocol>::MESSAGES.len() + message::KINDS.len() }>(
-            <raft::Raft as Protocol>::MESSAGES,
-            &message::KINDS,
-        );
+    const FACTS: &'static [&'static str] = Fact::NAMES;
+    const MESSAGES: &'static [&'static str] = Message::KINDS;
     const TIMERS: &'static [&'static str] = <raft::Raft as Protocol>::TIMERS;
     const ROLES: &'static [&'static str] = standing::ROLES;
     const SETTINGS: &'static [Setting] = &[

@@ -5,6 +5,7 @@ use serde::Deserialize;
 use sim_engine::{Duration, TimerSlot};
 
 use super::map::GroupId;
+use crate::kit::ClientTimers;
 use crate::raft;
 
 /// The role of a node in a scenario file: `{"server": {}}` or `{"client": {"old_map": true}}`. The
@@ -53,6 +54,11 @@ pub enum Alarm {
     Retry,
     /// A client gives up.
     GiveUp,
+}
+
+impl ClientTimers for Alarm {
+    const RETRY: Self = Self::Retry;
+    const GIVE_UP: Self = Self::GiveUp;
 }
 
 impl sim_engine::Timer for Alarm {

@@ -1,7 +1,7 @@
 //! Scripts for Multi-Raft.
 
 use sim_engine::script::{Scripted, ScriptedNodes};
-use sim_engine::{Duration, NodeList, NodeSpec, Role};
+use sim_engine::{Duration, NodeList};
 
 use super::config::MultiRaftConfig;
 use super::durable::Durable;
@@ -9,6 +9,7 @@ use super::map::{GroupId, PartitionMap, Range};
 use super::message::Message;
 use super::roles::{ClientSettings, MultiRaftRole};
 use super::{MultiRaft, MultiRaftNode};
+use crate::kit::script_node;
 use crate::raft::{Raft, RaftConfig};
 
 impl Scripted for MultiRaft {
@@ -35,8 +36,8 @@ impl Scripted for MultiRaft {
             first_leaders: false,
         };
         let settings = ClientSettings { old_map, ..ClientSettings::default() };
-        let client = |n| node_spec(format!("c{n}"), MultiRaftRole::Client(settings.clone()));
-        let servers = replicas.into_iter().map(|name| node_spec(name, MultiRaftRole::Server {}));
+        let client = |n| script_node(format!("c{n}"), MultiRaftRole::Client(settings.clone()));
+        let servers = replicas.into_iter().map(|name| script_node(name, MultiRaftRole::Server {}));
         Ok((config, NodeList::new(servers.chain((1..=clients).map(client)).collect())))
     }
 
@@ -62,8 +63,4 @@ impl Scripted for MultiRaft {
         });
         states.collect::<Vec<_>>().join(" | ")
     }
-}
-
-fn node_spec(name: String, role: MultiRaftRole) -> NodeSpec<MultiRaftRole> {
-    NodeSpec { name, kind: role.kind().to_owned(), is_client: role.is_client(), role, place: None }
 }

@@ -5,20 +5,22 @@ use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
 use sim_engine::{
-    Effects, Event, Node, NodeId, NodeList, NodeView, RoleClass, Row, Standing, StepContext,
+    Effects, Event, Never, Node, NodeId, NodeList, NodeView, RoleClass, Row, Standing, StepContext,
     Ticket, Tone, embed,
 };
 
 use super::admin::Admin;
+use super::client::RouteCache;
+use super::config::MultiRaftConfig;
 use super::durable::Durable;
 use super::facts::Fact;
 use super::group::node_list_of;
 use super::map::{GroupId, GroupSet, key_of};
 use super::message::{Message, Request};
 use super::mutants::{COMMON_ELECTION, CROSS_GROUP_ACK, WRONG_GROUP_ROUTING};
-use super::roles::Alarm;
+use super::roles::{Alarm, MultiRaftRole};
 use super::{MultiRaftNode, standing};
-use crate::kit::Answer;
+use crate::kit::{Answer, ClientOptions, ClientTimes, Only, Service, TRANSFER};
 use crate::raft;
 use crate::raft::facts::Upkeep;
 use crate::raft::{RaftNode, RaftRole};
@@ -49,9 +51,30 @@ struct Replica {
 pub(super) type Cx<'a> = StepContext<'a, MultiRaftNode>;
 pub(super) type Out = Effects<MultiRaftNode>;
 
-impl Server {
+impl Service for Server {
+    type Config = MultiRaftConfig;
+    type Role = MultiRaftRole;
+    type Message = Message;
+    type Port = Never;
+    type Timer = Alarm;
+    type Durable = Durable;
+    /// Commands on a single key, and therefore on a single group.
+    type Command = Only<{ !TRANSFER }>;
+    type Admin = Admin;
+    type Fact = Fact;
+    type Router = RouteCache;
+
+    fn client(cx: &Cx<'_>) -> ClientOptions {
+        let raft::RaftConfig { mut client_retry, mut client_give_up, .. } = cx.config().raft;
+        if let MultiRaftRole::Client(own) = &cx.node_spec().role {
+            client_retry = own.retry.unwrap_or(client_retry);
+            client_give_up = own.give_up.unwrap_or(client_give_up);
+        }
+        ClientTimes { client_retry, client_give_up }.into()
+    }
+
     /// Starts a server with its initial replicas and those found on its disk.
-    pub(super) fn boot(cx: &Cx<'_>, durable: &Durable) -> Self {
+    fn boot(cx: &Cx<'_>, durable: &Durable) -> Self {
         let mut server = Self {
             replicas: BTreeMap::new(),
             tickets: VecDeque::new(),
@@ -68,16 +91,8 @@ impl Server {
         server
     }
 
-    fn create_replica(&mut self, cx: &Cx<'_>, group: GroupId, durable: &Durable) {
-        let node_list = node_list_of(group, cx.config(), cx.node_list());
-        let empty = raft::Durable::default();
-        let durable = durable.groups.get(&group).unwrap_or(&empty);
-        let raft = embed::boot(cx, (&cx.config().raft, &node_list), durable);
-        self.replicas.insert(group, Replica { raft, node_list: Arc::new(node_list) });
-    }
-
     /// Processes one event.
-    pub(super) fn step(&mut self, cx: &mut Cx<'_>, event: Event<MultiRaftNode>, out: &mut Out) {
+    fn step(&mut self, cx: &mut Cx<'_>, event: Event<MultiRaftNode>, out: &mut Out) {
         self.stepped = GroupSet::default();
         match event {
             Event::Started => self.on_started(cx, out),
@@ -97,6 +112,60 @@ impl Server {
             | Event::Timer(Alarm::Retry | Alarm::GiveUp)
             | Event::Command { .. } => {}
         }
+    }
+
+    fn standing(&self) -> Standing {
+        if let Some(longest) = self.led.first() {
+            let (role, epoch) = (standing::leads(&self.led), longest.number());
+            return Standing { role, class: RoleClass::Leader, leads: false, epoch };
+        }
+        let class = |replica: &Replica| replica.raft.standing().class;
+        let mut all = self.replicas.iter();
+        match all.find(|(_, replica)| class(replica) == RoleClass::Candidate) {
+            Some((group, _)) => Standing {
+                role: standing::CANDIDATE,
+                class: RoleClass::Candidate,
+                leads: false,
+                epoch: group.number(),
+            },
+            None => Standing {
+                role: standing::FOLLOWER,
+                class: RoleClass::Follower,
+                leads: false,
+                epoch: 0,
+            },
+        }
+    }
+
+    /// One row per group: the role (`L` for leader, `C` for candidate, `F` for follower), the term,
+    /// and the commit index.
+    fn view(&self) -> NodeView {
+        let groups =
+            (0..self.groups).map(|index| GroupId::at(usize::try_from(index).unwrap_or(usize::MAX)));
+        let rows = groups.map(|group| {
+            let Some(server) = self.raft(group) else { return Row::plain(group.name(), "–") };
+            let Standing { class, epoch, .. } = server.standing();
+            let (letter, tone) = match class {
+                RoleClass::Leader => ('L', Tone::Settled(group.number())),
+                RoleClass::Candidate => ('C', Tone::Open(group.number())),
+                RoleClass::Follower
+                | RoleClass::Decided
+                | RoleClass::Observer
+                | RoleClass::Client => ('F', Tone::Plain),
+            };
+            Row::boxed(group.name(), format!("{letter} T{epoch} c{}", server.commit()), tone)
+        });
+        NodeView { cells: Vec::new(), rows: rows.collect() }
+    }
+}
+
+impl Server {
+    fn create_replica(&mut self, cx: &Cx<'_>, group: GroupId, durable: &Durable) {
+        let node_list = node_list_of(group, cx.config(), cx.node_list());
+        let empty = raft::Durable::default();
+        let durable = durable.groups.get(&group).unwrap_or(&empty);
+        let raft = embed::boot(cx, (&cx.config().raft, &node_list), durable);
+        self.replicas.insert(group, Replica { raft, node_list: Arc::new(node_list) });
     }
 
     fn on_started(&mut self, cx: &mut Cx<'_>, out: &mut Out) {
@@ -224,58 +293,11 @@ impl Server {
 
     /// Returns the Raft server of a group, if there is a replica.
     pub fn raft(&self, group: GroupId) -> Option<&raft::Server> {
-        match self.replica(group)? {
-            RaftNode::Server(server) => Some(server),
-            RaftNode::Client(_) => None,
-        }
+        self.replica(group)?.server()
     }
 
     /// Returns `true` if the group took part in the latest step.
     pub(super) fn has_stepped(&self, group: GroupId) -> bool {
         self.stepped.contains(group)
-    }
-
-    pub(super) fn standing(&self) -> Standing {
-        if let Some(longest) = self.led.first() {
-            let (role, epoch) = (standing::leads(&self.led), longest.number());
-            return Standing { role, class: RoleClass::Leader, leads: false, epoch };
-        }
-        let class = |replica: &Replica| replica.raft.standing().class;
-        let mut all = self.replicas.iter();
-        match all.find(|(_, replica)| class(replica) == RoleClass::Candidate) {
-            Some((group, _)) => Standing {
-                role: standing::CANDIDATE,
-                class: RoleClass::Candidate,
-                leads: false,
-                epoch: group.number(),
-            },
-            None => Standing {
-                role: standing::FOLLOWER,
-                class: RoleClass::Follower,
-                leads: false,
-                epoch: 0,
-            },
-        }
-    }
-
-    /// One row per group: the role (`L` for leader, `C` for candidate, `F` for follower), the term,
-    /// and the commit index.
-    pub(super) fn view(&self) -> NodeView {
-        let groups =
-            (0..self.groups).map(|index| GroupId::at(usize::try_from(index).unwrap_or(usize::MAX)));
-        let rows = groups.map(|group| {
-            let Some(server) = self.raft(group) else { return Row::plain(group.name(), "–") };
-            let Standing { class, epoch, .. } = server.standing();
-            let (letter, tone) = match class {
-                RoleClass::Leader => ('L', Tone::Settled(group.number())),
-                RoleClass::Candidate => ('C', Tone::Open(group.number())),
-                RoleClass::Follower
-                | RoleClass::Decided
-                | RoleClass::Observer
-                | RoleClass::Client => ('F', Tone::Plain),
-            };
-            Row::boxed(group.name(), format!("{letter} T{epoch} c{}", server.commit()), tone)
-        });
-        NodeView { cells: Vec::new(), rows: rows.collect() }
     }
 }

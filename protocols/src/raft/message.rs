@@ -2,66 +2,66 @@
 
 use std::fmt;
 
-use sim_engine::{Operation, Topics};
+use sim_engine::{Operation, Payload, Topics};
 
 use super::topics::{ANSWERS, REQUESTS, TERMS, VOTES};
-use crate::kit::{Answer, ClientMessage, Request, Response};
+use crate::kit::{self, Answer, ClientMessage, Request, Response, message_bytes};
 use crate::raft::state::{Chunk, ChunkReply, Entry};
 
 /// A message of Raft.
-#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, kit::Message)]
+#[expect(missing_docs, reason = "the sentence of a variant says what its fields are")]
+#[message(topics = Topics::OTHER)]
 pub enum Message {
     /// A candidate requests a vote.
+    #[message(epoch = it.term, topics = VOTES.and(TERMS))]
     RequestVote(VoteRequest),
     /// The reply.
+    #[message(epoch = it.term, topics = VOTES.and(TERMS))]
+    #[message(label = if it.granted { "vote" } else { "no vote" })]
     RequestVoteReply(VoteReply),
     /// A pre-candidate checks whether it would get a vote (dissertation 9.6).
+    #[message(epoch = it.term)]
     PreVote(VoteRequest),
     /// The reply.
+    #[message(epoch = it.term, label = if it.granted { "pre-vote" } else { "refused" })]
     PreVoteReply(VoteReply),
     /// A leader replicates entries, or sends a heartbeat.
+    #[message(epoch = it.term, topics = TERMS, label = it, routine = it.entries.is_empty())]
+    #[message(bytes = message_bytes(40, it.entries.len(), 64))]
     AppendEntries(AppendRequest),
     /// The reply.
+    #[message(epoch = it.term, topics = ANSWERS.and(TERMS), label = it)]
+    #[message(routine = matches!(it.result, AppendResult::Matches { brought: 0, .. }))]
     AppendEntriesReply(AppendReply),
     /// A heartbeat in etcd's profile. Elsewhere heartbeats are empty AppendEntries.
+    #[message(epoch = it.term, topics = TERMS, label = "heartbeat", routine)]
     Heartbeat(Heartbeat),
     /// The reply.
+    #[message(epoch = it.term, topics = ANSWERS.and(TERMS), label = "ack", routine)]
     HeartbeatReply(HeartbeatReply),
     /// A part of a snapshot, for a follower that needs compacted entries.
+    #[message(epoch = it.term, topics = TERMS, label = format!("snapshot {}", it.last.index))]
+    #[message(bytes = message_bytes(64, it.records.len(), 64))]
     InstallSnapshot(Box<Chunk>),
     /// The reply to a part. The last part gets an `AppendEntriesReply`.
+    #[message(epoch = it.term, topics = ANSWERS.and(TERMS), label = "more")]
     InstallSnapshotReply(ChunkReply),
     /// A leader transfers its leadership: the receiver starts an election at once (dissertation
     /// 3.10).
-    TimeoutNow {
-        /// The leader's term.
-        term: u64,
-    },
+    #[message(epoch = term, topics = TERMS)]
+    TimeoutNow { term: u64 },
     /// A follower requests a read index from the leader (dissertation 6.4).
     ReadIndex(ReadId),
     /// The reply.
-    ReadIndexReply {
-        /// The read.
-        id: ReadId,
-        /// The read index.
-        index: u64,
-    },
-    /// A client's command.
-    ClientRequest {
-        /// The client's session.
-        session: u64,
-        /// The sequence number; a retry has the same.
-        seq: u64,
-        /// The operation.
-        operation: Operation,
-    },
+    #[message(label = "read at {index}")]
+    ReadIndexReply { id: ReadId, index: u64 },
+    /// A client's command. A retry has the same session and sequence number.
+    #[message(label = operation, bytes = 64, topics = REQUESTS)]
+    ClientRequest { session: u64, seq: u64, operation: Operation },
     /// The reply to a command.
-    ClientReply {
-        /// The sequence number of the command.
-        seq: u64,
-        /// The result.
-        answer: Answer,
-    },
+    #[message(label = answer, bytes = 64)]
+    ClientReply { seq: u64, answer: Answer },
 }
 
 /// The arguments of RequestVote and PreVote.
@@ -169,44 +169,9 @@ pub enum AppendResult {
 impl Message {
     /// The sender's current term; `None` if the message does not contain it.
     pub fn sender_term(&self) -> Option<u64> {
-        match self {
-            Self::RequestVote(VoteRequest { term, .. })
-            | Self::RequestVoteReply(VoteReply { term, .. })
-            | Self::AppendEntries(AppendRequest { term, .. })
-            | Self::AppendEntriesReply(AppendReply { term, .. })
-            | Self::Heartbeat(Heartbeat { term, .. })
-            | Self::HeartbeatReply(HeartbeatReply { term, .. })
-            | Self::InstallSnapshotReply(ChunkReply { term, .. })
-            | Self::TimeoutNow { term } => Some(*term),
-            Self::InstallSnapshot(chunk) => Some(chunk.term),
-            Self::PreVote(_)
-            | Self::PreVoteReply(_)
-            | Self::ReadIndex(_)
-            | Self::ReadIndexReply { .. }
-            | Self::ClientRequest { .. }
-            | Self::ClientReply { .. } => None,
-        }
+        self.epoch().filter(|_| !matches!(self, Self::PreVote(_) | Self::PreVoteReply(_)))
     }
 }
-
-/// Every kind of message.
-pub(super) const KINDS: &[&str] = &[
-    "RequestVote",
-    "RequestVoteReply",
-    "PreVote",
-    "PreVoteReply",
-    "AppendEntries",
-    "AppendEntriesReply",
-    "Heartbeat",
-    "HeartbeatReply",
-    "InstallSnapshot",
-    "InstallSnapshotReply",
-    "TimeoutNow",
-    "ReadIndex",
-    "ReadIndexReply",
-    "ClientRequest",
-    "ClientReply",
-];
 
 impl ClientMessage for Message {
     fn request(Request { session, seq, operation }: Request) -> Self {
@@ -223,147 +188,22 @@ impl ClientMessage for Message {
     }
 }
 
-impl sim_engine::Payload for Message {
-    fn kind(&self) -> &'static str {
-        match self {
-            Self::RequestVote(_) => "RequestVote",
-            Self::RequestVoteReply(_) => "RequestVoteReply",
-            Self::PreVote(_) => "PreVote",
-            Self::PreVoteReply(_) => "PreVoteReply",
-            Self::AppendEntries(_) => "AppendEntries",
-            Self::AppendEntriesReply(_) => "AppendEntriesReply",
-            Self::Heartbeat(_) => "Heartbeat",
-            Self::HeartbeatReply(_) => "HeartbeatReply",
-            Self::InstallSnapshot(_) => "InstallSnapshot",
-            Self::InstallSnapshotReply(_) => "InstallSnapshotReply",
-            Self::TimeoutNow { .. } => "TimeoutNow",
-            Self::ReadIndex(_) => "ReadIndex",
-            Self::ReadIndexReply { .. } => "ReadIndexReply",
-            Self::ClientRequest { .. } => "ClientRequest",
-            Self::ClientReply { .. } => "ClientReply",
-        }
-    }
-
-    fn bytes(&self) -> u32 {
-        match self {
-            Self::AppendEntries(append) => {
-                40 + u32::try_from(append.entries.len()).unwrap_or(u32::MAX).saturating_mul(64)
-            }
-            Self::InstallSnapshot(chunk) => {
-                64 + u32::try_from(chunk.records.len()).unwrap_or(u32::MAX).saturating_mul(64)
-            }
-            Self::ClientRequest { .. } | Self::ClientReply { .. } => 64,
-            Self::RequestVote(_)
-            | Self::RequestVoteReply(_)
-            | Self::PreVote(_)
-            | Self::PreVoteReply(_)
-            | Self::AppendEntriesReply(_)
-            | Self::Heartbeat(_)
-            | Self::HeartbeatReply(_)
-            | Self::InstallSnapshotReply(_)
-            | Self::TimeoutNow { .. }
-            | Self::ReadIndex(_)
-            | Self::ReadIndexReply { .. } => 32,
-        }
-    }
-
-    fn topics(&self) -> Topics {
-        of_message(self)
-    }
-
-    fn epoch(&self) -> Option<u64> {
-        match self {
-            Self::PreVote(VoteRequest { term, .. })
-            | Self::PreVoteReply(VoteReply { term, .. }) => Some(*term),
-            Self::RequestVote(_)
-            | Self::RequestVoteReply(_)
-            | Self::AppendEntries(_)
-            | Self::AppendEntriesReply(_)
-            | Self::Heartbeat(_)
-            | Self::HeartbeatReply(_)
-            | Self::InstallSnapshot(_)
-            | Self::InstallSnapshotReply(_)
-            | Self::TimeoutNow { .. }
-            | Self::ReadIndex(_)
-            | Self::ReadIndexReply { .. }
-            | Self::ClientRequest { .. }
-            | Self::ClientReply { .. } => self.sender_term(),
-        }
-    }
-
-    fn is_routine(&self) -> bool {
-        match self {
-            Self::AppendEntries(append) => append.entries.is_empty(),
-            Self::AppendEntriesReply(reply) => {
-                matches!(reply.result, AppendResult::Matches { brought: 0, .. })
-            }
-            Self::Heartbeat(_) | Self::HeartbeatReply(_) => true,
-            Self::RequestVote(_)
-            | Self::RequestVoteReply(_)
-            | Self::PreVote(_)
-            | Self::PreVoteReply(_)
-            | Self::InstallSnapshot(_)
-            | Self::InstallSnapshotReply(_)
-            | Self::TimeoutNow { .. }
-            | Self::ReadIndex(_)
-            | Self::ReadIndexReply { .. }
-            | Self::ClientRequest { .. }
-            | Self::ClientReply { .. } => false,
-        }
-    }
-}
-
-impl fmt::Display for Message {
+impl fmt::Display for AppendRequest {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::RequestVote(_) => f.write_str("RequestVote"),
-            Self::PreVote(_) => f.write_str("PreVote"),
-            Self::RequestVoteReply(vote) => {
-                f.write_str(if vote.granted { "vote" } else { "no vote" })
-            }
-            Self::PreVoteReply(vote) => {
-                f.write_str(if vote.granted { "pre-vote" } else { "refused" })
-            }
-            Self::AppendEntries(append) => match append.entries.as_slice() {
-                [] => write!(f, "heartbeat"),
-                [entry] => write!(f, "Append {}", entry.payload()),
-                entries => write!(f, "Append ×{}", entries.len()),
-            },
-            Self::AppendEntriesReply(reply) => match reply.result {
-                AppendResult::Matches { .. } => f.write_str("ack"),
-                AppendResult::Conflict { prev_index, .. } => write!(f, "no {prev_index}"),
-                AppendResult::Stale => write!(f, "term {}", reply.term),
-            },
-            Self::Heartbeat(_) => f.write_str("heartbeat"),
-            Self::HeartbeatReply(_) => f.write_str("ack"),
-            Self::InstallSnapshot(chunk) => write!(f, "snapshot {}", chunk.last.index),
-            Self::InstallSnapshotReply(_) => f.write_str("more"),
-            Self::TimeoutNow { .. } => f.write_str("TimeoutNow"),
-            Self::ReadIndex(_) => f.write_str("ReadIndex"),
-            Self::ReadIndexReply { index, .. } => write!(f, "read at {index}"),
-            Self::ClientRequest { operation, .. } => operation.fmt(f),
-            Self::ClientReply { answer, .. } => answer.fmt(f),
+        match self.entries.as_slice() {
+            [] => write!(f, "heartbeat"),
+            [entry] => write!(f, "Append {}", entry.payload()),
+            entries => write!(f, "Append ×{}", entries.len()),
         }
     }
 }
 
-/// The topics of a message.
-pub(crate) fn of_message(message: &Message) -> Topics {
-    let topics = match message {
-        Message::RequestVote(_) | Message::RequestVoteReply(_) => VOTES,
-        Message::AppendEntriesReply(_)
-        | Message::HeartbeatReply(_)
-        | Message::InstallSnapshotReply(_) => ANSWERS,
-        Message::ClientRequest { .. } => REQUESTS,
-        Message::AppendEntries(_)
-        | Message::Heartbeat(_)
-        | Message::InstallSnapshot(_)
-        | Message::TimeoutNow { .. }
-        | Message::PreVote(_)
-        | Message::PreVoteReply(_)
-        | Message::ReadIndex(_)
-        | Message::ReadIndexReply { .. }
-        | Message::ClientReply { .. } => Topics::OTHER,
-    };
-    if message.sender_term().is_some() { topics.and(TERMS) } else { topics }
+impl fmt::Display for AppendReply {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self.result {
+            AppendResult::Matches { .. } => f.write_str("ack"),
+            AppendResult::Conflict { prev_index, .. } => write!(f, "no {prev_index}"),
+            AppendResult::Stale => write!(f, "term {}", self.term),
+        }
+    }
 }

@@ -52,7 +52,7 @@
 mod admin;
 mod config;
 pub(crate) mod facts;
-pub mod invariants;
+pub(crate) mod invariants;
 mod message;
 pub mod mutants;
 mod nodes;
@@ -154,8 +154,8 @@ impl Protocol for Raft {
     const INVARIANTS: &'static [InvariantInfo] = invariants::INFO;
     const REFUSALS: &'static [&'static str] = REFUSALS;
     const MUTANTS: &'static [MutantInfo] = mutants::ALL;
-    const FACTS: &'static [&'static str] = facts::NAMES;
-    const MESSAGES: &'static [&'static str] = message::KINDS;
+    const FACTS: &'static [&'static str] = Fact::NAMES;
+    const MESSAGES: &'static [&'static str] = Message::KINDS;
     const TIMERS: &'static [&'static str] = Alarm::NAMES;
     const ROLES: &'static [&'static str] =
         &["follower", "pre-candidate", "candidate", "leader", "client"];

@@ -20,6 +20,5 @@ mod raft_steps;
 mod raft_tables;
 mod reads;
 mod redis_sentinel;
-mod replicated;
 mod scripts;
 mod zab_sync;

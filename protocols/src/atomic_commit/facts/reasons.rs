@@ -2,7 +2,8 @@
 
 use sim_engine::{Detail, Duration, NodeId};
 
-use super::text;
+use crate::atomic_commit::state::Txn;
+use crate::kit::details;
 
 /// The reason for a decision.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -79,15 +80,14 @@ impl Reason {
 }
 
 impl Source {
-    pub(super) fn details(self) -> Vec<(&'static str, Detail)> {
-        let by = |name: &'static str| ("by", text(name));
+    pub(super) fn details(self, txn: Txn) -> Vec<(&'static str, Detail)> {
         match self {
-            Self::Message(from) => vec![("from", Detail::Node(from))],
-            Self::Peer(peer) => vec![("peer", Detail::Node(peer))],
-            Self::Unilateral => vec![by("itself")],
-            Self::Termination => vec![by("termination")],
-            Self::Timeout(_) => vec![by("timeout")],
-            Self::LastAgent => vec![by("last-agent")],
+            Self::Message(from) => details![txn, from],
+            Self::Peer(peer) => details![txn, peer],
+            Self::Unilateral => details![txn, by = "itself"],
+            Self::Termination => details![txn, by = "termination"],
+            Self::Timeout(_) => details![txn, by = "timeout"],
+            Self::LastAgent => details![txn, by = "last-agent"],
         }
     }
 }

@@ -7,12 +7,12 @@ use sim_engine::{End, EventId, Invariant, Key, Look, NodeId, NodeList, Reads, Vi
 
 use super::decisions::decision;
 use super::{Table, slot};
-use crate::atomic_commit::CommitNode;
 use crate::atomic_commit::config::Config;
 use crate::atomic_commit::directory::participants;
 use crate::atomic_commit::facts::Fact;
 use crate::atomic_commit::roles::CommitRole;
 use crate::atomic_commit::state::{Action, Decision, Log, Plan};
+use crate::atomic_commit::{CommitNode, Server};
 
 /// The accounts hold what they held at the start, and what committed increments added.
 #[derive(Clone, Debug, Default)]
@@ -146,10 +146,10 @@ impl TotalBalance {
 
 /// The log of a node: in memory while the node is up, else on its disk.
 fn log<'a>(end: &End<'a, CommitNode>, id: NodeId) -> &'a Log {
-    match end.memory(id) {
-        Some(CommitNode::Participant(participant)) => &participant.log,
-        Some(CommitNode::Coordinator(coordinator)) => &coordinator.log,
-        Some(CommitNode::Client(_)) | None => end.durable(id),
+    match end.memory(id).and_then(CommitNode::server) {
+        Some(Server::Participant(participant)) => &participant.log,
+        Some(Server::Coordinator(coordinator)) => &coordinator.log,
+        None => end.durable(id),
     }
 }
 

@@ -1,6 +1,6 @@
 //! Invariants about decisions.
 
-use sim_engine::{EventId, Invariant, Look, NodeId, Reads, Violation};
+use sim_engine::{EventId, Invariant, InvariantInfo, Look, NodeId, Reads, Violation};
 
 use super::{Output, Table, outputs, slot};
 use crate::atomic_commit::CommitNode;
@@ -8,6 +8,7 @@ use crate::atomic_commit::config::Config;
 use crate::atomic_commit::facts::Fact;
 use crate::atomic_commit::message::{Message, Vote};
 use crate::atomic_commit::state::{Decision, Txn};
+use crate::kit::{Checked, FactInvariant};
 
 /// The first decision on a transaction.
 #[derive(Clone, Copy, Debug)]
@@ -23,27 +24,7 @@ pub(super) fn decision(fact: &Fact) -> Option<(Txn, Decision)> {
         Fact::Decided { txn, decision, .. }
         | Fact::Done { txn, decision, .. }
         | Fact::FoundInLog { txn, decision: Some(decision) } => Some((*txn, *decision)),
-        Fact::Began { .. }
-        | Fact::PreCommitBegan { .. }
-        | Fact::Ended { .. }
-        | Fact::FoundInLog { decision: None, .. }
-        | Fact::Presumed { .. }
-        | Fact::Deadlock { .. }
-        | Fact::Prepared { .. }
-        | Fact::FoundPrepared { .. }
-        | Fact::SaidYes { .. }
-        | Fact::VotedNo { .. }
-        | Fact::CannotPreCommit { .. }
-        | Fact::OnlyRead { .. }
-        | Fact::PreCommitted { .. }
-        | Fact::PreAborted { .. }
-        | Fact::InDoubt { .. }
-        | Fact::Blocked { .. }
-        | Fact::DoubtExceeded { .. }
-        | Fact::TookOver { .. }
-        | Fact::LockWait { .. }
-        | Fact::LockGranted { .. }
-        | Fact::HandedOver { .. } => None,
+        _ => None,
     }
 }
 
@@ -51,42 +32,27 @@ pub(super) fn decision(fact: &Fact) -> Option<(Txn, Decision)> {
 #[derive(Clone, Debug, Default)]
 pub struct Agreement {
     first: Vec<Option<DecisionEvent>>,
-    exercised: u64,
 }
 
-impl Invariant<CommitNode> for Agreement {
-    fn name(&self) -> &'static str {
-        "agreement"
-    }
+impl FactInvariant<CommitNode> for Agreement {
+    const INFO: InvariantInfo = super::AGREEMENT;
 
-    fn reads(&self, _: &Config) -> Reads {
-        Reads::FACTS
-    }
-
-    fn look(&mut self, look: &Look<'_, CommitNode>) -> Result<(), Violation> {
-        for (event, fact) in look.facts() {
-            let Some((txn, decision)) = decision(fact) else { continue };
-            let first = slot(&mut self.first, txn);
-            let Some(first) = *first else {
-                *first = Some(DecisionEvent { by: look.node, decision, event });
-                continue;
-            };
-            self.exercised += u64::from(first.by != look.node);
-            if first.decision != decision {
-                let (one, two) =
-                    (look.node_list().name(first.by), look.node_list().name(look.node));
-                let why = format!(
-                    "{one} decided to {} {txn}, but {two} decided to {decision} it",
-                    first.decision
-                );
-                return Err(Violation::new(why, [first.event, event]));
-            }
+    fn check(&mut self, fact: &Fact, event: EventId, look: &Look<'_, CommitNode>) -> Checked {
+        let Some((txn, decision)) = decision(fact) else { return Ok(false) };
+        let first = slot(&mut self.first, txn);
+        let Some(first) = *first else {
+            *first = Some(DecisionEvent { by: look.node, decision, event });
+            return Ok(false);
+        };
+        if first.decision != decision {
+            let (one, two) = (look.node_list().name(first.by), look.node_list().name(look.node));
+            let why = format!(
+                "{one} decided to {} {txn}, but {two} decided to {decision} it",
+                first.decision
+            );
+            return Err(Violation::new(why, [first.event, event]));
         }
-        Ok(())
-    }
-
-    fn exercised(&self) -> u64 {
-        self.exercised
+        Ok(first.by != look.node)
     }
 }
 

@@ -1,7 +1,8 @@
 //! Invariants about participants in doubt.
 
 use sim_engine::{
-    Duration, End, EventId, Instant, Invariant, Look, Moment, NodeId, Reads, Recovery, Violation,
+    Duration, End, EventId, Instant, Invariant, InvariantInfo, Look, Moment, NodeId, Reads,
+    Recovery, Violation,
 };
 
 use super::{Table, participant};
@@ -10,6 +11,7 @@ use crate::atomic_commit::config::Config;
 use crate::atomic_commit::facts::{Fact, Source};
 use crate::atomic_commit::participant::Doubt;
 use crate::atomic_commit::state::{Log, Plan, Txn};
+use crate::kit::{Checked, FactInvariant};
 
 /// A participant holds its locks from its yes vote to the decision.
 #[derive(Clone, Copy, Debug, Default)]
@@ -23,7 +25,7 @@ impl Invariant<CommitNode> for StrictTwoPhaseLocking {
     }
 
     fn look(&mut self, look: &Look<'_, CommitNode>) -> Result<(), Violation> {
-        let Some(participant) = participant(look, look.node) else { return Ok(()) };
+        let Some(participant) = participant(look.memory(look.node)) else { return Ok(()) };
         for (txn, doubt) in participant.log.doubts.iter() {
             self.exercised += 1;
             let mut changes = doubt.prepared.changes.iter();
@@ -47,36 +49,22 @@ impl Invariant<CommitNode> for StrictTwoPhaseLocking {
 pub struct NonBlocking {
     /// The event with which each node came to be in doubt.
     since: Table<Option<EventId>>,
-    exercised: u64,
 }
 
-impl Invariant<CommitNode> for NonBlocking {
-    fn name(&self) -> &'static str {
-        "non-blocking"
-    }
+impl FactInvariant<CommitNode> for NonBlocking {
+    const INFO: InvariantInfo = super::NON_BLOCKING;
 
-    fn reads(&self, _: &Config) -> Reads {
-        Reads::FACTS
-    }
-
-    fn look(&mut self, look: &Look<'_, CommitNode>) -> Result<(), Violation> {
-        for (event, fact) in look.facts() {
-            if let Fact::Prepared { txn, .. } = fact {
-                *self.since.at(look.node, *txn) = Some(event);
-            }
-            if let Fact::DoubtExceeded { txn, waited, was_down: false } = fact {
-                let name = look.node_list().name(look.node);
-                let why = format!("{name} has been in doubt about {txn} for {waited}");
-                let since = *self.since.at(look.node, *txn);
-                return Err(Violation::new(why, since.into_iter().chain([event])));
-            }
-            self.exercised += u64::from(ends_doubt(fact));
+    fn check(&mut self, fact: &Fact, event: EventId, look: &Look<'_, CommitNode>) -> Checked {
+        if let Fact::Prepared { txn, .. } = fact {
+            *self.since.at(look.node, *txn) = Some(event);
         }
-        Ok(())
-    }
-
-    fn exercised(&self) -> u64 {
-        self.exercised
+        if let Fact::DoubtExceeded { txn, waited, was_down: false } = fact {
+            let name = look.node_list().name(look.node);
+            let why = format!("{name} has been in doubt about {txn} for {waited}");
+            let since = *self.since.at(look.node, *txn);
+            return Err(Violation::new(why, since.into_iter().chain([event])));
+        }
+        Ok(ends_doubt(fact))
     }
 }
 
@@ -123,12 +111,11 @@ impl Termination {
             return Ok(());
         }
         let is_decided = |log: &Log| log.outcomes.of(txn).is_some();
-        let can_decide = |id: NodeId| match end.memory(id) {
-            Some(CommitNode::Participant(other)) => {
+        let can_decide = |id: NodeId| {
+            participant(end.memory(id)).is_some_and(|other| {
                 is_decided(&other.log)
                     || other.doubts.get(txn).is_some_and(|doubt| !doubt.is_recovering())
-            }
-            Some(CommitNode::Coordinator(_) | CommitNode::Client(_)) | None => false,
+            })
         };
         if doubt.is_recovering() && !plan.participants().any(can_decide) {
             return Ok(());
@@ -179,7 +166,7 @@ impl Invariant<CommitNode> for Termination {
 
     fn at_end(&mut self, end: &End<'_, CommitNode>) -> Result<(), Violation> {
         for id in end.node_list().ids() {
-            let Some(CommitNode::Participant(participant)) = end.memory(id) else { continue };
+            let Some(participant) = participant(end.memory(id)) else { continue };
             for (txn, doubt) in participant.doubts.iter() {
                 let Some(logged) = participant.log.doubts.get(txn) else { continue };
                 self.check(end, (id, txn), (&logged.prepared.plan, doubt))?;

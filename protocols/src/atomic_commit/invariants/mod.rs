@@ -13,69 +13,57 @@ pub use doubts::{NonBlocking, StrictTwoPhaseLocking, Termination};
 pub use history::LinearizableTransactions;
 pub use votes::{AbortValidity, CommitValidity};
 
-use sim_engine::{Effect, EventId, Invariant, InvariantInfo, InvariantKind, Look, NodeId};
+use sim_engine::{Effect, EventId, Invariant, InvariantInfo, Look, NodeId};
 
-use super::CommitNode;
+use super::{CommitNode, Server};
 use crate::atomic_commit::config::Phases;
 use crate::atomic_commit::facts::Fact;
 use crate::atomic_commit::message::Message;
 use crate::atomic_commit::participant::Participant;
 use crate::atomic_commit::state::Txn;
-use crate::kit::LINEARIZABILITY;
+use crate::kit::{LINEARIZABILITY, each_fact, liveness, safety};
 
-const fn info(name: &'static str, short: &'static str, statement: &'static str) -> InvariantInfo {
-    InvariantInfo { name, kind: InvariantKind::Safety, statement, short }
-}
-
-const fn progress(
-    name: &'static str,
-    short: &'static str,
-    statement: &'static str,
-) -> InvariantInfo {
-    InvariantInfo { kind: InvariantKind::Liveness, ..info(name, short, statement) }
-}
-
-const AGREEMENT: InvariantInfo = info(
+const AGREEMENT: InvariantInfo = safety(
     "agreement",
     "all nodes decide the same",
     "all nodes that decide a transaction decide the same (AC1)",
 );
-const INTEGRITY: InvariantInfo = info(
+const INTEGRITY: InvariantInfo = safety(
     "integrity",
     "no decision is reversed",
     "no node reverses its decision, not even after a crash (AC2)",
 );
-const COMMIT_VALIDITY: InvariantInfo = info(
+const COMMIT_VALIDITY: InvariantInfo = safety(
     "commit-validity",
     "commit only if all voted yes",
     "a transaction commits only if every participant voted yes (AC3)",
 );
-const ABORT_VALIDITY: InvariantInfo = info(
+const ABORT_VALIDITY: InvariantInfo = safety(
     "abort-validity",
     "all yes and no failure means commit",
     "a coordinator aborts only after a no or a missing vote (AC4)",
 );
-const TERMINATION: InvariantInfo = progress(
+const TERMINATION: InvariantInfo = liveness(
     "termination",
     "all nodes decide after recovery",
     "when all nodes have been up for `doubt_max`, no participant is in doubt (AC5)",
 );
-const NO_UNILATERAL_DECISION: InvariantInfo = info(
+const NO_UNILATERAL_DECISION: InvariantInfo = safety(
     "no-unilateral-decision",
     "no unilateral decision after a yes",
     "a node that voted yes only adopts the decision of another node",
 );
-const STRICT_TWO_PHASE_LOCKING: InvariantInfo = info(
+const STRICT_TWO_PHASE_LOCKING: InvariantInfo = safety(
     "strict-two-phase-locking",
     "locks are held until the decision",
     "a participant holds its locks from its yes vote to the decision",
 );
-const TOTAL_BALANCE: InvariantInfo = info(
+const TOTAL_BALANCE: InvariantInfo = safety(
     "total-balance",
     "the total balance is constant",
     "only committed increments change the total balance",
 );
-const NON_BLOCKING: InvariantInfo = progress(
+const NON_BLOCKING: InvariantInfo = liveness(
     "non-blocking",
     "no participant stays in doubt",
     "no participant is in doubt for longer than `doubt_max`",
@@ -102,14 +90,14 @@ pub(super) const INFO_3: &[InvariantInfo] = INFO_2.split_at(INFO_2.len() - 1).0;
 /// The checkers for a run.
 pub(super) fn of(phases: Phases) -> Vec<Box<dyn Invariant<CommitNode>>> {
     let mut all: Vec<Box<dyn Invariant<CommitNode>>> = vec![
-        Box::<Agreement>::default(),
+        each_fact::<_, Agreement>(),
         Box::<Integrity>::default(),
         Box::<CommitValidity>::default(),
         Box::<AbortValidity>::default(),
         Box::<Termination>::default(),
         Box::<StrictTwoPhaseLocking>::default(),
         Box::<TotalBalance>::default(),
-        Box::<NonBlocking>::default(),
+        each_fact::<_, NonBlocking>(),
         Box::<LinearizableTransactions>::default(),
     ];
     if phases == Phases::Two {
@@ -135,23 +123,15 @@ fn outputs<'a>(
             Some((released.id, Output::Sent(message)))
         }
         Effect::Emit(fact) | Effect::EmitNow(fact) => Some((released.id, Output::Emitted(fact))),
-        Effect::Transmit { .. }
-        | Effect::TransmitNow { .. }
-        | Effect::Dial { .. }
-        | Effect::Close(_)
-        | Effect::SetTimer { .. }
-        | Effect::CancelTimer(_)
-        | Effect::Persist { .. }
-        | Effect::Finish { .. }
-        | Effect::Halt => None,
+        _ => None,
     })
 }
 
-/// The memory of a participant that is up.
-fn participant<'a>(look: &Look<'a, CommitNode>, id: NodeId) -> Option<&'a Participant> {
-    match look.memory(id)? {
-        CommitNode::Participant(participant) => Some(participant),
-        CommitNode::Coordinator(_) | CommitNode::Client(_) => None,
+/// The participant in the memory of a node, if that is up.
+fn participant(memory: Option<&CommitNode>) -> Option<&Participant> {
+    match memory?.server()? {
+        Server::Participant(participant) => Some(participant),
+        Server::Coordinator(_) => None,
     }
 }
 

@@ -23,6 +23,19 @@ impl Txn {
     }
 }
 
+/// The first transaction: a scenario that fires a timer by its name means this one.
+impl Default for Txn {
+    fn default() -> Self {
+        Self(1)
+    }
+}
+
+impl From<Txn> for u64 {
+    fn from(txn: Txn) -> Self {
+        txn.0.into()
+    }
+}
+
 impl fmt::Display for Txn {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "T{}", self.0)

@@ -1,12 +1,14 @@
 //! Invariants that protocols share.
 
 mod facts;
+mod info;
 mod linearizable;
 mod recovery;
 mod regular;
 mod replicated;
 
 pub use facts::{Checked, FactInvariant, each_fact};
+pub use info::{boxed, liveness, safety};
 pub use linearizable::{LINEARIZABILITY, LinearizableHistory, client_history};
 pub use recovery::{
     REQUESTS_ANSWERED, Recovers, RecoveryWatch, RequestsAnswered, connection_fault, impairment,

@@ -2,11 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use sim_engine::{
-    EventId, InvariantInfo, InvariantKind, Look, Node, NodeId, Reads, Topics, Violation,
-};
+use sim_engine::{EventId, InvariantInfo, Look, Node, NodeId, Reads, Topics, Violation};
 
 use super::facts::{Checked, FactInvariant};
+use super::info::safety;
 
 /// What a fact means for a replicated log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -27,6 +26,12 @@ pub trait Replicated: Node {
     const EPOCH: &'static str;
     /// The topics of all facts that are milestones.
     const TOPICS: Topics = Topics::UNKNOWN;
+    /// The topics of [`Milestone::Elected`] alone.
+    const ELECTED: Topics = Self::TOPICS;
+    /// The topics of [`Milestone::Committed`] alone.
+    const COMMITTED: Topics = Self::TOPICS;
+    /// The topics of [`Milestone::Applied`] alone.
+    const APPLIED: Topics = Self::TOPICS;
 
     /// Returns the meaning of a fact.
     fn milestone(fact: &Self::Fact) -> Option<Milestone>;
@@ -51,10 +56,6 @@ fn log<'a, N: Replicated>(look: &Look<'a, N>) -> Option<&'a N::Durable> {
     look.memory(look.node)?.memory()
 }
 
-const fn info(name: &'static str, short: &'static str, statement: &'static str) -> InvariantInfo {
-    InvariantInfo { name, kind: InvariantKind::Safety, statement, short }
-}
-
 /// At most one leader per epoch.
 #[derive(Clone, Debug, Default)]
 pub struct ElectionSafety {
@@ -62,14 +63,14 @@ pub struct ElectionSafety {
 }
 
 impl<N: Replicated> FactInvariant<N> for ElectionSafety {
-    const INFO: InvariantInfo = info(
+    const INFO: InvariantInfo = safety(
         "election-safety",
         "at most one leader per epoch",
         "at most one server becomes leader in an epoch",
     );
 
     fn reads(_: &N::Config) -> Reads {
-        Reads::facts(N::TOPICS)
+        Reads::facts(N::ELECTED)
     }
 
     fn check(&mut self, fact: &N::Fact, event: EventId, look: &Look<'_, N>) -> Checked {
@@ -109,14 +110,14 @@ impl LeaderCompleteness {
 }
 
 impl<N: Replicated> FactInvariant<N> for LeaderCompleteness {
-    const INFO: InvariantInfo = info(
+    const INFO: InvariantInfo = safety(
         "leader-completeness",
         "leaders have all committed entries",
         "a committed entry is in the log of every leader of a later epoch",
     );
 
     fn reads(_: &N::Config) -> Reads {
-        Reads::facts(N::TOPICS)
+        Reads::facts(N::ELECTED.and(N::COMMITTED))
     }
 
     fn check(&mut self, fact: &N::Fact, event: EventId, look: &Look<'_, N>) -> Checked {
@@ -154,26 +155,30 @@ impl<N: Replicated> FactInvariant<N> for LeaderCompleteness {
 #[derive(Clone, Debug, Default)]
 pub struct StateMachineSafety {
     /// The first state at each index, its server and the event.
-    applied: BTreeMap<u64, (u64, NodeId, EventId)>,
+    applied: Vec<Option<(u64, NodeId, EventId)>>,
 }
 
 impl<N: Replicated> FactInvariant<N> for StateMachineSafety {
-    const INFO: InvariantInfo = info(
+    const INFO: InvariantInfo = safety(
         "state-machine-safety",
         "same entry applied at each index",
         "all servers have the same state after they have applied the same index",
     );
 
     fn reads(_: &N::Config) -> Reads {
-        Reads::facts(N::TOPICS)
+        Reads::facts(N::APPLIED)
     }
 
     fn check(&mut self, fact: &N::Fact, event: EventId, look: &Look<'_, N>) -> Checked {
         let Some(Milestone::Applied { index, state }) = N::milestone(fact) else {
             return Ok(false);
         };
+        let position = usize::try_from(index).expect("a log fits in memory");
+        if self.applied.len() <= position {
+            self.applied.resize(position + 1, None);
+        }
         let (first, node, earlier) =
-            *self.applied.entry(index).or_insert((state, look.node, event));
+            *self.applied[position].get_or_insert((state, look.node, event));
         if first != state {
             let (one, two) = (look.node_list().name(node), look.node_list().name(look.node));
             let why =
@@ -189,14 +194,14 @@ impl<N: Replicated> FactInvariant<N> for StateMachineSafety {
 pub struct Durability;
 
 impl<N: Replicated> FactInvariant<N> for Durability {
-    const INFO: InvariantInfo = info(
+    const INFO: InvariantInfo = safety(
         "durability",
         "commits are on a majority of disks",
         "an entry is on the disks of a majority when a leader commits it",
     );
 
     fn reads(_: &N::Config) -> Reads {
-        Reads::facts(N::TOPICS)
+        Reads::facts(N::COMMITTED)
     }
 
     fn check(&mut self, fact: &N::Fact, event: EventId, look: &Look<'_, N>) -> Checked {

@@ -10,69 +10,25 @@ pub use projection::GroupProjection;
 
 use history_checkers::Model;
 use sim_engine::embed::PerEmbedded;
-use sim_engine::{Invariant, InvariantInfo, InvariantKind, Protocol};
+use sim_engine::{Invariant, InvariantInfo, Protocol};
 
 use super::MultiRaftNode;
-use crate::kit::{LINEARIZABILITY, LinearizableHistory};
+use crate::kit::{FactInvariant, LINEARIZABILITY, LinearizableHistory, each_fact, liveness};
 use crate::raft;
-use crate::raft::RaftNode;
 
 /// The invariants of the store as a whole.
 const OWN: [InvariantInfo; 3] = [
-    InvariantInfo {
-        name: "key-ownership",
-        kind: InvariantKind::Safety,
-        statement: "a group executes only commands on keys that the map assigns to it",
-        short: "commands run only in the key's group",
-    },
-    InvariantInfo {
-        name: "groups-independent",
-        kind: InvariantKind::Liveness,
-        statement: "a group with a healthy majority is not affected by failures of other groups",
-        short: "failures do not affect other groups",
-    },
+    KeyOwnership::INFO,
+    liveness(
+        "groups-independent",
+        "failures do not affect other groups",
+        "a group with a healthy majority is not affected by failures of other groups",
+    ),
     LINEARIZABILITY,
 ];
 
-/// Generates the list of Raft invariants.
-macro_rules! raft_invariants {
-    ($($invariant:ident),* $(,)?) => {
-        /// Returns the invariants of Raft, checked for each group.
-        fn raft_invariants() -> Vec<Box<dyn Invariant<MultiRaftNode>>> {
-            vec![$(per_group::<raft::invariants::$invariant>()),*]
-        }
-    };
-}
-
-fn per_group<I: Invariant<RaftNode> + Default + 'static>() -> Box<dyn Invariant<MultiRaftNode>> {
-    Box::new(PerEmbedded::<GroupProjection>::new(|| Box::<I>::default()))
-}
-
-raft_invariants![
-    ElectionSafety,
-    LeaderAppendOnly,
-    LogMatching,
-    LeaderCompleteness,
-    StateMachineSafety,
-    VoteUniqueness,
-    Monotonicity,
-    Durability,
-    CommittedLogAppendOnly,
-    CurrentTermCommit,
-    ExactlyOnce,
-    ElectionLiveness,
-    RequestsAnswered,
-    FollowersCatchUp,
-    NoDisruptiveRejoin,
-    IsolatedLeaderStepsDown,
-    TermBeginsWithElection,
-    VoteGranting,
-    QuorumOverlap,
-    NoStaleReads,
-];
-
 /// The number of invariants of Raft without linearizability, which is checked over all groups.
-const RAFT_COUNT: usize = <raft::Raft as Protocol>::INVARIANTS.len() - 1;
+const RAFT_COUNT: usize = raft::invariants::OF_GROUP.len();
 
 /// The descriptions of all invariants.
 pub(super) const INFO: &[InvariantInfo] = &{
@@ -91,8 +47,11 @@ pub(super) const INFO: &[InvariantInfo] = &{
 
 /// Creates the invariants for a run.
 pub(super) fn all() -> Vec<Box<dyn Invariant<MultiRaftNode>>> {
-    let mut all = raft_invariants();
-    all.push(Box::<KeyOwnership>::default());
+    let mut all: Vec<Box<dyn Invariant<MultiRaftNode>>> = Vec::new();
+    for create in raft::invariants::OF_GROUP {
+        all.push(Box::new(PerEmbedded::<GroupProjection>::new(*create)));
+    }
+    all.push(each_fact::<_, KeyOwnership>());
     all.push(Box::<GroupsIndependent>::default());
     all.push(Box::new(LinearizableHistory::new(Model::Store, raft::REFUSALS)));
     all

@@ -53,10 +53,7 @@ impl Projection for GroupProjection {
     }
 
     fn memory<'a>(&'a self, host: &'a MultiRaftNode) -> Option<&'a RaftNode> {
-        match host {
-            MultiRaftNode::Server(server) => server.replica(self.group),
-            MultiRaftNode::Client(_) => None,
-        }
+        host.server()?.replica(self.group)
     }
 
     fn durable<'a>(&'a self, durable: &'a Durable) -> &'a raft::Durable {
@@ -83,10 +80,7 @@ impl Projection for GroupProjection {
     }
 
     fn took_part(&self, host: &MultiRaftNode) -> bool {
-        match host {
-            MultiRaftNode::Server(server) => server.has_stepped(self.group),
-            MultiRaftNode::Client(_) => false,
-        }
+        host.server().is_some_and(|server| server.has_stepped(self.group))
     }
 
     fn serves(&self, config: &MultiRaftConfig, operation: &Operation) -> bool {

@@ -1,57 +1,26 @@
 //! Facts that only etcd logs, or logs in a different form.
 
-use sim_engine::{Detail, NodeId};
+use sim_engine::NodeId;
 
-/// A fact that only etcd logs.
-#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+use super::request;
+use crate::kit::{self, details};
+use crate::raft::topics::ROLES;
+
+/// A fact that only etcd logs. Two share their names with facts of the paper, which list them.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, kit::Fact)]
 #[expect(missing_docs, reason = "the sentence of a variant says what its fields are")]
+#[fact(topics = ROLES)]
 pub enum EtcdFact {
     /// The server ignored a candidate during the leader's lease.
+    #[fact(name = "election-ignored-lease", names = &[], weight = 35)]
+    #[fact(details = details![from, request = request(*pre), own_term = term, remaining_ticks])]
     IgnoredLease { from: NodeId, pre: bool, term: u64, remaining_ticks: u64 },
     /// The leader changed in a single step.
     LeaderChanged { from: NodeId, to: NodeId, term: u64 },
     /// The server received a reply with a higher term.
+    #[fact(name = "message-higher-term", names = &[])]
     HigherTerm { message: &'static str, from: NodeId, term: u64, own_term: u64 },
     /// The server ignored a message with a lower term.
+    #[fact(name = "message-lower-term")]
     LowerTerm { message: &'static str, from: NodeId, term: u64, own_term: u64 },
-}
-
-impl EtcdFact {
-    pub(super) fn name(&self) -> &'static str {
-        match self {
-            Self::IgnoredLease { .. } => "election-ignored-lease",
-            Self::LeaderChanged { .. } => "leader-changed",
-            Self::HigherTerm { .. } => "message-higher-term",
-            Self::LowerTerm { .. } => "message-lower-term",
-        }
-    }
-
-    pub(super) fn details(&self) -> Vec<(&'static str, Detail)> {
-        use Detail::{Node, Number, Text};
-        match self {
-            Self::IgnoredLease { from, pre, term, remaining_ticks } => vec![
-                ("from", Node(*from)),
-                ("request", Text(if *pre { "prevote" } else { "vote" }.to_owned())),
-                ("own_term", Number(*term)),
-                ("remaining_ticks", Number(*remaining_ticks)),
-            ],
-            Self::LeaderChanged { from, to, term } => {
-                vec![("from", Node(*from)), ("to", Node(*to)), ("term", Number(*term))]
-            }
-            Self::HigherTerm { message, from, term, own_term }
-            | Self::LowerTerm { message, from, term, own_term } => vec![
-                ("message", Text((*message).to_owned())),
-                ("from", Node(*from)),
-                ("term", Number(*term)),
-                ("own_term", Number(*own_term)),
-            ],
-        }
-    }
-
-    pub(super) fn weight(&self) -> u8 {
-        match self {
-            Self::IgnoredLease { .. } => 35,
-            Self::LeaderChanged { .. } | Self::HigherTerm { .. } | Self::LowerTerm { .. } => 0,
-        }
-    }
 }

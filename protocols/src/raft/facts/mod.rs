@@ -8,10 +8,11 @@ mod upkeep;
 pub use etcd::EtcdFact;
 pub use upkeep::{TransferPhase, Upkeep};
 
-use sim_engine::{Caption, Detail, Duration, Mark, NodeId, Topics};
+use sim_engine::{Detail, Duration, Mark, NodeId, Topics};
 
+use crate::kit::{self, ToDetail, details, text_details};
 use crate::raft::state::{Payload, VoterCount};
-use crate::raft::topics::{APPLIES, COMMITS, MEMBERS, REQUESTS, ROLES, VOTES};
+use crate::raft::topics::{APPLIES, COMMITS, ROLES, VOTES};
 
 /// The end of a log: the term and index of its last entry, written `term/index`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -40,55 +41,97 @@ pub struct VoteDecision {
 }
 
 /// A fact about a server.
-#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, kit::Fact)]
 #[expect(missing_docs, reason = "the sentence of a variant says what its fields are")]
+#[fact(topics = Topics::OTHER)]
 pub enum Fact {
     /// The server became a follower in this term.
+    #[fact(topics = ROLES)]
     BecameFollower { term: u64 },
     /// The server started a PreVote.
+    #[fact(topics = ROLES, caption = "{node} starts a PreVote and stays in term {term}.")]
     BecamePreCandidate { term: u64 },
     /// The server started an election.
+    #[fact(topics = ROLES)]
     BecameCandidate { term: u64 },
     /// The server won the election with these votes, including its own.
+    #[fact(weight = 85, topics = ROLES, details = details![term])]
+    #[fact(caption = Some(captions::of_election(*term, votes)))]
     BecameLeader { term: u64, votes: VoterCount },
     /// The election timeout elapsed. `pre` is true if a PreVote follows.
+    #[fact(weight = 62, topics = ROLES, details = details![term])]
+    #[fact(caption = Some(captions::of_timeout(*waited, *next_term, *pre)))]
     ElectionTimeout { term: u64, waited: Duration, next_term: u64, pre: bool },
     /// The candidate requested votes.
+    #[fact(names("vote-request", "prevote-request"), topics = VOTES)]
+    #[fact(name = if *pre { "prevote-request" } else { "vote-request" })]
+    #[fact(details = details![to, term, log])]
     VoteRequest { to: Vec<NodeId>, term: u64, log: LogEnd, pre: bool },
     /// The server granted a vote.
+    #[fact(names("vote-cast", "prevote-cast"), topics = VOTES)]
+    #[fact(name = if it.pre { "prevote-cast" } else { "vote-cast" }, details = it.details())]
     VoteCast(VoteDecision),
     /// The server rejected a vote request.
+    #[fact(names("vote-rejected", "prevote-rejected"), topics = VOTES)]
+    #[fact(name = if it.pre { "prevote-rejected" } else { "vote-rejected" })]
+    #[fact(weight = if it.pre { 40 } else { 66 }, details = it.details())]
+    #[fact(caption = (!it.pre).then(|| captions::of_rejection(it)))]
     VoteRejected(VoteDecision),
     /// The candidate received a reply.
+    #[fact(names("vote-reply", "prevote-reply"), topics = VOTES)]
+    #[fact(name = if *pre { "prevote-reply" } else { "vote-reply" })]
+    #[fact(details = details![from, granted, term])]
     VoteReply { from: NodeId, granted: bool, term: u64, pre: bool },
     /// The votes received so far.
+    #[fact(names("vote-tally", "prevote-tally"), topics = VOTES)]
+    #[fact(name = if *pre { "prevote-tally" } else { "vote-tally" })]
+    #[fact(details = details![granted, rejected])]
     VoteTally { granted: u64, rejected: u64, pre: bool },
     /// The server ignored a vote request because it is in contact with a leader.
+    #[fact(weight = 35, details = details![from, request = request(*pre), own_term = term])]
     ElectionIgnoredLease { from: NodeId, pre: bool, term: u64 },
     /// The server learned who is the leader.
+    #[fact(topics = ROLES)]
     LeaderElected { leader: NodeId, term: u64 },
     /// The server no longer has a known leader.
+    #[fact(topics = ROLES)]
     LeaderLost { leader: NodeId, term: u64 },
     /// A leader or candidate received a higher term.
+    #[fact(topics = ROLES)]
     MessageHigherTerm { from: NodeId, term: u64, own_term: u64 },
     /// A leader stepped down.
+    #[fact(weight = 85, topics = ROLES, details = details![reason = why.reason()])]
+    #[fact(caption = Some(captions::of_step_down(*why)))]
     SteppedDown { why: StepDown },
     /// The leader appended an entry.
+    #[fact(weight = 40, caption = "{node} appends {value} at log index {index}.")]
     EntryAppended { index: u64, term: u64, value: Payload },
     /// The leader committed all entries up to `index`.
+    #[fact(weight = if *value == Payload::Noop { 55 } else { 75 }, mark = Mark::Majority)]
+    #[fact(topics = COMMITS, details = details![index, term])]
+    #[fact(caption = Some(captions::of_commit(*index, value, copies)))]
     Committed { index: u64, term: u64, value: Payload, copies: VoterCount },
     /// The server applied the entry at `index`. `state` is the digest of the resulting state.
     /// `executed` is the session and sequence number of its command, unless that was a duplicate.
+    #[fact(topics = APPLIES, details = details![index, term])]
     Applied { index: u64, term: u64, state: u64, executed: Option<(u64, u64)> },
     /// The follower removed entries that conflict with the leader's log.
+    #[fact(weight = 80, details = details![from, to])]
+    #[fact(caption = "The log of {leader} differs from index {from} on: {node} removes {dropped}.")]
     LogTruncated { from: u64, to: u64, dropped: String, leader: NodeId },
     /// The follower rejected entries because of a missing or conflicting previous entry.
+    #[fact(weight = 35)]
     AppendRejected { from: NodeId, prev: u64, hint: u64 },
     /// The leader replied to a duplicate command from the session.
+    #[fact(weight = 62)]
+    #[fact(caption = "{node} has executed this command before: it repeats the reply without \
+                      executing it again.")]
     DuplicateAnswered { session: u64, seq: u64 },
     /// Transfers, configuration changes, snapshots and reads.
+    #[fact(inner)]
     Upkeep(Upkeep),
     /// A fact that only etcd logs.
+    #[fact(inner)]
     Etcd(EtcdFact),
 }
 
@@ -104,219 +147,24 @@ pub enum StepDown {
     Removed { term: u64 },
 }
 
-/// The names of all facts.
-pub(super) const NAMES: &[&str] = &[
-    "became-follower",
-    "became-pre-candidate",
-    "became-candidate",
-    "became-leader",
-    "election-timeout",
-    "vote-request",
-    "prevote-request",
-    "vote-cast",
-    "prevote-cast",
-    "vote-rejected",
-    "prevote-rejected",
-    "vote-reply",
-    "prevote-reply",
-    "vote-tally",
-    "prevote-tally",
-    "election-ignored-lease",
-    "leader-elected",
-    "leader-lost",
-    "leader-changed",
-    "message-higher-term",
-    "message-lower-term",
-    "stepped-down",
-    "entry-appended",
-    "committed",
-    "applied",
-    "log-truncated",
-    "append-rejected",
-    "duplicate-answered",
-    "read-served",
-    "transfer",
-    "transfer-aborted",
-    "members-changed",
-    "admin-refused",
-    "snapshot-taken",
-    "snapshot-sent",
-    "snapshot-installed",
-];
-
-impl LogEnd {
-    fn detail(self) -> Detail {
+impl ToDetail for LogEnd {
+    fn to_detail(&self) -> Detail {
         Detail::Text(format!("{}/{}", self.term, self.index))
     }
 }
 
-impl sim_engine::Fact for Fact {
-    fn name(&self) -> &'static str {
-        match self {
-            Self::BecameFollower { .. } => "became-follower",
-            Self::BecamePreCandidate { .. } => "became-pre-candidate",
-            Self::BecameCandidate { .. } => "became-candidate",
-            Self::BecameLeader { .. } => "became-leader",
-            Self::ElectionTimeout { .. } => "election-timeout",
-            Self::VoteRequest { pre: false, .. } => "vote-request",
-            Self::VoteRequest { pre: true, .. } => "prevote-request",
-            Self::VoteCast(VoteDecision { pre: false, .. }) => "vote-cast",
-            Self::VoteCast(VoteDecision { pre: true, .. }) => "prevote-cast",
-            Self::VoteRejected(VoteDecision { pre: false, .. }) => "vote-rejected",
-            Self::VoteRejected(VoteDecision { pre: true, .. }) => "prevote-rejected",
-            Self::VoteReply { pre: false, .. } => "vote-reply",
-            Self::VoteReply { pre: true, .. } => "prevote-reply",
-            Self::VoteTally { pre: false, .. } => "vote-tally",
-            Self::VoteTally { pre: true, .. } => "prevote-tally",
-            Self::ElectionIgnoredLease { .. } => "election-ignored-lease",
-            Self::LeaderElected { .. } => "leader-elected",
-            Self::LeaderLost { .. } => "leader-lost",
-            Self::MessageHigherTerm { .. } => "message-higher-term",
-            Self::SteppedDown { .. } => "stepped-down",
-            Self::EntryAppended { .. } => "entry-appended",
-            Self::Committed { .. } => "committed",
-            Self::Applied { .. } => "applied",
-            Self::LogTruncated { .. } => "log-truncated",
-            Self::AppendRejected { .. } => "append-rejected",
-            Self::DuplicateAnswered { .. } => "duplicate-answered",
-            Self::Upkeep(upkeep) => upkeep.name(),
-            Self::Etcd(fact) => fact.name(),
-        }
-    }
-
-    fn details(&self) -> Vec<(&'static str, Detail)> {
-        use Detail::{Node, Nodes, Number, Text};
-        let yes_or_no = |yes: bool| Text(if yes { "yes" } else { "no" }.to_owned());
-        match self {
-            Self::BecameFollower { term }
-            | Self::BecamePreCandidate { term }
-            | Self::BecameCandidate { term }
-            | Self::BecameLeader { term, .. }
-            | Self::ElectionTimeout { term, .. } => vec![("term", Number(*term))],
-            Self::VoteRequest { to, term, log, .. } => {
-                vec![("to", Nodes(to.clone())), ("term", Number(*term)), ("log", log.detail())]
-            }
-            Self::VoteCast(decision) | Self::VoteRejected(decision) => decision.details(),
-            Self::VoteReply { from, granted, term, .. } => vec![
-                ("from", Node(*from)),
-                ("granted", yes_or_no(*granted)),
-                ("term", Number(*term)),
-            ],
-            Self::VoteTally { granted, rejected, .. } => {
-                vec![("granted", Number(*granted)), ("rejected", Number(*rejected))]
-            }
-            Self::ElectionIgnoredLease { from, pre, term } => vec![
-                ("from", Node(*from)),
-                ("request", Text(if *pre { "prevote" } else { "vote" }.to_owned())),
-                ("own_term", Number(*term)),
-            ],
-            Self::LeaderElected { leader, term } | Self::LeaderLost { leader, term } => {
-                vec![("leader", Node(*leader)), ("term", Number(*term))]
-            }
-            Self::MessageHigherTerm { from, term, own_term } => vec![
-                ("from", Node(*from)),
-                ("term", Number(*term)),
-                ("own_term", Number(*own_term)),
-            ],
-            Self::SteppedDown { why } => vec![("reason", Text(why.reason().to_owned()))],
-            Self::EntryAppended { index, term, value } => vec![
-                ("index", Number(*index)),
-                ("term", Number(*term)),
-                ("value", Text(value.to_string())),
-            ],
-            Self::Committed { index, term, .. } | Self::Applied { index, term, .. } => {
-                vec![("index", Number(*index)), ("term", Number(*term))]
-            }
-            Self::LogTruncated { from, to, .. } => {
-                vec![("from", Number(*from)), ("to", Number(*to))]
-            }
-            Self::AppendRejected { from, prev, hint } => {
-                vec![("from", Node(*from)), ("prev", Number(*prev)), ("hint", Number(*hint))]
-            }
-            Self::DuplicateAnswered { session, seq } => {
-                vec![("session", Number(*session)), ("seq", Number(*seq))]
-            }
-            Self::Upkeep(upkeep) => upkeep.details(),
-            Self::Etcd(fact) => fact.details(),
-        }
-    }
-
-    fn weight(&self) -> u8 {
-        match self {
-            Self::BecameLeader { .. } | Self::SteppedDown { .. } => 85,
-            Self::LogTruncated { .. } => 80,
-            // Commits of commands matter more to a reader.
-            Self::Committed { value: Payload::Noop, .. } => 55,
-            Self::Committed { .. } => 75,
-            Self::VoteRejected(VoteDecision { pre: false, .. }) => 66,
-            Self::ElectionTimeout { .. } | Self::DuplicateAnswered { .. } => 62,
-            Self::Upkeep(upkeep) => upkeep.weight(),
-            Self::Etcd(fact) => fact.weight(),
-            Self::VoteRejected(_) | Self::EntryAppended { .. } => 40,
-            Self::ElectionIgnoredLease { .. } | Self::AppendRejected { .. } => 35,
-            // `ElectionTimeout` and `BecameLeader` cover these.
-            Self::BecamePreCandidate { .. }
-            | Self::BecameFollower { .. }
-            | Self::BecameCandidate { .. }
-            | Self::VoteRequest { .. }
-            | Self::VoteCast(_)
-            | Self::VoteReply { .. }
-            | Self::VoteTally { .. }
-            | Self::LeaderElected { .. }
-            | Self::LeaderLost { .. }
-            | Self::MessageHigherTerm { .. }
-            | Self::Applied { .. } => 0,
-        }
-    }
-
-    fn caption(&self) -> Option<Caption> {
-        captions::of(self)
-    }
-
-    fn topics(&self) -> Topics {
-        of_fact(self)
-    }
-
-    fn mark(&self) -> Mark {
-        match self {
-            Self::Committed { .. } => Mark::Majority,
-            Self::BecameFollower { .. }
-            | Self::BecamePreCandidate { .. }
-            | Self::BecameCandidate { .. }
-            | Self::BecameLeader { .. }
-            | Self::ElectionTimeout { .. }
-            | Self::VoteRequest { .. }
-            | Self::VoteCast(_)
-            | Self::VoteRejected(_)
-            | Self::VoteReply { .. }
-            | Self::VoteTally { .. }
-            | Self::ElectionIgnoredLease { .. }
-            | Self::LeaderElected { .. }
-            | Self::LeaderLost { .. }
-            | Self::MessageHigherTerm { .. }
-            | Self::SteppedDown { .. }
-            | Self::EntryAppended { .. }
-            | Self::Applied { .. }
-            | Self::LogTruncated { .. }
-            | Self::AppendRejected { .. }
-            | Self::DuplicateAnswered { .. }
-            | Self::Upkeep(_)
-            | Self::Etcd(_) => Mark::None,
-        }
-    }
-}
+text_details!(Payload);
 
 impl VoteDecision {
     fn details(&self) -> Vec<(&'static str, Detail)> {
-        let vote = self.own_vote.map_or_else(|| Detail::Text("none".to_owned()), Detail::Node);
-        vec![
-            ("to", Detail::Node(self.candidate)),
-            ("term", Detail::Number(self.term)),
-            ("own_log", self.own_log.detail()),
-            ("own_vote", vote),
-            ("log", self.log.detail()),
-        ]
+        let Self { candidate, term, own_log, own_vote, log, .. } = self;
+        details![to = candidate, term, own_log, own_vote, log]
     }
+}
+
+/// The name of a vote request in the log of etcd.
+const fn request(pre: bool) -> &'static str {
+    if pre { "prevote" } else { "vote" }
 }
 
 impl StepDown {
@@ -326,42 +174,5 @@ impl StepDown {
             Self::QuorumNotActive { .. } => "quorum-not-active",
             Self::Removed { .. } => "removed",
         }
-    }
-}
-
-/// The topic of a fact.
-pub(crate) fn of_fact(fact: &Fact) -> Topics {
-    match fact {
-        Fact::BecameFollower { .. }
-        | Fact::BecamePreCandidate { .. }
-        | Fact::BecameCandidate { .. }
-        | Fact::BecameLeader { .. }
-        | Fact::ElectionTimeout { .. }
-        | Fact::LeaderElected { .. }
-        | Fact::LeaderLost { .. }
-        | Fact::MessageHigherTerm { .. }
-        | Fact::SteppedDown { .. }
-        | Fact::Etcd(_) => ROLES,
-        Fact::VoteRequest { .. }
-        | Fact::VoteCast(_)
-        | Fact::VoteRejected(_)
-        | Fact::VoteReply { .. }
-        | Fact::VoteTally { .. } => VOTES,
-        Fact::Committed { .. } => COMMITS,
-        Fact::Applied { .. } | Fact::Upkeep(Upkeep::SnapshotInstalled { .. }) => APPLIES,
-        Fact::Upkeep(Upkeep::ReadServed { .. }) => REQUESTS,
-        Fact::Upkeep(Upkeep::MembersChanged { .. }) => MEMBERS,
-        Fact::ElectionIgnoredLease { .. }
-        | Fact::EntryAppended { .. }
-        | Fact::LogTruncated { .. }
-        | Fact::AppendRejected { .. }
-        | Fact::DuplicateAnswered { .. }
-        | Fact::Upkeep(
-            Upkeep::Transfer { .. }
-            | Upkeep::TransferAborted { .. }
-            | Upkeep::AdminRefused { .. }
-            | Upkeep::SnapshotTaken { .. }
-            | Upkeep::SnapshotSent { .. },
-        ) => Topics::OTHER,
     }
 }

@@ -2,29 +2,47 @@
 
 use std::sync::Arc;
 
-use sim_engine::{Caption, Detail, NodeId};
+use sim_engine::{Caption, Detail, NodeId, Topics};
 
+use crate::kit::{self, caption, details};
 use crate::raft::state::Membership;
+use crate::raft::topics::{APPLIES, MEMBERS, REQUESTS};
 
 /// A fact about a transfer, a configuration change, a snapshot or a read.
-#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, kit::Fact)]
 #[expect(missing_docs, reason = "the sentence of a variant says what its fields are")]
+#[fact(topics = Topics::OTHER)]
 pub enum Upkeep {
     /// The server answered a read from its state at `index`, without a log entry.
+    #[fact(topics = REQUESTS)]
     ReadServed { session: u64, seq: u64, index: u64 },
     /// A phase of a leadership transfer. `peer` is the target, or the sender of `TimeoutNow`.
+    #[fact(weight = 78, details = phase.details(*peer, *term))]
+    #[fact(caption = Some(caption!(phase.template(), peer)))]
     Transfer { phase: TransferPhase, peer: NodeId, term: u64 },
     /// A leadership transfer timed out.
+    #[fact(weight = 78)]
+    #[fact(caption = "The leadership transfer to {to} times out: {node} accepts commands again.")]
     TransferAborted { to: NodeId, term: u64 },
     /// Another configuration took effect on this server.
+    #[fact(weight = 68, topics = MEMBERS, details = details![members = members.to_string()])]
+    #[fact(caption = Some(members_caption(members)))]
     MembersChanged { members: Arc<Membership> },
     /// The server rejected an administrator's command.
+    #[fact(weight = 76, caption = "{node} rejects the command `{what}`: {why}.")]
     AdminRefused { what: String, why: &'static str },
     /// The server took a snapshot of its state at `index`.
+    #[fact(weight = 64, details = details![index, term])]
+    #[fact(caption = "{node} takes a snapshot of its state at log index {index}.")]
     SnapshotTaken { index: u64, term: u64, records: u64 },
     /// The leader started to send its snapshot.
+    #[fact(weight = 70)]
+    #[fact(caption = "{node} has compacted entries that {to} needs: it sends its snapshot of log \
+                      index {index}.")]
     SnapshotSent { to: NodeId, index: u64 },
     /// The server installed a snapshot.
+    #[fact(weight = 76, topics = APPLIES, details = details![from, index, term])]
+    #[fact(caption = "{node} installs the snapshot of log index {index} from {from}.")]
     SnapshotInstalled { from: NodeId, index: u64, term: u64, state: u64 },
 }
 
@@ -37,107 +55,30 @@ pub enum TransferPhase {
     TimeoutNow,
 }
 
-impl Upkeep {
-    pub(super) fn name(&self) -> &'static str {
+impl TransferPhase {
+    fn details(self, peer: NodeId, term: u64) -> Vec<(&'static str, Detail)> {
         match self {
-            Self::ReadServed { .. } => "read-served",
-            Self::Transfer { .. } => "transfer",
-            Self::TransferAborted { .. } => "transfer-aborted",
-            Self::MembersChanged { .. } => "members-changed",
-            Self::AdminRefused { .. } => "admin-refused",
-            Self::SnapshotTaken { .. } => "snapshot-taken",
-            Self::SnapshotSent { .. } => "snapshot-sent",
-            Self::SnapshotInstalled { .. } => "snapshot-installed",
+            Self::Start => details![phase = "start", to = peer, term],
+            Self::TimeoutNow => details![phase = "timeout-now", from = peer, term],
         }
     }
 
-    pub(super) fn details(&self) -> Vec<(&'static str, Detail)> {
-        use Detail::{Node, Number, Text};
+    const fn template(self) -> &'static str {
         match self {
-            Self::ReadServed { session, seq, index } => vec![
-                ("session", Number(*session)),
-                ("seq", Number(*seq)),
-                ("index", Number(*index)),
-            ],
-            Self::Transfer { phase, peer, term } => {
-                let (phase, whom) = match phase {
-                    TransferPhase::Start => ("start", "to"),
-                    TransferPhase::TimeoutNow => ("timeout-now", "from"),
-                };
-                let phase = Text(phase.to_owned());
-                vec![("phase", phase), (whom, Node(*peer)), ("term", Number(*term))]
+            Self::Start => {
+                "{node} starts a leadership transfer to {peer} and rejects commands until it ends."
             }
-            Self::TransferAborted { to, term } => {
-                vec![("to", Node(*to)), ("term", Number(*term))]
-            }
-            Self::MembersChanged { members } => vec![("members", Text(members.to_string()))],
-            Self::AdminRefused { what, why } => {
-                vec![("what", Text(what.clone())), ("why", Text((*why).to_owned()))]
-            }
-            Self::SnapshotTaken { index, term, .. } => {
-                vec![("index", Number(*index)), ("term", Number(*term))]
-            }
-            Self::SnapshotSent { to, index } => vec![("to", Node(*to)), ("index", Number(*index))],
-            Self::SnapshotInstalled { from, index, term, .. } => {
-                vec![("from", Node(*from)), ("index", Number(*index)), ("term", Number(*term))]
+            Self::TimeoutNow => {
+                "{node} receives TimeoutNow from {peer} and starts an election at once."
             }
         }
     }
+}
 
-    pub(super) fn weight(&self) -> u8 {
-        match self {
-            Self::Transfer { .. } | Self::TransferAborted { .. } => 78,
-            Self::SnapshotInstalled { .. } | Self::AdminRefused { .. } => 76,
-            Self::SnapshotSent { .. } => 70,
-            Self::MembersChanged { .. } => 68,
-            Self::SnapshotTaken { .. } => 64,
-            Self::ReadServed { .. } => 0,
-        }
+fn members_caption(members: &Membership) -> Caption {
+    let template = "{node} switches to configuration {members}.";
+    if members.is_joint() || !members.learners().is_empty() {
+        return caption!(template, members = members.to_string());
     }
-
-    pub(super) fn caption(&self) -> Option<Caption> {
-        use Detail::{Node, Nodes, Number, Text};
-        let (template, values) = match self {
-            Self::ReadServed { .. } => return None,
-            Self::Transfer { phase: TransferPhase::Start, peer, .. } => (
-                "{node} starts a leadership transfer to {peer} and rejects commands until it ends.",
-                vec![("peer", Node(*peer))],
-            ),
-            Self::Transfer { phase: TransferPhase::TimeoutNow, peer, .. } => (
-                "{node} receives TimeoutNow from {peer} and starts an election at once.",
-                vec![("peer", Node(*peer))],
-            ),
-            Self::TransferAborted { to, .. } => (
-                "The leadership transfer to {to} times out: {node} accepts commands again.",
-                vec![("to", Node(*to))],
-            ),
-            Self::MembersChanged { members } => {
-                let is_simple = !members.is_joint() && members.learners().is_empty();
-                let names = if is_simple {
-                    Nodes(members.voters().to_vec())
-                } else {
-                    Text(members.to_string())
-                };
-                ("{node} switches to configuration {members}.", vec![("members", names)])
-            }
-            Self::AdminRefused { what, why } => (
-                "{node} rejects the command `{what}`: {why}.",
-                vec![("what", Text(what.clone())), ("why", Text((*why).to_owned()))],
-            ),
-            Self::SnapshotTaken { index, .. } => (
-                "{node} takes a snapshot of its state at log index {index}.",
-                vec![("index", Number(*index))],
-            ),
-            Self::SnapshotSent { to, index } => (
-                "{node} has compacted entries that {to} needs: it sends its snapshot of log index \
-                 {index}.",
-                vec![("to", Node(*to)), ("index", Number(*index))],
-            ),
-            Self::SnapshotInstalled { from, index, .. } => (
-                "{node} installs the snapshot of log index {index} from {from}.",
-                vec![("from", Node(*from)), ("index", Number(*index))],
-            ),
-        };
-        Some(Caption { template, values })
-    }
+    caption!(template, members = members.voters().to_vec())
 }

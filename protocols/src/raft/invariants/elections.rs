@@ -9,44 +9,9 @@ use crate::raft::facts::{Fact, LogEnd, VoteDecision};
 use crate::raft::message::Message;
 use crate::raft::{RaftNode, topics};
 
-/// At most one leader per term (Figure 3, "Election Safety").
-#[derive(Clone, Debug, Default)]
-pub struct ElectionSafety {
-    leaders: BTreeMap<u64, (NodeId, EventId)>,
-    exercised: u64,
-}
-
-impl Invariant<RaftNode> for ElectionSafety {
-    fn name(&self) -> &'static str {
-        "election-safety"
-    }
-
-    fn reads(&self, _: &RaftConfig) -> Reads {
-        Reads::facts(topics::ROLES)
-    }
-
-    fn look(&mut self, look: &Look<'_, RaftNode>) -> Result<(), Violation> {
-        for (event, fact) in look.facts() {
-            let Fact::BecameLeader { term, .. } = fact else { continue };
-            self.exercised += 1;
-            let (first, earlier) = *self.leaders.entry(*term).or_insert((look.node, event));
-            if first != look.node {
-                let (one, two) = (look.node_list().name(first), look.node_list().name(look.node));
-                let why = format!("{one} and {two} both became leader in term {term}");
-                return Err(Violation::new(why, [earlier, event]));
-            }
-        }
-        Ok(())
-    }
-
-    fn exercised(&self) -> u64 {
-        self.exercised
-    }
-}
-
 /// At most one vote per server and term, even after a crash (section 5.2).
 #[derive(Clone, Debug, Default)]
-pub struct VoteUniqueness {
+pub(super) struct VoteUniqueness {
     votes: BTreeMap<(NodeId, u64), (NodeId, EventId)>,
     exercised: u64,
 }
@@ -57,19 +22,7 @@ fn vote_in(message: &Message, sender: NodeId, receiver: NodeId) -> Option<(u64, 
         Message::RequestVoteReply(vote) => vote.granted.then_some((vote.term, receiver)),
         // A candidate votes for itself.
         Message::RequestVote(request) => Some((request.term, sender)),
-        Message::PreVote(_)
-        | Message::PreVoteReply(_)
-        | Message::AppendEntries(_)
-        | Message::AppendEntriesReply(_)
-        | Message::Heartbeat(_)
-        | Message::HeartbeatReply(_)
-        | Message::InstallSnapshot(_)
-        | Message::InstallSnapshotReply(_)
-        | Message::TimeoutNow { .. }
-        | Message::ReadIndex(_)
-        | Message::ReadIndexReply { .. }
-        | Message::ClientRequest { .. }
-        | Message::ClientReply { .. } => None,
+        _ => None,
     }
 }
 
@@ -107,7 +60,7 @@ impl Invariant<RaftNode> for VoteUniqueness {
 /// A server votes for an eligible candidate, whatever its own configuration is: the candidate can
 /// have a newer one (`campaign_learner_must_vote` of etcd/raft).
 #[derive(Clone, Debug, Default)]
-pub struct VoteGranting {
+pub(super) struct VoteGranting {
     /// The term of the only vote request so far, by candidate and voter; `None` after several
     /// requests, as delayed and duplicate messages make it unclear which one a reply belongs to.
     requested: BTreeMap<(NodeId, NodeId), Option<u64>>,

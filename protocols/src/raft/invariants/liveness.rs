@@ -20,10 +20,7 @@ const LOSS_MAX: u32 = 50_000;
 
 /// The configuration of the most up-to-date log, if it is not joint. Other servers may lag.
 pub(super) fn settled_members(recovery: &Recovery<'_, RaftNode>) -> Option<Arc<Membership>> {
-    let servers = recovery.node_list().ids().filter_map(|id| match recovery.memory(id)? {
-        RaftNode::Server(server) => Some(server),
-        RaftNode::Client(_) => None,
-    });
+    let servers = recovery.node_list().ids().filter_map(|id| recovery.memory(id)?.server());
     let newest = servers.max_by_key(|it| (it.durable.log.last_term(), it.durable.log.last_index()));
     let (_, members) = newest?.configs.latest();
     (!members.is_joint()).then(|| Arc::clone(members))
@@ -108,7 +105,7 @@ fn slow_timing(recovery: &Recovery<'_, RaftNode>) -> Option<String> {
 
 /// A majority follows a leader within the time limit.
 #[derive(Clone, Debug, Default)]
-pub struct ElectionLiveness {
+pub(super) struct ElectionLiveness {
     watch: RecoveryWatch,
     has_leader: bool,
     exercised: u64,
@@ -117,10 +114,7 @@ pub struct ElectionLiveness {
 impl ElectionLiveness {
     /// Returns true if a majority follows this leader.
     fn is_followed<'a>(memory: impl Fn(NodeId) -> Option<&'a RaftNode>, leader: NodeId) -> bool {
-        let server = |id| match memory(id) {
-            Some(RaftNode::Server(server)) => Some(server),
-            Some(RaftNode::Client(_)) | None => None,
-        };
+        let server = |id| memory(id)?.server();
         let Some(state) = server(leader) else { return false };
         if !matches!(state.role, Role::Leader(_)) {
             return false;
@@ -180,7 +174,7 @@ impl Invariant<RaftNode> for ElectionLiveness {
 
 /// Every recovered server learns about all commits before the recovery.
 #[derive(Clone, Debug, Default)]
-pub struct FollowersCatchUp {
+pub(super) struct FollowersCatchUp {
     watch: RecoveryWatch,
     committed: u64,
     target: u64,
@@ -207,10 +201,7 @@ impl Invariant<RaftNode> for FollowersCatchUp {
     }
 
     fn recovery(&mut self, recovery: &Recovery<'_, RaftNode>) -> Result<(), Violation> {
-        let commit_of = |id: &NodeId| match recovery.memory(*id) {
-            Some(RaftNode::Server(server)) => Some(server.commit),
-            Some(RaftNode::Client(_)) | None => None,
-        };
+        let commit_of = |id: &NodeId| Some(recovery.memory(*id)?.server()?.commit);
         let is_behind = |id: &&NodeId, target: u64| commit_of(id).is_some_and(|at| at < target);
         let is_due = self.watch.is_due(recovery);
         let is_member = |id: &NodeId| self.watch.members().contains(id);

@@ -13,7 +13,7 @@ use crate::raft::{RaftNode, topics};
 
 /// A leader never overwrites or deletes entries of its log (Figure 3, "Leader Append-Only").
 #[derive(Clone, Debug, Default)]
-pub struct LeaderAppendOnly {
+pub(super) struct LeaderAppendOnly {
     /// The last known log of each leader.
     leaders: Vec<Option<LeaderTerm>>,
     exercised: u64,
@@ -78,7 +78,7 @@ impl Invariant<RaftNode> for LeaderAppendOnly {
 /// Two logs with an entry of the same index and term are identical up to that index (Figure 3, "Log
 /// Matching").
 #[derive(Clone, Debug, Default)]
-pub struct LogMatching {
+pub(super) struct LogMatching {
     /// By index, from 1: the first entry seen on any disk.
     first: Vec<Option<Seen>>,
     /// Entries of other terms, by index and term.
@@ -187,7 +187,7 @@ impl Invariant<RaftNode> for LogMatching {
 /// A server never removes a committed entry from its disk and never commits a missing one (section
 /// 5.4.3).
 #[derive(Clone, Debug, Default)]
-pub struct CommittedLogAppendOnly {
+pub(super) struct CommittedLogAppendOnly {
     /// By committed index, from 1: the digest of the log up to it, and the event.
     committed: Vec<(u64, EventId)>,
     /// The last committed index that each server's disk is known to have.

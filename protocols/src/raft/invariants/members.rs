@@ -1,8 +1,9 @@
 //! Invariants of configuration changes.
 
-use sim_engine::{EventId, Invariant, Look, NodeId, Reads, Violation};
+use sim_engine::{EventId, InvariantInfo, Look, NodeId, Reads, Violation};
 
 use super::{entry_mut, server};
+use crate::kit::{Checked, FactInvariant, safety};
 use crate::raft::config::RaftConfig;
 use crate::raft::facts::{Fact, Upkeep};
 use crate::raft::state::Membership;
@@ -15,56 +16,51 @@ use crate::raft::{RaftNode, topics};
 /// A configuration can elect a leader if the logs of a majority of its voters are no more
 /// up-to-date than that of the server that uses it. Checked whenever a configuration takes effect.
 #[derive(Clone, Debug, Default)]
-pub struct QuorumOverlap {
+pub(super) struct QuorumOverlap {
     /// The last configuration change of each server.
     last: Vec<Option<EventId>>,
     /// The highest committed index.
     committed: u64,
-    exercised: u64,
 }
 
-impl Invariant<RaftNode> for QuorumOverlap {
-    fn name(&self) -> &'static str {
-        "quorum-overlap"
-    }
+impl FactInvariant<RaftNode> for QuorumOverlap {
+    const INFO: InvariantInfo = safety(
+        "quorum-overlap",
+        "majorities of configurations overlap",
+        "the majorities of configurations that can elect a leader overlap, and a log has at \
+         most one uncommitted configuration",
+    );
 
-    fn reads(&self, _: &RaftConfig) -> Reads {
+    fn reads(_: &RaftConfig) -> Reads {
         Reads::facts(topics::COMMITS.and(topics::MEMBERS).and(topics::ROLES))
     }
 
-    fn look(&mut self, look: &Look<'_, RaftNode>) -> Result<(), Violation> {
-        for (event, fact) in look.facts() {
-            if let Fact::Committed { index, .. } = fact {
-                self.committed = self.committed.max(*index);
-            }
-            if let Fact::BecameFollower { .. } = fact
-                && let Some(why) = find_unlogged(look)
-            {
-                return Err(Violation::new(why, [event]));
-            }
-            let Fact::Upkeep(Upkeep::MembersChanged { .. }) = fact else { continue };
-            self.exercised += 1;
-            let before = entry_mut(&mut self.last, look.node).replace(event);
-            if let Some(why) = find_uncommitted_pair(look, self.committed) {
-                return Err(Violation::new(why, before.into_iter().chain([event])));
-            }
-            let candidates: Vec<NodeId> =
-                look.node_list().ids().filter(|id| server(look, *id).is_some()).collect();
-            for (position, one) in candidates.iter().enumerate() {
-                for two in &candidates[position + 1..] {
-                    if let Some(why) = find_disjoint_quorums(look, *one, *two) {
-                        let changed = [one, two].map(|id| *entry_mut(&mut self.last, *id));
-                        let changed = changed.into_iter().chain([before]).flatten();
-                        return Err(Violation::new(why, changed.chain([event])));
-                    }
+    fn check(&mut self, fact: &Fact, event: EventId, look: &Look<'_, RaftNode>) -> Checked {
+        if let Fact::Committed { index, .. } = fact {
+            self.committed = self.committed.max(*index);
+        }
+        if let Fact::BecameFollower { .. } = fact
+            && let Some(why) = find_unlogged(look)
+        {
+            return Err(Violation::new(why, [event]));
+        }
+        let Fact::Upkeep(Upkeep::MembersChanged { .. }) = fact else { return Ok(false) };
+        let before = entry_mut(&mut self.last, look.node).replace(event);
+        if let Some(why) = find_uncommitted_pair(look, self.committed) {
+            return Err(Violation::new(why, before.into_iter().chain([event])));
+        }
+        let candidates: Vec<NodeId> =
+            look.node_list().ids().filter(|id| server(look, *id).is_some()).collect();
+        for (position, one) in candidates.iter().enumerate() {
+            for two in &candidates[position + 1..] {
+                if let Some(why) = find_disjoint_quorums(look, *one, *two) {
+                    let changed = [one, two].map(|id| *entry_mut(&mut self.last, *id));
+                    let changed = changed.into_iter().chain([before]).flatten();
+                    return Err(Violation::new(why, changed.chain([event])));
                 }
             }
         }
-        Ok(())
-    }
-
-    fn exercised(&self) -> u64 {
-        self.exercised
+        Ok(true)
     }
 }
 

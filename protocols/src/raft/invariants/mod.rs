@@ -14,135 +14,112 @@ mod rejoin;
 mod replicated;
 mod servers;
 
-pub use commits::{
-    CurrentTermCommit, Durability, ExactlyOnce, LeaderCompleteness, StateMachineSafety,
-};
-pub use elections::{ElectionSafety, VoteGranting, VoteUniqueness};
-pub use liveness::{ElectionLiveness, FollowersCatchUp};
-pub use logs::{CommittedLogAppendOnly, LeaderAppendOnly, LogMatching};
-pub use members::QuorumOverlap;
-pub use quorum::IsolatedLeaderStepsDown;
-pub use reads::NoStaleReads;
-pub use rejoin::NoDisruptiveRejoin;
-pub use servers::{Monotonicity, TermBeginsWithElection};
+use commits::{CurrentTermCommit, Durability, ExactlyOnce};
+use elections::{VoteGranting, VoteUniqueness};
+use liveness::{ElectionLiveness, FollowersCatchUp};
+use logs::{CommittedLogAppendOnly, LeaderAppendOnly, LogMatching};
+use members::QuorumOverlap;
+use quorum::IsolatedLeaderStepsDown;
+use reads::NoStaleReads;
+use rejoin::NoDisruptiveRejoin;
+use servers::{Monotonicity, TermBeginsWithElection};
 
 use history_checkers::Model;
-use sim_engine::{Invariant, InvariantInfo, InvariantKind, Look, NodeId};
+use sim_engine::{Invariant, InvariantInfo, Look, NodeId};
 
 use super::RaftNode;
-use crate::kit::{self, LINEARIZABILITY, LinearizableHistory, REFUSALS, REQUESTS_ANSWERED};
+use crate::kit::{
+    ElectionSafety, FactInvariant, LINEARIZABILITY, LeaderCompleteness, LinearizableHistory,
+    REFUSALS, REQUESTS_ANSWERED, RequestsAnswered, StateMachineSafety, boxed, each_fact, liveness,
+    safety,
+};
 use crate::raft::server::Server;
-
-const fn info(name: &'static str, short: &'static str, statement: &'static str) -> InvariantInfo {
-    InvariantInfo { name, kind: InvariantKind::Safety, statement, short }
-}
-
-const fn progress(
-    name: &'static str,
-    short: &'static str,
-    statement: &'static str,
-) -> InvariantInfo {
-    InvariantInfo { kind: InvariantKind::Liveness, ..info(name, short, statement) }
-}
 
 /// All invariants, as listed for users.
 pub(super) const INFO: &[InvariantInfo] = &[
-    info(
+    safety(
         "election-safety",
         "at most one leader per term",
         "at most one server becomes leader in a term",
     ),
-    info(
+    safety(
         "leader-append-only",
         "a leader's log is append-only",
         "a leader never overwrites or deletes entries of its log",
     ),
-    info(
+    safety(
         "log-matching",
         "logs match up to a common entry",
         "two logs with an entry of the same index and term are identical up to that index",
     ),
-    info(
+    safety(
         "leader-completeness",
         "leaders have all committed entries",
         "a committed entry is in the log of every leader of a later term",
     ),
-    info(
+    safety(
         "state-machine-safety",
         "same entry applied at each index",
         "all servers have the same state after they have applied the same index",
     ),
-    info(
+    safety(
         "vote-uniqueness",
         "one vote per server and term",
         "a server votes for at most one candidate per term, even if it crashes",
     ),
-    info(
+    safety(
         "monotonicity",
         "term and commit index only increase",
         "the term of a server never decreases, nor do commit index and applied index within an \
          incarnation",
     ),
-    info(
+    safety(
         "durability",
         "commits are on a majority of disks",
         "an entry is on the disks of a majority when a leader commits it",
     ),
-    info(
+    safety(
         "committed-log-append-only",
         "committed entries are never removed",
         "a server never removes a committed entry from its disk",
     ),
-    info(
-        "current-term-commit",
-        "old-term entries commit indirectly",
-        "a leader commits only entries of its own term by counting replicas",
-    ),
-    info(
-        "exactly-once",
-        "no command is executed twice",
-        "a client command is executed at most once, even if it is sent again",
-    ),
-    progress(
+    CurrentTermCommit::INFO,
+    ExactlyOnce::INFO,
+    liveness(
         "election-liveness",
         "a leader is elected after recovery",
         "after faults end, a majority follows a leader within a few election timeouts",
     ),
     REQUESTS_ANSWERED,
-    progress(
+    liveness(
         "followers-catch-up",
         "followers catch up after recovery",
         "after faults end, every server learns about all earlier commits",
     ),
-    info(
+    safety(
         "no-disruptive-rejoin",
         "rejoining servers do not disrupt",
         "with PreVote, a rejoining server does not change the term while a majority is in \
          contact with the leader",
     ),
-    progress(
+    liveness(
         "isolated-leader-steps-down",
         "an isolated leader steps down",
         "with CheckQuorum, a leader without contact to a majority steps down",
     ),
-    info(
+    safety(
         "term-begins-with-election",
         "each term begins with an election",
         "no server uses a term for which no server started an election",
     ),
-    info(
+    safety(
         "vote-granting",
         "eligible candidates get the vote",
         "a server votes for an eligible candidate, even if its own configuration lists it as a \
          learner",
     ),
-    info(
-        "quorum-overlap",
-        "majorities of configurations overlap",
-        "the majorities of configurations that can elect a leader overlap, and a log has at \
-         most one uncommitted configuration",
-    ),
-    info(
+    QuorumOverlap::INFO,
+    safety(
         "no-stale-reads",
         "reads return no stale data",
         "a read returns all data that was committed before the client sent it",
@@ -150,42 +127,42 @@ pub(super) const INFO: &[InvariantInfo] = &[
     LINEARIZABILITY,
 ];
 
-/// The clients of a cluster get replies after a recovery.
-pub type RequestsAnswered = kit::RequestsAnswered<RaftNode>;
+type Constructor = fn() -> Box<dyn Invariant<RaftNode>>;
+
+/// The invariants of one Raft group: all but linearizability.
+pub(crate) const OF_GROUP: &[Constructor] = &[
+    each_fact::<_, ElectionSafety>,
+    boxed::<_, LeaderAppendOnly>,
+    boxed::<_, LogMatching>,
+    each_fact::<_, LeaderCompleteness>,
+    each_fact::<_, StateMachineSafety>,
+    boxed::<_, VoteUniqueness>,
+    boxed::<_, Monotonicity>,
+    boxed::<_, Durability>,
+    boxed::<_, CommittedLogAppendOnly>,
+    each_fact::<_, CurrentTermCommit>,
+    each_fact::<_, ExactlyOnce>,
+    boxed::<_, ElectionLiveness>,
+    boxed::<_, RequestsAnswered<_>>,
+    boxed::<_, FollowersCatchUp>,
+    boxed::<_, NoDisruptiveRejoin>,
+    boxed::<_, IsolatedLeaderStepsDown>,
+    boxed::<_, TermBeginsWithElection>,
+    boxed::<_, VoteGranting>,
+    each_fact::<_, QuorumOverlap>,
+    boxed::<_, NoStaleReads>,
+];
 
 /// Creates all invariants for a run.
 pub(super) fn all() -> Vec<Box<dyn Invariant<RaftNode>>> {
-    vec![
-        Box::<ElectionSafety>::default(),
-        Box::<LeaderAppendOnly>::default(),
-        Box::<LogMatching>::default(),
-        Box::<LeaderCompleteness>::default(),
-        Box::<StateMachineSafety>::default(),
-        Box::<VoteUniqueness>::default(),
-        Box::<Monotonicity>::default(),
-        Box::<Durability>::default(),
-        Box::<CommittedLogAppendOnly>::default(),
-        Box::<CurrentTermCommit>::default(),
-        Box::<ExactlyOnce>::default(),
-        Box::<ElectionLiveness>::default(),
-        Box::<RequestsAnswered>::default(),
-        Box::<FollowersCatchUp>::default(),
-        Box::<NoDisruptiveRejoin>::default(),
-        Box::<IsolatedLeaderStepsDown>::default(),
-        Box::<TermBeginsWithElection>::default(),
-        Box::<VoteGranting>::default(),
-        Box::<QuorumOverlap>::default(),
-        Box::<NoStaleReads>::default(),
-        Box::new(LinearizableHistory::new(Model::Store, REFUSALS)),
-    ]
+    let mut all: Vec<_> = OF_GROUP.iter().map(|create| create()).collect();
+    all.push(Box::new(LinearizableHistory::new(Model::Store, REFUSALS)));
+    all
 }
 
 /// The state of a running server.
 fn server<'a>(look: &Look<'a, RaftNode>, id: NodeId) -> Option<&'a Server> {
-    match look.memory(id)? {
-        RaftNode::Server(server) => Some(server),
-        RaftNode::Client(_) => None,
-    }
+    look.memory(id)?.server()
 }
 
 /// The entry of `table` for `id`; extends the table if necessary.

@@ -14,7 +14,7 @@ const TIMEOUTS: u64 = 6;
 
 /// With CheckQuorum, a leader without contact to a majority steps down.
 #[derive(Clone, Debug, Default)]
-pub struct IsolatedLeaderStepsDown {
+pub(super) struct IsolatedLeaderStepsDown {
     /// The isolated leaders.
     isolation: Vec<Option<Isolation>>,
     exercised: u64,

@@ -12,7 +12,7 @@ use crate::raft::{RaftNode, topics};
 /// A read returns all data that was committed before the client first sent it (dissertation 6.4).
 /// Reads through the log are not checked here.
 #[derive(Clone, Debug, Default)]
-pub struct NoStaleReads {
+pub(super) struct NoStaleReads {
     /// The highest committed index and the event of its commit.
     committed: (u64, EventId),
     /// The latest read of each session: its sequence number, and `committed` when it was sent.

@@ -13,7 +13,7 @@ use crate::raft::server::{Role, Server};
 /// With PreVote, a rejoining server does not change the term while a majority is in contact with
 /// the leader.
 #[derive(Clone, Debug, Default)]
-pub struct NoDisruptiveRejoin {
+pub(super) struct NoDisruptiveRejoin {
     watch: RecoveryWatch,
     contacts: Vec<Contact>,
     leader_term: Option<LeaderTerm>,

@@ -9,28 +9,25 @@ use crate::raft::{RaftNode, topics};
 
 impl Replicated for RaftNode {
     const EPOCH: &'static str = "term";
-    const TOPICS: Topics = topics::ROLES.and(topics::COMMITS).and(topics::APPLIES);
+    const ELECTED: Topics = topics::ROLES;
+    const COMMITTED: Topics = topics::COMMITS;
+    const APPLIED: Topics = topics::APPLIES;
 
+    #[inline]
     fn milestone(fact: &Fact) -> Option<Milestone> {
-        if let Fact::BecameLeader { term, .. } = fact {
-            return Some(Milestone::Elected { epoch: *term });
-        }
-        if let Fact::Committed { index, term, .. } = fact {
-            return Some(Milestone::Committed { epoch: *term, index: *index });
-        }
-        if let Fact::Applied { index, state, .. }
-        | Fact::Upkeep(Upkeep::SnapshotInstalled { index, state, .. }) = fact
-        {
-            return Some(Milestone::Applied { index: *index, state: *state });
-        }
-        None
+        Some(match *fact {
+            Fact::BecameLeader { term, .. } => Milestone::Elected { epoch: term },
+            Fact::Committed { index, term, .. } => Milestone::Committed { epoch: term, index },
+            Fact::Applied { index, state, .. }
+            | Fact::Upkeep(Upkeep::SnapshotInstalled { index, state, .. }) => {
+                Milestone::Applied { index, state }
+            }
+            _ => return None,
+        })
     }
 
     fn memory(&self) -> Option<&Durable> {
-        match self {
-            Self::Server(server) => Some(&server.durable),
-            Self::Client(_) => None,
-        }
+        Some(&self.server()?.durable)
     }
 
     fn digest_at(durable: &Durable, index: u64) -> Option<u64> {
@@ -42,9 +39,6 @@ impl Replicated for RaftNode {
     }
 
     fn is_quorum(&self, has: &dyn Fn(NodeId) -> bool) -> bool {
-        match self {
-            Self::Server(server) => server.members.is_quorum(has),
-            Self::Client(_) => false,
-        }
+        self.server().is_some_and(|server| server.members.is_quorum(has))
     }
 }

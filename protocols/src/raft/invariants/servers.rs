@@ -13,7 +13,7 @@ use crate::raft::{RaftNode, topics};
 /// The term that a server sends never decreases, even after a crash. Its commit index and applied
 /// index never decrease within an incarnation.
 #[derive(Clone, Debug, Default)]
-pub struct Monotonicity {
+pub(super) struct Monotonicity {
     seen: Vec<Seen>,
     exercised: u64,
 }
@@ -86,7 +86,7 @@ impl Invariant<RaftNode> for Monotonicity {
 /// No server sends a term for which no server started an election. A PreVote contains the next term
 /// without starting it (dissertation 9.6).
 #[derive(Clone, Debug, Default)]
-pub struct TermBeginsWithElection {
+pub(super) struct TermBeginsWithElection {
     /// The terms with an election, and the initial terms.
     started: BTreeSet<u64>,
     /// The last of them that was sent.
