@@ -75,8 +75,8 @@ pub use message::{
 };
 pub use roles::{Alarm, ClientSettings, RaftRole};
 pub use server::{
-    ClientReads, Configs, Leadership, Progress, ProgressState, ReadQueue, ReadRequest, RequestId,
-    Requester, Role, Server, Votes,
+    ClientReads, Configs, Leadership, Progress, ProgressState, ReadQueue, ReadRequest, Requester,
+    Role, Server, Votes,
 };
 pub use state::{
     Change, Chunk, ChunkReply, Delta, Durable, Entry, Incoming, Initial, Log, LogStart, Membership,

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use sim_engine::NodeId;
 
 use super::progress::ProgressState;
-use super::{Cx, Out, Role, Server};
+use super::{Cx, Leader, Out, Role, Server};
 use crate::raft::facts::{Fact, Upkeep};
 use crate::raft::message::{AppendReply, AppendResult, Message};
 use crate::raft::mutants::SNAPSHOT_REWINDS;
@@ -53,27 +53,6 @@ impl Server {
         if self.durable.has_obsolete_log() {
             out.persist(&mut self.durable, Delta::RestartLog);
         }
-    }
-
-    /// Sends or repeats the next part of the snapshot to the peer at `position`.
-    pub(super) fn send_snapshot(&mut self, cx: &Cx<'_>, position: usize, out: &mut Out) {
-        let Some(snapshot) = self.durable.snapshot.clone() else { return };
-        let Role::Leader(leadership) = &mut self.role else { return };
-        let progress = &mut leadership.progress[position];
-        let index = snapshot.last.index;
-        let offset = match progress.state {
-            ProgressState::Snapshot { index: sent, offset } if sent == index => offset,
-            // The start of a first or a newer snapshot.
-            ProgressState::Snapshot { .. } | ProgressState::Probe | ProgressState::Replicate => {
-                let peer = progress.peer;
-                out.emit(Fact::Upkeep(Upkeep::SnapshotSent { to: peer, index }));
-                0
-            }
-        };
-        progress.state = ProgressState::Snapshot { index, offset };
-        progress.inflight.clear();
-        let chunk = snapshot.chunk(self.durable.term, offset, cx.config().snapshot_chunk);
-        out.send_now(progress.peer, Message::InstallSnapshot(Box::new(chunk)));
     }
 
     pub(super) fn on_install_snapshot(
@@ -133,16 +112,10 @@ impl Server {
         reply: ChunkReply,
         out: &mut Out,
     ) {
-        if reply.term > self.durable.term {
-            return self.on_higher_term(cx, from, reply.term, out);
-        }
-        let Role::Leader(leadership) = &mut self.role else { return };
-        let Some(position) = leadership.position_of(from) else { return };
-        if reply.term < self.durable.term {
+        let Some((mut leader, position)) = self.accept_reply(cx, from, reply.term, out) else {
             return;
-        }
-        let progress = &mut leadership.progress[position];
-        progress.is_active = true;
+        };
+        let progress = &mut leader.state.progress[position];
         let ProgressState::Snapshot { index, offset } = progress.state else { return };
         if index != reply.index || offset == reply.received {
             return;
@@ -151,7 +124,29 @@ impl Server {
         // With fewer records than before, the follower has restarted: the next heartbeat repeats
         // the part.
         if reply.received > offset {
-            self.send_snapshot(cx, position, out);
+            leader.send_snapshot(cx, position, out);
         }
+    }
+}
+
+impl Leader<'_> {
+    /// Sends or repeats the next part of the snapshot to the peer at `position`.
+    pub(super) fn send_snapshot(&mut self, cx: &Cx<'_>, position: usize, out: &mut Out) {
+        let Some(snapshot) = &self.durable.snapshot else { return };
+        let progress = &mut self.state.progress[position];
+        let index = snapshot.last.index;
+        let offset = match progress.state {
+            ProgressState::Snapshot { index: sent, offset } if sent == index => offset,
+            // The start of a first or a newer snapshot.
+            ProgressState::Snapshot { .. } | ProgressState::Probe | ProgressState::Replicate => {
+                let peer = progress.peer;
+                out.emit(Fact::Upkeep(Upkeep::SnapshotSent { to: peer, index }));
+                0
+            }
+        };
+        progress.state = ProgressState::Snapshot { index, offset };
+        progress.inflight.clear();
+        let chunk = snapshot.chunk(self.durable.term, offset, cx.config().snapshot_chunk);
+        out.send_now(progress.peer, Message::InstallSnapshot(Box::new(chunk)));
     }
 }

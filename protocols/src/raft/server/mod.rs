@@ -7,6 +7,7 @@ mod details;
 mod election;
 mod etcd;
 mod install;
+mod leader;
 mod progress;
 mod reads;
 mod reconfigure;
@@ -26,8 +27,9 @@ use sim_engine::{
     Duration, Effects, Event, Instant, NodeId, Operation, RoleClass, Standing, StepContext, Ticket,
 };
 
+use self::leader::Leader;
 use super::RaftNode;
-use crate::kit::Machine;
+use crate::kit::{Machine, RequestId};
 use crate::raft::config::Profile;
 use crate::raft::facts::{Fact, LogEnd, StepDown};
 use crate::raft::message::Message;
@@ -77,14 +79,6 @@ pub struct Server {
     pub(super) client_reads: ClientReads,
     /// The received part of a snapshot.
     pub(super) incoming: Option<Incoming>,
-}
-
-/// Identifies a client request.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub struct RequestId {
-    pub(super) client: NodeId,
-    pub(super) session: u64,
-    pub(super) seq: u64,
 }
 
 /// The role of a server in its current term.

@@ -4,8 +4,8 @@ use std::collections::{BTreeMap, VecDeque};
 
 use sim_engine::{Instant, Key, NodeId};
 
-use super::{Cx, Out, RequestId, Role, Server};
-use crate::kit::Answer;
+use super::{Cx, Leader, Out, RequestId, Server};
+use crate::kit::{Answer, Machine};
 use crate::raft::config::Reads;
 use crate::raft::facts::{Fact, Upkeep};
 use crate::raft::message::{Message, ReadId};
@@ -61,6 +61,16 @@ pub struct ClientReads {
     confirmed: Vec<(u64, ReadRequest)>,
 }
 
+impl ReadRequest {
+    /// Answers the read from the state at log index `index`.
+    pub(super) fn answer(self, machine: &Machine, index: u64, out: &mut Out) {
+        let RequestId { client, session, seq } = self.request_id;
+        out.emit_now(Fact::Upkeep(Upkeep::ReadServed { session, seq, index }));
+        let answer = Answer::Applied(machine.store.read(self.key));
+        out.send_now(client, Message::ClientReply { seq, answer });
+    }
+}
+
 impl ClientReads {
     pub(super) fn clear_forwarded(&mut self) {
         self.forwarded.clear();
@@ -79,10 +89,10 @@ impl Server {
     pub(super) fn on_read(&mut self, cx: &mut Cx<'_>, read: ReadRequest, out: &mut Out) {
         let RequestId { client, session, seq } = read.request_id;
         if cx.config().reads == Reads::Local {
-            return self.answer_read(read, out);
+            return read.answer(&self.machine, self.applied, out);
         }
-        if matches!(self.role, Role::Leader(_)) {
-            return self.read_as_leader(cx, Requester::Client(read), out);
+        if let Some(mut leader) = self.as_leader() {
+            return leader.read_as_leader(cx, Requester::Client(read), out);
         }
         match self.leader {
             Some(leader) if cx.config().reads == Reads::ReadIndex => {
@@ -105,8 +115,8 @@ impl Server {
         id: ReadId,
         out: &mut Out,
     ) {
-        if matches!(self.role, Role::Leader(_)) {
-            self.read_as_leader(cx, Requester::Server(from, id), out);
+        if let Some(mut leader) = self.as_leader() {
+            leader.read_as_leader(cx, Requester::Server(from, id), out);
         }
     }
 
@@ -129,32 +139,35 @@ impl Server {
             .partition(|(index, _)| *index <= applied);
         self.client_reads.confirmed = waiting;
         for (_, read) in ready {
-            self.answer_read(read, out);
+            read.answer(&self.machine, self.applied, out);
         }
     }
 
-    pub(super) fn answer_read(&self, read: ReadRequest, out: &mut Out) {
-        let RequestId { client, session, seq } = read.request_id;
-        out.emit_now(Fact::Upkeep(Upkeep::ReadServed { session, seq, index: self.applied }));
-        let answer = Answer::Applied(self.machine.store.read(read.key));
-        out.send_now(client, Message::ClientReply { seq, answer });
+    /// Returns true if the server may have confirmed a lease that has not expired: before it
+    /// restarted, or to a leader that it has forgotten because of a higher term.
+    pub(super) fn may_have_acked_lease(&self, cx: &Cx<'_>) -> bool {
+        let is_recent = |at| cx.monotonic() - at < cx.config().election_timeout.min;
+        cx.config().reads == Reads::Lease
+            && self.lease_acked_at.is_some_and(is_recent)
+            && !cx.mutant(VOTES_IN_LEASE)
     }
+}
 
+impl Leader<'_> {
     /// Handles a read on the leader. Its commit index is reliable only after an entry of its own
     /// term is committed.
-    fn read_as_leader(&mut self, cx: &mut Cx<'_>, requester: Requester, out: &mut Out) {
-        let has_own_commit = self.has_committed_in_term() || cx.mutant(NO_NOOP_READ);
-        let is_transferring = self.is_transferring();
-        let Role::Leader(leadership) = &mut self.role else { return };
+    fn read_as_leader(&mut self, cx: &Cx<'_>, requester: Requester, out: &mut Out) {
+        let has_own_commit =
+            self.durable.is_of_current_term(self.commit) || cx.mutant(NO_NOOP_READ);
         if !has_own_commit {
-            return leadership.reads.postponed.push(requester);
+            return self.state.reads.postponed.push(requester);
         }
         // The target of a leadership transfer can be elected before the lease ends.
         let has_lease = cx.config().reads == Reads::Lease
-            && cx.monotonic() < leadership.reads.lease_until
-            && !is_transferring
-            && (!leadership.has_sent_timeout_now || cx.mutant(LEASE_AFTER_TIMEOUT_NOW));
-        if has_lease || cx.mutant(LOCAL_READ) || self.is_alone() {
+            && cx.monotonic() < self.state.reads.lease_until
+            && self.state.transfer.is_none()
+            && (!self.state.has_sent_timeout_now || cx.mutant(LEASE_AFTER_TIMEOUT_NOW));
+        if has_lease || cx.mutant(LOCAL_READ) || self.members.is_quorum(|id| id == self.id) {
             return self.complete_read(cx, requester, self.commit, out);
         }
         self.queue_read(cx, requester);
@@ -163,8 +176,7 @@ impl Server {
 
     fn queue_read(&mut self, cx: &Cx<'_>, requester: Requester) {
         let index = self.commit;
-        let Role::Leader(leadership) = &mut self.role else { return };
-        let reads = &mut leadership.reads;
+        let reads = &mut self.state.reads;
         reads.last_id += 1;
         let id = match requester {
             Requester::Server(_, read) if cx.mutant(READ_ID_REUSE) => read.session,
@@ -176,27 +188,19 @@ impl Server {
 
     /// Requests a new lease with the next heartbeat, unless a request is pending.
     pub(super) fn renew_lease(&mut self, cx: &Cx<'_>) {
-        if cx.config().reads != Reads::Lease || self.is_transferring() {
+        if cx.config().reads != Reads::Lease || self.state.transfer.is_some() {
             return;
         }
-        let Role::Leader(leadership) = &self.role else { return };
-        let pending = &leadership.reads.pending;
+        let pending = &self.state.reads.pending;
         if !pending.iter().any(|read| matches!(read.requester, Requester::Lease(_))) {
             self.queue_read(cx, Requester::Lease(cx.monotonic()));
         }
     }
 
     /// Handles a follower's confirmation of the leadership for all requests up to `context`.
-    pub(super) fn on_read_ack(
-        &mut self,
-        cx: &mut Cx<'_>,
-        from: NodeId,
-        context: u64,
-        out: &mut Out,
-    ) {
+    pub(super) fn on_read_ack(&mut self, cx: &Cx<'_>, from: NodeId, context: u64, out: &mut Out) {
         let me = self.id;
-        let Role::Leader(leadership) = &mut self.role else { return };
-        let pending = &mut leadership.reads.pending;
+        let pending = &mut self.state.reads.pending;
         let Some(position) = pending.iter().position(|read| read.id == context) else { return };
         let read = &mut pending[position];
         if !read.acks.contains(&from) {
@@ -215,36 +219,21 @@ impl Server {
     /// `index`.
     fn complete_read(&mut self, cx: &Cx<'_>, requester: Requester, index: u64, out: &mut Out) {
         match requester {
-            Requester::Client(read) => self.answer_read(read, out),
+            Requester::Client(read) => read.answer(self.machine, self.applied, out),
             Requester::Server(from, id) => {
                 out.send_now(from, Message::ReadIndexReply { id, index });
             }
-            Requester::Lease(since) => {
-                let length = cx.config().lease();
-                let Role::Leader(leadership) = &mut self.role else { return };
-                leadership.reads.lease_until = since + length;
-            }
+            Requester::Lease(since) => self.state.reads.lease_until = since + cx.config().lease(),
         }
     }
 
     /// Handles the postponed reads once an entry of the current term is committed.
-    pub(super) fn start_postponed_reads(&mut self, cx: &mut Cx<'_>, out: &mut Out) {
-        let has_own_commit = self.has_committed_in_term();
-        let Role::Leader(leadership) = &mut self.role else { return };
-        if leadership.reads.postponed.is_empty() || !has_own_commit {
+    pub(super) fn start_postponed_reads(&mut self, cx: &Cx<'_>, out: &mut Out) {
+        if self.state.reads.postponed.is_empty() || !self.durable.is_of_current_term(self.commit) {
             return;
         }
-        for requester in std::mem::take(&mut leadership.reads.postponed) {
+        for requester in std::mem::take(&mut self.state.reads.postponed) {
             self.read_as_leader(cx, requester, out);
         }
-    }
-
-    /// Returns true if the server may have confirmed a lease that has not expired: before it
-    /// restarted, or to a leader that it has forgotten because of a higher term.
-    pub(super) fn may_have_acked_lease(&self, cx: &Cx<'_>) -> bool {
-        let is_recent = |at| cx.monotonic() - at < cx.config().election_timeout.min;
-        cx.config().reads == Reads::Lease
-            && self.lease_acked_at.is_some_and(is_recent)
-            && !cx.mutant(VOTES_IN_LEASE)
     }
 }

@@ -141,12 +141,6 @@ impl Server {
         std::borrow::Cow::Borrowed(&self.members)
     }
 
-    /// Returns true if an entry of the current term is committed. Before that, a leader's commit
-    /// index can be too low.
-    pub(super) fn has_committed_in_term(&self) -> bool {
-        self.durable.log.term_at(self.commit) == Some(self.durable.term)
-    }
-
     /// Handles an administrator's command.
     pub(super) fn on_admin(&mut self, cx: &mut Cx<'_>, admin: &Admin, out: &mut Out) {
         if let Err(why) = self.try_admin(cx, admin, out) {
@@ -219,7 +213,7 @@ impl Server {
         }
         // Only one change can be pending. Without a committed entry of its own term, the leader can
         // miss a pending change of an earlier leader (the correction of 2015).
-        if !self.has_committed_in_term() && !cx.mutant(CONFIG_NO_NOOP) {
+        if !self.durable.is_of_current_term(self.commit) && !cx.mutant(CONFIG_NO_NOOP) {
             return Err("it has not committed an entry of its term");
         }
         let (index, latest) = self.configs.latest();

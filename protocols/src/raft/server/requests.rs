@@ -23,7 +23,7 @@ impl Server {
         let RequestId { client, session, seq } = request_id;
         if let Operation::Read { key } = operation {
             if is_serializable(cx, client) {
-                return self.answer_read(ReadRequest { request_id, key }, out);
+                return ReadRequest { request_id, key }.answer(&self.machine, self.applied, out);
             }
             if cx.config().reads != Reads::Log {
                 return self.on_read(cx, ReadRequest { request_id, key }, out);

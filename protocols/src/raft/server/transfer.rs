@@ -2,7 +2,7 @@
 
 use sim_engine::NodeId;
 
-use super::{Cx, Out, Role, Server, ticks};
+use super::{Cx, Leader, Out, Role, Server, ticks};
 use crate::raft::facts::{Fact, TransferPhase, Upkeep};
 use crate::raft::message::Message;
 use crate::raft::roles::Alarm;
@@ -16,44 +16,27 @@ impl Server {
         target: NodeId,
         out: &mut Out,
     ) -> Result<(), &'static str> {
-        if !matches!(self.role, Role::Leader(_)) {
-            return Err("it is not the leader");
-        }
-        if target == self.id {
+        let mut leader = self.as_leader().ok_or("it is not the leader")?;
+        if target == leader.id {
             return Err("it is already the leader");
         }
-        if !self.members.is_voter(target) {
+        if !leader.members.is_voter(target) {
             return Err("the target is not a voter");
         }
-        let term = self.durable.term;
-        let Role::Leader(leadership) = &mut self.role else { return Ok(()) };
-        leadership.transfer = Some((target, false));
+        let term = leader.durable.term;
+        leader.state.transfer = Some((target, false));
         out.emit(Fact::Upkeep(Upkeep::Transfer {
             phase: TransferPhase::Start,
             peer: target,
             term,
         }));
-        if ticks::are_counted(cx) {
-            self.election_elapsed = 0;
-        } else {
+        if !ticks::are_counted(cx) {
             out.set_timer(Alarm::Transfer, cx.config().election_timeout.min);
         }
-        self.send_timeout_now_if_ready(target, out);
-        self.replicate(cx, out);
+        leader.send_timeout_now_if_ready(target, out);
+        leader.replicate(cx, out);
+        self.election_elapsed = 0;
         Ok(())
-    }
-
-    /// Sends `TimeoutNow` to the target of a transfer once it has the whole log.
-    pub(super) fn send_timeout_now_if_ready(&mut self, peer: NodeId, out: &mut Out) {
-        let (term, last) = (self.durable.term, self.durable.log.last_index());
-        let Role::Leader(leadership) = &mut self.role else { return };
-        let is_ready = leadership.transfer == Some((peer, false))
-            && leadership.progress.iter().any(|other| other.peer == peer && other.matched == last);
-        if is_ready {
-            leadership.transfer = Some((peer, true));
-            leadership.has_sent_timeout_now = true;
-            out.send_now(peer, Message::TimeoutNow { term });
-        }
     }
 
     /// Ends a leadership transfer that timed out.
@@ -93,5 +76,19 @@ impl Server {
             term,
         }));
         self.campaign(cx, true, out);
+    }
+}
+
+impl Leader<'_> {
+    /// Sends `TimeoutNow` to the target of a transfer once it has the whole log.
+    pub(super) fn send_timeout_now_if_ready(&mut self, peer: NodeId, out: &mut Out) {
+        let (term, last) = (self.durable.term, self.durable.log.last_index());
+        let is_ready = self.state.transfer == Some((peer, false))
+            && self.state.progress.iter().any(|other| other.peer == peer && other.matched == last);
+        if is_ready {
+            self.state.transfer = Some((peer, true));
+            self.state.has_sent_timeout_now = true;
+            out.send_now(peer, Message::TimeoutNow { term });
+        }
     }
 }

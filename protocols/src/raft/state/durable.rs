@@ -32,6 +32,11 @@ pub struct Durable {
 }
 
 impl Durable {
+    /// Returns true if the entry at `index` has the current term.
+    pub fn is_of_current_term(&self, index: u64) -> bool {
+        self.log.term_at(index) == Some(self.term)
+    }
+
     /// Returns true if the log conflicts with the snapshot: the server crashed after it persisted
     /// the snapshot and before it removed the old log. That log is obsolete.
     pub(in crate::raft) fn has_obsolete_log(&self) -> bool {
