@@ -126,11 +126,10 @@ fn main() -> std::process::ExitCode {
 fn scenario_and_mutant_meet_their_expectations() {
     let file = concat!(env!("CARGO_MANIFEST_DIR"), "/examples/store.json");
     let folder = std::env::temp_dir().join(format!("partitura-store-{}", std::process::id()));
-    let run = |options: &[&str]| {
-        main_with(["store", file].iter().chain(options), &[Entry::of::<Store>()])
-    };
-    assert_eq!(run(&["--out", folder.to_str().unwrap()]), 0);
+    let run = |args: &[&str]| main_with(["store"].iter().chain(args), &[Entry::of::<Store>()]);
+    assert_eq!(run(&[file, "--out", folder.to_str().unwrap()]), 0);
     assert!(folder.join("store/figure.svg").exists());
     std::fs::remove_dir_all(folder).unwrap();
-    assert_eq!(run(&["--no-files", "--mutant", "reply-early"]), 1);
+    assert_eq!(run(&[file, "--no-files", "--mutant", "reply-early"]), 1);
+    assert_eq!(run(&["mutants", file]), 0);
 }

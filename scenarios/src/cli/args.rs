@@ -293,6 +293,9 @@ pub(crate) struct ShrinkArguments {
 
 #[derive(Debug, Args)]
 pub(crate) struct MutantsArguments {
+    /// Scenarios to run the mutants in, with their variants: names or files [default: the catalog]
+    #[arg(value_name = "SCENARIO", value_parser = ScenarioName, hide_possible_values = true)]
+    pub(super) scenarios: Vec<String>,
     /// Check only mutants of this protocol
     #[arg(long, value_name = "NAME")]
     pub(super) protocol: Option<String>,

@@ -9,7 +9,7 @@ mod shrink;
 mod simplify;
 mod without_chance;
 
-pub(crate) use mutants::{Verdict, hunt, stages};
+pub(crate) use mutants::{Stage, Verdict, hunt, stages};
 pub(crate) use shrink::{Small, shrink};
 pub use without_chance::concrete;
 

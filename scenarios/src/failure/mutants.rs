@@ -6,7 +6,6 @@ use sim_engine::{MutantClass, MutantInfo};
 
 use super::Failure;
 use super::shrink::shrink;
-use crate::catalog;
 use crate::check::Scenario;
 use crate::document::Problem;
 use crate::run::{Entry, Prepared, prepare};
@@ -46,7 +45,7 @@ impl Verdict {
     }
 }
 
-/// A scenario of the catalog on one of its systems.
+/// A scenario on one of its systems.
 #[derive(Clone, Debug)]
 pub(crate) struct Stage {
     scenario: Scenario,
@@ -63,15 +62,10 @@ pub(crate) const fn class(info: &MutantInfo) -> &'static str {
 }
 
 /// The scenarios and variants that run a protocol without a mutant and expect no violation.
-pub(crate) fn stages(entry: &Entry) -> Result<Vec<Stage>, Problem> {
+pub(crate) fn stages(entry: &Entry, scenarios: &[Scenario]) -> Result<Vec<Stage>, Problem> {
     let mut stages = Vec::new();
-    for known in catalog::ALL {
-        let base = Scenario::load(known.name)?;
-        let names = base.variants().into_iter().map(str::to_owned).collect::<Vec<_>>();
-        let mut all = vec![base.clone()];
-        for name in names {
-            all.push(base.clone().at_variant(&name)?);
-        }
+    for base in scenarios {
+        let all = base.clone().with_variants()?;
         for scenario in all.into_iter().filter(|scenario| !scenario.is_slow()) {
             for system in scenario.systems() {
                 let prepared = prepare(&scenario, system, None)?;

@@ -4,12 +4,14 @@ use std::fmt::Write;
 
 use serde::Serialize;
 
+use crate::catalog;
+use crate::check::Scenario;
 use crate::cli::answer::{Answer, MET, UNMET};
 use crate::cli::args::{Format, MutantsArguments};
 use crate::cli::output;
 use crate::cli::ranges::SeedRange;
 use crate::document::{Problem, suggest};
-use crate::failure::{Verdict, hunt, stages};
+use crate::failure::{Stage, Verdict, hunt, stages};
 use crate::run::{Entry, registry};
 use crate::sweep::{Workers, panics_are_results};
 
@@ -23,13 +25,11 @@ struct Mutants<'v> {
 const SEEDS: SeedRange = SeedRange { from: 0, to: 2_000 };
 
 pub(crate) fn answer(arguments: &MutantsArguments) -> Result<Answer, Problem> {
-    let entries = entries(arguments.protocol.as_deref())?;
     let workers = Workers::new(arguments.jobs);
     let seeds = arguments.seeds.unwrap_or(SEEDS);
     panics_are_results();
     let mut verdicts = Vec::new();
-    for entry in entries {
-        let stages = stages(entry)?;
+    for (entry, stages) in selection(arguments)? {
         for info in entry.mutants {
             verdicts.push(hunt(entry.name, info, &stages, (seeds.from, seeds.to), &workers)?);
         }
@@ -42,6 +42,29 @@ pub(crate) fn answer(arguments: &MutantsArguments) -> Result<Answer, Problem> {
     };
     let is_right = verdicts.iter().all(Verdict::is_right);
     Ok(Answer { out, code: if is_right { MET } else { UNMET }, ..Answer::default() })
+}
+
+/// The protocols to check, each with its scenarios.
+fn selection(arguments: &MutantsArguments) -> Result<Vec<(&'static Entry, Vec<Stage>)>, Problem> {
+    let mut names: Vec<&str> = arguments.scenarios.iter().map(String::as_str).collect();
+    if names.is_empty() {
+        names.extend(catalog::ALL.iter().map(|known| known.name));
+    }
+    let scenarios = names.into_iter().map(Scenario::load).collect::<Result<Vec<_>, _>>()?;
+    let missing = |protocol: &str| {
+        Problem::new(format!("no scenario runs {protocol} and expects no violation"))
+            .hint("name such a scenario: `mutants FILE`".to_owned())
+    };
+    let mut selection = Vec::new();
+    for entry in entries(arguments.protocol.as_deref())? {
+        let stages = stages(entry, &scenarios)?;
+        if !stages.is_empty() {
+            selection.push((entry, stages));
+        } else if arguments.scenarios.is_empty() || arguments.protocol.is_some() {
+            return Err(missing(&format!("`{}`", entry.name)));
+        }
+    }
+    if selection.is_empty() { Err(missing("a protocol")) } else { Ok(selection) }
 }
 
 fn entries(name: Option<&str>) -> Result<Vec<&'static Entry>, Problem> {
