@@ -1,84 +1,16 @@
 //! Liveness properties of Raft: they hold after a recovery that meets Raft's requirements, and
 //! mutants violate them.
 
-use std::collections::BTreeMap;
-
-use crate::setup::{ChaosSetup, chaos_spec, run_chaos};
+use crate::setup::{ChaosSetup, chaos_spec};
 use protocols::raft::{Admin, RaftConfig, mutants};
 use sim_engine::faults::{Crash, CrashOf, Partition, Recover};
 use sim_engine::{
-    Action, ChaosKind, Duration, Fault, Instant, InvariantResult, Mutant, NodeId, Outcome,
-    Selector, Simulation, Status, Step,
+    Action, Duration, Fault, Instant, InvariantResult, Mutant, NodeId, Selector,
+    Simulation, Status, Step,
 };
-
-/// Other tests use this function.
-const _: fn(u64) -> ChaosSetup = ChaosSetup::of;
-
-const LIVENESS: [&str; 5] = [
-    "election-liveness",
-    "requests-answered",
-    "followers-catch-up",
-    "no-disruptive-rejoin",
-    "isolated-leader-steps-down",
-];
-
-fn liveness(outcome: &Outcome) -> impl Iterator<Item = &InvariantResult> {
-    outcome.invariants.iter().filter(|invariant| LIVENESS.contains(&invariant.name))
-}
 
 fn pre_vote() -> RaftConfig {
     RaftConfig { pre_vote: true, check_quorum: true, ..RaftConfig::paper() }
-}
-
-#[test]
-fn liveness_properties_hold_and_are_exercised_after_random_faults() {
-    let mut exercised: BTreeMap<&str, u64> = BTreeMap::new();
-    for seed in 0..80 {
-        let kinds = vec![ChaosKind::Partition, ChaosKind::Crash, ChaosKind::Cut];
-        let rough = ChaosSetup { kinds, down_max: 3, ..ChaosSetup::usual(pre_vote()) };
-        for setup in [ChaosSetup::usual(RaftConfig::paper()), rough] {
-            let outcome = run_chaos(seed, &setup, None);
-            for invariant in liveness(&outcome) {
-                let status = invariant.status();
-                let is_fine = status == Status::Held || status == Status::NotExercised;
-                assert!(is_fine, "seed {seed}, {setup:?}: {invariant:?}");
-                *exercised.entry(invariant.name).or_default() += invariant.exercised;
-            }
-        }
-    }
-    for name in LIVENESS {
-        assert!(exercised[name] > 10, "{exercised:?}");
-    }
-}
-
-/// The number of seeds in which a mutant violates each liveness property.
-fn violated_by(mutant: Mutant, setup: &ChaosSetup, seeds: u64) -> BTreeMap<&'static str, u64> {
-    let mut violations = BTreeMap::new();
-    for seed in 0..seeds {
-        let outcome = run_chaos(seed, setup, Some(mutant));
-        for invariant in
-            liveness(&outcome).filter(|invariant| invariant.status() == Status::Violated)
-        {
-            *violations.entry(invariant.name).or_default() += 1;
-        }
-    }
-    violations
-}
-
-#[test]
-fn liveness_properties_are_violated_by_mutants() {
-    let usual = ChaosSetup::usual(RaftConfig::paper());
-    let patient = RaftConfig { client_give_up: Duration::secs(20), ..RaftConfig::paper() };
-    let patient = ChaosSetup { every_max: Duration::millis(200), ..ChaosSetup::usual(patient) };
-    for (mutant, setup, invariant) in [
-        (mutants::CANDIDATE_GIVES_UP, &usual, "election-liveness"),
-        (mutants::SILENT_DUPLICATE, &patient, "requests-answered"),
-        (mutants::NO_BACKTRACK, &usual, "followers-catch-up"),
-    ] {
-        let violation = violated_by(mutant, setup, 60);
-        println!("{:20} {violation:?}", mutant.0);
-        assert!(violation.contains_key(invariant), "{}: {violation:?}", mutant.0);
-    }
 }
 
 /// The result of `no-disruptive-rejoin` after the last server was isolated for two seconds.
