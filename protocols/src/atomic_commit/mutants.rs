@@ -1,6 +1,8 @@
 //! Mutants: variants of the protocols with one bug each, to test the invariants.
 
-use sim_engine::{Mutant, MutantClass, MutantInfo};
+use sim_engine::{Mutant, MutantInfo};
+
+use crate::kit::bug;
 
 /// A participant in doubt aborts after a timeout.
 pub const READY_TIMEOUT_DECIDES: Mutant = Mutant("ready-timeout-decides");
@@ -40,9 +42,6 @@ pub const DISJOINT_QUORUMS: Mutant = Mutant("disjoint-quorums");
 pub const REFUSES_LATE: Mutant = Mutant("refuses-late-pre-commit");
 /// A participant that takes over decides by the state it had before a PRE-COMMIT.
 pub const OWN_STATE_BEFORE: Mutant = Mutant("own-state-before");
-const fn bug(mutant: Mutant, about: &'static str, violates: &'static [&'static str]) -> MutantInfo {
-    MutantInfo { mutant, about, class: MutantClass::Bug, violates }
-}
 
 // The mutants of both protocols.
 const EARLY_YES: MutantInfo = bug(

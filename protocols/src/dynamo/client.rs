@@ -4,11 +4,10 @@ use std::collections::BTreeMap;
 
 use sim_engine::{Ending, Event, Key, Operation, Reply};
 
-use super::config::servers;
 use super::message::Message;
 use super::server::Server;
 use super::state::{Context, Siblings};
-use crate::kit::{ClientOptions, Cx, EventOf, Next, Out, Pending, Router, Servers};
+use crate::kit::{ClientOptions, Cx, EventOf, Next, Out, Pending, Router, Servers, servers};
 
 /// Sends each request to one server, with the context of the last reply for the key.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]

@@ -4,7 +4,7 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 use sim_engine::{Duration, NodeId, NodeList, SetupError, SetupPart};
 
-use crate::kit::{ClientTimes, Role};
+use crate::kit::{ClientTimes, Role, servers};
 
 /// The settings of a run. The defaults are the usual (N, R, W) = (3, 2, 2) of the paper.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
@@ -116,9 +116,4 @@ impl DynamoConfig {
     pub(super) fn homes(&self, node_list: &NodeList<Role>) -> Vec<NodeId> {
         servers(node_list).take(usize::try_from(self.replicas).unwrap_or(usize::MAX)).collect()
     }
-}
-
-/// Returns the servers in the order of the preference list.
-pub(super) fn servers(node_list: &NodeList<Role>) -> impl Iterator<Item = NodeId> {
-    node_list.iter().filter(|(_, node_spec)| !node_spec.is_client).map(|(id, _)| id)
 }

@@ -48,7 +48,8 @@ pub use server::Server;
 pub use state::{Change, Context, Disk, Dot, Replacement, Siblings, Version};
 
 use sim_engine::{
-    Invariant, InvariantInfo, Lexicon, MutantInfo, NodeList, Protocol, Setting, SetupError,
+    Exemption, Invariant, InvariantInfo, Lexicon, MutantInfo, NodeList, Protocol, Setting,
+    SetupError,
 };
 
 use crate::kit::{Role, ServiceNode};
@@ -86,6 +87,7 @@ impl Protocol for Dynamo {
         Setting::one_of("client_retry", &["20ms", "300ms"]),
         Setting::one_of("client_give_up", &["400ms", "5s"]),
     ];
+    const COMMANDS: &'static [&'static str] = &[r#"{"delete": {"key": "x"}}"#];
 
     fn invariants() -> Vec<Box<dyn Invariant<DynamoNode>>> {
         invariants::all()
@@ -101,6 +103,17 @@ impl Protocol for Dynamo {
         _: &[Disk],
     ) -> Result<(), SetupError> {
         config.check_servers(node_list)
+    }
+
+    fn exemptions(config: &DynamoConfig, _: &[&str]) -> Vec<Exemption> {
+        let reason = if config.sloppy_quorum {
+            "sloppy quorums need not overlap (Dynamo 4.6)"
+        } else if config.write_quorum + config.read_quorum <= config.replicas {
+            "quorums overlap only if W + R > N (Dynamo 4.5)"
+        } else {
+            return Vec::new();
+        };
+        vec![Exemption { invariant: "no-stale-reads", reason }]
     }
 
     fn subtitle(config: &DynamoConfig) -> Vec<String> {

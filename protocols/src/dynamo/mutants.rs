@@ -1,6 +1,8 @@
 //! The mutants.
 
-use sim_engine::{Mutant, MutantClass, MutantInfo};
+use sim_engine::{Mutant, MutantInfo};
+
+use crate::kit::bug;
 
 /// A server keeps only the newest of concurrent versions.
 pub const DROP_SIBLINGS: Mutant = Mutant("drop-siblings");
@@ -14,10 +16,6 @@ pub const COUNT_HINTS: Mutant = Mutant("count-hints");
 pub const IGNORE_TOMBSTONES: Mutant = Mutant("ignore-tombstones");
 /// Tombstones are removed without a grace time.
 pub const NO_GRACE: Mutant = Mutant("no-grace");
-
-const fn bug(mutant: Mutant, about: &'static str, violates: &'static [&'static str]) -> MutantInfo {
-    MutantInfo { mutant, about, class: MutantClass::Bug, violates }
-}
 
 /// All mutants.
 pub(super) const ALL: &[MutantInfo] = &[

@@ -12,7 +12,7 @@
 //! - [`each_fact`] makes an invariant of a condition on facts. [`LinearizableHistory`] checks what
 //!   clients observed, and [`RegularHistory`] a weaker consistency. [`RequestsAnswered`] is a
 //!   liveness property. [`Replicated`] says what the facts of a protocol mean, for the invariants
-//!   of every replicated log.
+//!   of every replicated log. [`each_recovery`] checks a condition when a recovery ends.
 
 mod client;
 mod connection;
@@ -37,9 +37,10 @@ pub(crate) use detail::{caption, details, text_details};
 pub use durable::Saved;
 pub use invariants::{
     Checked, Durability, ElectionSafety, FactInvariant, LINEARIZABILITY, LeaderCompleteness,
-    LinearizableHistory, Milestone, REGULARITY, REQUESTS_ANSWERED, Recovers, RecoveryWatch,
-    RegularHistory, Replicated, RequestsAnswered, StateMachineSafety, boxed, client_history,
-    connection_fault, each_fact, impairment, liveness, node_fault, safety, with_clients,
+    LinearizableHistory, Milestone, REGULARITY, REQUESTS_ANSWERED, Recovers, RecoveryInvariant,
+    RecoveryWatch, RegularHistory, Replicated, RequestsAnswered, StateMachineSafety, boxed, bug,
+    client_history, connection_fault, each_fact, each_recovery, impairment, liveness, node_fault,
+    reply_limit, round_trip, safety, slow_operations, too_slow, with_clients,
 };
 pub use log::{Entry, Log, LogStart};
 pub use protocols_derive::{Fact, Message, Timer};
@@ -47,7 +48,7 @@ pub use request::{
     APPEND, Answer, CAS, ClientMessage, ClientTimer, ClientTimers, INCREMENT, LOCKS, Only, READ,
     Request, RequestId, Response, TRANSFER, WRITE, message_bytes,
 };
-pub use role::{ClientOptions, ClientSettings, ClientTimes, Role};
+pub use role::{ClientOptions, ClientSettings, ClientTimes, Role, servers};
 pub use round::Round;
 pub use router::{Next, Router, Servers};
 pub use script::{script_node, script_nodes, script_nodes_with};

@@ -110,3 +110,8 @@ impl ClientTimes {
         Ok(())
     }
 }
+
+/// Returns all nodes but the clients.
+pub fn servers<R>(node_list: &NodeList<R>) -> impl Iterator<Item = NodeId> {
+    node_list.iter().filter(|(_, node_spec)| !node_spec.is_client).map(|(id, _)| id)
+}

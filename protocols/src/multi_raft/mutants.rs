@@ -1,7 +1,8 @@
 //! The mutants: those of Multi-Raft, and those of Raft that also apply to a single group.
 
-use sim_engine::{Mutant, MutantClass, MutantInfo};
+use sim_engine::{Mutant, MutantInfo};
 
+use crate::kit::bug;
 use crate::raft::mutants as raft;
 
 /// A server executes commands in the group that the client names, whatever the epoch of its map.
@@ -12,10 +13,6 @@ pub const CROSS_GROUP_ACK: Mutant = Mutant("cross-group-ack");
 pub const COMMON_ELECTION: Mutant = Mutant("common-election");
 /// A client ignores the new map after its command was rejected.
 pub const KEEPS_STALE_MAP: Mutant = Mutant("keeps-stale-map");
-
-const fn bug(mutant: Mutant, about: &'static str, violates: &'static [&'static str]) -> MutantInfo {
-    MutantInfo { mutant, about, class: MutantClass::Bug, violates }
-}
 
 /// All mutants.
 pub(super) const ALL: &[MutantInfo] = &[

@@ -83,9 +83,10 @@ impl Router<Replica> for Coordinator {
         }
     }
 
-    /// A read that found too few copies of the latest version starts again.
+    /// A read that found too few copies of the latest version starts again, also while a replica
+    /// is down: the write may have completed since.
     fn timed_out(&mut self, _: &Pending) {
-        if self.phase == Phase::Read && self.has_all_replies() {
+        if self.phase == Phase::Read && self.round.count(|_| true) >= self.quorums.read {
             self.phase = Phase::Idle;
         }
     }
@@ -203,6 +204,7 @@ impl Coordinator {
         self.enter(cx, write);
         Next::Send
     }
+
     fn on_read(
         &mut self,
         cx: &mut Cx<'_, Replica>,

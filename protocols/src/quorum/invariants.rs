@@ -5,17 +5,17 @@ use std::collections::BTreeMap;
 use history_checkers::Model;
 use sim_engine::{
     Duration, Ended, Ending, EventId, Invariant, InvariantInfo, InvariantKind, Key, Look, NodeId,
-    Operation, Phase, Reads, Recovery, Violation,
+    Operation, Recovery, Violation,
 };
 
 use super::QuorumNode;
-use super::config::QuorumConfig;
 use super::facts::Fact;
 use super::roles::replicas;
 use super::state::{Registers, Version};
 use crate::kit::{
     Checked, FactInvariant, LINEARIZABILITY, LinearizableHistory, REGULARITY, REQUESTS_ANSWERED,
-    Recovers, RecoveryWatch, RegularHistory, RequestsAnswered, each_fact, impairment,
+    Recovers, RecoveryInvariant, RegularHistory, RequestsAnswered, each_fact, each_recovery,
+    impairment, slow_operations,
 };
 
 /// The description of [`Convergence`].
@@ -44,7 +44,7 @@ pub(super) fn all() -> Vec<Box<dyn Invariant<QuorumNode>>> {
         Box::<RegularHistory>::default(),
         Box::new(LinearizableHistory::new(Model::Register, &[])),
         Box::<RequestsAnswered<QuorumNode>>::default(),
-        Box::<Convergence>::default(),
+        each_recovery::<_, Convergence>(),
     ]
 }
 
@@ -110,10 +110,7 @@ impl FactInvariant<QuorumNode> for VersionUniqueness {
 /// Progress requires that quorums of both kinds run and reach the clients.
 impl Recovers for QuorumNode {
     fn suspension(recovery: &Recovery<'_, Self>) -> Option<String> {
-        let is_core = |id: &_| recovery.window.core.contains(id);
-        let (core, others): (Vec<_>, Vec<_>) =
-            replicas(recovery.node_list()).partition(|id| is_core(id));
-        let replicas = core.len() + others.len();
+        let (core, replicas) = (recovered(recovery), replicas(recovery.node_list()).count());
         let quorums = recovery.config().quorums(u64::try_from(replicas).unwrap_or(u64::MAX));
         let needed = quorums.write.max(quorums.read).max(quorums.version());
         if u64::try_from(core.len()).is_ok_and(|recovered| recovered < needed) {
@@ -123,62 +120,47 @@ impl Recovers for QuorumNode {
             ));
         }
         impairment(recovery, &core)
+            .or_else(|| slow_operations(recovery, recovery.config().client_times()))
     }
 }
 
 /// Read repair brings all replicas up to date.
 #[derive(Clone, Debug, Default)]
 pub struct Convergence {
-    watch: RecoveryWatch,
     /// The latest version of each register on the disks when the recovery began.
     latest: BTreeMap<Key, Version>,
-    exercised: u64,
 }
 
-impl Invariant<QuorumNode> for Convergence {
-    fn name(&self) -> &'static str {
-        CONVERGENCE.name
+impl RecoveryInvariant<QuorumNode> for Convergence {
+    const NAME: &'static str = CONVERGENCE.name;
+
+    fn suspension(recovery: &Recovery<'_, QuorumNode>) -> Option<String> {
+        QuorumNode::suspension(recovery)
     }
 
-    fn reads(&self, _: &QuorumConfig) -> Reads {
-        Reads::NOTHING
-    }
-
-    fn look(&mut self, _: &Look<'_, QuorumNode>) -> Result<(), Violation> {
-        Ok(())
-    }
-
-    fn recovery(&mut self, recovery: &Recovery<'_, QuorumNode>) -> Result<(), Violation> {
-        let is_recovered = |id: &NodeId| recovery.window.core.contains(id);
-        let core = || replicas(recovery.node_list()).filter(is_recovered);
-        if recovery.phase == Phase::Begins {
-            self.latest.clear();
-            for register in core().flat_map(|id| recovery.durable(id).iter()) {
-                let latest = self.latest.entry(register.key).or_default();
-                *latest = register.record.version.max(*latest);
-            }
+    fn begin(&mut self, recovery: &Recovery<'_, QuorumNode>) {
+        self.latest.clear();
+        for register in recovered(recovery).into_iter().flat_map(|id| recovery.durable(id).iter()) {
+            let latest = self.latest.entry(register.key).or_default();
+            *latest = register.record.version.max(*latest);
         }
-        if !self.watch.is_due(recovery) || !recovery.config().read_repair {
-            return Ok(());
+    }
+
+    fn check(&self, recovery: &Recovery<'_, QuorumNode>) -> Result<u64, Violation> {
+        if !recovery.config().read_repair {
+            return Ok(0);
         }
+        let mut exercised = 0;
         for (key, latest) in self.latest.iter().filter(|(key, _)| was_read(recovery, **key)) {
-            self.exercised += 1;
+            exercised += 1;
             let is_behind = |id: &NodeId| recovery.durable(*id).get(*key).version < *latest;
-            if let Some(id) = core().find(is_behind) {
+            if let Some(id) = recovered(recovery).into_iter().find(is_behind) {
                 let name = recovery.node_list().name(id);
                 let why = format!("{name} has an older version of {key} than before the recovery");
                 return Err(Violation::new(why, [recovery.event]));
             }
         }
-        Ok(())
-    }
-
-    fn suspension_reason(&self) -> Option<&str> {
-        self.watch.suspension_reason()
-    }
-
-    fn exercised(&self) -> u64 {
-        self.exercised
+        Ok(exercised)
     }
 }
 
@@ -193,4 +175,8 @@ fn was_read(recovery: &Recovery<'_, QuorumNode>, key: Key) -> bool {
             && record.invoked_at >= since
             && record.ended.as_ref().is_some_and(is_ok)
     })
+}
+
+fn recovered(recovery: &Recovery<'_, QuorumNode>) -> Vec<NodeId> {
+    replicas(recovery.node_list()).filter(|id| recovery.window.core.contains(id)).collect()
 }

@@ -1,6 +1,8 @@
 //! The mutants.
 
-use sim_engine::{Mutant, MutantClass, MutantInfo};
+use sim_engine::{Mutant, MutantInfo};
+
+use crate::kit::bug;
 
 /// A replica acknowledges a write that is not on its disk yet.
 pub const ACK_BEFORE_FSYNC: Mutant = Mutant("ack-before-fsync");
@@ -20,10 +22,6 @@ pub const NO_WRITER: Mutant = Mutant("no-writer");
 pub const STORE_OLDER: Mutant = Mutant("store-older");
 /// A client does not update replicas with an older version.
 pub const NO_READ_REPAIR: Mutant = Mutant("no-read-repair");
-
-const fn bug(mutant: Mutant, about: &'static str, violates: &'static [&'static str]) -> MutantInfo {
-    MutantInfo { mutant, about, class: MutantClass::Bug, violates }
-}
 
 /// All mutants.
 pub(super) const ALL: &[MutantInfo] = &[

@@ -3,11 +3,11 @@
 use std::collections::BTreeMap;
 use std::fmt;
 
-use sim_engine::{Detail, Durable, Key, NodeId, Row, Tone};
-
-use crate::kit::ToDetail;
 use schemars::JsonSchema;
 use serde::Deserialize;
+use sim_engine::{Durable, Key, NodeId, Row, Tone};
+
+use crate::kit::text_details;
 
 /// The version of a write. Two writes never have the same one.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -50,9 +50,7 @@ impl Registers {
     pub fn iter(&self) -> impl Iterator<Item = Register> {
         self.0.iter().map(|(key, record)| Register { key: *key, record: *record })
     }
-}
 
-impl Registers {
     /// The registers for tables, in the color of the highest version.
     pub(super) fn row(&self) -> Row {
         let texts: Vec<String> = self.iter().map(|register| register.to_string()).collect();
@@ -77,17 +75,7 @@ impl fmt::Display for Register {
     }
 }
 
-impl ToDetail for Register {
-    fn to_detail(&self) -> Detail {
-        Detail::Text(self.to_string())
-    }
-}
-
-impl ToDetail for Version {
-    fn to_detail(&self) -> Detail {
-        Detail::Text(self.to_string())
-    }
-}
+text_details!(Register, Version);
 
 /// The initial content of a disk in a scenario file: `{"store": {"x": 1}}`.
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema)]

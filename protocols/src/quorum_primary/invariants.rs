@@ -12,7 +12,7 @@ use super::message::Fact;
 use super::state::Version;
 use crate::kit::{
     Checked, FactInvariant, LINEARIZABILITY, LinearizableHistory, REQUESTS_ANSWERED, Recovers,
-    RequestsAnswered, each_fact, impairment,
+    RequestsAnswered, each_fact, impairment, reply_limit, round_trip, servers, too_slow,
 };
 
 /// The descriptions of all invariants.
@@ -82,15 +82,21 @@ impl FactInvariant<PrimaryNode> for VersionUniqueness {
     }
 }
 
-/// Progress requires a connected majority.
+/// Progress requires a connected majority, and replies that are faster than the timeouts.
 impl Recovers for PrimaryNode {
     fn suspension(recovery: &Recovery<'_, Self>) -> Option<String> {
-        let servers = recovery.node_list().iter().filter(|(_, node_spec)| !node_spec.is_client);
         let (core, others): (Vec<NodeId>, Vec<NodeId>) =
-            servers.map(|(id, _)| id).partition(|id| recovery.window.core.contains(id));
+            servers(recovery.node_list()).partition(|id| recovery.window.core.contains(id));
         if core.len() <= others.len() {
             return Some(format!("only {} servers recovered, not a majority", core.len()));
         }
+        let (config, round) = (recovery.config(), round_trip(recovery));
+        // Two takeovers can fail because of a rival, and the client must then find the primary.
+        let reply = config.takeover().max.times(3) + config.client_retry.times(2) + round.times(4);
+        let heartbeat = round + config.heartbeat_interval;
         impairment(recovery, &core)
+            .or_else(|| too_slow("a heartbeat", heartbeat, config.takeover_timeout))
+            .or_else(|| too_slow("an operation", round.times(3), config.client_give_up))
+            .or_else(|| too_slow("a reply", reply, reply_limit(recovery)))
     }
 }

@@ -14,7 +14,8 @@
 //!
 //! A write that was not complete can be found or missed. If it is found, it becomes complete. If it
 //! is missed, it is dropped for good: its copies have an earlier epoch than those of the new
-//! primary, which may use the same counter for another value.
+//! primary, which may use the same counter for another value. Only the first write of a register
+//! can still be found later, because the new primary has no copy to replace it with.
 //!
 //! A write is complete with copies on a majority. A read returns the last complete write, after a
 //! majority has confirmed that the epoch is still the latest.
@@ -35,11 +36,9 @@ pub use message::{Admin, Alarm, Fact, Message};
 pub use server::Server;
 pub use state::{Change, Copies, Copy, Disk, Version};
 
-use sim_engine::{
-    Invariant, InvariantInfo, Lexicon, Mutant, MutantClass, MutantInfo, Protocol, Setting,
-};
+use sim_engine::{Invariant, InvariantInfo, Lexicon, Mutant, MutantInfo, Protocol, Setting};
 
-use crate::kit::ServiceNode;
+use crate::kit::{ServiceNode, bug};
 
 /// A new primary serves requests before a majority has its copies.
 pub const SERVE_EARLY: Mutant = Mutant("serve-early");
@@ -54,10 +53,6 @@ pub type PrimaryNode = ServiceNode<Server>;
 /// The protocol.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct QuorumPrimary;
-
-const fn bug(mutant: Mutant, about: &'static str, violates: &'static [&'static str]) -> MutantInfo {
-    MutantInfo { mutant, about, class: MutantClass::Bug, violates }
-}
 
 impl Protocol for QuorumPrimary {
     type Node = PrimaryNode;

@@ -10,7 +10,7 @@ use super::state::{Change, Copies, Copy, Disk, Version};
 use super::{NO_EPOCH, SERVE_EARLY, SHARED_EPOCH};
 use crate::kit::{
     Answer, ClientOptions, Cx, EventOf, Only, Out, READ, Request, RequestId, Role, Round, Servers,
-    Service, WRITE, quorum,
+    Service, WRITE, quorum, servers,
 };
 
 /// A server.
@@ -70,8 +70,7 @@ impl Service for Server {
     }
 
     fn boot(cx: &Cx<'_, Self>, disk: &Disk) -> Self {
-        let servers = cx.node_list().iter().filter(|(_, node_spec)| !node_spec.is_client);
-        let servers = servers.map(|(id, _)| id).collect();
+        let servers = servers(cx.node_list()).collect();
         Self { id: cx.id(), servers, disk: disk.clone(), primary: None, state: State::Replica }
     }
 
@@ -317,7 +316,8 @@ impl Server {
             self.write(cx.nonce(), Copies::default(), Some((id, Reply::Value(value))), out);
             return;
         };
-        if self.disk.copies.requests.get(&id.session).is_some_and(|last| *last >= id.seq) {
+        let mut requests = self.disk.copies.requests.get(&key).cloned().unwrap_or_default();
+        if requests.get(&id.session).is_some_and(|last| *last >= id.seq) {
             out.send(client, Message::Response(request.respond(Answer::Applied(Reply::Done))));
             return;
         }
@@ -325,7 +325,8 @@ impl Server {
         let version = Version { epoch: version_epoch(cx, self.disk.epoch), counter: earlier + 1 };
         let mut copies = Copies::default();
         copies.registers.insert(key, Copy { version, value });
-        copies.requests.insert(id.session, id.seq);
+        requests.insert(id.session, id.seq);
+        copies.requests.insert(key, requests);
         self.write(cx.nonce(), copies, Some((id, Reply::Done)), out);
     }
 }

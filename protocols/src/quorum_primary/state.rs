@@ -25,26 +25,24 @@ pub struct Copy {
     pub value: i64,
 }
 
-/// Copies, and for each session the number of its last executed request.
+/// Copies, each with the requests that led to it.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Copies {
     /// The copies.
     pub registers: BTreeMap<Key, Copy>,
-    /// The last request of each session.
-    pub requests: BTreeMap<u64, u64>,
+    /// For each copy, the number of the last write of each session. They are replaced with the
+    /// copy: a write that a new primary has dropped must not count as executed.
+    pub requests: BTreeMap<Key, BTreeMap<u64, u64>>,
 }
 
 impl Copies {
-    /// Adds copies with later versions, and later requests.
+    /// Adds copies with later versions.
     pub fn merge(&mut self, other: &Self) {
         for (key, copy) in &other.registers {
             if self.registers.get(key).is_none_or(|own| own.version < copy.version) {
                 self.registers.insert(*key, *copy);
+                self.requests.insert(*key, other.requests.get(key).cloned().unwrap_or_default());
             }
-        }
-        for (session, seq) in &other.requests {
-            let last = self.requests.entry(*session).or_default();
-            *last = (*last).max(*seq);
         }
     }
 }

@@ -1,6 +1,8 @@
 //! Mutants: variants of Raft with one bug each, which test the invariants.
 
-use sim_engine::{Mutant, MutantClass, MutantInfo};
+use sim_engine::{Mutant, MutantInfo};
+
+use crate::kit::bug;
 
 /// A leader commits an entry of an earlier term by counting replicas.
 pub const COMMIT_OLD_TERM: Mutant = Mutant("commit-old-term");
@@ -76,10 +78,6 @@ pub const FORGETS_COMMIT: Mutant = Mutant("forgets-commit");
 pub const VOTES_IN_LEASE: Mutant = Mutant("votes-in-lease");
 /// A server keeps writing after a failed sync.
 pub const WRITES_AFTER_FAILURE: Mutant = Mutant("writes-after-failed-sync");
-
-const fn bug(mutant: Mutant, about: &'static str, violates: &'static [&'static str]) -> MutantInfo {
-    MutantInfo { mutant, about, class: MutantClass::Bug, violates }
-}
 
 /// All mutants.
 pub(super) const ALL: &[MutantInfo] = &[

@@ -1,13 +1,11 @@
 //! The liveness property: all homes end up with the same versions.
 
-use sim_engine::{
-    Duration, Invariant, InvariantInfo, InvariantKind, Look, NodeId, Operation, Reads, Recovery,
-    Violation,
-};
+use sim_engine::{Duration, InvariantInfo, InvariantKind, NodeId, Operation, Recovery, Violation};
 
 use crate::dynamo::DynamoNode;
-use crate::dynamo::config::{DynamoConfig, servers};
-use crate::kit::{Recovers, RecoveryWatch, impairment};
+use crate::kit::{
+    Recovers, RecoveryInvariant, impairment, round_trip, servers, slow_operations, too_slow,
+};
 
 /// The description.
 pub(super) const INFO: InvariantInfo = InvariantInfo {
@@ -20,61 +18,55 @@ pub(super) const INFO: InvariantInfo = InvariantInfo {
 /// Progress requires that enough homes run and are connected.
 impl Recovers for DynamoNode {
     fn suspension(recovery: &Recovery<'_, Self>) -> Option<String> {
-        let (config, node_list) = (recovery.config(), recovery.node_list());
-        let is_core = |id: &NodeId| recovery.window.core.contains(id);
-        let homes = config.homes(node_list).into_iter().filter(is_core).count();
-        let needed = config.write_quorum.max(config.read_quorum);
-        if u64::try_from(homes).is_ok_and(|homes| homes < needed) {
-            return Some(format!("only {homes} homes recovered, and quorums need {needed}"));
-        }
-        impairment(recovery, &servers(node_list).filter(is_core).collect::<Vec<_>>())
+        disturbance(recovery)
+            .or_else(|| slow_operations(recovery, recovery.config().client_times()))
     }
+}
+
+/// What is wrong with the servers and their connections.
+fn disturbance(recovery: &Recovery<'_, DynamoNode>) -> Option<String> {
+    let (config, node_list) = (recovery.config(), recovery.node_list());
+    let is_core = |id: &NodeId| recovery.window.core.contains(id);
+    let homes = config.homes(node_list).into_iter().filter(is_core).count();
+    let needed = config.write_quorum.max(config.read_quorum);
+    if u64::try_from(homes).is_ok_and(|homes| homes < needed) {
+        return Some(format!("only {homes} homes recovered, and quorums need {needed}"));
+    }
+    impairment(recovery, &servers(node_list).filter(is_core).collect::<Vec<_>>())
 }
 
 /// All homes have the same versions.
 #[derive(Clone, Debug, Default)]
-pub struct Convergence {
-    watch: RecoveryWatch,
-    exercised: u64,
-}
+pub struct Convergence;
 
-impl Invariant<DynamoNode> for Convergence {
-    fn name(&self) -> &'static str {
-        INFO.name
+impl RecoveryInvariant<DynamoNode> for Convergence {
+    const NAME: &'static str = INFO.name;
+
+    /// A version can wait for a handoff, and then pass through all homes.
+    fn suspension(recovery: &Recovery<'_, DynamoNode>) -> Option<String> {
+        let (config, round) = (recovery.config(), round_trip(recovery));
+        let comparison = config.anti_entropy_interval?.times(2) + round.times(3);
+        let handoff = (config.handoff_interval + round).times(config.sloppy_quorum.into());
+        let need = handoff + comparison.times(config.replicas - 1);
+        let limit = recovery.window.until.since(recovery.window.since);
+        disturbance(recovery).or_else(|| too_slow("anti-entropy", need, limit))
     }
 
-    fn reads(&self, _: &DynamoConfig) -> Reads {
-        Reads::NOTHING
-    }
-
-    fn look(&mut self, _: &Look<'_, DynamoNode>) -> Result<(), Violation> {
-        Ok(())
-    }
-
-    fn recovery(&mut self, recovery: &Recovery<'_, DynamoNode>) -> Result<(), Violation> {
-        let is_due = self.watch.is_due(recovery);
-        if !is_due || recovery.config().anti_entropy_interval.is_none() || !is_quiet(recovery) {
-            return Ok(());
+    fn check(&self, recovery: &Recovery<'_, DynamoNode>) -> Result<u64, Violation> {
+        if recovery.config().anti_entropy_interval.is_none() || !is_quiet(recovery) {
+            return Ok(0);
         }
         let mut homes = recovery.config().homes(recovery.node_list());
         homes.retain(|id| recovery.window.core.contains(id));
-        let Some((first, others)) = homes.split_first() else { return Ok(()) };
+        let Some((first, others)) = homes.split_first() else { return Ok(0) };
         let keys = &recovery.durable(*first).keys;
-        self.exercised += u64::try_from(keys.len()).unwrap_or(u64::MAX);
+        let exercised = u64::try_from(keys.len()).unwrap_or(u64::MAX);
         if let Some(other) = others.iter().find(|id| recovery.durable(**id).keys != *keys) {
             let (one, two) = (recovery.node_list().name(*first), recovery.node_list().name(*other));
             let why = format!("{one} and {two} still have different versions");
             return Err(Violation::new(why, [recovery.event]));
         }
-        Ok(())
-    }
-
-    fn suspension_reason(&self) -> Option<&str> {
-        self.watch.suspension_reason()
-    }
-
-    fn exercised(&self) -> u64 {
-        self.exercised
+        Ok(exercised)
     }
 }
 

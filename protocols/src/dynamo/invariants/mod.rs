@@ -8,14 +8,10 @@ pub use convergence::Convergence;
 pub use reads::NoStaleReads;
 pub use versions::{HintedHandoff, NoLostUpdates, NoResurrection, VersionUniqueness};
 
-use sim_engine::{Invariant, InvariantInfo, InvariantKind};
+use sim_engine::{Invariant, InvariantInfo};
 
 use super::DynamoNode;
-use crate::kit::{FactInvariant, REQUESTS_ANSWERED, RequestsAnswered, each_fact};
-
-const fn safety(name: &'static str, short: &'static str, statement: &'static str) -> InvariantInfo {
-    InvariantInfo { name, kind: InvariantKind::Safety, statement, short }
-}
+use crate::kit::{FactInvariant, REQUESTS_ANSWERED, RequestsAnswered, each_fact, each_recovery};
 
 /// The descriptions of all invariants.
 pub(super) const INFO: &[InvariantInfo] = &[
@@ -37,6 +33,6 @@ pub(super) fn all() -> Vec<Box<dyn Invariant<DynamoNode>>> {
         each_fact::<_, HintedHandoff>(),
         each_fact::<_, NoResurrection>(),
         Box::<RequestsAnswered<DynamoNode>>::default(),
-        Box::<Convergence>::default(),
+        each_recovery::<_, Convergence>(),
     ]
 }

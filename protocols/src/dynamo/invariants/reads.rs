@@ -2,16 +2,15 @@
 
 use std::collections::BTreeMap;
 
-use sim_engine::{EventId, InvariantInfo, Key, Look, NodeId, Violation};
+use sim_engine::{EventId, InvariantInfo, Key, Look, Violation};
 
-use super::safety;
 use crate::dynamo::DynamoNode;
 use crate::dynamo::facts::Fact;
 use crate::dynamo::state::Dot;
-use crate::kit::{Checked, FactInvariant};
+use crate::kit::{Checked, FactInvariant, safety};
 
-/// The last complete put of each coordinator, with its event.
-type Puts = BTreeMap<NodeId, (u64, EventId)>;
+/// The complete puts that no other complete put has replaced, with their events.
+type Puts = Vec<(Dot, EventId)>;
 
 /// A get returns every put that was complete before, or a version that replaced it.
 #[derive(Clone, Debug, Default)]
@@ -31,10 +30,14 @@ impl FactInvariant<DynamoNode> for NoStaleReads {
     fn check(&mut self, fact: &Fact, event: EventId, look: &Look<'_, DynamoNode>) -> Checked {
         match fact {
             Fact::PutCompleted { key, version, .. } => {
-                let Dot { server, count } = version.dot;
                 let puts = self.complete.entry(*key).or_default();
-                let last = puts.entry(server).or_insert((count, event));
-                *last = (*last).max((count, event));
+                puts.retain(|(dot, _)| !version.context.covers(*dot));
+                puts.push((version.dot, event));
+                Ok(false)
+            }
+            // Nothing is left of a deleted key that a get could return.
+            Fact::TombstoneRemoved { key } => {
+                self.complete.remove(key);
                 Ok(false)
             }
             Fact::GetBegan { round, key } => {
@@ -43,10 +46,7 @@ impl FactInvariant<DynamoNode> for NoStaleReads {
             }
             Fact::GetCompleted { round, key, siblings, .. } => {
                 let (due, seen) = (self.due.remove(round).unwrap_or_default(), siblings.context());
-                let is_missing = |(server, (count, _)): &(&NodeId, &(u64, EventId))| {
-                    !seen.covers(Dot { server: **server, count: *count })
-                };
-                if let Some((_, (_, put))) = due.iter().find(is_missing) {
+                if let Some((_, put)) = due.iter().find(|(dot, _)| !seen.covers(*dot)) {
                     let name = look.node_list().name(look.node);
                     let why =
                         format!("{name} returned {key}={siblings} without an earlier complete put");
@@ -59,8 +59,7 @@ impl FactInvariant<DynamoNode> for NoStaleReads {
             | Fact::HintStored { .. }
             | Fact::HintDeleted { .. }
             | Fact::ReplicaRepaired { .. }
-            | Fact::TreesDiffered { .. }
-            | Fact::TombstoneRemoved { .. } => Ok(false),
+            | Fact::TreesDiffered { .. } => Ok(false),
         }
     }
 }

@@ -4,11 +4,10 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use sim_engine::{EventId, InvariantInfo, Key, Look, NodeId, Violation};
 
-use super::safety;
 use crate::dynamo::DynamoNode;
 use crate::dynamo::facts::Fact;
 use crate::dynamo::state::{Context, Dot, Siblings};
-use crate::kit::{Checked, FactInvariant};
+use crate::kit::{Checked, FactInvariant, safety};
 
 /// A version is replaced only by one whose client had seen it.
 #[derive(Clone, Copy, Debug, Default)]

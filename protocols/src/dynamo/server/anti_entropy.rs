@@ -16,6 +16,14 @@ fn is_included(cx: &Cx<'_, Server>, siblings: &Siblings) -> bool {
     !(siblings.is_deleted() && cx.mutant(mutants::IGNORE_TOMBSTONES))
 }
 
+/// Returns `true` for tombstones whose grace time is over.
+fn is_expired(cx: &Cx<'_, Server>, siblings: &Siblings) -> bool {
+    let grace = cx.config().tombstone_grace.as_millis();
+    let grace = if cx.mutant(mutants::NO_GRACE) { 0 } else { grace };
+    let now = || cx.local_now().nanos() / 1_000_000;
+    siblings.is_deleted() && siblings.iter().all(|it| it.written_at + grace <= now())
+}
+
 impl Server {
     /// Sets the timer for the next comparison.
     pub(super) fn schedule_comparison(&self, cx: &Cx<'_, Self>, out: &mut Out<Self>) {
@@ -87,7 +95,10 @@ impl Server {
         out: &mut Out<Self>,
     ) {
         for (key, siblings) in &entries {
-            self.store(cx, (None, *key), siblings, out);
+            // Homes would otherwise keep returning removed tombstones to each other.
+            if self.disk.keys.contains_key(key) || !is_expired(cx, siblings) {
+                self.store(cx, (None, *key), siblings, out);
+            }
         }
         let mut own = self.entries(cx, leaves);
         own.retain(|entry| !entries.contains(entry));
@@ -99,13 +110,7 @@ impl Server {
 
     /// Removes the tombstones whose grace time is over.
     fn remove_tombstones(&mut self, cx: &Cx<'_, Self>, out: &mut Out<Self>) {
-        let grace = cx.config().tombstone_grace.as_millis();
-        let grace = if cx.mutant(mutants::NO_GRACE) { 0 } else { grace };
-        let now = cx.local_now().nanos() / 1_000_000;
-        let is_old = |siblings: &Siblings| {
-            siblings.is_deleted() && siblings.iter().all(|it| it.written_at + grace <= now)
-        };
-        let old = self.disk.keys.iter().filter(|(_, siblings)| is_old(siblings));
+        let old = self.disk.keys.iter().filter(|(_, siblings)| is_expired(cx, siblings));
         for key in old.map(|(key, _)| *key).collect::<Vec<_>>() {
             out.persist(&mut self.disk, Change::Key(key, None));
             out.emit(Fact::TombstoneRemoved { key });

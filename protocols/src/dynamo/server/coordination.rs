@@ -53,7 +53,7 @@ impl Server {
         let count = self.disk.puts.get(&key).copied().unwrap_or(0);
         let written_at = cx.local_now().nanos() / 1_000_000;
         let dot = Dot { server: self.id, count };
-        let version = Version { dot, context, written_at, value };
+        let version = Version { dot, context: context.into(), written_at, value };
         let round = self.begin(cx, (request, key), Some(version), out);
         self.contact_homes(cx, round, out);
     }
@@ -104,7 +104,7 @@ impl Server {
     }
 
     /// The time for the first replies is over: other servers stand in for the homes that have not
-    /// replied. The second time, the coordination ends; the client repeats its request.
+    /// replied. The second time, the client has given up and the coordination ends.
     pub(super) fn on_missing_replies(
         &mut self,
         cx: &Cx<'_, Self>,
@@ -117,7 +117,7 @@ impl Server {
             return;
         }
         coordination.is_late = true;
-        out.set_timer(Alarm::StandIn(number), cx.config().stand_in_after);
+        out.set_timer(Alarm::StandIn(number), cx.config().client_give_up);
         let counts_hints = cx.mutant(mutants::COUNT_HINTS) && coordination.put.is_some();
         if cx.config().sloppy_quorum || counts_hints {
             let missing = self.homes.iter().filter(|home| !coordination.round.has_reply(**home));

@@ -9,12 +9,12 @@ use std::collections::BTreeMap;
 use sim_engine::{Detail, Event, Key, Never, NodeId, NodeView, Row, Tone};
 
 use super::admin::Admin;
-use super::config::{DynamoConfig, Versions, servers};
+use super::config::{DynamoConfig, Versions};
 use super::facts::Fact;
 use super::message::{Alarm, Message};
 use super::state::{Change, Disk, Siblings};
 use super::{Contexts, mutants};
-use crate::kit::{ClientOptions, Cx, EventOf, Only, Out, READ, Role, Service, WRITE};
+use crate::kit::{ClientOptions, Cx, EventOf, Only, Out, READ, Role, Service, WRITE, servers};
 use coordination::Coordination;
 
 /// A server.
@@ -179,9 +179,13 @@ impl Server {
                 }
                 None => (Change::Key(key, stored), Fact::Stored { key, siblings }),
             };
+            let had_hints = !self.disk.hints.is_empty();
             out.persist(&mut self.disk, change);
             out.emit(fact);
-            self.schedule_handoff(cx, out);
+            // Further hints must not postpone the next attempt.
+            if !had_hints {
+                self.schedule_handoff(cx, out);
+            }
         }
         for replacement in replaced {
             out.emit(Fact::Replaced { key, old: replacement.old, new: replacement.new });

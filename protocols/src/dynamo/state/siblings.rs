@@ -1,6 +1,7 @@
 //! The versions of a key. Concurrent ones are siblings.
 
 use std::fmt;
+use std::sync::Arc;
 
 use sim_engine::Detail;
 
@@ -14,7 +15,7 @@ pub struct Version {
     /// The put that wrote it.
     pub dot: Dot,
     /// The puts that its client had seen.
-    pub context: Context,
+    pub context: Arc<Context>,
     /// The clock of the coordinator, in milliseconds.
     pub written_at: u64,
     /// The value; `None` for a tombstone, which marks a deleted key.
@@ -24,7 +25,7 @@ pub struct Version {
 impl Version {
     /// The puts that the version contains: its own and those that its client had seen.
     pub fn clock(&self) -> Context {
-        let mut clock = self.context.clone();
+        let mut clock = Context::clone(&self.context);
         clock.add(self.dot);
         clock
     }
@@ -87,7 +88,8 @@ impl Siblings {
     pub fn context(&self) -> Context {
         let mut context = Context::default();
         for version in &self.0 {
-            context.merge(&version.clock());
+            context.merge(&version.context);
+            context.add(version.dot);
         }
         context
     }
@@ -153,7 +155,7 @@ mod tests {
 
     fn version(server: u16, count: u64, context: &Context, value: i64) -> Version {
         let dot = Dot { server: NodeId::new(server), count };
-        Version { dot, context: context.clone(), written_at: 0, value: Some(value) }
+        Version { dot, context: context.clone().into(), written_at: 0, value: Some(value) }
     }
 
     /// The example of section 4.4 in the paper: `Sx`, `Sy` and `Sz` are servers 1, 2 and 3.

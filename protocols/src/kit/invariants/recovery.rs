@@ -116,6 +116,11 @@ pub const REQUESTS_ANSWERED: InvariantInfo = InvariantInfo {
     short: "requests are answered after recovery",
 };
 
+/// The time that [`RequestsAnswered`] lets a client wait.
+pub fn reply_limit<N: Node>(recovery: &Recovery<'_, N>) -> Duration {
+    Duration::nanos(recovery.window.until.since(recovery.window.since).as_nanos() / 4 * 3)
+}
+
 /// No client waits for a reply for three quarters of the time. Operations repeated after a timeout
 /// count together.
 #[derive(Clone, Debug)]
@@ -149,7 +154,7 @@ impl<N: Recovers> Invariant<N> for RequestsAnswered<N> {
             return Ok(());
         }
         let (since, until) = (recovery.window.since, recovery.window.until);
-        let most = Duration::nanos(until.since(since).as_nanos() / 4 * 3);
+        let most = reply_limit(recovery);
         let mut waited = vec![None; recovery.node_list().len()];
         for record in &recovery.history.operations {
             let end = record.ended.as_ref().map_or(until, |ended| ended.at);

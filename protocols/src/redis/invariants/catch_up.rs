@@ -1,9 +1,9 @@
 //! Replicas receive the stream of their masters again after a recovery.
 
-use sim_engine::{Duration, Invariant, Look, NodeId, Reads, Recovery, Violation};
+use sim_engine::{Duration, NodeId, Recovery, Violation};
 
 use super::server;
-use crate::kit::{RecoveryWatch, connection_fault, node_fault};
+use crate::kit::{RecoveryInvariant, connection_fault, node_fault};
 use crate::redis::RedisNode;
 use crate::redis::config::RedisConfig;
 use crate::redis::roles::servers;
@@ -14,28 +14,23 @@ const ATTEMPTS: Duration = Duration::secs(8);
 
 /// After a recovery, the link of each replica to its master is up.
 #[derive(Clone, Debug, Default)]
-pub struct ReplicasCatchUp {
-    watch: RecoveryWatch,
-    exercised: u64,
-}
+pub struct ReplicasCatchUp;
 
-impl Invariant<RedisNode> for ReplicasCatchUp {
-    fn name(&self) -> &'static str {
-        "replicas-catch-up"
-    }
+impl RecoveryInvariant<RedisNode> for ReplicasCatchUp {
+    const NAME: &'static str = "replicas-catch-up";
 
-    fn reads(&self, _: &RedisConfig) -> Reads {
-        Reads::NOTHING
-    }
-
-    fn look(&mut self, _: &Look<'_, RedisNode>) -> Result<(), Violation> {
-        Ok(())
-    }
-
-    fn recovery(&mut self, recovery: &Recovery<'_, RedisNode>) -> Result<(), Violation> {
-        if !self.watch.is_due_unless(recovery, suspension) {
-            return Ok(());
+    fn suspension(recovery: &Recovery<'_, RedisNode>) -> Option<String> {
+        let (time, need) =
+            (recovery.window.until.since(recovery.window.since), time_needed(recovery.config()));
+        if time < need {
+            return Some(format!("a replica may need {need}, but the time limit is {time}"));
         }
+        let all: Vec<NodeId> = servers(recovery.node_list()).collect();
+        node_fault(recovery, &all).or_else(|| connection_fault(recovery, &all))
+    }
+
+    fn check(&self, recovery: &Recovery<'_, RedisNode>) -> Result<u64, Violation> {
+        let mut exercised = 0;
         let need = time_needed(recovery.config());
         for node in recovery.node_list().ids() {
             let Some(link) = server(recovery.memory(node)).and_then(|server| server.master())
@@ -45,7 +40,7 @@ impl Invariant<RedisNode> for ReplicasCatchUp {
             if !has_master(recovery, link.node()) {
                 continue;
             }
-            self.exercised += 1;
+            exercised += 1;
             let down_for = recovery.at.since(link.down_since().max(recovery.window.since));
             if !link.is_up() && down_for >= need {
                 let name = |node| recovery.node_list().name(node);
@@ -57,15 +52,7 @@ impl Invariant<RedisNode> for ReplicasCatchUp {
                 return Err(Violation::new(why, []));
             }
         }
-        Ok(())
-    }
-
-    fn suspension_reason(&self) -> Option<&str> {
-        self.watch.suspension_reason()
-    }
-
-    fn exercised(&self) -> u64 {
-        self.exercised
+        Ok(exercised)
     }
 }
 
@@ -85,15 +72,4 @@ fn has_master(recovery: &Recovery<'_, RedisNode>, mut node: NodeId) -> bool {
         }
     }
     false
-}
-
-/// Why replicas may not catch up, if so.
-fn suspension(recovery: &Recovery<'_, RedisNode>) -> Option<String> {
-    let (time, need) =
-        (recovery.window.until.since(recovery.window.since), time_needed(recovery.config()));
-    if time < need {
-        return Some(format!("a replica may need {need}, but the time limit is {time}"));
-    }
-    let all: Vec<NodeId> = servers(recovery.node_list()).collect();
-    node_fault(recovery, &all).or_else(|| connection_fault(recovery, &all))
 }

@@ -21,7 +21,7 @@ use sim_engine::{Invariant, InvariantInfo, InvariantKind, Look, NodeId};
 
 use super::server::Server;
 use super::{Instance, RedisNode};
-use crate::kit::{FactInvariant, each_fact};
+use crate::kit::{FactInvariant, each_fact, each_recovery};
 
 /// The invariants of replication.
 pub const INFO: &[InvariantInfo] = &[
@@ -79,7 +79,7 @@ pub fn all() -> Vec<Box<dyn Invariant<RedisNode>>> {
         Box::new(BoundedLag::default()),
         each_fact::<_, WaitMeansExecuted>(),
         Box::new(AcknowledgedWrites::default()),
-        Box::new(ReplicasCatchUp::default()),
+        each_recovery::<_, ReplicasCatchUp>(),
     ]
 }
 
