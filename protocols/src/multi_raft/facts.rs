@@ -11,7 +11,8 @@ use crate::raft;
 #[expect(missing_docs, reason = "the sentence of a variant says what its fields are")]
 pub enum Fact {
     /// A fact of the Raft server of a group.
-    #[fact(name = fact.name(), names = raft::Fact::NAMES, weight = weight(fact), mark = fact.mark())]
+    #[fact(name = fact.name(), names = raft::Fact::NAMES, weight = weight(fact))]
+    #[fact(mark = fact.mark())]
     #[fact(details = [details![group], fact.details()].concat(), caption = caption(*group, fact))]
     Raft { group: GroupId, fact: raft::Fact },
     /// A server rejected a command because the client's map has an older epoch.

@@ -21,7 +21,8 @@ pub enum Message {
     #[message(label = format!("{} {}", it.group, it.operation), bytes = 80)]
     Request(Request),
     /// The command was rejected because the client's map is too old. Contains the server's map.
-    #[message(label = format!("map {}", map.epoch), bytes = message_bytes(32, map.ranges.len(), 24))]
+    #[message(label = format!("map {}", map.epoch))]
+    #[message(bytes = message_bytes(32, map.ranges.len(), 24))]
     StaleMap { seq: u64, map: Arc<PartitionMap> },
 }
 
