@@ -25,6 +25,16 @@ pub enum Theme {
     Dark,
 }
 
+/// The content of a figure.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Detail {
+    /// What the story needs.
+    #[default]
+    Lesson,
+    /// Also the list of invariants, disk writes, acknowledgments, retries and single operations.
+    Full,
+}
+
 /// A page format.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Preset {
@@ -92,34 +102,15 @@ impl Preset {
 
     /// The densities, tried in this order until nothing overlaps.
     pub(super) const fn densities(self) -> &'static [Density] {
-        const PAGE: [Density; 14] = [
+        const PAGE: [Density; 5] = [
             dense(46, 6, 0),
-            dense(46, 6, 60),
-            dense(46, 6, 120),
-            dense(46, 6, 190),
-            dense(44, 5, 120),
-            dense(42, 5, 190),
-            dense(38, 5, 120),
-            dense(34, 4, 120),
+            dense(40, 6, 120),
             dense(28, 4, 120),
-            dense(22, 3, 140),
-            dense(16, 3, 140),
-            dense(34, 4, 260),
-            dense(22, 3, 260),
-            dense(12, 2, 260),
+            dense(14, 3, 190),
+            dense(4, 1, 260),
         ];
-        const NARROW: [Density; 10] = [
-            dense(36, 5, 0),
-            dense(36, 5, 90),
-            dense(34, 5, 160),
-            dense(30, 4, 90),
-            dense(26, 4, 140),
-            dense(22, 3, 140),
-            dense(18, 3, 140),
-            dense(14, 2, 140),
-            dense(10, 2, 140),
-            dense(6, 1, 190),
-        ];
+        const NARROW: [Density; 4] =
+            [dense(36, 5, 0), dense(28, 4, 120), dense(14, 2, 140), dense(4, 1, 260)];
         const SLIDES: [Density; 10] = [
             dense(40, 4, -60),
             dense(36, 4, -120),

@@ -4,7 +4,7 @@ use sim_engine::{
     EventKind, InvariantInfo, Outcome, Status, Topology, Trace, TraceEvent, ViolationRecord,
 };
 
-use crate::preset::Preset;
+use crate::preset::{Detail, Preset};
 
 /// The maximum length of a headline.
 const TITLE_MAX: usize = 90;
@@ -48,6 +48,8 @@ pub struct Report {
     pub files: Vec<String>,
     /// The page for which the figure is laid out.
     pub preset: Preset,
+    /// The content of the figure.
+    pub detail: Detail,
     /// The second run of a poster.
     pub contrast: Option<Contrast>,
 }

@@ -299,6 +299,7 @@ pub(crate) fn report(title: &str, trace: Trace) -> Report {
         subject: None,
         files: vec!["partitura-out/split-brain-42/sample/figure.svg".to_owned()],
         preset: crate::preset::Preset::Figure,
+        detail: crate::preset::Detail::Lesson,
         contrast: None,
     }
 }

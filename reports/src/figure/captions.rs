@@ -3,6 +3,7 @@
 use sim_engine::{EventKind, Instant, Status};
 
 use crate::figure::layout::{Canvas, CaptionBlock, Footer};
+use crate::preset::Detail;
 use crate::report::Report;
 use crate::story::words;
 use crate::svg::{Font, Px, Rect, count_px, mono_width, wrap};
@@ -28,24 +29,7 @@ pub(super) fn subtitle(canvas: &Canvas<'_, '_>, report: &Report) -> Vec<String> 
     } else {
         "Bar height = role.".to_owned()
     });
-    if canvas.chosen.folds.iter().any(|fold| fold.rounds > 1) {
-        let word =
-            canvas.chosen.folds.iter().map(|fold| fold.word.as_str()).find(|w| !w.contains(' '));
-        sentences.push(match word {
-            Some(word) => format!("Later {}s are hidden.", word.trim_end_matches('s')),
-            None => "Later routine rounds are hidden.".to_owned(),
-        });
-    } else if canvas.chosen.has_hidden_rounds {
-        sentences.push("Messages without effect are hidden.".to_owned());
-    }
-    sentences.extend(crate::figure::marks::sentence(&canvas.layout.losses_hidden));
-    let hidden = canvas.chosen.hidden_ops;
-    if hidden > 0 {
-        sentences.push(hidden_count(hidden, "client operation"));
-    }
-    if canvas.lanes.without_lane > 0 {
-        sentences.push(hidden_count(canvas.lanes.without_lane, "node"));
-    }
+    sentences.extend(hidden(canvas));
     let end = canvas.scene.trace.end;
     let rest = end.since(canvas.chosen.to).as_nanos();
     if rest > 50_000_000 || canvas.chosen.from > Instant::ZERO {
@@ -57,7 +41,39 @@ pub(super) fn subtitle(canvas: &Canvas<'_, '_>, report: &Report) -> Vec<String> 
         sentences.push("The beginning was not recorded.".to_owned());
     }
     let text = sentences.join(" ");
-    wrap(&text, Font::SUBTITLE, canvas.layout.width - 2 * MARGIN, 3)
+    wrap(
+        &text,
+        Font::SUBTITLE,
+        canvas.layout.width - 2 * MARGIN,
+        subtitle_lines(report, canvas.layout.width),
+    )
+}
+
+/// The number of lines that are reserved for the subtitle.
+pub(super) fn subtitle_lines(report: &Report, width: Px) -> usize {
+    let remarks = if report.detail == Detail::Full { 16_000 } else { 10_000 };
+    let settings = report.subtitle.iter().chain(&report.mutant);
+    let settings: Px = settings.map(|text| Font::SUBTITLE.width(text) + 100).sum();
+    usize::try_from((settings + remarks) / (width - 2 * MARGIN) + 1).unwrap_or(1)
+}
+
+/// The sentences about what is not drawn.
+fn hidden(canvas: &Canvas<'_, '_>) -> Vec<String> {
+    let Canvas { scene, chosen, .. } = *canvas;
+    let mut sentences = Vec::new();
+    if chosen.messages.len() < scene.messages.len() {
+        sentences.push("Selected messages are drawn.".to_owned());
+    }
+    if chosen.detail == Detail::Full {
+        sentences.extend(crate::figure::marks::sentence(&canvas.layout.losses_hidden));
+    }
+    let streams = chosen.streams.iter().flat_map(|stream| &stream.ops);
+    let drawn = streams.chain(&chosen.ops).filter(|i| chosen.shows(scene.ops[**i].from)).count();
+    let ops = scene.ops.iter().filter(|op| chosen.shows(op.from)).count() - drawn;
+    for (n, noun) in [(ops, "client operation"), (canvas.lanes.without_lane, "node")] {
+        sentences.extend((n > 0).then(|| hidden_count(n, noun)));
+    }
+    sentences
 }
 
 /// `1 node is hidden.`, `2 nodes are hidden.`
@@ -128,6 +144,7 @@ pub(super) fn place_slide_captions(canvas: &mut Canvas<'_, '_>, (left, right): (
 /// Places the results of the invariants and the command below `top`. Returns where it ends.
 pub(super) fn place_footer(canvas: &mut Canvas<'_, '_>, report: &Report, top: Px) -> Px {
     let width = canvas.layout.width - 2 * MARGIN;
+    let is_full = report.detail == Detail::Full;
     let of = |status: Status| -> Vec<String> {
         let results = report.outcome.invariants.iter().filter(|result| result.status() == status);
         results.map(|result| report.short(result.name)).collect()
@@ -139,7 +156,8 @@ pub(super) fn place_footer(canvas: &mut Canvas<'_, '_>, report: &Report, top: Px
     violations.sort_by_key(|(violation, _)| violation.at);
     for (violation, name) in violations {
         let (at, short) = (words::moment(violation.at), report.short(name));
-        words.push(('✕', format!("Violated at {at}: {short}; {}", violation.why)));
+        let why = if is_full { &violation.why } else { words::first_clauses(&violation.why) };
+        words.push(('✕', format!("Violated at {at}: {short}; {why}")));
     }
     let is_violated = !words.is_empty();
     words.extend(unexpected(report).map(|text| ('✕', text)));
@@ -150,7 +168,13 @@ pub(super) fn place_footer(canvas: &mut Canvas<'_, '_>, report: &Report, top: Px
         (Status::Suspended, '–', "Suspended"),
     ] {
         let names = of(status);
-        if !names.is_empty() {
+        if names.is_empty() {
+            continue;
+        }
+        if !is_full && status == Status::Held {
+            let n = u64::try_from(names.len()).unwrap_or(0);
+            words.push((sign, format!("{} held", words::count(n, "invariant"))));
+        } else if is_full || status == Status::Undecided {
             words.push((sign, format!("{head}: {}", names.join(" · "))));
         }
     }

@@ -76,9 +76,9 @@ fn marks(canvas: &Canvas<'_, '_>) -> Vec<(LegendMark, String)> {
     if !epochs.is_empty() && !lexicon.epoch_sign.is_empty() {
         marks.push(hues(&epochs, lexicon.epoch));
     }
-    let has_head = |head| layout.arrows.iter().any(|arrow| arrow.head == head);
-    let has_state =
-        |state: &str| layout.arrows.iter().any(|a| a.data.iter().any(|(_, value)| value == state));
+    let arrows = || layout.panels().flat_map(|panel| &panel.arrows);
+    let has_head = |head| arrows().any(|arrow| arrow.head == head);
+    let has_state = |state: &str| arrows().any(|a| a.data.iter().any(|(_, value)| value == state));
     let copies = layout.tags.iter().any(|tag| tag.text == "×2");
     let cells = || layout.snapshots.iter().flat_map(|s| &s.rows).flat_map(|row| &row.cells);
     let has_entries = cells().any(|cell| matches!(cell, SnapshotCell::Entry { .. }));
@@ -87,20 +87,29 @@ fn marks(canvas: &Canvas<'_, '_>) -> Vec<(LegendMark, String)> {
     };
     let plain = [
         (has_head(Head::Filled), LegendMark::Delivered, "delivered"),
+        (has_head(Head::Both), LegendMark::Exchange, "request and reply"),
         (has_head(Head::Cross), LegendMark::Dropped, "dropped"),
         (copies, LegendMark::Duplicate, "duplicate"),
-        (layout.arrows.iter().any(|a| a.style == Line::Slow), LegendMark::Slow, "slow"),
+        (arrows().any(|a| a.style == Line::Slow), LegendMark::Slow, "slow"),
         (has_state("in-flight"), LegendMark::InFlight, "in flight"),
-        (!layout.timers.is_empty(), LegendMark::Timer, "timer fires"),
-        (!layout.diamonds.is_empty(), LegendMark::Majority, "majority"),
-        (!layout.stored.is_empty(), LegendMark::Stored, "written to disk"),
+        (layout.panels().any(|p| !p.timers.is_empty()), LegendMark::Timer, "timer fires"),
+        (layout.panels().any(|p| !p.diamonds.is_empty()), LegendMark::Majority, "majority"),
+        (layout.panels().any(|p| !p.stored.is_empty()), LegendMark::Stored, "written to disk"),
         (!layout.bands.is_empty(), LegendMark::Down, "down"),
         (is_paused(true), LegendMark::Paused, "paused"),
         (is_paused(false), LegendMark::NodeFault, "node fault"),
         (layout.ops.iter().any(|op| op.waits.is_some()), LegendMark::Waits, "waits"),
-        (!layout.chain.is_empty(), LegendMark::Chain, "causes of the violation"),
+        (
+            layout.panels().any(|p| !p.chain.is_empty()),
+            LegendMark::Chain,
+            "causes of the violation",
+        ),
         (has_entries, LegendMark::Committed, "committed, uncommitted"),
-        (!layout.axis.breaks.is_empty(), LegendMark::Compressed, "time compressed"),
+        (
+            layout.panels().any(|p| !p.axis.breaks.is_empty()),
+            LegendMark::Compressed,
+            "time compressed",
+        ),
     ];
     marks.extend(
         plain

@@ -1,6 +1,9 @@
 //! The figure: a space-time diagram of a run, computed from its trace.
 //!
-//! The layout is computed first, then drawn. The hue shows the epoch, the height of a bar the role.
+//! The way from trace to picture is in `plan.rs`: rank the content once (`choose`), give each panel
+//! its part and its axis, place the marks (`panel`), add the text around them, and draw.
+//!
+//! The hue shows the epoch, the height of a bar the role.
 //! Red marks faults, dashed lines lost messages, black discs the steps of the story.
 
 mod captions;
@@ -12,13 +15,14 @@ mod legend;
 mod mark_tests;
 mod marks;
 mod moments;
+mod panel;
 mod plan;
 mod poster;
 mod tables;
 #[cfg(test)]
 mod tests;
 
-pub use crate::preset::{Options, Preset, Theme};
+pub use crate::preset::{Detail, Options, Preset, Theme};
 
 use crate::report::Report;
 use crate::svg::Px;
@@ -62,60 +66,6 @@ fn drawn(report: &Report, options: &Options) -> Figure {
 /// Computes the layout, with the first density at which all labels fit.
 pub(crate) fn lay_out(report: &Report, preset: Preset) -> Layout {
     plan::best(&[report], preset).into_iter().next().unwrap_or_default()
-}
-
-/// Sets the heights that depend on the number of title lines.
-fn set_heights(canvas: &mut Canvas<'_, '_>) {
-    let titles = crate::svg::count_px(canvas.layout.title.len().max(1));
-    let subtitles = crate::svg::count_px(canvas.layout.subtitle.len().max(1));
-    let axis_y = 900 + 260 * (titles - 1) + 170 * (subtitles - 1);
-    let brackets = if marks::has_brackets(canvas.scene) { 260 } else { 0 };
-    let top = axis_y + 140 + brackets;
-    for lane in &mut canvas.lanes.list {
-        lane.y += top;
-    }
-    canvas.lanes.bottom += top;
-    canvas.layout.axis.y = axis_y;
-    canvas.layout.axis.knots.clone_from(&canvas.axis.knots);
-    canvas.layout.axis.grid = (axis_y + 140, canvas.lanes.bottom);
-    canvas.layout.axis.ticks = layout::ticks(&canvas.axis);
-    canvas.layout.axis.breaks =
-        canvas.axis.breaks().map(|(from, to)| layout::mid(from, to)).collect();
-    canvas.layout.lanes = canvas.lanes.list.clone();
-    let bottom = canvas.lanes.bottom;
-    canvas.obstacles.bounds.y = axis_y + 80;
-    canvas.obstacles.bounds.h = bottom - axis_y;
-}
-
-/// Places everything in the plot: fixed marks first, movable labels last.
-fn place_plot(canvas: &mut Canvas<'_, '_>, report: &Report, shots: &[tables::Shot]) {
-    let (axis_y, bottom) = (canvas.layout.axis.y, canvas.lanes.bottom);
-    tables::place_lines(canvas, shots);
-    marks::place_bars(canvas);
-    marks::place_walls(canvas);
-    marks::place_bands(canvas);
-    marks::place_brackets(canvas, axis_y + 230);
-    marks::place_node_faults(canvas);
-    let outside = marks::place_ops(canvas);
-    let pending = marks::place_arrows(canvas);
-    marks::name_ops(canvas, &outside);
-    marks::place_diamonds(canvas);
-    marks::place_violations(canvas, (axis_y + 60, bottom));
-    marks::place_words(canvas);
-    marks::place_discs(canvas);
-    marks::name_violations(canvas, report);
-    marks::guard_edges(canvas);
-    marks::place_lost_names(canvas, &pending.lost);
-    marks::place_timers(canvas);
-    marks::place_stored(canvas);
-    marks::name_node_faults(canvas);
-    marks::place_chain(canvas);
-    marks::name_walls(canvas);
-    let (tags, omitted) = layout::place(&mut canvas.obstacles, pending.labels);
-    canvas.layout.tags.extend(tags);
-    canvas.layout.omitted.extend(omitted);
-    marks::place_folds(canvas);
-    marks::shade_grounds(canvas);
 }
 
 /// Places the blocks below the plot.

@@ -1,45 +1,43 @@
 //! Computes the layout of one or two runs over a common axis.
 
-use super::{captions as blocks, moments, place_blocks, place_plot, set_heights};
-use crate::figure::choose::{Chosen, fold};
-use crate::figure::layout::{Axis, Canvas, Layout, Obstacles, Pace, lanes};
+use super::panel::{Panel, Run};
+use super::{captions, moments, place_blocks};
+use crate::figure::choose::{Chosen, Ranking, lens};
+use crate::figure::layout::{Axis, Layout, Lens, lanes};
 use crate::figure::marks::losses;
-use crate::figure::tables::{Shot, snapshots};
+use crate::figure::tables::snapshots;
 use crate::preset::{Density, Preset};
 use crate::report::Report;
-use crate::story::{Scene, Story};
-use crate::svg::{Font, Rect, wrap};
+use crate::story::{Window, words};
+use crate::svg::{Font, Px, Rect, count_px, wrap};
 
-/// The selected parts of a run.
-struct Plan<'p> {
-    report: &'p Report,
-    title: &'p str,
-    scene: &'p Scene<'p>,
-    story: &'p Story,
-    chosen: Chosen,
-    shots: Vec<Shot>,
-}
+/// The maximum number of compressed gaps.
+const BREAKS_MAX: usize = 5;
+/// A figure gets a lens if its usual message is narrower than this.
+const MESSAGE_MIN: Px = 60;
+/// The number of labels whose marks may be left out before a lower density is tried.
+const REMOVED_MAX: usize = 2;
 
 /// Lays the runs out with the first density at which all labels fit, or else the best one.
 pub(super) fn best(reports: &[&Report], preset: Preset) -> Vec<Layout> {
-    let scenes: Vec<Scene<'_>> = reports.iter().map(|report| Scene::of(report)).collect();
-    let pairs = reports.iter().zip(&scenes);
-    let stories: Vec<Story> =
-        pairs.map(|(report, scene)| Story::from_scene(report, scene)).collect();
+    let runs: Vec<Run<'_>> = reports.iter().map(|report| Run::of(report)).collect();
+    let rankings: Vec<_> =
+        runs.iter().map(|run| Ranking::of(run.report, &run.scene, &run.story)).collect();
     let titles = titles(reports);
     let mut best: Option<(usize, Vec<Layout>)> = None;
-    for density in preset.densities() {
-        let plans = reports.iter().zip(&titles).zip(scenes.iter().zip(&stories));
-        let plans = plans.map(|((report, title), (scene, story))| {
-            let chosen = fold::choose(scene, story, *density);
-            Plan { report, title, scene, story, chosen, shots: Vec::new() }
-        });
-        let layouts = lay_out(plans.collect(), preset, *density);
-        let penalty = layouts.iter().map(|layout| penalty(layout, preset)).sum();
-        if best.as_ref().is_none_or(|(least, _)| penalty < *least) {
-            best = Some((penalty, layouts));
+    for density in preset.densities().iter().copied() {
+        let (mut layouts, mut total) = (Vec::new(), 0);
+        for (i, mut panel) in panels(&runs, &rankings, preset, density).into_iter().enumerate() {
+            let may_grow = runs.len() == 1 && matches!(preset, Preset::Figure | Preset::Readme);
+            let lens = if may_grow { split(&mut panel, &rankings[i], density) } else { None };
+            let (layout, removed) = page(&titles[i], panel, lens, preset);
+            total += penalty(&layout, preset) + usize::from(removed > REMOVED_MAX);
+            layouts.push(layout);
         }
-        if penalty == 0 {
+        if best.as_ref().is_none_or(|(least, _)| total < *least) {
+            best = Some((total, layouts));
+        }
+        if total == 0 {
             break;
         }
     }
@@ -67,54 +65,96 @@ fn penalty(layout: &Layout, preset: Preset) -> usize {
     10 * layout.omitted.len() + 5 * layout.collisions().len() + excess
 }
 
-fn lay_out(mut plans: Vec<Plan<'_>>, preset: Preset, density: Density) -> Vec<Layout> {
-    // Runs on a poster have the same time range.
-    let from = plans.iter().map(|plan| plan.chosen.from).min();
-    let to = plans.iter().map(|plan| plan.chosen.to).max();
-    for plan in &mut plans {
-        plan.chosen.from = from.unwrap_or(plan.chosen.from);
-        plan.chosen.to = to.unwrap_or(plan.chosen.to);
-        plan.shots = snapshots::take(plan.scene, &plan.chosen);
-        if preset == Preset::Slide {
-            // A slide shows the snapshot with the greatest difference.
-            let most = plan.shots.len().saturating_sub(2);
-            plan.shots = plan.shots.drain(..).skip(most).take(1).collect();
-        }
-    }
-    let names = plans.iter().map(|plan| lanes::names_width(plan.scene)).max().unwrap_or(0);
-    let (left, right) = (lanes::LEFT.max(names + lanes::BESIDE_NAMES), preset.width() - 220);
-    let (mut all, mut rooms) = (Vec::new(), Vec::new());
-    for Plan { scene, story, chosen, shots, .. } in &plans {
-        all.extend(moments::moments(scene, story, chosen, shots));
-        rooms.extend(moments::rooms(scene, story, chosen, shots));
-    }
-    let axis = Axis::new(all, (left, right), &rooms);
-    plans.iter().map(|plan| place(plan, &axis, (left, right), preset, density)).collect()
-}
-
-fn place(
-    plan: &Plan<'_>,
-    axis: &Axis,
-    (left, right): (i32, i32),
+/// One panel for each run, all with the same axis.
+fn panels<'a>(
+    runs: &'a [Run<'a>],
+    rankings: &[Ranking<'_, '_>],
     preset: Preset,
     density: Density,
-) -> Layout {
-    let Plan { report, title, scene, story, chosen, shots } = plan;
-    let width = preset.width();
-    let mut layout = Layout { width, ..Layout::default() };
-    layout.title = wrap(title, Font::TITLE, width - 560, 2);
-    layout.axis.left = left;
-    layout.axis.right = right;
-    let lanes = lanes::arrange(scene, story, chosen, density.air);
-    let obstacles = Obstacles::new(Rect::new(left - 60, 0, right - left + 70, 100_000));
-    let axis = axis.clone();
-    let mut canvas =
-        Canvas { scene, story, chosen, axis, lanes, layout, obstacles, pace: Pace::of(scene) };
-    canvas.layout.losses_hidden = losses::hidden(&canvas);
-    canvas.layout.subtitle = blocks::subtitle(&canvas, report);
-    set_heights(&mut canvas);
-    place_plot(&mut canvas, report, shots);
-    place_blocks(&mut canvas, report, preset, shots);
-    canvas.layout.desc = blocks::description(&canvas);
-    canvas.layout
+) -> Vec<Panel<'a>> {
+    let mut selections: Vec<Chosen> = rankings.iter().map(|all| all.choose(density)).collect();
+    let from = selections.iter().map(|chosen| chosen.from).min().unwrap_or_default();
+    let to = selections.iter().map(|chosen| chosen.to).max().unwrap_or_default();
+    let (mut times, mut rooms) = (Vec::new(), Vec::new());
+    for (run, chosen) in runs.iter().zip(&mut selections) {
+        (chosen.from, chosen.to) = (from, to);
+        times.extend(moments::moments(&run.scene, &run.story, chosen));
+        rooms.extend(moments::rooms(&run.scene, chosen));
+    }
+    let names = runs.iter().map(|run| lanes::names_width(&run.scene)).max().unwrap_or(0);
+    let edges = (lanes::LEFT.max(names + lanes::BESIDE_NAMES), preset.width() - 220);
+    let axis = Axis::new(times, edges, &rooms, BREAKS_MAX);
+    let panel = |(run, chosen)| Panel { run, chosen, axis: axis.clone(), air: density.air };
+    runs.iter().zip(selections).map(panel).collect()
+}
+
+/// If messages are too short to be seen, makes the panel a linear overview and returns its lens.
+fn split<'a>(
+    panel: &mut Panel<'a>,
+    ranking: &Ranking<'_, '_>,
+    density: Density,
+) -> Option<Panel<'a>> {
+    let (run, edges) = (panel.run, panel.axis.edges());
+    let delay = run.pace.usual().filter(|delay| panel.axis.width(*delay) < MESSAGE_MIN)?;
+    let part = lens::find(&run.story, &panel.chosen, delay)?;
+    let linear = |from, to| Axis::new(vec![from, to], edges, &[], 0);
+    panel.chosen = ranking.overview(&panel.chosen, part, density);
+    panel.axis = linear(panel.chosen.from, panel.chosen.to);
+    let chosen = ranking.enlarged(part, density);
+    let mut axis = linear(part.from, part.to);
+    // The lens has gaps only if the numbers of two steps would cover each other.
+    let steps: Vec<_> = run.story.steps.iter().filter(|step| part.holds(step.at)).collect();
+    if steps.windows(2).any(|s| s[0].node == s[1].node && axis.x(s[1].at) - axis.x(s[0].at) < 200) {
+        let times = moments::moments(&run.scene, &run.story, &chosen);
+        axis = Axis::new(times, edges, &moments::rooms(&run.scene, &chosen), BREAKS_MAX);
+    }
+    Some(Panel { run, chosen, axis, air: density.air })
+}
+
+/// Stacks title, panel, lens and blocks. Also returns the number of labels that had no room.
+fn page(
+    title: &str,
+    mut panel: Panel<'_>,
+    lens: Option<Panel<'_>>,
+    preset: Preset,
+) -> (Layout, usize) {
+    let (Run { report, scene, .. }, width) = (panel.run, preset.width());
+    let mut shots = snapshots::take(scene, &panel.chosen);
+    if preset == Preset::Slide {
+        // A slide shows the snapshot with the greatest difference.
+        let most = shots.len().saturating_sub(2);
+        shots = shots.drain(..).skip(most).take(1).collect();
+    }
+    let title = wrap(title, Font::TITLE, width - 560, 2);
+    let y = 470
+        + 260 * count_px(title.len().max(1))
+        + 170 * count_px(captions::subtitle_lines(report, width));
+    let (mut layout, mut removed) = panel.fit(y, &shots);
+    if let Some(lens) = lens {
+        removed += attach(&mut layout, &panel.axis, lens);
+    }
+    let mut canvas = panel.canvas(y);
+    canvas.lanes.bottom = layout.panels().map(|panel| panel.axis.grid.1).fold(y, Px::max);
+    canvas.layout =
+        Layout { width, title, losses_hidden: losses::hidden(scene, &layout), ..layout };
+    canvas.layout.subtitle = captions::subtitle(&canvas, report);
+    place_blocks(&mut canvas, report, preset, &shots);
+    canvas.layout.desc = captions::description(&canvas);
+    (canvas.layout, removed)
+}
+
+/// Places a lens below its overview. Returns the number of labels that had no room.
+fn attach(overview: &mut Layout, axis: &Axis, mut lens: Panel<'_>) -> usize {
+    let (top, bottom) = overview.axis.grid;
+    let (mut panel, removed) = lens.fit(bottom + 780, &[]);
+    overview.omitted.append(&mut panel.omitted);
+    let part = Window { from: lens.chosen.from, to: lens.chosen.to };
+    let shared = overview.lanes.iter().find(|lane| panel.lanes.iter().any(|l| l.node == lane.node));
+    let top = shared.map_or(top, |lane| lane.y - 150);
+    let width = axis.width(part.nanos()).max(1);
+    let frame = Rect::new(axis.x(part.from), top, width.max(40), bottom - top);
+    let factor = (lens.axis.width(part.nanos()) + width / 2) / width;
+    let words = format!("{}, enlarged {factor}×", words::length(part.nanos()));
+    overview.lens = Some(Box::new(Lens { frame, words, panel }));
+    removed
 }

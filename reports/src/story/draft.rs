@@ -7,7 +7,7 @@ use sim_engine::{
 };
 
 use super::scene::{Op, Scene, StateSpan};
-use super::{fault_words, words};
+use super::{fault_words, recovery, words};
 use crate::report::Report;
 
 /// The kind of a scenario's caption for its own step.
@@ -93,6 +93,11 @@ pub(super) fn all(report: &Report, scene: &Scene<'_>, valid_until: Instant) -> V
     for op in &scene.ops {
         drafts.add_operation(op);
     }
+    for (event, node) in recovery::catch_ups(scene) {
+        let name = words::name(&scene.trace.node_list, node);
+        let sentence = format!("{name} has caught up: it has the entries that it missed.");
+        drafts.push(event, sentence, 76, ("caught-up", 20));
+    }
     drafts.list.sort_by_key(Draft::order);
     drafts.list
 }
@@ -138,6 +143,7 @@ impl<'a> Drafts<'_, 'a> {
             let repeat_cost = if fact.weight >= 70 { 12 } else { 16 };
             self.push(event, sentence, score, (fact.name, repeat_cost));
         } else if let EventKind::Violated { invariant, why, .. } = &event.what {
+            let why = words::first_clauses(why);
             let sentence =
                 format!("Violated: {}; {}", self.report.short(invariant), full_stop(why));
             self.push(event, sentence, 100, (VIOLATION, 5));
@@ -258,7 +264,9 @@ impl<'a> Drafts<'_, 'a> {
         let led = self.scene.states.iter().filter(ended).find(|state| state.standing.leads);
         // Without epochs the role is the state of a transaction.
         let role = led.map(|state| match trace.lexicon.epoch_sign {
-            "" => trace.node_list.node_spec(node).kind.as_str(),
+            "" if trace.lexicon.epoch != state.standing.role => {
+                trace.node_list.node_spec(node).kind.as_str()
+            }
             _ => state.standing.role,
         });
         let subject = role.map_or_else(|| name.clone(), |role| format!("{name}, the {role},"));

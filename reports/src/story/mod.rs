@@ -1,7 +1,9 @@
 //! The story of a run: at most nine numbered captions, the same in the figure and in the terminal.
 
 mod draft;
+mod episode;
 pub(crate) mod fault_words;
+pub(crate) mod recovery;
 mod scene;
 mod sides;
 mod why;
@@ -12,7 +14,7 @@ pub(crate) use scene::{Condition, Fate, Fired, Message, Op, Scene, StateSpan};
 pub(crate) use sides::{Sides, named, sides};
 pub(crate) use why::reasons;
 pub use why::why;
-pub(crate) use window::Window;
+pub(crate) use window::{Window, before};
 pub(crate) use words::{Millis, and_list};
 
 use std::collections::{BTreeMap, BTreeSet};

@@ -162,6 +162,36 @@ impl<'a> Scene<'a> {
         }
     }
 
+    /// The message with this id.
+    pub(crate) fn message(&self, id: EventId) -> Option<&Message<'a>> {
+        self.messages
+            .binary_search_by_key(&id, |message| message.id)
+            .ok()
+            .map(|i| &self.messages[i])
+    }
+
+    /// The message whose delivery is this event or, on the same node, led to it.
+    pub(crate) fn received(&self, event: EventId) -> Option<&Message<'a>> {
+        const HOPS_MAX: usize = 4;
+        let causes = std::iter::successors(self.causes.get(&event), |e| self.causes.get(&e.cause?));
+        let causes = causes.take_while(|e| !matches!(e.what, EventKind::TimerFired { .. }));
+        causes.take(HOPS_MAX).find_map(|event| {
+            let EventKind::Delivered { message, .. } = event.what else { return None };
+            self.message(message)
+        })
+    }
+
+    /// The message to which this one replies.
+    pub(crate) fn request_of(&self, reply: &Message<'_>) -> Option<&Message<'a>> {
+        self.received(reply.cause?).filter(|request| request.from == reply.to)
+    }
+
+    /// The sender and the time of a request: the same for a round and all replies to it.
+    pub(crate) fn exchange_of(&self, message: &Message<'a>) -> (NodeId, Instant) {
+        let request = self.request_of(message).unwrap_or(message);
+        (request.from, request.sent_at)
+    }
+
     /// True if the node is a client.
     pub(crate) fn is_client(&self, id: NodeId) -> bool {
         id.index() < self.trace.node_list.len() && self.trace.node_list.node_spec(id).is_client

@@ -3,11 +3,12 @@
 use sim_engine::{Duration, EventKind, Instant, RoleClass};
 
 use super::scene::Scene;
+use super::{episode, recovery};
 
 /// The maximum number of state changes and of faults in a figure.
 const CHANGES_MAX: usize = 26;
 const FAULTS_MAX: usize = 5;
-/// The time shown before the first fault.
+/// The minimum time shown before the first fault.
 const PRELUDE: Duration = Duration::millis(120);
 
 /// A part of a run.
@@ -18,7 +19,8 @@ pub(crate) struct Window {
 }
 
 impl Window {
-    /// The part around the explained violation, or else from shortly before the first fault.
+    /// The part around the explained violation, or one episode of many, or else from shortly
+    /// before the first fault.
     pub(crate) fn of(scene: &Scene<'_>) -> Self {
         let first = scene.trace.events.first().map_or(Instant::ZERO, |event| event.at);
         let start = if scene.trace.forgotten == 0 { Instant::ZERO } else { first };
@@ -26,6 +28,11 @@ impl Window {
             scene.events().map(|event| event.at).fold(scene.trace.end.max(start), Instant::max);
         if let Some((from, to)) = around_violation(scene, start, end) {
             return Self { from, to };
+        }
+        if episode::is_needed(scene)
+            && let Some(Self { from, to }) = episode::best(scene)
+        {
+            return Self { from: from.max(start), to };
         }
         let from = match scene.first_fault() {
             Some(fault) if has_changes(scene, start, fault) => prelude(scene, fault).max(start),
@@ -39,12 +46,26 @@ impl Window {
                 to = to.min(Instant::from_nanos(at.nanos() - 1));
             }
         }
-        Self { from, to }
+        // The figure includes the last caption of the scenario, and the end of each recovery.
+        let captions =
+            scene.events().filter(|e| matches!(e.what, EventKind::Step { say: Some(_), .. }));
+        let to = captions.map(|event| event.at).fold(to, Instant::max);
+        Self { from, to: recovery::end(scene, Self { from, to }).map_or(to, |at| at.max(to)) }
+    }
+
+    /// The length in nanoseconds.
+    pub(crate) fn nanos(self) -> u64 {
+        self.to.since(self.from).as_nanos()
     }
 
     pub(crate) fn holds(self, at: Instant) -> bool {
         self.from <= at && at <= self.to
     }
+}
+
+/// An earlier time, but not one before the start of the run.
+pub(crate) fn before(at: Instant, length: Duration) -> Instant {
+    Instant::from_nanos(at.nanos().saturating_sub(length.as_nanos()))
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -74,14 +95,12 @@ fn has_changes(scene: &Scene<'_>, start: Instant, fault: Instant) -> bool {
 
 /// A time shortly before the first fault that includes an earlier caption of the scenario.
 fn prelude(scene: &Scene<'_>, fault: Instant) -> Instant {
-    let before = |at: Instant, length: Duration| {
-        Instant::from_nanos(at.nanos().saturating_sub(length.as_nanos()))
-    };
     let caption = scene.events().filter(|event| event.at < fault).find_map(|event| {
         matches!(&event.what, EventKind::Step { say: Some(_), .. })
             .then(|| before(event.at, Duration::millis(10)))
     });
-    let from = before(fault, PRELUDE);
+    let from =
+        before(fault, PRELUDE.max(Duration::nanos(scene.trace.end.since(fault).as_nanos() / 16)));
     caption.map_or(from, |caption| caption.min(from))
 }
 
@@ -105,6 +124,18 @@ fn around_violation(scene: &Scene<'_>, start: Instant, end: Instant) -> Option<(
         if let Some((at, _)) = earlier.nth(most) {
             from = from.max(Instant::from_nanos(at.nanos() + 1));
         }
+    }
+    let causes = scene.chain.events.iter().filter_map(|id| scene.causes.get(id));
+    let first_cause = causes.map(|event| event.at).min().unwrap_or(first);
+    let fault = marks.iter().rfind(|(at, mark)| *mark == Mark::Fault && *at <= first_cause);
+    if episode::is_needed(scene) {
+        // The episode begins with the last fault before the causes of the violation.
+        from = fault.map_or(from, |(at, _)| before(*at, PRELUDE).max(from));
+    } else if let Some(fault) = scene.first_fault().filter(|fault| *fault < first) {
+        // A scripted run needs its first fault, but not a long start.
+        let needed = prelude(scene, fault).min(before(first_cause, PRELUDE)).max(start);
+        let is_start_long = needed.since(start) >= Duration::millis(1_000);
+        from = if is_start_long { needed } else { from.min(needed) };
     }
     let to = until_recovery(scene, (from, last), end).unwrap_or(to);
     Some((from, to.max(from)))

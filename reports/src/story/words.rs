@@ -145,6 +145,23 @@ pub(crate) fn rounded(words: &str) -> String {
     words.split(' ').map(short).collect::<Vec<_>>().join(" ")
 }
 
+/// The length of a wait: `190 ms`, `2.0 s`.
+pub(crate) fn length(nanos: u64) -> String {
+    if nanos < 1_000_000_000 {
+        return short_ms(nanos);
+    }
+    let tenths = (nanos + 50_000_000) / 100_000_000;
+    format!("{}.{} s", tenths / 10, tenths % 10)
+}
+
+/// The message of a violation; of a long one, the first clauses.
+pub(crate) fn first_clauses(why: &str) -> &str {
+    const LENGTH_MAX: usize = 170;
+    let ends = ["; ", ": "].iter().flat_map(|mark| why.match_indices(mark)).map(|(end, _)| end);
+    let end = ends.chain([why.len()]).filter(|end| *end <= LENGTH_MAX).max();
+    end.map_or(why, |end| &why[..end])
+}
+
 /// A rounded time since the start.
 pub(crate) fn moment(at: Instant) -> String {
     short_ms(at.nanos())

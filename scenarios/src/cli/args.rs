@@ -114,12 +114,22 @@ pub(crate) struct RunArguments {
     /// Figure layout: figure, readme, slide or poster
     #[arg(long, value_enum, hide_possible_values = true, default_value_t = Preset::Figure)]
     pub(super) preset: Preset,
+    /// Figure content: lesson or full
+    #[arg(long, value_enum, value_name = "LEVEL", hide_possible_values = true)]
+    #[arg(default_value_t = Detail::Lesson)]
+    pub(super) detail: Detail,
     /// Output format: text or json
     #[arg(long, value_enum, hide_possible_values = true, default_value_t = Format::Text)]
     pub(super) format: Format,
     /// Write one more output to FILE, or to stdout with `-`; repeatable
     #[arg(long = "export", value_name = "KIND=FILE")]
     pub(super) exports: Vec<String>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+pub(super) enum Detail {
+    Lesson,
+    Full,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::fmt::Write;
 
-use reports::figure::{Figure, Options, Preset, render};
+use reports::figure::{Detail, Figure, Options, Preset, render};
 use reports::{Contrast, Report, terminal};
 use scenarios::{Prepared, Scenario, prepare, run};
 use sim_engine::{CauseGraph, Chain, EventId, EventKind, Recording, Trace};
@@ -49,6 +49,7 @@ fn report(prepared: &Prepared, seed: u64) -> Report {
         subject: None,
         files: Vec::new(),
         preset: Preset::Figure,
+        detail: Detail::Lesson,
         contrast: None,
     }
 }

@@ -1,11 +1,12 @@
 //! Bursts: equal messages that one node sends to another at the same time, for example after a
-//! pause. One arrow stands for all of them.
+//! pause, or repeats after a timeout. One arrow stands for all of them.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
-use sim_engine::{EventId, Instant, NodeId};
+use sim_engine::{EventId, EventKind, Instant, NodeId};
 
-use crate::story::{Fate, Message, Scene, Window};
+use super::pick::causes_of;
+use crate::story::{Fate, Message, Scene, Story, Window};
 
 /// The minimum number of messages in a burst.
 const LEAST: usize = 3;
@@ -29,6 +30,37 @@ pub(super) fn find(scene: &Scene<'_>, window: Window) -> BTreeMap<EventId, usize
         // The arrow shows the first arrival.
         let first = burst.iter().min_by_key(|message| arrival(message));
         found.extend(first.map(|message| (message.id, burst.len())));
+    }
+    found
+}
+
+/// Like [`find`], for retries with the same end. Replies to the hidden ones are hidden, too.
+pub(super) fn retries(
+    scene: &Scene<'_>,
+    story: &Story,
+    window: Window,
+) -> BTreeMap<EventId, usize> {
+    let causes =
+        story.steps.iter().flat_map(|step| causes_of(scene, step.event).into_iter().take(4));
+    let told: BTreeSet<EventId> = causes.map(|(id, _)| id).collect();
+    let messages = scene.messages.iter().filter(|m| !m.routine && window.holds(m.sent_at));
+    let mut retries: BTreeMap<_, Vec<EventId>> = BTreeMap::new();
+    for m in messages.clone().filter(|m| m.copy_of.is_none() && !told.contains(&m.id)) {
+        let cause = m.cause.and_then(|cause| scene.causes.get(&cause));
+        if cause.is_some_and(|cause| matches!(cause.what, EventKind::TimerFired { .. })) {
+            let key = (m.from, m.to, m.kind, m.label, m.epoch, arrival(m) == Instant::NEVER);
+            retries.entry(key).or_default().push(m.id);
+        }
+    }
+    let mut found = BTreeMap::new();
+    for ids in retries.into_values().filter(|ids| ids.len() >= LEAST) {
+        found.extend(ids.iter().map(|id| (*id, 0)));
+        found.insert(ids[0], ids.len());
+    }
+    for reply in messages.filter(|m| !told.contains(&m.id)) {
+        if scene.request_of(reply).is_some_and(|request| found.get(&request.id) == Some(&0)) {
+            found.insert(reply.id, 0);
+        }
     }
     found
 }

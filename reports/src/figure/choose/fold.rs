@@ -2,15 +2,18 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use sim_engine::{Duration, EventId, How, Instant, NodeId, RoleClass};
+use sim_engine::{Duration, EventId, Instant, NodeId, RoleClass};
 
 use super::pick::pick_ops;
-use super::{bursts, pick};
-use crate::preset::Density;
-use crate::story::{Fate, Fired, Scene, Story, Window};
+use super::streams::Stream;
+use super::timers::timers_of;
+use super::{bursts, pick, streams};
+use crate::preset::{Density, Detail};
+use crate::report::Report;
+use crate::story::{Fate, Scene, Story, Window, recovery};
 
-/// The maximum number of different times of arrows.
-const MOMENTS_MAX: usize = 68;
+/// The maximum number of operations with a box.
+const OPS_MAX: usize = 6;
 /// The minimum score of a drawn message.
 pub(super) const SCORE_MIN: i32 = 35;
 
@@ -27,10 +30,12 @@ pub(crate) struct Chosen {
     pub(crate) folds: Vec<Fold>,
     /// The number of messages that an arrow stands for, if there are several.
     pub(crate) bursts: BTreeMap<EventId, usize>,
-    /// True if messages are hidden.
-    pub(crate) has_hidden_rounds: bool,
-    /// The number of hidden operations.
-    pub(crate) hidden_ops: usize,
+    /// The messages by round, the most relevant round first.
+    pub(crate) rounds: Vec<Vec<usize>>,
+    /// Operations that are too many for a box each.
+    pub(crate) streams: Vec<Stream>,
+    pub(crate) detail: Detail,
+    pub(crate) panel: Panel,
     /// The time range of the figure.
     pub(crate) from: Instant,
     pub(crate) to: Instant,
@@ -38,7 +43,30 @@ pub(crate) struct Chosen {
     pub(crate) end_shot: Instant,
 }
 
+/// The part of a figure that a selection is for.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) enum Panel {
+    /// The only panel.
+    #[default]
+    Single,
+    /// The whole time, above a lens that enlarges this part.
+    Overview(Window),
+    Lens,
+}
+
 impl Chosen {
+    /// True if the events of this time are drawn in this panel, and not in its lens.
+    pub(crate) fn explains(&self, at: Instant) -> bool {
+        self.shows(at) && !matches!(self.panel, Panel::Overview(lens) if lens.holds(at))
+    }
+
+    /// Removes the messages, operations and timers with these events.
+    pub(crate) fn remove(&mut self, scene: &Scene<'_>, events: &[EventId]) {
+        self.messages.retain(|i| !events.contains(&scene.messages[*i].id));
+        self.ops.retain(|i| !events.contains(&scene.ops[*i].invoked));
+        self.timers.retain(|i| !events.contains(&scene.fired[*i].event));
+    }
+
     /// True if a part of an interval is within the figure.
     pub(crate) fn shows_span(&self, from: Instant, to: Option<Instant>) -> bool {
         from < self.to && to.is_none_or(|to| to > self.from)
@@ -75,37 +103,104 @@ pub(super) struct Round {
     pub(super) score: i32,
 }
 
-/// Selects what is drawn.
-pub(crate) fn choose(scene: &Scene<'_>, story: &Story, density: Density) -> Chosen {
-    let window = Window::of(scene);
-    let mut chosen =
-        Chosen { ops: pick_ops(scene, story, window, density.ops), ..Chosen::default() };
-    chosen.hidden_ops = scene.ops.len() - chosen.ops.len();
-    chosen.bursts = bursts::find(scene, window);
-    let mut rounds = rounds_of(scene, window, &chosen.bursts);
-    pick::score(scene, story, &chosen.ops, &mut rounds);
-    let folds = fold_routine(scene, &rounds);
-    let mut budget = Budget { most: density.arrows, ..Budget::default() };
-    if let Some(fold) = folds.first() {
-        budget.force(scene, &fold.messages);
-    }
-    let forced = on_the_chain(scene, window);
-    budget.force(scene, &forced);
-    let mut order: Vec<&Round> = rounds.iter().filter(|round| round.score >= SCORE_MIN).collect();
-    order.sort_by_key(|round| (-round.score, round.at, round.sender));
-    for round in order {
-        budget.take(scene, &round.messages);
-    }
-    chosen.has_hidden_rounds = budget.chosen.len() < scene.messages.len();
-    chosen.messages = budget.chosen.into_iter().collect();
-    chosen.messages.retain(|i| forced.contains(i) || has_box(scene, &chosen.ops, *i));
-    chosen.folds = folds;
-    chosen.timers = timers_of(scene, story);
-    set_window(scene, story, window, &mut chosen);
-    chosen
+/// Everything that a figure could draw, in the order of relevance. Computed once for a run.
+pub(crate) struct Ranking<'s, 'a> {
+    scene: &'s Scene<'a>,
+    story: &'s Story,
+    window: Window,
+    /// The messages of the causal chain.
+    chain: Vec<usize>,
+    rounds: Vec<Round>,
+    /// The end of the last recovery.
+    recovered: Option<Instant>,
+    /// The selection without messages, with all candidate operations.
+    base: Chosen,
 }
 
-/// The messages of the causal chain; they are always drawn.
+impl<'s, 'a> Ranking<'s, 'a> {
+    pub(crate) fn of(report: &Report, scene: &'s Scene<'a>, story: &'s Story) -> Self {
+        let (window, detail) = (Window::of(scene), report.detail);
+        let mut base = Chosen { detail, bursts: bursts::find(scene, window), ..Chosen::default() };
+        if detail == Detail::Lesson {
+            base.streams = streams::find(report, scene, window);
+            base.bursts.extend(bursts::retries(scene, story, window));
+        }
+        if base.streams.is_empty() {
+            base.ops = pick_ops(scene, story, window, OPS_MAX);
+        }
+        let mut rounds = rounds_of(scene, window, &base.bursts);
+        pick::score(scene, story, &base, &mut rounds);
+        base.folds = fold_routine(scene, &rounds);
+        base.timers = timers_of(scene, story);
+        rounds.retain(|round| round.score >= SCORE_MIN);
+        rounds.sort_by_key(|round| (-round.score, round.at, round.sender));
+        let (chain, recovered) = (on_the_chain(scene, window), recovery::end(scene, window));
+        Self { scene, story, window, chain, rounds, recovered, base }
+    }
+
+    /// Selects the content of a figure with one panel.
+    pub(crate) fn choose(&self, density: Density) -> Chosen {
+        let routine = self.base.folds.first().map(|fold| fold.messages.as_slice());
+        let mut chosen =
+            self.take(density, self.chain.chunks(1).chain(routine).chain(self.ranked()));
+        set_window(self, &mut chosen);
+        chosen
+    }
+
+    /// Selects the content of a lens.
+    pub(crate) fn enlarged(&self, lens: Window, density: Density) -> Chosen {
+        let rounds = self.chain.chunks(1).chain(self.ranked());
+        let rounds = rounds.filter(|round| self.moments(round).all(|at| lens.holds(at)));
+        let mut chosen = self.take(Density { arrows: density.arrows * 2 / 3, ..density }, rounds);
+        chosen.ops.retain(|i| lens.holds(self.scene.ops[*i].from));
+        chosen.streams.clear();
+        chosen.folds.clear();
+        Chosen { from: lens.from, to: lens.to, panel: Panel::Lens, ..chosen }
+    }
+
+    /// Selects the content of the panel above a lens: one round for each step outside the lens.
+    pub(crate) fn overview(&self, whole: &Chosen, lens: Window, density: Density) -> Chosen {
+        let rounds = self.story.steps.iter().filter_map(|step| {
+            self.ranked()
+                .find(|round| step.sign.is_none() && self.moments(round).any(|at| at == step.at))
+        });
+        let rounds = self.chain.chunks(1).take(1).chain(rounds);
+        let rounds = rounds.filter(|round| self.moments(round).all(|at| !lens.holds(at)));
+        let Chosen { messages, rounds, mut timers, .. } = self.take(density, rounds);
+        timers.retain(|i| self.scene.fired[*i].waited.as_nanos() > lens.nanos());
+        let panel = Panel::Overview(lens);
+        Chosen { messages, rounds, timers, panel, folds: Vec::new(), ..whole.clone() }
+    }
+
+    fn ranked(&self) -> impl Iterator<Item = &[usize]> {
+        self.rounds.iter().map(|round| round.messages.as_slice())
+    }
+
+    fn moments(&self, round: &[usize]) -> impl Iterator<Item = Instant> {
+        round.iter().flat_map(|i| moments_of(self.scene, *i))
+    }
+
+    /// Takes operations and rounds as long as the density allows.
+    fn take<'r>(&self, density: Density, rounds: impl Iterator<Item = &'r [usize]>) -> Chosen {
+        let mut chosen = self.base.clone();
+        chosen.ops.truncate(density.ops);
+        chosen.ops.sort_unstable();
+        for round in rounds {
+            let fresh = round.iter().copied().filter(|i| !chosen.messages.contains(i));
+            let fresh =
+                fresh.filter(|i| self.chain.contains(i) || has_box(self.scene, &chosen.ops, *i));
+            let fresh: Vec<usize> = fresh.collect();
+            if !fresh.is_empty() && chosen.messages.len() + fresh.len() <= density.arrows {
+                chosen.messages.extend(&fresh);
+                chosen.rounds.push(fresh);
+            }
+        }
+        chosen.messages.sort_unstable();
+        chosen
+    }
+}
+
+/// The messages of the causal chain.
 fn on_the_chain(scene: &Scene<'_>, window: Window) -> Vec<usize> {
     let ids: BTreeSet<EventId> =
         scene.chain.links.iter().filter_map(|link| scene.message_of(link)).collect();
@@ -124,34 +219,6 @@ fn has_box(scene: &Scene<'_>, ops: &[usize], i: usize) -> bool {
         return true;
     };
     moments.any(|at| ops.iter().any(|op| pick::is_open(&scene.ops[*op], client, at)))
-}
-
-#[derive(Default)]
-struct Budget {
-    /// The maximum number of arrows.
-    most: usize,
-    arrows: usize,
-    moments: BTreeSet<Instant>,
-    chosen: BTreeSet<usize>,
-}
-
-impl Budget {
-    fn force(&mut self, scene: &Scene<'_>, messages: &[usize]) {
-        self.arrows += messages.len();
-        self.moments.extend(messages.iter().flat_map(|i| moments_of(scene, *i)));
-        self.chosen.extend(messages);
-    }
-
-    fn take(&mut self, scene: &Scene<'_>, messages: &[usize]) {
-        let fresh = messages.iter().filter(|i| !self.chosen.contains(i)).count();
-        let mut moments = self.moments.clone();
-        moments.extend(messages.iter().flat_map(|i| moments_of(scene, *i)));
-        if self.arrows + fresh <= self.most && moments.len() <= MOMENTS_MAX {
-            self.arrows += fresh;
-            self.moments = moments;
-            self.chosen.extend(messages);
-        }
-    }
 }
 
 /// The times of a message on the axis.
@@ -218,70 +285,13 @@ fn fold_routine(scene: &Scene<'_>, rounds: &[Round]) -> Vec<Fold> {
     folds.into_iter().map(|(_, fold)| fold).filter(|fold| fold.rounds >= 2).collect()
 }
 
-/// Fired timers that led to a step of the story or to the violation.
-fn timers_of(scene: &Scene<'_>, story: &Story) -> Vec<usize> {
-    const TIMERS_MAX: usize = 3;
-    let causes = |most: usize| -> BTreeSet<EventId> {
-        let steps = story.steps.iter();
-        let causes =
-            steps.flat_map(|step| pick::causes_of(scene, step.event).into_iter().take(most));
-        causes.map(|(id, _)| id).collect()
-    };
-    let (direct, indirect) = (causes(1), causes(usize::MAX));
-    let clocks = clocks_of(scene);
-    let fired = scene.fired.iter().enumerate().filter(|(i, _)| !clocks.contains(i));
-    // A timer that the scenario fires immediately has no length.
-    let has_length = |fired: &Fired| fired.waited >= Duration::millis(1);
-    let on_chain = |fired: &Fired| {
-        scene.chain.links.iter().any(|link| link.how == How::Timer && link.to == fired.event)
-    };
-    let is_shown = |fired: &Fired, causes: &BTreeSet<EventId>| {
-        has_length(fired) && causes.contains(&fired.event) && !scene.is_client(fired.node)
-    };
-    let mut shown: Vec<usize> = fired
-        .clone()
-        .filter(|(_, fired)| has_length(fired) && on_chain(fired))
-        .map(|(i, _)| i)
-        .collect();
-    // Direct causes of steps first, then timers that changed the state of their node.
-    let has_changed_state = |fired: &Fired| {
-        scene.states.iter().any(|state| state.node == fired.node && state.from == fired.at)
-    };
-    for (causes, is_direct) in [(&direct, true), (&indirect, false)] {
-        let more = fired.clone().filter(|(i, fired)| {
-            is_shown(fired, causes) && !shown.contains(i) && (is_direct || has_changed_state(fired))
-        });
-        let more = more.map(|(i, _)| i).take(TIMERS_MAX.saturating_sub(shown.len()));
-        let more: Vec<usize> = more.collect();
-        shown.extend(more);
-    }
-    shown.sort_unstable();
-    shown
-}
-
-/// Periodic timers: those that are set again for the same length whenever they fire.
-fn clocks_of(scene: &Scene<'_>) -> BTreeSet<usize> {
-    const TICKS_MIN: usize = 4;
-    let mut by_timer: BTreeMap<(NodeId, &str), Vec<usize>> = BTreeMap::new();
-    for (i, fired) in scene.fired.iter().enumerate() {
-        by_timer.entry((fired.node, fired.timer)).or_default().push(i);
-    }
-    let follows = |a: &usize, b: &usize| {
-        let (a, b) = (&scene.fired[*a], &scene.fired[*b]);
-        a.waited == b.waited && b.at - a.at == b.waited
-    };
-    let mut clocks = BTreeSet::new();
-    for all in by_timer.into_values() {
-        let runs = all.chunk_by(follows).filter(|run| run.len() >= TICKS_MIN);
-        clocks.extend(runs.flatten());
-    }
-    clocks
-}
-
 /// Sets the time range: from the start to shortly after the last drawn event.
-fn set_window(scene: &Scene<'_>, story: &Story, window: Window, chosen: &mut Chosen) {
+fn set_window(ranking: &Ranking<'_, '_>, chosen: &mut Chosen) {
+    let Ranking { scene, story, window, recovered, .. } = *ranking;
     let start = window.from;
-    let mut last = start;
+    let mut last = recovered.unwrap_or(start);
+    last =
+        chosen.streams.iter().map(|stream| scene.ops[stream.ops[0]].from).fold(last, Instant::max);
     last = chosen.messages.iter().flat_map(|i| moments_of(scene, *i)).fold(last, Instant::max);
     last = story.steps.iter().map(|step| step.at).fold(last, Instant::max);
     for op in chosen.ops.iter().map(|i| &scene.ops[*i]) {
@@ -293,11 +303,12 @@ fn set_window(scene: &Scene<'_>, story: &Story, window: Window, chosen: &mut Cho
     let decided = scene.states.iter().filter(|s| s.standing.class == RoleClass::Decided);
     last = decided.map(|s| s.from).filter(|at| window.holds(*at)).fold(last, Instant::max);
     last = last.min(window.to.max(start));
-    // A margin of at most a tenth of the range.
-    let air = (last - start).as_nanos() / 40;
+    // The margin of a long run has room for the label of the last state.
+    let length = (last - start).as_nanos();
+    let air = length / if length > 2_000_000_000 { 8 } else { 30 };
     let end = window.to.max(last);
     chosen.from = start;
-    chosen.to = end.min(last + Duration::nanos(air.clamp(2_000_000, 25_000_000)));
+    chosen.to = end.min(last + Duration::nanos(air.max(2_000_000)));
     if chosen.to <= chosen.from {
         chosen.to = chosen.from + Duration::millis(1);
     }

@@ -2,6 +2,10 @@
 
 mod bursts;
 pub(crate) mod fold;
+pub(crate) mod lens;
 mod pick;
+pub(crate) mod streams;
+mod timers;
+pub(crate) mod waits;
 
-pub(crate) use fold::{Chosen, Fold, moments_of};
+pub(crate) use fold::{Chosen, Fold, Panel, Ranking, moments_of};

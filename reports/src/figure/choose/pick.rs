@@ -4,7 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use sim_engine::{Ending, EventId, EventKind, Instant, NodeId};
 
-use super::fold::{Round, SCORE_MIN};
+use super::fold::{Chosen, Round, SCORE_MIN};
+use crate::preset::Detail;
 use crate::story::{Fate, Op, Scene, Story, Window};
 
 /// The maximum length of a chain of causes.
@@ -22,7 +23,7 @@ struct Weights {
     root: BTreeMap<EventId, usize>,
 }
 
-/// Selects at most `most` operations.
+/// Selects at most `most` operations, the most relevant one first.
 pub(super) fn pick_ops(
     scene: &Scene<'_>,
     story: &Story,
@@ -57,9 +58,7 @@ pub(super) fn pick_ops(
     if scored.len() >= most {
         scored.retain(|(score, _)| *score <= -30);
     }
-    let mut ops: Vec<usize> = scored.into_iter().map(|(_, i)| i).collect();
-    ops.sort_unstable();
-    ops
+    scored.into_iter().map(|(_, i)| i).collect()
 }
 
 fn ending_score(op: &Op<'_>) -> i32 {
@@ -151,8 +150,8 @@ fn relevance(what: &EventKind) -> i32 {
 }
 
 /// Scores all rounds.
-pub(super) fn score(scene: &Scene<'_>, story: &Story, ops: &[usize], rounds: &mut [Round]) {
-    let weights = Weights::of(scene, story, ops);
+pub(super) fn score(scene: &Scene<'_>, story: &Story, chosen: &Chosen, rounds: &mut [Round]) {
+    let weights = Weights::of(scene, story, &chosen.ops);
     let mut seen: BTreeMap<(&str, &str, NodeId, bool), i32> = BTreeMap::new();
     let mut met: BTreeSet<(NodeId, Instant, bool)> = BTreeSet::new();
     for round in rounds.iter_mut() {
@@ -170,7 +169,28 @@ pub(super) fn score(scene: &Scene<'_>, story: &Story, ops: &[usize], rounds: &mu
         round.score = score;
     }
     lift_answers(scene, rounds);
+    if chosen.detail == Detail::Lesson {
+        hide_acknowledgments(scene, story, rounds);
+    }
     show_a_loss(scene, rounds);
+}
+
+/// Hides the acknowledgments of a request unless one of them leads to a step or is lost.
+fn hide_acknowledgments(scene: &Scene<'_>, story: &Story, rounds: &mut [Round]) {
+    const HOPS: usize = 4;
+    let causes =
+        story.steps.iter().flat_map(|step| causes_of(scene, step.event).into_iter().take(HOPS));
+    let told: BTreeSet<_> =
+        causes.filter_map(|(id, _)| Some(scene.exchange_of(scene.message(id)?))).collect();
+    for round in rounds {
+        let message = &scene.messages[round.messages[0]];
+        let is_ack = message.label.get(..3).is_some_and(|word| word.eq_ignore_ascii_case("ack"));
+        let Fate::Arrived { at, .. } = message.fate else { continue };
+        let is_at_step = story.steps.iter().any(|step| step.at == at || step.at == round.at);
+        if is_ack && !is_at_step && !told.contains(&scene.exchange_of(message)) {
+            round.score = 0;
+        }
+    }
 }
 
 /// Each fault has at least one lost message that is drawn: the one with the highest score.

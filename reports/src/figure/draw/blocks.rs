@@ -107,6 +107,7 @@ impl Pen<'_> {
                 }
             }
             LegendMark::Delivered => self.sample((x, y), Line::Solid, Head::Filled),
+            LegendMark::Exchange => self.sample((x, y), Line::Solid, Head::Both),
             LegendMark::InFlight => self.sample((x, y), Line::Solid, Head::Hollow),
             LegendMark::Duplicate => {
                 self.sample((x, y), Line::Solid, Head::Hollow);

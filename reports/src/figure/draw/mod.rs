@@ -1,6 +1,7 @@
 //! Draws a layout; later elements cover earlier ones.
 
 mod blocks;
+mod lens;
 mod marks;
 mod node_faults;
 mod panel;

@@ -18,5 +18,6 @@ impl Pen<'_> {
         self.svg.open(&panel);
         self.plot();
         self.svg.close("g");
+        self.lens();
     }
 }

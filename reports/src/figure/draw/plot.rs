@@ -4,6 +4,7 @@ use super::{Pen, line_element, rect_element};
 use crate::figure::layout::{
     Anchor, Arrow, BESIDE_NAMES, Bar, BarStyle, Head, Line, OpBox, OpEnd, Tag, Wall,
 };
+use crate::story::words;
 use crate::svg::{Element, Font, Px, Rect, Segment, Token, cut, path};
 
 impl Pen<'_> {
@@ -33,6 +34,8 @@ impl Pen<'_> {
         }
         self.node_faults();
         self.timers();
+        self.waits();
+        self.funnel();
         for arrow in &layout.arrows {
             self.arrow(arrow);
         }
@@ -60,7 +63,15 @@ impl Pen<'_> {
             let anchor = if *x > axis.right - 160 { "end" } else { "middle" };
             self.write(text, (*x, axis.y - 90), (Font::AXIS, Token::Muted), anchor);
         }
-        for x in &axis.breaks {
+        for (from, to, nanos) in &axis.breaks {
+            let x = from.midpoint(*to);
+            self.line((*from, axis.y), (*to, axis.y), (Token::Bg, 20), "3 2");
+            self.write(
+                &words::length(*nanos),
+                (x, axis.y + 185),
+                (Font::KIND, Token::Muted),
+                "middle",
+            );
             let gap = Rect::new(x - 30, axis.y - 20, 60, 40);
             self.svg.put(&rect_element(gap).fill(Token::Bg));
             for shift in [-60, 0] {
@@ -226,6 +237,10 @@ impl Pen<'_> {
         let is_unsure = matches!(op.end, OpEnd::Unknown | OpEnd::Open);
         let shape = if is_unsure { shape.attr("stroke-dasharray", "4 2.5") } else { shape };
         self.svg.put(&shape);
+        if op.is_stream {
+            let comb = line_element((x, rect.mid_y()), (right, rect.mid_y())).stroke(token, rect.h);
+            self.svg.put(&comb.attr("stroke-dasharray", "1 4").attr("stroke-opacity", ".5"));
+        }
         if let Some((from, to)) = op.waits {
             let y = rect.mid_y();
             self.line((from, y), (to, y), (Token::Warn, 18), "1.8 5");
@@ -262,11 +277,13 @@ impl Pen<'_> {
         let head = [(line.x2, line.y2), line.near_end(back, half), line.near_end(back, -half)];
         let head = Element::new("path").attr("d", &path(&head, true));
         match arrow.head {
-            Head::Filled => self.svg.put(&head.fill(arrow.token)),
+            Head::Filled | Head::Both => self.svg.put(&head.fill(arrow.token)),
             Head::Hollow => self.svg.put(&head.fill(Token::Bg).stroke(arrow.token, 13)),
             Head::Cross => {}
         }
-        if !is_thin {
+        if arrow.head == Head::Both {
+            self.tip(Segment::new((line.x2, line.y2), (line.x1, line.y1)), back, arrow.token);
+        } else if !is_thin {
             self.dot((line.x1, line.y1), 26, arrow.token);
         }
     }

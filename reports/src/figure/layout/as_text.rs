@@ -15,8 +15,8 @@ impl Display for Layout {
         for (x, text) in &self.axis.ticks {
             writeln!(f, "tick {} {text}", px(*x))?;
         }
-        for x in &self.axis.breaks {
-            writeln!(f, "break {}", px(*x))?;
+        for (from, to, _) in &self.axis.breaks {
+            writeln!(f, "break {}..{}", px(*from), px(*to))?;
         }
         for lane in &self.lanes {
             writeln!(f, "lane {} y {}", lane.name, px(lane.y))?;

@@ -1,18 +1,15 @@
-//! The time axis: piecewise linear, strictly increasing, with idle time compressed.
+//! The time axis: linear with one scale, except for a few marked gaps in which nothing is drawn.
 
-use std::collections::BTreeMap;
+use std::cmp::Reverse;
 
 use sim_engine::Instant;
 
+use crate::story::Window;
 use crate::svg::{Px, clamp_px};
 
-/// The minimum and the usual maximum width between two times.
-const GAP_MIN: i64 = 80;
-const GAP_MAX: i64 = 460;
-/// The width of a compressed gap.
-const BREAK_WIDTH: i64 = 560;
-/// The maximum length of a gap that is never compressed.
-const BREAK_NANOS_MIN: u64 = 40_000_000;
+/// The minimum and the maximum width of a compressed gap.
+const BREAK_MIN: Px = 560;
+const BREAK_MAX: Px = 2_600;
 
 /// The minimum width between two times.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -25,65 +22,74 @@ pub(crate) struct Room {
 /// Maps time to x.
 #[derive(Clone, Debug)]
 pub(crate) struct Axis {
-    /// Times with their x, both strictly increasing.
+    /// The ends of the linear stretches with their x. Compressed gaps lie between the pairs.
     pub(crate) knots: Vec<(u64, Px)>,
-    /// For each gap after a knot: whether it is compressed.
-    breaks: Vec<bool>,
-}
-
-#[derive(Clone)]
-struct Gaps {
-    nanos: Vec<u64>,
-    breaks: Vec<bool>,
-    floors: Vec<i64>,
+    /// The total width and the total nanoseconds of the stretches.
+    scale: (Px, u64),
 }
 
 impl Axis {
-    /// An axis through these times, from `left` to `right`, with the requested room where possible.
-    pub(crate) fn new(mut moments: Vec<Instant>, (left, right): (Px, Px), rooms: &[Room]) -> Self {
+    /// An axis through these times, with at most `breaks_max` compressed gaps between them.
+    pub(crate) fn new(
+        mut moments: Vec<Instant>,
+        edges: (Px, Px),
+        rooms: &[Room],
+        breaks_max: usize,
+    ) -> Self {
         moments.sort_unstable();
         moments.dedup();
-        if moments.is_empty() {
-            moments.push(Instant::ZERO);
-        }
-        if moments.len() == 1 {
-            moments.push(Instant::from_nanos(moments[0].nanos().saturating_add(1_000_000)));
-            moments.dedup();
-        }
-        let plot = i64::from(right - left);
-        let nanos: Vec<u64> =
-            moments.windows(2).map(|pair| pair[1].nanos() - pair[0].nanos()).collect();
-        let breaks = find_breaks(&nanos);
-        let floors = vec![GAP_MIN; nanos.len()];
-        let mut gaps = Gaps { nanos, breaks, floors };
-        let index: BTreeMap<Instant, usize> =
-            moments.iter().enumerate().map(|(i, moment)| (*moment, i)).collect();
-        let requests: Vec<(usize, usize, i64)> = rooms
-            .iter()
-            .filter_map(|room| {
-                let (from, to) = (*index.get(&room.from)?, *index.get(&room.to)?);
-                (from < to).then_some((from, to, i64::from(room.width)))
-            })
+        let from = moments.first().map_or(0, |at| at.nanos());
+        let to = moments.last().map(|at| at.nanos()).filter(|to| *to > from);
+        let ends = (from, to.unwrap_or(from.saturating_add(1_000_000)));
+        let mut gaps: Vec<Room> = moments
+            .windows(2)
+            .map(|pair| Room { from: pair[0], to: pair[1], width: BREAK_MIN })
             .collect();
-        // If the requests exceed the width, reduce all by the same factor.
-        for tenths in [10, 9, 8, 7, 6, 5] {
-            let part = |(from, to, width): &(usize, usize, i64)| (*from, *to, width * tenths / 10);
-            let requests: Vec<_> = requests.iter().map(part).collect();
-            let mut trial = gaps.clone();
-            let fits = (0..4).fold(true, |fits, _| trial.make_room(&requests, plot) && fits);
-            if fits || tenths == 5 {
-                gaps = trial;
-                break;
+        gaps.sort_by_key(|gap| Reverse(gap.to - gap.from));
+        gaps.truncate(breaks_max.min(gaps.len().saturating_sub(1) / 2));
+        for room in rooms {
+            // A gap that is most of an interval holds its label.
+            let holds_label = |gap: &&mut Room| {
+                room.from <= gap.from && gap.to <= room.to && 2 * gap.nanos() > room.nanos()
+            };
+            if let Some(gap) = gaps.iter_mut().find(holds_label) {
+                gap.width = gap.width.max(room.width.min(BREAK_MAX));
             }
         }
-        let widths = gaps.solve(plot);
-        let mut x = i64::from(left);
-        let mut knots = vec![(moments[0].nanos(), left)];
-        for (moment, width) in moments[1..].iter().zip(&widths) {
-            x += width;
-            knots.push((moment.nanos(), clamp_px(x)));
+        // A gap of a few message delays is not a wait.
+        let mut lengths: Vec<u64> =
+            moments.windows(2).map(|pair| (pair[1] - pair[0]).as_nanos()).collect();
+        lengths.sort_unstable();
+        gaps.retain(|gap| gap.nanos() / 8 > lengths[lengths.len() / 3]);
+        // A gap is compressed only if that saves more than half of its width.
+        loop {
+            let axis = Self::with_breaks(ends, edges, gaps.clone());
+            let is_narrow = 2 * axis.scale.0 < edges.1 - edges.0;
+            let useless =
+                gaps.iter().rposition(|gap| is_narrow || axis.width(gap.nanos()) < 2 * gap.width);
+            let Some(useless) = useless else { return axis };
+            gaps.remove(useless);
         }
-        Self { knots, breaks: gaps.breaks }
+    }
+
+    fn with_breaks((from, to): (u64, u64), (left, right): (Px, Px), mut gaps: Vec<Room>) -> Self {
+        gaps.sort_by_key(|gap| gap.from);
+        let width = right - left - gaps.iter().map(|gap| gap.width).sum::<Px>();
+        let nanos = to - from - gaps.iter().map(Room::nanos).sum::<u64>();
+        let mut axis = Self { knots: vec![(from, left)], scale: (width.max(0), nanos.max(1)) };
+        for gap in gaps {
+            let (at, x) = axis.knots[axis.knots.len() - 1];
+            let x = x + axis.width(gap.from.nanos() - at);
+            axis.knots.extend([(gap.from.nanos(), x), (gap.to.nanos(), x + gap.width)]);
+        }
+        axis.knots.push((to, right));
+        axis
+    }
+
+    /// The width of a duration outside compressed gaps.
+    pub(crate) fn width(&self, nanos: u64) -> Px {
+        let width = i128::from(nanos) * i128::from(self.scale.0) / i128::from(self.scale.1);
+        clamp_px(i64::try_from(width).unwrap_or(i64::MAX))
     }
 
     /// The x of a time; clamped to the ends of the axis.
@@ -97,124 +103,34 @@ impl Axis {
         x0 + Px::try_from(part / u128::from((t1 - t0).max(1))).unwrap_or(0)
     }
 
+    /// The left and the right end.
+    pub(crate) fn edges(&self) -> (Px, Px) {
+        (self.knots[0].1, self.knots[self.knots.len() - 1].1)
+    }
+
     /// The first and the last time.
     pub(crate) fn ends(&self) -> (Instant, Instant) {
         let last = self.knots.len() - 1;
         (Instant::from_nanos(self.knots[0].0), Instant::from_nanos(self.knots[last].0))
     }
 
-    /// The left and right ends of compressed gaps.
-    pub(crate) fn breaks(&self) -> impl Iterator<Item = (Px, Px)> {
-        self.knots
-            .windows(2)
-            .zip(&self.breaks)
-            .filter(|(_, is_break)| **is_break)
-            .map(|(pair, _)| (pair[0].1, pair[1].1))
+    /// The compressed gaps: their left and right ends and their nanoseconds.
+    pub(crate) fn breaks(&self) -> impl Iterator<Item = (Px, Px, u64)> {
+        let gaps = self.knots.windows(2).skip(1).step_by(2);
+        gaps.map(|pair| (pair[0].1, pair[1].1, pair[1].0 - pair[0].0))
     }
 
     /// The intervals between compressed gaps.
-    pub(crate) fn stretches(&self) -> Vec<(Instant, Instant)> {
-        let mut stretches = Vec::new();
-        let mut from = self.knots[0].0;
-        for (pair, is_break) in self.knots.windows(2).zip(&self.breaks) {
-            if *is_break {
-                stretches.push((Instant::from_nanos(from), Instant::from_nanos(pair[0].0)));
-                from = pair[1].0;
-            }
-        }
-        stretches.push((Instant::from_nanos(from), self.ends().1));
-        stretches
+    pub(crate) fn stretches(&self) -> impl Iterator<Item = Window> {
+        let at = |knot: (u64, Px)| Instant::from_nanos(knot.0);
+        self.knots.chunks(2).map(move |pair| Window { from: at(pair[0]), to: at(pair[1]) })
     }
 }
 
-fn find_breaks(nanos: &[u64]) -> Vec<bool> {
-    let mut sorted = nanos.to_vec();
-    sorted.sort_unstable();
-    let median = sorted.get(sorted.len() / 2).copied().unwrap_or(0);
-    let limit = median.saturating_mul(6).max(BREAK_NANOS_MIN);
-    nanos.iter().map(|gap| nanos.len() > 2 && *gap > limit).collect()
-}
-
-impl Gaps {
-    /// Raises the minimum widths between times that are too close. Returns false if some remain so.
-    fn make_room(&mut self, requests: &[(usize, usize, i64)], plot: i64) -> bool {
-        let mut fits = true;
-        for (from, to, width) in requests.iter().copied() {
-            let widths = self.solve(plot);
-            let have: i64 = widths[from..to].iter().sum();
-            if have >= width {
-                continue;
-            }
-            let before = self.floors.clone();
-            for (gap, now) in widths.iter().enumerate().take(to).skip(from) {
-                let is_all_break = self.breaks[from..to].iter().all(|is_break| *is_break);
-                if !self.breaks[gap] || is_all_break {
-                    let share = (now * width + have - 1) / have.max(1);
-                    self.floors[gap] = self.floors[gap].max(share);
-                }
-            }
-            // Do not squeeze the other gaps.
-            if self.least() > plot * 9 / 10 {
-                self.floors = before;
-                fits = false;
-            }
-        }
-        fits
+impl Room {
+    fn nanos(&self) -> u64 {
+        self.to.since(self.from).as_nanos()
     }
-
-    /// The minimum total width.
-    fn least(&self) -> i64 {
-        self.floors
-            .iter()
-            .zip(&self.breaks)
-            .map(|(floor, b)| if *b { BREAK_WIDTH.max(*floor) } else { *floor })
-            .sum()
-    }
-
-    /// The widths of all gaps; their sum is the width of the plot.
-    fn solve(&self, plot: i64) -> Vec<i64> {
-        let mut most = GAP_MAX;
-        while most < plot && self.total(i64::MAX >> 24, most) < plot {
-            most = most * 3 / 2;
-        }
-        let (mut low, mut high) = (0_i64, i64::MAX >> 24);
-        while low + 1 < high {
-            let middle = i64::midpoint(low, high);
-            if self.total(middle, most) <= plot { low = middle } else { high = middle }
-        }
-        let widths: Vec<i64> = (0..self.nanos.len()).map(|i| self.width(i, low, most)).collect();
-        spread(&widths, plot)
-    }
-
-    fn total(&self, scale: i64, most: i64) -> i64 {
-        (0..self.nanos.len()).map(|i| self.width(i, scale, most)).sum()
-    }
-
-    fn width(&self, gap: usize, scale: i64, most: i64) -> i64 {
-        if self.breaks[gap] {
-            return BREAK_WIDTH.max(self.floors[gap]);
-        }
-        let root = i64::try_from((self.nanos[gap] / 1_000).isqrt()).unwrap_or(i64::MAX >> 40);
-        let floor = self.floors[gap];
-        (root.saturating_mul(scale) / 1_024).clamp(floor, most.max(floor))
-    }
-}
-
-/// Scales widths to an exact sum, each at least 1.
-fn spread(widths: &[i64], plot: i64) -> Vec<i64> {
-    let total: i64 = widths.iter().sum::<i64>().max(1);
-    let n = i64::try_from(widths.len()).unwrap_or(1);
-    let free = (plot - n).max(0);
-    let mut sum = 0;
-    let mut given = 0;
-    let mut spread = Vec::with_capacity(widths.len());
-    for width in widths {
-        sum += width;
-        let upto = sum * free / total;
-        spread.push(upto - given + 1);
-        given = upto;
-    }
-    spread
 }
 
 #[cfg(test)]
@@ -232,41 +148,23 @@ mod tests {
     }
 
     #[test]
-    fn x_grows_strictly_with_time() {
-        let mut rng = 7_u64;
-        let mut at = 0;
-        let mut moments = vec![];
-        for _ in 0..110 {
-            rng = rng.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1);
-            at += 1 + (rng >> 33) % 90 * if rng.is_multiple_of(7) { 40 } else { 1 };
-            moments.push(ms(at));
-        }
-        let axis = Axis::new(moments.clone(), (1_120, 10_980), &[]);
-        let xs: Vec<_> = moments.iter().map(|at| axis.x(*at)).collect();
-        assert!(xs.windows(2).all(|pair| pair[0] < pair[1]), "{xs:?}");
-        assert_eq!((xs[0], xs[109]), (1_120, 10_980));
+    fn equal_durations_are_equally_wide_on_both_sides_of_a_break() {
+        let moments = [0, 1, 10, 30, 900, 910, 912, 920];
+        let axis = Axis::new(moments.map(ms).to_vec(), (0, 5_560), &[], 1);
+        assert_eq!(xs(&axis, &moments), [0, 100, 1_000, 3_000, 3_560, 4_560, 4_760, 5_560]);
+        assert_eq!(axis.breaks().collect::<Vec<_>>(), [(3_000, 3_560, 870_000_000)]);
     }
 
     #[test]
-    fn long_empty_time_is_compressed() {
-        let axis = Axis::new([0, 10, 20, 30, 900, 910, 920].map(ms).to_vec(), (0, 10_000), &[]);
-        assert_eq!(axis.breaks().count(), 1);
-        let [(from, to)] = axis.breaks().collect::<Vec<_>>()[..] else { panic!("one break") };
-        assert!(to - from < 700, "{from} {to}");
-        assert_eq!(axis.stretches(), [(ms(0), ms(30)), (ms(900), ms(920))]);
-    }
-
-    #[test]
-    fn room_is_made_where_it_is_asked_for() {
-        let moments: Vec<_> = (0..60).map(|n| ms(n * 3)).collect();
-        let room = Room { from: ms(30), to: ms(36), width: 1_000 };
-        let axis = Axis::new(moments, (0, 9_860), &[room]);
-        assert!(axis.x(ms(36)) - axis.x(ms(30)) >= 950);
+    fn a_break_has_room_for_its_label() {
+        let room = Room { from: ms(20), to: ms(900), width: 1_000 };
+        let axis = Axis::new([0, 10, 20, 900, 910].map(ms).to_vec(), (0, 9_860), &[room], 1);
+        assert_eq!(axis.x(ms(900)) - axis.x(ms(20)), 1_000);
     }
 
     #[test]
     fn no_moment_at_all_still_gives_an_axis() {
-        let axis = Axis::new(vec![], (100, 200), &[]);
+        let axis = Axis::new(vec![], (100, 200), &[], 4);
         assert_eq!(xs(&axis, &[0, 1, 5]), [100, 200, 200]);
     }
 }

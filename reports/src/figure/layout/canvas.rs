@@ -1,6 +1,6 @@
 //! A figure during its layout.
 
-use sim_engine::{Instant, NodeId, RoleClass};
+use sim_engine::{EventId, Instant, NodeId, RoleClass};
 
 use super::axis::Axis;
 use super::labels::Obstacles;
@@ -26,7 +26,9 @@ pub(crate) struct Canvas<'s, 'a> {
     pub(in crate::figure) lanes: Lanes,
     pub(in crate::figure) layout: Layout,
     pub(in crate::figure) obstacles: Obstacles,
-    pub(in crate::figure) pace: Pace,
+    pub(in crate::figure) pace: &'s Pace,
+    /// The messages, operations and timers whose labels did not fit.
+    pub(in crate::figure) crowded: Vec<EventId>,
 }
 
 impl Canvas<'_, '_> {
@@ -36,7 +38,7 @@ impl Canvas<'_, '_> {
             let in_op = self.chosen.ops.iter().map(|i| &self.scene.ops[*i]).any(|op| {
                 op.client == node && op.from <= at && op.end.is_none_or(|(end, ..)| at <= end)
             });
-            return if in_op { OP_HALF } else { 0 };
+            return if in_op || !self.chosen.streams.is_empty() { OP_HALF } else { 0 };
         }
         if self.scene.is_down(node, at) {
             return DOWN_HALF;
@@ -53,6 +55,16 @@ impl Canvas<'_, '_> {
     /// True if a time is within the figure.
     pub(in crate::figure) fn shows(&self, at: Instant) -> bool {
         self.chosen.shows(at)
+    }
+
+    /// Notes that the label of these events has no room.
+    pub(in crate::figure) fn omit(
+        &mut self,
+        label: String,
+        events: impl IntoIterator<Item = EventId>,
+    ) {
+        self.layout.omitted.push(label);
+        self.crowded.extend(events);
     }
 
     /// Adds a label without checking for overlaps.

@@ -32,7 +32,15 @@ impl Layout {
                 found.push(format!("disc {} on a disc", disc.number));
             }
         }
+        found.extend(self.lens.iter().flat_map(|lens| lens.panel.collisions()));
         found
+    }
+
+    /// True if a new label would overlap no other label and no mark.
+    pub(crate) fn has_room_for(&self, tag: &Tag) -> bool {
+        !self.tags.iter().any(|other| other.rect.overlaps(tag.rect))
+            && self.on_ground(tag, tag.rect).is_empty()
+            && !self.marks().iter().any(|(_, mark)| mark.overlaps(tag.rect))
     }
 
     /// Marks that text must not cover.

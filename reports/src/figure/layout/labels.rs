@@ -32,6 +32,7 @@ pub(crate) struct Wanted {
     pub(crate) places: Vec<(Rect, i64)>,
     /// Labels with the same text and fan can be represented by one of them.
     pub(crate) fan: Fan,
+    pub(crate) messages: Vec<EventId>,
 }
 
 /// The common origin of labels.
@@ -55,11 +56,11 @@ impl Obstacles {
 
     /// The cost of a label at this position.
     pub(crate) fn cost(&self, rect: Rect) -> i64 {
-        let lines = self.lines_hit(rect);
-        if self.is_free(rect) { lines } else { BOX_COST + lines }
+        if self.is_free(rect) { self.lines_hit(rect) } else { BOX_COST }
     }
 
-    fn lines_hit(&self, rect: Rect) -> i64 {
+    /// The cost of the lines that cross a label.
+    pub(crate) fn lines_hit(&self, rect: Rect) -> i64 {
         let grown = rect.grown(10, 0);
         let n = self.lines.iter().filter(|line| line.crosses(grown)).count();
         i64::try_from(n).unwrap_or(0) * LINE_COST
@@ -144,8 +145,8 @@ impl Waiting {
     }
 }
 
-/// Places the labels. Returns those placed, and the text of those omitted.
-pub(crate) fn place(obstacles: &mut Obstacles, wanted: Vec<Wanted>) -> (Vec<Tag>, Vec<String>) {
+/// Places the labels. Returns those placed, and those omitted.
+pub(crate) fn place(obstacles: &mut Obstacles, wanted: Vec<Wanted>) -> (Vec<Tag>, Vec<Wanted>) {
     let mut waiting: Vec<Waiting> =
         wanted.into_iter().map(|label| Waiting::new(obstacles, label)).collect();
     let mut late = Vec::new();
@@ -169,7 +170,7 @@ pub(crate) fn place(obstacles: &mut Obstacles, wanted: Vec<Wanted>) -> (Vec<Tag>
         late = left;
     }
     let left = late.into_iter().filter(|label| !placed.has_said(label));
-    let omitted = left.map(|label| label.label.text).collect();
+    let omitted = left.map(|label| label.label).collect();
     (placed.tags, omitted)
 }
 
@@ -212,6 +213,7 @@ mod tests {
             font,
             places: beside(line, text, font),
             fan: Fan::SentAt(Instant::ZERO),
+            messages: Vec::new(),
         }
     }
 
@@ -223,7 +225,7 @@ mod tests {
         obstacles.lines = lines.to_vec();
         let (tags, omitted) =
             place(&mut obstacles, vec![wanted("Append x=2", lines[0]), wanted("ack", lines[1])]);
-        assert_eq!(omitted, Vec::<String>::new());
+        assert!(omitted.is_empty());
         assert_eq!(tags.len(), 2);
         assert!(!tags[0].rect.overlaps(tags[1].rect));
         for tag in &tags {
@@ -237,6 +239,6 @@ mod tests {
         let line = Segment::new((10, 10), (290, 290));
         obstacles.boxes.push(Rect::new(0, 0, 300, 300));
         let (tags, omitted) = place(&mut obstacles, vec![wanted("Append x=2", line)]);
-        assert_eq!((tags.len(), omitted), (0, vec!["Append x=2".to_owned()]));
+        assert_eq!((tags.len(), omitted[0].text.as_str()), (0, "Append x=2"));
     }
 }

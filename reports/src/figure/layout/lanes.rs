@@ -5,7 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use sim_engine::{NodeId, RoleClass};
 
 use super::Lane;
-use crate::figure::choose::Chosen;
+use crate::figure::choose::{Chosen, Panel};
+use crate::preset::Detail;
 use crate::story::{Condition, Scene, Story, sides, words};
 use crate::svg::{Font, Px};
 
@@ -15,6 +16,8 @@ const WALL_ROOM: Px = 200;
 const PITCH_MIN: Px = 480;
 /// The maximum number of node lanes.
 const LANES_MAX: usize = 12;
+/// A lesson with more nodes than the first number shows as many as the second.
+const LARGE: (usize, usize) = (9, 7);
 
 /// The left edge of the plot, unless names are long.
 pub(crate) const LEFT: Px = 1_120;
@@ -39,12 +42,20 @@ pub(crate) fn arrange(scene: &Scene<'_>, story: &Story, chosen: &Chosen, air: Px
     let main = main.as_ref();
     let mut nodes = node_order(scene, main);
     let all = nodes.len();
-    if all > LANES_MAX {
-        keep_most_active(scene, story, chosen, &mut nodes);
+    if chosen.panel != Panel::Single {
+        join_leaders(scene, main, &mut nodes);
+    }
+    if chosen.panel == Panel::Lens {
+        nodes.retain(|node| takes_part(scene, story, chosen, *node));
+    }
+    let most = if chosen.detail == Detail::Lesson && all > LARGE.0 { LARGE.1 } else { LANES_MAX };
+    if nodes.len() > most {
+        keep_most_active(scene, story, chosen, &mut nodes, most);
     }
     let folded = all - nodes.len();
     let (above, below) = client_order(scene, chosen, &nodes);
-    let pitch = (pitch(nodes.len()) + air).max(PITCH_MIN);
+    let usual = if chosen.panel == Panel::Single { pitch(nodes.len()) } else { 560 };
+    let pitch = (usual + air).max(PITCH_MIN);
     let has_above = !above.is_empty();
     let mut lanes = Vec::new();
     let mut y = 0;
@@ -70,8 +81,38 @@ pub(crate) fn arrange(scene: &Scene<'_>, story: &Story, chosen: &Chosen, air: Px
     Lanes { list: lanes, bottom, without_lane: folded }
 }
 
+/// Makes the old and the new leader neighbors: across the wall, or else below the crashed one.
+fn join_leaders(scene: &Scene<'_>, groups: Option<&Vec<Vec<NodeId>>>, nodes: &mut [NodeId]) {
+    let Some((fault, first)) = scene.first_fault().zip(nodes.first().copied()) else { return };
+    let leaders = scene.states.iter().filter(|state| state.standing.leads && state.to >= fault);
+    if let Some(groups) = groups {
+        for side in nodes.chunk_by_mut(|a, b| !are_apart(groups, *a, *b)) {
+            let is_above = side.contains(&first);
+            side.sort_by_key(|node| leaders.clone().any(|state| state.node == *node) == is_above);
+        }
+    } else if let Some(old) = leaders.clone().find(|state| state.to == fault)
+        && let Some(new) = leaders.clone().find(|state| state.from > fault)
+    {
+        nodes.sort_by_key(|node| if *node == new.node { (old.node, 1) } else { (*node, 0) });
+    }
+}
+
+/// True if a node has a step, a drawn message or a change of state.
+fn takes_part(scene: &Scene<'_>, story: &Story, chosen: &Chosen, node: NodeId) -> bool {
+    let mut messages = chosen.messages.iter().map(|i| &scene.messages[*i]);
+    messages.any(|message| message.from == node || message.to == node)
+        || story.steps.iter().any(|step| step.node == Some(node) && chosen.shows(step.at))
+        || scene.states.iter().any(|state| state.node == node && chosen.shows(state.from))
+}
+
 /// Keeps the nodes with the most events.
-fn keep_most_active(scene: &Scene<'_>, story: &Story, chosen: &Chosen, nodes: &mut Vec<NodeId>) {
+fn keep_most_active(
+    scene: &Scene<'_>,
+    story: &Story,
+    chosen: &Chosen,
+    nodes: &mut Vec<NodeId>,
+    most: usize,
+) {
     let mut events: BTreeMap<NodeId, usize> = BTreeMap::new();
     for node in story.steps.iter().filter_map(|step| step.node) {
         *events.entry(node).or_default() += 100;
@@ -82,7 +123,7 @@ fn keep_most_active(scene: &Scene<'_>, story: &Story, chosen: &Chosen, nodes: &m
         *events.entry(state.node).or_default() += if is_plain { 0 } else { 50 };
     }
     for down in scene.downs.iter().filter(|down| chosen.shows_span(down.from, down.to)) {
-        *events.entry(down.node).or_default() += 50;
+        *events.entry(down.node).or_default() += 100;
     }
     for message in chosen.messages.iter().map(|i| &scene.messages[*i]) {
         let relevance = usize::from(!message.routine);
@@ -91,7 +132,7 @@ fn keep_most_active(scene: &Scene<'_>, story: &Story, chosen: &Chosen, nodes: &m
     }
     let mut order = nodes.clone();
     order.sort_by_key(|node| std::cmp::Reverse(events.get(node).copied().unwrap_or(0)));
-    let kept: BTreeSet<NodeId> = order.into_iter().take(LANES_MAX).collect();
+    let kept: BTreeSet<NodeId> = order.into_iter().take(most).collect();
     nodes.retain(|node| kept.contains(node));
 }
 
@@ -182,7 +223,8 @@ fn client_order(
 ) -> (Vec<NodeId>, Vec<NodeId>) {
     let (mut above, mut below) = (Vec::new(), Vec::new());
     for client in scene.trace.node_list.ids().filter(|id| scene.is_client(*id)) {
-        let has_op = chosen.ops.iter().any(|i| scene.ops[*i].client == client);
+        let has_op = chosen.ops.iter().any(|i| scene.ops[*i].client == client)
+            || chosen.streams.iter().any(|stream| stream.client == client);
         let mut partners: Vec<usize> = Vec::new();
         for message in chosen.messages.iter().map(|i| &scene.messages[*i]) {
             let partner = if message.from == client {

@@ -44,6 +44,9 @@ pub(crate) struct Layout {
     pub(crate) stored: Vec<Stored>,
     pub(crate) ops: Vec<OpBox>,
     pub(crate) timers: Vec<TimerLine>,
+    /// The lines of labeled waits.
+    pub(crate) waits: Vec<Segment>,
+    pub(crate) lens: Option<Box<Lens>>,
     pub(crate) arrows: Vec<Arrow>,
     pub(crate) diamonds: Vec<Diamond>,
     pub(crate) tags: Vec<Tag>,
@@ -61,6 +64,15 @@ pub(crate) struct Layout {
     pub(crate) omitted: Vec<String>,
 }
 
+/// A second panel that enlarges a part of the first.
+#[derive(Clone, Debug)]
+pub(crate) struct Lens {
+    /// The enlarged part.
+    pub(crate) frame: Rect,
+    pub(crate) words: String,
+    pub(crate) panel: Layout,
+}
+
 /// The time axis.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct AxisLine {
@@ -68,8 +80,8 @@ pub(crate) struct AxisLine {
     pub(crate) left: Px,
     pub(crate) right: Px,
     pub(crate) ticks: Vec<(Px, String)>,
-    /// Centers of compressed gaps.
-    pub(crate) breaks: Vec<Px>,
+    /// Compressed gaps: their left and right ends and their nanoseconds.
+    pub(crate) breaks: Vec<(Px, Px, u64)>,
     /// The vertical extent of the grid lines.
     pub(crate) grid: (Px, Px),
     /// Times in nanoseconds with their x; linear in between. The player moves along them.
@@ -187,6 +199,8 @@ pub(crate) struct OpBox {
     pub(crate) id: String,
     pub(crate) rect: Rect,
     pub(crate) end: OpEnd,
+    /// True if it stands for several operations.
+    pub(crate) is_stream: bool,
     /// The interval in which it waits for a node.
     pub(crate) waits: Option<(Px, Px)>,
     pub(crate) title: String,
@@ -218,6 +232,8 @@ pub(crate) enum Line {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Head {
     Filled,
+    /// At both ends: a request with its reply.
+    Both,
     Hollow,
     Cross,
 }
@@ -389,6 +405,7 @@ pub(crate) enum LegendMark {
     Role(BarStyle, u64),
     Hues(Vec<u64>),
     Delivered,
+    Exchange,
     Dropped,
     Duplicate,
     InFlight,
@@ -417,6 +434,13 @@ pub(crate) struct Footer {
     pub(crate) command_below: bool,
 }
 
+impl Layout {
+    /// This panel and that of its lens.
+    pub(crate) fn panels(&self) -> impl Iterator<Item = &Self> {
+        std::iter::once(self).chain(self.lens.iter().map(|lens| &lens.panel))
+    }
+}
+
 impl Arrow {
     /// True if the arrow stands for this message.
     pub(crate) fn holds(&self, message: EventId) -> bool {
@@ -436,6 +460,7 @@ pub(super) fn mark_width(mark: &LegendMark) -> Px {
         LegendMark::Hues(epochs) => 170 * count_px(epochs.len()) - 10,
         LegendMark::Slow
         | LegendMark::Delivered
+        | LegendMark::Exchange
         | LegendMark::Dropped
         | LegendMark::InFlight
         | LegendMark::Duplicate => 340,

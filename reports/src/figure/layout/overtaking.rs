@@ -34,6 +34,13 @@ impl Pace {
         Self { links: links.map(|(link, delays)| (link, median(delays))).collect() }
     }
 
+    /// The median delay of all links, in nanoseconds.
+    pub(in crate::figure) fn usual(&self) -> Option<u64> {
+        let mut delays: Vec<u64> = self.links.values().copied().collect();
+        delays.sort_unstable();
+        delays.get(delays.len() / 2).copied()
+    }
+
     /// The delay of a slow message beyond the median, in nanoseconds.
     pub(in crate::figure) fn extra(&self, message: &Message<'_>) -> Option<u64> {
         let usual = *self.links.get(&(message.from, message.to))?;

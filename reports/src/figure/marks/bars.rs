@@ -2,7 +2,7 @@
 
 use sim_engine::{Instant, NodePart, RoleClass};
 
-use crate::figure::layout::{Anchor, Bar, BarStyle, Canvas, Home, Tag, half_of, pill};
+use crate::figure::layout::{Anchor, Bar, BarStyle, Canvas, Head, Home, Tag, half_of, pill};
 use crate::story::{StateSpan, words};
 use crate::svg::{Font, Px, Rect, Token};
 
@@ -166,7 +166,9 @@ fn free_inside(canvas: &Canvas<'_, '_>, (from, to): (Px, Px), width: Px, y: Px) 
         let paused =
             layout.node_faults.iter().filter(|node_fault| node_fault.part == NodePart::Pause);
         let paused = paused.map(|node_fault| node_fault.rect);
-        !diamonds.chain(warnings).chain(paused).any(|mark| mark.overlaps(rect))
+        let crosses = layout.arrows.iter().filter(|arrow| arrow.head == Head::Cross);
+        let crosses = crosses.map(|arrow| Rect::around(arrow.line.x2, arrow.line.y2, 130, 130));
+        !diamonds.chain(warnings).chain(paused).chain(crosses).any(|mark| mark.overlaps(rect))
     };
     let places = (from..=(to - width).max(from - 1)).step_by(40).filter(is_free);
     places.clone().find(|x| !is_crossed(x)).or_else(|| places.clone().next())
@@ -209,7 +211,7 @@ fn write_pill(
         let warnings =
             layout.violations.iter().map(|v| Rect::around(v.x, v.culprit - 20, 320, 260));
         let marks = layout.diamonds.iter().map(|d| Rect::around(d.x, d.y, 120, 140));
-        let marks = marks.chain(warnings).chain(super::moments::hourglasses(canvas));
+        let marks = marks.chain(warnings).chain(super::timers::hourglasses(canvas));
         lines + 3 * tags + 3 * marks.filter(|mark| mark.overlaps(rect)).count()
     };
     // The bar itself is not an obstacle, only arrows and other labels are.
@@ -224,25 +226,22 @@ fn write_pill(
     let near = [190, -190].into_iter().flat_map(|dy| {
         [0, -100, 100, -250].map(|dx| Rect { x: from + dx, y: tag.rect.y - dy, ..tag.rect })
     });
-    let near = near.filter(|rect| canvas.obstacles.cost(*rect) < 200);
+    let near = near.filter(|rect| to - from >= 150 && canvas.obstacles.cost(*rect) < 200);
     let near = near.map(|rect| (hits(rect), rect)).min_by_key(|(hits, _)| *hits);
     let is_clear = |(hits, _): &(usize, Rect)| *hits < 3;
-    let found = best.filter(is_clear).or(near).or(far.filter(is_clear)).or(best);
+    let found = best.filter(is_clear).or(near).or(far.filter(is_clear));
     let Some((_, rect)) = found else { return false };
-    // Omit a label that would cover a violation.
-    let mut triangles = canvas.layout.violations.iter();
-    let is_hidden = triangles.any(|v| Rect::around(v.x, v.culprit - 30, 280, 240).overlaps(rect));
-    if is_hidden || rect.right() > canvas.layout.axis.right {
+    tag.rect = rect;
+    if !canvas.layout.has_room_for(&tag) || rect.right() > canvas.layout.axis.right {
         return false;
     }
-    tag.rect = rect;
     canvas.put_tag(tag);
     true
 }
 
 /// The times at which bars change; empty if there are too many for the axis.
 pub(crate) fn changes(scene: &crate::story::Scene<'_>, from: Instant, to: Instant) -> Vec<Instant> {
-    const CHANGES_MAX: usize = 30;
+    const CHANGES_MAX: usize = 60;
     let mut moments: Vec<Instant> = scene
         .states
         .iter()

@@ -2,7 +2,7 @@
 
 use sim_engine::{ChainLink, How};
 
-use super::moments as marks;
+use super::timers as marks;
 use crate::figure::layout::Canvas;
 use crate::story::words;
 use crate::svg::Segment;
@@ -20,6 +20,15 @@ pub(crate) fn place_chain(canvas: &mut Canvas<'_, '_>) {
             How::Timer => timer(canvas, link),
             How::Missed => None,
         };
+        canvas.layout.chain.extend(line);
+    }
+    // If no link is drawn, the last event of the chain is highlighted on its lane.
+    if canvas.layout.chain.is_empty() {
+        let events = scene.chain.links.iter().rev().filter_map(|link| scene.causes.get(&link.to));
+        let line = events.filter(|event| canvas.shows(event.at)).find_map(|event| {
+            let (x, y) = (canvas.axis.x(event.at), canvas.lanes.y(event.node?)? + BELOW);
+            Some(Segment::new((x - 60, y), (x, y)))
+        });
         canvas.layout.chain.extend(line);
     }
 }

@@ -1,13 +1,13 @@
 //! Client operations: a box from invocation to completion, with the outcome.
 
-use sim_engine::{Ending, EventKind, Instant, Mark, NodeId, Reply, TraceEvent};
+use sim_engine::{Ending, EventId, EventKind, Instant, Mark, NodeId, Reply, TraceEvent};
 
 use crate::figure::layout::{Anchor, Canvas, Home, OP_HALF, OpBox, OpEnd, Tag};
 use crate::story::{Op, Scene, words};
 use crate::svg::{Font, Px, Rect, Token, cut};
 
 /// The text of operations that does not fit into their box.
-pub(super) type Outside = Vec<(String, Rect)>;
+pub(super) type Outside = Vec<(EventId, (String, Rect))>;
 
 /// Places the boxes of the selected operations. Returns the text that does not fit.
 pub(crate) fn place_ops(canvas: &mut Canvas<'_, '_>) -> Outside {
@@ -31,9 +31,10 @@ pub(crate) fn place_ops(canvas: &mut Canvas<'_, '_>) -> Outside {
         };
         let title = format!("{name}: {}, {outcome}", op.operation);
         let id = format!("op-{name}-{}", op.id.0 + 1);
-        canvas.layout.ops.push(OpBox { id, rect, end, waits: None, title });
+        canvas.layout.ops.push(OpBox { id, rect, end, is_stream: false, waits: None, title });
         canvas.obstacles.boxes.push(rect);
-        outside.extend(write(canvas, op, rect, (end, &long, &short)));
+        outside
+            .extend(write(canvas, op, rect, (end, &long, &short)).map(|text| (op.invoked, text)));
         show_wait(canvas, op, rect);
     }
     outside
@@ -110,12 +111,12 @@ fn inside(
 
 /// Places the text of short boxes beside them. Called after the arrows, because text avoids them.
 pub(crate) fn name_ops(canvas: &mut Canvas<'_, '_>, outside: &Outside) {
-    for (text, rect) in outside {
-        above(canvas, text, *rect);
+    for (op, (text, rect)) in outside {
+        above(canvas, *op, text, *rect);
     }
 }
 
-fn above(canvas: &mut Canvas<'_, '_>, text: &str, rect: Rect) {
+fn above(canvas: &mut Canvas<'_, '_>, op: EventId, text: &str, rect: Rect) {
     let font = Font::new(115, 600);
     let text = cut(text, font, 1_200);
     let w = font.width(&text) + 40;
@@ -141,7 +142,7 @@ fn above(canvas: &mut Canvas<'_, '_>, text: &str, rect: Rect) {
             edge: None,
             anchor: Anchor::Middle,
         }),
-        Some(_) | None => canvas.layout.omitted.push(text),
+        Some(_) | None => canvas.omit(text, [op]),
     }
 }
 

@@ -4,18 +4,18 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use sim_engine::DropCause;
 
-use crate::figure::layout::Canvas;
-use crate::story::{Fate, words};
+use crate::figure::layout::Layout;
+use crate::story::{Fate, Scene, words};
 
 /// The number of lost messages that are not drawn, by cause.
-pub(crate) fn hidden(canvas: &Canvas<'_, '_>) -> BTreeMap<DropCause, u64> {
-    let drawn: BTreeSet<usize> = canvas.chosen.messages.iter().copied().collect();
+pub(crate) fn hidden(scene: &Scene<'_>, layout: &Layout) -> BTreeMap<DropCause, u64> {
+    let arrows = layout.panels().flat_map(|panel| &panel.arrows);
+    let drawn: BTreeSet<_> = arrows.flat_map(|arrow| &arrow.messages).collect();
     let mut hidden = BTreeMap::new();
-    for (i, message) in canvas.scene.messages.iter().enumerate() {
-        let Fate::Lost { why, .. } = message.fate else { continue };
-        let has_lanes =
-            canvas.lanes.y(message.from).is_some() && canvas.lanes.y(message.to).is_some();
-        if !(drawn.contains(&i) && has_lanes) {
+    for message in &scene.messages {
+        if let Fate::Lost { why, .. } = message.fate
+            && !drawn.contains(&message.id)
+        {
             *hidden.entry(why).or_default() += 1;
         }
     }

@@ -4,24 +4,20 @@ use std::collections::BTreeMap;
 
 use sim_engine::{DropCause, EventKind, Instant, NodeId};
 
-use crate::figure::layout::{
-    Arrow, Canvas, Fan, Head, Home, Line, Wanted, beside, overtaking as pace, tag_plain,
-};
+use super::message_labels::{Labels, Lost, label};
+use crate::figure::layout::{Arrow, Canvas, Head, Line, overtaking as pace};
 use crate::story::{Fate, Message, words};
-use crate::svg::{Font, Px, Rect, Segment, Token, cut};
+use crate::svg::{Px, Rect, Segment, Token};
 
-/// The maximum width of a label; the title of the arrow has the complete text.
-const LABEL_MAX: Px = 1_150;
-
-/// Labels of arrows.
-pub(super) type Labels = Vec<Wanted>;
+/// An arrow that is narrower than this is vertical.
+pub(crate) const STEEP: Px = 40;
 
 /// Labels to be placed after all arrows.
 #[derive(Debug, Default)]
 pub(in crate::figure) struct Pending {
     pub(in crate::figure) labels: Labels,
     /// The receivers of lost messages, with the position of the ✕.
-    pub(in crate::figure) lost: Vec<(String, (Px, Px))>,
+    pub(in crate::figure) lost: Vec<Lost>,
     /// Labels at arrow heads: delay, duplicate.
     near_heads: Vec<(String, Segment, Token)>,
 }
@@ -43,7 +39,9 @@ pub(crate) fn place_arrows(canvas: &mut Canvas<'_, '_>) -> Pending {
             .collect();
         let mut lines = Vec::new();
         for message in &arrived {
-            if let Some(line) = place_delivered(canvas, message, &mut pending) {
+            if !join_exchange(canvas, message)
+                && let Some(line) = place_delivered(canvas, message, &mut pending)
+            {
                 lines.push((*message, line));
             }
         }
@@ -60,6 +58,24 @@ pub(crate) fn place_arrows(canvas: &mut Canvas<'_, '_>) -> Pending {
         pace::near_head(canvas, &text, line, ink);
     }
     pending
+}
+
+/// Draws a prompt reply as a second head on the vertical arrow of its request, if there is one.
+fn join_exchange(canvas: &mut Canvas<'_, '_>, reply: &Message<'_>) -> bool {
+    let (Some(request), Fate::Arrived { at, .. }) = (canvas.scene.request_of(reply), reply.fate)
+    else {
+        return false;
+    };
+    let x = canvas.axis.x(at);
+    let arrow = canvas.layout.arrows.iter_mut().find(|arrow| arrow.messages == [request.id]);
+    let Some(arrow) = arrow.filter(|a| a.line.x1 == a.line.x2 && x - a.line.x1 < 2 * STEEP) else {
+        return false;
+    };
+    arrow.head = Head::Both;
+    arrow.messages.push(reply.id);
+    arrow.title =
+        format!("{}; the reply {} arrives at {}", arrow.title, reply.label, words::moment(at));
+    true
 }
 
 /// Groups lost messages by cause and direction.
@@ -84,6 +100,11 @@ pub(super) fn token(canvas: &Canvas<'_, '_>, message: &Message<'_>) -> Token {
     message.epoch.filter(|_| !with_client).map_or(Token::Muted, Token::of_epoch)
 }
 
+/// True if the usual message is vertical at the scale of the axis.
+fn is_coarse(canvas: &Canvas<'_, '_>) -> bool {
+    canvas.pace.usual().is_some_and(|delay| canvas.axis.width(delay) < STEEP)
+}
+
 /// The start of an arrow; a reply starts slightly later.
 fn start(canvas: &Canvas<'_, '_>, message: &Message<'_>) -> Option<(Px, Px)> {
     let (from, to) = (canvas.lanes.y(message.from)?, canvas.lanes.y(message.to)?);
@@ -92,7 +113,7 @@ fn start(canvas: &Canvas<'_, '_>, message: &Message<'_>) -> Option<(Px, Px)> {
         message.cause.and_then(|cause| canvas.scene.causes.get(&cause)).is_some_and(|cause| {
             matches!(cause.what, EventKind::Delivered { .. }) && cause.at == message.sent_at
         });
-    let x = canvas.axis.x(message.sent_at) + if answers { 35 } else { 0 };
+    let x = canvas.axis.x(message.sent_at) + if answers && !is_coarse(canvas) { 35 } else { 0 };
     Some((x, if to > from { from + half } else { from - half }))
 }
 
@@ -108,7 +129,7 @@ fn place_delivered(
         Fate::Arrived { at, .. } if at <= canvas.chosen.to => {
             let half = canvas.half(message.to, at);
             let y2 = if to_y > y1 { to_y - half } else { to_y + half };
-            let x2 = canvas.axis.x(at).max(x1 + 20);
+            let x2 = if canvas.axis.x(at) - x1 < STEEP { x1 } else { canvas.axis.x(at) };
             let head = if message.copy_of.is_some() { Head::Hollow } else { Head::Filled };
             (Segment::new((x1, y1), (x2, y2)), head)
         }
@@ -180,7 +201,13 @@ fn place_lost(
             on_the_way(canvas, (x1, y1), (far, to_y - y1))
         }
     };
-    let end = (end.0.min(canvas.layout.axis.right - 80), end.1);
+    let is_vertical = is_coarse(canvas) && drop_x - x1 < STEEP;
+    let end =
+        (if is_vertical { x1 } else { end.0.min(canvas.layout.axis.right - 80).max(x1) }, end.1);
+    if canvas.layout.tags.iter().any(|tag| tag.rect.overlaps(Rect::around(end.0, end.1, 130, 130)))
+    {
+        canvas.omit(first.label.to_owned(), lost.iter().map(|message| message.id));
+    }
     let line = Segment::new((x1, y1), end);
     push(canvas, first, (line, Line::Dashed, Head::Cross), lost);
     canvas.obstacles.boxes.push(Rect::around(end.0, end.1, 160, 160));
@@ -189,7 +216,11 @@ fn place_lost(
         names.sort_unstable();
         names.dedup();
         let names = words::ranges(&words::names(&canvas.scene.trace.node_list, &names));
-        pending.lost.push((format!("to {}", names.join(", ")), end));
+        pending.lost.push((
+            format!("to {}", names.join(", ")),
+            end,
+            lost.iter().map(|m| m.id).collect(),
+        ));
     }
     Some(line)
 }
@@ -271,101 +302,4 @@ fn push(
     canvas.obstacles.lines.push(line);
     let messages = all.iter().map(|message| message.id).collect();
     canvas.layout.arrows.push(Arrow { id, messages, line, style, head, token, data, title });
-}
-
-/// One label for all arrows of a round.
-fn label(canvas: &Canvas<'_, '_>, lines: &[(&Message<'_>, Segment)]) -> Labels {
-    let mut by_text: BTreeMap<&str, Vec<&(&Message<'_>, Segment)>> = BTreeMap::new();
-    for pair in lines.iter().filter(|(message, _)| is_labeled(canvas, message)) {
-        by_text.entry(text_of(pair.0)).or_default().push(pair);
-    }
-    let mut labels = Labels::new();
-    for (text, mut lines) in by_text {
-        lines.sort_by_key(|(_, line)| line.length());
-        let font = Font::LABEL;
-        let text = cut(text, font, LABEL_MAX);
-        let times = lines.iter().filter_map(|(m, _)| canvas.chosen.bursts.get(&m.id)).max();
-        let text = times.map_or(text.clone(), |times| format!("{text} ×{times}"));
-        // Shorter arrows are preferred.
-        let places = lines.iter().zip(0_i64..).flat_map(|((_, line), rank)| {
-            let places = beside(*line, &text, font).into_iter();
-            places.map(move |(rect, cost)| (rect, cost + 15 * rank))
-        });
-        let places = places.collect();
-        let fan = fan_of(canvas, lines[0].0);
-        labels.push(Wanted { ink: token(canvas, lines[0].0), font, places, text, fan });
-    }
-    labels
-}
-
-/// The common origin of a message's labels.
-fn fan_of(canvas: &Canvas<'_, '_>, message: &Message<'_>) -> Fan {
-    let got = message.cause.and_then(|cause| canvas.scene.causes.get(&cause));
-    let request = got.and_then(|got| {
-        let EventKind::Delivered { message, .. } = got.what else { return None };
-        canvas.scene.messages.iter().find(|m| m.id == message)
-    });
-    let request =
-        request.filter(|request| request.from == message.to).and_then(|request| request.cause);
-    request.map_or(Fan::SentAt(message.sent_at), |cause| Fan::Answers(message.to, cause))
-}
-
-fn text_of<'m>(message: &Message<'m>) -> &'m str {
-    let is_short = !message.label.is_empty() && Font::LABEL.width(message.label) <= LABEL_MAX;
-    if is_short { message.label } else { message.kind }
-}
-
-/// False if the box of an operation shows the same.
-fn is_labeled(canvas: &Canvas<'_, '_>, message: &Message<'_>) -> bool {
-    if message.routine || message.copy_of.is_some() {
-        return false;
-    }
-    if canvas.scene.is_client(message.from) {
-        return false;
-    }
-    let Fate::Arrived { event, .. } = message.fate else { return true };
-    !canvas.scene.is_client(message.to)
-        || !canvas.scene.ops.iter().any(|op| {
-            op.end.is_some_and(|(_, end, _)| {
-                canvas.scene.causes.get(&end).is_some_and(|end| end.cause == Some(event))
-            })
-        })
-}
-
-/// Labels lost messages with their receivers.
-pub(crate) fn place_lost_names(canvas: &mut Canvas<'_, '_>, lost: &[(String, (Px, Px))]) {
-    for (text, (x, y)) in lost {
-        let font = Font::LABEL;
-        let (w, h) = (font.width(text) + 60, 160);
-        let places = [
-            (Rect::new(x + 110, y - h / 2, w, h), 0),
-            (Rect::new(x - 110 - w, y - h / 2, w, h), 2),
-            (Rect::new(x + 60, y + 90, w, h), 4),
-            (Rect::new(x + 60, y - 90 - h, w, h), 5),
-            (Rect::new(x - w / 2, y + 90, w, h), 6),
-            (Rect::new(x - w / 2, y - 90 - h, w, h), 7),
-            (Rect::new(x - 60 - w, y + 90, w, h), 8),
-            (Rect::new(x - 60 - w, y - 90 - h, w, h), 9),
-            (Rect::new(x + 220, y - h / 2, w, h), 300),
-            (Rect::new(x - 220 - w, y - h / 2, w, h), 301),
-            (Rect::new(x - w / 2, y + 200, w, h), 310),
-            (Rect::new(x - w / 2, y - 200 - h, w, h), 311),
-        ];
-        if let Some((rect, cost)) = canvas.obstacles.cheapest(&places)
-            && cost < 1_000
-        {
-            let mut tag = tag_plain(text, rect, Token::Fault);
-            tag.home = Home::Wall;
-            tag.ground = Some(Token::Bg);
-            canvas.put_tag(tag);
-        } else if !is_said_near(canvas, text, (*x, *y)) {
-            canvas.layout.omitted.push(text.clone());
-        }
-    }
-}
-
-/// True if the same label exists nearby.
-fn is_said_near(canvas: &Canvas<'_, '_>, text: &str, (x, y): (Px, Px)) -> bool {
-    let near = Rect::around(x, y, 1_000, 800);
-    canvas.layout.tags.iter().any(|tag| tag.text == text && tag.rect.overlaps(near))
 }

@@ -1,5 +1,4 @@
-//! Timers, majorities, violations, step numbers, and labels of folded rounds. Long because each of
-//! them avoids all others.
+//! Majorities, violations, step numbers, and labels of folded rounds.
 
 use std::collections::BTreeSet;
 
@@ -7,10 +6,10 @@ use sim_engine::{EventId, EventKind, Instant, Mark, TraceEvent};
 
 use crate::figure::choose::Fold;
 use crate::figure::layout::{
-    Anchor, Canvas, Diamond, Disc, Home, Tag, TimerLine, ViolationLine, half_of, pill,
+    Anchor, Canvas, Diamond, Disc, Home, Tag, ViolationLine, half_of, pill,
 };
 use crate::report::Report;
-use crate::story::{Fate, Fired, Scene, StoryStep, words};
+use crate::story::{Fate, StoryStep, words};
 use crate::svg::{Font, Px, Rect, Segment, Token, cut};
 
 /// Horizontal shifts of a step number, and their costs.
@@ -31,113 +30,6 @@ const SHIFTS: [(Px, i64); 11] = [
 
 /// The maximum number of violation lines; the footer lists all violations.
 const VIOLATIONS_MAX: usize = 3;
-
-/// The distance of a timer from its lane.
-const TIMER_DROP: Px = 200;
-
-/// Places the selected timers.
-pub(crate) fn place_timers(canvas: &mut Canvas<'_, '_>) {
-    let scene = canvas.scene;
-    let fired = canvas.chosen.timers.iter().map(|i| &scene.fired[*i]);
-    let shown: Vec<&Fired> = fired.filter(|fired| canvas.shows(fired.at)).collect();
-    // The label of one timer must not cover the hourglass of another.
-    let hourglasses: Vec<Rect> = hourglasses(canvas).collect();
-    canvas.obstacles.boxes.extend(hourglasses);
-    for fired in shown {
-        place_timer(canvas, fired);
-    }
-}
-
-/// The positions of the hourglasses.
-pub(super) fn hourglasses(canvas: &Canvas<'_, '_>) -> impl Iterator<Item = Rect> {
-    let fired = canvas.chosen.timers.iter().map(|i| &canvas.scene.fired[*i]);
-    fired.filter(|fired| canvas.shows(fired.at)).filter_map(|fired| {
-        let lane = canvas.lanes.y(fired.node)?;
-        Some(Rect::around(canvas.axis.x(fired.at), lane + TIMER_DROP, 110, 120))
-    })
-}
-
-fn place_timer(canvas: &mut Canvas<'_, '_>, fired: &Fired) {
-    let Some(lane) = canvas.lanes.y(fired.node) else { return };
-    let name = words::name(&canvas.scene.trace.node_list, fired.node);
-    let waited = fired.waited.as_nanos();
-    let set = Instant::from_nanos(fired.at.nanos().saturating_sub(waited));
-    let from = canvas.axis.x(set.max(canvas.chosen.from));
-    let to = canvas.axis.x(fired.at);
-    // Concurrent timers of a lane are drawn below each other.
-    let taken = |y: Px| {
-        let others = canvas.layout.timers.iter();
-        others
-            .filter(|timer| timer.y == y)
-            .any(|timer| timer.from + 20 < to && from + 20 < timer.to)
-    };
-    let y = lane + TIMER_DROP;
-    let y = if taken(y) { y + 150 } else { y };
-    let id = timer_id(&name, fired);
-    let label = timer_words(canvas.scene, fired);
-    let title = format!("{label}: fires at {}", words::moment(fired.at));
-    let is_cut = set < canvas.chosen.from;
-    canvas.layout.timers.push(TimerLine { id, from, to, y, is_cut, title });
-    let own = Rect::new(from - 10, y - 50, to - from + 60, 100);
-    // If the label does not fit, show the length only.
-    let short = words::short_ms(waited);
-    let fits = put_timer_words(canvas, label.clone(), (from, to), y)
-        || put_timer_words(canvas, short, (from, to), y);
-    if !fits {
-        canvas.layout.omitted.push(label);
-    }
-    canvas.obstacles.boxes.push(own);
-}
-
-fn put_timer_words(
-    canvas: &mut Canvas<'_, '_>,
-    label: String,
-    (from, to): (Px, Px),
-    y: Px,
-) -> bool {
-    let font = Font::SMALL;
-    let (w, h) = (font.width(&label) + 80, 160);
-    let middle = crate::figure::layout::mid(from, to) - w / 2;
-    let mut places = vec![(Rect::new(middle, y - h / 2, w, h), 0)];
-    for step in 1..6 {
-        places.push((Rect::new(middle - step * 150, y - h / 2, w, h), i64::from(step)));
-        places.push((Rect::new(middle + step * 150, y - h / 2, w, h), i64::from(step)));
-    }
-    places.retain(|(rect, _)| rect.x >= from && rect.right() + 60 <= to);
-    for left in [to - w - 60, to - w - 400, from] {
-        places.push((Rect::new(left, y + 60, w, h), 15));
-    }
-    places.push((Rect::new(from - w - 40, y - h / 2, w, h), 20));
-    places.push((Rect::new(to + 70, y - h / 2, w, h), 20));
-    // The label has a background: it may cover one thin line.
-    let Some((rect, _)) = canvas.obstacles.cheapest(&places).filter(|(_, cost)| *cost < 200) else {
-        return false;
-    };
-    canvas.put_tag(Tag {
-        home: Home::Free,
-        rect,
-        text: label,
-        font,
-        ink: Token::Muted,
-        ground: Some(Token::Bg),
-        edge: None,
-        anchor: Anchor::Middle,
-    });
-    true
-}
-
-/// The id of a timer's line.
-pub(super) fn timer_id(name: &str, fired: &Fired) -> String {
-    format!("timer-{name}-{}", fired.event)
-}
-
-/// `n3 election timer, 150 ms`.
-pub(crate) fn timer_words(scene: &Scene<'_>, fired: &Fired) -> String {
-    let name = words::name(&scene.trace.node_list, fired.node);
-    let what = fired.timer.replace('-', " ");
-    let noun = if what.contains("time") { "" } else { " timer" };
-    format!("{name} {what}{noun}, {}", words::short_ms(fired.waited.as_nanos()))
-}
 
 /// Places a diamond at each completed majority.
 pub(crate) fn place_diamonds(canvas: &mut Canvas<'_, '_>) {
@@ -160,7 +52,7 @@ pub(crate) fn place_diamonds(canvas: &mut Canvas<'_, '_>) {
         };
         let is_told = canvas.story.steps.iter().any(|step| step.event == event.id)
             || event.cause.is_some_and(|cause| drawn.contains(&cause));
-        if fact.mark != Mark::Majority || !canvas.shows(event.at) || !is_told {
+        if fact.mark != Mark::Majority || !canvas.chosen.explains(event.at) || !is_told {
             continue;
         }
         let x = canvas.axis.x(event.at);
@@ -205,6 +97,9 @@ pub(crate) fn place_violations(canvas: &mut Canvas<'_, '_>, (top, bottom): (Px, 
         let culprit = event.node.and_then(|node| canvas.lanes.y(node)).unwrap_or(top + 300);
         let id = format!("violation-{}", canvas.layout.violations.len() + 1);
         let title = format!("{invariant} is violated at {}: {why}", words::moment(event.at));
+        // The triangle replaces the text of a band or box below it.
+        let triangle = Rect::around(x, culprit - 30, 280, 240);
+        canvas.layout.tags.retain(|tag| !tag.rect.overlaps(triangle));
         canvas.layout.violations.push(ViolationLine { id, x, top, bottom, culprit, title });
         canvas.obstacles.boxes.push(Rect::around(x, culprit - 20, 300, 260));
         canvas.obstacles.lines.push(Segment::new((x, top), (x, bottom)));
@@ -261,7 +156,7 @@ pub(crate) fn name_violations(canvas: &mut Canvas<'_, '_>, report: &Report) {
 /// Places the step numbers with their signs: `split`, `heal`, `crash`.
 pub(crate) fn place_discs(canvas: &mut Canvas<'_, '_>) {
     let (story, chosen) = (canvas.story, canvas.chosen);
-    for step in story.steps.iter().filter(|step| chosen.shows(step.at)) {
+    for step in story.steps.iter().filter(|step| chosen.explains(step.at)) {
         place_disc(canvas, step);
     }
     sort_discs(canvas);
@@ -295,6 +190,13 @@ fn place_disc(canvas: &mut Canvas<'_, '_>, step: &StoryStep) {
             let with_sign = sign.and_then(|_| canvas.obstacles.cheapest(&beside(rect)));
             places.push((rect, extra + below + with_sign.map_or(0, |(_, cost)| cost / 2)));
         }
+    }
+    places.retain(|(rect, _)| canvas.obstacles.is_free(*rect));
+    if places.is_empty() {
+        let grid = (-10..=10).flat_map(|dx: Px| (-8..=8).map(move |dy: Px| (dx, dy)));
+        places.extend(grid.map(|(dx, dy)| {
+            (Rect::around(x + 110 * dx, y + 70 * dy, SIZE, SIZE), i64::from(dx * dx + dy * dy))
+        }));
     }
     let Some((rect, _)) = canvas.obstacles.cheapest(&places) else { return };
     canvas.obstacles.boxes.push(rect);
@@ -414,7 +316,8 @@ pub(crate) fn place_folds(canvas: &mut Canvas<'_, '_>) {
                 anchor: Anchor::Start,
             });
         } else {
-            canvas.layout.omitted.push(text);
+            let scene = canvas.scene;
+            canvas.omit(text, fold.messages.iter().map(|i| scene.messages[*i].id));
         }
     }
 }

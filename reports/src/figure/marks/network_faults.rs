@@ -20,7 +20,7 @@ pub(crate) fn place_bands(canvas: &mut Canvas<'_, '_>) {
         let name = words::name(&scene.trace.node_list, down.node);
         let (words, title) = match down.to {
             Some(to) => {
-                let length = words::short_ms((to - down.from).as_nanos());
+                let length = words::length((to - down.from).as_nanos());
                 (format!("DOWN {length}"), format!("{name} is down for {length}"))
             }
             None => ("DOWN".to_owned(), format!("{name} is down until the end")),

@@ -46,7 +46,7 @@ pub(crate) fn place_node_faults(canvas: &mut Canvas<'_, '_>) {
 /// The label of a fault; a pause has its length.
 fn statement(part: NodePart, words: &str, lasted: Option<u64>) -> String {
     match (part, lasted) {
-        (NodePart::Pause, Some(nanos)) => format!("paused {}", words::short_ms(nanos)),
+        (NodePart::Pause, Some(nanos)) => format!("paused {}", words::length(nanos)),
         (NodePart::Pause, None) => "paused".to_owned(),
         (NodePart::Disk | NodePart::Clock | NodePart::Processor, _) => words::rounded(words),
     }
@@ -70,7 +70,7 @@ pub(crate) fn name_node_faults(canvas: &mut Canvas<'_, '_>) {
 fn put_inside(canvas: &mut Canvas<'_, '_>, node_fault: &NodeFault) -> bool {
     let mut tag = pill(node_fault.words.clone(), 0, node_fault.rect.mid_y(), Font::SMALL);
     let is_free = |rect: Rect| {
-        let on_tag = canvas.layout.tags.iter().any(|other| other.rect.overlaps(rect));
+        let on_tag = !canvas.layout.has_room_for(&Tag { rect, home: Home::Bar, ..tag.clone() });
         !on_tag && !canvas.obstacles.lines.iter().any(|line| line.crosses(rect))
     };
     let mut places = (0..40).map(|n| Rect { x: node_fault.rect.x + 160 + 150 * n, ..tag.rect });
@@ -97,7 +97,7 @@ fn put(canvas: &mut Canvas<'_, '_>, node_fault: &NodeFault, text: String) -> boo
         places.push((Rect::new(x + shift, top - 30 - h, w, h), cost + 5));
         places.push((Rect::new(x + shift, top - 200 - h, w, h), cost + 20));
     }
-    let found = canvas.obstacles.cheapest(&places).filter(|(_, cost)| *cost < 300);
+    let found = canvas.obstacles.cheapest(&places).filter(|(_, cost)| *cost < 600);
     let Some((rect, _)) = found else { return false };
     canvas.put_tag(Tag {
         home: Home::Free,

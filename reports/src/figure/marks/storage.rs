@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use sim_engine::{EventId, EventKind, Instant, NodeId};
 
 use crate::figure::layout::{Anchor, Canvas, Home, Stored, Tag};
+use crate::preset::Detail;
 use crate::story::words;
 use crate::svg::{Font, Px, Rect, Token, cut};
 
@@ -12,6 +13,8 @@ use crate::svg::{Font, Px, Rect, Token, cut};
 const STORED_MAX: usize = 8;
 /// The maximum width of a label.
 const LABEL_MAX: Px = 1_700;
+/// A caption with one of these words mentions the disk.
+const DISK_WORDS: [&str; 6] = ["disk", "fsync", "synced", "force", " logs ", "durabl"];
 
 /// A relevant sync, or a write lost in a crash.
 struct Moment {
@@ -36,8 +39,14 @@ pub(crate) fn place_stored(canvas: &mut Canvas<'_, '_>) {
 
 fn moments(canvas: &Canvas<'_, '_>) -> Vec<Moment> {
     let scene = canvas.scene;
-    let steps: BTreeSet<(NodeId, Instant)> =
-        canvas.story.steps.iter().filter_map(|step| Some((step.node?, step.at))).collect();
+    let is_full = canvas.chosen.detail == Detail::Full;
+    let steps: BTreeSet<(NodeId, Instant)> = canvas
+        .story
+        .steps
+        .iter()
+        .filter(|step| is_full || DISK_WORDS.iter().any(|word| step.sentence.contains(word)))
+        .filter_map(|step| Some((step.node?, step.at)))
+        .collect();
     let drawn = canvas.chosen.messages.iter().map(|i| &scene.messages[*i]);
     let drawn: BTreeSet<(NodeId, Instant)> =
         drawn.filter(|m| !m.routine).map(|m| (m.from, m.sent_at)).collect();
@@ -50,7 +59,9 @@ fn moments(canvas: &Canvas<'_, '_>) -> Vec<Moment> {
             written.push((node, event.at, label));
         }
         let is_lost = matches!(event.what, EventKind::Crashed { writes_lost: 1.., .. });
-        if !(is_lost || matches!(event.what, EventKind::Synced { .. })) || !canvas.shows(event.at) {
+        if !(is_lost || matches!(event.what, EventKind::Synced { .. }))
+            || !canvas.chosen.explains(event.at)
+        {
             continue;
         }
         let last = written.iter().find(|(other, ..)| *other == node);
@@ -63,7 +74,7 @@ fn moments(canvas: &Canvas<'_, '_>) -> Vec<Moment> {
         } else if steps.contains(&here) {
             2
         } else {
-            u8::from(drawn.contains(&here))
+            u8::from(is_full && drawn.contains(&here))
         };
         // A sync without delay is not shown.
         if relevance > 0 && *began < event.at {

@@ -40,6 +40,7 @@ pub(crate) fn place_walls(canvas: &mut Canvas<'_, '_>) {
         }
         let heads = if sides.is_one_way { heads(canvas, &sides, &walls) } else { Vec::new() };
         let is_open = ended.is_none();
+        canvas.obstacles.boxes.extend(&walls);
         canvas.layout.walls.push(Wall { id, span, walls, stripes, heads, is_open, title });
     }
 }
@@ -173,8 +174,6 @@ pub(crate) fn name_walls(canvas: &mut Canvas<'_, '_>) {
             place_inside(canvas, "PARTITION");
         }
     }
-    let parts = walls.iter().flat_map(|wall| &wall.walls).copied();
-    canvas.obstacles.boxes.extend(parts);
 }
 
 /// The groups with the letters of their stripes: `A {n1, n4} | B {n2, n3}`.
@@ -200,9 +199,9 @@ fn short_sides(canvas: &Canvas<'_, '_>, sides: &Sides) -> Option<String> {
 
 fn name_in(canvas: &mut Canvas<'_, '_>, name: &str, (from, to): (Px, Px), y: Px) -> bool {
     let mut tag = name_tag(name, y);
-    let fits = tag.rect.w + 60 <= to - from;
+    tag.rect.x = mid(from, to) - tag.rect.w / 2;
+    let fits = tag.rect.w + 60 <= to - from && canvas.layout.has_room_for(&tag);
     if fits {
-        tag.rect.x = mid(from, to) - tag.rect.w / 2;
         canvas.put_tag(tag);
     }
     fits

@@ -9,7 +9,7 @@ use sim_engine::Recording;
 
 use crate::check::Scenario;
 use crate::cli::answer::{Answer, MET, UNDECIDED, UNMET, io_problem};
-use crate::cli::args::{Format as Printed, Preset, RunArguments};
+use crate::cli::args::{Detail, Format as Printed, Preset, RunArguments};
 use crate::cli::commands::contrast::contrast;
 use crate::cli::program::localize;
 use crate::cli::{command, files, folder, output, panic, trace};
@@ -128,7 +128,11 @@ pub(super) fn report(
     arguments: &RunArguments,
 ) -> Report {
     let report = report_of(prepared, seed, command_of(scenario, seed, arguments));
-    Report { preset: page(arguments.preset), changes: arguments.sets.clone(), ..report }
+    let detail = match arguments.detail {
+        Detail::Lesson => reports::figure::Detail::Lesson,
+        Detail::Full => reports::figure::Detail::Full,
+    };
+    Report { preset: page(arguments.preset), detail, changes: arguments.sets.clone(), ..report }
 }
 
 fn command_of(scenario: &Scenario, seed: u64, arguments: &RunArguments) -> String {
@@ -161,6 +165,7 @@ pub(super) fn report_of(prepared: &Prepared, seed: u64, command: String) -> Repo
         subject: None,
         files: Vec::new(),
         preset: reports::figure::Preset::Figure,
+        detail: reports::figure::Detail::Lesson,
         contrast: None,
     }
 }

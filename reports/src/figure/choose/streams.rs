@@ -1,0 +1,94 @@
+//! Streams: consecutive operations of a client with the same outcome, drawn as one box.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use sim_engine::{Ending, NodeId, Operation};
+
+use super::pick::is_open;
+use crate::report::Report;
+use crate::story::{Op, Scene, Window};
+
+/// The number of operations of one client from which on they form streams.
+const OPS_MIN: usize = 9;
+/// The maximum number of clients with streams.
+const CLIENTS_MAX: usize = 2;
+/// The measurement with which an invariant counts lost writes.
+const LOST_WRITES: &str = "acknowledged_writes_lost";
+
+/// The common outcome of the operations of a stream.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Outcome {
+    Ok,
+    /// Acknowledged, and lost later.
+    Lost,
+    Failed(&'static str),
+    Unknown,
+}
+
+/// Consecutive operations of a client.
+#[derive(Clone, Debug)]
+pub(crate) struct Stream {
+    pub(crate) client: NodeId,
+    /// Indices of operations; at least one.
+    pub(crate) ops: Vec<usize>,
+    pub(crate) outcome: Outcome,
+}
+
+/// The streams of the first clients; none if operations are few, or if single ones explain a
+/// violation.
+pub(super) fn find(report: &Report, scene: &Scene<'_>, window: Window) -> Vec<Stream> {
+    let mut by_client: BTreeMap<NodeId, Vec<usize>> = BTreeMap::new();
+    for (i, op) in scene.ops.iter().enumerate().filter(|(_, op)| window.holds(op.from)) {
+        by_client.entry(op.client).or_default().extend(op.end.map(|_| i));
+    }
+    let mut witnesses = scene.chain.witness.iter().filter_map(|id| scene.causes.get(id)?.node);
+    if by_client.values().all(|ops| ops.len() < OPS_MIN) || witnesses.any(|id| scene.is_client(id))
+    {
+        return Vec::new();
+    }
+    let lost = lost_writes(report, scene);
+    let outcome = |i: usize| match scene.ops[i].end {
+        _ if lost.contains(&i) => Outcome::Lost,
+        Some((.., Ending::Ok(_))) => Outcome::Ok,
+        Some((.., Ending::Failed(why))) => Outcome::Failed(why),
+        Some((.., Ending::Unknown(_))) | None => Outcome::Unknown,
+    };
+    // A slow operation or a pause of the client interrupts a stream.
+    let continues = |a: &usize, b: &usize| {
+        let length =
+            scene.ops[*b].end.map_or(0, |(at, ..)| at.since(scene.ops[*a].from).as_nanos());
+        outcome(*a) == outcome(*b) && (outcome(*a) != Outcome::Ok || length < window.nanos() / 6)
+    };
+    let streams = by_client.iter().take(CLIENTS_MAX).flat_map(|(client, ops)| {
+        ops.chunk_by(continues).map(|ops| Stream {
+            client: *client,
+            ops: ops.to_vec(),
+            outcome: outcome(ops[0]),
+        })
+    });
+    streams.collect()
+}
+
+/// The node whose reply completed an operation.
+pub(crate) fn server_of(scene: &Scene<'_>, op: &Op<'_>) -> Option<NodeId> {
+    scene.received(op.end?.1).map(|reply| reply.from)
+}
+
+/// The writes that one server acknowledged from a witness of the violation on, if they are exactly
+/// as many as were measured as lost.
+fn lost_writes(report: &Report, scene: &Scene<'_>) -> BTreeSet<usize> {
+    let mut lost = BTreeSet::new();
+    for request in scene.chain.witness.iter().filter_map(|id| scene.received(*id)) {
+        let ops = scene.ops.iter().enumerate().filter(|(_, op)| {
+            op.client == request.from
+                && matches!(op.end, Some((at, _, Ending::Ok(_))) if at > request.sent_at)
+                && !matches!(op.operation, Operation::Read { .. })
+        });
+        let ops = ops.skip_while(|(_, op)| !is_open(op, request.from, request.sent_at));
+        lost.extend(
+            ops.take_while(|(_, op)| server_of(scene, op) == Some(request.to)).map(|(i, _)| i),
+        );
+    }
+    let measured = report.outcome.measurements.counts.get(LOST_WRITES).copied();
+    if measured == u64::try_from(lost.len()).ok() { lost } else { BTreeSet::new() }
+}

@@ -1,0 +1,67 @@
+//! Waits: long intervals that end in a change of role.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use sim_engine::{Instant, NodeId, RoleClass};
+
+use super::Chosen;
+use crate::story::{Scene, StateSpan, Window, words};
+
+/// The minimum length of a wait in nanoseconds.
+const NANOS_MIN: u64 = 400_000_000;
+
+/// An interval with its label, on the lane of a node.
+pub(crate) struct Wait {
+    pub(crate) node: NodeId,
+    pub(crate) span: Window,
+    pub(crate) words: String,
+}
+
+/// The waits within a figure, the most important one first.
+pub(crate) fn find(scene: &Scene<'_>, chosen: &Chosen) -> Vec<Wait> {
+    let mut waits: Vec<Wait> = two_leaders(scene).into_iter().chain(after_faults(scene)).collect();
+    waits.retain(|Wait { span, .. }| {
+        span.nanos() >= NANOS_MIN && chosen.shows(span.from) && chosen.shows(span.to)
+    });
+    waits
+}
+
+fn wait(state: &StateSpan, span: Window, what: &str) -> Wait {
+    Wait { node: state.node, span, words: format!("{} {what}", words::length(span.nanos())) }
+}
+
+/// The first interval in which a node leads beside the only earlier leader.
+fn two_leaders(scene: &Scene<'_>) -> Option<Wait> {
+    let leaders = scene.states.iter().filter(|state| state.standing.leads);
+    let fault = scene.first_fault()?;
+    leaders.clone().filter(|new| new.from > fault).find_map(|new| {
+        let mut others = leaders.clone().filter(|old| old.from < new.from && new.from < old.to);
+        let old = others.next().filter(|old| old.standing.role == new.standing.role)?;
+        let span = Window { from: new.from, to: old.to };
+        (others.next().is_none() && old.to < new.to)
+            .then(|| wait(new, span, &format!("with two {}s", new.standing.role)))
+    })
+}
+
+/// From the begin or end of each fault to the first suspicion, promotion, demotion and decision.
+fn after_faults(scene: &Scene<'_>) -> Vec<Wait> {
+    let edges = scene.conditions.iter().flat_map(|fault| [Some(fault.from), fault.to]);
+    let edges = edges.chain(scene.downs.iter().flat_map(|down| [Some(down.from), down.to]));
+    let edges: BTreeSet<Instant> = edges.flatten().collect();
+    let (mut latest, mut waits) = (BTreeMap::new(), BTreeMap::new());
+    for state in scene.states.iter().filter(|state| state.from < state.to) {
+        let Some(old) = latest.insert(state.node, state.standing) else { continue };
+        let Some(from) = edges.range(..=state.from).next_back().copied() else { continue };
+        let rank = match (old.leads, state.standing.leads, state.standing.class) {
+            _ if old.role == state.standing.role => continue,
+            (false, true, _) => 0,
+            (true, false, _) => 1,
+            (.., RoleClass::Candidate | RoleClass::Decided) => 2,
+            _ => continue,
+        };
+        waits.entry((rank, from)).or_insert_with(|| {
+            wait(state, Window { from, to: state.from }, &format!("until {}", state.standing.role))
+        });
+    }
+    waits.into_values().collect()
+}

@@ -1,0 +1,56 @@
+//! The marks of long runs: the lens and waits.
+
+use super::{Pen, rect_element};
+use crate::svg::{Element, Font, Px, Segment, Token, path};
+
+impl Pen<'_> {
+    /// Draws the frame around the enlarged part, and the funnel from there to the lens.
+    pub(super) fn funnel(&mut self) {
+        let Some(lens) = &self.layout.lens else { return };
+        let (frame, axis) = (lens.frame, &lens.panel.axis);
+        let y = axis.y - 240;
+        let corners = [
+            (axis.left, y),
+            (frame.x, frame.bottom()),
+            (frame.right(), frame.bottom()),
+            (axis.right, y),
+        ];
+        let funnel = Element::new("path").attr("d", &path(&corners, false));
+        self.svg.put(&funnel.fill(Token::Surf).stroke(Token::Lane, 10));
+        self.svg
+            .put(&rect_element(frame).attr("rx", "3").attr("fill", "none").stroke(Token::Ink, 14));
+        let x = frame.mid_x().clamp(axis.left + 1_400, axis.right - 1_400);
+        self.write(&lens.words, (x, y - 60), (Font::LABEL, Token::Ink), "middle");
+    }
+
+    /// Draws the panel of the lens, with ids of its own.
+    pub(super) fn lens(&mut self) {
+        let outer = self.layout;
+        let Some(lens) = &outer.lens else { return };
+        let inner = self.id("lens");
+        let prefix = std::mem::replace(&mut self.prefix, inner);
+        self.layout = &lens.panel;
+        self.hatches();
+        self.panel();
+        (self.layout, self.prefix) = (outer, prefix);
+    }
+
+    pub(super) fn waits(&mut self) {
+        for wait in &self.layout.waits {
+            let (y, ink) = (wait.y1, (Token::Muted, 12));
+            self.line((wait.x1, y), (wait.x2, y), ink, "");
+            for (from, to) in [(wait.x1, wait.x2), (wait.x2, wait.x1)] {
+                self.line((to, y - 50), (to, y + 50), ink, "");
+                self.tip(Segment::new((from, y), (to, y)), 60, Token::Muted);
+            }
+        }
+    }
+
+    /// Draws an arrow head at the end of a line.
+    pub(super) fn tip(&mut self, line: Segment, length: Px, token: Token) {
+        let half = length * 9 / 20;
+        let points =
+            [(line.x2, line.y2), line.near_end(length, half), line.near_end(length, -half)];
+        self.svg.put(&Element::new("path").attr("d", &path(&points, true)).fill(token));
+    }
+}
