@@ -158,7 +158,7 @@ fn judge_invariant(expectation: &Expectation, invariant: &InvariantResult) -> Op
         Some(violation) => {
             Some(format!("`{name}` was violated at {}: {}", violation.at, violation.why))
         }
-        None if invariant.status() == Status::Undecided => {
+        None if invariant.status() == Status::Undecided && !names(&expect.may_violate) => {
             Some(format!("`{name}` is undecided: the time limit was reached"))
         }
         None if is_named && invariant.status() == Status::NotExercised => {

@@ -74,7 +74,7 @@ impl Sweep<'_> {
         };
         let mut result = run_seed(&prepared, seed);
         if let Ok(ended) = &mut result.end {
-            ended.exempt = prepared.exemptions;
+            ended.set_exempt(prepared.exemptions);
         }
         result
     }

@@ -116,6 +116,16 @@ impl SeedResult {
 }
 
 impl Ended {
+    /// An invariant that may be violated does not leave the verdict undecided.
+    pub(crate) fn set_exempt(&mut self, exempt: Vec<Exemption>) {
+        for (name, status) in &mut self.invariants {
+            if *status == Status::Undecided && exempt.iter().any(|it| it.invariant == *name) {
+                *status = Status::Suspended;
+            }
+        }
+        self.exempt = exempt;
+    }
+
     /// True if the random settings of the seed may violate an invariant.
     pub(crate) fn is_exempt(&self, invariant: &str) -> bool {
         self.exempt.iter().any(|exempt| exempt.invariant == invariant)
