@@ -6,6 +6,7 @@
 pub mod figure;
 pub mod formats;
 pub mod history;
+pub mod player;
 mod preset;
 mod report;
 #[cfg(test)]

@@ -5,8 +5,8 @@ use crate::setup::{ChaosSetup, chaos_spec};
 use protocols::raft::{Admin, RaftConfig, mutants};
 use sim_engine::faults::{Crash, CrashOf, Partition, Recover};
 use sim_engine::{
-    Action, Duration, Fault, Instant, InvariantResult, Mutant, NodeId, Selector,
-    Simulation, Status, Step,
+    Action, Duration, Fault, Instant, InvariantResult, Mutant, NodeId, Selector, Simulation,
+    Status, Step,
 };
 
 fn pre_vote() -> RaftConfig {

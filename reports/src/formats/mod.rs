@@ -37,6 +37,7 @@ pub const ALL: &[Format] = &[
     Format { name: "svg", file: "figure.svg", render: svg },
     Format { name: "svg-light", file: "figure.light.svg", render: svg_light },
     Format { name: "svg-dark", file: "figure.dark.svg", render: svg_dark },
+    Format { name: "html", file: "report.html", render: crate::player::html },
     Format { name: "outcome", file: "outcome.json", render: outcome },
     Format { name: "trace", file: "trace.jsonl", render: trace_jsonl },
     Format { name: "facts", file: "facts.jsonl", render: facts },

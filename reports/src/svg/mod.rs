@@ -8,7 +8,7 @@ mod theme;
 
 pub(crate) use geometry::{Rect, Segment, clamp_px, count_px};
 pub(crate) use text::{Font, cut, mono_width, wrap};
-pub(crate) use theme::{Token, dark_style, darkened, tokens, without_rules};
+pub(crate) use theme::{Token, dark_style, darkened, page_style, tokens, without_rules};
 
 use std::fmt::Write;
 
@@ -136,7 +136,7 @@ pub(crate) fn path(points: &[(Px, Px)], closed: bool) -> String {
     data
 }
 
-fn escape_into(out: &mut String, text: &str) {
+pub(crate) fn escape_into(out: &mut String, text: &str) {
     for c in text.chars() {
         match c {
             '&' => out.push_str("&amp;"),

@@ -97,6 +97,20 @@ pub(crate) fn dark_style() -> String {
     style
 }
 
+/// The CSS rules of a web page with figures: a variable for each color, which follows the
+/// `color-scheme` of the page.
+pub(crate) fn page_style() -> String {
+    let mut style = String::new();
+    for (_, name, light, dark) in TABLE {
+        let _ = writeln!(
+            style,
+            ":root{{--{name}:light-dark({light},{dark})}}[data-fill={name}]{{fill:var(--{name})}}\
+             [data-stroke={name}]{{stroke:var(--{name})}}"
+        );
+    }
+    style
+}
+
 /// Replaces all colors of a figure by those of the dark theme.
 pub(crate) fn darkened(svg: &str) -> String {
     let mut dark = without_rules(svg);

@@ -9,12 +9,14 @@ use super::names::{MutantName, ScenarioName};
 use super::ranges::{SeedRange, Shard, budget};
 use crate::cli::commands::check_history::CheckHistoryArguments;
 use crate::cli::commands::explain::ExplainArguments;
+use crate::cli::commands::gallery::GalleryArguments;
 use crate::cli::commands::test::TestArguments;
 use crate::cli::commands::upgrade::UpgradeArguments;
 
 const AFTER_HELP: &str = "\
 Export kinds:
-  captions, causes-dot, facts, jepsen, outcome, svg, svg-dark, svg-light, text, topology-dot, trace
+  captions, causes-dot, facts, html, jepsen, outcome, svg, svg-dark, svg-light, text,
+  topology-dot, trace
 
 Examples:
   partitura split-brain                             Run a scenario and draw its figure
@@ -51,6 +53,8 @@ pub(super) enum Command {
     Show(ShowArguments),
     /// Explain an invariant, a mutant, a fault or a term
     Explain(ExplainArguments),
+    /// Write a web page with the figure and the player of every scenario
+    Gallery(GalleryArguments),
     /// Run all scenarios with many seeds, with one result
     Test(Box<TestArguments>),
     /// Run a scenario with many seeds

@@ -120,6 +120,7 @@ fn answer(arguments: Arguments) -> Result<Answer, Problem> {
         Some(Command::List(list)) => commands::list::answer(&list),
         Some(Command::Show(show)) => commands::show::answer(&show),
         Some(Command::Explain(explain)) => commands::explain::answer(&explain),
+        Some(Command::Gallery(gallery)) => commands::gallery::answer(&gallery),
         Some(Command::Schema) => Ok(Answer { out: crate::run::schema(), ..Answer::default() }),
         Some(Command::Upgrade(upgrade)) => commands::upgrade::answer(&upgrade),
         Some(Command::Test(test)) => commands::test::answer(&test),

@@ -9,7 +9,7 @@ use serde::Serialize;
 use crate::document::{Problem, suggest};
 
 /// The formats that every run writes.
-const KEPT: [&str; 3] = ["svg", "outcome", "trace"];
+const KEPT: [&str; 4] = ["svg", "html", "outcome", "trace"];
 
 /// The format of an `--export`.
 pub(super) fn find(name: &str) -> Result<&'static Format, Problem> {
@@ -85,7 +85,8 @@ mod tests {
     fn help_lists_all_export_kinds() {
         use clap::CommandFactory;
         let help = crate::cli::args::Arguments::command().get_after_help().unwrap().to_string();
-        let line = help.lines().nth(1).unwrap().trim();
+        let line = help.lines().skip(1).take_while(|line| !line.is_empty());
+        let line = line.map(str::trim).collect::<Vec<_>>().join(" ");
         let mut names: Vec<&str> = formats::ALL.iter().map(|format| format.name).collect();
         names.sort_unstable();
         assert_eq!(line, names.join(", "));

@@ -48,7 +48,7 @@ fn a_scenario_file_runs_and_its_output_is_written() {
     assert_eq!(folder.names("."), ["mine.json", "partitura-out"]);
     assert_eq!(folder.names("partitura-out"), ["mine-5"]);
     let files = folder.names("partitura-out/mine-5/raft");
-    assert_eq!(files, ["figure.svg", "outcome.json", "trace.jsonl"]);
+    assert_eq!(files, ["figure.svg", "outcome.json", "report.html", "trace.jsonl"]);
     assert!(!output.stdout.contains(&0x1b), "no colors where there is no terminal");
     let again = folder.run("run --scenario mine.json --seed 5");
     assert_eq!(again.stdout, output.stdout, "the same words give the same bytes");
@@ -110,7 +110,10 @@ fn several_systems_run_side_by_side() {
     assert_eq!(outcomes.as_array().unwrap().len(), 2);
     assert_ne!(outcomes[0]["digest"], outcomes[1]["digest"]);
     assert_eq!(folder.names("here"), ["raft", "raft+pre-vote"]);
-    assert_eq!(folder.names("here/raft"), ["figure.svg", "outcome.json", "trace.jsonl"]);
+    assert_eq!(
+        folder.names("here/raft"),
+        ["figure.svg", "outcome.json", "report.html", "trace.jsonl"]
+    );
     assert_eq!(outcomes[1]["files"][1], "here/raft+pre-vote/outcome.json");
     let kept = std::fs::read(folder.0.join("here/raft/outcome.json")).unwrap();
     let kept: serde_json::Value = serde_json::from_slice(&kept).unwrap();

@@ -22,7 +22,7 @@ const LAYERS: [(&str, &str); 5] = [
     (
         "reports/src",
         "svg preset report sample story sweep history figure/choose figure/layout figure/marks \
-         figure/tables figure/draw figure formats",
+         figure/tables figure/draw figure player formats",
     ),
     (
         "scenarios/src",

@@ -37,7 +37,7 @@ fn walk(folder: &Path, ending: &str, found: &mut Vec<File>) {
     for path in paths {
         let name = path.file_name().unwrap().to_string_lossy().into_owned();
         if path.is_dir() {
-            if name != "target" && !name.starts_with('.') {
+            if name != "target" && name != "node_modules" && !name.starts_with('.') {
                 walk(&path, ending, found);
             }
         } else if name.ends_with(ending) {

@@ -1,0 +1,275 @@
+//! The events of a run for the player: each is an input of a node with all its effects.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use serde::Serialize;
+use sim_engine::{
+    CauseEdge, CauseGraph, EventId, EventKind, Instant, NodeId, NodeView, Trace, TraceEvent,
+};
+
+use super::parts::{self, Part};
+use crate::story::words;
+
+/// Distinct values in the order of their first use.
+#[derive(Debug, Default, Serialize)]
+#[serde(transparent)]
+struct Table<T> {
+    values: Vec<T>,
+    #[serde(skip)]
+    indexes: BTreeMap<T, usize>,
+}
+
+impl<T: Clone + Ord> Table<T> {
+    fn index(&mut self, value: T) -> usize {
+        *self.indexes.entry(value).or_insert_with_key(|value| {
+            self.values.push(value.clone());
+            self.values.len() - 1
+        })
+    }
+}
+
+/// The events of a run, as columns. Strings and parts are stored once.
+#[derive(Debug, Default, Serialize)]
+pub(super) struct Events {
+    strings: Table<String>,
+    parts: Table<Vec<usize>>,
+    /// For each event: the nanoseconds since the previous one.
+    waits: Vec<u64>,
+    /// For each event: its parts.
+    contents: Vec<Vec<usize>>,
+    /// For each event: how many events earlier its causes are.
+    causes: Vec<BTreeSet<usize>>,
+    /// For each message: its id, its part, the event that sends it, and how many events later it is
+    /// delivered or lost.
+    messages: Vec<(u64, usize, usize, Option<usize>)>,
+    /// The ids of lost messages.
+    lost: Vec<u64>,
+    #[serde(skip)]
+    of_record: BTreeMap<EventId, usize>,
+}
+
+impl Events {
+    /// Groups the records of a trace. Of more than `most` inputs only those around `anchors` are
+    /// kept; each gap becomes one event that has the state at its end.
+    pub(super) fn of(
+        trace: &Trace,
+        graph: &CauseGraph,
+        anchors: &BTreeSet<EventId>,
+        most: usize,
+    ) -> Self {
+        let mut builder = Builder::new(trace, graph);
+        let inputs: Vec<&[TraceEvent]> = trace.events.chunk_by(|_, next| !is_input(next)).collect();
+        let mut rest = trace.events.as_slice();
+        let inputs: Vec<_> = inputs.iter().zip(kept(&inputs, anchors, most)).collect();
+        for stretch in inputs.chunk_by(|a, b| a.1 == b.1) {
+            let records;
+            (records, rest) = rest.split_at(stretch.iter().map(|(input, _)| input.len()).sum());
+            if stretch[0].1 {
+                for record in records {
+                    builder.add(record);
+                }
+            } else {
+                builder.omit(records, stretch.len());
+            }
+        }
+        builder.events
+    }
+
+    /// The event that contains a record of the trace.
+    pub(super) fn containing(&self, record: EventId) -> Option<usize> {
+        self.of_record.get(&record).copied()
+    }
+}
+
+/// True if the record begins a step of a node or of the scenario.
+fn is_input(record: &TraceEvent) -> bool {
+    matches!(
+        record.what,
+        EventKind::Delivered { .. }
+            | EventKind::TimerFired { .. }
+            | EventKind::Synced { .. }
+            | EventKind::DiskFailed { .. }
+            | EventKind::LinkUp { .. }
+            | EventKind::LinkDown { .. }
+            | EventKind::Invoked { .. }
+            | EventKind::Step { .. }
+    )
+}
+
+/// Selects the inputs that are nearest to the first one or to an anchor, about `most` of them.
+fn kept(inputs: &[&[TraceEvent]], anchors: &BTreeSet<EventId>, most: usize) -> Vec<bool> {
+    let mut distances = vec![0; inputs.len()];
+    for (i, input) in inputs.iter().enumerate().skip(1) {
+        if !input.iter().any(|record| anchors.contains(&record.id)) {
+            distances[i] = distances[i - 1] + 1;
+        }
+    }
+    for i in (1..inputs.len()).rev() {
+        distances[i - 1] = distances[i - 1].min(distances[i] + 1);
+    }
+    let mut sorted = distances.clone();
+    sorted.sort_unstable();
+    let limit = sorted.get(most).map_or(usize::MAX, |limit: &usize| (*limit).max(1));
+    distances.into_iter().map(|distance| distance < limit).collect()
+}
+
+struct Builder<'t> {
+    trace: &'t Trace,
+    graph: &'t CauseGraph,
+    events: Events,
+    now: Instant,
+    /// The latest event of each node at this time.
+    open: BTreeMap<Option<NodeId>, usize>,
+    views: BTreeMap<Option<NodeId>, &'t NodeView>,
+    /// The labels of messages.
+    labels: BTreeMap<EventId, &'t str>,
+}
+
+impl<'t> Builder<'t> {
+    fn new(trace: &'t Trace, graph: &'t CauseGraph) -> Self {
+        let (events, now) = (Events::default(), Instant::ZERO);
+        let (open, views, labels) = Default::default();
+        let mut builder = Self { trace, graph, events, now, open, views, labels };
+        let first = builder.begin(now);
+        builder.put(first, None, ("begin", Vec::new()));
+        builder
+    }
+
+    fn begin(&mut self, at: Instant) -> usize {
+        if at > self.now {
+            self.open.clear();
+        }
+        self.events.waits.push(at.nanos().saturating_sub(self.now.nanos()));
+        self.events.contents.push(Vec::new());
+        self.events.causes.push(BTreeSet::new());
+        self.now = self.now.max(at);
+        self.events.waits.len() - 1
+    }
+
+    /// The event that a record is an effect of; `None` if it is an event of its own.
+    fn owner(&self, record: &TraceEvent) -> Option<usize> {
+        let last = self.events.waits.len() - 1;
+        let cause = record.cause.and_then(|cause| self.events.containing(cause));
+        let of_node = self.open.get(&record.node).copied();
+        match record.what {
+            _ if record.at > self.now || is_input(record) => None,
+            EventKind::Violated { .. } => None,
+            _ if cause == Some(last) => cause,
+            EventKind::Started { .. } => (last == 0).then_some(last),
+            EventKind::Crashed { .. } | EventKind::FaultBegan(_) | EventKind::FaultEnded { .. } => {
+                None
+            }
+            EventKind::Dropped { .. } => cause.filter(|_| cause == of_node),
+            EventKind::Viewed(_) | EventKind::TimerSet { .. } => of_node.or(Some(last)),
+            _ => of_node,
+        }
+    }
+
+    fn add(&mut self, record: &'t TraceEvent) {
+        let owner = self.owner(record);
+        let event = owner.unwrap_or_else(|| self.begin(record.at));
+        let part = self.describe(event, record);
+        if matches!(record.what, EventKind::Viewed(_)) {
+            return;
+        }
+        self.events.of_record.insert(record.id, event);
+        // A fault that drops a message is not a cause of the event that sends it.
+        let counts = |edge| match edge {
+            CauseEdge::Suppressed => owner.is_none(),
+            _ => edge != CauseEdge::Order,
+        };
+        let causes = self.graph.causes_of(record.id).into_iter();
+        let mut causes: Vec<EventId> =
+            causes.filter(|(_, edge)| counts(*edge)).map(|(id, _)| id).collect();
+        if let EventKind::Violated { witness, .. } = &record.what {
+            causes.extend(witness);
+        } else {
+            self.open.insert(record.node, event);
+        }
+        for cause in causes {
+            let earlier = self.events.containing(cause).filter(|cause| *cause < event);
+            self.events.causes[event].extend(earlier.map(|cause| event - cause));
+        }
+        self.track_message(event, record, part);
+    }
+
+    fn track_message(&mut self, event: usize, record: &TraceEvent, part: Option<usize>) {
+        let Events { messages, lost, .. } = &mut self.events;
+        let find = |id: EventId| messages.binary_search_by_key(&id.0, |message| message.0).ok();
+        let sent = match record.what {
+            EventKind::Sent { .. } => part,
+            EventKind::Duplicated { message } => find(message).map(|index| messages[index].1),
+            EventKind::Delivered { message, .. } | EventKind::Dropped { message, .. } => {
+                let Some(index) = find(message) else { return };
+                messages[index].3 = Some(event.saturating_sub(messages[index].2));
+                lost.extend(matches!(record.what, EventKind::Dropped { .. }).then_some(message.0));
+                None
+            }
+            _ => None,
+        };
+        if let Some(part) = sent {
+            messages.push((record.id.0, part, event, None));
+        }
+    }
+
+    /// Adds one event for `count` inputs, with the last change of each part of the state.
+    fn omit(&mut self, records: &'t [TraceEvent], count: usize) {
+        let event = self.begin(records.last().map_or(self.now, |record| record.at));
+        self.put(event, None, ("omitted", vec![count.to_string()]));
+        let mut latest = BTreeMap::new();
+        for (index, record) in records.iter().enumerate() {
+            self.label(record);
+            self.track_message(event, record, None);
+            let subject = match record.what {
+                EventKind::Started { .. } | EventKind::Crashed { .. } => ("process", None),
+                EventKind::StateChanged(_) => ("role", None),
+                EventKind::Viewed(_) => ("view", None),
+                EventKind::FaultBegan(_) => ("fault", Some(record.id)),
+                EventKind::FaultEnded { began, .. } => ("fault", Some(began)),
+                _ => continue,
+            };
+            latest.insert((record.node, subject), index);
+        }
+        for index in latest.into_values().collect::<BTreeSet<_>>() {
+            self.describe(event, &records[index]);
+        }
+    }
+
+    /// Adds the parts of a record to an event. Returns the part that describes it.
+    fn describe(&mut self, event: usize, record: &'t TraceEvent) -> Option<usize> {
+        if let EventKind::Viewed(view) = &record.what {
+            let old = self.views.insert(record.node, view);
+            for change in parts::changes(old.unwrap_or(&NodeView::default()), view) {
+                self.put(event, record.node, change);
+            }
+        }
+        let label = self.label(record).unwrap_or("?");
+        let part = parts::describe(record, &self.trace.node_list, label)?;
+        Some(self.put(event, record.node, part))
+    }
+
+    /// The label of the message that a record refers to.
+    fn label(&mut self, record: &'t TraceEvent) -> Option<&'t str> {
+        let label = match &record.what {
+            EventKind::Sent { kind, label, .. } if label.is_empty() => kind,
+            EventKind::Sent { label, .. } => label.as_str(),
+            EventKind::Duplicated { message } => self.labels.get(message)?,
+            EventKind::Mutated { message, label } => return self.labels.insert(*message, label),
+            EventKind::Held { message, .. }
+            | EventKind::Delivered { message, .. }
+            | EventKind::Dropped { message, .. } => return self.labels.get(message).copied(),
+            _ => return None,
+        };
+        self.labels.insert(record.id, label);
+        Some(label)
+    }
+
+    fn put(&mut self, event: usize, node: Option<NodeId>, (kind, arguments): Part) -> usize {
+        let node = node.map(|node| words::name(&self.trace.node_list, node)).unwrap_or_default();
+        let strings = [kind.to_owned(), node].into_iter().chain(arguments);
+        let strings = strings.map(|string| self.events.strings.index(string)).collect();
+        let part = self.events.parts.index(strings);
+        self.events.contents[event].push(part);
+        part
+    }
+}

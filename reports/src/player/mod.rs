@@ -1,0 +1,109 @@
+//! Web pages: the player of a run and the gallery. Their scripts and styles are in `web/`.
+
+mod events;
+mod gallery;
+mod page;
+mod parts;
+
+pub use gallery::{Exhibit, gallery};
+
+use std::collections::BTreeSet;
+
+use serde::Serialize;
+use serde_json::{Value, json};
+use sim_engine::{CauseGraph, Chain, EventId};
+
+use crate::figure;
+use crate::preset::{Options, Preset, Theme};
+use crate::report::{Report, violations};
+use crate::story::Story;
+use events::Events;
+
+/// Longer runs keep the events around their story and their violations.
+const EVENTS_MAX: usize = 20_000;
+
+/// The files share one scope.
+const SCRIPT: &str = concat!(
+    include_str!("../../web/words.js"),
+    include_str!("../../web/run.js"),
+    include_str!("../../web/dom.js"),
+    include_str!("../../web/panel.js"),
+    include_str!("../../web/states.js"),
+    include_str!("../../web/view.js"),
+    include_str!("../../web/player.js"),
+    include_str!("../../web/controls.js"),
+    include_str!("../../web/main.js"),
+);
+
+/// `RunData` of `web/types.d.ts`.
+#[derive(Serialize)]
+struct RunData {
+    #[serde(flatten)]
+    about: Value,
+    events: Events,
+}
+
+/// The player of a run, and of the run it is compared to: one page that needs no other file.
+pub fn html(report: &Report) -> String {
+    let mut reports = vec![report];
+    if let Some(contrast) = &report.contrast {
+        reports.insert(usize::from(!contrast.comes_first), &contrast.report);
+    }
+    let is_narrow = reports.len() > 1 || report.preset == Preset::Readme;
+    let preset = if is_narrow { Preset::Readme } else { Preset::Figure };
+    let runs = reports.iter().zip(["first", "second"]).map(|(run, id)| run_json(run, preset, id));
+    // Only `</` and `<!` can end the text of a script.
+    let runs = runs.collect::<Vec<_>>().join(",").replace("</", "<\\/").replace("<!", "\\u003c!");
+    let body = format!(
+        "<noscript>The player needs JavaScript.</noscript>\n\
+         <script id=\"runs\" type=\"application/json\">[{runs}]</script>\n\
+         <script>\n\"use strict\";\n{SCRIPT}</script>\n"
+    );
+    page::page(&report.headline(), include_str!("../../web/player.css"), &body)
+}
+
+/// What the player shows of one run, as JSON. The ids in its figure begin with `id_prefix`.
+pub fn run_json(report: &Report, preset: Preset, id_prefix: &str) -> String {
+    let (trace, story) = (&report.trace, Story::of(report));
+    let graph = CauseGraph::of(trace);
+    let chains = chains(report, &graph);
+    let anchors = story.steps.iter().map(|step| step.event);
+    let anchors = anchors.chain(chains.iter().flatten().copied()).collect();
+    let events = Events::of(trace, &graph, &anchors, EVENTS_MAX);
+
+    let story = story.steps.iter().filter_map(|step| {
+        Some(json!({ "event": events.containing(step.event)?, "text": step.sentence }))
+    });
+    let chains = chains.iter().map(|chain| {
+        chain.iter().filter_map(|record| events.containing(*record)).collect::<BTreeSet<_>>()
+    });
+    let options = Options { id_prefix: id_prefix.to_owned(), ..Options::on(preset) };
+    let statuses = report.outcome.invariants.iter().map(|result| result.status().word());
+    let about = json!({
+        "title": report.headline(),
+        "changes": report.changes_text(),
+        "lesson": if report.is_met() { &report.lesson } else { "" },
+        "command": report.command,
+        "digest": report.outcome.digest.to_string(),
+        "statuses": statuses.collect::<Vec<_>>(),
+        "nodes": trace.node_list.iter().map(|(_, node)| &node.name).collect::<Vec<_>>(),
+        "epoch": trace.lexicon.epoch,
+        "epochSign": trace.lexicon.epoch_sign,
+        "forgotten": trace.forgotten,
+        "story": story.collect::<Vec<_>>(),
+        "chains": chains.collect::<Vec<_>>(),
+        "figure": figure::render(report, &options.in_theme(Theme::Light)).svg,
+    });
+    serde_json::to_string(&RunData { about, events }).unwrap_or_default()
+}
+
+/// The first violation of each invariant with all its causes; the explained one comes first.
+fn chains(report: &Report, graph: &CauseGraph) -> Vec<Vec<EventId>> {
+    let mut seen = BTreeSet::new();
+    let all = report.explained_violation().into_iter().chain(violations(&report.trace));
+    let chains = all.filter(|(_, invariant)| seen.insert(*invariant)).map(|(violation, _)| {
+        let chain = Chain::of(&report.trace, graph, violation.id);
+        chain.events.into_iter().chain(chain.witness).chain([violation.id]).collect()
+    });
+    chains.collect()
+}

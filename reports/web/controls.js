@@ -1,0 +1,162 @@
+// Buttons, keys and the pointer.
+
+/** The pause after a step while playing, in milliseconds. */
+const PAUSE = { story: 3500, event: 300, causes: 2000, violation: 2000 };
+
+class Controls {
+  /** @type {Map<string, { key: string, action: () => unknown, element: HTMLElement }>} */
+  commands = new Map();
+  /** The switches that are on. @type {Set<string>} */
+  switches = new Set();
+  timer = 0;
+  /** The run whose steps are listed. @type {Run | undefined} */
+  listed;
+  steps = html("span", { id: "steps" });
+  scrubber = html("input", { type: "range", min: 0, "aria-label": WORDS.scrubber });
+
+  /** @param {Player} player */
+  constructor(player) {
+    const move = (/** @type {number} */ by) => () => player.goToEvent(player.position.event + by);
+    this.player = player;
+    this.element = html(
+      "nav",
+      { "aria-label": WORDS.controls },
+      this.add("back", "ArrowLeft", () => player.back(), "←"),
+      this.steps,
+      this.add("forward", "ArrowRight", () => player.forward(), "→"),
+      this.add("play", " ", () => this.play(this.toggle("play"))),
+      this.add("previousEvent", ",", move(-1), "‹"),
+      this.scrubber,
+      this.add("nextEvent", ".", move(1), "›"),
+      this.add("causes", "c", () => player.goToEvent(player.position.event, "causes")),
+      this.add("violation", "v", () => player.goToViolation()),
+      this.add("otherRun", "r", () => this.switchRun()),
+      this.add("predict", "p", () => this.toggle("predict")),
+      this.add("whole", "f", () => this.showWhole(this.toggle("whole"))),
+      this.add("link", "l", () => this.copyLink()),
+      this.add("theme", "t", () => this.switchTheme(), "◐"),
+      this.add("help", "?", () => this.showKeys(), "?"),
+    );
+    this.add("first", "Home", move(-Infinity));
+    this.add("last", "End", move(Infinity));
+    this.add("story", "Escape", () => player.goToStory());
+    for (const name of ["play", "predict", "whole"]) this.toggle(name, false);
+    this.scrubber.addEventListener("input", () => player.goToEvent(this.scrubber.valueAsNumber));
+    player.addEventListener("move", () => this.update());
+    player.stages.addEventListener("pointerdown", (pointer) => this.onPointer(pointer));
+    player.stages.addEventListener("pointermove", (pointer) => this.onPointer(pointer));
+    addEventListener("keydown", (press) => this.onKey(press));
+  }
+
+  /** Adds a command and returns its button.
+   * @param {string} name @param {string} key @param {() => unknown} action */
+  add(name, key, action, sign = WORDS.commands[name]) {
+    const title = `${WORDS.commands[name]} (${WORDS.keys[key] ?? key})`;
+    const element = button(sign, action, { id: name, title, "aria-label": WORDS.commands[name] });
+    this.commands.set(name, { key, action, element });
+    return element;
+  }
+
+  /** @param {string} name */
+  toggle(name, isOn = !this.switches.has(name)) {
+    this.switches[isOn ? "add" : "delete"](name);
+    this.commands.get(name)?.element.setAttribute("aria-pressed", `${isOn}`);
+    return document.body.classList.toggle(name, isOn);
+  }
+
+  update() {
+    const { run, views, position: { event, mode, index } } = this.player;
+    // Any move ends playing; `play` resumes it after its own moves.
+    this.play(false);
+    if (this.listed !== run) {
+      this.listed = run;
+      this.steps.replaceChildren(...run.data.story.map(({ text }, i) => {
+        const attributes = { "aria-label": fill(WORDS.step, i + 1, text) };
+        return button(`${i + 1}`, () => this.player.goToStep(i + 1), attributes);
+      }));
+      this.showWhole(this.switches.has("whole"));
+    }
+    [...this.steps.children].forEach((step, i) =>
+      step.setAttribute("aria-current", mode === "story" && i + 1 === index ? "step" : "false"));
+    withAttributes(this.scrubber, { max: run.last, "aria-valuetext": timeText(run.times[event]) });
+    this.scrubber.valueAsNumber = event;
+    const hasViolation = views.some((view) => view.run.data.chains.length);
+    this.commands.get("violation")?.element.toggleAttribute("hidden", !hasViolation);
+    this.commands.get("otherRun")?.element.toggleAttribute("hidden", views.length < 2);
+  }
+
+  /** @param {KeyboardEvent} press */
+  onKey(press) {
+    const target = /** @type {Element} */ (press.target);
+    const key = press.key.length === 1 ? press.key.toLowerCase() : press.key;
+    const isNative = target.closest("dialog") || (key === " " && target.matches("button"))
+      || (target === this.scrubber && key.startsWith("Arrow"));
+    if (isNative || press.ctrlKey || press.metaKey || press.altKey) return;
+    const command = [...this.commands.values()].find((command) => command.key === key);
+    if (command) command.action();
+    else if (/^\d$/.test(key)) this.player.goToStep(Number(key));
+    else return;
+    press.preventDefault();
+  }
+
+  /** A click on a message selects its arrival; elsewhere it drags the playhead.
+   * @param {PointerEvent} pointer */
+  onPointer(pointer) {
+    const { player } = this;
+    const target = /** @type {Element} */ (pointer.target);
+    const index = player.views.findIndex((view) => view.figure.contains(target));
+    if (index < 0 || pointer.buttons !== 1) return;
+    const view = player.views[index];
+    if (pointer.type === "pointerdown") {
+      const message = view.messageOf(target);
+      if (message) return player.goToEvent(message.end, "causes", index);
+      view.figure.setPointerCapture(pointer.pointerId);
+    }
+    if (!view.figure.hasPointerCapture(pointer.pointerId)) return;
+    const time = view.panels.flatMap((panel) => panel.timeUnder(pointer) ?? []).at(0);
+    if (time !== undefined) player.goToEvent(view.run.eventAt(time), "event", index);
+  }
+
+  /** @param {boolean} isOn */
+  play(isOn) {
+    clearTimeout(this.timer);
+    if (this.toggle("play", isOn && this.player.forward())) {
+      this.timer = setTimeout(() => this.play(true), PAUSE[this.player.position.mode]);
+    }
+  }
+
+  switchRun() {
+    const { run, views, position } = this.player;
+    const other = (position.run + 1) % views.length;
+    this.player.goToEvent(views[other].run.eventAt(run.times[position.event]), "event", other);
+  }
+
+  /** @param {boolean} isWhole */
+  showWhole(isWhole) {
+    for (const view of this.player.views) view.showWhole(isWhole);
+  }
+
+  switchTheme() {
+    const { style } = document.documentElement;
+    const other = matchMedia("(prefers-color-scheme: dark)").matches ? "light" : "dark";
+    style.colorScheme = style.colorScheme ? "" : other;
+  }
+
+  async copyLink() {
+    const { notice } = this.player;
+    try {
+      await navigator.clipboard.writeText(saveLink());
+      notice.textContent = WORDS.copied;
+    } catch {
+      notice.textContent = WORDS.notCopied;
+    }
+    setTimeout(() => notice.replaceChildren(), 3000);
+  }
+
+  showKeys() {
+    const keys = [...this.commands].map(([name, { key }]) => [key, WORDS.commands[name]]);
+    const lines = [...keys, ["1–9", WORDS.stepKeys]].flatMap(([key, words]) =>
+      [html("dt", {}, html("kbd", {}, WORDS.keys[key] ?? key)), html("dd", {}, words)]);
+    showDialog(WORDS.commands.help, html("dl", {}, ...lines));
+  }
+}

@@ -1,0 +1,178 @@
+// The position in the runs, the ways to move it, and the words for the current event.
+
+/** The duration of a step forward, in milliseconds. */
+const GLIDE = 600;
+/** The maximum length of a list of events or messages. */
+const ITEMS_MAX = 12;
+
+/** Dispatches `move` after each change of its position. */
+class Player extends EventTarget {
+  /** @type {View[]} */
+  views = [];
+  /** @type {Position} */
+  position = { run: 0, event: 0, mode: "story", index: 0 };
+  /** The effects through which the current cause was reached. @type {number[]} */
+  trail = [];
+  animation = 0;
+  sentence = html("p", { id: "sentence", "aria-live": "polite" });
+  status = html("p", { id: "status" });
+  notice = html("p", { id: "notice", role: "status" });
+  stages = html("div", { id: "views" });
+  details = html("div", { id: "details", tabindex: -1 });
+
+  get run() {
+    return this.views[this.position.run].run;
+  }
+
+  /** @param {Run[]} runs */
+  load(runs) {
+    this.stages.replaceChildren();
+    this.stages.classList.toggle("pair", runs.length > 1);
+    this.views = runs.map((run) => new View(run, this.stages));
+  }
+
+  /** @param {Partial<Position>} change @param {number[]} trail */
+  go(change, trail = []) {
+    cancelAnimationFrame(this.animation);
+    this.position = { ...this.position, ...change };
+    this.trail = trail;
+    this.views.forEach((view, index) => {
+      view.element.classList.toggle("active", index === this.position.run);
+      view.show(this.frame(view.run));
+    });
+    this.describe();
+    this.dispatchEvent(new Event("move"));
+  }
+
+  /** @param {number} event @param {Mode} mode */
+  goToEvent(event, mode = "event", run = this.position.run) {
+    const { last } = this.views[run].run;
+    this.go({ run, event: Math.max(0, Math.min(last, event)), mode, index: 0 });
+  }
+
+  /** Step 0 is the begin of the run. @param {number} index */
+  goToStep(index) {
+    const { story } = this.run.data;
+    if (index < 0 || index > story.length) return;
+    this.go({ event: story[index - 1]?.event ?? 0, mode: "story", index });
+  }
+
+  /** Returns to the last step of the story that is not later than the current event. */
+  goToStory() {
+    this.goToStep(this.run.data.story.findLastIndex((s) => s.event <= this.position.event) + 1);
+  }
+
+  /** Goes to the first violation, or from one violation to the next. */
+  goToViolation() {
+    const all = this.views.flatMap((view, run) =>
+      view.run.data.chains.map((chain, index) => ({ run, index, event: chain[chain.length - 1] })));
+    const { run, event, mode } = this.position;
+    const here = all.findIndex((v) => mode === "violation" && v.run === run && v.event === event);
+    if (all.length) this.go({ ...all[(here + 1) % all.length], mode: "violation" });
+  }
+
+  back() {
+    const { run, position: { event, mode, index } } = this;
+    if (mode === "story") this.goToStep(index - 1);
+    else if (mode === "event") this.goToEvent(event - 1);
+    else if (mode === "violation") {
+      this.go({ event: run.data.chains[index].findLast((cause) => cause < event) ?? event });
+    } else {
+      const cause = run.causes[event][0] ?? run.earlierAtNode(event);
+      if (cause !== undefined) this.go({ event: cause }, [event, ...this.trail]);
+    }
+  }
+
+  /** Returns false at the end. */
+  forward() {
+    const { run, position: { event, mode, index } } = this;
+    if (mode === "story" && index < run.data.story.length) this.goToStep(index + 1);
+    else if (mode === "story" && index > 0) return false;
+    else if (mode === "violation") {
+      this.go({ event: run.data.chains[index].find((effect) => effect > event) ?? event });
+    } else if (mode === "causes") {
+      this.go({ event: this.trail[0] ?? run.effects[event][0] ?? event }, this.trail.slice(1));
+    } else this.goToEvent(event + 1);
+    if (mode !== "event") this.glideFrom(run.times[event]);
+    return this.position.event !== event || this.position.index !== index;
+  }
+
+  /** Moves the playheads at a constant speed, so that the order of events is seen.
+   * @param {number} from */
+  glideFrom(from) {
+    const [panel] = this.views[this.position.run].panels;
+    const xs = [panel.x(from), panel.x(this.run.times[this.position.event])];
+    if (xs[0] >= xs[1] || matchMedia("(prefers-reduced-motion: reduce)").matches) return;
+    const start = performance.now();
+    const draw = (/** @type {number} */ now) => {
+      const time = interpolate(panel.xs, panel.times, interpolate([0, GLIDE], xs, now - start));
+      const isMoving = now - start < GLIDE;
+      for (const view of this.views) {
+        const passing = isMoving ? { time, event: view.run.eventAt(time) } : {};
+        view.showPlayhead({ ...this.frame(view.run), ...passing });
+      }
+      if (isMoving) this.animation = requestAnimationFrame(draw);
+    };
+    this.animation = requestAnimationFrame(draw);
+  }
+
+  /** What a run shows at the position. The other run shows the same time.
+   * @param {Run} run @returns {Frame} */
+  frame(run) {
+    const { event, mode, index } = this.position;
+    const { times, causes, data: { story, chains } } = this.run;
+    const previous = mode === "story" ? story[index - 2]?.event ?? event : event;
+    const [time, since] = [times[event], Math.max(0, Math.min(previous, event - 1))];
+    if (run !== this.run) {
+      return { time, event: run.eventAt(time), since: run.eventAt(times[since]), links: [] };
+    }
+    /** @type {number[]} */
+    const marked = { story: [], event: [], causes: [event], violation: chains[index] }[mode];
+    const links = [...marked, ...this.trail].flatMap((effect) => causes[effect]
+      .filter((cause) => mode === "causes" || marked.includes(cause))
+      .map((cause) => [cause, effect]));
+    return { time, event, since, links };
+  }
+
+  describe() {
+    const { run, position: { event, mode, index } } = this;
+    const time = run.times[event];
+    const told = mode === "story" && (run.data.story[index - 1]?.text ?? run.data.lesson);
+    this.sentence.textContent = told || run.summary(event);
+    const isLong = this.sentence.textContent.length > 200;
+    this.sentence.className = `${mode} ${run.parts[event][0]?.kind} ${isLong ? "long" : ""}`;
+    const isInside = this.views[this.position.run].panels.some((panel) => panel.contains(time));
+    const where = fill(WORDS.position, timeText(time), event, run.last);
+    const notes = [where, !isInside && WORDS.outside, run.data.forgotten && WORDS.forgotten];
+    this.status.textContent = [...notes, WORDS.modes[mode]].filter(Boolean).join(" · ");
+    this.listDetails();
+  }
+
+  listDetails() {
+    const { run, position: { event } } = this;
+    const link = (/** @type {number} */ other, template = "{0}") => {
+      const text = `${timeText(run.times[other])} · ${fill(template, run.summary(other))}`;
+      return button(text, () => this.goToEvent(other, "causes"));
+    };
+    const direct = run.causes[event];
+    const causes = [...new Set([...direct, run.earlierAtNode(event) ?? []].flat())];
+    if (this.details.contains(document.activeElement)) this.details.focus({ preventScroll: true });
+    this.details.replaceChildren(
+      itemList(WORDS.inEvent, run.sentences(event), ({ text }) => text),
+      itemList(WORDS.causes, causes, (cause) =>
+        link(cause, direct.includes(cause) ? undefined : WORDS.earlierAtNode)),
+      itemList(WORDS.effects, run.effects[event], (effect) => link(effect)),
+      itemList(WORDS.inFlight, run.inFlight(event), ({ label, from, to, end }) =>
+        button(fill(WORDS.message, label, from, to), () => this.goToEvent(end, "causes"))),
+    );
+  }
+}
+
+/** @template T
+ * @param {string} title @param {T[]} items @param {(item: T) => Node | string} render */
+function itemList(title, items, render) {
+  const lines = items.slice(0, ITEMS_MAX).map(render);
+  if (items.length > ITEMS_MAX) lines.push(fill(WORDS.more, items.length - ITEMS_MAX));
+  const list = (lines.length ? lines : [WORDS.none]).map((line) => html("li", {}, line));
+  return html("section", {}, html("h2", {}, title), html("ul", {}, ...list));
+}

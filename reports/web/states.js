@@ -1,0 +1,70 @@
+// The state of a node as text and boxes, with its changes.
+
+/** The number of log indexes that are shown. */
+const COLUMNS = 4;
+
+/** The log indexes to show: the last ones, or those up to the last change.
+ * @param {State} state @param {State} before */
+function logColumns(state, before) {
+  const all = new Set();
+  let changed = 0;
+  for (const [name, { cells }] of Object.entries(state.nodes)) {
+    const old = before.nodes[name].cells;
+    for (const [index, value] of cells) {
+      all.add(Number(index));
+      if (value !== old.get(index) && `${value}` !== `${old.get(index)}`) {
+        changed = Math.max(changed, Number(index));
+      }
+    }
+  }
+  const sorted = [...all].sort((a, b) => a - b);
+  const end = changed ? sorted.indexOf(changed) + COLUMNS - 1 : sorted.length;
+  return sorted.slice(0, Math.max(end, COLUMNS)).slice(-COLUMNS).map(String);
+}
+
+/** A value, after its old one if it has changed.
+ * @param {string} name @param {string[]} value @param {string | undefined} old */
+function namedValue(name, [text, hue, tone], old) {
+  const look = { class: tone ? `box ${tone}` : "", style: hueStyle(Number(hue)) };
+  const change = old && old !== text ? [html("del", {}, old), " → "] : [];
+  const value = html(old === text ? "span" : "ins", look, text);
+  return html("span", {}, name && html("small", {}, `${name} `), ...change, value, " ");
+}
+
+/** @param {string} index @param {NodeState} node @param {NodeState} before @param {string} sign */
+function logEntry(index, node, before, sign) {
+  const [now, old] = [node.cells.get(index), before.cells.get(index)];
+  const [text, epoch, tone] = now ?? old ?? [];
+  if (!tone) return html("span");
+  const change = !now ? "removed" : `${now}` !== `${old}` ? "changed" : "";
+  let title = fill(WORDS.entry, index, sign ? `${text} ${sign}${epoch}` : text);
+  if (tone === "open") title = fill(WORDS.uncommitted, title);
+  if (change) title = fill(WORDS[change], title);
+  const style = hueStyle(Number(epoch));
+  const attributes = { class: `box ${tone} ${change}`, style, role: "img", title };
+  const parts = [html("small", {}, index), html("b", {}, text)];
+  return html("span", attributes, ...parts, html("small", {}, sign && sign + epoch));
+}
+
+/** @param {NodeState} node @param {NodeState} before @param {string[]} columns
+ * @param {RunData} data */
+function nodeState(node, before, columns, { epoch, epochSign }) {
+  const role = (/** @type {NodeState} */ { process, role }) =>
+    (process === "up" && role) || WORDS.processes[process];
+  const values = [namedValue("", [role(node)], role(before))];
+  if (epochSign && node.epoch && node.process === "up" && !node.rows.has(epoch)) {
+    values.push(namedValue(epoch, [`${node.epoch}`], `${before.epoch}`));
+  }
+  if (node.process === "down" && node.rows.size) values.push(html("small", {}, WORDS.lastState));
+  for (const [name, value] of node.rows) {
+    if (value[0]) values.push(namedValue(name, value, before.rows.get(name)?.[0]));
+  }
+  const lines = [html("div", { class: `values ${node.process}` }, ...values)];
+  if (node.cells.size + before.cells.size === 0) return lines;
+  // A log that ends before the common columns shows its own end.
+  const isBehind = !columns.some((index) => node.cells.has(index));
+  const own = () => [...(node.cells.size ? node : before).cells.keys()].sort((a, b) => +a - +b);
+  const indexes = isBehind ? own().slice(-COLUMNS) : columns;
+  const entries = indexes.map((index) => logEntry(index, node, before, epochSign));
+  return [...lines, html("div", { class: "log" }, ...entries)];
+}

@@ -1,0 +1,138 @@
+// Figures, player and gallery in the Chromium that `CHROMIUM` names, light and dark.
+
+import assert from "node:assert/strict";
+import { readFileSync, readdirSync } from "node:fs";
+import { after, afterEach, test } from "node:test";
+import axe from "axe-core";
+import { chromium } from "playwright-core";
+import { accessibilityDefects, labelDefects, textDefects } from "./measure.mjs";
+import { folder, partitura } from "./program.mjs";
+
+const GROUNDS = { light: "rgb(255, 255, 255)", dark: "rgb(13, 17, 23)" };
+const WINDOW = { width: 1440, height: 900 };
+const reports = new URL("../../", import.meta.url);
+
+const browser = await chromium.launch({ executablePath: process.env.CHROMIUM });
+const page = await browser.newPage({ viewport: WINDOW, reducedMotion: "reduce" });
+const errors = [];
+page.on("pageerror", (error) => errors.push(error.stack));
+page.on("console", (message) => message.type() === "error" && errors.push(message.text()));
+page.on("request", (request) => /^(file|data):/.test(request.url()) || errors.push(request.url()));
+afterEach(() => assert.deepEqual(errors.splice(0), []));
+after(() => browser.close());
+
+const assertNone = async (...call) => assert.deepEqual(await page.evaluate(...call), []);
+const sentence = () => page.textContent("#sentence");
+const press = (key) => page.keyboard.press(key);
+const color = (selector, property) =>
+  page.$eval(selector, (element, property) => getComputedStyle(element)[property], property);
+
+let runs = 0;
+async function openPlayer(...words) {
+  const [file] = partitura(...words, "--out", `run-${runs++}`).match(/\S+report\.html/);
+  await page.goto(`file://${folder}/${file}`);
+}
+
+async function assertAccessible() {
+  await page.evaluate(axe.source);
+  for (const [colorScheme, ground] of Object.entries(GROUNDS)) {
+    await page.emulateMedia({ colorScheme });
+    assert.equal(await color("body", "backgroundColor"), ground);
+    await assertNone(accessibilityDefects);
+  }
+}
+
+/** Walks through the story by keyboard and measures each step. */
+async function assertStory() {
+  const story = await page.evaluate(() => player.run.data.story);
+  assert(story.length > 1);
+  await press("0");
+  for (const { text } of story) {
+    await press("ArrowRight");
+    assert.equal(await sentence(), text);
+    await assertNone(textDefects);
+  }
+}
+
+test("the measurement finds overlapping and clipped text", async () => {
+  await page.setContent('<svg><text y="20">ab</text><text y="22">cd</text><text>ef</text></svg>');
+  assert.deepEqual(await page.evaluate(textDefects), ["overlap: cd | ab", "clipped: ef"]);
+});
+
+test("figures fit their text and follow the color scheme", async () => {
+  const source = readFileSync(new URL("src/svg/text.rs", reports), "utf8");
+  const widths = source.match(/^const WIDTHS.*?^];/ms)[0].match(/\b\d+(?=,)/g).map(Number);
+  const files = readdirSync(new URL("gallery", reports)).filter((file) => file.endsWith(".svg"));
+  for (const file of files) {
+    const figure = readFileSync(new URL(`gallery/${file}`, reports), "utf8");
+    await page.setContent(`<body style="overflow: auto; contain: paint">${figure}`);
+    await assertNone(textDefects);
+    await assertNone(labelDefects, widths);
+    for (const [colorScheme, ground] of Object.entries(GROUNDS)) {
+      await page.emulateMedia({ colorScheme });
+      assert.equal(await color("[data-fill=bg]", "fill"), ground, file);
+    }
+  }
+});
+
+test("the player tells the story, in wide and narrow windows", async () => {
+  await openPlayer("split-brain");
+  await assertStory();
+  await assertAccessible();
+  await press("t");
+  assert.equal(await color("[data-fill=bg]", "fill"), GROUNDS.light);
+  await page.setViewportSize({ width: 420, height: 800 });
+  await assertNone(textDefects);
+  await page.setViewportSize(WINDOW);
+});
+
+test("every event is reachable by keyboard", async () => {
+  await openPlayer("txn2-coordinator-crash-blocks-locks");
+  await assertNone(() => player.run.times.flatMap((_, event) => {
+    const isShown = player.position.event === event && !/undefined|{\d/.test(details.textContent);
+    document.body.dispatchEvent(new KeyboardEvent("keydown", { key: ".", bubbles: true }));
+    return isShown ? [] : [event];
+  }));
+});
+
+test("a click selects a message, and a link returns to it", async () => {
+  await openPlayer("split-brain");
+  await press("End");
+  await page.dispatchEvent(".msg[data-state=delivered] line", "pointerdown", { buttons: 1 });
+  const selected = await sentence();
+  assert.match(selected, /receives/);
+  await page.waitForURL(/causes/);
+  await page.reload();
+  assert.equal(await sentence(), selected);
+  await press("ArrowLeft");
+  assert.notEqual(await sentence(), selected);
+  await press("ArrowRight");
+  assert.equal(await sentence(), selected);
+});
+
+test("two runs share the time, and the causes of a violation are marked", async () => {
+  await openPlayer("raft-figure8-indirect-commit@without-the-rule", "--preset", "poster");
+  await press("v");
+  assert.match(await sentence(), /^Violated/);
+  assert((await page.locator(".causes line").count()) > 2);
+  const [first, second] = await page.locator("caption").allTextContents();
+  assert.equal(first, second);
+  await assertAccessible();
+  await press("ArrowLeft");
+  assert.doesNotMatch(await sentence(), /^Violated/);
+  await assertStory();
+});
+
+test("the player follows a failover of many seconds", async () => {
+  await openPlayer("sen-failover-end-to-end");
+  await assertStory();
+});
+
+test("the gallery shows figures and links their players", async () => {
+  await page.goto(`file://${folder}/${partitura("gallery", "gallery", "deadlock").trim()}`);
+  await page.$eval("img", (image) => image.decode());
+  await assertNone(textDefects);
+  await assertAccessible();
+  await page.click("article img");
+  await page.waitForSelector("#sentence");
+});

@@ -1,0 +1,98 @@
+// One run on the page: its figure, cropped to the plots, and the state of each node.
+
+class View {
+  /** Appends the view to `parent`: measuring needs the page.
+   * @param {Run} run @param {HTMLElement} parent */
+  constructor(run, parent) {
+    const { figure, nodes, title, changes, command, digest } = run.data;
+    const stage = html("div", { class: "stage" });
+    stage.innerHTML = figure;
+    this.run = run;
+    this.figure = /** @type {SVGSVGElement} */ (stage.firstElementChild);
+    for (const size of ["width", "height"]) this.figure.removeAttribute(size);
+    this.caption = html("caption");
+    this.faults = html("p", { class: "faults" });
+    const body = html("tbody");
+    const heading = html("h2", {}, changes ? fill(WORDS.withChanges, changes, title) : title);
+    const table = html("table", {}, this.caption, body);
+    const states = html("div", { class: "states" }, table, this.faults);
+    const about = ` · ${fill(WORDS.digest, digest)} · ${this.verdict()}`;
+    const footer = html("p", { class: "about" }, html("code", {}, command), about);
+    this.element = html("section", { class: "view" }, heading, stage, states, footer);
+    parent.append(this.element);
+
+    const groups = [...this.figure.querySelectorAll("g")].filter((group) => group.dataset.lanes);
+    const id = `past-${parent.children.length}`;
+    this.panels = groups.map((group, index) => new Panel(group, run, `${id}-${index}`));
+    this.rows = [...new Set([...this.panels[0].lanes.keys(), ...nodes])].map((name) => {
+      const [head, cell] = [html("th", { scope: "row" }, name), html("td")];
+      return { name, head, cell, row: body.appendChild(html("tr", {}, head, cell)) };
+    });
+    this.boxes = { whole: this.figure.getAttribute("viewBox") ?? "", plots: this.plotsBox() };
+    this.showWhole(false);
+    addEventListener("resize", () => this.alignRows());
+  }
+
+  verdict() {
+    const counts = Object.entries(WORDS.statuses).flatMap(([status, words]) => {
+      const count = this.run.data.statuses.filter((other) => other === status).length;
+      return count ? [fill(words, count)] : [];
+    });
+    return fill(WORDS.invariants, counts.join(WORDS.list));
+  }
+
+  /** The view box that contains all panels. */
+  plotsBox() {
+    const toFigure = this.figure.getScreenCTM()?.inverse();
+    const ys = this.panels.flatMap((panel) => [panel.top - 26, panel.bottom + 2].map((y) =>
+      this.onScreen(panel, y).matrixTransform(toFigure).y));
+    const { x, width } = this.figure.viewBox.baseVal;
+    return `${x} ${Math.min(...ys)} ${width} ${Math.max(...ys) - Math.min(...ys)}`;
+  }
+
+  /** @param {Panel} panel @param {number} y */
+  onScreen(panel, y) {
+    return new DOMPoint(0, y).matrixTransform(panel.group.getScreenCTM() ?? undefined);
+  }
+
+  /** @param {boolean} isWhole */
+  showWhole(isWhole) {
+    this.figure.setAttribute("viewBox", isWhole ? this.boxes.whole : this.boxes.plots);
+    this.figure.classList.toggle("cropped", !isWhole);
+    this.alignRows();
+  }
+
+  /** Puts each state at the height of its lane, as far as the states above leave room. */
+  alignRows() {
+    const [panel] = this.panels;
+    const ys = [...panel.lanes.values()].map((y) => this.onScreen(panel, y).y);
+    const above = ys[0] - this.figure.getBoundingClientRect().top - 18;
+    this.caption.style.setProperty("--height", `${above}px`);
+    ys.slice(1).forEach((y, i) => this.rows[i].row.style.setProperty("--height", `${y - ys[i]}px`));
+  }
+
+  /** @param {Frame} frame */
+  show(frame) {
+    const [state, before] = [this.showPlayhead(frame), this.run.stateAfter(frame.since)];
+    const columns = logColumns(state, before);
+    for (const { name, cell } of this.rows) {
+      const lines = nodeState(state.nodes[name], before.nodes[name], columns, this.run.data);
+      cell.replaceChildren(...lines);
+    }
+    this.caption.textContent = fill(WORDS.states, timeText(frame.time));
+    this.faults.textContent = [...state.faults.values()].map(({ text }) => text).join(" ");
+  }
+
+  /** Returns the state that it shows. @param {Frame} frame */
+  showPlayhead(frame) {
+    const [state, inFlight] = [this.run.stateAfter(frame.event), this.run.inFlight(frame.event)];
+    for (const panel of this.panels) panel.show(frame, state, inFlight);
+    return state;
+  }
+
+  /** The message of an arrow or a dot. @param {Element} target */
+  messageOf(target) {
+    const id = target.getAttribute("data-message") ?? target.closest(".msg")?.id.match(/\d+$/)?.[0];
+    return this.run.messages.find((message) => message.id === Number(id));
+  }
+}

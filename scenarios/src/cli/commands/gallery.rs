@@ -1,0 +1,61 @@
+//! `partitura gallery`: the figures and players of the catalog, with one page that shows them all.
+
+use std::path::{Path, PathBuf};
+
+use clap::Args;
+use indicatif::ProgressIterator;
+use reports::player::{self, Exhibit};
+
+use crate::check::Scenario;
+use crate::cli::answer::{Answer, io_problem};
+use crate::cli::commands::run::report_of;
+use crate::cli::files::Files;
+use crate::cli::{command, index, output};
+use crate::document::Problem;
+use crate::run::prepare;
+
+#[derive(Debug, Args)]
+pub(crate) struct GalleryArguments {
+    /// Output directory; created if missing
+    #[arg(value_name = "DIR")]
+    folder: PathBuf,
+    /// Include only scenarios that contain these words, such as `2pc` or `lost vote`
+    #[arg(value_name = "WORD")]
+    words: Vec<String>,
+    /// Include only scenarios of this protocol
+    #[arg(long, value_name = "PROTOCOL")]
+    family: Option<String>,
+}
+
+pub(crate) fn answer(arguments: &GalleryArguments) -> Result<Answer, Problem> {
+    let folder = &arguments.folder;
+    let mut exhibits = Vec::new();
+    for found in index::matching(&arguments.words, arguments.family.as_deref())?.iter().progress() {
+        let scenario = Scenario::load(&found.name)?;
+        for system in scenario.systems() {
+            exhibits.push(write_run(&scenario, system, folder)?);
+        }
+    }
+    let page = folder.join("index.html");
+    std::fs::write(&page, player::gallery(&exhibits)).map_err(|error| io_problem(&page, &error))?;
+    Ok(Answer { out: format!("{}\n", page.display()), ..Answer::default() })
+}
+
+/// Runs one system and writes its figure and its player.
+fn write_run(scenario: &Scenario, system: &str, gallery: &Path) -> Result<Exhibit, Problem> {
+    let prepared = prepare(scenario, system, None)?;
+    let options = command::changes((scenario.systems().len() > 1).then_some(system), &[], None);
+    let report = report_of(&prepared, scenario.seed(), command::command(scenario, &options));
+    let mut files = Files::default();
+    files.add("figure.svg", output::figure(&report));
+    files.add("report.html", player::html(&report));
+    let folder = format!("{}/{system}", scenario.label());
+    files.write(&gallery.join(&folder)).map_err(|error| io_problem(gallery, &error))?;
+    Ok(Exhibit {
+        group: prepared.protocol.to_owned(),
+        folder,
+        title: report.headline(),
+        lesson: report.lesson,
+        command: report.command,
+    })
+}
