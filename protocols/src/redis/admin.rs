@@ -7,6 +7,7 @@ use serde::{Deserialize, Deserializer};
 use sim_engine::{Duration, Key, Scale};
 
 use super::state::Command;
+use super::state::cluster::{CommandLine, Reshard};
 
 /// A command that an administrator sends to one server: `{"replicaof": {"master": "redis2"}}`.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Deserialize, JsonSchema)]
@@ -47,6 +48,10 @@ pub enum Admin {
     },
     /// A command to a Sentinel: `{"sentinel": "failover"}`.
     Sentinel(SentinelAdmin),
+    /// A command for `redis-cli` at a node of a cluster, such as `CLUSTER MEET node1`.
+    Cli(#[schemars(with = "String")] CommandLine),
+    /// A command to a client of a cluster: migrate a slot, or complete its migration.
+    Reshard(Reshard),
     /// Delete `dump.rdb`.
     DeleteSnapshot {},
     /// A command for `redis-cli`, such as `SET x 1 NX PX 500`.
@@ -125,6 +130,8 @@ impl fmt::Display for Admin {
             Self::Sentinel(SentinelAdmin::Failover) => f.write_str("SENTINEL FAILOVER mymaster"),
             Self::Sentinel(SentinelAdmin::Reset) => f.write_str("SENTINEL RESET mymaster"),
             Self::Sentinel(SentinelAdmin::Ckquorum) => f.write_str("SENTINEL CKQUORUM mymaster"),
+            Self::Cli(line) => f.write_str(&line.text),
+            Self::Reshard(Reshard { slot, to, .. }) => write!(f, "reshard {slot} to {to}"),
             Self::DeleteSnapshot {} => f.write_str("rm dump.rdb"),
             Self::Run(command) => command.fmt(f),
             Self::KillReplicas {} => f.write_str("CLIENT KILL TYPE replica"),

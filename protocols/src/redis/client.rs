@@ -166,7 +166,7 @@ impl SingleConnection {
 }
 
 /// Returns the result of an operation that was executed.
-fn ending(operation: &Operation, reply: &Reply) -> Ending {
+pub(super) fn ending(operation: &Operation, reply: &Reply) -> Ending {
     match (operation, reply) {
         (Operation::Cas { .. }, Reply::Number(0)) => Ending::Failed(ANOTHER_VALUE),
         (Operation::Acquire { .. }, Reply::Nil) => Ending::Failed(ANOTHER_HOLDER),
@@ -188,7 +188,7 @@ pub(super) const REFUSALS: &[&str] = &[ANOTHER_VALUE, ANOTHER_HOLDER, NOT_THE_HO
 const LOCK_TIME: Duration = Duration::secs(10);
 
 /// Returns the command for an operation. `token` marks the locks of the client.
-fn command(operation: &Operation, token: i64, value_bytes: u32) -> Command {
+pub(super) fn command(operation: &Operation, token: i64, value_bytes: u32) -> Command {
     let value = |number| Value::padded(number, value_bytes);
     match *operation {
         Operation::Read { key } => Command::Get(key),

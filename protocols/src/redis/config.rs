@@ -4,6 +4,7 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 use sim_engine::Duration;
 
+use super::cluster::ClusterConfig;
 use crate::kit::ClientTimes;
 
 /// The settings of all servers. Options have the names and defaults of Redis 7.0, with underscores.
@@ -44,6 +45,8 @@ pub struct RedisConfig {
     pub rdb_load_rate: u64,
     /// The options of `sentinel.conf`.
     pub sentinel: SentinelConfig,
+    /// The options of Redis Cluster.
+    pub cluster: ClusterConfig,
     /// Time after which a client without a connection tries again.
     pub client_retry: Duration,
     /// Time until a client gives up; the outcome of its operation is then unknown.
@@ -69,6 +72,7 @@ impl Default for RedisConfig {
             rdb_save_rate: 100_000_000,
             rdb_load_rate: 200_000_000,
             sentinel: SentinelConfig::default(),
+            cluster: ClusterConfig::default(),
             client_retry: Duration::millis(100),
             client_give_up: Duration::secs(1),
         }

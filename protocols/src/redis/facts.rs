@@ -2,6 +2,7 @@
 
 use sim_engine::{NodeId, Topics};
 
+use super::cluster::ClusterFact;
 use super::events::SentinelEvent;
 use super::state::{Position, ReplicationId};
 use crate::kit;
@@ -322,6 +323,9 @@ pub enum Fact {
     /// An event of a Sentinel.
     #[fact(inner)]
     Sentinel(SentinelEvent),
+    /// A fact of Redis Cluster.
+    #[fact(inner)]
+    Cluster(ClusterFact),
     /// The process ends.
     #[fact(weight = 50, topics = Topics::OTHER)]
     Shutdown,

@@ -5,6 +5,8 @@ use std::sync::Arc;
 
 use sim_engine::NodeId;
 
+use super::cluster::gossip_topics;
+use super::state::cluster::{Claim, HEADER_BYTES, Header, Packet};
 use super::state::{Command, Entry, Hello, Position, Rdb, ReplicationId, Reply};
 use crate::kit;
 
@@ -83,6 +85,45 @@ pub enum Message {
     /// A replica has executed the stream up to this offset.
     #[message(label = "ACK {it}", bytes = 40, routine)]
     Ack(u64),
+    /// A ping on the cluster bus.
+    #[message(
+        label = it.label("PING"), bytes = it.bytes(), topics = gossip_topics(it),
+        routine = it.gossip.failing.is_empty()
+    )]
+    BusPing(Box<Packet>),
+    /// The reply to a ping or a `MEET`.
+    #[message(
+        label = it.label("PONG"), bytes = it.bytes(), topics = gossip_topics(it),
+        routine = it.gossip.failing.is_empty()
+    )]
+    BusPong(Box<Packet>),
+    /// A pong without a ping: the state of the sender has changed.
+    #[message(
+        label = "PONG", bytes = it.bytes(), topics = gossip_topics(it),
+        epoch = u64::from(it.header.claim.epoch)
+    )]
+    Announcement(Box<Packet>),
+    /// A ping that adds its sender to the cluster.
+    #[message(
+        label = "MEET", bytes = it.bytes(), topics = gossip_topics(it),
+        epoch = u64::from(it.header.claim.epoch)
+    )]
+    Meet(Box<Packet>),
+    /// A majority of the masters suspects this node.
+    #[message(label = "FAIL", bytes = HEADER_BYTES + 40)]
+    Fail(NodeId),
+    /// A replica requests votes.
+    #[message(label = "AUTH_REQUEST", bytes = HEADER_BYTES, epoch = u64::from(it.current_epoch))]
+    AuthRequest(Box<Header>),
+    /// A vote in this epoch.
+    #[message(label = "AUTH_ACK", bytes = HEADER_BYTES, epoch = u64::from(*it))]
+    AuthAck(u32),
+    /// A newer claim than that of the receiver.
+    #[message(label = "UPDATE", bytes = HEADER_BYTES + 2096, epoch = u64::from(it.epoch))]
+    Update(Claim),
+    /// A replica begins a manual failover.
+    #[message(label = "MFSTART", bytes = HEADER_BYTES)]
+    MfStart,
 }
 
 const fn is_routine(command: &Command) -> bool {

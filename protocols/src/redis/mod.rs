@@ -43,6 +43,7 @@
 
 pub mod admin;
 mod client;
+pub mod cluster;
 pub mod config;
 mod events;
 mod facts;
@@ -60,6 +61,7 @@ pub mod state;
 
 pub use admin::Admin;
 pub use client::SingleConnection;
+pub use cluster::{Member, RedisCluster};
 pub use config::{RedisConfig, SentinelConfig};
 pub use events::SentinelEvent;
 pub use facts::Fact;
@@ -86,6 +88,8 @@ pub enum Instance {
     Server(Server),
     /// A Sentinel.
     Sentinel(Sentinel),
+    /// A node of a cluster.
+    Member(Box<Member>),
 }
 
 /// A node of a Redis system.
@@ -120,6 +124,7 @@ impl Service for Instance {
     fn boot(cx: &Cx<'_>, disk: &Disk) -> Self {
         match &cx.node_spec().role {
             RedisRole::Sentinel(_) => Self::Sentinel(Sentinel::boot(cx, disk)),
+            _ if cx.config().cluster.enabled => Self::Member(Box::new(Member::boot(cx, disk))),
             _ => Self::Server(Server::boot(cx, disk)),
         }
     }
@@ -128,6 +133,7 @@ impl Service for Instance {
         match self {
             Self::Server(server) => server.step(cx, event, out),
             Self::Sentinel(sentinel) => sentinel.step(cx, event, out),
+            Self::Member(member) => member.step(cx, event, out),
         }
     }
 
@@ -135,6 +141,7 @@ impl Service for Instance {
         match self {
             Self::Server(server) => server.standing(),
             Self::Sentinel(sentinel) => sentinel.standing(),
+            Self::Member(member) => member.standing(),
         }
     }
 
@@ -142,7 +149,12 @@ impl Service for Instance {
         match self {
             Self::Server(server) => server.view(),
             Self::Sentinel(sentinel) => sentinel.view(),
+            Self::Member(member) => member.view(),
         }
+    }
+
+    fn details(&self) -> Vec<(&'static str, sim_engine::Detail)> {
+        if let Self::Member(member) = self { member.details() } else { Vec::new() }
     }
 }
 

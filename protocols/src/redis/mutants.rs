@@ -113,6 +113,10 @@ pub const ALL: &[MutantInfo] = &[
     ),
 ];
 
-const fn bug(mutant: Mutant, about: &'static str, violates: &'static [&'static str]) -> MutantInfo {
+pub(super) const fn bug(
+    mutant: Mutant,
+    about: &'static str,
+    violates: &'static [&'static str],
+) -> MutantInfo {
     MutantInfo { mutant, about, class: MutantClass::Bug, violates }
 }

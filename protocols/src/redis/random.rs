@@ -20,6 +20,7 @@ pub(in crate::redis) const SETTINGS: &[Setting] = &[
     Setting::fixed("rdb_save_rate", "the speed of a machine"),
     Setting::fixed("rdb_load_rate", "the speed of a machine"),
     Setting::fixed("sentinel", "scenarios state how soon a failure is noticed"),
+    Setting::fixed("cluster", "scenarios state how soon a failure is noticed"),
     Setting::one_of("client_retry", &["20ms", "300ms"]),
     Setting::one_of("client_give_up", &["400ms", "5s"]),
 ];

@@ -4,6 +4,7 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 use sim_engine::{Duration, NodeId, NodeList};
 
+use super::cluster::MemberSettings;
 use crate::kit;
 use crate::kit::{ClientOptions, ClientTimes};
 
@@ -43,11 +44,18 @@ pub struct ServerSettings {
     pub replica_priority: u32,
     /// The run ID of the first start; random if absent.
     pub run_id: Option<u64>,
+    /// The settings of a node of Redis Cluster.
+    pub cluster: MemberSettings,
 }
 
 impl Default for ServerSettings {
     fn default() -> Self {
-        Self { replica_of: None, replica_priority: 100, run_id: None }
+        Self {
+            replica_of: None,
+            replica_priority: 100,
+            run_id: None,
+            cluster: MemberSettings::default(),
+        }
     }
 }
 
@@ -121,6 +129,10 @@ pub enum Port {
     Replication,
     /// Published messages. A link on this port is a subscription.
     Subscription,
+    /// The cluster bus.
+    Bus,
+    /// Commands that migrate a slot.
+    Migration,
 }
 
 impl sim_engine::Port for Port {
@@ -129,6 +141,8 @@ impl sim_engine::Port for Port {
             Self::Commands => "commands",
             Self::Replication => "replication",
             Self::Subscription => "subscription",
+            Self::Bus => "bus",
+            Self::Migration => "migration",
         }
     }
 }
@@ -146,10 +160,10 @@ pub enum Timer {
     Loaded,
     /// The time limit of the `WAIT` of a client.
     Wait(u64),
-    /// The periodic work of a Sentinel, 10 to 19 times a second.
+    /// The periodic work of a Sentinel or a node of a cluster, 10 to 19 times a second.
     Tick,
     /// A client without a connection tries again.
     Retry,
-    /// A client gives up.
+    /// A client or a `MIGRATE` gives up.
     GiveUp,
 }

@@ -3,6 +3,7 @@
 use sim_engine::Row;
 
 use super::client::SingleConnection;
+use super::cluster::ClusterConnections;
 use super::roles::RedisRole;
 use super::sentinel::MasterConnection;
 use super::{Cx, EventOf, Instance, Out};
@@ -15,6 +16,8 @@ pub enum Connections {
     Single(SingleConnection),
     /// To the master that a Sentinel names.
     Master(MasterConnection),
+    /// To the masters of a cluster.
+    Cluster(ClusterConnections),
 }
 
 /// Calls the method of the variant.
@@ -23,6 +26,7 @@ macro_rules! delegate {
         match $router {
             Connections::Single($inner) => $call,
             Connections::Master($inner) => $call,
+            Connections::Cluster($inner) => $call,
         }
     };
 }
@@ -32,6 +36,9 @@ impl Router<Instance> for Connections {
         match &cx.node_spec().role {
             RedisRole::Client(settings) if settings.asks_sentinels => {
                 Self::Master(MasterConnection::boot(cx, options))
+            }
+            _ if cx.config().cluster.enabled => {
+                Self::Cluster(ClusterConnections::boot(cx, options))
             }
             _ => Self::Single(SingleConnection::boot(cx, options)),
         }

@@ -9,7 +9,7 @@ pub(crate) const EVENTS_MAX: u64 = 1_000_000_000;
 /// The largest number of systems.
 pub(crate) const SYSTEMS_MAX: usize = 100;
 /// The largest number of nodes, clients included.
-pub(crate) const NODES_MAX: usize = 1_000;
+pub(crate) const NODES_MAX: usize = 4_000;
 /// The largest number of rooms.
 pub(crate) const ROOMS_MAX: usize = 64;
 /// The largest number of operations, listed and drawn ones together.

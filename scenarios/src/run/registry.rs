@@ -33,6 +33,7 @@ const INCLUDED: &[Entry] = &[
     described::<protocols::zab::Zab>(),
     described::<protocols::redis::RedisReplication>(),
     described::<protocols::redis::RedisSentinel>(),
+    described::<protocols::redis::RedisCluster>(),
     #[cfg(test)]
     Entry::of::<crate::fake::Fake>(),
 ];

@@ -23,6 +23,14 @@ use super::server::Server;
 use super::{Instance, RedisNode};
 use crate::kit::{FactInvariant, each_fact, each_recovery};
 
+pub(super) const ACKNOWLEDGED_WRITES: InvariantInfo = InvariantInfo {
+    name: "acknowledged-writes-survive",
+    kind: InvariantKind::Safety,
+    statement: "a write that a client saw succeed is in the history of a running server at the \
+                    end; Redis does not guarantee it",
+    short: "acknowledged writes survive",
+};
+
 /// The invariants of replication.
 pub const INFO: &[InvariantInfo] = &[
     InvariantInfo {
@@ -53,13 +61,7 @@ pub const INFO: &[InvariantInfo] = &[
         short: "no writes without recent replicas",
     },
     WaitMeansExecuted::INFO,
-    InvariantInfo {
-        name: "acknowledged-writes-survive",
-        kind: InvariantKind::Safety,
-        statement: "a write that a client saw succeed is in the history of a running server at the \
-                    end; Redis does not guarantee it",
-        short: "acknowledged writes survive",
-    },
+    ACKNOWLEDGED_WRITES,
     InvariantInfo {
         name: "replicas-catch-up",
         kind: InvariantKind::Liveness,
@@ -88,6 +90,7 @@ pub(super) fn server(node: Option<&RedisNode>) -> Option<&Server> {
     match node?.server()? {
         Instance::Server(server) => Some(server),
         Instance::Sentinel(_) => None,
+        Instance::Member(member) => Some(&member.server),
     }
 }
 

@@ -194,7 +194,7 @@ impl Link {
                 self.pending = 0;
             }
             Port::Subscription => self.subscription = None,
-            Port::Replication => {}
+            Port::Replication | Port::Bus | Port::Migration => {}
         }
     }
 

@@ -41,7 +41,9 @@ impl Server {
                     self.rewrite_config(out);
                 }
             }
-            Admin::Sentinel(_) => return Err(Refusal::UnknownCommand),
+            Admin::Sentinel(_) | Admin::Cli(_) | Admin::Reshard(_) => {
+                return Err(Refusal::UnknownCommand);
+            }
             Admin::ReplicaofNoOne {} => self.promote(cx, out),
             Admin::Failover { to, timeout, force } => {
                 let target = to.as_deref().map(find).transpose()?;

@@ -148,7 +148,7 @@ impl Server {
                 Reply::Ok
             }
             Command::Publish(hello) => self.publish(cx, hello, out),
-            Command::Sentinel(_) => Reply::Error(Refusal::UnknownCommand),
+            Command::Sentinel(_) | Command::Cluster(_) => Reply::Error(Refusal::UnknownCommand),
             // Only the last command of a connection can wait.
             Command::Wait(..) => Reply::Number(0),
         }
@@ -184,7 +184,7 @@ impl Server {
     }
 
     /// Changes the data and appends the change to the replication stream.
-    pub(super) fn write(&mut self, cx: &Cx<'_>, entry: Entry, out: &mut Out) {
+    pub(in crate::redis) fn write(&mut self, cx: &Cx<'_>, entry: Entry, out: &mut Out) {
         entry.apply(Arc::make_mut(&mut self.keyspace));
         if !std::mem::replace(&mut self.is_selected, true) {
             self.append(cx, Entry::Select, out);

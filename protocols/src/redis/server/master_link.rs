@@ -91,6 +91,11 @@ impl MasterLink {
         self.down_since
     }
 
+    /// The time of the last message of the master.
+    pub const fn heard_at(&self) -> Instant {
+        self.heard_at
+    }
+
     /// Returns `true` during a full synchronization.
     pub const fn is_syncing(&self) -> bool {
         matches!(self.state, LinkState::Transfer(_) | LinkState::Loading(_))

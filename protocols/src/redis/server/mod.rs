@@ -80,7 +80,7 @@ impl Server {
             Event::LinkDown { link, why } => match (link.port, link.is_dialed()) {
                 (Port::Replication, true) => self.on_master_lost(cx, why, out),
                 (Port::Replication, false) => self.on_replica_lost(cx, link.peer, out),
-                (Port::Commands | Port::Subscription, _) => self.on_client_lost(link),
+                _ => self.on_client_lost(link),
             },
             Event::Started => self.start(cx, out),
             Event::Admin(admin) => self.on_admin(cx, &admin, out),
@@ -125,8 +125,8 @@ impl Server {
             | Message::Rdb(_)
             | Message::Part(_)
             | Message::Newline => self.on_handshake(cx, message, out),
-            // Servers send no commands and subscribe to nothing.
-            Message::Reply { .. } | Message::Hello(_) | Message::SwitchMaster(_) => {}
+            // Servers send no commands, subscribe to nothing and do not read the cluster bus.
+            _ => {}
         }
     }
 

@@ -9,6 +9,7 @@ use sim_engine::{Duration, Key, NodeId};
 use super::hello::Hello;
 use super::keyspace::Value;
 use super::sentinel::Query;
+use crate::redis::state::cluster::ClusterCommand;
 
 /// A command to a server.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -57,6 +58,8 @@ pub enum Command {
     Publish(Arc<Hello>),
     /// A command that only Sentinels execute.
     Sentinel(Query),
+    /// A command that only nodes of a cluster execute.
+    Cluster(Box<ClusterCommand>),
 }
 
 impl Command {
@@ -70,6 +73,7 @@ impl Command {
             | Self::CompareAndSet(..)
             | Self::CompareAndDelete(..) => true,
             Self::Transaction(commands) => commands.iter().any(Self::is_write),
+            Self::Cluster(command) => command.is_write(),
             Self::Ping
             | Self::Info
             | Self::Get(_)
@@ -102,6 +106,7 @@ impl Command {
             | Self::ConfigRewrite
             | Self::ClientKill
             | Self::Publish(_)
+            | Self::Cluster(_)
             | Self::Sentinel(_) => None,
         }
     }
@@ -115,10 +120,7 @@ impl FromStr for Command {
         let words: Vec<&str> = text.split_whitespace().collect();
         let number = |word: &str| word.parse().map_err(|_| format!("`{word}` is not a number"));
         let millis = |word: &str| Ok::<_, String>(Duration::millis(number(word)?));
-        let value = |word: &str| {
-            let number = word.parse::<i64>().map_err(|_| format!("`{word}` is not a number"))?;
-            Ok::<_, String>(Value::from(number))
-        };
+
         Ok(match words.as_slice() {
             ["PING"] => Self::Ping,
             ["DBSIZE"] => Self::DbSize,
@@ -140,7 +142,7 @@ impl FromStr for Command {
                     ["PX", after] => Some(millis(after)?),
                     _ => return Err(format!("unsupported options in `{text}`")),
                 };
-                Self::Set { key: key.parse()?, value: value(new)?, if_absent, expires }
+                Self::Set { key: key.parse()?, value: new.parse()?, if_absent, expires }
             }
             _ => return Err(format!("unsupported command `{text}`")),
         })
@@ -154,7 +156,7 @@ impl fmt::Display for Command {
             Self::Info => f.write_str("INFO"),
             Self::Get(key) => write!(f, "GET {key}"),
             Self::Set { key, value, if_absent, expires } => {
-                write!(f, "SET {key} {}", value.number)?;
+                write!(f, "SET {key} {value}")?;
                 f.write_str(if *if_absent { " NX" } else { "" })?;
                 expires.map_or(Ok(()), |after| write!(f, " PX {}", after.as_millis()))
             }
@@ -178,6 +180,7 @@ impl fmt::Display for Command {
             Self::ClientKill => f.write_str("CLIENT KILL"),
             Self::Publish(_) => f.write_str("PUBLISH"),
             Self::Sentinel(query) => query.fmt(f),
+            Self::Cluster(command) => command.fmt(f),
         }
     }
 }

@@ -11,6 +11,7 @@ use sim_engine::{Key, NodeId};
 use super::keyspace::{Item, Keyspace, Value};
 use super::replication_id::Position;
 use super::sentinel::Monitor;
+use crate::redis::state::cluster::{Edit, NodesConf};
 
 /// A snapshot of the keyspace.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
@@ -33,6 +34,8 @@ pub struct Disk {
     pub replica_of: Option<Option<NodeId>>,
     /// `sentinel.conf`: what a Sentinel keeps.
     pub monitor: Option<Monitor>,
+    /// `nodes.conf`: what a node of a cluster keeps.
+    pub nodes: NodesConf,
 }
 
 /// A change of the files.
@@ -44,6 +47,8 @@ pub enum Change {
     ReplicaOf(Option<NodeId>),
     /// Rewrites the configuration of a Sentinel.
     Monitor(Monitor),
+    /// Changes the configuration of a node of a cluster.
+    Nodes(Edit),
 }
 
 impl fmt::Display for Change {
@@ -53,6 +58,7 @@ impl fmt::Display for Change {
             Self::Rdb(None) => "no dump.rdb",
             Self::ReplicaOf(_) => "redis.conf",
             Self::Monitor(_) => "sentinel.conf",
+            Self::Nodes(_) => "nodes.conf",
         })
     }
 }
@@ -78,6 +84,7 @@ impl sim_engine::Durable for Disk {
             Change::Rdb(rdb) => self.rdb.clone_from(rdb),
             Change::ReplicaOf(master) => self.replica_of = Some(*master),
             Change::Monitor(monitor) => self.monitor = Some(monitor.clone()),
+            Change::Nodes(edit) => self.nodes.apply(edit),
         }
     }
 
@@ -85,7 +92,7 @@ impl sim_engine::Durable for Disk {
         match change {
             Change::Rdb(Some(rdb)) => u32::try_from(rdb.keyspace.bytes()).unwrap_or(u32::MAX),
             Change::Rdb(None) | Change::ReplicaOf(_) => 64,
-            Change::Monitor(_) => 1024,
+            Change::Monitor(_) | Change::Nodes(_) => 1024,
         }
     }
 

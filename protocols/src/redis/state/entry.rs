@@ -120,7 +120,7 @@ impl fmt::Display for Entry {
             Self::Ping => f.write_str("PING"),
             Self::Select => f.write_str("SELECT 0"),
             Self::GetAck => f.write_str("GETACK"),
-            Self::Set { key, item } => write!(f, "SET {key} {}", item.value.number),
+            Self::Set { key, item } => write!(f, "SET {key} {}", item.value),
             Self::ExpireAt(key, _) => write!(f, "EXPIRE {key}"),
             Self::Del(key) => write!(f, "DEL {key}"),
             Self::Incr(key) => write!(f, "INCR {key}"),

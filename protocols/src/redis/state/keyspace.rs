@@ -1,7 +1,9 @@
 //! The keys of a server.
 
 use std::collections::BTreeMap;
+use std::fmt;
 use std::hash::{Hash, Hasher};
+use std::str::FromStr;
 
 use sim_engine::{DigestHasher, Key};
 
@@ -26,6 +28,35 @@ impl Value {
 impl From<i64> for Value {
     fn from(number: i64) -> Self {
         Self::padded(number, 0)
+    }
+}
+
+/// The first byte of a number that stands for a word.
+const WORD: u8 = 0x80;
+
+/// Reads a number, or a word of up to seven bytes.
+impl FromStr for Value {
+    type Err = String;
+
+    fn from_str(text: &str) -> Result<Self, String> {
+        if let Ok(number) = text.parse::<i64>() {
+            return Ok(number.into());
+        }
+        let Ok(bytes @ 1..8) = u32::try_from(text.len()) else {
+            return Err(format!("`{text}` is neither a number nor a word of up to 7 bytes"));
+        };
+        let mut word = [WORD; 8];
+        word[1..=text.len()].copy_from_slice(text.as_bytes());
+        Ok(Self { number: i64::from_be_bytes(word), bytes })
+    }
+}
+
+impl fmt::Display for Value {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match (self.number.to_be_bytes(), usize::try_from(self.bytes)) {
+            ([WORD, word @ ..], Ok(len @ 1..8)) => String::from_utf8_lossy(&word[..len]).fmt(f),
+            _ => self.number.fmt(f),
+        }
     }
 }
 

@@ -1,6 +1,7 @@
 //! Data without behavior of a server: commands, the keyspace, the backlog and the disk.
 
 mod backlog;
+pub mod cluster;
 mod command;
 mod disk;
 mod entry;

@@ -6,6 +6,7 @@ use sim_engine::NodeId;
 
 use super::info::Info;
 use super::keyspace::Value;
+use crate::redis::state::cluster::Redirect;
 
 /// The reply to a command.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -37,6 +38,12 @@ pub enum Reply {
     },
     /// The command was not executed.
     Error(Refusal),
+    /// An error whose text begins with `ERR` and depends on the command.
+    Invalid(String),
+    /// Another node of the cluster is responsible.
+    Redirect(Box<Redirect>),
+    /// A status or a key.
+    Text(String),
 }
 
 /// The reason why a server does not execute a command.
@@ -60,6 +67,8 @@ pub enum Refusal {
     UnknownCommand,
     /// A `FAILOVER` that is not possible now.
     NoFailover(&'static str),
+    /// An error of Redis Cluster.
+    Cluster(&'static str),
 }
 
 impl Refusal {
@@ -83,22 +92,36 @@ impl Refusal {
             }
             Self::UnknownHost => "ERR Invalid master host or port",
             Self::UnknownCommand => "ERR unknown command",
-            Self::NoFailover(why) => why,
+            Self::NoFailover(why) | Self::Cluster(why) => why,
         }
     }
 }
 
 impl Reply {
+    pub(crate) fn error(why: &str) -> Self {
+        Self::Invalid(format!("ERR {why}"))
+    }
+
+    /// Returns the text of an error or a redirect.
+    pub fn error_text(&self) -> Option<String> {
+        match self {
+            Self::Error(why) => Some(why.text().to_owned()),
+            Self::Invalid(_) | Self::Redirect(_) => Some(self.to_string()),
+            _ => None,
+        }
+    }
+
     /// Returns the reply as JSON, with errors as text.
     pub fn as_json(&self) -> String {
         match self {
-            Self::Ok | Self::Pong => format!("\"{self}\""),
+            Self::Invalid(_) | Self::Redirect(_) => format!("\"(error) {self}\""),
+            Self::Ok | Self::Pong | Self::Text(_) => format!("\"{self}\""),
             Self::Nil => "null".to_owned(),
             // The filler of a series of writes.
             Self::Value(Value { number: 0, bytes: bytes @ 2.. }) => {
                 format!("\"{}\"", (0..*bytes).map(|_| 'x').collect::<String>())
             }
-            Self::Value(value) => format!("\"{}\"", value.number),
+            Self::Value(value) => format!("\"{value}\""),
             Self::Number(number) => number.to_string(),
             Self::Error(why) => format!("\"(error) {}\"", why.text()),
             Self::List(replies) => {
@@ -117,7 +140,9 @@ impl fmt::Display for Reply {
             Self::Ok => f.write_str("OK"),
             Self::Pong => f.write_str("PONG"),
             Self::Nil => f.write_str("nil"),
-            Self::Value(value) => write!(f, "{}", value.number),
+            Self::Value(value) => value.fmt(f),
+            Self::Invalid(text) | Self::Text(text) => f.write_str(text),
+            Self::Redirect(redirect) => redirect.fmt(f),
             Self::Number(number) => write!(f, "{number}"),
             Self::List(replies) => write!(f, "{} replies", replies.len()),
             Self::Info(_) => f.write_str("INFO"),

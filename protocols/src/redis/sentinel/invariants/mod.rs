@@ -92,7 +92,7 @@ pub fn all() -> Vec<Box<dyn Invariant<RedisNode>>> {
 fn sentinel(node: Option<&RedisNode>) -> Option<&Sentinel> {
     match node?.server()? {
         Instance::Sentinel(sentinel) => Some(sentinel),
-        Instance::Server(_) => None,
+        Instance::Server(_) | Instance::Member(_) => None,
     }
 }
 

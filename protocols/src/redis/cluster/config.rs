@@ -1,0 +1,74 @@
+//! The settings of a cluster, and of its nodes.
+
+use schemars::JsonSchema;
+use serde::Deserialize;
+use sim_engine::Duration;
+
+use crate::redis::state::cluster::Slots;
+
+/// The options of `redis.conf` that begin with `cluster-`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields, default)]
+#[expect(clippy::struct_excessive_bools, reason = "independent options of Redis")]
+pub struct ClusterConfig {
+    /// Set by the protocol `redis-cluster`.
+    #[serde(skip)]
+    pub enabled: bool,
+    /// Time without a reply to a ping after which a node marks another one PFAIL.
+    pub node_timeout: Duration,
+    /// The number of replicas for each master, if no server has `slots` or `replica_of`. The first
+    /// servers are the masters, as with `redis-cli --cluster create`.
+    pub replicas: u16,
+    /// A replica starts no election if its data is older than this many node timeouts, plus the
+    /// ping period; 0 disables the limit.
+    pub replica_validity_factor: u16,
+    /// The number of replicas that a master keeps when one migrates to a master without any.
+    pub migration_barrier: u16,
+    /// Let replicas migrate, and a master without slots become a replica.
+    pub allow_replica_migration: bool,
+    /// Refuse all commands while a slot has no owner or a failed one.
+    pub require_full_coverage: bool,
+    /// Serve reads while the cluster is down.
+    pub allow_reads_when_down: bool,
+}
+
+impl Default for ClusterConfig {
+    fn default() -> Self {
+        Self {
+            enabled: false,
+            node_timeout: Duration::secs(15),
+            replicas: 1,
+            replica_validity_factor: 10,
+            migration_barrier: 1,
+            allow_replica_migration: true,
+            require_full_coverage: true,
+            allow_reads_when_down: false,
+        }
+    }
+}
+
+impl ClusterConfig {
+    /// The time for which a master refuses commands after it was in a minority.
+    pub(super) fn rejoin_delay(&self) -> Duration {
+        self.node_timeout.clamp(Duration::millis(500), Duration::secs(5))
+    }
+
+    /// The greatest age of the data of a candidate.
+    pub(super) fn age_limit(&self, ping_period: Duration) -> Option<Duration> {
+        let factor = u64::from(self.replica_validity_factor);
+        (factor > 0).then(|| ping_period + self.node_timeout.times(factor))
+    }
+}
+
+/// The settings of one node of a cluster.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields, default)]
+pub struct MemberSettings {
+    /// The slots of a master: `0-5460,7000`. If no server has any, the masters get equal ranges.
+    #[schemars(with = "Option<String>")]
+    pub slots: Option<Slots>,
+    /// Start alone and without slots, to join by `CLUSTER MEET`.
+    pub joins: bool,
+    /// `cluster-replica-no-failover`: start no election, except by command.
+    pub no_failover: bool,
+}

@@ -1,0 +1,142 @@
+//! Candidates, votes and winners.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use sim_engine::{EventId, InvariantInfo, NodeId};
+
+use super::{Step, safety, violation};
+use crate::kit::{Checked, FactInvariant};
+use crate::redis::RedisNode;
+use crate::redis::cluster::facts::ClusterFact::{
+    ElectionScheduled, ElectionStarted, ElectionWon, Takeover, VoteGranted,
+};
+use crate::redis::cluster::node::count;
+use crate::redis::facts::Fact::{self, Cluster};
+
+#[derive(Debug, Default)]
+pub(super) struct VoteUniqueness(BTreeSet<(NodeId, u32)>);
+
+impl FactInvariant<RedisNode> for VoteUniqueness {
+    const INFO: InvariantInfo = safety(
+        "vote-uniqueness",
+        "a master votes at most once in an epoch, also across restarts",
+        "one vote per master and epoch",
+    );
+
+    fn check(&mut self, fact: &Fact, event: EventId, look: &Step<'_>) -> Checked {
+        let Cluster(VoteGranted { epoch, .. }) = fact else { return Ok(false) };
+        if self.0.insert((look.node, *epoch)) {
+            return Ok(true);
+        }
+        violation(look, event, &format!("votes twice in epoch {epoch}"))
+    }
+}
+
+#[derive(Debug, Default)]
+pub(super) struct OneOwnerPerEpoch;
+
+impl FactInvariant<RedisNode> for OneOwnerPerEpoch {
+    const INFO: InvariantInfo = safety(
+        "one-owner-per-epoch",
+        "a new master claims no slot that another master claims with the same epoch",
+        "one owner per slot and epoch",
+    );
+
+    fn check(&mut self, fact: &Fact, event: EventId, look: &Step<'_>) -> Checked {
+        let Cluster(ElectionWon { epoch, slots, .. } | Takeover { epoch, slots }) = fact else {
+            return Ok(false);
+        };
+        for other in look.node_list().ids().filter(|id| *id != look.node) {
+            let conf = &look.durable(other).nodes;
+            if conf.map.owners(slots).any(|it| it == Some(other))
+                && conf.config_epoch(other) == *epoch
+            {
+                let other = look.node_list().name(other);
+                return violation(
+                    look,
+                    event,
+                    &format!("and {other} claim slots {slots} in epoch {epoch}"),
+                );
+            }
+        }
+        Ok(true)
+    }
+}
+
+/// The unused votes for each candidate and epoch.
+#[derive(Debug, Default)]
+pub(super) struct WinnerHasMajority(BTreeMap<(NodeId, u32), u32>);
+
+impl FactInvariant<RedisNode> for WinnerHasMajority {
+    const INFO: InvariantInfo = safety(
+        "winner-has-majority",
+        "each promotion has its own votes, in its epoch, from a majority of the masters with slots",
+        "a majority elects each new master",
+    );
+
+    fn check(&mut self, fact: &Fact, event: EventId, look: &Step<'_>) -> Checked {
+        if let Cluster(VoteGranted { to, epoch, has_slots: true, .. }) = fact {
+            *self.0.entry((*to, *epoch)).or_default() += 1;
+        }
+        let Cluster(ElectionWon { epoch, masters, .. }) = fact else { return Ok(false) };
+        let votes = self.0.remove(&(look.node, *epoch)).unwrap_or(0);
+        if votes > masters / 2 {
+            return Ok(true);
+        }
+        violation(look, event, &format!("wins epoch {epoch} with {votes} of {masters} votes"))
+    }
+}
+
+#[derive(Debug, Default)]
+pub(super) struct VoteRules;
+
+impl FactInvariant<RedisNode> for VoteRules {
+    const INFO: InvariantInfo = safety(
+        "no-vote-after-failover",
+        "a master votes for no outdated claim, and about one master once in two node timeouts",
+        "no vote undoes a failover",
+    );
+
+    fn check(&mut self, fact: &Fact, event: EventId, look: &Step<'_>) -> Checked {
+        let Cluster(VoteGranted { since_last, newer_owner, .. }) = fact else { return Ok(false) };
+        let what = match (since_last, newer_owner) {
+            (_, Some(owner)) => format!(
+                "votes for an outdated claim to the slots of {}",
+                look.node_list().name(*owner)
+            ),
+            (Some(time), _) if *time < look.config().cluster.node_timeout.times(2) => {
+                format!("votes about the same master again after {time}")
+            }
+            _ => return Ok(true),
+        };
+        violation(look, event, &what)
+    }
+}
+
+#[derive(Debug, Default)]
+pub(super) struct CandidateRules;
+
+impl FactInvariant<RedisNode> for CandidateRules {
+    const INFO: InvariantInfo = safety(
+        "freshest-replica-first",
+        "a candidate has recent data, and waits 1 s longer for each replica known to have more",
+        "the freshest replica starts first",
+    );
+
+    fn check(&mut self, fact: &Fact, event: EventId, look: &Step<'_>) -> Checked {
+        let what = match fact {
+            Cluster(ElectionScheduled { delay_ms, offset, rivals, is_manual: false, .. }) => {
+                let ahead = count(rivals.iter().filter(|rival| *rival > offset));
+                (delay_ms / 1000 != u64::from(ahead))
+                    .then(|| format!("waits {delay_ms} ms, but its rank is {ahead}"))
+            }
+            Cluster(ElectionStarted { age, is_manual: false, .. }) => {
+                let limit = look.config().cluster.age_limit(look.config().repl_ping_replica_period);
+                let exceeded = limit.filter(|limit| age.is_none_or(|age| age > *limit));
+                exceeded.map(|limit| format!("starts an election with data older than {limit}"))
+            }
+            _ => return Ok(false),
+        };
+        what.map_or(Ok(true), |what| violation(look, event, &what))
+    }
+}

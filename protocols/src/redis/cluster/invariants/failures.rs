@@ -1,0 +1,163 @@
+//! FAIL, and when a node refuses commands.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use sim_engine::{EventId, Instant, Invariant, InvariantInfo, NodeId, Reads, Violation};
+
+use super::{Step, member, safety, violation};
+use crate::kit::{Checked, FactInvariant};
+use crate::redis::cluster::facts::{ClusterFact, FAILURES, REPORTS};
+use crate::redis::cluster::node::{Health, count};
+use crate::redis::facts::Fact;
+use crate::redis::message::Message;
+use crate::redis::{RedisConfig, RedisNode};
+
+#[derive(Debug, Default)]
+pub(super) struct FailNeedsMajority {
+    /// The nodes that have sent a report as masters.
+    reporters: BTreeSet<NodeId>,
+    exercised: u64,
+}
+
+impl FailNeedsMajority {
+    pub(super) const INFO: InvariantInfo = safety(
+        "fail-needs-majority",
+        "FAIL needs reports from a majority of the masters, none older than two node timeouts",
+        "FAIL needs a majority of masters",
+    );
+}
+
+impl Invariant<RedisNode> for FailNeedsMajority {
+    fn name(&self) -> &'static str {
+        Self::INFO.name
+    }
+
+    fn reads(&self, _: &RedisConfig) -> Reads {
+        Reads::facts(FAILURES).and(Reads::messages(REPORTS))
+    }
+
+    fn look(&mut self, look: &Step<'_>) -> Result<(), Violation> {
+        if look.sent().any(|(.., message)| sim_engine::Payload::topics(message) == REPORTS) {
+            self.reporters.insert(look.node);
+        }
+        for (event, fact) in look.facts() {
+            let Fact::Cluster(ClusterFact::Fail { reporters, masters, oldest, .. }) = fact else {
+                continue;
+            };
+            self.exercised += 1;
+            let valid = count(
+                reporters.iter().filter(|it| **it == look.node || self.reporters.contains(it)),
+            );
+            if valid <= masters / 2 {
+                return violation(
+                    look,
+                    event,
+                    &format!("marks FAIL with reports from {valid} of {masters} masters"),
+                );
+            }
+            if *oldest > look.config().cluster.node_timeout.times(2) {
+                return violation(look, event, &format!("counts a report that is {oldest} old"));
+            }
+        }
+        Ok(())
+    }
+
+    fn exercised(&self) -> u64 {
+        self.exercised
+    }
+}
+
+#[derive(Debug, Default)]
+pub(super) struct FailIsBroadcast;
+
+impl FactInvariant<RedisNode> for FailIsBroadcast {
+    const INFO: InvariantInfo = safety(
+        "fail-is-broadcast",
+        "a node that finds a majority for FAIL sends FAIL to all connected nodes",
+        "FAIL is sent to all nodes",
+    );
+
+    fn check(&mut self, fact: &Fact, event: EventId, look: &Step<'_>) -> Checked {
+        let Fact::Cluster(ClusterFact::Fail { peer, links, .. }) = fact else { return Ok(false) };
+        let sent =
+            count(look.sent().filter(|(.., it)| matches!(it, Message::Fail(node) if node == peer)));
+        if sent >= *links {
+            return Ok(true);
+        }
+        violation(look, event, &format!("sends FAIL to {sent} of {links} connected nodes"))
+    }
+}
+
+/// Also measures the time from the first crash of a master until the last change of an owner.
+#[derive(Debug, Default)]
+pub(super) struct ClusterState {
+    /// The last time at which each master was seen in a minority.
+    minority: BTreeMap<NodeId, Instant>,
+    crashed_at: Option<Instant>,
+    failover_ms: Option<u64>,
+    exercised: u64,
+}
+
+impl ClusterState {
+    pub(super) const INFO: InvariantInfo = safety(
+        "minority-stops",
+        "a node stops in a minority and rejoins after a delay; one PFAIL does not stop a majority",
+        "a minority stops serving",
+    );
+
+    fn measure(&mut self, look: &Step<'_>) {
+        let conf = &look.durable(look.node).nodes;
+        if look.memory(look.node).is_none() && conf.exists() && conf.has_slots(look.node) {
+            self.crashed_at.get_or_insert(look.at);
+        }
+        if look.facts().any(|(_, it)| matches!(it, Fact::Cluster(ClusterFact::SlotOwner { owner, .. }) if *owner != look.node)) {
+            self.failover_ms = self.crashed_at.map(|at| look.at.since(at).as_millis());
+        }
+    }
+}
+
+impl Invariant<RedisNode> for ClusterState {
+    fn name(&self) -> &'static str {
+        Self::INFO.name
+    }
+
+    fn reads(&self, _: &RedisConfig) -> Reads {
+        Reads::facts(FAILURES).and(Reads::INCARNATIONS)
+    }
+
+    fn look(&mut self, look: &Step<'_>) -> Result<(), Violation> {
+        self.measure(look);
+        let last = self.minority.remove(&look.node);
+        let Some(node) = member(look.memory(look.node)) else { return Ok(()) };
+        let conf = node.conf();
+        let failing =
+            count(node.pfail.iter().chain(node.fail.keys()).filter(|it| conf.has_slots(**it)));
+        let is_minority = failing > 0 && failing * 2 >= conf.size;
+        self.exercised += u64::from(failing > 0);
+        if node.is_master() && !node.is_ok {
+            self.minority.extend(is_minority.then_some(look.at).or(last).map(|at| (look.node, at)));
+        }
+        // Half of the delay allows for a clock that runs fast.
+        let is_recent = |at| look.at.since(at).times(2) < look.config().cluster.rejoin_delay();
+        let is_served = |slot| conf.map.owner(slot).is_some_and(|it| !node.fail.contains_key(&it));
+        let what = match node.health {
+            _ if node.is_ok && is_minority => "serves commands in a minority",
+            _ if node.is_ok && node.is_master() && last.is_some_and(is_recent) => {
+                "serves commands directly after it was in a minority"
+            }
+            Some(Health::Uncovered(slot)) if is_served(slot) => {
+                "refuses commands because of a master without FAIL"
+            }
+            _ => return Ok(()),
+        };
+        violation(look, look.event, what)
+    }
+
+    fn measured(&self) -> Option<(&'static str, u64)> {
+        self.failover_ms.map(|time| ("failover_known_ms", time))
+    }
+
+    fn exercised(&self) -> u64 {
+        self.exercised
+    }
+}

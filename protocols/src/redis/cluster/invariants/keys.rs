@@ -1,0 +1,136 @@
+//! Keys and clients while slots move.
+
+use std::collections::BTreeMap;
+
+use sim_engine::{End, EventId, Invariant, InvariantInfo, Reads, Violation};
+
+use super::{Step, member, safety, violation};
+use crate::kit::{Checked, FactInvariant};
+use crate::redis::cluster::facts::{ClusterFact, REDIRECTS};
+use crate::redis::facts::Fact;
+use crate::redis::state::cluster::slot_of;
+use crate::redis::{Connections, RedisConfig, RedisNode};
+
+#[derive(Debug, Default)]
+pub(super) struct KeysAtOwner {
+    exercised: u64,
+}
+
+impl KeysAtOwner {
+    pub(super) const INFO: InvariantInfo = safety(
+        "keys-at-owner",
+        "at the end, each key is either at the owner of its slot or at the master that imports it",
+        "each key is at one master",
+    );
+}
+
+impl Invariant<RedisNode> for KeysAtOwner {
+    fn name(&self) -> &'static str {
+        Self::INFO.name
+    }
+
+    fn reads(&self, _: &RedisConfig) -> Reads {
+        Reads::NOTHING
+    }
+
+    fn look(&mut self, _: &Step<'_>) -> Result<(), Violation> {
+        Ok(())
+    }
+
+    fn at_end(&mut self, end: &End<'_, RedisNode>) -> Result<(), Violation> {
+        // A replaced master that has not learned it yet names another owner: its copy is no fault.
+        let mut holders = BTreeMap::new();
+        for (id, node_spec) in end.node_list().iter() {
+            let node =
+                member(end.memory(id)).filter(|it| it.is_master() && !it.is_migrating_keys());
+            let (Some(node), name) = (node, &node_spec.name) else { continue };
+            for (key, _) in node.server.keyspace().iter() {
+                self.exercised += 1;
+                let slot = slot_of(key);
+                let owner = node.conf().map.owner(slot);
+                let why = if owner != Some(id) && !node.conf().is_importing(slot) {
+                    format!("{name} has `{key}`, but neither owns nor imports slot {slot}")
+                } else if let Some(other) = holders.insert((key, owner), name) {
+                    format!("both {other} and {name} have `{key}`")
+                } else {
+                    continue;
+                };
+                return Err(Violation::new(why, []));
+            }
+        }
+        Ok(())
+    }
+
+    fn exercised(&self) -> u64 {
+        self.exercised
+    }
+}
+
+#[derive(Debug, Default)]
+pub(super) struct ReshardingKeepsKeys;
+
+impl FactInvariant<RedisNode> for ReshardingKeepsKeys {
+    const INFO: InvariantInfo = safety(
+        "resharding-keeps-keys",
+        "a migrated slot changes its owner only after all of its keys have moved",
+        "resharding loses no key",
+    );
+
+    fn check(&mut self, fact: &Fact, event: EventId, look: &Step<'_>) -> Checked {
+        let Fact::Cluster(ClusterFact::KeysDeleted { slots, keys, .. }) = fact else {
+            return Ok(matches!(fact, Fact::Cluster(ClusterFact::ImportClosed { .. })));
+        };
+        violation(look, event, &format!("loses slots {slots} and deletes their keys: {keys}"))
+    }
+}
+
+/// Also counts the redirects of all clients.
+#[derive(Debug, Default)]
+pub(super) struct AskKeepsMap {
+    moved: u64,
+    asked: u64,
+}
+
+impl AskKeepsMap {
+    pub(super) const INFO: InvariantInfo = safety(
+        "ask-keeps-slot-map",
+        "a client does not change its slot map because of ASK",
+        "ASK does not change the slot map",
+    );
+}
+
+impl Invariant<RedisNode> for AskKeepsMap {
+    fn name(&self) -> &'static str {
+        Self::INFO.name
+    }
+
+    fn reads(&self, _: &RedisConfig) -> Reads {
+        Reads::facts(REDIRECTS)
+    }
+
+    fn look(&mut self, look: &Step<'_>) -> Result<(), Violation> {
+        let Some(RedisNode::Client(client)) = look.memory(look.node) else { return Ok(()) };
+        let Connections::Cluster(client) = client.router() else { return Ok(()) };
+        for (event, fact) in look.facts() {
+            self.moved += u64::from(matches!(fact, Fact::Cluster(ClusterFact::Moved { .. })));
+            let Fact::Cluster(ClusterFact::Ask { slot, to, is_new, .. }) = fact else { continue };
+            self.asked += 1;
+            if *is_new && u16::try_from(*slot).is_ok_and(|it| client.map.owner(it) == Some(*to)) {
+                return violation(
+                    look,
+                    event,
+                    &format!("changes the owner of slot {slot} after ASK"),
+                );
+            }
+        }
+        Ok(())
+    }
+
+    fn measured(&self) -> Option<(&'static str, u64)> {
+        Some(("redirects", self.moved + self.asked))
+    }
+
+    fn exercised(&self) -> u64 {
+        self.asked
+    }
+}

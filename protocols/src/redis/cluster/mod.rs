@@ -1,0 +1,37 @@
+//! Redis Cluster 7.0: 16,384 slots on several masters, with gossip and automatic failover.
+//!
+//! A node that gets no reply to a ping marks its peer PFAIL. Pings and pongs spread this; with
+//! reports from a majority of the masters it becomes FAIL. A replica of the failed master then
+//! requests their votes in a new epoch, and claims the slots with it. For each slot, the claim with
+//! the greatest epoch wins. Replication is asynchronous, so acknowledged writes can be lost.
+//!
+//! # Large clusters
+//!
+//! Up to 40 servers are connected by links, and gossip is drawn as in Redis. More servers exchange
+//! datagrams and repeat pings where Redis would connect again; a gossip section describes
+//! consecutive nodes, and single failure reports are not emitted as facts.
+//!
+//! # Differences from Redis
+//!
+//! There is no `CLUSTER FORGET` or `RESET`, no change of addresses, and no publishing. FAIL flags
+//! do not survive a restart. Timeouts use the monotonic clock. `MIGRATE` blocks commands, but not
+//! the bus. The votes of a won election are discarded; the mutant `reuse-votes` keeps them.
+
+mod client;
+mod config;
+mod facts;
+pub mod invariants;
+mod layout;
+pub mod mutants;
+mod node;
+mod protocol;
+mod recorded;
+mod reshard;
+
+pub use crate::redis::state::cluster::key_slot;
+pub use client::ClusterConnections;
+pub use config::{ClusterConfig, MemberSettings};
+pub use facts::ClusterFact;
+pub(super) use facts::gossip_topics;
+pub use node::Member;
+pub use protocol::RedisCluster;

@@ -1,0 +1,142 @@
+//! Mutants: a cluster with one bug each. Several of them were bugs of Redis.
+
+use sim_engine::{Mutant, MutantInfo};
+
+use crate::redis::mutants::bug;
+
+pub(super) const SILENT_REPLICA: Mutant = Mutant("silent-replica");
+pub(super) const NO_PFAIL_IN_GOSSIP: Mutant = Mutant("no-pfail-in-gossip");
+pub(super) const COUNT_REPLICA_REPORTS: Mutant = Mutant("count-replica-reports");
+pub(super) const KEEP_REPORTS: Mutant = Mutant("keep-reports");
+pub(super) const ONE_REPORT: Mutant = Mutant("one-report");
+pub(super) const FORGET_VOTE: Mutant = Mutant("forget-vote");
+pub(super) const VOTE_AGAIN_AT_ONCE: Mutant = Mutant("vote-again-at-once");
+pub(super) const VOTE_FOR_OLD_CLAIM: Mutant = Mutant("vote-for-old-claim");
+pub(super) const EPOCH_OF_OLD_MASTER: Mutant = Mutant("epoch-of-old-master");
+pub(super) const KEEP_UNCLAIMED: Mutant = Mutant("keep-unclaimed");
+pub(super) const KEEP_COLLISION: Mutant = Mutant("keep-collision");
+pub(super) const REUSE_VOTES: Mutant = Mutant("reuse-votes");
+pub(super) const MINORITY_SERVES: Mutant = Mutant("minority-serves");
+pub(super) const NO_REJOIN_DELAY: Mutant = Mutant("no-rejoin-delay");
+pub(super) const IGNORE_RANK: Mutant = Mutant("ignore-rank");
+pub(super) const RANK_COUNTS_TIES: Mutant = Mutant("rank-counts-ties");
+pub(super) const IGNORE_DATA_AGE: Mutant = Mutant("ignore-data-age");
+pub(super) const EPOCH_AFTER_ELECTION: Mutant = Mutant("epoch-after-election");
+pub(super) const SLOTLESS_VOTES: Mutant = Mutant("slotless-votes");
+pub(super) const PFAIL_UNCOVERS: Mutant = Mutant("pfail-uncovers");
+pub(super) const STICKY_ASKING: Mutant = Mutant("sticky-asking");
+pub(super) const ASK_UPDATES_MAP: Mutant = Mutant("ask-updates-map");
+pub(super) const NO_ASK: Mutant = Mutant("no-ask");
+pub(super) const SERVE_WITHOUT_ASKING: Mutant = Mutant("serve-without-asking");
+pub(super) const KEEP_LOST_KEYS: Mutant = Mutant("keep-lost-keys");
+pub(super) const LAST_BRACE: Mutant = Mutant("last-brace");
+pub(super) const DEMOTE_WITH_SLOTS: Mutant = Mutant("demote-with-slots");
+pub(super) const FOLLOW_ITSELF: Mutant = Mutant("follow-itself");
+pub(super) const FUTURE_PONGS: Mutant = Mutant("future-pongs");
+pub(super) const CLOSE_EARLY: Mutant = Mutant("close-early");
+
+/// All mutants, with the invariants that can detect them.
+pub const ALL: &[MutantInfo] = &[
+    bug(SILENT_REPLICA, "a replica that marks FAIL does not broadcast it", &["fail-is-broadcast"]),
+    bug(
+        NO_PFAIL_IN_GOSSIP,
+        "gossip contains a suspected node only if it is drawn",
+        &["failure-detected"],
+    ),
+    bug(COUNT_REPLICA_REPORTS, "failure reports of replicas count", &["fail-needs-majority"]),
+    bug(KEEP_REPORTS, "failure reports never expire", &["fail-needs-majority"]),
+    bug(ONE_REPORT, "one failure report is enough for FAIL", &["fail-needs-majority"]),
+    bug(FORGET_VOTE, "a master does not write the epoch of its vote to disk", &["vote-uniqueness"]),
+    bug(
+        VOTE_AGAIN_AT_ONCE,
+        "a master votes about the same master again without a delay",
+        &["no-vote-after-failover"],
+    ),
+    bug(
+        VOTE_FOR_OLD_CLAIM,
+        "a master votes for a replica whose slots have a newer owner",
+        &["no-vote-after-failover"],
+    ),
+    bug(
+        EPOCH_OF_OLD_MASTER,
+        "a promoted replica has the epoch of its old master",
+        &["one-owner-per-epoch", "winner-has-majority"],
+    ),
+    bug(
+        KEEP_UNCLAIMED,
+        "a node keeps and spreads an owner that no longer claims the slot",
+        &["views-converge"],
+    ),
+    bug(
+        KEEP_COLLISION,
+        "two masters keep the same configuration epoch",
+        &["config-epochs-differ", "views-converge"],
+    ),
+    bug(
+        REUSE_VOTES,
+        "a replica wins a second failover with the votes of the first one",
+        &["winner-has-majority"],
+    ),
+    bug(MINORITY_SERVES, "a master in a minority continues to serve commands", &["minority-stops"]),
+    bug(
+        NO_REJOIN_DELAY,
+        "a master serves commands as soon as it reaches a majority again",
+        &["minority-stops"],
+    ),
+    bug(
+        IGNORE_RANK,
+        "the delay of an election does not depend on the offset",
+        &["freshest-replica-first"],
+    ),
+    bug(
+        RANK_COUNTS_TIES,
+        "replicas with the same offset increase the rank",
+        &["freshest-replica-first"],
+    ),
+    bug(
+        IGNORE_DATA_AGE,
+        "a replica starts an election however old its data is",
+        &["freshest-replica-first"],
+    ),
+    bug(
+        EPOCH_AFTER_ELECTION,
+        "a winner takes the next epoch instead of that of its election",
+        &["winner-has-majority"],
+    ),
+    bug(SLOTLESS_VOTES, "votes of masters without slots count", &["winner-has-majority"]),
+    bug(
+        PFAIL_UNCOVERS,
+        "the slots of a master with PFAIL count as not served",
+        &["minority-stops"],
+    ),
+    bug(STICKY_ASKING, "ASKING applies to all later commands of a client", &["keys-at-owner"]),
+    bug(ASK_UPDATES_MAP, "a client treats ASK like MOVED", &["ask-keeps-slot-map"]),
+    bug(NO_ASK, "the source of a migration serves keys that it no longer has", &["keys-at-owner"]),
+    bug(
+        SERVE_WITHOUT_ASKING,
+        "the target of a migration serves commands without ASKING",
+        &["keys-at-owner"],
+    ),
+    bug(KEEP_LOST_KEYS, "a master keeps the keys of a slot that it has lost", &["keys-at-owner"]),
+    bug(LAST_BRACE, "a hash tag ends at the last closing brace", &["keys-at-owner"]),
+    bug(
+        DEMOTE_WITH_SLOTS,
+        "a master that loses one of its slots becomes a replica",
+        &["views-converge"],
+    ),
+    bug(
+        FOLLOW_ITSELF,
+        "a new master copies the role of its old master and follows itself",
+        &["views-converge"],
+    ),
+    bug(
+        FUTURE_PONGS,
+        "a node accepts the time of a pong that lies in the future",
+        &["failure-detected"],
+    ),
+    bug(
+        CLOSE_EARLY,
+        "the resharding tool assigns the slot after the first batch of keys",
+        &["resharding-keeps-keys"],
+    ),
+];

@@ -1,0 +1,143 @@
+//! Messages on the cluster bus: `clusterProcessPacket`.
+
+use sim_engine::{LinkId, NodeId};
+
+use super::Member;
+use crate::redis::message::Message;
+use crate::redis::roles::Port;
+use crate::redis::state::cluster::{Edit, Header, Packet};
+use crate::redis::{Cx, Out};
+
+impl Member {
+    pub(super) fn header(&self) -> Header {
+        Header {
+            current_epoch: self.conf().current_epoch,
+            claim: self.claim.clone(),
+            is_master: self.is_master(),
+            offset: self.server.position().offset,
+            is_manual: self.manual.is_some(),
+        }
+    }
+
+    pub(super) fn packet(&self, cx: &mut Cx<'_>) -> Box<Packet> {
+        Box::new(Packet { header: self.header(), gossip: self.gossip(cx) })
+    }
+
+    /// Sends a message on the link that this node has dialed, if that is up.
+    pub(super) fn send(&self, to: NodeId, message: Message, out: &mut Out) {
+        if self.is_connected(to) {
+            self.transmit(LinkId::dialed(to, Port::Bus), message, out);
+        }
+    }
+
+    fn transmit(&self, link: LinkId<Port>, message: Message, out: &mut Out) {
+        if self.is_small() {
+            out.transmit(link, message);
+        } else {
+            out.send(link.peer, message);
+        }
+    }
+
+    pub(super) fn broadcast(&self, message: &Message, out: &mut Out) {
+        for peer in self.peers() {
+            self.send(peer, message.clone(), out);
+        }
+    }
+
+    /// Sends the own state without a request.
+    pub(super) fn announce(&self, cx: &mut Cx<'_>, peers: Vec<NodeId>, out: &mut Out) {
+        for peer in peers {
+            self.send(peer, Message::Announcement(self.packet(cx)), out);
+        }
+    }
+
+    pub(super) fn on_bus(
+        &mut self,
+        cx: &mut Cx<'_>,
+        from: NodeId,
+        message: &Message,
+        out: &mut Out,
+    ) {
+        if !self.conf().knows(from) {
+            return self.on_unknown_sender(cx, from, message, out);
+        }
+        if let Some(ping) = self.pings.get_mut(&from) {
+            ping.silent_since = cx.monotonic();
+        }
+        match message {
+            Message::BusPing(packet) | Message::Meet(packet) => {
+                self.on_header(from, &packet.header, out);
+                self.reply(cx, from, out);
+                self.on_packet(cx, from, packet, out);
+            }
+            Message::BusPong(packet) | Message::Announcement(packet) => {
+                self.on_header(from, &packet.header, out);
+                if matches!(message, Message::BusPong(_)) {
+                    self.on_pong(cx, from, out);
+                }
+                self.on_packet(cx, from, packet, out);
+            }
+            Message::Fail(node) => self.on_fail(cx, from, *node, out),
+            Message::AuthRequest(header) => {
+                self.on_header(from, header, out);
+                self.on_vote_request(cx, from, header, out);
+            }
+            Message::AuthAck(epoch) => self.on_vote(cx, from, *epoch, out),
+            Message::Update(claim) => self.on_update(cx, claim, out),
+            Message::MfStart => self.pause_for(cx, from, out),
+            _ => {}
+        }
+    }
+
+    fn reply(&self, cx: &mut Cx<'_>, to: NodeId, out: &mut Out) {
+        self.transmit(LinkId::accepted(to, Port::Bus), Message::BusPong(self.packet(cx)), out);
+    }
+
+    /// Every ping gets a reply, but only `MEET` adds its sender to the cluster.
+    fn on_unknown_sender(
+        &mut self,
+        cx: &mut Cx<'_>,
+        from: NodeId,
+        message: &Message,
+        out: &mut Out,
+    ) {
+        match message {
+            Message::BusPing(_) => self.reply(cx, from, out),
+            Message::Meet(_) => {
+                self.begin_handshake(cx, from, false);
+                self.reply(cx, from, out);
+            }
+            Message::BusPong(_) if self.handshakes.remove(&from).is_some() => {
+                self.add_node(from, out);
+                self.on_pong(cx, from, out);
+            }
+            _ => {}
+        }
+    }
+
+    fn on_header(&mut self, from: NodeId, header: &Header, out: &mut Out) {
+        self.raise_current_epoch(header.current_epoch, out);
+        if header.claim.epoch > self.conf().config_epoch(from) {
+            self.edit(Edit::ConfigEpoch(from, header.claim.epoch), out);
+        }
+        if header.claim.owner == self.claim.owner {
+            self.offsets.insert(from, header.offset);
+            if header.is_master && header.is_manual {
+                self.on_master_paused(header.offset, out);
+            }
+        }
+    }
+
+    pub(super) fn raise_current_epoch(&mut self, epoch: u32, out: &mut Out) {
+        if epoch > self.conf().current_epoch {
+            self.edit(Edit::CurrentEpoch(epoch), out);
+        }
+    }
+
+    fn on_packet(&mut self, cx: &mut Cx<'_>, from: NodeId, packet: &Packet, out: &mut Out) {
+        self.update_role(cx, from, &packet.header, out);
+        self.compare_slots(cx, from, &packet.header, out);
+        self.resolve_collision(cx, from, &packet.header, out);
+        self.on_gossip(cx, from, packet, out);
+    }
+}

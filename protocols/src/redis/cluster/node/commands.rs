@@ -1,0 +1,206 @@
+//! Commands with keys: served, redirected or refused, as in `getNodeByQuery`.
+
+use sim_engine::{Event, Key, LinkId, NodeId};
+
+use super::Member;
+use crate::redis::admin::Admin;
+use crate::redis::cluster::facts::ClusterFact;
+use crate::redis::cluster::mutants::{LAST_BRACE, NO_ASK, SERVE_WITHOUT_ASKING, STICKY_ASKING};
+use crate::redis::message::Message;
+use crate::redis::roles::Port;
+use crate::redis::server::{Caller, Server};
+use crate::redis::state::cluster::{
+    ClusterCommand, CommandLine, Migration, NodesConf, Redirect, SLOTS, crc16, slot_of,
+};
+use crate::redis::state::{Command, Refusal, Reply};
+use crate::redis::{Cx, Out, RedisConfig, RedisRole};
+
+const NOT_SERVED: &str = "CLUSTERDOWN Hash slot not served";
+const DOWN: &str = "CLUSTERDOWN The cluster is down";
+const ONLY_READS: &str = "CLUSTERDOWN The cluster is down and only accepts read commands";
+const CROSS_SLOT: &str = "CROSSSLOT Keys in request don't hash to the same slot";
+const TRY_AGAIN: &str = "TRYAGAIN Multiple keys request during rehashing of slot";
+
+/// A command, and where its reply goes.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub(super) enum Request {
+    Client(Caller, Command),
+    Admin(Admin),
+}
+
+impl Request {
+    fn command(&self) -> Option<&Command> {
+        match self {
+            Self::Client(_, command)
+            | Self::Admin(Admin::Run(command) | Admin::Cli(CommandLine { command, .. })) => {
+                Some(command)
+            }
+            Self::Admin(_) => None,
+        }
+    }
+
+    fn is_write(&self) -> bool {
+        self.command().map_or(matches!(self, Self::Admin(Admin::Set(_))), Command::is_write)
+    }
+
+    pub(super) fn finish(&self, reply: Reply, out: &mut Out) {
+        match self {
+            Self::Client(Caller { link, number }, _) => {
+                out.transmit(*link, Message::Reply { number: *number, reply });
+            }
+            Self::Admin(admin) => {
+                ClusterFact::Reply { command: admin.to_string(), reply: reply.as_json() }.emit(out);
+            }
+        }
+    }
+}
+
+/// What a client has sent before a command.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Prefix {
+    None,
+    Asking,
+    ReadOnly,
+}
+
+/// Decides which node executes a command.
+pub(super) struct Gate<'a> {
+    id: NodeId,
+    conf: &'a NodesConf,
+    config: &'a RedisConfig,
+    node_list: &'a sim_engine::NodeList<RedisRole>,
+    is_ok: bool,
+    sends_ask: bool,
+    slot_of: fn(Key) -> u16,
+}
+
+impl<'a> Gate<'a> {
+    pub(super) fn new<'c: 'a>(cx: &Cx<'c>, conf: &'a NodesConf, is_ok: bool) -> Self {
+        let slot_of = if cx.mutant(LAST_BRACE) { slot_by_last_brace } else { slot_of };
+        let (config, node_list) = (cx.config(), cx.node_list());
+        Self { id: cx.id(), conf, config, node_list, is_ok, sends_ask: !cx.mutant(NO_ASK), slot_of }
+    }
+
+    /// Returns the reply if this node does not execute the command. The order is that of Redis.
+    pub(super) fn refusal(
+        &self,
+        server: &Server,
+        command: &Command,
+        prefix: Prefix,
+    ) -> Option<Reply> {
+        let refuse = |why| Some(Reply::Error(Refusal::Cluster(why)));
+        let parts = match command {
+            Command::Transaction(parts) => parts,
+            _ => std::slice::from_ref(command),
+        };
+        let keys = || parts.iter().filter_map(Command::key);
+        let first = keys().next()?;
+        let slot = (self.slot_of)(first);
+        let Some(owner) = self.conf.map.owner(slot) else { return refuse(NOT_SERVED) };
+        if keys().skip(1).any(|key| (self.slot_of)(key) != slot) {
+            return refuse(CROSS_SLOT);
+        }
+        let allows_reads = self.config.cluster.allow_reads_when_down;
+        if !self.is_ok && (!allows_reads || command.is_write()) {
+            return refuse(if allows_reads { ONLY_READS } else { DOWN });
+        }
+        let redirect = |is_ask, to| {
+            let address = self.node_list.name(to).to_owned();
+            Some(Reply::Redirect(Box::new(Redirect { is_ask, slot, to, address })))
+        };
+        let exists = |key| server.keyspace().get(key).is_some();
+        let may_read = prefix == Prefix::ReadOnly && !command.is_write();
+        match self.conf.open.get(&slot) {
+            Some(Migration::Migrating(to))
+                if owner == self.id && !keys().all(exists) && self.sends_ask =>
+            {
+                if keys().any(exists) { refuse(TRY_AGAIN) } else { redirect(true, *to) }
+            }
+            Some(Migration::Importing) if prefix == Prefix::Asking => {
+                refuse(TRY_AGAIN).filter(|_| keys().any(|key| key != first) && !keys().all(exists))
+            }
+            _ if owner == self.id || may_read && self.conf.master(self.id) == Some(owner) => None,
+            _ => redirect(false, owner),
+        }
+    }
+}
+
+/// The mutant `last-brace`.
+fn slot_by_last_brace(key: Key) -> u16 {
+    let tag = key.as_str().split_once('{').and_then(|(_, rest)| rest.rsplit_once('}'));
+    crc16(tag.map_or(key.as_str(), |(tag, _)| tag)) % SLOTS
+}
+
+impl Member {
+    pub(super) fn on_request(&mut self, cx: &mut Cx<'_>, request: Request, out: &mut Out) {
+        if self.transfer.is_some() || self.is_paused() && request.is_write() {
+            return self.blocked.push_back(request);
+        }
+        match (&request, request.command()) {
+            (_, Some(command)) => {
+                if let Some(reply) = self.execute(cx, &request, command, out) {
+                    request.finish(reply, out);
+                }
+            }
+            (Request::Admin(Admin::Set(series)), _) => {
+                let gate = Gate::new(cx, &self.disk.nodes, self.is_ok);
+                self.server.write_series(cx, series, out, |server, set| {
+                    gate.refusal(server, set, Prefix::None)
+                });
+            }
+            (Request::Admin(Admin::Replicaof { .. } | Admin::ReplicaofNoOne {}), _) => {
+                request.finish(Reply::error("REPLICAOF not allowed in cluster mode."), out);
+            }
+            (Request::Admin(Admin::Failover { .. }), _) => {
+                request.finish(Reply::error("FAILOVER not allowed in cluster mode."), out);
+            }
+            (Request::Admin(admin), _) => self.server.step(cx, Event::Admin(admin.clone()), out),
+            (Request::Client(..), None) => {}
+        }
+    }
+
+    pub(super) fn unblock(&mut self, cx: &mut Cx<'_>, out: &mut Out) {
+        while self.transfer.is_none()
+            && !self.is_paused()
+            && let Some(request) = self.blocked.pop_front()
+        {
+            self.on_request(cx, request, out);
+            self.update_state(cx, out);
+        }
+    }
+
+    /// Returns `None` if the reply follows later.
+    fn execute(
+        &mut self,
+        cx: &mut Cx<'_>,
+        request: &Request,
+        command: &Command,
+        out: &mut Out,
+    ) -> Option<Reply> {
+        let (command, mut prefix) = match command {
+            Command::Cluster(inner) => match &**inner {
+                ClusterCommand::Asking(command) => (command, Prefix::Asking),
+                ClusterCommand::ReadOnly(command) => (command, Prefix::ReadOnly),
+                other => {
+                    let reply = self.administrate(cx, request, other, out);
+                    return reply.unwrap_or_else(|why| Some(Reply::error(&why)));
+                }
+            },
+            _ => (command, Prefix::None),
+        };
+        let caller = match request {
+            Request::Client(caller, _) => *caller,
+            Request::Admin(_) => {
+                Caller { link: LinkId::accepted(self.id, Port::Commands), number: 0 }
+            }
+        };
+        if prefix == Prefix::Asking && cx.mutant(STICKY_ASKING) {
+            self.asking = Some(caller.link.peer);
+        }
+        if self.asking == Some(caller.link.peer) || cx.mutant(SERVE_WITHOUT_ASKING) {
+            prefix = Prefix::Asking;
+        }
+        let refusal = Gate::new(cx, self.conf(), self.is_ok).refusal(&self.server, command, prefix);
+        refusal.or_else(|| self.server.execute(cx, caller, command, out))
+    }
+}

@@ -1,0 +1,236 @@
+//! The election of a replica: `clusterHandleSlaveFailover` and `clusterSendFailoverAuthIfNeeded`.
+
+use std::collections::BTreeSet;
+
+use sim_engine::{Duration, Instant, NodeId};
+
+use super::{Member, count, node_timeout};
+use crate::redis::cluster::facts::ClusterFact;
+use crate::redis::cluster::layout::settings;
+use crate::redis::cluster::mutants::{
+    EPOCH_AFTER_ELECTION, EPOCH_OF_OLD_MASTER, FORGET_VOTE, IGNORE_DATA_AGE, IGNORE_RANK,
+    RANK_COUNTS_TIES, REUSE_VOTES, SLOTLESS_VOTES, VOTE_AGAIN_AT_ONCE, VOTE_FOR_OLD_CLAIM,
+};
+use crate::redis::message::Message;
+use crate::redis::state::cluster::{Edit, Header};
+use crate::redis::{Cx, Out};
+
+/// The last attempt of a replica.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
+pub(super) struct Election {
+    starts_at: Option<Instant>,
+    rank: u32,
+    /// The epoch, once the votes are requested.
+    pub(super) epoch: Option<u32>,
+    votes: BTreeSet<NodeId>,
+    /// Whether the replica waits for votes.
+    pub(super) is_open: bool,
+    /// Whether the reason against an election was reported.
+    is_refused: bool,
+}
+
+fn has_no_failover(cx: &Cx<'_>, node: NodeId) -> bool {
+    settings(cx.node_list(), node).is_some_and(|it| it.cluster.no_failover)
+}
+
+impl Member {
+    pub(super) fn run_election(&mut self, cx: &mut Cx<'_>, out: &mut Out) {
+        let is_needed = |it: &NodeId| {
+            (self.fail.contains_key(it) || self.is_forced()) && self.conf().has_slots(*it)
+        };
+        let Some(master) = self.master().filter(is_needed) else {
+            (self.election.is_open, self.election.is_refused) = (false, false);
+            return;
+        };
+        if let Some(fact) = self.obstacle(cx).filter(|_| !self.is_forced()) {
+            self.election.is_open = false;
+            if !std::mem::replace(&mut self.election.is_refused, true) {
+                fact.emit(out);
+            }
+            return;
+        }
+        let (now, timeout) = (cx.monotonic(), node_timeout(cx).times(2).max(Duration::secs(2)));
+        if self.election.starts_at.is_none_or(|at| now.since(at) > timeout.times(2)) {
+            self.schedule_election(cx, master, out);
+        }
+        if self.election.epoch.is_none() && self.manual.is_none() {
+            let more = self.rank(cx, master).saturating_sub(self.election.rank);
+            self.election.rank += more;
+            self.election.starts_at =
+                self.election.starts_at.map(|at| at + Duration::secs(more.into()));
+        }
+        let Some(start) = self.election.starts_at.filter(|at| now >= *at) else { return };
+        let (votes, masters) = (count(&self.election.votes), self.conf().size);
+        match self.election.epoch {
+            _ if now.since(start) > timeout => {
+                if std::mem::take(&mut self.election.is_open) {
+                    ClusterFact::ElectionExpired { votes, masters, timeout }.emit(out);
+                }
+            }
+            None => self.request_votes(cx, out),
+            Some(epoch) if votes >= self.conf().majority() => self.win(cx, epoch, out),
+            Some(_) => {}
+        }
+    }
+
+    /// The time without data of the master, less the time to detect its failure.
+    fn data_age(&self, cx: &Cx<'_>) -> Option<Duration> {
+        let link = self.server.master().filter(|_| self.has_replicated)?;
+        let last = if link.is_up() { link.heard_at() } else { link.down_since() };
+        let seconds = |at: Instant| at.nanos() / 1_000_000_000;
+        let age = seconds(cx.monotonic()).saturating_sub(seconds(last)) * 1000;
+        let timeout = node_timeout(cx).as_millis();
+        Some(Duration::millis(if age > timeout { age - timeout } else { age }))
+    }
+
+    /// The reason against an automatic failover.
+    fn obstacle(&self, cx: &Cx<'_>) -> Option<ClusterFact> {
+        if has_no_failover(cx, self.id) {
+            return Some(ClusterFact::NoFailover);
+        }
+        let limit = cx.config().cluster.age_limit(cx.config().repl_ping_replica_period)?;
+        let reason = "data-too-old";
+        match self.data_age(cx) {
+            _ if cx.mutant(IGNORE_DATA_AGE) => None,
+            None => Some(ClusterFact::NeverReplicated { reason }),
+            Some(age) => (age > limit).then_some(ClusterFact::DataTooOld { reason, age, limit }),
+        }
+    }
+
+    /// The offsets of the other candidates.
+    fn rivals(&self, cx: &Cx<'_>, master: NodeId) -> Vec<u64> {
+        let is_rival =
+            |node| self.conf().master(node) == Some(master) && !has_no_failover(cx, node);
+        self.offsets.iter().filter(|(node, _)| is_rival(**node)).map(|it| *it.1).collect()
+    }
+
+    fn rank(&self, cx: &Cx<'_>, master: NodeId) -> u32 {
+        let least = self.server.position().offset + u64::from(!cx.mutant(RANK_COUNTS_TIES));
+        count(self.rivals(cx, master).iter().filter(|it| **it >= least && !cx.mutant(IGNORE_RANK)))
+    }
+
+    /// The delay lets FAIL reach the voters, and the replica with the most data begin first.
+    fn schedule_election(&mut self, cx: &mut Cx<'_>, master: NodeId, out: &mut Out) {
+        let is_manual = self.manual.is_some();
+        let rank = if is_manual { 0 } else { self.rank(cx, master) };
+        let delay_ms = if is_manual { 0 } else { 500 + cx.choose(500) + u64::from(rank) * 1000 };
+        let starts_at = Some(cx.monotonic() + Duration::millis(delay_ms));
+        self.election = Election { starts_at, rank, ..Election::default() };
+        let (offset, rivals) = (self.server.position().offset, self.rivals(cx, master));
+        ClusterFact::ElectionScheduled { delay_ms, rank, offset, rivals, is_manual }.emit(out);
+        self.announce(cx, self.replicas_of(master).filter(|it| *it != self.id).collect(), out);
+    }
+
+    fn request_votes(&mut self, cx: &Cx<'_>, out: &mut Out) {
+        let epoch = self.conf().current_epoch + 1;
+        self.raise_current_epoch(epoch, out);
+        (self.election.epoch, self.election.is_open) = (Some(epoch), true);
+        ClusterFact::ElectionStarted { epoch, age: self.data_age(cx), is_manual: self.is_forced() }
+            .emit(out);
+        self.broadcast(&Message::AuthRequest(Box::new(self.header())), out);
+    }
+
+    fn is_voter(&self, cx: &Cx<'_>, node: NodeId) -> bool {
+        self.conf().master(node).is_none()
+            && (self.conf().has_slots(node) || cx.mutant(SLOTLESS_VOTES))
+    }
+
+    pub(super) fn on_vote_request(
+        &mut self,
+        cx: &Cx<'_>,
+        to: NodeId,
+        request: &Header,
+        out: &mut Out,
+    ) {
+        if !self.is_voter(cx, self.id) {
+            if self.is_master() {
+                ClusterFact::NoVoter { to }.emit(out);
+            }
+            return;
+        }
+        // The bus has no negative reply.
+        let master = match self.check_request(cx, to, request) {
+            Ok(master) => master,
+            Err(reason) => return ClusterFact::VoteDenied { to, reason }.emit(out),
+        };
+        let epoch = self.conf().current_epoch;
+        if cx.mutant(FORGET_VOTE) {
+            self.disk.nodes.last_vote_epoch = epoch;
+        } else {
+            self.edit(Edit::Vote(epoch), out);
+        }
+        let now = cx.monotonic();
+        let fact = ClusterFact::VoteGranted {
+            to,
+            epoch,
+            since_last: self.voted_at.insert(master, now).map(|at| now.since(at)),
+            newer_owner: self.conf().newer_owner(&request.claim),
+            has_slots: self.conf().has_slots(self.id),
+        };
+        fact.emit(out);
+        self.send(to, Message::AuthAck(epoch), out);
+    }
+
+    /// Returns the master of the candidate, or the reason against a vote.
+    fn check_request(
+        &self,
+        cx: &Cx<'_>,
+        candidate: NodeId,
+        request: &Header,
+    ) -> Result<NodeId, &'static str> {
+        let conf = self.conf();
+        if request.current_epoch < conf.current_epoch {
+            return Err("its epoch is outdated");
+        }
+        if conf.last_vote_epoch == conf.current_epoch {
+            return Err("already voted in this epoch");
+        }
+        let master = conf.master(candidate).ok_or("it is a master node")?;
+        if !self.fail.contains_key(&master) && !request.is_manual {
+            return Err("its master is up");
+        }
+        let is_recent = |at: &Instant| cx.monotonic().since(*at) < node_timeout(cx).times(2);
+        if self.voted_at.get(&master).is_some_and(is_recent) && !cx.mutant(VOTE_AGAIN_AT_ONCE) {
+            return Err("already voted about this master within twice the node timeout");
+        }
+        if conf.newer_owner(&request.claim).is_some() && !cx.mutant(VOTE_FOR_OLD_CLAIM) {
+            return Err("its slots have an owner with a greater epoch");
+        }
+        Ok(master)
+    }
+
+    pub(super) fn on_vote(&mut self, cx: &mut Cx<'_>, from: NodeId, epoch: u32, out: &mut Out) {
+        if self.is_voter(cx, from) && self.election.epoch.is_some_and(|own| epoch >= own) {
+            self.election.votes.insert(from);
+            let (votes, masters) = (count(&self.election.votes), self.conf().size);
+            ClusterFact::VoteReceived { from, votes, masters }.emit(out);
+            self.run_election(cx, out);
+        }
+    }
+
+    fn win(&mut self, cx: &mut Cx<'_>, mut epoch: u32, out: &mut Out) {
+        if cx.mutant(EPOCH_AFTER_ELECTION) {
+            epoch = self.conf().current_epoch + 1;
+        } else if cx.mutant(EPOCH_OF_OLD_MASTER) {
+            epoch = self.claim.epoch;
+        }
+        self.set_config_epoch(epoch, out);
+        let (votes, masters) = (count(&self.election.votes), self.conf().size);
+        ClusterFact::ElectionWon { epoch, votes, masters, slots: self.claim.slots.clone() }
+            .emit(out);
+        ClusterFact::ConfigEpoch { epoch, cause: "failover" }.emit(out);
+        self.replace_master(cx, out);
+    }
+
+    pub(super) fn replace_master(&mut self, cx: &mut Cx<'_>, out: &mut Out) {
+        let slots = self.claim.slots.clone();
+        self.edit(Edit::Role(self.id, None), out);
+        self.edit(Edit::Assign(slots, Some(self.id)), out);
+        self.server.promote(cx, out);
+        (self.manual, self.has_replicated, self.election.is_open) = (None, false, false);
+        if !cx.mutant(REUSE_VOTES) {
+            self.election = Election::default();
+        }
+        self.announce(cx, self.peers(), out);
+    }
+}

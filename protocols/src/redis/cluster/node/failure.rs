@@ -1,0 +1,152 @@
+//! Failure detection: PFAIL is the opinion of one node, FAIL that of a majority of the masters.
+
+use sim_engine::{Duration, NodeId};
+
+use super::gossip::ids;
+use super::{Member, count, node_timeout};
+use crate::redis::cluster::facts::ClusterFact;
+use crate::redis::cluster::mutants::{KEEP_REPORTS, ONE_REPORT, SILENT_REPLICA};
+use crate::redis::message::Message;
+use crate::redis::state::cluster::Gossip;
+use crate::redis::{Cx, Out};
+
+impl Member {
+    pub(super) fn is_failing(&self, node: NodeId) -> bool {
+        self.pfail.contains(&node) || self.fail.contains_key(&node)
+    }
+
+    pub(super) fn detect_failures(&mut self, cx: &Cx<'_>, out: &mut Out) {
+        if self.ticks.is_multiple_of(10) {
+            self.expire_reports(cx);
+        }
+        let timeout = node_timeout(cx);
+        for (&peer, ping) in &self.pings {
+            if cx.monotonic().since(ping.silent_since) > timeout && !self.is_failing(peer) {
+                self.pfail.insert(peer);
+                self.health = None;
+                let (agree, masters) = (self.agreement(peer), self.conf().size);
+                let fact = if self.is_master() {
+                    ClusterFact::Pfail {
+                        peer,
+                        timeout,
+                        agree,
+                        masters,
+                        has_slots: self.conf().has_slots(peer),
+                    }
+                } else {
+                    ClusterFact::PfailAtReplica {
+                        peer,
+                        agree,
+                        masters,
+                        is_own: self.master() == Some(peer),
+                    }
+                };
+                fact.emit(out);
+            }
+        }
+    }
+
+    fn expire_reports(&mut self, cx: &Cx<'_>) {
+        if !cx.mutant(KEEP_REPORTS) {
+            self.reports.expire(cx.monotonic(), node_timeout(cx).times(2));
+        }
+    }
+
+    /// The number of masters that are known to suspect a node.
+    fn agreement(&self, peer: NodeId) -> u32 {
+        self.reports.count(peer) + u32::from(self.is_master() && self.is_failing(peer))
+    }
+
+    /// Processes the gossip of a master. An entry without a flag withdraws its report.
+    pub(super) fn on_reports(&mut self, cx: &Cx<'_>, from: NodeId, gossip: &Gossip, out: &mut Out) {
+        let reported = gossip.drawn.iter().flat_map(|run| self.reports.suspects(ids(run)));
+        let healthy: Vec<_> =
+            reported.filter(|it| gossip.failing.binary_search(it).is_err()).collect();
+        if healthy.is_empty() && gossip.failing.is_empty() {
+            return;
+        }
+        let mut failing = gossip.failing.clone();
+        failing.retain(|node| *node != self.id && self.conf().knows(*node));
+        let withdrawn = self.reports.set(from, &healthy, None);
+        let added = self.reports.set(from, &failing, Some(cx.monotonic()));
+        // A large cluster would emit one fact for each pair of nodes.
+        if self.is_small() {
+            for peer in withdrawn {
+                ClusterFact::FailReportWithdrawn { peer, from }.emit(out);
+            }
+            for peer in added {
+                let (agree, masters) = (self.agreement(peer), self.conf().size);
+                let is_open = self.pfail.contains(&peer);
+                ClusterFact::FailReport { peer, from, agree, masters, is_open }.emit(out);
+            }
+        }
+        failing.retain(|peer| self.has_quorum(cx, *peer));
+        if !failing.is_empty() {
+            self.expire_reports(cx);
+            failing.retain(|peer| self.has_quorum(cx, *peer));
+        }
+        for peer in failing {
+            self.declare_failure(cx, peer, out);
+        }
+    }
+
+    fn has_quorum(&self, cx: &Cx<'_>, peer: NodeId) -> bool {
+        let needed = if cx.mutant(ONE_REPORT) { 1 } else { self.conf().majority() };
+        self.reports.count(peer) + u32::from(self.is_master()) >= needed
+            && self.pfail.contains(&peer)
+    }
+
+    fn declare_failure(&mut self, cx: &Cx<'_>, peer: NodeId, out: &mut Out) {
+        self.mark_failed(cx, peer);
+        if self.is_master() || !cx.mutant(SILENT_REPLICA) {
+            self.broadcast(&Message::Fail(peer), out);
+        }
+        let ages = self.reports.about(peer).map(|(_, at)| cx.monotonic().since(at));
+        let reporters = self.reports.about(peer).map(|(reporter, _)| reporter);
+        let fact = ClusterFact::Fail {
+            peer,
+            by: "quorum",
+            reporters: reporters.chain(self.is_master().then_some(self.id)).collect(),
+            agree: self.agreement(peer),
+            masters: self.conf().size,
+            oldest: ages.max().unwrap_or(Duration::ZERO),
+            links: count(self.peers().into_iter().filter(|it| self.is_connected(*it))),
+            has_slots: self.conf().has_slots(peer),
+        };
+        fact.emit(out);
+    }
+
+    pub(super) fn on_fail(&mut self, cx: &Cx<'_>, from: NodeId, peer: NodeId, out: &mut Out) {
+        if peer != self.id && self.conf().knows(peer) && !self.fail.contains_key(&peer) {
+            self.mark_failed(cx, peer);
+            ClusterFact::FailReceived { peer, by: "received", from }.emit(out);
+        }
+    }
+
+    fn mark_failed(&mut self, cx: &Cx<'_>, peer: NodeId) {
+        self.pfail.remove(&peer);
+        self.fail.insert(peer, cx.monotonic());
+        self.health = None;
+    }
+
+    /// A master with slots keeps FAIL for twice the node timeout, so that a replica can take over.
+    pub(super) fn clear_failure(&mut self, cx: &Cx<'_>, peer: NodeId, out: &mut Out) {
+        if self.pfail.remove(&peer) {
+            self.health = None;
+            ClusterFact::PfailCleared { peer }.emit(out);
+        }
+        let Some(since) = self.fail.get(&peer) else { return };
+        let reason = if self.conf().master(peer).is_some() {
+            "replica is reachable again"
+        } else if !self.conf().has_slots(peer) {
+            "master without slots is reachable again"
+        } else if cx.monotonic().since(*since) > node_timeout(cx).times(2) {
+            "master is reachable again and was not replaced"
+        } else {
+            return;
+        };
+        self.fail.remove(&peer);
+        self.health = None;
+        ClusterFact::FailCleared { peer, reason }.emit(out);
+    }
+}

@@ -1,0 +1,165 @@
+//! Gossip sections, and the times of pongs that they spread.
+//!
+//! A pong that another node has received saves a ping. This determines the traffic of a large
+//! cluster, and most of the work of its simulation: the times are one dense array, and a section
+//! is a slice of it.
+
+use std::ops::Range;
+
+use sim_engine::NodeId;
+
+use super::{Member, SMALL, count, node_timeout};
+use crate::redis::cluster::mutants::{COUNT_REPLICA_REPORTS, FUTURE_PONGS, NO_PFAIL_IN_GOSSIP};
+use crate::redis::state::cluster::{Gossip, NodesConf, Packet};
+use crate::redis::{Cx, Out};
+
+/// Times are hundredths of a second.
+const SECOND: u32 = 100;
+/// Added to a time while a ping is pending. No gossip is newer then, and no ping is due.
+const PINGED: u32 = 1 << 31;
+/// The time of an unknown node, and of the node itself.
+const ABSENT: u32 = u32::MAX;
+
+/// The wall-clock time of the last pong of each node.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub(super) struct Pongs {
+    times: Vec<u32>,
+    /// No time is less than this.
+    oldest: u32,
+}
+
+fn hundredths(nanos: u64) -> u32 {
+    u32::try_from(nanos / 10_000_000).unwrap_or(ABSENT).min(PINGED / 2)
+}
+
+pub(super) fn wall_clock(cx: &Cx<'_>) -> u32 {
+    hundredths(cx.local_now().nanos())
+}
+
+/// Gossip carries whole seconds.
+const fn on_wire(time: u32) -> u32 {
+    (time & !PINGED) / SECOND * SECOND
+}
+
+fn indexes(run: &Range<u16>) -> Range<usize> {
+    usize::from(run.start)..usize::from(run.end)
+}
+
+pub(super) const fn ids(run: &Range<u16>) -> Range<NodeId> {
+    NodeId::new(run.start)..NodeId::new(run.end)
+}
+
+impl Pongs {
+    pub(super) fn new(cx: &Cx<'_>, conf: &NodesConf) -> Self {
+        let time = |id| if conf.knows(id) && id != cx.id() { wall_clock(cx) } else { ABSENT };
+        Self { times: cx.node_list().ids().map(time).collect(), oldest: 0 }
+    }
+
+    pub(super) fn set(&mut self, node: NodeId, time: u32) {
+        self.times[node.index()] = time;
+        self.oldest = self.oldest.min(time);
+    }
+
+    pub(super) fn mark_pinged(&mut self, node: NodeId) {
+        self.times[node.index()] |= PINGED;
+    }
+
+    /// The time, if no ping is pending.
+    pub(super) fn if_idle(&self, node: NodeId) -> Option<u32> {
+        Some(self.times[node.index()]).filter(|time| *time < PINGED)
+    }
+
+    /// Returns the nodes that must be pinged now.
+    pub(super) fn overdue(&mut self, cx: &Cx<'_>) -> Vec<NodeId> {
+        let limit = wall_clock(cx).saturating_sub(hundredths(node_timeout(cx).as_nanos() / 2));
+        if self.oldest >= limit {
+            return Vec::new();
+        }
+        let others = self.times.iter().map(|&time| if time < limit { ABSENT } else { time });
+        self.oldest = others.fold(ABSENT, u32::min);
+        (0..).zip(&self.times).filter(|it| *it.1 < limit).map(|(n, _)| NodeId::new(n)).collect()
+    }
+
+    /// Accepts newer times up to `limit`, except those of suspected nodes.
+    fn merge(&mut self, gossip: &Gossip, limit: u32, suspected: impl Iterator<Item = NodeId>) {
+        let kept: Vec<_> = suspected.map(|node| (node, self.times[node.index()])).collect();
+        let mut rest = gossip.pongs.as_slice();
+        for run in &gossip.drawn {
+            for (own, &time) in self.times[indexes(run)].iter_mut().zip(rest) {
+                *own = (*own).max(if time <= limit { time } else { 0 });
+            }
+            rest = &rest[run.len()..];
+        }
+        for (node, time) in kept {
+            self.times[node.index()] = time;
+        }
+    }
+}
+
+impl Member {
+    /// Returns entries for a tenth of the nodes, at least three, and for all nodes with PFAIL.
+    pub(super) fn gossip(&self, cx: &mut Cx<'_>) -> Gossip {
+        let known = count(&self.nodes);
+        let wanted = (known / 10).max(3).min(known.saturating_sub(2));
+        let drawn = if known <= SMALL { self.draw_nodes(cx, wanted) } else { draw_run(cx, wanted) };
+        let mut pongs = Vec::with_capacity(drawn.iter().map(Range::len).sum());
+        let mut failing = Vec::new();
+        for run in &drawn {
+            pongs.extend(self.pongs.times[indexes(run)].iter().map(|time| on_wire(*time)));
+            failing.extend(self.fail.range(ids(run)).map(|(node, _)| *node));
+        }
+        let is_drawn = |node: &NodeId| drawn.iter().any(|run| run.contains(&node.number()));
+        failing
+            .extend(self.pfail.iter().filter(|it| !cx.mutant(NO_PFAIL_IN_GOSSIP) || is_drawn(it)));
+        failing.sort_unstable();
+        Gossip { entries: count(&pongs) + count(&self.pfail), drawn, pongs, failing }
+    }
+
+    /// The draw of `clusterSendPing`.
+    fn draw_nodes(&self, cx: &mut Cx<'_>, wanted: u32) -> Vec<Range<u16>> {
+        let mut drawn = Vec::new();
+        for _ in 0..wanted * 3 {
+            let node = self.random_node(cx);
+            let run = node.number()..node.number() + 1;
+            let is_suspected = self.pfail.contains(&node) && !cx.mutant(NO_PFAIL_IN_GOSSIP);
+            let is_useful =
+                self.conf().has_slots(node) || self.links.contains_key(&node) || !self.is_small();
+            if node != self.id && is_useful && !is_suspected && !drawn.contains(&run) {
+                drawn.push(run);
+            }
+            if count(&drawn) == wanted {
+                break;
+            }
+        }
+        drawn
+    }
+
+    pub(super) fn on_gossip(&mut self, cx: &Cx<'_>, from: NodeId, packet: &Packet, out: &mut Out) {
+        let gossip = &packet.gossip;
+        if packet.header.is_master || cx.mutant(COUNT_REPLICA_REPORTS) {
+            self.on_reports(cx, from, gossip, out);
+        }
+        let limit = if cx.mutant(FUTURE_PONGS) { PINGED / 2 } else { wall_clock(cx) + SECOND / 2 };
+        let reported = gossip.drawn.iter().flat_map(|run| self.reports.suspects(ids(run)));
+        self.pongs.merge(gossip, limit, reported.chain(gossip.failing.iter().copied()));
+        if count(&self.nodes) < self.servers {
+            let nodes = gossip.drawn.iter().cloned().flatten().map(NodeId::new);
+            for (node, time) in nodes.zip(&gossip.pongs) {
+                if *time != on_wire(ABSENT) && !self.conf().knows(node) {
+                    self.add_node(node, out);
+                }
+            }
+        }
+    }
+}
+
+/// Draws consecutive nodes. Each node is as likely to be among them as in the draw of Redis.
+fn draw_run(cx: &mut Cx<'_>, wanted: u32) -> Vec<Range<u16>> {
+    let all = u16::try_from(cx.node_list().len()).unwrap_or(u16::MAX);
+    let first = u16::try_from(cx.choose(all.into())).unwrap_or(0);
+    let end = first.saturating_add(u16::try_from(wanted).unwrap_or(0));
+    [first..end.min(all), 0..end.saturating_sub(all)]
+        .into_iter()
+        .filter(|it| !it.is_empty())
+        .collect()
+}

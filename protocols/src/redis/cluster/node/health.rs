@@ -1,0 +1,58 @@
+//! Whether a node serves commands: `clusterUpdateState`.
+
+use super::{Member, count};
+use crate::redis::cluster::facts::ClusterFact;
+use crate::redis::cluster::mutants::{MINORITY_SERVES, NO_REJOIN_DELAY, PFAIL_UNCOVERS};
+use crate::redis::state::cluster::SLOTS;
+use crate::redis::{Cx, Out};
+
+/// The condition of the cluster in the view of one node.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub(in crate::redis::cluster) enum Health {
+    Good,
+    /// This slot has no owner, or a failed one.
+    Uncovered(u16),
+    /// Only this number of masters is reachable.
+    Minority(u32),
+}
+
+impl Member {
+    fn assess(&self, cx: &Cx<'_>) -> Health {
+        let conf = self.conf();
+        let failing = self.pfail.iter().chain(self.fail.keys());
+        let reachable = conf.size - count(failing.filter(|node| conf.has_slots(**node)));
+        if reachable < conf.majority() && !cx.mutant(MINORITY_SERVES) {
+            return Health::Minority(reachable);
+        }
+        let has_failed = |node| {
+            self.fail.contains_key(&node) || cx.mutant(PFAIL_UNCOVERS) && self.pfail.contains(&node)
+        };
+        let gap = conf.map.parts(0..SLOTS).find(|(_, owner)| owner.is_none_or(has_failed));
+        let gap = gap.filter(|_| cx.config().cluster.require_full_coverage);
+        gap.map_or(Health::Good, |(slots, _)| Health::Uncovered(slots.start))
+    }
+
+    pub(super) fn update_state(&mut self, cx: &Cx<'_>, out: &mut Out) {
+        if self.is_ok && self.health.is_some() {
+            return;
+        }
+        let health = self.health.unwrap_or_else(|| self.assess(cx));
+        self.health = Some(health);
+        let (now, masters, is_master) = (cx.monotonic(), self.conf().size, self.is_master());
+        // The delay lets a master learn that it was replaced before it accepts writes.
+        if matches!(health, Health::Minority(_)) && masters > 0 && !cx.mutant(NO_REJOIN_DELAY) {
+            self.writable_at = self.writable_at.max(now + cx.config().cluster.rejoin_delay());
+        }
+        let is_ok = health == Health::Good && (self.is_ok || !is_master || now >= self.writable_at);
+        if std::mem::replace(&mut self.is_ok, is_ok) != is_ok {
+            let fact = match health {
+                Health::Good => ClusterFact::ClusterStateOk,
+                Health::Uncovered(slot) => ClusterFact::Uncovered { slot: slot.into(), is_master },
+                Health::Minority(reachable) => {
+                    ClusterFact::Minority { reachable, masters, is_master }
+                }
+            };
+            fact.emit(out);
+        }
+    }
+}

@@ -1,0 +1,61 @@
+//! What figures show of a node.
+
+use sim_engine::{Detail, NodeView, RoleClass, Row, Standing, Tone};
+
+use super::Member;
+use crate::kit::ToDetail;
+use crate::redis::state::cluster::Migration;
+
+impl Member {
+    /// Returns the state. A replica has the configuration epoch of its master.
+    pub fn standing(&self) -> Standing {
+        let leads = self.claim.owner == self.id;
+        let (role, class, epoch) = match self.election.epoch {
+            _ if leads && self.is_ok => ("master", RoleClass::Leader, self.claim.epoch),
+            _ if leads => ("clusterdown", RoleClass::Observer, self.claim.epoch),
+            Some(epoch) if self.election.is_open => ("candidate", RoleClass::Candidate, epoch),
+            _ => ("replica", RoleClass::Follower, self.claim.epoch),
+        };
+        Standing { role, class, leads, epoch: epoch.into() }
+    }
+
+    /// Returns slots, epoch and suspicions.
+    pub fn view(&self) -> NodeView {
+        let epoch = u64::from(self.claim.epoch);
+        let tone = match (self.is_master(), self.is_ok) {
+            (false, _) => Tone::Plain,
+            (true, true) => Tone::Settled(epoch),
+            (true, false) => Tone::Open(epoch),
+        };
+        let state = match self.conf().open.first_key_value() {
+            _ if !self.is_ok => "CLUSTERDOWN".to_owned(),
+            Some((slot, Migration::Importing)) => format!("importing {slot}"),
+            Some((slot, Migration::Migrating(_))) => format!("migrating {slot}"),
+            None => "ok".to_owned(),
+        };
+        let failed = self.fail.keys().map(|node| (*node, "FAIL"));
+        let mut failing = failed.chain(self.pfail.iter().map(|node| (*node, "PFAIL")));
+        let suspects = match (failing.next(), failing.count()) {
+            (None, _) => Row::plain("suspects", "–"),
+            (Some((node, flag)), 0) => Row::of_node("suspects", node, format!(" {flag}")),
+            (Some((node, flag)), n) => Row::of_node("suspects", node, format!(" {flag} +{n}")),
+        };
+        let rows = vec![
+            Row::boxed("slots", self.claim.slots.to_string(), tone),
+            Row::of_node("master", self.claim.owner, ""),
+            Row::plain("state", state),
+            suspects,
+            Row::plain("keys", self.server.keyspace().len().to_string()),
+        ];
+        NodeView { cells: Vec::new(), rows }
+    }
+
+    /// Returns values for captions.
+    pub fn details(&self) -> Vec<(&'static str, Detail)> {
+        vec![
+            ("slots", self.claim.slots.to_detail()),
+            ("keys", self.server.keyspace().len().to_detail()),
+            ("known", super::count(&self.nodes).to_detail()),
+        ]
+    }
+}

@@ -1,0 +1,248 @@
+//! A node of a cluster: a server, and its view of all other nodes.
+
+mod administration;
+mod bus;
+mod commands;
+mod election;
+mod failure;
+mod gossip;
+mod health;
+mod inspection;
+mod manual;
+mod migration;
+mod orphans;
+mod ownership;
+mod pings;
+mod reports;
+
+pub(super) use health::Health;
+
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
+
+use sim_engine::{Duration, Event, Instant, NodeId};
+
+use self::commands::Request;
+use self::election::Election;
+use self::gossip::Pongs;
+use self::manual::Manual;
+use self::migration::Transfer;
+use self::pings::{Handshake, Link, Ping};
+use self::reports::Reports;
+use super::facts::ClusterFact;
+use super::layout;
+use crate::redis::state::cluster::{Claim, Edit, NodesConf, SlotMap};
+use crate::redis::message::Message;
+use crate::redis::roles::{Port, Timer, servers};
+use crate::redis::server::{Caller, MasterLink, Server};
+use crate::redis::state::{Change, Disk};
+use crate::redis::{Cx, EventOf, Out};
+
+/// The period of `clusterCron`. The work of the process adds up to 2 ms.
+const TICK: Duration = Duration::millis(100);
+/// The greatest number of servers whose bus consists of links.
+const SMALL: u32 = 40;
+
+/// A node of a cluster.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub struct Member {
+    id: NodeId,
+    pub(in crate::redis) server: Server,
+    disk: Disk,
+    /// The claim in the headers of this node; derived from `nodes.conf`.
+    claim: Claim,
+    /// The known nodes, with this one.
+    nodes: Vec<NodeId>,
+    /// The number of servers in the run.
+    servers: u32,
+    ticks: u64,
+    links: BTreeMap<NodeId, Link>,
+    handshakes: BTreeMap<NodeId, Handshake>,
+    pings: BTreeMap<NodeId, Ping>,
+    pongs: Pongs,
+    pub(super) pfail: BTreeSet<NodeId>,
+    /// The nodes with FAIL, and since when.
+    pub(super) fail: BTreeMap<NodeId, Instant>,
+    reports: Reports,
+    /// The slots that their owners no longer claim.
+    unclaimed: SlotMap,
+    /// `None` after a change of slots or flags, until the end of the step.
+    pub(super) health: Option<Health>,
+    /// `cluster_state`.
+    pub(super) is_ok: bool,
+    /// A master refuses commands until then, after a start or a time in a minority.
+    writable_at: Instant,
+    /// The offsets of the other replicas of the same master.
+    offsets: BTreeMap<NodeId, u64>,
+    /// Whether the process has received a stream since it became a replica.
+    has_replicated: bool,
+    election: Election,
+    /// The last vote for a replica of each master.
+    voted_at: BTreeMap<NodeId, Instant>,
+    manual: Option<Manual>,
+    /// The masters without replicas, and since when.
+    orphans: BTreeMap<NodeId, Instant>,
+    transfer: Option<Transfer>,
+    /// The commands that wait for the end of a `MIGRATE` or of a manual failover.
+    blocked: VecDeque<Request>,
+    /// The mutant `sticky-asking`: the last client that sent `ASKING`.
+    asking: Option<NodeId>,
+}
+
+impl Member {
+    /// Creates a node from its disk. At the first start it is part of a running cluster, unless it
+    /// joins later.
+    pub fn boot(cx: &Cx<'_>, disk: &Disk) -> Self {
+        let id = cx.id();
+        let mut conf = if disk.nodes.exists() { disk.nodes.clone() } else { layout::initial(cx) };
+        let is_running = conf.knows(id) && cx.incarnation() == 0;
+        if !conf.knows(id) {
+            conf = NodesConf::new(cx.node_list().len());
+            conf.apply(&Edit::Role(id, None));
+        }
+        let data =
+            Disk { rdb: disk.rdb.clone(), replica_of: Some(conf.master(id)), ..Disk::default() };
+        Self {
+            id,
+            server: Server::boot(cx, &data),
+            claim: conf.claim(id),
+            nodes: conf.nodes().collect(),
+            servers: count(servers(cx.node_list())),
+            ticks: 0,
+            links: BTreeMap::new(),
+            handshakes: BTreeMap::new(),
+            pings: BTreeMap::new(),
+            pongs: Pongs::new(cx, &conf),
+            pfail: BTreeSet::new(),
+            fail: BTreeMap::new(),
+            reports: Reports::default(),
+            unclaimed: SlotMap::default(),
+            health: None,
+            is_ok: is_running,
+            writable_at: cx.monotonic() + Duration::secs(if is_running { 0 } else { 2 }),
+            offsets: BTreeMap::new(),
+            has_replicated: false,
+            election: Election::default(),
+            voted_at: BTreeMap::new(),
+            manual: None,
+            orphans: BTreeMap::new(),
+            transfer: None,
+            blocked: VecDeque::new(),
+            asking: None,
+            disk: Disk { nodes: conf, ..Disk::default() },
+        }
+    }
+
+    /// Processes an event.
+    pub fn step(&mut self, cx: &mut Cx<'_>, event: EventOf, out: &mut Out) {
+        match event {
+            Event::Message { from, message } => self.on_bus(cx, from, &message, out),
+            Event::Received { link, message } if link.port == Port::Bus => {
+                self.on_bus(cx, link.peer, &message, out)
+            }
+            Event::Received { link, message: Message::Command { number, command } } => {
+                self.on_request(cx, Request::Client(Caller { link, number }, command), out);
+            }
+            Event::Admin(admin) => self.on_request(cx, Request::Admin(admin), out),
+            Event::Timer(Timer::Tick) => self.on_tick(cx, out),
+            Event::LinkUp(link) if link.port == Port::Bus => self.on_link_up(cx, link, out),
+            Event::LinkDown { link, .. } if link.port == Port::Bus => self.on_link_down(link),
+            Event::LinkUp(link) | Event::LinkDown { link, .. } | Event::Received { link, .. }
+                if link.port == Port::Migration && link.is_dialed() =>
+            {
+                self.on_transfer(cx, event, out)
+            }
+            Event::Timer(Timer::GiveUp) => self.on_transfer(cx, event, out),
+            // A ping in the stream would change the offset that the replica waits for.
+            Event::Timer(Timer::Cron) if self.is_paused() => out.set_timer(Timer::Cron, TICK),
+            // Redis exits if it cannot write `nodes.conf`.
+            Event::DiskFailed => out.halt(),
+            Event::Started => self.start(cx, out),
+            _ => {
+                self.server.step(cx, event, out);
+                self.has_replicated |= self.server.master().is_some_and(MasterLink::is_up);
+            }
+        }
+        self.continue_manual_failover(cx, out);
+        self.update_state(cx, out);
+        self.unblock(cx, out);
+    }
+
+    fn start(&mut self, cx: &mut Cx<'_>, out: &mut Out) {
+        self.edit(Edit::Create(Box::new(self.conf().clone())), out);
+        self.server.step(cx, Event::Started, out);
+        if cx.incarnation() == 0 {
+            self.ticks = cx.choose(10);
+            out.set_timer_between(Timer::Tick, Duration::millis(1), TICK);
+        } else {
+            out.set_timer(Timer::Tick, Duration::millis(1));
+            for peer in self.peers() {
+                self.ping(cx, peer, out);
+            }
+        }
+    }
+
+    fn on_tick(&mut self, cx: &mut Cx<'_>, out: &mut Out) {
+        out.set_timer_between(Timer::Tick, TICK, TICK + Duration::millis(2));
+        self.ticks += 1;
+        self.keep_links(cx, out);
+        self.send_pings(cx, out);
+        self.detect_failures(cx, out);
+        self.run_election(cx, out);
+        self.migrate_to_orphan(cx, out);
+    }
+
+    pub(super) const fn conf(&self) -> &NodesConf {
+        &self.disk.nodes
+    }
+
+    /// Changes `nodes.conf`. Later messages wait until the change is on disk.
+    fn edit(&mut self, edit: Edit, out: &mut Out) {
+        if let Edit::Assign(slots, _) = &edit {
+            self.unclaimed.assign(slots, None);
+        }
+        let is_layout = matches!(edit, Edit::Assign(..) | Edit::Role(..) | Edit::ConfigEpoch(..));
+        out.persist(&mut self.disk, Change::Nodes(edit));
+        if is_layout {
+            (self.claim, self.health) = (self.conf().claim(self.id), None);
+        }
+    }
+
+    pub(super) fn master(&self) -> Option<NodeId> {
+        self.conf().master(self.id)
+    }
+
+    pub(super) fn is_master(&self) -> bool {
+        self.master().is_none()
+    }
+
+    fn peers(&self) -> Vec<NodeId> {
+        self.nodes.iter().copied().filter(|node| *node != self.id).collect()
+    }
+
+    fn replicas_of(&self, master: NodeId) -> impl Iterator<Item = NodeId> {
+        self.nodes.iter().copied().filter(move |node| self.conf().master(*node) == Some(master))
+    }
+
+    const fn is_small(&self) -> bool {
+        self.servers <= SMALL
+    }
+
+    fn random_node(&self, cx: &mut Cx<'_>) -> NodeId {
+        self.nodes[usize::try_from(cx.choose(count(&self.nodes).into())).unwrap_or(0)]
+    }
+
+    fn add_node(&mut self, node: NodeId, out: &mut Out) {
+        self.edit(Edit::Role(node, None), out);
+        self.nodes.push(node);
+        self.pongs.set(node, 0);
+        ClusterFact::NodeKnown { peer: node }.emit(out);
+    }
+}
+
+fn node_timeout(cx: &Cx<'_>) -> Duration {
+    cx.config().cluster.node_timeout
+}
+
+pub(super) fn count(items: impl IntoIterator) -> u32 {
+    u32::try_from(items.into_iter().count()).unwrap_or(u32::MAX)
+}

@@ -1,0 +1,49 @@
+//! Replica migration: a master that has lost its replicas gets one from another master.
+
+use sim_engine::{Duration, NodeId};
+
+use super::Member;
+use crate::redis::cluster::facts::ClusterFact;
+use crate::redis::cluster::layout::node_id;
+use crate::redis::{Cx, Out};
+
+/// The time in which the replicas of a failed master find its successor.
+const DELAY: Duration = Duration::secs(5);
+
+impl Member {
+    /// Of the replicas of the masters with the most replicas, the one with the smallest ID moves.
+    pub(super) fn migrate_to_orphan(&mut self, cx: &mut Cx<'_>, out: &mut Out) {
+        let (config, conf, now) = (&cx.config().cluster, &self.disk.nodes, cx.monotonic());
+        // The check reads all nodes, so a large cluster does it only once a second.
+        let is_due = self.is_small() || self.ticks.is_multiple_of(10);
+        let is_allowed = is_due && self.is_ok && config.allow_replica_migration;
+        let Some(master) = self.master().filter(|_| is_allowed) else { return };
+        let healthy = self.replicas_of(master).filter(|it| !self.is_failing(*it)).count();
+        if healthy <= usize::from(config.migration_barrier).max(1) {
+            return;
+        }
+        let mut replicas = vec![0; cx.node_list().len()];
+        let running = || self.nodes.iter().copied().filter(|node| !self.fail.contains_key(node));
+        for master in running().filter_map(|node| conf.master(node)) {
+            replicas[master.index()] += 1;
+        }
+        let is_orphan = |it: &NodeId| {
+            conf.has_slots(*it) && conf.is_replicated(*it) && replicas[it.index()] == 0
+        };
+        let since = |node| (node, self.orphans.get(&node).copied().unwrap_or(now));
+        self.orphans = running().filter(is_orphan).map(since).collect();
+        let Some((&to, _)) = self.orphans.iter().find(|it| now.since(*it.1) > DELAY) else {
+            return;
+        };
+        let most = replicas.iter().max();
+        let spare = self
+            .nodes
+            .iter()
+            .filter(|node| conf.master(**node).map(|it| &replicas[it.index()]) == most);
+        if spare.min_by_key(|node| node_id(cx, **node)) == Some(&self.id) {
+            ClusterFact::ReplicaMigration { to }.emit(out);
+            self.orphans.clear();
+            self.follow(cx, to, out);
+        }
+    }
+}

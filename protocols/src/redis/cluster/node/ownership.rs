@@ -1,0 +1,167 @@
+//! Roles, owners of slots and configuration epochs: `clusterUpdateSlotsConfigWith`.
+
+use sim_engine::{Key, NodeId};
+
+use super::{Member, count};
+use crate::redis::cluster::facts::ClusterFact;
+use crate::redis::cluster::layout::node_id;
+use crate::redis::cluster::mutants::{
+    DEMOTE_WITH_SLOTS, FOLLOW_ITSELF, KEEP_COLLISION, KEEP_LOST_KEYS, KEEP_UNCLAIMED,
+};
+use crate::redis::message::Message;
+use crate::redis::state::Entry;
+use crate::redis::state::cluster::{Claim, Edit, Header, Slots, slot_of};
+use crate::redis::{Cx, Out};
+
+impl Member {
+    pub(super) fn update_role(
+        &mut self,
+        cx: &mut Cx<'_>,
+        from: NodeId,
+        header: &Header,
+        out: &mut Out,
+    ) {
+        let master = (!header.is_master).then_some(header.claim.owner);
+        if self.conf().master(from) == master || !self.conf().knows(header.claim.owner) {
+            return;
+        }
+        if master.is_some() && self.conf().has_slots(from) {
+            self.edit(Edit::Assign(self.conf().map.slots(from), None), out);
+        }
+        self.edit(Edit::Role(from, master), out);
+        if master == Some(self.id) && cx.mutant(FOLLOW_ITSELF) {
+            self.edit(Edit::Role(self.id, master), out);
+        }
+    }
+
+    /// Adopts the claim of a master, and corrects a sender whose claim is outdated.
+    pub(super) fn compare_slots(
+        &mut self,
+        cx: &mut Cx<'_>,
+        from: NodeId,
+        header: &Header,
+        out: &mut Out,
+    ) {
+        let (claim, conf) = (&header.claim, self.conf());
+        if conf.slot_count(claim.owner) == claim.slots.len()
+            && conf.map.owners(&claim.slots).all(|owner| owner == Some(claim.owner))
+        {
+            return;
+        }
+        if header.is_master {
+            self.adopt(cx, claim, out);
+        }
+        if let Some(about) = self.conf().newer_owner(claim).filter(|owner| *owner != from) {
+            let mut newer = self.conf().claim(about);
+            newer.slots = newer.slots.filter(|slot| self.unclaimed.owner(slot).is_none());
+            ClusterFact::UpdateSent { to: from, about }.emit(out);
+            self.send(from, Message::Update(newer), out);
+        }
+    }
+
+    pub(super) fn on_update(&mut self, cx: &mut Cx<'_>, claim: &Claim, out: &mut Out) {
+        let Claim { owner, epoch, .. } = *claim;
+        self.raise_current_epoch(epoch, out);
+        if owner != self.id && self.conf().knows(owner) && self.conf().config_epoch(owner) < epoch {
+            self.edit(Edit::Role(owner, None), out);
+            self.edit(Edit::ConfigEpoch(owner, epoch), out);
+            self.adopt(cx, claim, out);
+        }
+    }
+
+    fn adopt(&mut self, cx: &mut Cx<'_>, claim: &Claim, out: &mut Out) {
+        let (conf, owner, own) = (&self.disk.nodes, claim.owner, self.claim.owner);
+        if !cx.mutant(KEEP_UNCLAIMED) {
+            let before = conf.map.slots(owner);
+            self.unclaimed.assign(&before, None);
+            self.unclaimed.assign(&before.filter(|slot| !claim.slots.contains(slot)), Some(owner));
+        }
+        let won = claim.slots.filter(|slot| {
+            let is_weaker =
+                |old| conf.config_epoch(old) < claim.epoch || self.unclaimed.owner(slot).is_some();
+            !conf.is_importing(slot)
+                && conf.map.owner(slot).is_none_or(|old| old != owner && is_weaker(old))
+        });
+        let lost = won.filter(|slot| self.claim.slots.contains(slot));
+        if won.len() > 0 {
+            ClusterFact::SlotOwner { slots: won.clone(), owner, epoch: claim.epoch }.emit(out);
+            self.edit(Edit::Assign(won, Some(owner)), out);
+        }
+        let is_empty = !self.conf().has_slots(own) || cx.mutant(DEMOTE_WITH_SLOTS);
+        let may_follow =
+            cx.config().cluster.allow_replica_migration || lost.len() == claim.slots.len();
+        if lost.len() > 0 && is_empty && may_follow {
+            self.follow_owner(cx, owner, out);
+        } else if let Some(next) = self.conf().master(own).filter(|next| *next != self.id) {
+            // A cluster has no replicas of replicas.
+            self.follow_owner(cx, next, out);
+        } else if self.is_master() && !cx.mutant(KEEP_LOST_KEYS) {
+            self.delete_slots(cx, &lost, owner, out);
+        }
+    }
+
+    fn delete_slots(&mut self, cx: &Cx<'_>, slots: &Slots, owner: NodeId, out: &mut Out) {
+        let keys = self.keys_in(slots);
+        if !keys.is_empty() {
+            ClusterFact::KeysDeleted { slots: slots.clone(), keys: count(&keys), owner }.emit(out);
+        }
+        for key in keys {
+            self.server.write(cx, Entry::Del(key), out);
+        }
+    }
+
+    pub(super) fn keys_in(&self, slots: &Slots) -> Vec<Key> {
+        let keys = self.server.keyspace().iter().map(|(key, _)| key);
+        keys.filter(|key| slots.contains(slot_of(*key))).collect()
+    }
+
+    pub(super) fn follow_owner(&mut self, cx: &mut Cx<'_>, peer: NodeId, out: &mut Out) {
+        let (epoch, was_master) = (self.conf().config_epoch(peer), self.is_master());
+        ClusterFact::BecameReplicaOf { peer, epoch, was_master }.emit(out);
+        self.follow(cx, peer, out);
+    }
+
+    pub(super) fn follow(&mut self, cx: &mut Cx<'_>, master: NodeId, out: &mut Out) {
+        for slot in self.conf().open.clone().into_keys() {
+            self.edit(Edit::Open(slot, None), out);
+        }
+        self.edit(Edit::Role(self.id, Some(master)), out);
+        self.server.follow(cx, master, out);
+        self.manual = None;
+        self.election.is_open = false;
+    }
+
+    /// Of two masters with the same epoch, the one with the smaller ID takes a new one.
+    pub(super) fn resolve_collision(
+        &mut self,
+        cx: &Cx<'_>,
+        peer: NodeId,
+        header: &Header,
+        out: &mut Out,
+    ) {
+        let is_equal = self.conf().config_epoch(peer) == self.claim.epoch;
+        let collides = is_equal && header.is_master && self.is_master();
+        if collides && node_id(cx, self.id) < node_id(cx, peer) && !cx.mutant(KEEP_COLLISION) {
+            let (old, epoch) = (self.claim.epoch, self.conf().current_epoch + 1);
+            self.set_config_epoch(epoch, out);
+            ClusterFact::EpochCollision { peer, old, epoch }.emit(out);
+        }
+    }
+
+    /// Takes a new epoch without votes, unless the own one is the greatest. Returns whether it did.
+    pub(super) fn bump_epoch(&mut self, out: &mut Out) -> bool {
+        let (own, current) = (self.conf().config_epoch(self.id), self.conf().current_epoch);
+        let is_needed = own == 0 || own != current;
+        if is_needed {
+            self.set_config_epoch(current + 1, out);
+            ClusterFact::ConfigEpoch { epoch: current + 1, cause: "bump-without-consensus" }
+                .emit(out);
+        }
+        is_needed
+    }
+
+    pub(super) fn set_config_epoch(&mut self, epoch: u32, out: &mut Out) {
+        self.raise_current_epoch(epoch, out);
+        self.edit(Edit::ConfigEpoch(self.id, epoch), out);
+    }
+}

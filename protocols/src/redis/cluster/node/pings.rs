@@ -1,0 +1,137 @@
+//! Links, handshakes, and the cadence of pings.
+
+use sim_engine::{Duration, Instant, LinkId, NodeId};
+
+use super::gossip::wall_clock;
+use super::{Member, count, node_timeout};
+use crate::redis::cluster::facts::ClusterFact;
+use crate::redis::message::Message;
+use crate::redis::roles::Port;
+use crate::redis::{Cx, Out};
+
+/// A link that this node has dialed.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub(super) struct Link {
+    dialed_at: Instant,
+    is_up: bool,
+}
+
+/// A node of which only the address is known.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub(super) struct Handshake {
+    until: Instant,
+    sends_meet: bool,
+}
+
+/// A ping without a reply.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub(super) struct Ping {
+    /// The first attempt, or the last message of the peer after it.
+    pub(super) silent_since: Instant,
+    /// The last attempt.
+    sent_at: Instant,
+}
+
+impl Member {
+    pub(super) fn is_connected(&self, peer: NodeId) -> bool {
+        !self.is_small() || self.links.get(&peer).is_some_and(|link| link.is_up)
+    }
+
+    pub(super) fn begin_handshake(&mut self, cx: &Cx<'_>, peer: NodeId, sends_meet: bool) {
+        let until = cx.monotonic() + node_timeout(cx).max(Duration::secs(1));
+        self.handshakes.entry(peer).or_insert(Handshake { until, sends_meet });
+    }
+
+    pub(super) fn keep_links(&mut self, cx: &mut Cx<'_>, out: &mut Out) {
+        let now = cx.monotonic();
+        self.handshakes.retain(|&peer, handshake| {
+            let is_open = !self.disk.nodes.knows(peer);
+            if is_open && now > handshake.until {
+                ClusterFact::HandshakeTimeout { peer }.emit(out);
+                self.links.remove(&peer);
+                return false;
+            }
+            is_open
+        });
+        if self.is_small() {
+            self.redial(cx, out);
+        } else {
+            self.repeat_pings(cx, out);
+        }
+    }
+
+    /// Dials missing links, and closes those that were silent for half of the node timeout.
+    fn redial(&mut self, cx: &Cx<'_>, out: &mut Out) {
+        let (now, timeout) = (cx.monotonic(), node_timeout(cx));
+        for &peer in self.nodes.iter().chain(self.handshakes.keys()).filter(|it| **it != self.id) {
+            let link = self.links.entry(peer).or_insert_with(|| {
+                out.dial(peer, Port::Bus);
+                Link { dialed_at: now, is_up: false }
+            });
+            let is_silent = |ping: &Ping| now.since(ping.silent_since).times(2) > timeout;
+            if self.pings.get(&peer).is_some_and(is_silent) && now.since(link.dialed_at) > timeout {
+                out.close(LinkId::dialed(peer, Port::Bus));
+                self.links.remove(&peer);
+            }
+        }
+    }
+
+    /// Without links, a ping is repeated when a new link would carry one: after half of the node
+    /// timeout, and when the peer is back.
+    fn repeat_pings(&mut self, cx: &mut Cx<'_>, out: &mut Out) {
+        let is_due = |ping: &Ping| {
+            ping.silent_since > ping.sent_at
+                || cx.monotonic().since(ping.sent_at).times(2) > node_timeout(cx)
+        };
+        let due = self.pings.iter().filter(|(_, ping)| is_due(ping)).map(|(peer, _)| peer);
+        for peer in due.chain(self.handshakes.keys()).copied().collect::<Vec<_>>() {
+            self.ping(cx, peer, out);
+        }
+    }
+
+    pub(super) fn on_link_up(&mut self, cx: &mut Cx<'_>, link: LinkId<Port>, out: &mut Out) {
+        if let Some(own) = self.links.get_mut(&link.peer).filter(|_| link.is_dialed()) {
+            own.is_up = true;
+            self.ping(cx, link.peer, out);
+        }
+    }
+
+    pub(super) fn on_link_down(&mut self, link: LinkId<Port>) {
+        if link.is_dialed() {
+            self.links.remove(&link.peer);
+        }
+    }
+
+    /// Once a second, pings the one of five random nodes with the oldest pong. Also pings each node
+    /// whose pong is older than half of the node timeout.
+    pub(super) fn send_pings(&mut self, cx: &mut Cx<'_>, out: &mut Out) {
+        if self.ticks.is_multiple_of(10) && count(&self.nodes) > 1 {
+            let drawn = (0..5).map(|_| self.random_node(cx));
+            let idle = drawn.filter_map(|peer| Some((self.pongs.if_idle(peer)?, peer)));
+            if let Some((_, peer)) = idle.min_by_key(|(pong, _)| *pong) {
+                self.ping(cx, peer, out);
+            }
+        }
+        for peer in self.pongs.overdue(cx).into_iter().chain(self.successor()) {
+            self.ping(cx, peer, out);
+        }
+    }
+
+    pub(super) fn ping(&mut self, cx: &mut Cx<'_>, peer: NodeId, out: &mut Out) {
+        let now = cx.monotonic();
+        if self.conf().knows(peer) {
+            self.pings.entry(peer).or_insert(Ping { silent_since: now, sent_at: now }).sent_at =
+                now;
+            self.pongs.mark_pinged(peer);
+        }
+        let is_meet = self.handshakes.get(&peer).is_some_and(|it| it.sends_meet);
+        let kind = if is_meet { Message::Meet } else { Message::BusPing };
+        self.send(peer, kind(self.packet(cx)), out);
+    }
+
+    pub(super) fn on_pong(&mut self, cx: &Cx<'_>, peer: NodeId, out: &mut Out) {
+        self.pings.remove(&peer);
+        self.pongs.set(peer, wall_clock(cx));
+        self.clear_failure(cx, peer, out);
+    }
+}

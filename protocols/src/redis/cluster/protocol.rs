@@ -1,0 +1,59 @@
+//! The protocol `redis-cluster`.
+
+use sim_engine::{
+    Duration, Invariant, InvariantInfo, Lexicon, MutantInfo, NodeList, Protocol, Recorded, Setting,
+    SetupError,
+};
+
+use super::{invariants, layout, mutants, recorded};
+use crate::redis::state::Disk;
+use crate::redis::{RedisConfig, RedisNode, RedisReplication, RedisRole, nodes, random};
+
+/// Slots on several masters, with gossip and automatic failover.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct RedisCluster;
+
+impl Protocol for RedisCluster {
+    type Node = RedisNode;
+
+    const NAME: &'static str = "redis-cluster";
+    const ABOUT: &'static str = "masters share the slots, detect failures by gossip and vote";
+    const LEXICON: Lexicon = Lexicon { epoch: "epoch", epoch_sign: "E", cells: "Slots" };
+    const INVARIANTS: &'static [InvariantInfo] = invariants::INFO;
+    const REFUSALS: &'static [&'static str] = RedisReplication::REFUSALS;
+    const MUTANTS: &'static [MutantInfo] = mutants::ALL;
+    const FACTS: &'static [&'static str] = RedisReplication::FACTS;
+    const MESSAGES: &'static [&'static str] = RedisReplication::MESSAGES;
+    const TIMERS: &'static [&'static str] = RedisReplication::TIMERS;
+    const ROLES: &'static [&'static str] =
+        &["master", "clusterdown", "replica", "candidate", "client"];
+    const RECORDED: &'static [Recorded] = &[recorded::CLUSTER];
+    const SETTINGS: &'static [Setting] = random::SETTINGS;
+    const COMMANDS: &'static [&'static str] =
+        &[r#"{"cli": "CLUSTER FAILOVER"}"#, r#"{"cli": "CLUSTER FAILOVER FORCE"}"#];
+
+    fn invariants() -> Vec<Box<dyn Invariant<Self::Node>>> {
+        invariants::all()
+    }
+
+    fn configure(mut config: RedisConfig) -> RedisConfig {
+        config.cluster.enabled = true;
+        config
+    }
+
+    fn check(config: &RedisConfig) -> Result<(), String> {
+        if !(Duration::millis(1)..=Duration::secs(3600)).contains(&config.cluster.node_timeout) {
+            return Err("`cluster.node_timeout` must be between 1ms and 3600s".to_owned());
+        }
+        config.check()
+    }
+
+    fn check_nodes(node_list: &NodeList<RedisRole>, disks: &[Disk]) -> Result<(), SetupError> {
+        layout::check(node_list)?;
+        nodes::check(node_list, disks)
+    }
+
+    fn subtitle(config: &RedisConfig) -> Vec<String> {
+        vec![format!("node timeout {}", config.cluster.node_timeout.exact())]
+    }
+}
