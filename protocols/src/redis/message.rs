@@ -5,7 +5,6 @@ use std::sync::Arc;
 
 use sim_engine::NodeId;
 
-use super::cluster::gossip_topics;
 use super::state::cluster::{Claim, HEADER_BYTES, Header, Packet};
 use super::state::{Command, Entry, Hello, Position, Rdb, ReplicationId, Reply};
 use crate::kit;
@@ -87,25 +86,25 @@ pub enum Message {
     Ack(u64),
     /// A ping on the cluster bus.
     #[message(
-        label = it.label("PING"), bytes = it.bytes(), topics = gossip_topics(it),
+        label = it.label("PING"), bytes = it.bytes(),
         routine = it.gossip.failing.is_empty()
     )]
     BusPing(Box<Packet>),
     /// The reply to a ping or a `MEET`.
     #[message(
-        label = it.label("PONG"), bytes = it.bytes(), topics = gossip_topics(it),
+        label = it.label("PONG"), bytes = it.bytes(),
         routine = it.gossip.failing.is_empty()
     )]
     BusPong(Box<Packet>),
     /// A pong without a ping: the state of the sender has changed.
     #[message(
-        label = "PONG", bytes = it.bytes(), topics = gossip_topics(it),
+        label = "PONG", bytes = it.bytes(),
         epoch = u64::from(it.header.claim.epoch)
     )]
     Announcement(Box<Packet>),
     /// A ping that adds its sender to the cluster.
     #[message(
-        label = "MEET", bytes = it.bytes(), topics = gossip_topics(it),
+        label = "MEET", bytes = it.bytes(),
         epoch = u64::from(it.header.claim.epoch)
     )]
     Meet(Box<Packet>),

@@ -113,10 +113,6 @@ pub const ALL: &[MutantInfo] = &[
     ),
 ];
 
-pub(super) const fn bug(
-    mutant: Mutant,
-    about: &'static str,
-    violates: &'static [&'static str],
-) -> MutantInfo {
+const fn bug(mutant: Mutant, about: &'static str, violates: &'static [&'static str]) -> MutantInfo {
     MutantInfo { mutant, about, class: MutantClass::Bug, violates }
 }

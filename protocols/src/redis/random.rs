@@ -4,6 +4,7 @@ use sim_engine::Setting;
 
 /// The fields of the configuration.
 pub(in crate::redis) const SETTINGS: &[Setting] = &[
+    Setting::fixed("cluster", "only Redis Cluster reads it"),
     Setting::one_of("repl_timeout", &["2s", "10s"]),
     Setting::one_of("repl_ping_replica_period", &["1s", "3s"]),
     Setting::one_of("repl_backlog_size", &["200", "16384"]),
@@ -20,7 +21,6 @@ pub(in crate::redis) const SETTINGS: &[Setting] = &[
     Setting::fixed("rdb_save_rate", "the speed of a machine"),
     Setting::fixed("rdb_load_rate", "the speed of a machine"),
     Setting::fixed("sentinel", "scenarios state how soon a failure is noticed"),
-    Setting::fixed("cluster", "scenarios state how soon a failure is noticed"),
     Setting::one_of("client_retry", &["20ms", "300ms"]),
     Setting::one_of("client_give_up", &["400ms", "5s"]),
 ];

@@ -240,6 +240,16 @@ pub(super) const ALL: &[Term] = &[
         "sen-sdown-to-odown",
     ),
     term(
+        &["PFAIL"],
+        "The opinion of one node of Redis Cluster that a peer is down. A majority makes it FAIL.",
+        "rcl-pfail-to-fail",
+    ),
+    term(
+        &["hash slot"],
+        "One of the 16,384 parts into which Redis Cluster divides the keys.",
+        "rcl-slots-assign-and-coverage",
+    ),
+    term(
         &["TILT"],
         "The mode of a Redis Sentinel whose clock jumped: it decides nothing for 30 s.",
         "sen-tilt",

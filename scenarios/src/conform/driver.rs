@@ -2,6 +2,7 @@
 
 use super::micros::Micros;
 use super::recording::{DriverActionFile, Recording};
+use super::replayed::listed_commands;
 use super::words::{Links, count_in, every_in, links, timeout_in};
 use crate::document::{Complaint, Path, Problem, quoted};
 
@@ -128,6 +129,9 @@ impl Driver {
         let replay = recording.table.replay;
         let what = match action.action.as_str() {
             "start" if replay.is_some() => each(EventKind::Start)?,
+            "read" if replay.is_some() && action.details.contains(" for ") => {
+                listed_commands(recording, action)
+            }
             "write" | "command" | "read" if replay.is_some() => {
                 vec![EventKind::Command { node: target()?, words: action.details.clone() }]
             }

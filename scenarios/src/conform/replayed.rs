@@ -6,10 +6,11 @@ use std::collections::BTreeSet;
 use serde_json::{Value, json};
 use sim_engine::Replay;
 
+use super::driver::EventKind;
 use super::edges::TOLERANCE;
 use super::micros::Micros;
 use super::observed::{Observed, Seen};
-use super::recording::Recording;
+use super::recording::{DriverActionFile, Recording};
 use super::results::{ResultLine, one_of};
 use super::scene::read;
 use super::stage::Stage;
@@ -35,6 +36,16 @@ pub(super) fn stops_within_write(recording: &Recording) -> bool {
     actions().filter(|it| it.action == "write" && is_endless(&it.details)).any(|write| {
         actions().any(|it| it.target == write.target && ["kill", "pause"].contains(&&*it.action))
     })
+}
+
+/// The commands of an action such as `CLUSTER KEYSLOT for 36 keys`. Only the replies list them.
+pub(super) fn listed_commands(recording: &Recording, action: &DriverActionFile) -> Vec<EventKind> {
+    let name = action.details.split(" for ").next().unwrap_or_default();
+    let events = recording.file.events.iter().filter(|it| it.at >= action.at);
+    let commands = events.filter_map(|it| Some(it.details.split_once(" => ")?.0));
+    let command =
+        |words: &str| EventKind::Command { node: action.target.clone(), words: words.to_owned() };
+    commands.filter(|words| words.starts_with(name)).map(command).collect()
 }
 
 impl Stage<'_> {
@@ -187,9 +198,17 @@ fn replies(observed: &Observed, kind: &str) -> String {
     own.sort_by_key(|seen| &seen.source);
     let text = own.iter().map(|seen| {
         let text = seen.details.split(" took_ms=").next().unwrap_or_default();
-        text.strip_prefix("text=").unwrap_or(text)
+        last_reply(text.strip_prefix("text=").unwrap_or(text))
     });
     text.collect::<Vec<_>>().join("; ")
+}
+
+/// Some recordings list the replies to both commands of `ASKING; GET x`, others only the last one.
+fn last_reply(text: &str) -> String {
+    match text.strip_suffix(']').and_then(|text| text.split_once(" => [\"OK\", ")) {
+        Some((commands, last)) if commands.contains("; ") => format!("{commands} => {last}"),
+        _ => text.to_owned(),
+    }
 }
 
 /// Each recorded text of an event must occur in a run, letter for letter.

@@ -379,10 +379,10 @@ fn unknown_names_in_files_are_refused() {
     ");
     assert_snapshot!(changed(
         r#""count": 3"#,
-        r#""count": 3000"#,
+        r#""count": 5000"#,
     ), @"
     exit 2
-    error: mine.json:4:23: `nodes[0].count`: `count` must be between 1 and 1000; found 3000
+    error: mine.json:4:23: `nodes[0].count`: `count` must be between 1 and 4000; found 5000
     ");
     assert_snapshot!(changed(
         r#""name": "c1""#,

@@ -189,7 +189,7 @@ fn one_scenario_runs_on_systems_with_other_nodes() {
     assert!(prepare(&scenario, "raft", None).unwrap_err().what.contains("`p1`"));
     let common = UNLIKE.lines().find(|line| line.starts_with("  \"nodes\"")).unwrap();
     let problem = Scenario::parse("f.json", &UNLIKE.replace(common, "")).unwrap_err();
-    assert_eq!(problem.what, "there must be 1 to 1000 nodes; found 0");
+    assert_eq!(problem.what, "there must be 1 to 4000 nodes; found 0");
 }
 
 #[test]

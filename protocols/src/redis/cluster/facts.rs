@@ -3,23 +3,13 @@
 use sim_engine::{Detail, Duration, Mark, NodeId, Topics};
 
 use crate::kit;
-use crate::redis::state::cluster::{Packet, Slots};
+use crate::redis::state::cluster::Slots;
 use crate::redis::{Fact, Out};
 
 /// Facts about flags, owners and the state of the cluster.
 pub(super) const FAILURES: Topics = Topics::one(18);
 /// Facts about `MOVED` and `ASK`.
 pub(super) const REDIRECTS: Topics = Topics::one(19);
-/// Messages in which a master suspects a node.
-pub(super) const REPORTS: Topics = Topics::one(18);
-
-pub(in crate::redis) const fn gossip_topics(packet: &Packet) -> Topics {
-    if packet.header.is_master && !packet.gossip.failing.is_empty() {
-        REPORTS
-    } else {
-        Topics::OTHER
-    }
-}
 
 /// A fact. `peer` is the node that it is about, and `masters` the number of masters with slots.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, kit::Fact)]

@@ -32,6 +32,5 @@ pub use crate::redis::state::cluster::key_slot;
 pub use client::ClusterConnections;
 pub use config::{ClusterConfig, MemberSettings};
 pub use facts::ClusterFact;
-pub(super) use facts::gossip_topics;
 pub use node::Member;
 pub use protocol::RedisCluster;

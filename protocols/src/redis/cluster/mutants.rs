@@ -2,7 +2,7 @@
 
 use sim_engine::{Mutant, MutantInfo};
 
-use crate::redis::mutants::bug;
+use crate::kit::bug;
 
 pub(super) const SILENT_REPLICA: Mutant = Mutant("silent-replica");
 pub(super) const NO_PFAIL_IN_GOSSIP: Mutant = Mutant("no-pfail-in-gossip");

@@ -9,6 +9,22 @@ use super::{invariants, layout, mutants, recorded};
 use crate::redis::state::Disk;
 use crate::redis::{RedisConfig, RedisNode, RedisReplication, RedisRole, nodes, random};
 
+/// The settings of replication, the first of which is `cluster`.
+const SETTINGS: [Setting; random::SETTINGS.len()] = {
+    let mut all: [Setting; random::SETTINGS.len()] =
+        *random::SETTINGS.first_chunk().expect("the same length");
+    all[0] = Setting::one_of(
+        "cluster",
+        &[
+            r#"{"node_timeout": "500ms", "replica_validity_factor": 0}"#,
+            r#"{"node_timeout": "1s", "require_full_coverage": false}"#,
+            r#"{"node_timeout": "1s", "allow_replica_migration": false}"#,
+            r#"{"node_timeout": "2s", "allow_reads_when_down": true, "replicas": 2}"#,
+        ],
+    );
+    all
+};
+
 /// Slots on several masters, with gossip and automatic failover.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct RedisCluster;
@@ -28,7 +44,7 @@ impl Protocol for RedisCluster {
     const ROLES: &'static [&'static str] =
         &["master", "clusterdown", "replica", "candidate", "client"];
     const RECORDED: &'static [Recorded] = &[recorded::CLUSTER];
-    const SETTINGS: &'static [Setting] = random::SETTINGS;
+    const SETTINGS: &'static [Setting] = &SETTINGS;
     const COMMANDS: &'static [&'static str] =
         &[r#"{"cli": "CLUSTER FAILOVER"}"#, r#"{"cli": "CLUSTER FAILOVER FORCE"}"#];
 

@@ -4,8 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use sim_engine::{EventId, InvariantInfo, NodeId};
 
-use super::{Step, safety, violation};
-use crate::kit::{Checked, FactInvariant};
+use super::{Step, violation};
+use crate::kit::{Checked, FactInvariant, safety};
 use crate::redis::RedisNode;
 use crate::redis::cluster::facts::ClusterFact::{
     ElectionScheduled, ElectionStarted, ElectionWon, Takeover, VoteGranted,
@@ -19,8 +19,8 @@ pub(super) struct VoteUniqueness(BTreeSet<(NodeId, u32)>);
 impl FactInvariant<RedisNode> for VoteUniqueness {
     const INFO: InvariantInfo = safety(
         "vote-uniqueness",
-        "a master votes at most once in an epoch, also across restarts",
         "one vote per master and epoch",
+        "a master votes at most once in an epoch, also across restarts",
     );
 
     fn check(&mut self, fact: &Fact, event: EventId, look: &Step<'_>) -> Checked {
@@ -38,8 +38,8 @@ pub(super) struct OneOwnerPerEpoch;
 impl FactInvariant<RedisNode> for OneOwnerPerEpoch {
     const INFO: InvariantInfo = safety(
         "one-owner-per-epoch",
-        "a new master claims no slot that another master claims with the same epoch",
         "one owner per slot and epoch",
+        "a new master claims no slot that another master claims with the same epoch",
     );
 
     fn check(&mut self, fact: &Fact, event: EventId, look: &Step<'_>) -> Checked {
@@ -70,8 +70,8 @@ pub(super) struct WinnerHasMajority(BTreeMap<(NodeId, u32), u32>);
 impl FactInvariant<RedisNode> for WinnerHasMajority {
     const INFO: InvariantInfo = safety(
         "winner-has-majority",
-        "each promotion has its own votes, in its epoch, from a majority of the masters with slots",
         "a majority elects each new master",
+        "each promotion has its own votes, in its epoch, from a majority of the masters with slots",
     );
 
     fn check(&mut self, fact: &Fact, event: EventId, look: &Step<'_>) -> Checked {
@@ -93,8 +93,8 @@ pub(super) struct VoteRules;
 impl FactInvariant<RedisNode> for VoteRules {
     const INFO: InvariantInfo = safety(
         "no-vote-after-failover",
-        "a master votes for no outdated claim, and about one master once in two node timeouts",
         "no vote undoes a failover",
+        "a master votes for no outdated claim, and about one master once in two node timeouts",
     );
 
     fn check(&mut self, fact: &Fact, event: EventId, look: &Step<'_>) -> Checked {
@@ -119,8 +119,8 @@ pub(super) struct CandidateRules;
 impl FactInvariant<RedisNode> for CandidateRules {
     const INFO: InvariantInfo = safety(
         "freshest-replica-first",
-        "a candidate has recent data, and waits 1 s longer for each replica known to have more",
         "the freshest replica starts first",
+        "a candidate has recent data, and waits 1 s longer for each replica known to have more",
     );
 
     fn check(&mut self, fact: &Fact, event: EventId, look: &Step<'_>) -> Checked {

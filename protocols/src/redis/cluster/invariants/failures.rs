@@ -4,9 +4,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use sim_engine::{EventId, Instant, Invariant, InvariantInfo, NodeId, Reads, Violation};
 
-use super::{Step, member, safety, violation};
-use crate::kit::{Checked, FactInvariant};
-use crate::redis::cluster::facts::{ClusterFact, FAILURES, REPORTS};
+use super::{Step, member, violation};
+use crate::kit::{Checked, FactInvariant, safety};
+use crate::redis::cluster::facts::{ClusterFact, FAILURES};
 use crate::redis::cluster::node::{Health, count};
 use crate::redis::facts::Fact;
 use crate::redis::message::Message;
@@ -16,14 +16,16 @@ use crate::redis::{RedisConfig, RedisNode};
 pub(super) struct FailNeedsMajority {
     /// The nodes that have sent a report as masters.
     reporters: BTreeSet<NodeId>,
+    /// A measurement: the size of all pings and pongs.
+    gossip_bytes: u64,
     exercised: u64,
 }
 
 impl FailNeedsMajority {
     pub(super) const INFO: InvariantInfo = safety(
         "fail-needs-majority",
-        "FAIL needs reports from a majority of the masters, none older than two node timeouts",
         "FAIL needs a majority of masters",
+        "FAIL needs reports from a majority of the masters, none older than two node timeouts",
     );
 }
 
@@ -33,12 +35,20 @@ impl Invariant<RedisNode> for FailNeedsMajority {
     }
 
     fn reads(&self, _: &RedisConfig) -> Reads {
-        Reads::facts(FAILURES).and(Reads::messages(REPORTS))
+        Reads::facts(FAILURES).and(Reads::MESSAGES)
     }
 
     fn look(&mut self, look: &Step<'_>) -> Result<(), Violation> {
-        if look.sent().any(|(.., message)| sim_engine::Payload::topics(message) == REPORTS) {
-            self.reporters.insert(look.node);
+        for (.., message) in look.sent() {
+            if let Message::BusPing(packet)
+            | Message::BusPong(packet)
+            | Message::Announcement(packet) = message
+            {
+                self.gossip_bytes += u64::from(packet.bytes());
+                if packet.header.is_master && !packet.gossip.failing.is_empty() {
+                    self.reporters.insert(look.node);
+                }
+            }
         }
         for (event, fact) in look.facts() {
             let Fact::Cluster(ClusterFact::Fail { reporters, masters, oldest, .. }) = fact else {
@@ -62,6 +72,10 @@ impl Invariant<RedisNode> for FailNeedsMajority {
         Ok(())
     }
 
+    fn measured(&self) -> Option<(&'static str, u64)> {
+        Some(("gossip_bytes", self.gossip_bytes))
+    }
+
     fn exercised(&self) -> u64 {
         self.exercised
     }
@@ -73,8 +87,8 @@ pub(super) struct FailIsBroadcast;
 impl FactInvariant<RedisNode> for FailIsBroadcast {
     const INFO: InvariantInfo = safety(
         "fail-is-broadcast",
-        "a node that finds a majority for FAIL sends FAIL to all connected nodes",
         "FAIL is sent to all nodes",
+        "a node that finds a majority for FAIL sends FAIL to all connected nodes",
     );
 
     fn check(&mut self, fact: &Fact, event: EventId, look: &Step<'_>) -> Checked {
@@ -101,8 +115,8 @@ pub(super) struct ClusterState {
 impl ClusterState {
     pub(super) const INFO: InvariantInfo = safety(
         "minority-stops",
-        "a node stops in a minority and rejoins after a delay; one PFAIL does not stop a majority",
         "a minority stops serving",
+        "a node stops in a minority and rejoins after a delay; one PFAIL does not stop a majority",
     );
 
     fn measure(&mut self, look: &Step<'_>) {
@@ -110,7 +124,7 @@ impl ClusterState {
         if look.memory(look.node).is_none() && conf.exists() && conf.has_slots(look.node) {
             self.crashed_at.get_or_insert(look.at);
         }
-        if look.facts().any(|(_, it)| matches!(it, Fact::Cluster(ClusterFact::SlotOwner { owner, .. }) if *owner != look.node)) {
+        if look.facts().any(|(_, it)| matches!(it, Fact::Cluster(ClusterFact::SlotOwner { .. }))) {
             self.failover_ms = self.crashed_at.map(|at| look.at.since(at).as_millis());
         }
     }

@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 
 use sim_engine::{End, EventId, Invariant, InvariantInfo, Reads, Violation};
 
-use super::{Step, member, safety, violation};
-use crate::kit::{Checked, FactInvariant};
+use super::{Step, member, violation};
+use crate::kit::{Checked, FactInvariant, safety};
 use crate::redis::cluster::facts::{ClusterFact, REDIRECTS};
 use crate::redis::facts::Fact;
 use crate::redis::state::cluster::slot_of;
@@ -19,8 +19,8 @@ pub(super) struct KeysAtOwner {
 impl KeysAtOwner {
     pub(super) const INFO: InvariantInfo = safety(
         "keys-at-owner",
-        "at the end, each key is either at the owner of its slot or at the master that imports it",
         "each key is at one master",
+        "at the end, each key is either at the owner of its slot or at the master that imports it",
     );
 }
 
@@ -72,8 +72,8 @@ pub(super) struct ReshardingKeepsKeys;
 impl FactInvariant<RedisNode> for ReshardingKeepsKeys {
     const INFO: InvariantInfo = safety(
         "resharding-keeps-keys",
-        "a migrated slot changes its owner only after all of its keys have moved",
         "resharding loses no key",
+        "a migrated slot changes its owner only after all of its keys have moved",
     );
 
     fn check(&mut self, fact: &Fact, event: EventId, look: &Step<'_>) -> Checked {
@@ -94,8 +94,8 @@ pub(super) struct AskKeepsMap {
 impl AskKeepsMap {
     pub(super) const INFO: InvariantInfo = safety(
         "ask-keeps-slot-map",
-        "a client does not change its slot map because of ASK",
         "ASK does not change the slot map",
+        "a client does not change its slot map because of ASK",
     );
 }
 

@@ -5,16 +5,16 @@ mod elections;
 mod failures;
 mod keys;
 
-use sim_engine::{EventId, Invariant, InvariantInfo, InvariantKind, Look, Violation};
+use sim_engine::{EventId, Invariant, InvariantInfo, Look, Violation};
 
-use self::convergence::{AfterRecovery, EPOCHS_DIFFER, FAILURE_DETECTED, VIEWS_CONVERGE};
+use self::convergence::{EpochsDiffer, FailureDetected, ViewsConverge};
 use self::elections::{
     CandidateRules, OneOwnerPerEpoch, VoteRules, VoteUniqueness, WinnerHasMajority,
 };
 use self::failures::{ClusterState, FailIsBroadcast, FailNeedsMajority};
 use self::keys::{AskKeepsMap, KeysAtOwner, ReshardingKeepsKeys};
 use super::node::Member;
-use crate::kit::{FactInvariant, each_fact};
+use crate::kit::{FactInvariant, each_fact, each_recovery};
 use crate::redis::invariants::{ACKNOWLEDGED_WRITES, AcknowledgedWrites};
 use crate::redis::{Instance, RedisNode};
 
@@ -32,9 +32,9 @@ pub const INFO: &[InvariantInfo] = &[
     ReshardingKeepsKeys::INFO,
     AskKeepsMap::INFO,
     ACKNOWLEDGED_WRITES,
-    VIEWS_CONVERGE,
-    EPOCHS_DIFFER,
-    FAILURE_DETECTED,
+    convergence::VIEWS_CONVERGE,
+    convergence::EPOCHS_DIFFER,
+    convergence::FAILURE_DETECTED,
 ];
 
 /// Creates the invariants for a run.
@@ -52,17 +52,13 @@ pub fn all() -> Vec<Box<dyn Invariant<RedisNode>>> {
         each_fact::<_, ReshardingKeepsKeys>(),
         Box::new(AskKeepsMap::default()),
         Box::new(AcknowledgedWrites::default()),
-        AfterRecovery::boxed(VIEWS_CONVERGE, convergence::views_converge),
-        AfterRecovery::boxed(EPOCHS_DIFFER, convergence::epochs_differ),
-        AfterRecovery::boxed(FAILURE_DETECTED, convergence::failure_detected),
+        each_recovery::<_, ViewsConverge>(),
+        each_recovery::<_, EpochsDiffer>(),
+        each_recovery::<_, FailureDetected>(),
     ]
 }
 
 type Step<'a> = Look<'a, RedisNode>;
-
-const fn safety(name: &'static str, statement: &'static str, short: &'static str) -> InvariantInfo {
-    InvariantInfo { name, kind: InvariantKind::Safety, statement, short }
-}
 
 fn member(node: Option<&RedisNode>) -> Option<&Member> {
     if let Instance::Member(member) = node?.server()? { Some(member) } else { None }

@@ -30,10 +30,10 @@ use self::pings::{Handshake, Link, Ping};
 use self::reports::Reports;
 use super::facts::ClusterFact;
 use super::layout;
-use crate::redis::state::cluster::{Claim, Edit, NodesConf, SlotMap};
 use crate::redis::message::Message;
 use crate::redis::roles::{Port, Timer, servers};
 use crate::redis::server::{Caller, MasterLink, Server};
+use crate::redis::state::cluster::{Claim, Edit, NodesConf, SlotMap};
 use crate::redis::state::{Change, Disk};
 use crate::redis::{Cx, EventOf, Out};
 

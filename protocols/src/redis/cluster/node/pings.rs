@@ -3,7 +3,7 @@
 use sim_engine::{Duration, Instant, LinkId, NodeId};
 
 use super::gossip::wall_clock;
-use super::{Member, count, node_timeout};
+use super::{Member, node_timeout};
 use crate::redis::cluster::facts::ClusterFact;
 use crate::redis::message::Message;
 use crate::redis::roles::Port;
@@ -105,7 +105,7 @@ impl Member {
     /// Once a second, pings the one of five random nodes with the oldest pong. Also pings each node
     /// whose pong is older than half of the node timeout.
     pub(super) fn send_pings(&mut self, cx: &mut Cx<'_>, out: &mut Out) {
-        if self.ticks.is_multiple_of(10) && count(&self.nodes) > 1 {
+        if self.ticks.is_multiple_of(10) {
             let drawn = (0..5).map(|_| self.random_node(cx));
             let idle = drawn.filter_map(|peer| Some((self.pongs.if_idle(peer)?, peer)));
             if let Some((_, peer)) = idle.min_by_key(|(pong, _)| *pong) {
