@@ -100,7 +100,7 @@ impl Router<Instance> for ClusterConnections {
     ) -> Next {
         match event {
             Event::Admin(Admin::Reshard(task)) => {
-                self.resharding = Resharding::begin(cx, task, out)
+                self.resharding = Resharding::begin(cx, task, out);
             }
             Event::LinkUp(link) | Event::LinkDown { link, .. } | Event::Received { link, .. }
                 if link.port == Port::Migration =>

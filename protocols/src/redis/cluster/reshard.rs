@@ -67,7 +67,7 @@ impl Resharding {
         let (step, at, command) = self.command();
         match event {
             Event::LinkUp(link) if link.peer == at => {
-                out.transmit(link, Message::Command { number: 0, command: command.into() })
+                out.transmit(link, Message::Command { number: 0, command: command.into() });
             }
             Event::LinkDown { link, .. } if link.peer == at => {
                 return fail(format!("no connection to {}", cx.node_list().name(at)), out);

@@ -43,12 +43,12 @@ impl Member {
             }
             ClusterCommand::Failover(mode) => self.fail_over(cx, *mode, out)?,
             ClusterCommand::SetSlot(slot, state, name) => {
-                self.set_slot(cx, (*slot, *state), name, out)?
+                self.set_slot(cx, (*slot, *state), name, out)?;
             }
             ClusterCommand::Stable(slot) => self.edit(Edit::Open(*slot, None), out),
             ClusterCommand::KeySlot(key) => reply = Reply::Number(key_slot(key).into()),
             ClusterCommand::CountKeys(slot) => {
-                reply = Reply::Number(count(self.keys_in(&Slots::one(*slot))).into())
+                reply = Reply::Number(count(self.keys_in(&Slots::one(*slot))).into());
             }
             ClusterCommand::GetKeys(slot, max) => {
                 let keys = self.keys_in(&Slots::one(*slot)).into_iter().take((*max).into());
@@ -63,7 +63,7 @@ impl Member {
                 ));
             }
             ClusterCommand::Restore(items, replaces) => {
-                reply = self.restore(cx, items, *replaces, out)
+                reply = self.restore(cx, items, *replaces, out);
             }
             ClusterCommand::Asking(_) | ClusterCommand::ReadOnly(_) => {}
         }

@@ -137,7 +137,7 @@ impl Member {
         match event {
             Event::Message { from, message } => self.on_bus(cx, from, &message, out),
             Event::Received { link, message } if link.port == Port::Bus => {
-                self.on_bus(cx, link.peer, &message, out)
+                self.on_bus(cx, link.peer, &message, out);
             }
             Event::Received { link, message: Message::Command { number, command } } => {
                 self.on_request(cx, Request::Client(Caller { link, number }, command), out);
@@ -149,7 +149,7 @@ impl Member {
             Event::LinkUp(link) | Event::LinkDown { link, .. } | Event::Received { link, .. }
                 if link.port == Port::Migration && link.is_dialed() =>
             {
-                self.on_transfer(cx, event, out)
+                self.on_transfer(cx, event, out);
             }
             Event::Timer(Timer::GiveUp) => self.on_transfer(cx, event, out),
             // A ping in the stream would change the offset that the replica waits for.
