@@ -106,7 +106,7 @@ fn synced_writes_are_drawn_solid_and_lost_writes_dashed() {
     let written = |label: &str| EventKind::Written { label: label.to_owned(), forced: true };
     s.push(ms(18), Some(n2), Some(got), written("PREPARED"));
     s.push(ms(26), Some(n2), None, EventKind::Synced { writes: 1 });
-    s.fact(ms(26), "n2", "prepared", (60, "{node} can no longer decide alone."), Some(got));
+    s.fact(ms(26), "n2", "prepared", (60, "{node} has its vote on disk."), Some(got));
     let vote = s.send(ms(26), ("n2", "n1"), ("Vote", "yes", 1), Some(got));
     s.deliver(ms(34), vote);
     s.push(ms(40), Some(n2), None, written("COMMIT"));
@@ -224,9 +224,9 @@ fn inactive_nodes_are_hidden_if_there_are_too_many() {
     append(&mut s, 20, ("n1", "n27"), 9);
     let layout = laid_out("many", &report("Thirty servers", s.trace(ms(60))));
     let names: Vec<_> = layout.lanes.iter().map(|lane| lane.name.as_str()).collect();
-    assert_eq!(names.len(), 12);
+    assert_eq!(names.len(), 7);
     assert!(names.contains(&"n1") && names.contains(&"n27"), "{names:?}");
-    assert!(layout.subtitle.join(" ").contains("18 nodes are hidden."));
+    assert!(layout.subtitle.join(" ").contains("23 nodes are hidden."));
 }
 
 #[test]

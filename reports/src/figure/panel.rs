@@ -1,15 +1,15 @@
 //! A panel: lanes over one axis. What has no room in it is left out.
 
-use crate::figure::choose::{Chosen, moments_of};
+use crate::figure::choose::Chosen;
 use crate::figure::layout::{Axis, AxisLine, Canvas, Layout, Obstacles, Pace, lanes, ticks};
-use crate::figure::marks::{self, STEEP};
+use crate::figure::marks;
 use crate::figure::tables::{self, Shot};
 use crate::report::Report;
 use crate::story::{Scene, Story};
 use crate::svg::{Px, Rect};
 
-/// The minimum distance of vertical arrows.
-const ARROWS_APART: Px = 110;
+/// The minimum distance of steep arrows.
+const ARROWS_APART: Px = 280;
 /// The maximum number of times that marks without room are removed.
 const REMOVALS_MAX: usize = 3;
 
@@ -57,25 +57,29 @@ impl<'a> Panel<'a> {
         }
     }
 
-    /// Of the exchanges that would be vertical lines at one place, keeps the most relevant one.
+    /// Of the exchanges that would be steep lines at one place, keeps the most relevant one.
     fn separate_arrows(&mut self) {
-        let scene = &self.run.scene;
-        let mut taken = Vec::new();
+        let Run { scene, story, pace, .. } = self.run;
+        if pace.usual().is_none_or(|delay| self.axis.width(delay) >= ARROWS_APART / 2) {
+            return;
+        }
+        let lanes = lanes::arrange(scene, story, &self.chosen, 0);
+        let mut taken: Vec<(Rect, [_; 2])> = Vec::new();
         for round in &self.chosen.rounds {
-            let message = &scene.messages[round[0]];
-            let (x, exchange) = (self.axis.x(message.sent_at), scene.exchange_of(message));
-            let end = round.iter().flat_map(|i| moments_of(scene, *i)).max();
-            let usual = self.run.pace.usual().map_or(STEEP, |delay| self.axis.width(delay));
-            if usual >= STEEP || end.is_some_and(|end| self.axis.x(end) - x >= 2 * STEEP) {
-                continue;
-            }
-            if taken
-                .iter()
-                .any(|(at, other): &(Px, _)| (at - x).abs() < ARROWS_APART && *other != exchange)
+            let first = &scene.messages[round[0]];
+            let nodes = round.iter().map(|i| scene.messages[*i].to).chain([first.from]);
+            let ys = nodes.filter_map(|node| lanes.y(node));
+            let (top, bottom) = (ys.clone().min().unwrap_or(0), ys.max().unwrap_or(0));
+            let rect =
+                Rect::new(self.axis.x(first.sent_at), top + 1, ARROWS_APART, bottom - top - 2);
+            let keys = [(first.from, first.sent_at), scene.exchange_of(first)];
+            let mut near = taken.iter().filter(|(other, _)| other.overlaps(rect));
+            if near
+                .all(|(_, other)| other[0] != keys[0] && keys.iter().any(|key| other.contains(key)))
             {
-                self.chosen.messages.retain(|i| !round.contains(i));
+                taken.push((rect, keys));
             } else {
-                taken.push((x, exchange));
+                self.chosen.messages.retain(|i| !round.contains(i));
             }
         }
     }
@@ -104,9 +108,7 @@ impl<'a> Panel<'a> {
         let layout = Layout { axis: line, lanes: lanes.list.clone(), ..Layout::default() };
         let mut obstacles =
             Obstacles::new(Rect::new(left - 60, y + 80, right - left + 170, lanes.bottom - y));
-        let lengths =
-            axis.breaks().map(|(from, to, _)| Rect::around(from.midpoint(to), y + 140, 460, 120));
-        obstacles.boxes.extend(lengths);
+        obstacles.boxes.extend(layout.axis.gap_labels());
         Canvas { scene, story, chosen, axis, lanes, layout, obstacles, pace, crowded: Vec::new() }
     }
 }

@@ -14,7 +14,7 @@ use crate::svg::{Font, Px, Rect, count_px, wrap};
 /// The maximum number of compressed gaps.
 const BREAKS_MAX: usize = 5;
 /// A figure gets a lens if its usual message is narrower than this.
-const MESSAGE_MIN: Px = 60;
+const MESSAGE_MIN: Px = 110;
 /// The number of labels whose marks may be left out before a lower density is tried.
 const REMOVED_MAX: usize = 2;
 
@@ -96,18 +96,20 @@ fn split<'a>(
 ) -> Option<Panel<'a>> {
     let (run, edges) = (panel.run, panel.axis.edges());
     let delay = run.pace.usual().filter(|delay| panel.axis.width(*delay) < MESSAGE_MIN)?;
-    let part = lens::find(&run.story, &panel.chosen, delay)?;
+    let part = lens::find(&run.scene, &run.story, &panel.chosen, delay)?;
     let linear = |from, to| Axis::new(vec![from, to], edges, &[], 0);
     panel.chosen = ranking.overview(&panel.chosen, part, density);
     panel.axis = linear(panel.chosen.from, panel.chosen.to);
     let chosen = ranking.enlarged(part, density);
-    let mut axis = linear(part.from, part.to);
-    // The lens has gaps only if the numbers of two steps would cover each other.
+    let times = moments::moments(&run.scene, &run.story, &chosen);
+    let cut = Axis::new(times, edges, &moments::rooms(&run.scene, &chosen), BREAKS_MAX);
+    let whole = linear(part.from, part.to);
+    // The lens has gaps if that separates the numbers of two steps or makes room between arrows.
     let steps: Vec<_> = run.story.steps.iter().filter(|step| part.holds(step.at)).collect();
-    if steps.windows(2).any(|s| s[0].node == s[1].node && axis.x(s[1].at) - axis.x(s[0].at) < 200) {
-        let times = moments::moments(&run.scene, &run.story, &chosen);
-        axis = Axis::new(times, edges, &moments::rooms(&run.scene, &chosen), BREAKS_MAX);
-    }
+    let is_tight = steps
+        .windows(2)
+        .any(|s| s[0].node == s[1].node && whole.x(s[1].at) - whole.x(s[0].at) < 200);
+    let axis = if is_tight || whole.width(delay) >= MESSAGE_MIN { cut } else { whole };
     Some(Panel { run, chosen, axis, air: density.air })
 }
 

@@ -28,7 +28,7 @@ fn faults(scene: &Scene<'_>) -> Vec<Window> {
 }
 
 /// True if a run has more faults than one figure can explain, and no captions of its own.
-pub(super) fn is_needed(scene: &Scene<'_>) -> bool {
+pub(crate) fn is_needed(scene: &Scene<'_>) -> bool {
     let mut begins: Vec<Instant> = faults(scene).iter().map(|fault| fault.from).collect();
     begins.dedup();
     begins.len() > 2 * FAULTS_MAX

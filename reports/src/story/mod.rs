@@ -1,7 +1,8 @@
 //! The story of a run: at most nine numbered captions, the same in the figure and in the terminal.
 
+mod builder;
 mod draft;
-mod episode;
+pub(crate) mod episode;
 pub(crate) mod fault_words;
 pub(crate) mod recovery;
 mod scene;
@@ -70,6 +71,13 @@ impl Story {
         let mut drafts = draft::all(report, scene, captions_valid_until(report, scene));
         let total = drafts.len();
         drafts.retain(|draft| window.holds(draft.at));
+        if scene.violation.is_none() && episode::is_needed(scene) {
+            // The story of an episode begins with its fault.
+            let fault = drafts
+                .iter()
+                .position(|draft| matches!(draft.sign, Some("split" | "crash" | "fault")));
+            drafts.drain(..fault.unwrap_or(0));
+        }
         let outside = total - drafts.len();
         prefer_scenario(scene, &mut drafts);
         merge_violations(scene, &mut drafts);

@@ -137,6 +137,11 @@ fn around_violation(scene: &Scene<'_>, start: Instant, end: Instant) -> Option<(
         let is_start_long = needed.since(start) >= Duration::millis(1_000);
         from = if is_start_long { needed } else { from.min(needed) };
     }
+    // A violation that is found late still needs its last cause.
+    let links = scene.chain.links.iter().filter_map(|link| scene.causes.get(&link.to));
+    if let Some(cause) = links.map(|event| event.at).max().filter(|at| *at < from) {
+        from = before(cause, PRELUDE).max(start);
+    }
     let to = until_recovery(scene, (from, last), end).unwrap_or(to);
     Some((from, to.max(from)))
 }
@@ -162,5 +167,6 @@ fn until_recovery(
     let steps = scene.events().filter(|event| matches!(event.what, EventKind::Step { .. }));
     let ends = scene.ops.iter().filter_map(|op| op.end.map(|(at, ..)| at));
     let events = marks.iter().map(|(at, _)| *at).chain(steps.map(|event| event.at)).chain(ends);
+    let events = events.chain(recovery::end(scene, Window { from, to: end }));
     events.max().map(|last| end.min(last + Duration::millis(30)))
 }

@@ -8,25 +8,12 @@ use reports::{Contrast, Report, terminal};
 use scenarios::{Prepared, Scenario, prepare, run};
 use sim_engine::{CauseGraph, Chain, EventId, EventKind, Recording, Trace};
 
-use crate::selection::{every_system, only};
-
-/// Figures with too many labels at one place: some overlap or are left out.
-const CROWDED: [&str; 8] = [
-    "quorum-partial-write-ambiguity",
-    "zab-crash-in-newleader@epoch-first",
-    "zab-client-returns@accepted",
-    "rrep-writes-during-rdb-cow@buffer-too-small",
-    "redis-replication-chaos@role-changes",
-    "redis-sentinel-chaos",
-    "sen-manual-failover",
-    "sen-no-failover@reset",
-];
+use crate::selection::{every_system, only, systems};
 
 /// The reports of all systems of all scenarios and variants.
 fn every_report() -> impl Iterator<Item = (String, Report)> {
-    let is_crowded = |name: &str| CROWDED.iter().any(|crowded| name.starts_with(crowded));
-    let systems = every_system().filter(move |(scenario, _)| !is_crowded(&scenario.label()));
-    systems.map(|(scenario, prepared)| (scenario.label(), report(&prepared, scenario.seed())))
+    every_system()
+        .map(|(scenario, prepared)| (scenario.label(), report(&prepared, scenario.seed())))
 }
 
 fn report(prepared: &Prepared, seed: u64) -> Report {
@@ -132,8 +119,8 @@ fn violations_have_a_short_chain_of_causes() {
 fn all_presets_are_complete_and_have_their_size() {
     let sizes = [(Preset::Readme, 900), (Preset::Slide, 1_280), (Preset::Poster, 1_680)];
     let mut failures = String::new();
-    // Variants have the same layout, and long titles of partitions do not fit on slides.
-    let is_base = |name: &str| !name.contains('@') && name != "sen-partition-split-brain";
+    // Variants have the same layout.
+    let is_base = |name: &str| !name.contains('@');
     for (name, mut report) in every_report().filter(|(name, _)| is_base(name)) {
         for (preset, width) in sizes {
             report.contrast = None;
@@ -183,6 +170,30 @@ fn lost_messages_are_drawn_or_counted() {
         lost += dropped;
     }
     assert!(lost > 1_000, "{lost}");
+}
+
+/// The figure of a scenario with one system.
+fn svg_of(name: &str, detail: Detail) -> String {
+    let scenario = Scenario::load(name).unwrap();
+    let report = report(&systems(&scenario)[0], scenario.seed());
+    render(&Report { detail, ..report }, &Options::default()).svg
+}
+
+#[test]
+fn a_long_run_has_a_lens_waits_and_streams() {
+    let svg = svg_of("sen-partition-split-brain", Detail::Lesson);
+    for words in [", enlarged ", " s with two masters", "acknowledged by redis1, and lost"] {
+        assert!(svg.contains(words), "{words}");
+    }
+    assert!(!svg.contains("tick timer"));
+}
+
+#[test]
+fn only_full_detail_lists_the_invariants() {
+    let [lesson, full] = [Detail::Lesson, Detail::Full].map(|it| svg_of("split-brain", it));
+    let invariant = "at most one leader per term";
+    assert!(lesson.contains(" invariants held") && !lesson.contains(invariant));
+    assert!(full.contains(invariant));
 }
 
 /// Checks that tags are balanced and ids are unique.

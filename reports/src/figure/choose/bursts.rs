@@ -53,9 +53,20 @@ pub(super) fn retries(
         }
     }
     let mut found = BTreeMap::new();
-    for ids in retries.into_values().filter(|ids| ids.len() >= LEAST) {
+    // If several nodes repeat the same request, the first one with a step stands for them.
+    let mut senders = BTreeMap::new();
+    for node in story.steps.iter().filter_map(|step| step.node.zip(Some(step.at))) {
+        for m in messages.clone().filter(|m| (m.from, m.sent_at) == node) {
+            senders.entry((m.kind, m.label)).or_insert(m.from);
+        }
+    }
+    for ((from, _, kind, label, ..), ids) in
+        retries.into_iter().filter(|(_, ids)| ids.len() >= LEAST)
+    {
         found.extend(ids.iter().map(|id| (*id, 0)));
-        found.insert(ids[0], ids.len());
+        if senders.get(&(kind, label)).is_none_or(|sender| *sender == from) {
+            found.insert(ids[0], ids.len());
+        }
     }
     for reply in messages.filter(|m| !told.contains(&m.id)) {
         if scene.request_of(reply).is_some_and(|request| found.get(&request.id) == Some(&0)) {

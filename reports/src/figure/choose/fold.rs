@@ -10,7 +10,7 @@ use super::timers::timers_of;
 use super::{bursts, pick, streams};
 use crate::preset::{Density, Detail};
 use crate::report::Report;
-use crate::story::{Fate, Scene, Story, Window, recovery};
+use crate::story::{Fate, Scene, Story, Window, episode, recovery};
 
 /// The maximum number of operations with a box.
 const OPS_MAX: usize = 6;
@@ -126,7 +126,8 @@ impl<'s, 'a> Ranking<'s, 'a> {
             base.bursts.extend(bursts::retries(scene, story, window));
         }
         if base.streams.is_empty() {
-            base.ops = pick_ops(scene, story, window, OPS_MAX);
+            let is_brief = detail == Detail::Lesson && episode::is_needed(scene);
+            base.ops = pick_ops(scene, story, window, if is_brief { OPS_MAX / 2 } else { OPS_MAX });
         }
         let mut rounds = rounds_of(scene, window, &base.bursts);
         pick::score(scene, story, &base, &mut rounds);
@@ -140,7 +141,13 @@ impl<'s, 'a> Ranking<'s, 'a> {
 
     /// Selects the content of a figure with one panel.
     pub(crate) fn choose(&self, density: Density) -> Chosen {
-        let routine = self.base.folds.first().map(|fold| fold.messages.as_slice());
+        // A lesson shows routine messages as the normal case before a fault.
+        let is_normal = |fold: &&Fold| {
+            self.base.detail == Detail::Full
+                || self.scene.first_fault().is_some_and(|at| fold.at < at)
+        };
+        let routine =
+            self.base.folds.first().filter(is_normal).map(|fold| fold.messages.as_slice());
         let mut chosen =
             self.take(density, self.chain.chunks(1).chain(routine).chain(self.ranked()));
         set_window(self, &mut chosen);
@@ -150,9 +157,14 @@ impl<'s, 'a> Ranking<'s, 'a> {
     /// Selects the content of a lens.
     pub(crate) fn enlarged(&self, lens: Window, density: Density) -> Chosen {
         let rounds = self.chain.chunks(1).chain(self.ranked());
-        let rounds = rounds.filter(|round| self.moments(round).all(|at| lens.holds(at)));
+        let is_inside = |i: &usize| moments_of(self.scene, *i).all(|at| lens.holds(at));
+        let rounds: Vec<Vec<usize>> =
+            rounds.map(|round| round.iter().copied().filter(is_inside).collect()).collect();
+        let rounds = rounds.iter().map(Vec::as_slice);
         let mut chosen = self.take(Density { arrows: density.arrows * 2 / 3, ..density }, rounds);
         chosen.ops.retain(|i| lens.holds(self.scene.ops[*i].from));
+        chosen.messages.retain(|i| has_box(self.scene, &chosen.ops, *i));
+        chosen.timers.retain(|i| self.scene.fired[*i].waited.as_nanos() > lens.nanos() / 20);
         chosen.streams.clear();
         chosen.folds.clear();
         Chosen { from: lens.from, to: lens.to, panel: Panel::Lens, ..chosen }
@@ -232,7 +244,7 @@ pub(crate) fn moments_of(scene: &Scene<'_>, i: usize) -> impl Iterator<Item = In
 }
 
 fn rounds_of(scene: &Scene<'_>, window: Window, bursts: &BTreeMap<EventId, usize>) -> Vec<Round> {
-    let mut rounds: BTreeMap<(Instant, NodeId, &str), Round> = BTreeMap::new();
+    let mut rounds: BTreeMap<(Instant, NodeId, &str, bool), Round> = BTreeMap::new();
     let messages = scene.messages.iter().enumerate();
     // If the figure ends before the run, messages that arrive later are not drawn.
     let is_cut = window.to < scene.trace.end;
@@ -241,17 +253,16 @@ fn rounds_of(scene: &Scene<'_>, window: Window, bursts: &BTreeMap<EventId, usize
         window.holds(message.sent_at) && is_shown(*i) && bursts.get(&message.id) != Some(&0)
     });
     for (i, message) in messages {
-        let key = (message.sent_at, message.from, message.kind);
+        let key = (message.sent_at, message.from, message.kind, message.routine);
         let round = rounds.entry(key).or_insert_with(|| Round {
             sender: message.from,
             at: message.sent_at,
             kind: message.kind,
             epoch: message.epoch,
-            is_routine: true,
+            is_routine: message.routine,
             messages: Vec::new(),
             score: 0,
         });
-        round.is_routine &= message.routine;
         round.messages.push(i);
     }
     rounds.into_values().collect()

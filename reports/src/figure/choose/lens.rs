@@ -5,7 +5,7 @@ use std::cmp::Reverse;
 use sim_engine::Duration;
 
 use super::Chosen;
-use crate::story::{Story, Window, before};
+use crate::story::{Scene, Story, Window, before};
 
 /// The minimum number of steps in a lens.
 const STEPS_MIN: usize = 3;
@@ -13,9 +13,13 @@ const STEPS_MIN: usize = 3;
 const FACTOR_MIN: u64 = 4;
 
 /// The shortest part with the most steps. Its margins have room for messages with this delay.
-pub(crate) fn find(story: &Story, whole: &Chosen, delay: u64) -> Option<Window> {
+pub(crate) fn find(scene: &Scene<'_>, story: &Story, whole: &Chosen, delay: u64) -> Option<Window> {
     let longest = (whole.to - whole.from).as_nanos() / FACTOR_MIN;
-    let steps: Vec<_> = story.steps.iter().filter(|step| step.sign.is_none()).collect();
+    let steps: Vec<_> = story
+        .steps
+        .iter()
+        .filter(|step| step.sign.is_none() && !step.node.is_some_and(|id| scene.is_client(id)))
+        .collect();
     let runs = (STEPS_MIN..=steps.len()).flat_map(|n| steps.windows(n));
     let parts = runs.map(|run| (run.len(), Window { from: run[0].at, to: run[run.len() - 1].at }));
     let parts = parts.filter(|(_, part)| part.nanos() + 8 * delay <= longest);

@@ -166,13 +166,24 @@ pub(super) fn score(scene: &Scene<'_>, story: &Story, chosen: &Chosen, rounds: &
         {
             score += if round.is_routine { 20 } else { 45 };
         }
-        round.score = score;
+        round.score = score + if is_mentioned(scene, story, round) { 30 } else { 0 };
     }
     lift_answers(scene, rounds);
     if chosen.detail == Detail::Lesson {
         hide_acknowledgments(scene, story, rounds);
     }
     show_a_loss(scene, rounds);
+}
+
+/// True if the next step is one of a receiver and has the word of the label: `vote`, `ack`.
+fn is_mentioned(scene: &Scene<'_>, story: &Story, round: &Round) -> bool {
+    let next = story.steps.iter().find(|step| step.at > round.at);
+    let Some(step) = next.filter(|_| !round.is_routine) else { return false };
+    let messages = round.messages.iter().map(|i| &scene.messages[*i]);
+    messages.filter(|message| step.node.is_none_or(|node| node == message.to)).any(|message| {
+        let stem = message.label.split(' ').next().unwrap_or_default().to_lowercase();
+        stem.len() >= 3 && step.sentence.split(' ').any(|word| word.starts_with(&stem))
+    })
 }
 
 /// Hides the acknowledgments of a request unless one of them leads to a step or is lost.
@@ -187,7 +198,11 @@ fn hide_acknowledgments(scene: &Scene<'_>, story: &Story, rounds: &mut [Round]) 
         let is_ack = message.label.get(..3).is_some_and(|word| word.eq_ignore_ascii_case("ack"));
         let Fate::Arrived { at, .. } = message.fate else { continue };
         let is_at_step = story.steps.iter().any(|step| step.at == at || step.at == round.at);
-        if is_ack && !is_at_step && !told.contains(&scene.exchange_of(message)) {
+        if is_ack
+            && !is_at_step
+            && !is_mentioned(scene, story, round)
+            && !told.contains(&scene.exchange_of(message))
+        {
             round.score = 0;
         }
     }

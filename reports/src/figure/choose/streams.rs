@@ -12,6 +12,8 @@ use crate::story::{Op, Scene, Window};
 const OPS_MIN: usize = 9;
 /// The maximum number of clients with streams.
 const CLIENTS_MAX: usize = 2;
+/// A client whose outcomes change more often than this has no streams.
+const STREAMS_MAX: usize = 24;
 /// The measurement with which an invariant counts lost writes.
 const LOST_WRITES: &str = "acknowledged_writes_lost";
 
@@ -59,13 +61,17 @@ pub(super) fn find(report: &Report, scene: &Scene<'_>, window: Window) -> Vec<St
             scene.ops[*b].end.map_or(0, |(at, ..)| at.since(scene.ops[*a].from).as_nanos());
         outcome(*a) == outcome(*b) && (outcome(*a) != Outcome::Ok || length < window.nanos() / 6)
     };
-    let streams = by_client.iter().take(CLIENTS_MAX).flat_map(|(client, ops)| {
-        ops.chunk_by(continues).map(|ops| Stream {
-            client: *client,
-            ops: ops.to_vec(),
-            outcome: outcome(ops[0]),
-        })
-    });
+    let streams = by_client
+        .iter()
+        .filter(|(_, ops)| ops.chunk_by(continues).count() <= STREAMS_MAX)
+        .take(CLIENTS_MAX)
+        .flat_map(|(client, ops)| {
+            ops.chunk_by(continues).map(|ops| Stream {
+                client: *client,
+                ops: ops.to_vec(),
+                outcome: outcome(ops[0]),
+            })
+        });
     streams.collect()
 }
 

@@ -6,7 +6,7 @@ use crate::svg::{Element, Font, Px, Token, path};
 
 /// The parts of a vertical line that cross no label.
 fn around_words(layout: &Layout, x: Px, (top, bottom): (Px, Px)) -> Vec<(Px, Px)> {
-    let words = layout.tags.iter().map(|tag| tag.rect.grown(20, 0));
+    let words = layout.tags.iter().map(|tag| tag.rect.grown(20, 0)).chain(layout.axis.gap_labels());
     let words = words.filter(|rect| rect.x <= x && x <= rect.right());
     let mut taken: Vec<(Px, Px)> = words.map(|rect| (rect.y, rect.bottom())).collect();
     taken.sort_unstable();

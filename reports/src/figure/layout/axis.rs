@@ -53,7 +53,9 @@ impl Axis {
                 room.from <= gap.from && gap.to <= room.to && 2 * gap.nanos() > room.nanos()
             };
             if let Some(gap) = gaps.iter_mut().find(holds_label) {
-                gap.width = gap.width.max(room.width.min(BREAK_MAX));
+                let rest =
+                    Self::with_breaks(ends, edges, Vec::new()).width(room.nanos() - gap.nanos());
+                gap.width = gap.width.max((room.width - rest).min(BREAK_MAX));
             }
         }
         // A gap of a few message delays is not a wait.

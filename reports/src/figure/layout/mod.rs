@@ -434,6 +434,15 @@ pub(crate) struct Footer {
     pub(crate) command_below: bool,
 }
 
+impl AxisLine {
+    /// The positions of the lengths of compressed gaps.
+    pub(crate) fn gap_labels(&self) -> impl Iterator<Item = Rect> {
+        self.breaks
+            .iter()
+            .map(|(from, to, _)| Rect::around(mid(*from, *to), self.y + 140, 460, 120))
+    }
+}
+
 impl Layout {
     /// This panel and that of its lens.
     pub(crate) fn panels(&self) -> impl Iterator<Item = &Self> {

@@ -2,6 +2,7 @@
 
 use sim_engine::{Instant, NodePart, RoleClass};
 
+use crate::figure::choose::Panel;
 use crate::figure::layout::{Anchor, Bar, BarStyle, Canvas, Head, Home, Tag, half_of, pill};
 use crate::story::{StateSpan, words};
 use crate::svg::{Font, Px, Rect, Token};
@@ -86,7 +87,7 @@ pub(crate) fn place_words(canvas: &mut Canvas<'_, '_>) {
             let next = shown.get(i + 1);
             let is_said = match style(state.standing.class) {
                 BarStyle::Solid => write_inside(canvas, state, (from, to), lane.y),
-                BarStyle::Hatched if canvas.epoch_sign(1).is_empty() => {
+                _ if needs_role(canvas, state) => {
                     write_pill(canvas, state.standing.role.to_owned(), epoch, (from, to), lane.y)
                 }
                 BarStyle::Hatched if is_labeled_next(canvas, state, next) => false,
@@ -102,6 +103,15 @@ pub(crate) fn place_words(canvas: &mut Canvas<'_, '_>) {
                 said = Some(epoch);
             }
         }
+    }
+}
+
+/// True if only its role explains a bar: it has no epoch, or it is a leader that does not serve.
+fn needs_role(canvas: &Canvas<'_, '_>, state: &StateSpan) -> bool {
+    match state.standing.class {
+        RoleClass::Candidate => canvas.epoch_sign(state.standing.epoch).is_empty(),
+        RoleClass::Observer => state.standing.leads,
+        RoleClass::Leader | RoleClass::Follower | RoleClass::Decided | RoleClass::Client => false,
     }
 }
 
@@ -142,7 +152,8 @@ fn write_inside(
     let mut last = x;
     let again = format!("still {}{}", long[..1].to_lowercase(), &long[1..]);
     let width = font.width(&again);
-    while to - last > REPEAT_AFTER + width + 300
+    while state.standing.leads
+        && to - last > REPEAT_AFTER + width + 300
         && let Some(x) = free_inside(canvas, (last + REPEAT_AFTER, to - 100), width, y)
     {
         inside(canvas, again.clone(), x, y);
@@ -222,11 +233,13 @@ fn write_pill(
     };
     let best = best_of(&[80, 120, 160, 200, 260, 320, 400, 500, 30]);
     let far = best_of(&[700, 1_000, 1_500]);
+    let is_overview = matches!(canvas.chosen.panel, Panel::Overview(_));
     // If the bar is too short, the label stands above or below it.
     let near = [190, -190].into_iter().flat_map(|dy| {
         [0, -100, 100, -250].map(|dx| Rect { x: from + dx, y: tag.rect.y - dy, ..tag.rect })
     });
-    let near = near.filter(|rect| to - from >= 150 && canvas.obstacles.cost(*rect) < 200);
+    let near =
+        near.filter(|rect| !is_overview && to - from >= 150 && canvas.obstacles.cost(*rect) < 200);
     let near = near.map(|rect| (hits(rect), rect)).min_by_key(|(hits, _)| *hits);
     let is_clear = |(hits, _): &(usize, Rect)| *hits < 3;
     let found = best.filter(is_clear).or(near).or(far.filter(is_clear));

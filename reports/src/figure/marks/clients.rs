@@ -19,6 +19,8 @@ pub(crate) fn place_ops(canvas: &mut Canvas<'_, '_>) -> Outside {
             continue;
         }
         let until = op.end.map_or(canvas.chosen.to, |(at, ..)| at.min(canvas.chosen.to));
+        let crash = scene.downs.iter().find(|down| down.node == op.client && down.from >= op.from);
+        let until = crash.map_or(until, |down| down.from.min(until));
         let (x1, x2) = (canvas.axis.x(op.from), canvas.axis.x(until));
         let rect = Rect::new(x1, y - OP_HALF, (x2 - x1).max(40), 2 * OP_HALF);
         let is_later = op.end.is_some_and(|(at, ..)| at > canvas.chosen.to);

@@ -10,7 +10,7 @@ use crate::story::{Fate, Message, words};
 use crate::svg::{Px, Rect, Segment, Token};
 
 /// An arrow that is narrower than this is vertical.
-pub(crate) const STEEP: Px = 40;
+const STEEP: Px = 60;
 
 /// Labels to be placed after all arrows.
 #[derive(Debug, Default)]

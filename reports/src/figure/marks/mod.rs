@@ -18,7 +18,6 @@ mod walls;
 
 pub(crate) use bars::style;
 pub(crate) use losses::sentence;
-pub(crate) use messages::STEEP;
 pub(crate) use network_faults::has_brackets;
 
 use crate::figure::layout::{self, Canvas};
@@ -62,13 +61,13 @@ fn place_words(
     moments::place_discs(canvas);
     moments::name_violations(canvas, report);
     clients::name_ops(canvas, ops);
-    walls::guard_edges(canvas);
     node_faults::name_node_faults(canvas);
     message_labels::place_lost_names(canvas, &arrows.lost);
+    walls::name_walls(canvas);
+    walls::guard_edges(canvas);
     timers::place_timers(canvas);
     timers::place_waits(canvas);
     storage::place_stored(canvas);
-    walls::name_walls(canvas);
     let (tags, omitted) = layout::place(&mut canvas.obstacles, arrows.labels);
     canvas.layout.tags.extend(tags);
     for label in omitted {

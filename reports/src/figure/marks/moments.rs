@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use sim_engine::{EventId, EventKind, Instant, Mark, TraceEvent};
 
-use crate::figure::choose::Fold;
+use crate::figure::choose::{Fold, Panel};
 use crate::figure::layout::{
     Anchor, Canvas, Diamond, Disc, Home, Tag, ViolationLine, half_of, pill,
 };
@@ -156,8 +156,14 @@ pub(crate) fn name_violations(canvas: &mut Canvas<'_, '_>, report: &Report) {
 /// Places the step numbers with their signs: `split`, `heal`, `crash`.
 pub(crate) fn place_discs(canvas: &mut Canvas<'_, '_>) {
     let (story, chosen) = (canvas.story, canvas.chosen);
-    for step in story.steps.iter().filter(|step| chosen.explains(step.at)) {
-        place_disc(canvas, step);
+    for step in story.steps.iter().filter(|step| chosen.shows(step.at)) {
+        // The steps of clients stay in the overview, which has all their operations.
+        let is_client = step.node.is_some_and(|node| canvas.scene.is_client(node));
+        let is_here =
+            if is_client { chosen.panel != Panel::Lens } else { chosen.explains(step.at) };
+        if is_here {
+            place_disc(canvas, step);
+        }
     }
     sort_discs(canvas);
 }

@@ -61,7 +61,7 @@ fn labels(scene: &Scene<'_>, ops: &[&Op<'_>], outcome: Outcome) -> [String; 3] {
         Outcome::Ok => (format!("{what} ✓ acknowledged{by}"), "✓"),
         Outcome::Lost => (format!("{what} acknowledged{by}, and lost"), "lost"),
         Outcome::Failed(why) => (format!("{what} ✕ {why}"), "✕"),
-        Outcome::Unknown => (format!("{what} ? outcome unknown"), "?"),
+        Outcome::Unknown => (format!("{what}: outcome unknown"), "?"),
     };
     [long, format!("{what} {sign}"), format!("{n} {sign}")]
 }

@@ -2,6 +2,7 @@
 
 use sim_engine::NodeId;
 
+use crate::figure::choose::Panel;
 use crate::figure::layout::{Anchor, Canvas, Home, Stripe, Tag, Wall, group_of, mid, pill};
 use crate::story::{Condition, Sides, named, sides, words};
 use crate::svg::{Font, Px, Rect, Segment, Token};
@@ -15,7 +16,19 @@ const LETTERS_APART: Px = 2_000;
 fn shown<'s, 'a>(canvas: &Canvas<'s, 'a>) -> Vec<(&'s Condition<'a>, Sides)> {
     let (scene, chosen) = (canvas.scene, canvas.chosen);
     let conditions = scene.conditions.iter().filter(|t| chosen.shows_span(t.from, t.to));
+    // A lens omits a partition that lasts throughout and separates none of its lanes.
+    let conditions = conditions.filter(|t| {
+        chosen.panel != Panel::Lens
+            || chosen.shows(t.from)
+            || t.to.is_some_and(|to| chosen.shows(to))
+            || is_between_lanes(canvas, t)
+    });
     conditions.filter_map(|condition| Some((condition, sides(scene, condition.view)?))).collect()
+}
+
+fn is_between_lanes(canvas: &Canvas<'_, '_>, condition: &Condition<'_>) -> bool {
+    sides(canvas.scene, condition.view)
+        .is_some_and(|sides| !walls_of(canvas, &sides.groups, canvas.obstacles.bounds).is_empty())
 }
 
 /// Places the spans and walls of partitions.

@@ -1,0 +1,192 @@
+//! Fills a scene from the events of a trace.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use sim_engine::{EventId, EventKind, Instant, NodeId, RoleClass, TraceEvent};
+
+use super::scene::{Condition, Down, Fate, Fired, Message, Op, Scene, StateSpan};
+
+/// Adds all events of its trace to an empty scene.
+pub(super) fn fill(scene: &mut Scene<'_>) {
+    let trace = scene.trace;
+    let mut builder = Builder { scene, by_id: BTreeMap::new() };
+    for event in &trace.events {
+        builder.add(event);
+    }
+    builder.close();
+}
+
+struct Builder<'s, 'a> {
+    scene: &'s mut Scene<'a>,
+    by_id: BTreeMap<EventId, usize>,
+}
+
+impl<'a> Builder<'_, 'a> {
+    fn add(&mut self, event: &'a TraceEvent) {
+        let n = self.scene.trace.node_list.len();
+        if !matches!(event.what, EventKind::Viewed(_)) {
+            self.scene.causes.entry(event.id).or_insert(event);
+        }
+        match (event.node, &event.what) {
+            (_, EventKind::FaultBegan(view)) => self.scene.conditions.push(Condition {
+                event: event.id,
+                from: event.at,
+                to: None,
+                view,
+            }),
+            (_, EventKind::FaultEnded { began, .. }) => {
+                if let Some(open) = self.scene.conditions.iter_mut().find(|t| t.event == *began) {
+                    open.to = Some(event.at.max(open.from));
+                }
+            }
+            (Some(node), what) if node.index() < n => {
+                self.add_message(event, node, what);
+                self.add_state(event, node, what);
+            }
+            (Some(_) | None, _) => {}
+        }
+    }
+
+    fn add_message(&mut self, event: &'a TraceEvent, node: NodeId, what: &'a EventKind) {
+        let n = self.scene.trace.node_list.len();
+        if let EventKind::Sent { to, kind, label, epoch, routine, .. } = what
+            && to.index() < n
+        {
+            let routine = *routine && !self.is_reply_to_event(event);
+            self.by_id.insert(event.id, self.scene.messages.len());
+            self.scene.messages.push(Message {
+                id: event.id,
+                from: node,
+                to: *to,
+                sent_at: event.at,
+                kind,
+                label,
+                epoch: *epoch,
+                routine,
+                cause: event.cause,
+                fate: Fate::InFlight,
+                copy_of: None,
+            });
+        } else if let EventKind::Duplicated { message } = what
+            && let Some(original) = self.by_id.get(message).map(|i| self.scene.messages[*i].clone())
+        {
+            self.by_id.insert(event.id, self.scene.messages.len());
+            self.scene.messages.push(Message {
+                id: event.id,
+                copy_of: Some(*message),
+                fate: Fate::InFlight,
+                ..original
+            });
+        } else if let EventKind::Delivered { message, .. } = what {
+            self.end(*message, |sent| Fate::Arrived { at: event.at.max(sent), event: event.id });
+        } else if let EventKind::Dropped { message, why, .. } = what {
+            self.end(*message, |sent| Fate::Lost { at: event.at.max(sent), why: *why });
+        }
+    }
+
+    /// True if a message is a reply to one that is not routine: then neither is the reply.
+    fn is_reply_to_event(&self, event: &TraceEvent) -> bool {
+        let cause = event.cause.and_then(|cause| self.scene.causes.get(&cause));
+        let Some(EventKind::Delivered { message, .. }) = cause.map(|cause| &cause.what) else {
+            return false;
+        };
+        self.by_id.get(message).is_some_and(|i| !self.scene.messages[*i].routine)
+    }
+
+    fn end(&mut self, message: EventId, fate: impl Fn(Instant) -> Fate) {
+        if let Some(i) = self.by_id.get(&message) {
+            let sent = &mut self.scene.messages[*i];
+            sent.fate = fate(sent.sent_at);
+        }
+    }
+
+    fn add_state(&mut self, event: &'a TraceEvent, node: NodeId, what: &'a EventKind) {
+        if let EventKind::StateChanged(standing) = what {
+            self.leave(node, event.at);
+            self.scene.states.push(StateSpan {
+                node,
+                from: event.at,
+                to: Instant::NEVER,
+                standing: *standing,
+            });
+        } else if let EventKind::Crashed { .. } = what {
+            self.leave(node, event.at);
+            self.scene.downs.push(Down {
+                node,
+                from: event.at,
+                to: None,
+                is_crash: true,
+                disk_view: None,
+            });
+        } else if let EventKind::Started { incarnation } = what {
+            let is_late = *incarnation == 0 && event.at > Instant::ZERO;
+            if is_late && self.scene.trace.forgotten == 0 {
+                let (from, to) = (Instant::ZERO, Some(event.at));
+                let disk_view = None;
+                self.scene.downs.push(Down { node, from, to, is_crash: false, disk_view });
+            }
+            let open = self.scene.downs.iter_mut().rfind(|down| down.node == node);
+            if let Some(down) = open
+                && down.to.is_none()
+            {
+                down.to = Some(event.at.max(down.from));
+            }
+        } else if let EventKind::Invoked { op, operation } = what {
+            self.scene.ops.push(Op {
+                id: *op,
+                client: node,
+                operation,
+                from: event.at,
+                invoked: event.id,
+                end: None,
+            });
+        } else if let EventKind::Finished { op, ending } = what {
+            if let Some(open) = self.scene.ops.iter_mut().rfind(|open| open.id == *op) {
+                open.end = Some((event.at.max(open.from), event.id, ending));
+            }
+        } else if let EventKind::TimerFired { timer, waited } = what {
+            let (at, waited) = (event.at, *waited);
+            self.scene.fired.push(Fired { event: event.id, node, timer, at, waited });
+        } else if let EventKind::Viewed(view) = what
+            && let Some(down) = self.scene.downs.iter_mut().rfind(|down| down.node == node)
+            && down.to.is_none()
+        {
+            down.disk_view = Some(view);
+        } else if let EventKind::Viewed(view) = what {
+            self.scene.views.push((node, event.at, view));
+        }
+    }
+
+    /// Ends the current state of a node.
+    fn leave(&mut self, node: NodeId, at: Instant) {
+        let open = self.scene.states.iter_mut().rfind(|state| state.node == node);
+        if let Some(state) = open
+            && state.to == Instant::NEVER
+        {
+            state.to = at.max(state.from);
+        }
+    }
+
+    fn close(self) {
+        let end = self.scene.trace.end;
+        // The judgments of a node that only observes have no hue: it never competes for a role.
+        let of_class = |class| {
+            let states = self.scene.states.iter().filter(|state| state.standing.class == class);
+            states.map(|state| state.node).collect::<BTreeSet<_>>()
+        };
+        let members = &of_class(RoleClass::Follower) | &of_class(RoleClass::Leader);
+        let observers = &of_class(RoleClass::Observer) - &members;
+        let has_epochs = !self.scene.trace.lexicon.epoch_sign.is_empty();
+        for state in &mut self.scene.states {
+            if !has_epochs
+                && state.standing.class == RoleClass::Candidate
+                && observers.contains(&state.node)
+            {
+                state.standing.epoch = 0;
+            }
+            if state.to == Instant::NEVER {
+                state.to = end.max(state.from);
+            }
+        }
+    }
+}
