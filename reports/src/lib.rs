@@ -18,5 +18,5 @@ pub mod sweep;
 pub use formats::{
     OutcomeJson, causes_dot, facts, jepsen, outcome_json, terminal, topology_dot, trace_jsonl,
 };
-pub use report::{Contrast, Report};
+pub use report::{Change, Contrast, Report};
 pub use story::{Story, StoryStep, why};

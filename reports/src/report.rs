@@ -61,6 +61,17 @@ pub struct Contrast {
     pub report: Box<Report>,
     /// True if this run is drawn above.
     pub comes_first: bool,
+    /// What differs between the runs.
+    pub change: Change,
+}
+
+/// The difference between two scenarios.
+#[derive(Clone, Debug, Default)]
+pub struct Change {
+    /// The name of the value, if only one differs: `reads`.
+    pub name: String,
+    /// The value in each run, in the order of drawing.
+    pub values: [String; 2],
 }
 
 impl Report {

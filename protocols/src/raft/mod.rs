@@ -140,6 +140,10 @@ impl Service for Server {
         self.view()
     }
 
+    fn disk_view(durable: &Self::Durable) -> Option<NodeView> {
+        Some(Self::disk_view(durable))
+    }
+
     fn details(&self) -> Vec<(&'static str, Detail)> {
         self.details()
     }

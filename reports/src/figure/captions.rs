@@ -143,7 +143,6 @@ pub(super) fn place_slide_captions(canvas: &mut Canvas<'_, '_>, (left, right): (
 
 /// Places the results of the invariants and the command below `top`. Returns where it ends.
 pub(super) fn place_footer(canvas: &mut Canvas<'_, '_>, report: &Report, top: Px) -> Px {
-    let width = canvas.layout.width - 2 * MARGIN;
     let is_full = report.detail == Detail::Full;
     let of = |status: Status| -> Vec<String> {
         let results = report.outcome.invariants.iter().filter(|result| result.status() == status);
@@ -181,7 +180,14 @@ pub(super) fn place_footer(canvas: &mut Canvas<'_, '_>, report: &Report, top: Px
     if report.invariants.is_empty() && words.is_empty() {
         words.push(('–', "No invariant was checked.".to_owned()));
     }
-    let command = mono_width(&report.command, 120);
+    let footer = footer(words, &report.command, canvas.layout.width, top);
+    canvas.layout.footer = Footer { is_violated, ..footer };
+    canvas.layout.footer.rect.map_or(top, Rect::bottom)
+}
+
+/// A footer of sentences with their signs, for a page of this width.
+pub(super) fn footer(words: Vec<(char, String)>, command: &str, page: Px, top: Px) -> Footer {
+    let width = page - 2 * MARGIN;
     let mut lines: Vec<(char, String)> = Vec::new();
     for (sign, text) in words {
         for (i, line) in wrap(&text, Font::FOOTER, width - 450, 3).into_iter().enumerate() {
@@ -189,17 +195,16 @@ pub(super) fn place_footer(canvas: &mut Canvas<'_, '_>, report: &Report, top: Px
         }
     }
     let last = lines.last().map_or(0, |(_, line)| Font::FOOTER.width(line));
-    let fits = last + command + 700 <= width;
-    let n = count_px(lines.len()) + Px::from(!fits && !report.command.is_empty());
+    let fits = last + mono_width(command, 120) + 700 <= width;
+    let n = count_px(lines.len()) + Px::from(!fits && !command.is_empty());
     let height = 100 + 180 * n.max(1);
-    canvas.layout.footer = Footer {
+    Footer {
         rect: Some(Rect::new(MARGIN, top, width, height)),
-        is_violated,
+        is_violated: false,
         lines,
-        command: report.command.clone(),
+        command: command.to_owned(),
         command_below: !fits,
-    };
-    top + height
+    }
 }
 
 /// The description for screen readers.

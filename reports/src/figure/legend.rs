@@ -121,7 +121,7 @@ fn marks(canvas: &Canvas<'_, '_>) -> Vec<(LegendMark, String)> {
 }
 
 /// The hues with their epochs. There are four hues: the fifth epoch has that of the first.
-fn hues(epochs: &BTreeSet<u64>, word: &str) -> (LegendMark, String) {
+pub(super) fn hues(epochs: &BTreeSet<u64>, word: &str) -> (LegendMark, String) {
     const NAMED_MAX: usize = 3;
     let mut by_hue: Vec<(Token, Vec<u64>)> = Vec::new();
     for epoch in epochs.iter().copied() {

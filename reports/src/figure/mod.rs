@@ -15,6 +15,7 @@ mod legend;
 mod mark_tests;
 mod marks;
 mod moments;
+mod pair;
 mod panel;
 mod plan;
 mod poster;
@@ -78,16 +79,16 @@ fn place_blocks(
     if preset == Preset::Slide {
         return place_slide(canvas, shots);
     }
+    let across = (captions::MARGIN, canvas.layout.width - captions::MARGIN);
     let mut y = canvas.lanes.bottom + 200;
     if !shots.is_empty() {
-        y = tables::place_tables(canvas, shots, y + 200) + 60;
+        y = tables::place_tables(canvas, shots, across, y + 200) + 60;
     }
     if !canvas.story.steps.is_empty() {
         y += 160;
         canvas.layout.rules.push(y);
         y = captions::place_captions(canvas, preset.columns(), y + 260);
     }
-    let across = (captions::MARGIN, canvas.layout.width - captions::MARGIN);
     let under = legend::place_legend(canvas, across, y + 290);
     // Both runs of a poster share one legend, which is placed below them.
     if preset != Preset::Poster {
@@ -103,7 +104,7 @@ fn place_slide(canvas: &mut Canvas<'_, '_>, shots: &[tables::Shot]) {
     let top = canvas.lanes.bottom + 200;
     let (mut left, mut bottom) = (captions::MARGIN, top);
     if !shots.is_empty() {
-        bottom = tables::place_tables(canvas, shots, top + 200);
+        bottom = tables::place_tables(canvas, shots, (left, canvas.layout.width / 2), top + 200);
         let tables = canvas.layout.snapshots.iter();
         left = tables.map(|table| table.x + tables::width(table)).fold(left, Px::max) + 600;
     }

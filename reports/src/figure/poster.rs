@@ -1,6 +1,6 @@
-//! A poster: two runs over one axis, with a common legend.
+//! A poster: two runs in one picture, or else one below the other over the same axis.
 
-use super::{Figure, captions as blocks, draw, legend, plan};
+use super::{Figure, captions as blocks, draw, legend, pair, plan};
 use crate::figure::layout::{Layout, LegendItem};
 use crate::preset::{Options, Preset};
 use crate::report::{Contrast, Report};
@@ -10,6 +10,10 @@ pub(super) fn render(report: &Report, contrast: &Contrast, options: &Options) ->
     let mut reports = [report, contrast.report.as_ref()];
     if contrast.comes_first {
         reports.reverse();
+    }
+    if let Some(layout) = pair::lay_out(reports, &contrast.change) {
+        let svg = draw::draw(&[(&layout, 0)], &options.id_prefix);
+        return Figure { svg, collisions: layout.collisions(), labels_omitted: layout.omitted };
     }
     let mut layouts = plan::best(&reports, Preset::Poster);
     let last = legend_of(&mut layouts);

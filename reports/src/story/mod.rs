@@ -6,6 +6,7 @@ pub(crate) mod episode;
 pub(crate) mod fault_words;
 pub(crate) mod recovery;
 mod scene;
+mod shorten;
 mod sides;
 mod why;
 mod window;

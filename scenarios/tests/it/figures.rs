@@ -126,7 +126,11 @@ fn all_presets_are_complete_and_have_their_size() {
             report.contrast = None;
             if preset == Preset::Poster {
                 let other = Box::new(report.clone());
-                report.contrast = Some(Contrast { report: other, comes_first: false });
+                report.contrast = Some(Contrast {
+                    report: other,
+                    comes_first: false,
+                    change: reports::Change::default(),
+                });
             }
             let Figure { svg, labels_omitted, collisions } = render(&report, &Options::on(preset));
             if !labels_omitted.is_empty() || !collisions.is_empty() {

@@ -3,6 +3,7 @@
 use sim_engine::{Cell, Detail, NodeView, Row};
 
 use super::{Role, Server};
+use crate::raft::state::Durable;
 
 /// Maximum number of log entries in a view, in addition to the first one.
 const VIEW_CELLS: u64 = 24;
@@ -37,19 +38,6 @@ impl Server {
     }
 
     pub(in crate::raft) fn view(&self) -> NodeView {
-        let last = self.durable.log.last_index();
-        let first = self.durable.log.start().index + 1;
-        let from = last.saturating_sub(VIEW_CELLS - 1).max(first);
-        let cells =
-            (first..=last).filter(|index| *index == first || *index >= from).filter_map(|index| {
-                let entry = self.durable.log.entry(index)?;
-                Some(Cell {
-                    index,
-                    value: entry.payload().to_string(),
-                    epoch: entry.term(),
-                    committed: index <= self.commit,
-                })
-            });
         let mut rows = vec![
             Row::plain("term", self.durable.term.to_string()),
             Row::plain("commit", self.commit.to_string()),
@@ -61,6 +49,27 @@ impl Server {
         if self.configs.has_changed() {
             rows.push(Row::plain("members", self.members.to_string()));
         }
-        NodeView { cells: cells.collect(), rows }
+        NodeView { cells: cells(&self.durable, self.commit), rows }
     }
+
+    pub(in crate::raft) fn disk_view(durable: &Durable) -> NodeView {
+        NodeView { cells: cells(durable, 0), rows: Vec::new() }
+    }
+}
+
+fn cells(durable: &Durable, commit: u64) -> Vec<Cell> {
+    let last = durable.log.last_index();
+    let first = durable.log.start().index + 1;
+    let from = last.saturating_sub(VIEW_CELLS - 1).max(first);
+    let cells =
+        (first..=last).filter(|index| *index == first || *index >= from).filter_map(|index| {
+            let entry = durable.log.entry(index)?;
+            Some(Cell {
+                index,
+                value: entry.payload().to_string(),
+                epoch: entry.term(),
+                committed: index <= commit,
+            })
+        });
+    cells.collect()
 }

@@ -2,9 +2,10 @@
 
 use super::{MONO, Pen, rect_element, text_element};
 use crate::figure::layout::{
-    Arrow, BarStyle, Footer, Head, LegendItem, LegendMark, Line, Snapshot, SnapshotCell, mark_width,
+    Arrow, BarStyle, EntryState, Footer, Head, LegendItem, LegendMark, Line, Shape, Snapshot,
+    SnapshotCell, mark_width,
 };
-use crate::figure::tables::cell_width;
+use crate::figure::tables::{CELL_GAP, SIGN};
 use crate::svg::{Font, Px, Rect, Segment, Token, count_px};
 
 const CELL_HEIGHT: Px = 200;
@@ -40,20 +41,9 @@ impl Pen<'_> {
         if let Some(table) = &shot.table {
             self.rows(shot, table);
         }
-        for (row, n) in shot.rows.iter().zip(0..) {
-            let top = y + 220 + 250 * n;
-            let mut cell_x = x + shot.name_width + 100;
-            let name = (Font::new(125, 600), Token::Ink);
-            self.write(&row.name, (x + shot.name_width, top + 143), name, "end");
-            for cell in &row.cells {
-                self.cell(shot, cell, (cell_x, top));
-                cell_x += cell_width(shot, cell) + 60;
-            }
-            let note = (Font::new(115, 400), Token::Muted);
-            self.write(&row.note, (cell_x + 20, top + 143), note, "start");
-        }
-        let lines = shot.table.as_ref().map_or(shot.rows.len(), |table| table.lines.len() + 1);
-        let below = y + 220 + 250 * count_px(lines);
+        self.logs(shot);
+        let lines = shot.table.as_ref().map_or(shot.rows.len(), |table| table.lines.len());
+        let below = y + 400 + 250 * count_px(lines);
         for (line, n) in shot.sentence.iter().zip(0..) {
             let at = (x, below + 180 + 170 * n);
             self.write(line, at, (Font::NOTE, Token::Muted), "start");
@@ -61,25 +51,47 @@ impl Pen<'_> {
         self.end_group();
     }
 
-    fn cell(&mut self, shot: &Snapshot, cell: &SnapshotCell, (x, y): (Px, Px)) {
-        match cell {
-            SnapshotCell::Gap => {
-                self.write("…", (x + 110, y + 130), (Font::CELL, Token::Muted), "middle");
+    /// Draws the indices, and a row for each log.
+    fn logs(&mut self, shot: &Snapshot) {
+        let names = shot.x + shot.name_width;
+        let mut lefts = vec![names + 100];
+        for (head, width) in &shot.columns {
+            let left = lefts[lefts.len() - 1];
+            self.write(
+                head,
+                (left + width / 2, shot.y + 310),
+                (Font::KIND, Token::Muted),
+                "middle",
+            );
+            lefts.push(left + width + CELL_GAP);
+        }
+        if !shot.columns.is_empty() {
+            self.write("index", (names, shot.y + 310), (Font::KIND, Token::Muted), "end");
+        }
+        for (row, n) in shot.rows.iter().zip(0..) {
+            let top = shot.y + 380 + 250 * n;
+            self.write(&row.name, (names, top + 143), (Font::OP, Token::Ink), "end");
+            for ((cell, left), (_, width)) in row.cells.iter().zip(&lefts).zip(&shot.columns) {
+                self.cell(cell, Rect::new(*left, top, *width, CELL_HEIGHT));
             }
-            SnapshotCell::Entry { index, value, epoch, sign, committed } => {
+            let note =
+                if row.is_loss { (Font::PILL, Token::Fault) } else { (Font::AXIS, Token::Muted) };
+            self.write(&row.note, (lefts[row.cells.len()] + 20, top + 143), note, "start");
+        }
+    }
+
+    fn cell(&mut self, cell: &SnapshotCell, rect: Rect) {
+        let y = rect.y + 143;
+        match cell {
+            SnapshotCell::Missing => {}
+            SnapshotCell::Gap => {
+                self.write("…", (rect.mid_x(), y), (Font::CELL, Token::Muted), "middle");
+            }
+            SnapshotCell::Entry { value, epoch, sign, committed, .. } => {
                 let hue = Token::of_epoch(*epoch);
-                self.cell_box(Rect::new(x, y, shot.cell_width, CELL_HEIGHT), *epoch, *committed);
-                let number = index.to_string();
-                let small = Font::new(110, 500);
-                self.write(&number, (x + 80, y + 143), (small, Token::Muted), "start");
-                let (from, to) = (
-                    80 + small.width(&number),
-                    shot.cell_width - 80 - Font::new(110, 600).width(sign),
-                );
-                let middle = x + from.midpoint(to);
-                self.write(value, (middle, y + 145), (Font::CELL, hue), "middle");
-                let epoch = (Font::new(110, 600), hue);
-                self.write(sign, (x + shot.cell_width - 70, y + 143), epoch, "end");
+                self.cell_box(rect, *epoch, *committed);
+                self.write(value, (rect.x + 60, y), (Font::CELL, hue), "start");
+                self.write(sign, (rect.right() - 60, y), (SIGN, hue), "end");
             }
         }
     }
@@ -124,6 +136,12 @@ impl Pen<'_> {
             LegendMark::Committed => {
                 self.cell_box(Rect::new(x, y - 80, 220, 160), 1, true);
                 self.cell_box(Rect::new(x + 240, y - 80, 220, 160), 1, false);
+            }
+            LegendMark::Removed => {
+                self.shape(&Shape::Entry(Rect::new(x, y - 80, 220, 160), 0, EntryState::Removed));
+            }
+            &LegendMark::Reply(epoch, is_newest) => {
+                self.shape(&Shape::Reply { at: (x + 80, y), epoch, is_newest });
             }
             LegendMark::Slow => self.sample((x, y), Line::Slow, Head::Filled),
             LegendMark::Stored => self.cylinder((x + 60, y), Token::Muted, ""),

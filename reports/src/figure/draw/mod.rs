@@ -7,6 +7,7 @@ mod node_faults;
 mod panel;
 mod plot;
 mod rows;
+mod shapes;
 
 use crate::figure::layout::Layout;
 use crate::preset::SLIDE;

@@ -14,6 +14,7 @@ impl Pen<'_> {
             self.span(wall);
         }
         self.axis();
+        self.shapes(true);
         for band in &layout.bands {
             self.band(&band.id, band.rect, band.is_open, &band.title);
         }
@@ -43,6 +44,7 @@ impl Pen<'_> {
             self.cross((arrow.line.x2, arrow.line.y2));
         }
         self.diamonds();
+        self.shapes(false);
         for tag in &layout.tags {
             self.tag(tag);
         }
@@ -214,11 +216,7 @@ impl Pen<'_> {
     fn op(&mut self, op: &OpBox) {
         self.group(&op.id, "op", &op.title);
         let rect = op.rect;
-        let token = match op.end {
-            OpEnd::Ok => Token::Good,
-            OpEnd::Failed => Token::Fault,
-            OpEnd::Unknown | OpEnd::Open => Token::Warn,
-        };
+        let token = op.end.token();
         let (x, y, right, bottom) = (rect.x, rect.y, rect.right(), rect.bottom());
         let shape = match op.end {
             OpEnd::Ok | OpEnd::Failed => rect_element(rect).attr("rx", "3"),

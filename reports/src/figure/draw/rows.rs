@@ -2,7 +2,7 @@
 
 use sim_engine::Tone;
 
-use super::Pen;
+use super::{Pen, rect_element};
 use crate::figure::layout::{RowCell, RowTable, Snapshot};
 use crate::figure::tables::COLUMN_GAP;
 use crate::svg::{Font, Px, Rect, Token};
@@ -37,6 +37,16 @@ impl Pen<'_> {
     }
 
     fn value(&mut self, cell: &RowCell, width: Px, (x, y): (Px, Px)) {
+        if let Some((kept, lost)) = cell.bar {
+            let bar = Rect::new(x + 20, y + 30, kept, 140);
+            self.svg.put(&rect_element(bar).fill(Token::Muted));
+            if lost > 0 {
+                let part = rect_element(Rect { x: bar.right(), w: lost, ..bar }).fill(Token::Bg);
+                self.svg.put(&part.stroke(Token::Fault, 12).attr("stroke-dasharray", "4 2.5"));
+            }
+            let ink = (Font::CELL, if lost > 0 { Token::Fault } else { Token::Ink });
+            return self.write(&cell.text, (bar.right() + lost + 70, y + 143), ink, "start");
+        }
         let boxed = match cell.tone {
             Tone::Plain => None,
             Tone::Settled(epoch) => Some((epoch, true)),

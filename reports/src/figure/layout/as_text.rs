@@ -111,6 +111,7 @@ impl Layout {
                             let mark = if *committed { "" } else { "?" };
                             write!(f, " [{index} {value} {sign}{mark}]")?;
                         }
+                        SnapshotCell::Missing => {}
                         SnapshotCell::Gap => write!(f, " …")?,
                     }
                 }

@@ -7,6 +7,7 @@ mod collisions;
 mod labels;
 pub(crate) mod lanes;
 pub(crate) mod overtaking;
+mod shapes;
 mod ticks;
 
 pub(crate) use axis::{Axis, Room};
@@ -14,6 +15,7 @@ pub(crate) use canvas::{Canvas, DOWN_HALF, OP_HALF, epoch_sign, half_of, mid, pi
 pub(crate) use labels::{Fan, Obstacles, Wanted, beside, place};
 pub(crate) use lanes::{BESIDE_NAMES, group_of};
 pub(crate) use overtaking::Pace;
+pub(crate) use shapes::{EntryState, Shape};
 pub(crate) use ticks::ticks;
 
 use std::collections::BTreeMap;
@@ -52,6 +54,7 @@ pub(crate) struct Layout {
     pub(crate) tags: Vec<Tag>,
     pub(crate) violations: Vec<ViolationLine>,
     pub(crate) discs: Vec<Disc>,
+    pub(crate) shapes: Vec<Shape>,
     pub(crate) snapshots: Vec<Snapshot>,
     /// Heights of the horizontal rules below the plot.
     pub(crate) rules: Vec<Px>,
@@ -193,6 +196,17 @@ pub(crate) enum OpEnd {
     Open,
 }
 
+impl OpEnd {
+    /// The color of the outline and of the outcome.
+    pub(crate) const fn token(self) -> Token {
+        match self {
+            Self::Ok => Token::Good,
+            Self::Failed => Token::Fault,
+            Self::Unknown | Self::Open => Token::Warn,
+        }
+    }
+}
+
 /// A client operation.
 #[derive(Clone, Debug)]
 pub(crate) struct OpBox {
@@ -331,9 +345,9 @@ pub(crate) struct Snapshot {
     /// Named values, if the nodes have no log.
     pub(crate) table: Option<RowTable>,
     pub(crate) sentence: Vec<String>,
-    /// The width of the names and of a cell.
     pub(crate) name_width: Px,
-    pub(crate) cell_width: Px,
+    /// The heading and the width of each column of the logs.
+    pub(crate) columns: Vec<(String, Px)>,
 }
 
 /// A table of named values.
@@ -356,6 +370,8 @@ pub(crate) struct RowLine {
 pub(crate) struct RowCell {
     pub(crate) text: String,
     pub(crate) tone: Tone,
+    /// The lengths of the bar of a count, and of what it has lost since the previous snapshot.
+    pub(crate) bar: Option<(Px, Px)>,
 }
 
 /// The row of a node.
@@ -364,6 +380,8 @@ pub(crate) struct SnapshotRow {
     pub(crate) name: String,
     pub(crate) cells: Vec<SnapshotCell>,
     pub(crate) note: String,
+    /// True if the note reports the loss of a committed entry.
+    pub(crate) is_loss: bool,
 }
 
 /// A cell of a log.
@@ -378,6 +396,8 @@ pub(crate) enum SnapshotCell {
     },
     /// Omitted cells.
     Gap,
+    /// The log has no entry in this column.
+    Missing,
 }
 
 /// A caption with its number.
@@ -412,6 +432,9 @@ pub(crate) enum LegendMark {
     Timer,
     Majority,
     Committed,
+    Removed,
+    /// A reply with its epoch, and whether that is the newest.
+    Reply(u64, bool),
     Down,
     Slow,
     Stored,
@@ -475,6 +498,8 @@ pub(super) fn mark_width(mark: &LegendMark) -> Px {
         | LegendMark::Duplicate => 340,
         LegendMark::Timer | LegendMark::Majority | LegendMark::Stored | LegendMark::Paused => 130,
         LegendMark::Committed => 460,
+        LegendMark::Removed => 220,
+        LegendMark::Reply(..) => 160,
         LegendMark::Compressed => 140,
     }
 }

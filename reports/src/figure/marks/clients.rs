@@ -42,7 +42,8 @@ pub(crate) fn place_ops(canvas: &mut Canvas<'_, '_>) -> Outside {
     outside
 }
 
-fn ending(op: &Op<'_>) -> (OpEnd, String, String) {
+/// The outcome of an operation, with its long and its short text.
+pub(crate) fn ending(op: &Op<'_>) -> (OpEnd, String, String) {
     match op.end.map(|(_, _, ending)| ending) {
         Some(Ending::Ok(Reply::Done)) => (OpEnd::Ok, "✓ ok".to_owned(), "✓".to_owned()),
         Some(Ending::Ok(reply)) => (OpEnd::Ok, format!("✓ {reply}"), format!("✓ {reply}")),
@@ -70,11 +71,7 @@ fn write(
     let (end, long, short) = end;
     let font = Font::OP;
     let operation = op.operation.to_string();
-    let ink = match end {
-        OpEnd::Ok => Token::Good,
-        OpEnd::Failed => Token::Fault,
-        OpEnd::Unknown | OpEnd::Open => Token::Warn,
-    };
+    let ink = end.token();
     let room = rect.w - 180 - if end == OpEnd::Unknown { 60 } else { 0 };
     let both = |outcome: &str| font.width(&operation) + 160 + font.width(outcome);
     let torn = if end == OpEnd::Unknown { 110 } else { 80 };

@@ -1,9 +1,12 @@
 //! Snapshots: what nodes hold at chosen moments.
 
+mod counts;
 mod logs;
+mod place;
 mod rows;
 pub(crate) mod snapshots;
 
-pub(crate) use logs::{cell_width, place_lines, place_tables, width};
+pub(crate) use logs::{CELL_GAP, SIGN};
+pub(crate) use place::{place_lines, place_tables, width};
 pub(crate) use rows::COLUMN_GAP;
 pub(crate) use snapshots::Shot;

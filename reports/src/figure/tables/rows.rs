@@ -2,9 +2,10 @@
 
 use sim_engine::{EventKind, Instant, NodeId, Row, Tone};
 
+use super::counts::{self, KEYS};
 use super::snapshots::{Shot, during, end_words, is_in_fault};
 use crate::figure::choose::Chosen;
-use crate::figure::layout::{Canvas, RowCell, RowLine, RowTable};
+use crate::figure::layout::{RowCell, RowLine, RowTable, Snapshot};
 use crate::story::{Scene, words};
 use crate::svg::{Font, Px, cut};
 
@@ -31,6 +32,9 @@ pub(super) fn take(scene: &Scene<'_>, chosen: &Chosen) -> Vec<Shot> {
     if changes.next().is_none() {
         return Vec::new();
     }
+    if let Some(at) = counts::before_loss(scene, chosen) {
+        return [at, chosen.end_shot].map(|at| keys(scene, at)).into();
+    }
     // Without a change during the fault, use its middle; without a fault, the first look of the
     // scenario.
     let in_fault =
@@ -45,6 +49,17 @@ pub(super) fn take(scene: &Scene<'_>, chosen: &Chosen) -> Vec<Shot> {
         shots.remove(0);
     }
     shots
+}
+
+/// A snapshot with nothing but the numbers of keys.
+fn keys(scene: &Scene<'_>, at: Instant) -> Shot {
+    let mut shot = shot(scene, at, format!("Keys {}", during(scene, at)));
+    shot.rows
+        .retain(|(id, _)| scene.view(*id, at).and_then(|it| counts::count(&it.rows)).is_some());
+    for rows in shot.rows.iter_mut().filter_map(|(_, rows)| rows.as_mut()) {
+        rows.retain(|row| row.name == KEYS);
+    }
+    shot
 }
 
 /// The first `look` step of the scenario.
@@ -80,8 +95,9 @@ fn has_result(scene: &Scene<'_>, client: NodeId, at: Instant) -> bool {
     view.is_some_and(|view| view.rows.iter().any(|row| row.tone != Tone::Plain))
 }
 
-/// The table of a snapshot, with columns in the order of the nodes' values.
-pub(super) fn table(canvas: &Canvas<'_, '_>, shot: &Shot) -> RowTable {
+/// Fills the table of a snapshot, with columns in the order of the nodes' values.
+pub(super) fn fill(table: &mut Snapshot, scene: &Scene<'_>, (shots, which): (&[Shot], usize)) {
+    let shot = &shots[which];
     let mut heads: Vec<&'static str> = Vec::new();
     for row in shot.rows.iter().filter_map(|(_, rows)| rows.as_ref()).flatten() {
         let is_known = heads.contains(&row.name);
@@ -90,27 +106,35 @@ pub(super) fn table(canvas: &Canvas<'_, '_>, shot: &Shot) -> RowTable {
         }
     }
     let font = Font::CELL;
-    let cell = |rows: &[Row], head: &str| {
+    let cell = |node: NodeId, rows: &[Row], head: &str| {
+        if heads == [KEYS]
+            && let Some(cell) = counts::cell(shots, which, node)
+        {
+            return cell;
+        }
         let row = rows.iter().find(|row| row.name == head);
         let value = row.map_or(NOTHING, |row| row.value.as_str());
         let text = cut(value, font, VALUE_MAX);
-        RowCell { text, tone: row.map_or(Tone::Plain, |row| row.tone) }
+        RowCell { text, tone: row.map_or(Tone::Plain, |row| row.tone), bar: None }
     };
     let lines: Vec<RowLine> = shot
         .rows
         .iter()
         .map(|(node, rows)| RowLine {
-            name: cut(&words::name(&canvas.scene.trace.node_list, *node), font, 1_000),
-            cells: rows.as_ref().map(|rows| heads.iter().map(|h| cell(rows, h)).collect()),
+            name: cut(&words::name(&scene.trace.node_list, *node), font, 1_000),
+            cells: rows.as_ref().map(|rows| heads.iter().map(|h| cell(*node, rows, h)).collect()),
         })
         .collect();
     let widths = heads.iter().enumerate().map(|(i, head)| {
-        let texts = lines.iter().filter_map(|line| Some(line.cells.as_ref()?[i].text.as_str()));
-        let wide = texts.map(|text| font.width(text) + 160).max().unwrap_or(0);
+        let cells = lines.iter().filter_map(|line| line.cells.as_ref()?.get(i));
+        let bar = |cell: &RowCell| cell.bar.map_or(0, |(kept, lost)| kept + lost);
+        let wide = cells.map(|cell| bar(cell) + font.width(&cell.text) + 160).max().unwrap_or(0);
         wide.max(Font::LEGEND.width(head) + 40)
     });
     let widths = widths.collect();
-    RowTable { heads: heads.iter().map(|head| (*head).to_owned()).collect(), widths, lines }
+    table.name_width = lines.iter().map(|line| Font::OP.width(&line.name)).max().unwrap_or(0);
+    let heads = heads.into_iter().map(str::to_owned).collect();
+    table.table = Some(RowTable { heads, widths, lines });
 }
 
 /// True if a node has a value with this name.

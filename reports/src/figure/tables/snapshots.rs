@@ -11,7 +11,7 @@ use crate::figure::layout::epoch_sign;
 use crate::story::{Scene, sides, words};
 
 /// A log entry: index, value, epoch.
-pub(super) type Entry = (u64, String, u64);
+pub(crate) type Entry = (u64, String, u64);
 
 /// The state of all nodes at one time.
 #[derive(Clone, Debug)]
@@ -21,6 +21,13 @@ pub(crate) struct Shot {
     pub(super) nodes: Vec<(NodeId, Option<Vec<Cell>>)>,
     /// Named values, if the nodes have no log.
     pub(super) rows: Vec<(NodeId, Option<Vec<Row>>)>,
+}
+
+impl Shot {
+    /// The logs that are known.
+    pub(super) fn logs(&self) -> Vec<&Vec<Cell>> {
+        self.nodes.iter().filter_map(|(_, cells)| cells.as_ref()).collect()
+    }
 }
 
 /// Takes the snapshots; none if all logs stay empty.
@@ -71,12 +78,18 @@ fn drop_what_shows_nothing(scene: &Scene<'_>, shots: &mut Vec<Shot>) {
 }
 
 fn shot(scene: &Scene<'_>, at: Instant, when: &str) -> Shot {
-    let nodes = scene.trace.node_list.ids().filter(|id| holds_cells(scene, *id)).map(|id| {
-        let is_up = !scene.is_down(id, at);
-        (id, is_up.then(|| scene.view(id, at).map_or_else(Vec::new, |view| view.cells.clone())))
-    });
+    let nodes = scene.trace.node_list.ids().filter(|id| holds_cells(scene, *id));
+    let nodes = nodes.map(|id| (id, cells(scene, id, at)));
     let title = format!("{} {when}", scene.trace.lexicon.cells);
     Shot { at, title, nodes: nodes.collect(), rows: Vec::new() }
+}
+
+/// The log of a node. While it is down, that on its disk, if the protocol shows it.
+pub(crate) fn cells(scene: &Scene<'_>, id: NodeId, at: Instant) -> Option<Vec<Cell>> {
+    if scene.is_down(id, at) {
+        return scene.disk_view(id, at).map(|view| view.cells.clone());
+    }
+    Some(scene.view(id, at).map_or_else(Vec::new, |view| view.cells.clone()))
 }
 
 /// True if a node ever has log entries.
@@ -84,7 +97,7 @@ fn holds_cells(scene: &Scene<'_>, id: NodeId) -> bool {
     scene.views.iter().any(|(node, _, view)| *node == id && !view.cells.is_empty())
 }
 
-fn first_fault_word(scene: &Scene<'_>) -> &'static str {
+pub(super) fn first_fault_word(scene: &Scene<'_>) -> &'static str {
     let first = scene.first_fault();
     let condition = scene.conditions.iter().find(|condition| Some(condition.from) == first);
     match condition {
@@ -132,7 +145,7 @@ pub(super) fn end_words(scene: &Scene<'_>, chosen: &Chosen) -> String {
 }
 
 /// A time shortly before a fault, after the last drawn event.
-fn just_before(scene: &Scene<'_>, chosen: &Chosen, fault: Instant) -> Instant {
+pub(super) fn just_before(scene: &Scene<'_>, chosen: &Chosen, fault: Instant) -> Instant {
     let drawn = chosen.messages.iter().flat_map(|i| crate::figure::choose::moments_of(scene, *i));
     let last = drawn.filter(|at| *at < fault).max().unwrap_or(chosen.from);
     let gap = (fault - last).as_nanos() / 3;
@@ -202,7 +215,7 @@ fn divergence(views: &BTreeMap<NodeId, &NodeView>) -> usize {
 }
 
 /// All entries known to be committed at a time.
-pub(super) fn committed(scene: &Scene<'_>, upto: Instant) -> BTreeSet<Entry> {
+pub(crate) fn committed(scene: &Scene<'_>, upto: Instant) -> BTreeSet<Entry> {
     let mut committed = BTreeSet::new();
     let mut logs: BTreeMap<NodeId, &[Cell]> = BTreeMap::new();
     for (node, at, view) in scene.views.iter().filter(|(_, at, _)| *at <= upto) {
@@ -227,7 +240,7 @@ fn leads(scene: &Scene<'_>, node: NodeId, at: Instant) -> bool {
     scene.standing(node, at).is_some_and(|standing| standing.leads)
 }
 
-pub(super) fn entry(cell: &Cell) -> Entry {
+pub(crate) fn entry(cell: &Cell) -> Entry {
     (cell.index, cell.value.clone(), cell.epoch)
 }
 
@@ -242,23 +255,28 @@ pub(super) fn sentence(
     if !shot.rows.is_empty() {
         return rows::sentence(scene, shot);
     }
-    let logs: Vec<&Vec<Cell>> = shot.nodes.iter().filter_map(|(_, cells)| cells.as_ref()).collect();
+    let logs = shot.logs();
     let word = scene.trace.lexicon.cells.to_lowercase();
+    let gone = replaced_before(shots, which);
+    if let Some(lost) = gone.iter().find(|entry| committed.contains(entry)) {
+        let holders =
+            shot.nodes.iter().filter(|(id, _)| replaced(shots, which, *id).contains(lost));
+        let holders: Vec<NodeId> = holders.map(|(id, _)| *id).collect();
+        let names = words::and_list(&words::names(&scene.trace.node_list, &holders));
+        return format!("{} was committed and is lost on {names}.", lost.1);
+    }
     let Some(index) = first_difference(&logs) else {
-        let gone = replaced_before(shots, which);
-        let worst = gone.iter().find(|entry| committed.contains(entry)).or(gone.first());
-        return match (worst, logs.len()) {
-            (Some(gone), _) if committed.contains(gone) => {
-                format!("{} was committed and is lost.", gone.1)
-            }
-            (Some(gone), _) => {
-                format!("{} was never committed: no committed entry is lost.", gone.1)
-            }
-            (None, 1) => format!("Only one of the {word} is available."),
-            (None, 2) => format!("Both {word} agree."),
-            (None, n) => format!("All {} {word} agree.", words::number(n)),
+        return match (gone.as_slice(), logs.len()) {
+            ([], 1) => format!("Only one of the {word} is available."),
+            ([], 2) => format!("Both {word} agree."),
+            ([], n) => format!("All {} {word} agree.", words::number(n)),
+            ([one], _) => format!("{} was never committed: no committed entry is lost.", one.1),
+            _ => format!("The {word} agree. None of the removed entries was committed."),
         };
     };
+    if is_tangled(&logs) {
+        return format!("The {word} conflict from index {index} on.");
+    }
     let mut groups: Vec<(Option<Entry>, usize)> = Vec::new();
     for log in &logs {
         let here = log.iter().find(|cell| cell.index == index).map(entry);
@@ -286,6 +304,13 @@ pub(super) fn sentence(
     });
     let parts = parts.collect::<Vec<_>>().join(", ");
     format!("Index {index} differs: {parts}.")
+}
+
+/// True if the logs conflict at too many indices to name the entries.
+pub(super) fn is_tangled(logs: &[&Vec<Cell>]) -> bool {
+    let cells = || logs.iter().copied().flatten();
+    let entries: BTreeSet<_> = cells().map(|cell| (cell.index, cell.epoch)).collect();
+    entries.len() > cells().map(|cell| cell.index).collect::<BTreeSet<_>>().len() + 3
 }
 
 /// The first index at which the logs differ.

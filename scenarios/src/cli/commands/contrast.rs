@@ -1,6 +1,7 @@
 //! The second run of a poster: the same seed with or without one change.
 
-use reports::Contrast;
+use reports::{Change, Contrast};
+use serde_json::Value;
 
 use crate::check::Scenario;
 use crate::cli::args::RunArguments;
@@ -33,5 +34,49 @@ pub(super) fn contrast(
     let other = Scenario::load(&other)?;
     let other_prepared = prepare(&other, &prepared.system, None)?;
     let report = report(&other, &other_prepared, seed, &plain);
-    Ok(Contrast { report: Box::new(report), comes_first })
+    let mut runs = [(scenario, prepared), (&other, &other_prepared)];
+    if comes_first {
+        runs.reverse();
+    }
+    Ok(Contrast { report: Box::new(report), comes_first, change: change(runs, &arguments.sets) })
+}
+
+/// The mutant or the only value that differs, or else the name of all changes.
+fn change(runs: [(&Scenario, &Prepared); 2], sets: &[String]) -> Change {
+    let mutants = runs.map(|(_, prepared)| prepared.mutant.map_or("none", |mutant| mutant.0));
+    if mutants[0] != mutants[1] {
+        return Change { name: "mutant".to_owned(), values: mutants.map(str::to_owned) };
+    }
+    only_difference("", runs.map(|(scenario, _)| scenario.value())).unwrap_or_else(|| {
+        let variant = runs[1].0.variant.as_ref().filter(|_| sets.is_empty());
+        let changed = variant.map_or_else(|| sets.join(", "), |variant| variant.name.clone());
+        Change { name: String::new(), values: ["unchanged".to_owned(), changed] }
+    })
+}
+
+/// The only number, text or flag that differs. A field of a step is named with its action.
+fn only_difference(name: &str, values: [&Value; 2]) -> Option<Change> {
+    let mut parts: Vec<(String, [&Value; 2])> = match values {
+        [Value::Object(first), Value::Object(second)] => {
+            let action = values[0]["do"].as_object().and_then(|action| action.keys().next());
+            let name = |key: &str| action.map_or(key.to_owned(), |it| format!("{it} {key}"));
+            let keys = first.keys().chain(second.keys().filter(|key| !first.contains_key(*key)));
+            keys.map(|key| (name(key), values.map(|value| &value[key]))).collect()
+        }
+        [Value::Array(first), Value::Array(second)] if first.len() == second.len() => {
+            first.iter().zip(second).map(|(a, b)| (name.to_owned(), [a, b])).collect()
+        }
+        _ if values.iter().any(|value| value.is_array() || value.is_object()) => return None,
+        _ => {
+            let values = values.map(|value| match value {
+                Value::Null => "default".to_owned(),
+                Value::String(text) => text.clone(),
+                other => other.to_string(),
+            });
+            return Some(Change { name: name.to_owned(), values });
+        }
+    };
+    parts.retain(|(_, [first, second])| first != second);
+    let [(name, values)] = parts.as_slice() else { return None };
+    only_difference(name, *values)
 }

@@ -1,0 +1,52 @@
+//! Plain shapes.
+
+use super::{Pen, rect_element};
+use crate::figure::layout::{BarStyle, EntryState, Shape};
+use crate::svg::{Element, Rect, Token};
+
+impl Pen<'_> {
+    /// Draws the guides, or all other shapes.
+    pub(super) fn shapes(&mut self, guides: bool) {
+        for shape in &self.layout.shapes {
+            if matches!(shape, Shape::Guide(_)) == guides {
+                self.shape(shape);
+            }
+        }
+    }
+
+    pub(super) fn shape(&mut self, shape: &Shape) {
+        match *shape {
+            Shape::Line(line, ink, width) => {
+                self.line((line.x1, line.y1), (line.x2, line.y2), (ink, width), "");
+            }
+            Shape::Guide(line) => {
+                self.line((line.x1, line.y1), (line.x2, line.y2), (Token::Lane, 10), "1 3.5");
+            }
+            Shape::Frame(rect, ground, edge) => {
+                self.svg.put(&rect_element(rect).attr("rx", "3").fill(ground).stroke(edge, 14));
+            }
+            Shape::Reply { at: (x, y), epoch, is_newest } => {
+                let hue = Token::of_epoch(epoch);
+                let dot = |radius| Element::new("circle").px("cx", x).px("cy", y).px("r", radius);
+                self.svg.put(&dot(90).fill(Token::Bg));
+                let ground = if is_newest { hue } else { Token::Bg };
+                self.svg.put(&dot(65).fill(ground).stroke(hue, 20));
+            }
+            Shape::Entry(rect, epoch, state) => self.entry(rect, epoch, state),
+        }
+    }
+
+    fn entry(&mut self, rect: Rect, epoch: u64, state: EntryState) {
+        match state {
+            EntryState::Committed => self.cell_box(rect, epoch, true),
+            EntryState::Uncommitted => self.cell_box(rect, epoch, false),
+            EntryState::Emphasized => self.bar_shape(rect, BarStyle::Solid, epoch),
+            EntryState::Removed => {
+                let shape = rect_element(rect).fill(Token::Bg).stroke(Token::Muted, 12);
+                self.svg.put(&shape.attr("stroke-dasharray", "1.5 2.5"));
+                let y = rect.mid_y();
+                self.line((rect.x + 40, y), (rect.right() - 40, y), (Token::Ink, 10), "");
+            }
+        }
+    }
+}

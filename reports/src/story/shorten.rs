@@ -1,0 +1,25 @@
+//! The main steps of a story, for pages with little room.
+
+use super::{Story, StoryStep};
+
+impl Story {
+    /// At most `most` steps, numbered anew. Of equally important ones, those far from the selected
+    /// steps are preferred, so that the story keeps its beginning and its end.
+    pub(crate) fn shortened(mut self, most: usize) -> Self {
+        let mut rest = std::mem::take(&mut self.steps);
+        while self.steps.len() < most {
+            let rank = |step: &StoryStep| {
+                let distances = self.steps.iter().map(|kept| kept.number.abs_diff(step.number));
+                (step.score, distances.min())
+            };
+            let Some(best) = (0..rest.len()).rev().max_by_key(|i| rank(&rest[*i])) else { break };
+            self.steps.push(rest.remove(best));
+        }
+        self.untold += rest.len();
+        self.steps.sort_by_key(|step| step.number);
+        for (step, number) in self.steps.iter_mut().zip(1..) {
+            step.number = number;
+        }
+        self
+    }
+}
