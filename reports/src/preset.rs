@@ -45,7 +45,9 @@ pub enum Preset {
     Readme,
     /// 1280 by 720, with one snapshot and the main captions; all captions are speaker notes.
     Slide,
-    /// 1680 wide, two runs over one axis.
+    /// 1280 by 720, one picture for each step; the figure is the last one.
+    Steps,
+    /// Two runs: side by side, as a fork, or 1680 wide over one axis.
     Poster,
 }
 
@@ -88,14 +90,14 @@ impl Preset {
         match self {
             Self::Figure => 11_200,
             Self::Readme => 9_000,
-            Self::Slide => SLIDE.0,
+            Self::Slide | Self::Steps => SLIDE.0,
             Self::Poster => 16_800,
         }
     }
 
     pub(super) const fn columns(self) -> usize {
         match self {
-            Self::Figure | Self::Slide | Self::Poster => 3,
+            Self::Figure | Self::Slide | Self::Steps | Self::Poster => 3,
             Self::Readme => 2,
         }
     }
@@ -126,7 +128,7 @@ impl Preset {
         match self {
             Self::Figure | Self::Poster => &PAGE,
             Self::Readme => &NARROW,
-            Self::Slide => &SLIDES,
+            Self::Slide | Self::Steps => &SLIDES,
         }
     }
 }

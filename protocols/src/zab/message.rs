@@ -155,6 +155,7 @@ impl Sync {
     fn diff(&self) -> String {
         match self.entries.len() {
             0 => "DIFF, empty".to_owned(),
+            1 => "DIFF, 1 txn".to_owned(),
             n => format!("DIFF, {n} txns"),
         }
     }

@@ -77,7 +77,7 @@ fn hidden(canvas: &Canvas<'_, '_>) -> Vec<String> {
 }
 
 /// `1 node is hidden.`, `2 nodes are hidden.`
-fn hidden_count(n: usize, noun: &str) -> String {
+pub(super) fn hidden_count(n: usize, noun: &str) -> String {
     let are = if n == 1 { "is" } else { "are" };
     format!("{} {are} hidden.", words::count(u64::try_from(n).unwrap_or(0), noun))
 }
@@ -94,7 +94,13 @@ pub(super) fn place_captions(canvas: &mut Canvas<'_, '_>, columns: usize, top: P
             let x = MARGIN + column * count_px(index / rows);
             let lines = wrap(&step.sentence, Font::CAPTION, column - 480, 5);
             height = height.max(count_px(lines.len()));
-            canvas.layout.captions.push(CaptionBlock { number: step.number, x, y, lines });
+            canvas.layout.captions.push(CaptionBlock {
+                number: step.number,
+                x,
+                y,
+                lines,
+                font: Font::CAPTION,
+            });
         }
         y += 170 * height.max(1) + 70;
     }
@@ -115,30 +121,6 @@ fn unexpected(report: &Report) -> Option<String> {
     };
     let named = unmet[..unmet.len().min(NAMED_MAX)].join("; ");
     Some(format!("Not as expected: {named}{more}"))
-}
-
-/// Places the most important captions of a slide below its legend, if at least three fit.
-pub(super) fn place_slide_captions(canvas: &mut Canvas<'_, '_>, (left, right): (Px, Px), top: Px) {
-    const FIT: std::ops::RangeInclusive<usize> = 3..=5;
-    let bottom = crate::preset::SLIDE.1 - 150;
-    let mut steps: Vec<_> = canvas.story.steps.iter().collect();
-    steps.sort_by_key(|step| (-step.score, step.number));
-    for count in FIT.rev() {
-        let mut chosen = steps[..steps.len().min(count)].to_vec();
-        chosen.sort_by_key(|step| step.number);
-        let mut y = top;
-        let mut captions = Vec::new();
-        for step in chosen {
-            let lines = wrap(&step.sentence, Font::CAPTION, right - left - 480, 3);
-            let height = 170 * count_px(lines.len()) + 70;
-            captions.push(CaptionBlock { number: step.number, x: left, y, lines });
-            y += height;
-        }
-        if y - 240 <= bottom {
-            canvas.layout.captions = captions;
-            return;
-        }
-    }
 }
 
 /// Places the results of the invariants and the command below `top`. Returns where it ends.

@@ -7,6 +7,7 @@ use sim_engine::NodePart;
 use crate::figure::layout::{
     Bar, BarStyle, Canvas, Head, Layout, LegendItem, LegendMark, Line, SnapshotCell, mark_width,
 };
+use crate::figure::tables::is_by_rows;
 use crate::svg::{Font, Px, Token, count_px};
 
 /// Places the legend below `top`. Returns where it ends.
@@ -81,7 +82,9 @@ fn marks(canvas: &Canvas<'_, '_>) -> Vec<(LegendMark, String)> {
     let has_state = |state: &str| arrows().any(|a| a.data.iter().any(|(_, value)| value == state));
     let copies = layout.tags.iter().any(|tag| tag.text == "×2");
     let cells = || layout.snapshots.iter().flat_map(|s| &s.rows).flat_map(|row| &row.cells);
-    let has_entries = cells().any(|cell| matches!(cell, SnapshotCell::Entry { .. }));
+    // The tables of a slide are filled after its legend.
+    let has_entries = cells().any(|cell| matches!(cell, SnapshotCell::Entry { .. }))
+        || (layout.is_slide && !is_by_rows(canvas.scene));
     let is_paused = |paused: bool| {
         layout.node_faults.iter().any(|node_fault| (node_fault.part == NodePart::Pause) == paused)
     };

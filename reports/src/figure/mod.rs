@@ -19,6 +19,7 @@ mod pair;
 mod panel;
 mod plan;
 mod poster;
+mod slide;
 mod tables;
 #[cfg(test)]
 mod tests;
@@ -26,7 +27,6 @@ mod tests;
 pub use crate::preset::{Detail, Options, Preset, Theme};
 
 use crate::report::Report;
-use crate::svg::Px;
 use layout::{Canvas, Layout};
 
 /// A rendered figure.
@@ -51,6 +51,13 @@ pub fn render(report: &Report, options: &Options) -> Figure {
     Figure { svg, ..figure }
 }
 
+/// Renders one slide for each step of a run, in the light theme.
+pub fn steps(report: &Report) -> Vec<String> {
+    let pages = slide::pages(lay_out(report, Preset::Steps));
+    let prefix = Options::default().id_prefix;
+    pages.iter().map(|page| crate::svg::without_rules(&draw::draw(&[(page, 0)], &prefix))).collect()
+}
+
 fn drawn(report: &Report, options: &Options) -> Figure {
     if let Some(contrast) = report.contrast.as_ref().filter(|_| options.preset == Preset::Poster) {
         return poster::render(report, contrast, options);
@@ -58,7 +65,7 @@ fn drawn(report: &Report, options: &Options) -> Figure {
     // A poster without a second run is an ordinary figure.
     let is_alone = options.preset == Preset::Poster;
     let preset = if is_alone { Preset::Figure } else { options.preset };
-    let layout = lay_out(report, preset);
+    let layout = slide::pages(lay_out(report, preset)).pop().unwrap_or_default();
     let svg = draw::draw(&[(&layout, 0)], &options.id_prefix);
     let collisions = layout.collisions();
     Figure { svg, labels_omitted: layout.omitted, collisions }
@@ -76,8 +83,10 @@ fn place_blocks(
     preset: Preset,
     shots: &[tables::Shot],
 ) {
-    if preset == Preset::Slide {
-        return place_slide(canvas, shots);
+    match preset {
+        Preset::Slide => return slide::place(canvas, shots),
+        Preset::Steps => return slide::place_stages(canvas),
+        Preset::Figure | Preset::Readme | Preset::Poster => {}
     }
     let across = (captions::MARGIN, canvas.layout.width - captions::MARGIN);
     let mut y = canvas.lanes.bottom + 200;
@@ -97,20 +106,4 @@ fn place_blocks(
     }
     y = captions::place_footer(canvas, report, y);
     canvas.layout.height = y + 200;
-}
-
-/// A slide has a legend and the main captions beside one snapshot.
-fn place_slide(canvas: &mut Canvas<'_, '_>, shots: &[tables::Shot]) {
-    let top = canvas.lanes.bottom + 200;
-    let (mut left, mut bottom) = (captions::MARGIN, top);
-    if !shots.is_empty() {
-        bottom = tables::place_tables(canvas, shots, (left, canvas.layout.width / 2), top + 200);
-        let tables = canvas.layout.snapshots.iter();
-        left = tables.map(|table| table.x + tables::width(table)).fold(left, Px::max) + 600;
-    }
-    let right = canvas.layout.width - captions::MARGIN;
-    let under = legend::place_legend(canvas, (left, right), top + 290);
-    captions::place_slide_captions(canvas, (left, right), under + 150);
-    canvas.layout.height = bottom.max(under) + 60;
-    canvas.layout.is_slide = true;
 }

@@ -4,6 +4,7 @@ use crate::figure::choose::Chosen;
 use crate::figure::layout::{Axis, AxisLine, Canvas, Layout, Obstacles, Pace, lanes, ticks};
 use crate::figure::marks;
 use crate::figure::tables::{self, Shot};
+use crate::preset::Preset;
 use crate::report::Report;
 use crate::story::{Scene, Story};
 use crate::svg::{Px, Rect};
@@ -31,9 +32,10 @@ pub(super) struct Panel<'a> {
 }
 
 impl<'a> Run<'a> {
-    pub(super) fn of(report: &'a Report) -> Self {
+    pub(super) fn of(report: &'a Report, preset: Preset) -> Self {
         let scene = Scene::of(report);
-        Self { report, story: Story::from_scene(report, &scene), pace: Pace::of(&scene), scene }
+        let story = Story::from_scene(report, &scene).on(preset);
+        Self { report, story, pace: Pace::of(&scene), scene }
     }
 }
 

@@ -18,9 +18,12 @@ const MESSAGE_MIN: Px = 110;
 /// The number of labels whose marks may be left out before a lower density is tried.
 const REMOVED_MAX: usize = 2;
 
+/// A slide that is too high is scaled down. Up to this height, that is better than fewer marks.
+const SLIDE_MAX: Px = crate::preset::SLIDE.1 * 9 / 8;
+
 /// Lays the runs out with the first density at which all labels fit, or else the best one.
 pub(super) fn best(reports: &[&Report], preset: Preset) -> Vec<Layout> {
-    let runs: Vec<Run<'_>> = reports.iter().map(|report| Run::of(report)).collect();
+    let runs: Vec<Run<'_>> = reports.iter().map(|report| Run::of(report, preset)).collect();
     let rankings: Vec<_> =
         runs.iter().map(|run| Ranking::of(run.report, &run.scene, &run.story)).collect();
     let titles = titles(reports);
@@ -58,7 +61,7 @@ fn titles(reports: &[&Report]) -> Vec<String> {
 /// The penalty of a layout: omitted labels, overlaps, excess height of a slide.
 fn penalty(layout: &Layout, preset: Preset) -> usize {
     let excess = match preset {
-        Preset::Slide => layout.height - crate::preset::SLIDE.1,
+        Preset::Slide | Preset::Steps => layout.height - SLIDE_MAX,
         Preset::Figure | Preset::Readme | Preset::Poster => 0,
     };
     let excess = usize::try_from(excess.max(0) / 200).unwrap_or(0);

@@ -75,10 +75,16 @@ fn outcome(report: &Report) -> String {
     format!("{json}\n")
 }
 
-/// The numbered captions, as speaker notes.
+/// All captions, as speaker notes. Those that the page shows have their number on it.
 fn captions(report: &Report) -> String {
     let story = Story::of(report);
-    let steps = story.steps.iter().map(|step| format!("{}. {}\n", step.number, step.sentence));
+    let shown = story.clone().on(report.preset).steps;
+    let steps = story.steps.iter().map(|step| {
+        match shown.iter().find(|shown| shown.sentence == step.sentence) {
+            Some(shown) => format!("{}. {}\n", shown.number, step.sentence),
+            None => format!("-  {}\n", step.sentence),
+        }
+    });
     std::iter::once(format!("{}\n\n", report.headline())).chain(steps).collect()
 }
 

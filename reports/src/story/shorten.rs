@@ -1,8 +1,17 @@
 //! The main steps of a story, for pages with little room.
 
 use super::{Story, StoryStep};
+use crate::preset::Preset;
+
+/// The maximum number of steps on a slide.
+const SLIDE_STEPS: usize = 5;
 
 impl Story {
+    /// The steps that a page of this format has room for.
+    pub(crate) fn on(self, preset: Preset) -> Self {
+        if preset == Preset::Slide { self.shortened(SLIDE_STEPS) } else { self }
+    }
+
     /// At most `most` steps, numbered anew. Of equally important ones, those far from the selected
     /// steps are preferred, so that the story keeps its beginning and its end.
     pub(crate) fn shortened(mut self, most: usize) -> Self {

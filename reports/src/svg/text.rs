@@ -31,6 +31,8 @@ impl Font {
     pub(crate) const LANE_LEAST: Self = Self::new(110, 700);
     pub(crate) const KIND: Self = Self::new(110, 400);
     pub(crate) const CAPTION: Self = Self::new(130, 400);
+    pub(crate) const SLIDE: Self = Self::new(165, 400);
+    pub(crate) const STEP: Self = Self::new(220, 400);
     pub(crate) const LABEL: Self = Self::new(120, 600);
     pub(crate) const PILL: Self = Self::new(115, 700);
     pub(crate) const SMALL: Self = Self::new(115, 500);
@@ -52,6 +54,11 @@ impl Font {
         let sum: i64 = text.chars().map(|c| i64::from(of(c))).sum();
         let plain = sum * i64::from(self.size) / 1_000;
         clamp_px(if self.weight >= 600 { plain * 105 / 100 } else { plain })
+    }
+
+    /// The distance of the lines of a paragraph.
+    pub(crate) const fn leading(self) -> Px {
+        self.size * 17 / 13
     }
 
     /// The height of a line.

@@ -5,13 +5,19 @@
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-const FIGURES: [&str; 3] =
-    ["split-brain", "raft-figure8-indirect-commit@without-the-rule", "raft-prevote-rejoin"];
+const FIGURES: [&str; 5] = [
+    "split-brain",
+    "raft-figure8-indirect-commit@without-the-rule",
+    "raft-prevote-rejoin",
+    "quorum-new-old-inversion --preset poster",
+    "zab-minority-proposal --preset poster",
+];
 
 /// Draws a scenario with the binary.
 fn draw(name: &str) -> String {
     let output = Command::new(env!("CARGO_BIN_EXE_partitura"))
-        .args(["run", name, "--no-files", "--export", "svg=-"])
+        .args(name.split(' '))
+        .args(["--no-files", "--export", "svg=-"])
         .output()
         .unwrap();
     assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
@@ -20,7 +26,7 @@ fn draw(name: &str) -> String {
 
 fn file(name: &str) -> PathBuf {
     let gallery = Path::new(env!("CARGO_MANIFEST_DIR")).join("../reports/gallery");
-    gallery.join(format!("{}.svg", name.replace('@', "-")))
+    gallery.join(format!("{}.svg", name.replace(" --preset ", "-").replace('@', "-")))
 }
 
 /// `REWRITE=1` redraws them: check each one before you commit it.

@@ -20,10 +20,10 @@ impl Pen<'_> {
             self.line((280, *y), (layout.width - 280, *y), (Token::Grid, 10), "");
         }
         for caption in &layout.captions {
-            self.disc((caption.x + 105, caption.y - 45), caption.number);
+            self.disc((caption.x + 105, caption.y - caption.font.size * 35 / 100), caption.number);
             for (line, n) in caption.lines.iter().zip(0..) {
-                let at = (caption.x + 290, caption.y + 170 * n);
-                self.write(line, at, (Font::CAPTION, Token::Ink), "start");
+                let at = (caption.x + 290, caption.y + caption.font.leading() * n);
+                self.write(line, at, (caption.font, Token::Ink), "start");
             }
         }
         for item in &layout.legend {

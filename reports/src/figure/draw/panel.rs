@@ -7,6 +7,9 @@ impl Pen<'_> {
     /// Draws the plot in a group of the class `panel`.
     pub(super) fn panel(&mut self) {
         let (axis, lanes) = (&self.layout.axis, &self.layout.lanes);
+        if axis.knots.is_empty() {
+            return self.plot();
+        }
         let times = axis.knots.iter().map(|(nanos, x)| format!("{nanos}:{}", px(*x)));
         let lanes = lanes.iter().map(|lane| format!("{}:{}", lane.node.index(), px(lane.y)));
         let panel = Element::new("g")

@@ -45,6 +45,9 @@ impl Pen<'_> {
         }
         self.diamonds();
         self.shapes(false);
+        if let Some(cover) = layout.cover {
+            self.svg.put(&rect_element(cover).fill(Token::Bg));
+        }
         for tag in &layout.tags {
             self.tag(tag);
         }

@@ -12,7 +12,7 @@ impl Pen<'_> {
     pub(super) fn rows(&mut self, shot: &Snapshot, table: &RowTable) {
         let (x, y) = (shot.x, shot.y + 300);
         let first = x + shot.name_width + 200;
-        self.write("node", (x, y), (Font::LEGEND, Token::Muted), "start");
+        self.write(table.corner, (x, y), (Font::LEGEND, Token::Muted), "start");
         let mut column = first;
         for (head, width) in table.heads.iter().zip(&table.widths) {
             self.write(head, (column + 20, y), (Font::LEGEND, Token::Muted), "start");

@@ -54,6 +54,10 @@ pub(crate) struct Layout {
     pub(crate) tags: Vec<Tag>,
     pub(crate) violations: Vec<ViolationLine>,
     pub(crate) discs: Vec<Disc>,
+    /// What each step of a sequence of slides shows.
+    pub(crate) stages: Vec<Stage>,
+    /// The part of the plot that later steps uncover.
+    pub(crate) cover: Option<Rect>,
     pub(crate) shapes: Vec<Shape>,
     pub(crate) snapshots: Vec<Snapshot>,
     /// Heights of the horizontal rules below the plot.
@@ -74,6 +78,13 @@ pub(crate) struct Lens {
     pub(crate) frame: Rect,
     pub(crate) words: String,
     pub(crate) panel: Layout,
+}
+
+/// The parts of a layout that change from step to step.
+#[derive(Clone, Debug)]
+pub(crate) struct Stage {
+    pub(crate) cover: Option<Rect>,
+    pub(crate) snapshots: Vec<Snapshot>,
 }
 
 /// The time axis.
@@ -353,6 +364,8 @@ pub(crate) struct Snapshot {
 /// A table of named values.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct RowTable {
+    /// The heading above the names of the lines.
+    pub(crate) corner: &'static str,
     pub(crate) heads: Vec<String>,
     pub(crate) widths: Vec<Px>,
     pub(crate) lines: Vec<RowLine>,
@@ -407,6 +420,7 @@ pub(crate) struct CaptionBlock {
     pub(crate) x: Px,
     pub(crate) y: Px,
     pub(crate) lines: Vec<String>,
+    pub(crate) font: Font,
 }
 
 /// A mark with its explanation.

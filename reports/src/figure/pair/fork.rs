@@ -62,9 +62,11 @@ pub(super) fn lay_out(pair: &Pair<'_>) -> Option<Layout> {
         "Hue = {}. Columns are the states of the new leader, not to scale.",
         pair.scenes[0].trace.lexicon.epoch
     );
-    let width = right + 200 + fork.histories.width().max(1_450) + MARGIN;
+    let width = right + 200 + fork.histories.width().max(1_500) + MARGIN;
     let (mut layout, top) = page::begin(pair, width, &how);
-    let captions = pair.captions(|_, step| step.at >= fault);
+    let captions = pair.captions(|_, step| {
+        step.at >= fault && step.node.is_none_or(|node| pair.servers.contains(&node))
+    });
     fork.place_phases(&mut layout, &runs[0].1, top - 60);
     let mut y = top + 300;
     let below = fork.place_common(&mut layout, fault, y, &captions[0]);
@@ -228,7 +230,7 @@ fn place_votes(layout: &mut Layout, panel: &Panel<'_>, vote: &Fan<'_>, during: (
     for &(node, y) in &panel.lanes {
         let votes = Fan::all(panel.scene, |sent| {
             (sent.from, sent.kind) == (node, vote.first().kind)
-                && (during.0..during.1).contains(&sent.sent_at)
+                && phases::is_campaign(panel.scene, sent, during)
         });
         for (sent, n) in votes.iter().rev().map(Fan::first).zip(0..) {
             let tag = pill(sent.label.to_owned(), panel.x(sent.sent_at) + 60, y, Font::PILL);
@@ -267,6 +269,6 @@ fn legend(pair: &Pair<'_>, layout: &Layout) -> Vec<(LegendMark, String)> {
     marks.push(hues(&epochs, scene.trace.lexicon.epoch));
     marks.push((LegendMark::Committed, "committed, uncommitted".to_owned()));
     marks.push((LegendMark::Removed, "removed".to_owned()));
-    marks.push((LegendMark::Delivered, "one message for each head".to_owned()));
+    marks.push((LegendMark::Delivered, "message".to_owned()));
     marks
 }

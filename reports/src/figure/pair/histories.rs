@@ -47,6 +47,9 @@ impl Histories {
         entries.extend(pair.scenes.iter().flat_map(|scene| all(scene, scene.trace.end)));
         let mut columns: Vec<Entry> = entries.into_iter().collect();
         columns.sort_by_key(|(index, _, epoch)| (*epoch, *index));
+        // An entry follows the one in question in one run, and takes its index in the other.
+        let mut seen = BTreeSet::new();
+        columns.retain(|(_, value, epoch)| seen.insert((value.clone(), *epoch)));
         (columns.len() <= COLUMNS_MAX).then_some(Self { columns, subject, holders, common_width })
     }
 
@@ -76,21 +79,27 @@ impl Histories {
                 let rect = Rect::new(x, y - 95, width(column) - 40, 190);
                 x += width(column);
                 let (is_subject, hue) = (*column == self.subject, Token::of_epoch(column.2));
-                let (state, ink) = match (log.contains(column), committed.contains(column)) {
-                    (true, true) if is_subject => (EntryState::Emphasized, Token::Onfill),
-                    (true, true) => (EntryState::Committed, hue),
-                    (true, false) => (EntryState::Uncommitted, hue),
-                    (false, _) if is_subject && self.holders.contains(&node) => {
-                        (EntryState::Removed, Token::Muted)
-                    }
-                    (false, _) => continue,
-                };
+                let held = log.iter().find(|entry| is_same(entry, column));
+                let (state, ink) =
+                    match (held.is_some(), held.is_some_and(|it| committed.contains(it))) {
+                        (true, true) if is_subject => (EntryState::Emphasized, Token::Onfill),
+                        (true, true) => (EntryState::Committed, hue),
+                        (true, false) => (EntryState::Uncommitted, hue),
+                        (false, _) if is_subject && self.holders.contains(&node) => {
+                            (EntryState::Removed, Token::Muted)
+                        }
+                        (false, _) => continue,
+                    };
                 layout.shapes.push(Shape::Entry(rect, column.2, state));
                 let style = (Font::LABEL, ink);
                 layout.tags.push(text(&column.1, (rect.mid_x(), y), Anchor::Middle, style));
             }
         }
     }
+}
+
+fn is_same(a: &Entry, b: &Entry) -> bool {
+    (&a.1, a.2) == (&b.1, b.2)
 }
 
 fn width((_, value, _): &Entry) -> Px {

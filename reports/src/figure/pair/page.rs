@@ -105,7 +105,13 @@ pub(super) fn finish(
         for step in steps {
             let lines = wrap(&step.sentence, Font::CAPTION, column - 480, 5);
             let height = 170 * count_px(lines.len()) + 70;
-            layout.captions.push(CaptionBlock { number: step.number, x, y, lines });
+            layout.captions.push(CaptionBlock {
+                number: step.number,
+                x,
+                y,
+                lines,
+                font: Font::CAPTION,
+            });
             description.push(step.sentence.clone());
             y += height;
         }

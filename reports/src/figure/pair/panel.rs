@@ -147,7 +147,7 @@ impl<'s> Panel<'s> {
     }
 
     /// Places a vertical line with a head at each receiver. Messages that do not get through end in
-    /// a cross before the nearest of their receivers.
+    /// a cross before the nearest of their receivers, or at each one if the line goes on.
     pub(super) fn place_fan(&self, layout: &mut Layout, fan: &Fan<'_>, x: Px, label: &str) {
         let (first, settled) = (fan.first(), fan.settled(self.scene));
         let Some(start) = self.y(first.from) else { return };
@@ -175,7 +175,16 @@ impl<'s> Panel<'s> {
         gaps.sort_by_key(|y| (y - start).abs());
         let nearest = missed.iter().filter_map(|id| self.y(*id)).min_by_key(|y| (y - start).abs());
         let before = |y: Px| gaps.iter().rfind(|gap| (start.min(y)..start.max(y)).contains(gap));
-        if let Some(&y) = nearest.and_then(before) {
+        let mut reached = fan.0.iter().filter(|it| arrival(self.scene, it).is_some());
+        let is_passed = nearest.is_some_and(|y| {
+            reached
+                .any(|it| self.y(it.to).is_some_and(|to| (to - y).signum() == (y - start).signum()))
+        });
+        if is_passed {
+            for y in missed.iter().filter_map(|id| self.y(*id)) {
+                arrow(layout, line_to(y, 0), (Head::Cross, hue), first.label);
+            }
+        } else if let Some(&y) = nearest.and_then(before) {
             missed.sort_unstable();
             let names = words::ranges(&words::names(&self.scene.trace.node_list, &missed));
             let to = format!("to {}", names.join(", "));
@@ -200,7 +209,7 @@ impl<'s> Panel<'s> {
         let rect = Rect::new(left, y - OP_HALF, right - left, 2 * OP_HALF);
         let title = format!("{}: {}, {outcome}", self.name(op.client), op.operation);
         let id = format!("op-{}", layout.ops.len() + 1);
-        layout.ops.push(OpBox { id, rect, end, waits: None, title });
+        layout.ops.push(OpBox { id, rect, end, waits: None, is_stream: false, title });
         let tags = [
             text(&op.operation.to_string(), (left + 80, y), Anchor::Start, (Font::OP, Token::Ink)),
             text(outcome, (right - 90, y), Anchor::End, (Font::OP, end.token())),
@@ -217,7 +226,7 @@ impl<'s> Panel<'s> {
             let x = self.x(step.at) - if is_earlier { 200 } else { 0 };
             let y = step.node.and_then(|node| self.y(node)).unwrap_or(between);
             let near = [0, 130, -130, 260, -260, 400, -400, 600, -600].into_iter().flat_map(|dx| {
-                [0, -225, 225, -200, 200].map(|dy| Rect::around(x + dx, y + dy, 190, 190))
+                [0, 225, -225, 200, -200].map(|dy| Rect::around(x + dx, y + dy, 190, 190))
             });
             let (x, y) = free(layout, near).map_or((x, y), |rect| (rect.mid_x(), rect.mid_y()));
             layout.discs.push(Disc { number: step.number, x, y, title: step.sentence.clone() });

@@ -38,7 +38,7 @@ pub(super) fn of<'s>(
             return Phase { name, from, fans: replication(scene, from, Instant::NEVER) };
         };
         let first_of = |senders: &[NodeId]| {
-            Fan::all(scene, |it| senders.contains(&it.from) && (from..to).contains(&it.sent_at))
+            Fan::all(scene, |it| senders.contains(&it.from) && is_campaign(scene, it, (from, to)))
                 .into_iter()
                 .next()
         };
@@ -47,6 +47,18 @@ pub(super) fn of<'s>(
     };
     let fits = (2..=PHASES_MAX).contains(&starts.len());
     fits.then(|| (leader.node, starts.iter().enumerate().map(phase).collect()))
+}
+
+/// True if a candidate sends a message between two times.
+pub(super) fn is_campaign(
+    scene: &Scene<'_>,
+    sent: &Message<'_>,
+    during: (Instant, Instant),
+) -> bool {
+    (during.0..during.1).contains(&sent.sent_at)
+        && scene
+            .standing(sent.from, sent.sent_at)
+            .is_some_and(|it| it.class == RoleClass::Candidate)
 }
 
 /// The first messages of leaders between two times that change a log.

@@ -9,13 +9,13 @@ use super::page::{self, NOTE, text};
 use super::panel::Panel;
 use super::read_sets::{self, place_replies};
 use super::runs::Pair;
-use crate::figure::captions::MARGIN;
+use crate::figure::captions::{MARGIN, hidden_count};
 use crate::figure::layout::{
     Anchor, BarStyle, Head, Layout, LegendMark, OP_HALF, OpEnd, Shape, epoch_sign,
 };
 use crate::figure::marks::clients::ending;
 use crate::preset::Preset;
-use crate::story::{Op, Scene};
+use crate::story::{Op, Scene, words};
 use crate::svg::{Font, Px, Segment, Token, count_px};
 
 /// The maximum number of reads, and of rounds in an operation.
@@ -97,13 +97,17 @@ pub(super) fn lay_out(pair: &Pair<'_>) -> Option<Layout> {
         return None;
     }
     let how = format!(
-        "Order, not time, from {} on, which creates {sign}. A line with dots is one read.",
-        runs[0][0].op.operation
+        "{} creates {sign}. A line with dots is one read. The axis shows order, not time.",
+        words::capital(&runs[0][0].op.operation.to_string())
     );
+    let how = match pair.scenes[0].ops.len() - runs[0].len() {
+        0 => how,
+        hidden => format!("{how} {}", hidden_count(hidden, "operation")),
+    };
     let (mut layout, top) = page::begin(pair, Preset::Figure.width(), &how);
     let lanes = lanes(pair, &clients(0), top + 430);
     let captions = pair.captions(|run, step| {
-        step.at >= runs[run][0].op.from
+        (runs[run][0].op.from..pair.scenes[run].trace.end).contains(&step.at)
             && step.node.is_none_or(|node| lanes.iter().any(|(id, _)| *id == node))
     });
     let names = lanes.iter().map(|(id, _)| pair.scenes[0].trace.node_list.name(*id));
@@ -204,7 +208,7 @@ fn outcome<'s>(
         (ending, ..) if end(access.op).0 >= scene.trace.end => {
             let last = &access.rounds[access.rounds.len() - 1];
             let replies = last.replies(scene, end(access.op).1).len();
-            (ending, format!("{replies} of {} reply: not complete", last.0.len()))
+            (ending, format!("{replies} of {} replies: not complete", last.0.len()))
         }
         (ending, _, short) => (ending, short.chars().take(1).collect()),
     }

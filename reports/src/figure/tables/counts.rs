@@ -37,7 +37,7 @@ pub(super) fn before_loss(scene: &Scene<'_>, chosen: &Chosen) -> Option<Instant>
 }
 
 /// The keys of a node in a snapshot, and how many more it had in the previous one.
-pub(super) fn of(shots: &[Shot], which: usize, node: NodeId) -> Option<(i64, i64)> {
+fn of(shots: &[Shot], which: usize, node: NodeId) -> Option<(i64, i64)> {
     let keys = |shot: &Shot| count(shot.rows.iter().find(|(id, _)| *id == node)?.1.as_ref()?);
     let now = keys(&shots[which])?;
     Some((now, shots[..which].last().and_then(keys).map_or(0, |before| (before - now).max(0))))

@@ -2,11 +2,12 @@
 
 mod counts;
 mod logs;
+mod owners;
 mod place;
 mod rows;
 pub(crate) mod snapshots;
 
 pub(crate) use logs::{CELL_GAP, SIGN};
 pub(crate) use place::{place_lines, place_tables, width};
-pub(crate) use rows::COLUMN_GAP;
+pub(crate) use rows::{COLUMN_GAP, is_by_rows};
 pub(crate) use snapshots::Shot;

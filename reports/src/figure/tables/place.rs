@@ -65,7 +65,7 @@ pub(crate) fn place_tables(
     let mut spare = 0;
     for size in Size::descending() {
         for (which, table) in tables.iter_mut().enumerate() {
-            if shots[which].rows.is_empty() {
+            if shots[which].rows.is_empty() && !shots[which].of_owners {
                 logs::fill(table, scene, (shots, which), &committed[which], size);
             } else {
                 rows::fill(table, scene, (shots, which));
@@ -82,7 +82,7 @@ pub(crate) fn place_tables(
         let words = sentence(scene, shots, which, &committed[which]);
         table.sentence = wrap(&words, Font::NOTE, room, 3);
         (table.x, table.y) = (x, y);
-        let rows = count_px(shots[which].nodes.len() + shots[which].rows.len());
+        let rows = count_px(table.table.as_ref().map_or(table.rows.len(), |it| it.lines.len()));
         bottom = bottom.max(y + 450 + ROW * rows + 170 * count_px(table.sentence.len()));
         if spare < 0 {
             y = bottom + GAP.0;

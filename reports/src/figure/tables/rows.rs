@@ -3,6 +3,7 @@
 use sim_engine::{EventKind, Instant, NodeId, Row, Tone};
 
 use super::counts::{self, KEYS};
+use super::owners;
 use super::snapshots::{Shot, during, end_words, is_in_fault};
 use crate::figure::choose::Chosen;
 use crate::figure::layout::{RowCell, RowLine, RowTable, Snapshot};
@@ -17,7 +18,7 @@ pub(crate) const COLUMN_GAP: Px = 160;
 const NOTHING: &str = "–";
 
 /// True if snapshots show named values.
-pub(super) fn is_by_rows(scene: &Scene<'_>) -> bool {
+pub(crate) fn is_by_rows(scene: &Scene<'_>) -> bool {
     let has_cells = scene.views.iter().any(|(_, _, view)| !view.cells.is_empty());
     !has_cells || scene.trace.lexicon.epoch_sign.is_empty()
 }
@@ -32,8 +33,11 @@ pub(super) fn take(scene: &Scene<'_>, chosen: &Chosen) -> Vec<Shot> {
     if changes.next().is_none() {
         return Vec::new();
     }
-    if let Some(at) = counts::before_loss(scene, chosen) {
-        return [at, chosen.end_shot].map(|at| keys(scene, at)).into();
+    // Keys that move with their slots are not lost.
+    if let Some(at) = counts::before_loss(scene, chosen)
+        && owners::claims(scene, at).is_empty()
+    {
+        return [(at, "before"), (chosen.end_shot, "after")].map(|it| keys(scene, it)).into();
     }
     // Without a change during the fault, use its middle; without a fault, the first look of the
     // scenario.
@@ -52,8 +56,8 @@ pub(super) fn take(scene: &Scene<'_>, chosen: &Chosen) -> Vec<Shot> {
 }
 
 /// A snapshot with nothing but the numbers of keys.
-fn keys(scene: &Scene<'_>, at: Instant) -> Shot {
-    let mut shot = shot(scene, at, format!("Keys {}", during(scene, at)));
+fn keys(scene: &Scene<'_>, (at, when): (Instant, &str)) -> Shot {
+    let mut shot = shot(scene, at, format!("Keys {when} the loss"));
     shot.rows
         .retain(|(id, _)| scene.view(*id, at).and_then(|it| counts::count(&it.rows)).is_some());
     for rows in shot.rows.iter_mut().filter_map(|(_, rows)| rows.as_mut()) {
@@ -78,7 +82,7 @@ fn middle_of_fault(scene: &Scene<'_>, chosen: &Chosen) -> Option<Instant> {
     Some(Instant::from_nanos(first.0.nanos().midpoint(to.nanos())))
 }
 
-fn shot(scene: &Scene<'_>, at: Instant, title: String) -> Shot {
+pub(super) fn shot(scene: &Scene<'_>, at: Instant, title: String) -> Shot {
     let nodes = scene.trace.node_list.ids();
     let rows = nodes.filter(|id| !scene.is_client(*id) || has_result(scene, *id, at)).map(|id| {
         if scene.is_down(id, at) {
@@ -86,7 +90,7 @@ fn shot(scene: &Scene<'_>, at: Instant, title: String) -> Shot {
         }
         (id, Some(scene.view(id, at).map_or_else(Vec::new, |view| view.rows.clone())))
     });
-    Shot { at, title, nodes: Vec::new(), rows: rows.collect() }
+    Shot { at, title, rows: rows.collect(), ..Shot::default() }
 }
 
 /// True if the table includes a client: it has a value in a box.
@@ -95,8 +99,27 @@ fn has_result(scene: &Scene<'_>, client: NodeId, at: Instant) -> bool {
     view.is_some_and(|view| view.rows.iter().any(|row| row.tone != Tone::Plain))
 }
 
-/// Fills the table of a snapshot, with columns in the order of the nodes' values.
+/// Fills the table of a snapshot.
 pub(super) fn fill(table: &mut Snapshot, scene: &Scene<'_>, (shots, which): (&[Shot], usize)) {
+    let (corner, (heads, lines)) = if shots[which].of_owners {
+        (owners::SLOTS, owners::table(scene, shots[which].at))
+    } else {
+        ("node", values(scene, shots, which))
+    };
+    let widths = heads.iter().enumerate().map(|(i, head)| {
+        let cells = lines.iter().filter_map(|line| line.cells.as_ref()?.get(i));
+        let bar = |cell: &RowCell| cell.bar.map_or(0, |(kept, lost)| kept + lost);
+        let wide =
+            cells.map(|cell| bar(cell) + Font::CELL.width(&cell.text) + 160).max().unwrap_or(0);
+        wide.max(Font::LEGEND.width(head) + 40)
+    });
+    let widths = widths.collect();
+    table.name_width = lines.iter().map(|line| Font::OP.width(&line.name)).max().unwrap_or(0);
+    table.table = Some(RowTable { corner, heads, widths, lines });
+}
+
+/// The names of the nodes' values in their order, and a line for each node.
+fn values(scene: &Scene<'_>, shots: &[Shot], which: usize) -> (Vec<String>, Vec<RowLine>) {
     let shot = &shots[which];
     let mut heads: Vec<&'static str> = Vec::new();
     for row in shot.rows.iter().filter_map(|(_, rows)| rows.as_ref()).flatten() {
@@ -125,16 +148,7 @@ pub(super) fn fill(table: &mut Snapshot, scene: &Scene<'_>, (shots, which): (&[S
             cells: rows.as_ref().map(|rows| heads.iter().map(|h| cell(*node, rows, h)).collect()),
         })
         .collect();
-    let widths = heads.iter().enumerate().map(|(i, head)| {
-        let cells = lines.iter().filter_map(|line| line.cells.as_ref()?.get(i));
-        let bar = |cell: &RowCell| cell.bar.map_or(0, |(kept, lost)| kept + lost);
-        let wide = cells.map(|cell| bar(cell) + font.width(&cell.text) + 160).max().unwrap_or(0);
-        wide.max(Font::LEGEND.width(head) + 40)
-    });
-    let widths = widths.collect();
-    table.name_width = lines.iter().map(|line| Font::OP.width(&line.name)).max().unwrap_or(0);
-    let heads = heads.into_iter().map(str::to_owned).collect();
-    table.table = Some(RowTable { heads, widths, lines });
+    (heads.into_iter().map(str::to_owned).collect(), lines)
 }
 
 /// True if a node has a value with this name.

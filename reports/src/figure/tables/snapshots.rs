@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use sim_engine::{Cell, Duration, Instant, NodeId, NodeView, Row};
 
-use super::rows;
+use super::{owners, rows};
 use crate::figure::choose::Chosen;
 use crate::figure::layout::epoch_sign;
 use crate::story::{Scene, sides, words};
@@ -14,13 +14,15 @@ use crate::story::{Scene, sides, words};
 pub(crate) type Entry = (u64, String, u64);
 
 /// The state of all nodes at one time.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Default)]
 pub(crate) struct Shot {
     pub(in crate::figure) at: Instant,
     pub(super) title: String,
     pub(super) nodes: Vec<(NodeId, Option<Vec<Cell>>)>,
     /// Named values, if the nodes have no log.
     pub(super) rows: Vec<(NodeId, Option<Vec<Row>>)>,
+    /// True if it shows the owners of slots instead.
+    pub(super) of_owners: bool,
 }
 
 impl Shot {
@@ -33,7 +35,7 @@ impl Shot {
 /// Takes the snapshots; none if all logs stay empty.
 pub(crate) fn take(scene: &Scene<'_>, chosen: &Chosen) -> Vec<Shot> {
     if rows::is_by_rows(scene) {
-        return rows::take(scene, chosen);
+        return owners::take(scene, chosen).unwrap_or_else(|| rows::take(scene, chosen));
     }
     let fault = scene.first_fault().filter(|at| *at < chosen.to);
     let mut shots = Vec::new();
@@ -53,6 +55,16 @@ pub(crate) fn take(scene: &Scene<'_>, chosen: &Chosen) -> Vec<Shot> {
     shots.push(shot(scene, chosen.end_shot, &end_words(scene, chosen)));
     drop_what_shows_nothing(scene, &mut shots);
     shots
+}
+
+/// The snapshot at a time, if the nodes have anything to show.
+pub(crate) fn at(scene: &Scene<'_>, at: Instant) -> Option<Shot> {
+    let when = format!("at {}", words::moment(at));
+    if !rows::is_by_rows(scene) {
+        return Some(shot(scene, at, &when));
+    }
+    let has_values = scene.views.iter().any(|(_, _, view)| !view.rows.is_empty());
+    has_values.then(|| rows::shot(scene, at, words::capital(&when)))
 }
 
 /// Removes snapshots with empty logs, and those equal to the next one.
@@ -81,13 +93,17 @@ fn shot(scene: &Scene<'_>, at: Instant, when: &str) -> Shot {
     let nodes = scene.trace.node_list.ids().filter(|id| holds_cells(scene, *id));
     let nodes = nodes.map(|id| (id, cells(scene, id, at)));
     let title = format!("{} {when}", scene.trace.lexicon.cells);
-    Shot { at, title, nodes: nodes.collect(), rows: Vec::new() }
+    Shot { at, title, nodes: nodes.collect(), ..Shot::default() }
 }
 
 /// The log of a node. While it is down, that on its disk, if the protocol shows it.
 pub(crate) fn cells(scene: &Scene<'_>, id: NodeId, at: Instant) -> Option<Vec<Cell>> {
     if scene.is_down(id, at) {
-        return scene.disk_view(id, at).map(|view| view.cells.clone());
+        // A node that has not run yet starts with the log on its disk.
+        let first = scene.views.iter().find(|(node, ..)| *node == id);
+        let starts = |when| scene.downs.iter().any(|it| !it.is_crash && it.to == Some(when));
+        let initial = first.filter(|(_, when, _)| at < *when && starts(*when)).map(|it| it.2);
+        return scene.disk_view(id, at).or(initial).map(|view| view.cells.clone());
     }
     Some(scene.view(id, at).map_or_else(Vec::new, |view| view.cells.clone()))
 }
@@ -130,16 +146,17 @@ pub(super) fn during(scene: &Scene<'_>, at: Instant) -> String {
 pub(super) fn end_words(scene: &Scene<'_>, chosen: &Chosen) -> String {
     let partitions =
         scene.conditions.iter().filter(|condition| sides(scene, condition.view).is_some());
-    let healed = partitions.filter_map(|t| t.to).any(|to| to <= chosen.to);
-    let restarted = scene.downs.iter().filter_map(|down| down.to).any(|to| to <= chosen.to);
+    let healed = partitions.filter_map(|t| t.to).filter(|to| *to <= chosen.to).max();
+    let crashes = scene.downs.iter().filter(|down| down.is_crash);
+    let restarted = crashes.filter_map(|down| down.to).filter(|to| *to <= chosen.to).max();
     let is_over = |from: Instant, to: Option<Instant>| {
         from > chosen.end_shot || to.is_some_and(|to| to <= chosen.end_shot)
     };
     let all_over = scene.conditions.iter().all(|condition| is_over(condition.from, condition.to))
         && scene.downs.iter().all(|down| is_over(down.from, down.to));
     match (all_over, healed, restarted) {
-        (true, true, _) => "after the heal".to_owned(),
-        (true, false, true) => "after the restart".to_owned(),
+        (true, Some(_), _) if restarted <= healed => "after the heal".to_owned(),
+        (true, _, Some(_)) => "after the restart".to_owned(),
         _ => during(scene, chosen.end_shot),
     }
 }
@@ -168,8 +185,10 @@ fn greatest_divergence(scene: &Scene<'_>, chosen: &Chosen) -> Option<Instant> {
         let differs = divergence(&current);
         let differs = differs + if differs > 0 && is_in_fault(scene, *at) { 9 } else { 0 };
         let until = next.min(chosen.end_shot);
-        // Without a conflict, only differences during a fault are relevant.
-        let matters = differs >= CONFLICT || (differs > 0 && is_in_fault(scene, *at));
+        // Without a conflict, only differences during a fault or at a late start are relevant.
+        let starts = !view.cells.is_empty()
+            && scene.downs.iter().any(|down| !down.is_crash && down.to == Some(*at));
+        let matters = differs >= CONFLICT || (differs > 0 && (starts || is_in_fault(scene, *at)));
         if matters && best.is_none_or(|(most, ..)| differs >= most) {
             best = Some((differs, *at, until));
         }
@@ -252,6 +271,9 @@ pub(super) fn sentence(
     committed: &BTreeSet<Entry>,
 ) -> String {
     let shot = &shots[which];
+    if shot.of_owners {
+        return owners::sentence(scene, shot.at);
+    }
     if !shot.rows.is_empty() {
         return rows::sentence(scene, shot);
     }
