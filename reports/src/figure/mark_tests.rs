@@ -322,10 +322,10 @@ fn long_names_and_values_fit_on_the_page() {
     assert!(layout.axis.left > 1_700, "{}", layout.axis.left);
     for table in &layout.snapshots {
         assert!(table.x + tables::width(table) <= layout.width - 200, "{table:?}");
-        let cells = table.rows.iter().flat_map(|row| &row.cells);
-        for cell in cells {
+        let cells = table.rows.iter().flat_map(|row| row.cells.iter().zip(&table.columns));
+        for (cell, (_, width)) in cells {
             let SnapshotCell::Entry { value, .. } = cell else { continue };
-            assert!(crate::svg::Font::CELL.width(value) < table.cell_width, "{value}");
+            assert!(crate::svg::Font::CELL.width(value) < *width, "{value}");
         }
     }
 }
