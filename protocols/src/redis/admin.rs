@@ -52,6 +52,8 @@ pub enum Admin {
     Cli(#[schemars(with = "String")] CommandLine),
     /// A command to a client of a cluster: migrate a slot, or complete its migration.
     Reshard(Reshard),
+    /// A script that does not end: the server replies `BUSY` until `SCRIPT KILL`.
+    EndlessScript {},
     /// Delete `dump.rdb`.
     DeleteSnapshot {},
     /// A command for `redis-cli`, such as `SET x 1 NX PX 500`.
@@ -132,6 +134,7 @@ impl fmt::Display for Admin {
             Self::Sentinel(SentinelAdmin::Ckquorum) => f.write_str("SENTINEL CKQUORUM mymaster"),
             Self::Cli(line) => f.write_str(&line.text),
             Self::Reshard(Reshard { slot, to, .. }) => write!(f, "reshard {slot} to {to}"),
+            Self::EndlessScript {} => f.write_str("EVAL \"while true do end\" 0"),
             Self::DeleteSnapshot {} => f.write_str("rm dump.rdb"),
             Self::Run(command) => command.fmt(f),
             Self::KillReplicas {} => f.write_str("CLIENT KILL TYPE replica"),

@@ -15,15 +15,18 @@ pub(super) const SWITCHES: Topics = Topics::one(12);
 /// An event of a Sentinel.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, kit::Fact)]
 pub enum SentinelEvent {
-    /// An event without a caption, such as `+slave`.
+    /// An event that only names an instance, such as `+slave`.
     #[fact(
         name = *name,
         names("+reset-master", "+slave", "+sentinel", "-sdown", "-odown", "+slave-reconf-inprog",
               "+slave-reconf-done", "-slave-reconf-sent-timeout", "+slave-reconf-sent-be",
               "+failover-end-for-timeout", "+failover-end", "+config-update-from",
               "+failover-state-select-slave", "+failover-state-send-slaveof-noone",
-              "+failover-state-reconf-slaves"),
-        weight = 10,
+              "+failover-state-reconf-slaves", "+failover-state-wait-promotion",
+              "+slave-reconf-sent", "+fix-slave-config", "-failover-abort-slave-timeout",
+              "master-loading"),
+        weight = told(name).map_or(10, |(weight, _)| weight),
+        caption = told(name).map(|(_, template)| caption(template, *of)),
         topics = FAILOVERS,
         details = of.payload()
     )]
@@ -82,23 +85,38 @@ pub enum SentinelEvent {
     #[fact(
         name = "+sdown",
         weight = if of.kind == SubjectKind::Master { 70 } else { 30 },
-        caption = "{node} has received no valid reply from {of} for {silent}: \
-                   SDOWN, its own opinion.",
+        caption = "{node} has received {why} from {of} for {silent}: SDOWN, its own opinion.",
         topics = OPINIONS,
         details = of.payload()
     )]
     SubjectivelyDown {
         /// The instance.
         of: Subject,
-        /// The time without a reply, in tenths of seconds.
+        /// What it received.
+        why: &'static str,
+        /// For how long, in tenths of seconds.
         silent: Duration,
+    },
+    /// The master has needed more than half of `down_after` for a reply. Redis does not log this.
+    #[fact(
+        weight = 55,
+        caption = "{of} replies after {silent}, within down-after of {down_after}: \
+                   {node} starts no failover.",
+        topics = Topics::OTHER
+    )]
+    MasterSlow {
+        /// The master.
+        of: Subject,
+        /// The time without a reply.
+        silent: Duration,
+        /// The setting.
+        down_after: Duration,
     },
     /// Enough Sentinels consider the master down.
     #[fact(
         name = "+odown",
         weight = 76,
-        caption = "{agree} Sentinels consider {of} down, and the quorum is {quorum}: \
-                   ODOWN at {node}.",
+        caption = "Opinions that {of} is down: {agree}. The quorum is {quorum}: ODOWN at {node}.",
         topics = OPINIONS,
         details = of.payload_with(format!("#quorum {agree}/{quorum}"))
     )]
@@ -120,7 +138,7 @@ pub enum SentinelEvent {
     #[fact(
         name = "+try-failover",
         weight = 72,
-        caption = "{node} starts a failover in epoch {epoch} and requests votes.",
+        caption = "{node} starts a failover in epoch {epoch}.",
         topics = FAILOVERS,
         details = of.payload()
     )]
@@ -191,18 +209,6 @@ pub enum SentinelEvent {
         /// The rule that decided.
         why: &'static str,
     },
-    /// `REPLICAOF NO ONE` was sent.
-    #[fact(
-        name = "+failover-state-wait-promotion",
-        weight = 64,
-        caption = "{node} sends {of} REPLICAOF NO ONE and waits until INFO shows the new role.",
-        topics = FAILOVERS,
-        details = of.payload()
-    )]
-    WaitPromotion {
-        /// The replica.
-        of: Subject,
-    },
     /// The replica reports that it is a master.
     #[fact(
         name = "+promoted-slave",
@@ -216,18 +222,6 @@ pub enum SentinelEvent {
         of: Subject,
         /// The epoch of the failover.
         epoch: u64,
-    },
-    /// A replica is told to follow the new master.
-    #[fact(
-        name = "+slave-reconf-sent",
-        weight = 60,
-        caption = "{node} connects {of} to the new master.",
-        topics = FAILOVERS,
-        details = of.payload()
-    )]
-    ReconfSent {
-        /// The replica.
-        of: Subject,
     },
     /// The Sentinel monitors another master from now on.
     #[fact(
@@ -266,20 +260,6 @@ pub enum SentinelEvent {
         /// For how long it has reported the wrong role.
         wrong: Duration,
     },
-    /// A replica of another master is connected to the right one.
-    #[fact(
-        name = "+fix-slave-config",
-        weight = 70,
-        caption = "{of} follows another master. {node} connects it to {master}.",
-        topics = SWITCHES,
-        details = of.payload()
-    )]
-    FixSlaveConfig {
-        /// The replica.
-        of: Subject,
-        /// The master.
-        master: NodeId,
-    },
     /// The election was not won in time.
     #[fact(
         name = "-failover-abort-not-elected",
@@ -313,18 +293,6 @@ pub enum SentinelEvent {
         /// Why each replica is excluded.
         why: String,
     },
-    /// The selected replica did not become a master in time.
-    #[fact(
-        name = "-failover-abort-slave-timeout",
-        weight = 84,
-        caption = "{of} did not become a master within the failover timeout. {node} gives up.",
-        topics = FAILOVERS,
-        details = of.payload()
-    )]
-    SlaveTimeout {
-        /// The replica.
-        of: Subject,
-    },
     /// The clock jumped, or the process was paused.
     #[fact(
         name = "+tilt",
@@ -354,6 +322,30 @@ pub enum SentinelEvent {
         /// The reply.
         reply: String,
     },
+}
+
+/// The weight and the caption of an event that only names an instance.
+fn told(name: &str) -> Option<(u8, &'static str)> {
+    Some(match name {
+        "+slave" => (12, "{node} lists {of} as a replica of {master}."),
+        "+sentinel" => (45, "{node} learns of {of} from a hello message, which contains no vote."),
+        "+reset-master" => (60, "{node} forgets all replicas and other Sentinels."),
+        "+failover-state-wait-promotion" => {
+            (64, "{node} sends {of} REPLICAOF NO ONE and waits until INFO shows the new role.")
+        }
+        "+slave-reconf-sent" => (60, "{node} connects {of} to the new master."),
+        "+fix-slave-config" => (70, "{of} follows another master. {node} connects it to {master}."),
+        "-failover-abort-slave-timeout" => {
+            (84, "{of} did not become a master within the failover timeout. {node} gives up.")
+        }
+        "master-loading" => (83, "{of} replies LOADING, which {node} counts as a valid reply."),
+        _ => return None,
+    })
+}
+
+fn caption(template: &'static str, of: Subject) -> Caption {
+    let values = vec![("of", Detail::Node(of.node)), ("master", Detail::Node(of.master))];
+    Caption { template, values }
 }
 
 fn text(text: &str) -> Vec<(&'static str, Detail)> {

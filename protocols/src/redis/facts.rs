@@ -320,6 +320,12 @@ pub enum Fact {
         /// The size of the buffer.
         bytes: u64,
     },
+    /// `SCRIPT KILL` has ended a script.
+    #[fact(weight = 70, topics = Topics::OTHER, caption = "{by} ends the script of {node}.")]
+    ScriptKilled {
+        /// The sender.
+        by: NodeId,
+    },
     /// An event of a Sentinel.
     #[fact(inner)]
     Sentinel(SentinelEvent),

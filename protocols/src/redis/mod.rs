@@ -175,7 +175,7 @@ impl Protocol for RedisReplication {
     const MESSAGES: &'static [&'static str] = Message::KINDS;
     const TIMERS: &'static [&'static str] = Timer::NAMES;
     const RECORDED: &'static [Recorded] = &[recorded::REPLICATION];
-    const ROLES: &'static [&'static str] = &["master", "replica", "syncing", "client"];
+    const ROLES: &'static [&'static str] = &["master", "replica", "syncing", "loading", "client"];
     const SETTINGS: &'static [sim_engine::Setting] = random::SETTINGS;
 
     fn invariants() -> Vec<Box<dyn Invariant<Self::Node>>> {

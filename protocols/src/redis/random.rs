@@ -15,7 +15,7 @@ pub(in crate::redis) const SETTINGS: &[Setting] = &[
     Setting::one_of("min_replicas_to_write", &["0", "1"]),
     Setting::one_of("min_replicas_max_lag", &["2s", "10s"]),
     Setting::one_of("replica_serve_stale_data", &["true", "false"]),
-    Setting::fixed("save", "the speed of a machine"),
+    Setting::one_of("save", &["1s", "5s"]),
     Setting::fixed("fork", "the speed of a machine"),
     Setting::fixed("rdb_key_save_delay", "the speed of a machine"),
     Setting::fixed("rdb_save_rate", "the speed of a machine"),

@@ -158,6 +158,8 @@ pub enum Timer {
     Saved,
     /// A snapshot is loaded.
     Loaded,
+    /// A server that starts has loaded its snapshot.
+    Ready,
     /// The time limit of the `WAIT` of a client.
     Wait(u64),
     /// The periodic work of a Sentinel or a node of a cluster, 10 to 19 times a second.

@@ -81,6 +81,15 @@ pub(crate) fn stages(entry: &Entry, scenarios: &[Scenario]) -> Result<Vec<Stage>
     Ok(stages)
 }
 
+/// The scenario that the description of an expected finding names.
+fn stage_of_finding(info: &MutantInfo) -> Option<Stage> {
+    let name =
+        info.about.split('`').nth(1).filter(|_| info.class == MutantClass::ExpectedFinding)?;
+    let scenario = Scenario::load(name).ok()?;
+    let system = (*scenario.systems().first()?).to_owned();
+    Some(Stage { scenario, system })
+}
+
 /// Runs one mutant on all stages, seed by seed, until an invariant is violated.
 pub(crate) fn hunt(
     protocol: &'static str,
@@ -90,6 +99,8 @@ pub(crate) fn hunt(
     workers: &Workers,
 ) -> Result<Verdict, Problem> {
     let began = Clock::now();
+    let own = stage_of_finding(info);
+    let stages = own.as_ref().map_or(stages, std::slice::from_ref);
     let n = u64::try_from(stages.len()).unwrap_or(u64::MAX).max(1);
     let ready = || stages.iter().map(|s| s.prepare(info)).collect::<Result<Vec<_>, _>>();
     let done =

@@ -51,3 +51,17 @@ fn invalid_input_exits_with_2() {
         assert!(output.stdout.is_empty() && !output.stderr.is_empty(), "{words}");
     }
 }
+
+#[test]
+fn recordings_of_redis_conform_but_not_with_a_mutant() {
+    for (case, mutant) in [
+        ("psync-promote", "second-offset-too-small"),
+        ("loss-cut", "largest-run-id"),
+        ("sentinel-no-majority", "quorum-elects"),
+        ("sentinel-priority0", "promote-priority-0"),
+    ] {
+        let words = format!("conform redis/{case}-1.json --seeds 30");
+        assert_eq!(run(&words).status.code(), Some(0), "{case}");
+        assert_eq!(run(&format!("{words} --mutant {mutant}")).status.code(), Some(1), "{mutant}");
+    }
+}

@@ -175,7 +175,8 @@ fn cause(look: &Look<'_, RedisNode>) -> Option<String> {
         return Some(format!("{name}, the last server with them, failed"));
     }
     let has_loaded = look.facts().any(|(_, fact)| matches!(fact, Fact::RdbLoaded { .. }));
-    if look.moment == Moment::Boot {
+    let is_ready = || look.facts().any(|(_, fact)| *fact == Fact::Ready);
+    if look.moment == Moment::Boot || has_loaded && is_ready() {
         // A snapshot on disk can bring writes back.
         return Some(format!("{name} started without them"));
     }

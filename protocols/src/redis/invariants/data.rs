@@ -8,6 +8,7 @@ use super::{slot, stepped};
 use crate::redis::RedisNode;
 use crate::redis::config::RedisConfig;
 use crate::redis::facts::Fact;
+use crate::redis::message::Message;
 use crate::redis::state::{Position, ReplicationId};
 
 /// Servers at the same position have the same data.
@@ -64,6 +65,23 @@ pub struct ReplicationPrefix {
     exercised: u64,
 }
 
+impl ReplicationPrefix {
+    /// A master that crashes within a step has written what it sent before the crash.
+    fn note_interrupted_step(&mut self, look: &Look<'_, RedisNode>) {
+        let Some((Position { id, offset }, true)) = *slot(&mut self.last, look.node) else {
+            return;
+        };
+        let (written, mut sent) = (self.written.entry(id).or_default(), BTreeMap::new());
+        for (_, replica, message) in look.sent() {
+            if let Message::Stream(entry) = message {
+                let end = sent.entry(replica).or_insert(offset);
+                *end += entry.bytes();
+                *written = (*written).max(*end);
+            }
+        }
+    }
+}
+
 impl Invariant<RedisNode> for ReplicationPrefix {
     fn name(&self) -> &'static str {
         "replication-prefix"
@@ -74,7 +92,10 @@ impl Invariant<RedisNode> for ReplicationPrefix {
     }
 
     fn look(&mut self, look: &Look<'_, RedisNode>) -> Result<(), Violation> {
-        let Some(server) = stepped(look) else { return Ok(()) };
+        let Some(server) = stepped(look) else {
+            self.note_interrupted_step(look);
+            return Ok(());
+        };
         let now = (server.position(), server.master().is_none());
         if slot(&mut self.last, look.node).replace(now) == Some(now) {
             return Ok(());

@@ -6,11 +6,11 @@ use sim_engine::{Duration, Instant, NodeId};
 
 use super::Sentinel;
 use super::failover::{Phase, random_delay};
-use super::instance::about;
+use super::instance::{Monitored, about};
 use super::link::number;
 use super::mutants::{
-    COUNT_REACHABLE, FORGET_VOTE, IGNORE_QUORUM, KEEP_ANSWERS, NO_PAUSE_AFTER_VOTE, QUORUM_ELECTS,
-    TILT_SAYS_DOWN, VOTE_AGAIN,
+    COUNT_REACHABLE, COUNT_TWICE, FORGET_VOTE, IGNORE_QUORUM, KEEP_ANSWERS, NO_PAUSE_AFTER_VOTE,
+    ODOWN_FOR_REPLICAS, QUORUM_ELECTS, TILT_SAYS_DOWN, VOTE_AGAIN, VOTE_IN_OLD_EPOCH,
 };
 use crate::kit::quorum::majority;
 use crate::redis::events::SentinelEvent;
@@ -35,13 +35,21 @@ pub(super) struct Count {
 }
 
 impl Sentinel {
+    /// The instance that can become ODOWN: the master, if this Sentinel considers it down.
+    fn suspect(&self, cx: &Cx<'_>) -> Option<&Monitored> {
+        let replicas = if cx.mutant(ODOWN_FOR_REPLICAS) { self.replicas.as_slice() } else { &[] };
+        let replicas = replicas.iter().map(|replica| &replica.instance);
+        std::iter::once(&self.master).chain(replicas).find(|instance| instance.is_down())
+    }
+
     /// ODOWN: this Sentinel considers the master down, and so do enough others.
     pub(super) fn check_odown(&mut self, cx: &Cx<'_>, out: &mut Out) {
         let quorum = cx.config().sentinel.quorum;
         let others = self.sentinels.iter().filter(|peer| peer.says_down).count();
         let agree = u32::try_from(others).unwrap_or(u32::MAX).saturating_add(1);
-        let is_odown = self.master.is_down() && agree >= quorum;
-        let of = self.master.subject(self.master.node);
+        let suspect = self.suspect(cx);
+        let is_odown = suspect.is_some() && agree >= quorum;
+        let of = suspect.unwrap_or(&self.master).subject(self.master.node);
         match (std::mem::replace(&mut self.is_odown, is_odown), is_odown) {
             (false, true) => {
                 out.emit(Fact::Sentinel(SentinelEvent::ObjectivelyDown { of, agree, quorum }));
@@ -59,13 +67,14 @@ impl Sentinel {
             epoch: self.current_epoch,
             wants_vote: self.failover.phase != Phase::None,
         };
+        let is_down = self.suspect(cx).is_some();
         for peer in &mut self.sentinels {
             let age = peer.answered_at.map(|at| now.since(at));
             if age.is_some_and(|age| age > ANSWER_VALIDITY) && !cx.mutant(KEEP_ANSWERS) {
                 (peer.says_down, peer.vote) = (false, None);
             }
             let is_due = is_forced || age.is_none_or(|age| age >= ASK_PERIOD);
-            if self.master.is_down() && peer.instance.link.is_connected() && is_due {
+            if is_down && peer.instance.link.is_connected() && is_due {
                 peer.instance.link.send(number::IS_MASTER_DOWN, Command::Sentinel(query), out);
             }
         }
@@ -97,7 +106,7 @@ impl Sentinel {
     ) -> Reply {
         let is_mine = master == self.master.node;
         let may_say = self.tilt_since.is_none() || cx.mutant(TILT_SAYS_DOWN);
-        let is_down = is_mine && may_say && self.master.is_down();
+        let is_down = is_mine && may_say && self.suspect(cx).is_some();
         let vote = candidate.filter(|_| is_mine).and_then(|it| self.vote(cx, epoch, it, out));
         Reply::MasterDown { is_down, vote }
     }
@@ -114,8 +123,9 @@ impl Sentinel {
         self.raise_epoch(epoch, out);
         let is_free = self.leader_epoch < epoch
             || cx.mutant(VOTE_AGAIN) && self.leader_epoch == epoch && self.vote != Some(candidate);
-        if is_free && self.current_epoch <= epoch {
-            (self.vote, self.leader_epoch) = (Some(candidate), self.current_epoch);
+        let accepts_old = cx.mutant(VOTE_IN_OLD_EPOCH) && epoch < self.leader_epoch;
+        if is_free && self.current_epoch <= epoch || accepts_old {
+            (self.vote, self.leader_epoch) = (Some(candidate), epoch);
             if !cx.mutant(FORGET_VOTE) {
                 self.save(out);
             }
@@ -132,7 +142,8 @@ impl Sentinel {
     pub(super) fn count_votes(&mut self, cx: &mut Cx<'_>, out: &mut Out) -> Count {
         let epoch = self.current_epoch;
         let mut count: BTreeMap<NodeId, u32> = BTreeMap::new();
-        for (leader, of) in self.sentinels.iter().filter_map(|peer| peer.vote) {
+        let duplicate = self.sentinels.first().filter(|_| cx.mutant(COUNT_TWICE));
+        for (leader, of) in self.sentinels.iter().chain(duplicate).filter_map(|peer| peer.vote) {
             *count.entry(leader).or_default() += u32::from(of == epoch);
         }
         let first = |count: &BTreeMap<NodeId, u32>| {

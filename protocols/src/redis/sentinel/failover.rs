@@ -4,7 +4,7 @@ use sim_engine::{Duration, Instant, NodeId};
 
 use super::instance::about;
 use super::link::number;
-use super::mutants::{ANNOUNCE_EARLY, IGNORE_PARALLEL_SYNCS, NEVER_RETRY};
+use super::mutants::{ANNOUNCE_EARLY, IGNORE_PARALLEL_SYNCS, NEVER_RETRY, SAME_RANDOM_NUMBERS};
 use super::{Reconfiguration, Replica, Sentinel};
 use crate::redis::events::SentinelEvent;
 use crate::redis::facts::Fact;
@@ -70,7 +70,7 @@ impl Failover {
 
 /// Up to 1 s, so that several Sentinels do not try again at the same time.
 pub(super) fn random_delay(cx: &mut Cx<'_>) -> Duration {
-    Duration::millis(cx.choose(1000))
+    if cx.mutant(SAME_RANDOM_NUMBERS) { Duration::ZERO } else { Duration::millis(cx.choose(1000)) }
 }
 
 impl Sentinel {
@@ -170,7 +170,7 @@ impl Sentinel {
             self.check_timeout(cx, now, out);
             return;
         }
-        out.emit(Fact::Sentinel(SentinelEvent::WaitPromotion { of: self.slave(node) }));
+        out.emit(about("+failover-state-wait-promotion", self.slave(node)));
         self.enter(Phase::WaitPromotion, now);
     }
 
@@ -178,7 +178,7 @@ impl Sentinel {
     fn check_timeout(&mut self, cx: &Cx<'_>, now: Instant, out: &mut Out) {
         let is_over = now.since(self.failover.since) > cx.config().sentinel.failover_timeout;
         if let Some(node) = self.failover.promoted.filter(|_| is_over) {
-            out.emit(Fact::Sentinel(SentinelEvent::SlaveTimeout { of: self.slave(node) }));
+            out.emit(about("-failover-abort-slave-timeout", self.slave(node)));
             self.abort_failover(now);
         }
     }
@@ -240,7 +240,7 @@ impl Sentinel {
                 }
                 Reconfiguration::None if self.send_replica_of(node, Some(promoted), out) => {
                     self.replicas[index].reconfiguration = Reconfiguration::Sent(now);
-                    out.emit(Fact::Sentinel(SentinelEvent::ReconfSent { of: self.slave(node) }));
+                    out.emit(about("+slave-reconf-sent", self.slave(node)));
                     free -= 1;
                 }
                 _ => {}

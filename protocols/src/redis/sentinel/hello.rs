@@ -72,20 +72,23 @@ impl Sentinel {
     /// other Sentinels remain, so that the new master can be ODOWN early.
     pub(super) fn switch_master(&mut self, cx: &mut Cx<'_>, to: NodeId, out: &mut Out) {
         let (from, epoch) = (self.master.node, self.config_epoch);
-        out.emit(Fact::Sentinel(SentinelEvent::SwitchMaster { from, to, epoch }));
-        for link in &self.subscribers {
-            out.transmit(*link, Message::SwitchMaster(to));
-        }
         let mut servers: Vec<NodeId> =
             self.replicas.iter().map(|replica| replica.instance.node).collect();
         if !cx.mutant(FORGET_OLD_MASTER) {
             servers.push(from);
         }
         self.reset(cx, to, out);
-        for node in servers.into_iter().filter(|node| *node != to) {
-            self.add_replica(cx, node, out);
-        }
+        let new = |node| Replica::new(Monitored::new(node, SubjectKind::Slave, cx.local_now()));
+        self.replicas = servers.into_iter().filter(|node| *node != to).map(new).collect();
+        // Subscribers receive the events after the configuration is on disk.
         self.save(out);
+        out.emit(Fact::Sentinel(SentinelEvent::SwitchMaster { from, to, epoch }));
+        for link in &self.subscribers {
+            out.transmit(*link, Message::SwitchMaster(to));
+        }
+        for replica in &self.replicas {
+            out.emit(about("+slave", replica.instance.subject(to)));
+        }
     }
 
     /// Forgets the replicas and everything about the master but its epochs.

@@ -4,12 +4,12 @@ use std::sync::Arc;
 
 use sim_engine::{Duration, Instant, NodeId};
 
-use super::link::Link;
+use super::link::{Link, number};
 use crate::redis::Out;
 use crate::redis::config::SentinelConfig;
 use crate::redis::events::SentinelEvent;
 use crate::redis::facts::Fact;
-use crate::redis::state::{Hello, Subject, SubjectKind};
+use crate::redis::state::{Command, Hello, Refusal, Reply, Subject, SubjectKind};
 
 pub(super) const INFO_PERIOD: Duration = Duration::secs(10);
 /// The period of `INFO` to replicas while something changes.
@@ -30,6 +30,8 @@ pub struct Monitored {
     pub(super) last_down: Option<Instant>,
     /// When a new run ID was noticed, until the next `PONG`.
     pub(super) rebooted_at: Option<Instant>,
+    /// Since when it has replied `LOADING`.
+    pub(super) loading_since: Option<Instant>,
     /// What `INFO` returned.
     pub info: Report,
 }
@@ -84,7 +86,16 @@ impl Monitored {
             offset: 0,
         };
         let link = Link::new(node, kind != SubjectKind::Sentinel, now);
-        Self { node, kind, link, down_since: None, last_down: None, rebooted_at: None, info }
+        Self {
+            node,
+            kind,
+            link,
+            down_since: None,
+            last_down: None,
+            rebooted_at: None,
+            loading_since: None,
+            info,
+        }
     }
 
     /// Returns `true` if the Sentinel considers the instance down.
@@ -112,6 +123,36 @@ impl Monitored {
         }
     }
 
+    /// Processes the reply to a ping, and reports why a master that serves badly counts as up.
+    pub(super) fn on_ping_reply(
+        &mut self,
+        now: Instant,
+        down_after: Duration,
+        reply: &Reply,
+        out: &mut Out,
+    ) {
+        let is_master_up = self.kind == SubjectKind::Master && !self.is_down();
+        let (of, silent) = (self.subject(self.node), tenths(self.link.silent_for(now)));
+        match reply {
+            Reply::Pong => {
+                (self.rebooted_at, self.loading_since) = (None, None);
+                if is_master_up && silent.times(2) > down_after && silent < down_after {
+                    out.emit(Fact::Sentinel(SentinelEvent::MasterSlow { of, silent, down_after }));
+                }
+            }
+            Reply::Error(Refusal::Loading) if self.loading_since.is_none() => {
+                self.loading_since = Some(now);
+                if is_master_up {
+                    out.emit(about("master-loading", of));
+                }
+            }
+            Reply::Error(Refusal::Busy) if self.is_down() => {
+                self.link.send(number::SCRIPT_KILL, Command::ScriptKill, out);
+            }
+            _ => {}
+        }
+    }
+
     fn is_info_due(&self, tick: &Tick<'_>) -> bool {
         let is_urgent = self.kind == SubjectKind::Slave
             && (tick.is_urgent || self.info.link_down_for.is_some());
@@ -134,8 +175,13 @@ impl Monitored {
         let of = self.subject(tick.master);
         if silent > down_after || has_wrong_role || is_rebooting {
             if self.down_since.is_none() {
-                let silent = Duration::millis(silent.as_millis() / 100 * 100);
-                out.emit(Fact::Sentinel(SentinelEvent::SubjectivelyDown { of, silent }));
+                let (why, time) = match self.rebooted_at.filter(|_| is_rebooting) {
+                    _ if silent > down_after => ("no valid reply", silent),
+                    Some(at) => ("no PONG", now.since(at)),
+                    None => ("role:slave", now.since(self.info.role_since)),
+                };
+                let silent = tenths(time);
+                out.emit(Fact::Sentinel(SentinelEvent::SubjectivelyDown { of, why, silent }));
                 (self.down_since, self.last_down) = (Some(now), Some(now));
             }
         } else if self.down_since.take().is_some() {
@@ -147,4 +193,9 @@ impl Monitored {
 /// The event `name` about an instance.
 pub(super) const fn about(name: &'static str, of: Subject) -> Fact {
     Fact::Sentinel(SentinelEvent::About { name, of })
+}
+
+/// Rounds a time down to tenths of a second, for captions.
+pub(super) fn tenths(time: Duration) -> Duration {
+    Duration::millis(time.as_millis() / 100 * 100)
 }

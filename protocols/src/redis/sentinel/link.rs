@@ -28,6 +28,7 @@ pub(super) mod number {
     pub(in crate::redis::sentinel) const HELLO: u64 = 3;
     pub(in crate::redis::sentinel) const IS_MASTER_DOWN: u64 = 4;
     pub(in crate::redis::sentinel) const REPLICA_OF: u64 = 5;
+    pub(in crate::redis::sentinel) const SCRIPT_KILL: u64 = 6;
 }
 
 /// The connections to one instance.

@@ -213,9 +213,11 @@ impl Sentinel {
     ) {
         let now = cx.local_now();
         let Some(instance) = self.instance_mut(from) else { return };
+        if number == number::PING {
+            instance.on_ping_reply(now, cx.config().sentinel.down_after, reply, out);
+        }
         instance.link.on_reply(now, number, reply);
         match reply {
-            Reply::Pong => instance.rebooted_at = None,
             Reply::Info(info) if number == number::INFO => self.on_info(cx, from, info, out),
             Reply::MasterDown { is_down, vote } => {
                 self.on_master_down_reply(now, from, (*is_down, *vote), out);

@@ -40,6 +40,14 @@ pub const NO_PAUSE_AFTER_VOTE: Mutant = Mutant("no-pause-after-vote");
 pub const NEVER_RETRY: Mutant = Mutant("never-retry");
 /// After a failover the old master is forgotten.
 pub const FORGET_OLD_MASTER: Mutant = Mutant("forget-old-master");
+/// A Sentinel votes in an epoch before that of its last vote.
+pub const VOTE_IN_OLD_EPOCH: Mutant = Mutant("vote-in-old-epoch");
+/// All Sentinels tick and retry at the same times, so that votes stay split.
+pub const SAME_RANDOM_NUMBERS: Mutant = Mutant("same-random-numbers");
+/// A replica can become ODOWN and cause a failover.
+pub const ODOWN_FOR_REPLICAS: Mutant = Mutant("odown-for-replicas");
+/// A Sentinel that is listed twice has two votes.
+pub const COUNT_TWICE: Mutant = Mutant("count-twice");
 
 /// All mutants, with the invariants that can detect them.
 pub const ALL: &[MutantInfo] = &[
@@ -122,7 +130,47 @@ pub const ALL: &[MutantInfo] = &[
         &["failed-master-replaced", "sentinels-agree"],
     ),
     bug(FORGET_OLD_MASTER, "after a failover the old master is forgotten", &["sentinels-agree"]),
+    bug(
+        VOTE_IN_OLD_EPOCH,
+        "a Sentinel votes in an epoch before that of its last vote",
+        &["one-vote-per-epoch", "one-leader-per-epoch"],
+    ),
+    bug(
+        SAME_RANDOM_NUMBERS,
+        "all Sentinels tick and retry at the same times, so that votes stay split",
+        &["failed-master-replaced"],
+    ),
+    bug(
+        ODOWN_FOR_REPLICAS,
+        "a replica can become ODOWN and cause a failover",
+        &["odown-needs-quorum"],
+    ),
+    bug(COUNT_TWICE, "a Sentinel that is listed twice has two votes", &["leader-has-majority"]),
+    finding(
+        "empty-restart",
+        "a master that restarts empty wipes its replicas: `sen-no-failover@empty-restart`",
+        &["acknowledged-writes-survive"],
+    ),
+    finding(
+        "equal-config-epochs",
+        "Sentinels with equal configuration epochs keep their masters: `sen-different-masters`",
+        &["sentinels-agree"],
+    ),
+    finding(
+        "vanished-sentinels",
+        "Sentinels that are gone count for the majority: `sen-no-failover@vanished`",
+        &["failed-master-replaced"],
+    ),
 ];
+
+/// What Redis 7.0 does without any change. The description names the scenario that shows it.
+const fn finding(
+    name: &'static str,
+    about: &'static str,
+    violates: &'static [&'static str],
+) -> MutantInfo {
+    MutantInfo { mutant: Mutant(name), about, class: MutantClass::ExpectedFinding, violates }
+}
 
 const fn bug(mutant: Mutant, about: &'static str, violates: &'static [&'static str]) -> MutantInfo {
     MutantInfo { mutant, about, class: MutantClass::Bug, violates }

@@ -31,8 +31,8 @@ impl Protocol for RedisSentinel {
     const TIMERS: &'static [&'static str] = Timer::NAMES;
     const RECORDED: &'static [Recorded] = &[recorded::SENTINEL];
     const ROLES: &'static [&'static str] = &[
-        "master", "replica", "syncing", "client", "sentinel", "sdown", "odown", "election",
-        "failover",
+        "master", "replica", "syncing", "loading", "client", "sentinel", "sdown", "odown",
+        "election", "failover",
     ];
     const SETTINGS: &'static [sim_engine::Setting] = crate::redis::random::SETTINGS;
 

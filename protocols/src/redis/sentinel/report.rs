@@ -3,7 +3,7 @@
 use sim_engine::{Duration, Instant, NodeId};
 
 use super::failover::Phase;
-use super::instance::{INFO_PERIOD, about};
+use super::instance::{INFO_PERIOD, about, tenths};
 use super::mutants::CONVERT_EARLY;
 use super::{Reconfiguration, Sentinel};
 use crate::redis::events::SentinelEvent;
@@ -89,7 +89,7 @@ impl Sentinel {
         let is_due = is_sane && instance.was_up_for(now, delay) && wrong > delay;
         let of = instance.subject(master);
         if !is_promoted && is_due && self.send_replica_of(node, Some(master), out) {
-            let wrong = Duration::millis(wrong.as_millis() / 100 * 100);
+            let wrong = tenths(wrong);
             out.emit(Fact::Sentinel(SentinelEvent::ConvertToSlave { of, master, wrong }));
         }
     }
@@ -106,7 +106,7 @@ impl Sentinel {
             instance.was_up_for(now, delay) && now.since(instance.info.master_since) > delay;
         let of = instance.subject(master);
         if is_due && self.send_replica_of(node, Some(master), out) {
-            out.emit(Fact::Sentinel(SentinelEvent::FixSlaveConfig { of, master }));
+            out.emit(about("+fix-slave-config", of));
         }
     }
 

@@ -6,11 +6,11 @@ use sim_engine::{Duration, Instant};
 
 use super::Sentinel;
 use super::failover::Phase;
-use super::instance::Tick;
+use super::instance::{Tick, tenths};
 use crate::redis::events::SentinelEvent;
 use crate::redis::facts::Fact;
 use crate::redis::roles::Timer;
-use crate::redis::sentinel::mutants::IGNORE_TILT;
+use crate::redis::sentinel::mutants::{IGNORE_TILT, SAME_RANDOM_NUMBERS};
 use crate::redis::{Cx, Out};
 
 /// The time between two ticks from which on a Sentinel does not trust its clock.
@@ -45,9 +45,7 @@ impl Sentinel {
             let promoted = self.failover.promoted.unwrap_or(self.master.node);
             self.switch_master(cx, promoted, out);
         }
-        // The changing period keeps several Sentinels from acting at the same time.
-        let per_second = 10 + cx.choose(10);
-        out.set_timer(Timer::Tick, Duration::millis(1000 / per_second));
+        out.set_timer(Timer::Tick, period(cx));
     }
 
     /// What a Sentinel decides about its master.
@@ -69,11 +67,20 @@ impl Sentinel {
         self.last_tick = now;
         if is_wrong && !cx.mutant(IGNORE_TILT) {
             self.tilt_since = Some(now);
-            let gap = Duration::millis(gap.as_millis() / 100 * 100);
+            let gap = tenths(gap);
             out.emit(Fact::Sentinel(SentinelEvent::TiltEntered { gap }));
         } else if self.tilt_since.is_some_and(|since| now.since(since) >= TILT_PERIOD) {
             self.tilt_since = None;
             out.emit(Fact::Sentinel(SentinelEvent::TiltExited));
         }
     }
+}
+
+/// The time until the next tick. It changes, so that Sentinels do not act at the same time.
+fn period(cx: &mut Cx<'_>) -> Duration {
+    if cx.mutant(SAME_RANDOM_NUMBERS) {
+        let common = Duration::millis(100).as_nanos();
+        return Duration::nanos(common - cx.local_now().nanos() % common);
+    }
+    Duration::millis(1000 / (10 + cx.choose(10)))
 }

@@ -58,6 +58,10 @@ impl Server {
             Admin::OutputBufferLimit { limit } => {
                 self.buffer_limit = Scale::bytes(limit).unwrap_or(self.buffer_limit);
             }
+            Admin::EndlessScript {} => {
+                self.is_busy = true;
+                return Ok(None);
+            }
             Admin::DeleteSnapshot {} => {
                 out.persist(&mut self.disk, Change::Rdb(None));
                 return Ok(None);
@@ -117,12 +121,17 @@ impl Server {
         out.emit(Fact::State { series, serves, role });
     }
 
+    /// The keys and the position, for `dump.rdb`.
+    pub(super) fn snapshot(&self) -> Rdb {
+        let (position, is_resumable) = (Some(self.position), self.backlog.is_some());
+        Rdb { keyspace: self.keyspace.clone(), position, is_resumable }
+    }
+
     /// Ends the process.
     fn shut_down(&mut self, is_saved: bool, out: &mut Out) {
         out.emit(Fact::Shutdown);
         if is_saved {
-            let (position, is_resumable) = (Some(self.position), self.backlog.is_some());
-            let rdb = Rdb { keyspace: self.keyspace.clone(), position, is_resumable };
+            let rdb = self.snapshot();
             out.persist(&mut self.disk, Change::Rdb(Some(rdb)));
         }
         out.halt();

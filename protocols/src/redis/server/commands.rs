@@ -66,6 +66,9 @@ impl Server {
         if self.is_loading() && !matches!(command, Command::Info) {
             return Some(Refusal::Loading);
         }
+        if self.is_busy && *command != Command::ScriptKill {
+            return Some(Refusal::Busy);
+        }
         match &self.master {
             Some(_) if matches!(command, Command::Wait(..)) => Some(Refusal::NotMaster),
             Some(master)
@@ -145,6 +148,12 @@ impl Server {
             }
             Command::ClientKill => {
                 self.clients.disconnect_others(caller, out);
+                Reply::Ok
+            }
+            Command::ScriptKill => {
+                if std::mem::take(&mut self.is_busy) {
+                    out.emit(Fact::ScriptKilled { by: caller.peer });
+                }
                 Reply::Ok
             }
             Command::Publish(hello) => self.publish(cx, hello, out),

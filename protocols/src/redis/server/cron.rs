@@ -9,7 +9,7 @@ use crate::redis::facts::Fact;
 use crate::redis::message::Message;
 use crate::redis::mutants::{IGNORE_LAG, KEEP_ID, REPLICA_PINGS};
 use crate::redis::roles::Timer;
-use crate::redis::state::{Entry, ReplicaState};
+use crate::redis::state::{Change, Entry, ReplicaState};
 use crate::redis::{Cx, Out};
 
 const PERIOD: Duration = Duration::secs(1);
@@ -38,6 +38,19 @@ impl Server {
         self.delete_expired(cx, out);
         self.continue_failover(cx, out);
         self.cron_loops += 1;
+        self.save_if_due(cx, out);
+    }
+
+    /// Saves a snapshot at the interval of the setting `save`, if the keys have changed.
+    fn save_if_due(&mut self, cx: &Cx<'_>, out: &mut Out) {
+        let interval = cx.config().save;
+        let is_due = interval > Duration::ZERO
+            && self.cron_loops.is_multiple_of(seconds_of(interval).max(1));
+        let saved = self.disk.rdb.as_ref().map(|rdb| rdb.keyspace.digest());
+        if is_due && !self.is_loading() && saved != Some(self.keyspace.digest()) {
+            let rdb = self.snapshot();
+            out.persist_lazily(&mut self.disk, Change::Rdb(Some(rdb)));
+        }
     }
 
     /// Connects to the master again, or drops a link without data.

@@ -77,6 +77,9 @@ impl Server {
     pub fn standing(&self) -> Standing {
         let epoch = u64::from(self.position.id.node.number()) + 1;
         match &self.master {
+            _ if self.is_starting => {
+                Standing { role: "loading", class: RoleClass::Observer, leads: false, epoch }
+            }
             None => Standing { role: "master", class: RoleClass::Leader, leads: true, epoch },
             Some(master) if master.is_syncing() => {
                 Standing { role: "syncing", class: RoleClass::Observer, leads: false, epoch }

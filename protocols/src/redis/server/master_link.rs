@@ -110,7 +110,7 @@ impl Server {
     /// Returns `true` while the server loads a snapshot. It has no data then.
     pub fn is_loading(&self) -> bool {
         let state = self.master.as_ref().map(MasterLink::state);
-        matches!(state, Some(LinkState::Loading(_)))
+        self.is_starting || matches!(state, Some(LinkState::Loading(_)))
     }
 
     /// Connects to the master, unless a connection exists.
@@ -286,6 +286,7 @@ impl Server {
     }
 
     pub(super) fn on_loaded(&mut self, cx: &Cx<'_>, out: &mut Out) {
+        self.finish_start(cx, out);
         let Some(LinkState::Loading(position)) = self.master.as_ref().map(MasterLink::state) else {
             return;
         };

@@ -64,6 +64,10 @@ pub struct Server {
     buffer_limit: u64,
     /// The number of the next key in an administrator's series of writes.
     series_next: u32,
+    /// Whether the server has started and still loads its snapshot.
+    is_starting: bool,
+    /// Whether a script runs for longer than `busy-reply-threshold`.
+    is_busy: bool,
     disk: Disk,
     /// How often the periodic work was done.
     cron_loops: u64,
@@ -135,6 +139,7 @@ impl Server {
             Timer::Cron => self.on_cron(cx, out),
             Timer::Reconnect => self.connect(cx, out),
             Timer::Saved => self.on_saved(cx, out),
+            Timer::Ready => self.finish_start(cx, out),
             Timer::Loaded => self.on_loaded(cx, out),
             Timer::Wait(client) => self.on_wait_timeout(cx, client, out),
             // The timers of Sentinels and clients.

@@ -7,10 +7,14 @@ use sim_engine::Duration;
 use super::clients::Clients;
 use super::full_sync::new_id;
 use super::{MasterLink, Server};
+use crate::redis::config::transfer_time;
 use crate::redis::facts::Fact;
 use crate::redis::roles::{RedisRole, ServerSettings, Timer};
 use crate::redis::state::{Backlog, Disk, Position, ReplicationId};
 use crate::redis::{Cx, Out};
+
+/// A shorter load ends before the server processes its first command.
+const LOADING_MIN: Duration = Duration::millis(10);
 
 impl Server {
     /// Creates a server from its disk. It draws its random IDs when it processes
@@ -37,12 +41,13 @@ impl Server {
             buffer_limit: cx.config().replica_output_buffer_limit,
             disk: disk.clone(),
             cron_loops: 0,
+            is_starting: false,
+            is_busy: false,
             series_next: 0,
         }
     }
 
-    /// Draws the IDs. A replica continues at the position of its snapshot. A master begins a new
-    /// history there, which its replicas can continue.
+    /// Draws the IDs and begins to load the snapshot.
     pub(super) fn start(&mut self, cx: &mut Cx<'_>, out: &mut Out) {
         let settings = settings(cx);
         let run_id = settings.run_id.filter(|_| cx.incarnation() == 0);
@@ -50,8 +55,28 @@ impl Server {
         self.position.id = new_id(cx);
         let configured = settings.replica_of.as_deref().and_then(|name| cx.node_list().find(name));
         let master = self.disk.replica_of.unwrap_or(configured);
-        let saved = self.disk.rdb.as_ref().filter(|rdb| rdb.is_resumable);
-        let saved = saved.and_then(|rdb| rdb.position);
+        let has_position = self.saved_position().is_some();
+        self.master = master.map(|node| MasterLink::new(node, has_position, cx.monotonic()));
+        let length = transfer_time(self.keyspace.bytes(), cx.config().rdb_load_rate);
+        self.is_starting = true;
+        if length < LOADING_MIN {
+            self.finish_start(cx, out);
+        } else {
+            out.set_timer(Timer::Ready, length);
+        }
+    }
+
+    fn saved_position(&self) -> Option<Position> {
+        self.disk.rdb.as_ref().filter(|rdb| rdb.is_resumable)?.position
+    }
+
+    /// A replica continues at the position of its snapshot. A master begins a new history there,
+    /// which its replicas can continue.
+    pub(super) fn finish_start(&mut self, cx: &Cx<'_>, out: &mut Out) {
+        if !std::mem::take(&mut self.is_starting) {
+            return;
+        }
+        let saved = self.saved_position();
         if let Some(rdb) = &self.disk.rdb {
             out.emit(Fact::RdbLoaded { keys: rdb.keyspace.len() });
             if let (Some(before), None) = (rdb.position, saved) {
@@ -62,13 +87,12 @@ impl Server {
         }
         if let Some(position) = saved {
             let replid = std::mem::replace(&mut self.position, position).id;
-            if master.is_none() {
+            if self.master.is_none() {
                 self.change_id(cx, replid, "restart", out);
                 self.backlog = Some(Backlog::new(position.offset));
             }
         }
         out.emit(Fact::Ready);
-        self.master = master.map(|node| MasterLink::new(node, saved.is_some(), cx.monotonic()));
         self.connect(cx, out);
         out.set_timer_between(Timer::Cron, Duration::millis(1), Duration::secs(1));
     }

@@ -54,6 +54,8 @@ pub enum Command {
     ConfigRewrite,
     /// `CLIENT KILL TYPE normal` and `TYPE pubsub`: closes the connections of all other clients.
     ClientKill,
+    /// `SCRIPT KILL`: ends a script that has not written.
+    ScriptKill,
     /// Publishes a message to the subscribers of the server and of its replicas.
     Publish(Arc<Hello>),
     /// A command that only Sentinels execute.
@@ -82,6 +84,7 @@ impl Command {
             | Self::ReplicaOf(_)
             | Self::ConfigRewrite
             | Self::ClientKill
+            | Self::ScriptKill
             | Self::Publish(_)
             | Self::Sentinel(_) => false,
         }
@@ -105,6 +108,7 @@ impl Command {
             | Self::ReplicaOf(_)
             | Self::ConfigRewrite
             | Self::ClientKill
+            | Self::ScriptKill
             | Self::Publish(_)
             | Self::Cluster(_)
             | Self::Sentinel(_) => None,
@@ -123,6 +127,7 @@ impl FromStr for Command {
 
         Ok(match words.as_slice() {
             ["PING"] => Self::Ping,
+            ["SCRIPT", "KILL"] => Self::ScriptKill,
             ["DBSIZE"] => Self::DbSize,
             ["GET", key] => Self::Get(key.parse()?),
             ["DEL", key] => Self::Del(key.parse()?),
@@ -178,6 +183,7 @@ impl fmt::Display for Command {
             Self::ReplicaOf(None) => f.write_str("REPLICAOF NO ONE"),
             Self::ConfigRewrite => f.write_str("CONFIG REWRITE"),
             Self::ClientKill => f.write_str("CLIENT KILL"),
+            Self::ScriptKill => f.write_str("SCRIPT KILL"),
             Self::Publish(_) => f.write_str("PUBLISH"),
             Self::Sentinel(query) => query.fmt(f),
             Self::Cluster(command) => command.fmt(f),

@@ -57,6 +57,8 @@ pub enum Refusal {
     MasterDown,
     /// The server loads its data.
     Loading,
+    /// The server runs a script.
+    Busy,
     /// A command that only masters execute.
     NotMaster,
     /// `WAIT` was interrupted, because the server became a replica.
@@ -81,6 +83,10 @@ impl Refusal {
                 "MASTERDOWN Link with MASTER is down and replica-serve-stale-data is set to 'no'."
             }
             Self::Loading => "LOADING Redis is loading the dataset in memory",
+            Self::Busy => {
+                "BUSY Redis is busy running a script. You can only call SCRIPT KILL or SHUTDOWN \
+                 NOSAVE."
+            }
             Self::NotMaster => {
                 "ERR WAIT cannot be used with replica instances. Please also note that since \
                  Redis 4.0 if a replica is configured to be writable (which is not the default) \

@@ -9,6 +9,7 @@ use crate::redis::RedisNode;
 use crate::redis::config::RedisConfig;
 use crate::redis::invariants::server;
 use crate::redis::roles::{sentinels, servers};
+use crate::redis::sentinel::Sentinel;
 
 /// TILT, the correction of a second master, and connection attempts.
 const DELAYS: Duration = Duration::secs(30 + 28 + 8);
@@ -45,9 +46,13 @@ impl Invariant<RedisNode> for SentinelsAgree {
         let Some((first, master)) = views.next() else { return Ok(()) };
         self.exercised += 1;
         if let Some((other, another)) = views.find(|(_, other)| *other != master) {
-            let (first, other) = (name(first), name(other));
-            let (master, another) = (name(master), name(another));
-            let why = format!("{first} names {master} as the master, and {other} names {another}");
+            let epoch = |node| sentinel(recovery.memory(node)).map_or(0, Sentinel::config_epoch);
+            let epochs = format!("{} and {}", epoch(first), epoch(other));
+            let [first, other, master, another] = [first, other, master, another].map(name);
+            let why = format!(
+                "{first} names {master} as the master, and {other} names {another}: the \
+                 configuration epochs are {epochs}, and only a greater one wins"
+            );
             return Err(Violation::new(why, []));
         }
         for node in servers(recovery.node_list()) {
@@ -85,6 +90,13 @@ fn suspension(recovery: &Recovery<'_, RedisNode>) -> Option<String> {
     let need = time_needed(recovery.config());
     if time < need {
         return Some(format!("an agreement may need {need}, but the time limit is {time}"));
+    }
+    // A connection, a ping, and a change of the configuration on each side.
+    let reply = recovery.usual_link().delay.longest().times(4)
+        + recovery.usual_disk().sync.longest().times(2);
+    let down_after = recovery.config().sentinel.down_after;
+    if reply >= down_after {
+        return Some(format!("a reply may need {reply}, but down-after is {down_after}"));
     }
     let node_list = recovery.node_list();
     let all: Vec<NodeId> = servers(node_list).chain(sentinels(node_list)).collect();

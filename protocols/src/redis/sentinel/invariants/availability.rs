@@ -59,7 +59,7 @@ impl Invariant<RedisNode> for FailedMasterReplaced {
         };
         let latest = running().map(|(_, it)| it.config_epoch()).max();
         let current = || running().filter(|(_, it)| Some(it.config_epoch()) == latest);
-        if !current().all(|(_, sentinel)| is_waiting(sentinel)) {
+        if !current().all(|(_, sentinel)| is_waiting(sentinel, end.config())) {
             return Ok(());
         }
         // The Sentinel that was closest to a failover.
@@ -78,9 +78,10 @@ impl Invariant<RedisNode> for FailedMasterReplaced {
     }
 }
 
-/// Returns `true` if the master has been down for longer than a failover takes.
-fn is_waiting(sentinel: &Sentinel) -> bool {
-    let since = sentinel.master().down_since;
+/// Returns `true` if the master has been down or loading for longer than a failover takes.
+fn is_waiting(sentinel: &Sentinel, config: &RedisConfig) -> bool {
+    let loading = sentinel.master().loading_since.map(|since| since + config.sentinel.down_after);
+    let since = sentinel.master().down_since.or(loading);
     let is_replaced = sentinel.failover().phase >= Phase::ReconfSlaves;
     !is_replaced && since.is_some_and(|since| sentinel.last_tick().since(since) > PATIENCE)
 }
@@ -97,7 +98,9 @@ fn obstacle(sentinel: &Sentinel, config: &RedisConfig, exclusions: Option<&Strin
     let quorum = usize::try_from(config.sentinel.quorum).unwrap_or(usize::MAX);
     let needed = majority(known).max(quorum);
     let agree = agreeing(sentinel);
-    if !sentinel.is_odown() {
+    if !sentinel.master().is_down() {
+        "it replies LOADING, which counts as a valid reply".to_owned()
+    } else if !sentinel.is_odown() {
         let s = if agree == 1 { "s" } else { "" };
         format!("{agree} of {known} known Sentinels consider{s} it down, the quorum is {quorum}")
     } else if reachable < needed {

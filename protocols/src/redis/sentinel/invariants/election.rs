@@ -55,7 +55,7 @@ impl FactInvariant<RedisNode> for OneVotePerEpoch {
     const INFO: InvariantInfo = InvariantInfo {
         name: "one-vote-per-epoch",
         kind: InvariantKind::Safety,
-        statement: "a Sentinel votes for at most one candidate in an epoch",
+        statement: "a Sentinel votes for at most one candidate in an epoch, and in no earlier one",
         short: "one vote per Sentinel and epoch",
     };
 
@@ -67,6 +67,12 @@ impl FactInvariant<RedisNode> for OneVotePerEpoch {
         let Fact::Sentinel(SentinelEvent::VoteForLeader { leader, epoch }) = fact else {
             return Ok(false);
         };
+        let mut later = self.votes.range((look.node, epoch + 1)..=(look.node, u64::MAX));
+        if let Some(((_, later), (_, at))) = later.next() {
+            let name = look.node_list().name(look.node);
+            let why = format!("{name} votes in epoch {epoch} after its vote in epoch {later}");
+            return Err(Violation::new(why, [*at, event]));
+        }
         let (first, at) = *self.votes.entry((look.node, *epoch)).or_insert((*leader, event));
         if first == *leader {
             return Ok(true);

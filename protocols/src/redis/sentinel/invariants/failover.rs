@@ -97,7 +97,9 @@ impl FactInvariant<RedisNode> for ParallelSyncs {
     }
 
     fn check(&mut self, fact: &Fact, event: EventId, look: &Look<'_, RedisNode>) -> Checked {
-        let Fact::Sentinel(SentinelEvent::ReconfSent { .. }) = fact else { return Ok(false) };
+        let Fact::Sentinel(SentinelEvent::About { name: "+slave-reconf-sent", .. }) = fact else {
+            return Ok(false);
+        };
         let Some(sentinel) = stepped(look) else { return Ok(false) };
         let limit = look.config().sentinel.parallel_syncs;
         let busy = sentinel.replicas().iter().filter(|replica| replica.is_synchronizing()).count();

@@ -14,7 +14,7 @@ use crate::redis::facts::Fact;
 use crate::redis::invariants::slot;
 use crate::redis::message::Message;
 use crate::redis::sentinel::Peer;
-use crate::redis::state::Reply;
+use crate::redis::state::{Reply, SubjectKind};
 
 /// The time for which an answer counts.
 const VALIDITY: Duration = Duration::secs(5);
@@ -40,9 +40,13 @@ impl FactInvariant<RedisNode> for OdownNeedsQuorum {
     }
 
     fn check(&mut self, fact: &Fact, event: EventId, look: &Look<'_, RedisNode>) -> Checked {
-        let Fact::Sentinel(SentinelEvent::ObjectivelyDown { quorum, .. }) = fact else {
+        let Fact::Sentinel(SentinelEvent::ObjectivelyDown { of, quorum, .. }) = fact else {
             return Ok(false);
         };
+        if of.kind != SubjectKind::Master {
+            let name = look.node_list().name(of.node);
+            return Err(Violation::new(format!("{name} is ODOWN, but it is no master"), [event]));
+        }
         // After TILT the answers from before it count for one tick.
         let has_tilt_ended =
             look.facts().any(|(_, fact)| matches!(fact, Fact::Sentinel(SentinelEvent::TiltExited)));
