@@ -1,6 +1,6 @@
 //! What Sentinels report: the events of Redis Sentinel, with their published names and texts.
 
-use sim_engine::{Caption, Detail, Duration, Mark, NodeId, Topics};
+use sim_engine::{Caption, Detail, Duration, Instant, Mark, NodeId, Topics};
 
 use super::state::{Subject, SubjectKind};
 use crate::kit;
@@ -74,6 +74,8 @@ pub enum SentinelEvent {
         details = of.payload_with(format!("new reported role is {role}"))
     )]
     RoleChange {
+        /// The clock of the Sentinel.
+        now: Instant,
         /// The instance.
         of: Subject,
         /// Whether the Sentinel expects the role.
@@ -116,7 +118,8 @@ pub enum SentinelEvent {
     #[fact(
         name = "+odown",
         weight = 76,
-        caption = "Opinions that {of} is down: {agree}. The quorum is {quorum}: ODOWN at {node}.",
+        caption = "{of} is down for {agree} of the Sentinels, and the quorum is {quorum}: \
+                   ODOWN at {node}.",
         topics = OPINIONS,
         details = of.payload_with(format!("#quorum {agree}/{quorum}"))
     )]
@@ -143,6 +146,8 @@ pub enum SentinelEvent {
         details = of.payload()
     )]
     TryFailover {
+        /// The clock of the Sentinel.
+        now: Instant,
         /// The master.
         of: Subject,
         /// The epoch.
@@ -159,6 +164,8 @@ pub enum SentinelEvent {
         details = vec![("", Detail::Node(*leader)), ("", Detail::Number(*epoch))]
     )]
     VoteForLeader {
+        /// The clock of the Sentinel.
+        now: Instant,
         /// The candidate.
         leader: NodeId,
         /// The epoch.
@@ -253,6 +260,8 @@ pub enum SentinelEvent {
         details = of.payload()
     )]
     ConvertToSlave {
+        /// The clock of the Sentinel.
+        now: Instant,
         /// The instance.
         of: Subject,
         /// The master.

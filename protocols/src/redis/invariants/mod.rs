@@ -17,7 +17,7 @@ pub use offsets::OffsetMonotonicity;
 pub use replies::{BoundedLag, WaitMeansExecuted};
 pub use synchronization::{NoNeedlessFullSync, NoSyncWithoutMaster};
 
-use sim_engine::{Invariant, InvariantInfo, InvariantKind, Look, NodeId};
+use sim_engine::{EventId, Invariant, InvariantInfo, InvariantKind, Look, NodeId};
 
 use super::server::Server;
 use super::{Instance, RedisNode};
@@ -105,4 +105,15 @@ pub(super) fn slot<T: Default + Clone>(list: &mut Vec<T>, node: NodeId) -> &mut 
         list.resize(node.index() + 1, T::default());
     }
     &mut list[node.index()]
+}
+
+/// Returns `true` if an effect has waited for the disk. The memory of its node is then that of a
+/// later step, and does not show why the node decided so.
+pub(super) fn has_waited(look: &Look<'_, RedisNode>, effect: EventId) -> bool {
+    look.released.iter().any(|it| it.id == effect && it.cause != look.event)
+}
+
+/// Returns the server in the state in which it emitted a fact.
+fn emitter<'a>(look: &Look<'a, RedisNode>, fact: EventId) -> Option<&'a Server> {
+    stepped(look).filter(|_| !has_waited(look, fact))
 }

@@ -5,12 +5,12 @@ use sim_engine::{Invariant, Look, Moment, Reads, Violation};
 use super::{slot, stepped};
 use crate::redis::RedisNode;
 use crate::redis::config::RedisConfig;
-use crate::redis::facts::Fact;
 
 /// The offset of a process decreases only when it loads a snapshot.
 #[derive(Clone, Debug, Default)]
 pub struct OffsetMonotonicity {
-    last: Vec<u64>,
+    /// The offset of each server, and whether it was loading a snapshot.
+    last: Vec<(u64, bool)>,
     exercised: u64,
 }
 
@@ -26,10 +26,10 @@ impl Invariant<RedisNode> for OffsetMonotonicity {
     fn look(&mut self, look: &Look<'_, RedisNode>) -> Result<(), Violation> {
         let Some(server) = stepped(look) else { return Ok(()) };
         let offset = server.position().offset;
-        let last = std::mem::replace(slot(&mut self.last, look.node), offset);
+        let (last, was_loading) =
+            std::mem::replace(slot(&mut self.last, look.node), (offset, server.is_loading()));
         self.exercised += u64::from(offset > last);
-        let has_loaded = || look.facts().any(|(_, fact)| matches!(fact, Fact::RdbLoaded { .. }));
-        if offset >= last || look.moment == Moment::Boot || has_loaded() {
+        if offset >= last || look.moment == Moment::Boot || was_loading {
             return Ok(());
         }
         let name = look.node_list().name(look.node);

@@ -4,7 +4,7 @@ use sim_engine::{
     Duration, EventId, Instant, Invariant, InvariantInfo, InvariantKind, Look, Reads, Violation,
 };
 
-use super::{slot, stepped};
+use super::{emitter, slot, stepped};
 use crate::kit::{Checked, FactInvariant};
 use crate::redis::RedisNode;
 use crate::redis::config::RedisConfig;
@@ -94,7 +94,8 @@ impl FactInvariant<RedisNode> for WaitMeansExecuted {
     }
 
     fn check(&mut self, fact: &Fact, event: EventId, look: &Look<'_, RedisNode>) -> Checked {
-        let (Fact::WaitReply { replicas, offset, .. }, Some(server)) = (fact, stepped(look)) else {
+        let (Fact::WaitReply { replicas, offset, .. }, Some(server)) = (fact, emitter(look, event))
+        else {
             return Ok(false);
         };
         let having = server.replicas().iter().filter(|replica| replica.acked() >= *offset).count();

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use sim_engine::{EventId, InvariantInfo, InvariantKind, Look, NodeId, Reads, Violation};
 
-use super::stepped;
+use super::emitter;
 use crate::kit::{Checked, FactInvariant};
 use crate::redis::RedisNode;
 use crate::redis::config::RedisConfig;
@@ -32,7 +32,6 @@ impl FactInvariant<RedisNode> for NoNeedlessFullSync {
     }
 
     fn check(&mut self, fact: &Fact, event: EventId, look: &Look<'_, RedisNode>) -> Checked {
-        let Some(server) = stepped(look) else { return Ok(false) };
         match fact {
             Fact::IdChange { replid2: Some(_), before, .. } => {
                 self.earlier.insert(look.node, *before);
@@ -43,6 +42,7 @@ impl FactInvariant<RedisNode> for NoNeedlessFullSync {
                 Ok(false)
             }
             Fact::FullResync { to, asked: Some(id), offset: Some(next), .. } => {
+                let Some(server) = emitter(look, event) else { return Ok(false) };
                 let is_shared = *id == server.position().id
                     || self
                         .earlier
@@ -81,7 +81,7 @@ impl FactInvariant<RedisNode> for NoSyncWithoutMaster {
         let (Fact::Continue { to, .. } | Fact::FullResync { to, .. }) = fact else {
             return Ok(false);
         };
-        let Some(master) = stepped(look).and_then(|server| server.master()) else {
+        let Some(master) = emitter(look, event).and_then(|server| server.master()) else {
             return Ok(false);
         };
         if master.is_up() {

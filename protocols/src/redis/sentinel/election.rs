@@ -129,7 +129,8 @@ impl Sentinel {
             if !cx.mutant(FORGET_VOTE) {
                 self.save(out);
             }
-            out.emit(Fact::Sentinel(SentinelEvent::VoteForLeader { leader: candidate, epoch }));
+            let (now, leader) = (cx.local_now(), candidate);
+            out.emit(Fact::Sentinel(SentinelEvent::VoteForLeader { now, leader, epoch }));
             if candidate != self.id {
                 self.postpone_failover(cx);
             }

@@ -94,7 +94,7 @@ impl Sentinel {
         self.failover = Failover { phase, epoch, started_at, is_forced, ..Failover::new(now) };
         let of = self.master.subject(self.master.node);
         out.emit(Fact::Sentinel(SentinelEvent::NewEpoch { epoch }));
-        out.emit(Fact::Sentinel(SentinelEvent::TryFailover { of, epoch, is_forced }));
+        out.emit(Fact::Sentinel(SentinelEvent::TryFailover { now, of, epoch, is_forced }));
     }
 
     fn enter(&mut self, phase: Phase, now: Instant) {

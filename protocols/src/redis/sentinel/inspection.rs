@@ -55,10 +55,11 @@ impl Sentinel {
 
     /// Returns the configuration and the last vote.
     pub fn view(&self) -> NodeView {
-        let vote = self.vote.map_or_else(
-            || Row::plain("last vote", "–"),
-            |vote| Row::of_node("last vote", vote, format!(", epoch {}", self.leader_epoch)),
-        );
+        let vote = match (self.vote, self.leader_epoch) {
+            (Some(vote), epoch) => Row::of_node("last vote", vote, format!(", epoch {epoch}")),
+            (None, 0) => Row::plain("last vote", "–"),
+            (None, epoch) => Row::plain("last vote", format!("epoch {epoch}")),
+        };
         let epoch = format!(", epoch {}", self.config_epoch);
         let rows = vec![Row::of_node("names as master", self.current_master(), epoch), vote];
         NodeView { cells: Vec::new(), rows }

@@ -57,7 +57,7 @@ impl Sentinel {
             (report.is_master, report.role_since) = (is_master, now);
             let is_expected = is_master == (instance.kind == SubjectKind::Master);
             let role = if is_master { "master" } else { "slave" };
-            out.emit(Fact::Sentinel(SentinelEvent::RoleChange { of, is_expected, role }));
+            out.emit(Fact::Sentinel(SentinelEvent::RoleChange { now, of, is_expected, role }));
         }
         let follows = info.master.map(|master| master.node);
         if follows != report.master {
@@ -90,7 +90,7 @@ impl Sentinel {
         let of = instance.subject(master);
         if !is_promoted && is_due && self.send_replica_of(node, Some(master), out) {
             let wrong = tenths(wrong);
-            out.emit(Fact::Sentinel(SentinelEvent::ConvertToSlave { of, master, wrong }));
+            out.emit(Fact::Sentinel(SentinelEvent::ConvertToSlave { now, of, master, wrong }));
         }
     }
 

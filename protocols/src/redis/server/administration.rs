@@ -111,14 +111,14 @@ impl Server {
 
     fn inspect(&self, cx: &Cx<'_>, series: Key, out: &mut Out) {
         let series = series.to_string();
-        let (serves, role) = match &self.master {
+        let (keys, role) = match &self.master {
             None => (self.keyspace.count_with_prefix(&series), "master".to_owned()),
             Some(master) => {
                 let link = if master.is_up() { "up" } else { "down" };
                 (0, format!("replica of {}, link {link}", cx.node_list().name(master.node())))
             }
         };
-        out.emit(Fact::State { series, serves, role });
+        out.emit(Fact::State { series, serves: keys, role });
     }
 
     /// The keys and the position, for `dump.rdb`.

@@ -184,7 +184,7 @@ impl fmt::Display for Command {
             Self::ConfigRewrite => f.write_str("CONFIG REWRITE"),
             Self::ClientKill => f.write_str("CLIENT KILL"),
             Self::ScriptKill => f.write_str("SCRIPT KILL"),
-            Self::Publish(_) => f.write_str("PUBLISH"),
+            Self::Publish(_) => f.write_str("hello"),
             Self::Sentinel(query) => query.fmt(f),
             Self::Cluster(command) => command.fmt(f),
         }

@@ -150,8 +150,10 @@ impl fmt::Display for Reply {
             Self::Invalid(text) | Self::Text(text) => f.write_str(text),
             Self::Redirect(redirect) => redirect.fmt(f),
             Self::Number(number) => write!(f, "{number}"),
+            Self::List(replies) if replies.iter().all(|it| *it == Self::Ok) => f.write_str("OK"),
             Self::List(replies) => write!(f, "{} replies", replies.len()),
-            Self::Info(_) => f.write_str("INFO"),
+            Self::Info(info) if info.master.is_none() => f.write_str("role:master"),
+            Self::Info(_) => f.write_str("role:slave"),
             Self::Receivers(number) => write!(f, "{number}"),
             Self::Address(_) => f.write_str("address"),
             Self::MasterDown { is_down, vote } => {

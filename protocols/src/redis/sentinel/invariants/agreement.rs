@@ -100,5 +100,17 @@ fn suspension(recovery: &Recovery<'_, RedisNode>) -> Option<String> {
     }
     let node_list = recovery.node_list();
     let all: Vec<NodeId> = servers(node_list).chain(sentinels(node_list)).collect();
-    node_fault(recovery, &all).or_else(|| connection_fault(recovery, &all))
+    node_fault(recovery, &all)
+        .or_else(|| connection_fault(recovery, &all))
+        .or_else(|| overlap(recovery))
+}
+
+/// Redis has no remedy if a failover restores the old master before the leader of the last one has
+/// finished: that leader adopts the new epoch, and then switches to its own choice.
+fn overlap(recovery: &Recovery<'_, RedisNode>) -> Option<String> {
+    let all = || sentinels(recovery.node_list()).filter_map(|it| sentinel(recovery.memory(it)));
+    let latest = all().max_by_key(|it| it.config_epoch())?;
+    let (epoch, master) = (latest.config_epoch(), latest.current_master());
+    let differs = all().any(|it| it.config_epoch() == epoch && it.current_master() != master);
+    (epoch > 0 && differs).then(|| format!("failovers overlapped: epoch {epoch} has two masters"))
 }

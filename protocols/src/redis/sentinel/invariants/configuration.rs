@@ -95,8 +95,8 @@ pub struct PatientConversion {
     wrong: BTreeMap<(NodeId, NodeId), Instant>,
 }
 
-/// The documented delay, with a margin for clocks of different speed.
-const DELAY: Duration = Duration::millis(7900);
+/// The documented delay, by the clock of the Sentinel.
+const DELAY: Duration = Duration::secs(8);
 
 impl FactInvariant<RedisNode> for PatientConversion {
     const INFO: InvariantInfo = InvariantInfo {
@@ -112,15 +112,15 @@ impl FactInvariant<RedisNode> for PatientConversion {
 
     fn check(&mut self, fact: &Fact, event: EventId, look: &Look<'_, RedisNode>) -> Checked {
         match fact {
-            Fact::Sentinel(SentinelEvent::RoleChange { of, is_expected: false, .. })
+            Fact::Sentinel(SentinelEvent::RoleChange { of, is_expected: false, now, .. })
                 if of.kind == SubjectKind::Slave =>
             {
-                self.wrong.insert((look.node, of.node), look.at);
+                self.wrong.insert((look.node, of.node), *now);
                 Ok(false)
             }
-            Fact::Sentinel(SentinelEvent::ConvertToSlave { of, .. }) => {
+            Fact::Sentinel(SentinelEvent::ConvertToSlave { of, now, .. }) => {
                 let since = self.wrong.get(&(look.node, of.node)).copied();
-                let wrong = look.at.since(since.unwrap_or(look.at));
+                let wrong = now.since(since.unwrap_or(*now));
                 if wrong >= DELAY {
                     return Ok(true);
                 }

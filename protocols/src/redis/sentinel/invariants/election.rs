@@ -64,7 +64,7 @@ impl FactInvariant<RedisNode> for OneVotePerEpoch {
     }
 
     fn check(&mut self, fact: &Fact, event: EventId, look: &Look<'_, RedisNode>) -> Checked {
-        let Fact::Sentinel(SentinelEvent::VoteForLeader { leader, epoch }) = fact else {
+        let Fact::Sentinel(SentinelEvent::VoteForLeader { leader, epoch, .. }) = fact else {
             return Ok(false);
         };
         let mut later = self.votes.range((look.node, epoch + 1)..=(look.node, u64::MAX));
@@ -110,7 +110,7 @@ impl FactInvariant<RedisNode> for LeaderHasMajority {
 
     fn check(&mut self, fact: &Fact, event: EventId, look: &Look<'_, RedisNode>) -> Checked {
         match fact {
-            Fact::Sentinel(SentinelEvent::VoteForLeader { leader, epoch }) => {
+            Fact::Sentinel(SentinelEvent::VoteForLeader { leader, epoch, .. }) => {
                 *self.votes.entry((*leader, *epoch)).or_default() += 1;
                 Ok(false)
             }

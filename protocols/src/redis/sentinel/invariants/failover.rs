@@ -6,7 +6,7 @@ use sim_engine::{
     Duration, EventId, Instant, InvariantInfo, InvariantKind, Look, NodeId, Reads, Violation,
 };
 
-use super::stepped;
+use super::emitter;
 use crate::kit::{Checked, FactInvariant};
 use crate::redis::RedisNode;
 use crate::redis::config::RedisConfig;
@@ -36,7 +36,7 @@ impl FactInvariant<RedisNode> for ReplicaSelection {
         let Fact::Sentinel(SentinelEvent::SelectedSlave { of, .. }) = fact else {
             return Ok(false);
         };
-        let Some(sentinel) = stepped(look) else { return Ok(false) };
+        let Some(sentinel) = emitter(look, event) else { return Ok(false) };
         let replicas = || sentinel.replicas().iter().map(|replica| &replica.instance);
         let Some(selected) = replicas().find(|it| it.node == of.node) else { return Ok(false) };
         let down_after = look.config().sentinel.down_after;
@@ -100,7 +100,7 @@ impl FactInvariant<RedisNode> for ParallelSyncs {
         let Fact::Sentinel(SentinelEvent::About { name: "+slave-reconf-sent", .. }) = fact else {
             return Ok(false);
         };
-        let Some(sentinel) = stepped(look) else { return Ok(false) };
+        let Some(sentinel) = emitter(look, event) else { return Ok(false) };
         let limit = look.config().sentinel.parallel_syncs;
         let busy = sentinel.replicas().iter().filter(|replica| replica.is_synchronizing()).count();
         if u32::try_from(busy).is_ok_and(|busy| busy <= limit) {
@@ -133,19 +133,21 @@ impl FactInvariant<RedisNode> for FailoverInterval {
 
     fn check(&mut self, fact: &Fact, event: EventId, look: &Look<'_, RedisNode>) -> Checked {
         match fact {
-            Fact::Sentinel(SentinelEvent::VoteForLeader { leader, .. }) if *leader != look.node => {
-                self.last.insert(look.node, (look.at, event));
+            Fact::Sentinel(SentinelEvent::VoteForLeader { leader, now, .. })
+                if *leader != look.node =>
+            {
+                self.last.insert(look.node, (*now, event));
                 Ok(false)
             }
-            Fact::Sentinel(SentinelEvent::TryFailover { is_forced, .. }) => {
+            Fact::Sentinel(SentinelEvent::TryFailover { is_forced, now, .. }) => {
                 let pause = look.config().sentinel.failover_timeout.times(2);
-                let last = self.last.insert(look.node, (look.at, event));
+                let last = self.last.insert(look.node, (*now, event));
                 let Some((at, earlier)) = last.filter(|_| !is_forced) else { return Ok(false) };
-                if look.at.since(at) >= pause {
+                if now.since(at) >= pause {
                     return Ok(true);
                 }
                 let name = look.node_list().name(look.node);
-                let time = look.at.since(at);
+                let time = now.since(at);
                 let why = format!("{name} starts a failover {time} after the last attempt");
                 Err(Violation::new(why, [earlier, event]))
             }

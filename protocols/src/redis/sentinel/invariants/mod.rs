@@ -14,7 +14,7 @@ pub use election::{LeaderHasMajority, OneLeaderPerEpoch, OneVotePerEpoch};
 pub use failover::{FailoverInterval, ParallelSyncs, ReplicaSelection};
 pub use opinions::{OdownNeedsQuorum, TiltDecidesNothing};
 
-use sim_engine::{Invariant, InvariantInfo, InvariantKind, Look};
+use sim_engine::{EventId, Invariant, InvariantInfo, InvariantKind, Look};
 
 use super::Sentinel;
 use crate::kit::{FactInvariant, each_fact};
@@ -99,4 +99,9 @@ fn sentinel(node: Option<&RedisNode>) -> Option<&Sentinel> {
 /// Returns the Sentinel that processed the step.
 fn stepped<'a>(look: &Look<'a, RedisNode>) -> Option<&'a Sentinel> {
     sentinel(look.memory(look.node))
+}
+
+/// Returns the Sentinel in the state in which it emitted a fact.
+fn emitter<'a>(look: &Look<'a, RedisNode>, fact: EventId) -> Option<&'a Sentinel> {
+    stepped(look).filter(|_| !invariants::has_waited(look, fact))
 }

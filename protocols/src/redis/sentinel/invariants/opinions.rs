@@ -5,13 +5,13 @@ use sim_engine::{
     Violation,
 };
 
-use super::stepped;
+use super::{emitter, stepped};
 use crate::kit::{Checked, FactInvariant};
 use crate::redis::RedisNode;
 use crate::redis::config::RedisConfig;
 use crate::redis::events::{OPINIONS, SentinelEvent};
 use crate::redis::facts::Fact;
-use crate::redis::invariants::slot;
+use crate::redis::invariants::{has_waited, slot};
 use crate::redis::message::Message;
 use crate::redis::sentinel::Peer;
 use crate::redis::state::{Reply, SubjectKind};
@@ -50,7 +50,9 @@ impl FactInvariant<RedisNode> for OdownNeedsQuorum {
         // After TILT the answers from before it count for one tick.
         let has_tilt_ended =
             look.facts().any(|(_, fact)| matches!(fact, Fact::Sentinel(SentinelEvent::TiltExited)));
-        let Some(sentinel) = stepped(look).filter(|_| !has_tilt_ended) else { return Ok(false) };
+        let Some(sentinel) = emitter(look, event).filter(|_| !has_tilt_ended) else {
+            return Ok(false);
+        };
         let now = sentinel.last_tick();
         let agrees = |peer: &&Peer| {
             let age = peer.answered_at.map(|at| now.since(at));
@@ -95,9 +97,10 @@ impl Invariant<RedisNode> for TiltDecidesNothing {
             return Ok(());
         }
         self.exercised += 1;
+        let is_new = |(event, decides): &(EventId, bool)| *decides && !has_waited(look, *event);
         let facts = look.facts().map(|(event, fact)| (event, is_decision(fact)));
         let answers = look.sent().map(|(event, _, message)| (event, says_down(message)));
-        let Some((event, _)) = facts.chain(answers).find(|(_, is_decision)| *is_decision) else {
+        let Some((event, _)) = facts.chain(answers).find(is_new) else {
             return Ok(());
         };
         let name = look.node_list().name(look.node);
