@@ -30,6 +30,8 @@ const LED_LONGER: u64 = 1_000_000;
 const COMMAND_TAKES: (i64, u64) = (10_000, 140_000);
 /// The duration of a run after the last recorded event.
 pub(super) const AFTERWARDS: Micros = Micros::secs(2);
+/// How much earlier or later than in the recording links may be healed.
+const HEAL_VARIES: Micros = Micros::millis(700);
 /// The time for the inspection of the nodes at the end.
 const SETTLING: Micros = Micros::millis(50);
 /// How much later than in the recording the first write may succeed.
@@ -103,8 +105,9 @@ impl<'r> Stage<'r> {
         for action in &self.driver.actions {
             let is_typed = matches!(action.what, EventKind::Command { .. }) && replayed.is_none();
             let later = if is_typed { drawn(&mut rng, COMMAND_TAKES) } else { Micros::ZERO };
-            actions.extend(self.time(action.at, written));
-            let at = self.time(self.takes_effect(action), written);
+            let shift = self.shift(action, &mut rng);
+            actions.extend(self.time(action.at + shift, written));
+            let at = self.time(self.takes_effect(action) + shift, written);
             moments.push(at.map(|at| zero + at + later));
         }
         // The end of a recording is unknown, and periodic events continue after it.
@@ -130,6 +133,19 @@ impl<'r> Stage<'r> {
             zero,
             actions,
         }
+    }
+
+    /// The driver heals links some time after a failover, whose end differs from run to run. Which
+    /// connection attempt succeeds depends on that distance, so half of the runs vary it.
+    fn shift(&self, action: &DriverAction, rng: &mut Rng) -> Micros {
+        let near = action.at - HEAL_VARIES..=action.at + HEAL_VARIES;
+        let is_alone =
+            || self.driver.actions.iter().filter(|it| near.contains(&it.at)).count() == 1;
+        let is_heal = matches!(action.what, EventKind::Heal(_));
+        if self.recording.table.replay.is_some() && is_heal && is_alone() && rng.below(2) == 0 {
+            return up_to(rng, HEAL_VARIES.times(2)) - HEAL_VARIES;
+        }
+        Micros::ZERO
     }
 
     /// The duration of an action: the driver cuts and heals one link after the other.
