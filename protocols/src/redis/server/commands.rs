@@ -150,17 +150,19 @@ impl Server {
                 self.clients.disconnect_others(caller, out);
                 Reply::Ok
             }
-            Command::ScriptKill => {
-                if std::mem::take(&mut self.is_busy) {
-                    out.emit(Fact::ScriptKilled { by: caller.peer });
-                }
-                Reply::Ok
-            }
+            Command::ScriptKill => self.kill_script(caller, out),
             Command::Publish(hello) => self.publish(cx, hello, out),
             Command::Sentinel(_) | Command::Cluster(_) => Reply::Error(Refusal::UnknownCommand),
             // Only the last command of a connection can wait.
             Command::Wait(..) => Reply::Number(0),
         }
+    }
+
+    fn kill_script(&mut self, caller: LinkId<Port>, out: &mut Out) -> Reply {
+        if std::mem::take(&mut self.is_busy) {
+            out.emit(Fact::ScriptKilled { by: caller.peer });
+        }
+        Reply::Ok
     }
 
     fn publish(&mut self, cx: &Cx<'_>, hello: &Arc<Hello>, out: &mut Out) -> Reply {
