@@ -91,8 +91,9 @@ impl FactInvariant<RedisNode> for OneVotePerEpoch {
 /// An elected Sentinel has the votes of a majority of all known Sentinels, and of the quorum.
 #[derive(Debug, Default)]
 pub struct LeaderHasMajority {
-    /// The number of votes for each Sentinel and epoch.
-    votes: BTreeMap<(NodeId, u64), usize>,
+    /// The latest epoch in which a candidate had the vote of a Sentinel. A candidate that learns of
+    /// a later epoch requests and counts votes in that one.
+    votes: BTreeMap<NodeId, BTreeMap<NodeId, u64>>,
 }
 
 impl FactInvariant<RedisNode> for LeaderHasMajority {
@@ -111,12 +112,13 @@ impl FactInvariant<RedisNode> for LeaderHasMajority {
     fn check(&mut self, fact: &Fact, event: EventId, look: &Look<'_, RedisNode>) -> Checked {
         match fact {
             Fact::Sentinel(SentinelEvent::VoteForLeader { leader, epoch, .. }) => {
-                *self.votes.entry((*leader, *epoch)).or_default() += 1;
+                self.votes.entry(*leader).or_default().insert(look.node, *epoch);
                 Ok(false)
             }
             Fact::Sentinel(SentinelEvent::ElectedLeader { epoch, is_forced: false, .. }) => {
                 let Some(sentinel) = stepped(look) else { return Ok(false) };
-                let votes = self.votes.get(&(look.node, *epoch)).copied().unwrap_or(0);
+                let epochs = self.votes.entry(look.node).or_default();
+                let votes = epochs.values().filter(|latest| *latest >= epoch).count();
                 let quorum = usize::try_from(look.config().sentinel.quorum).unwrap_or(usize::MAX);
                 let known = sentinel.peers().len() + 1;
                 let needed = majority(known).max(quorum);
