@@ -83,8 +83,7 @@ impl Observed {
             self.results.insert(LOST.to_owned(), share(lost, acked));
         }
         for (node, role) in entries("final_roles") {
-            self.results
-                .extend(role.as_str().map(|role| (final_role(node), role.replace(", ", ","))));
+            self.results.extend(role.as_str().map(|role| (final_role(node), own_role(role))));
         }
         let events = self.take(CLIENT_REPLY);
         let replies = events.iter().map(|seen| (seen.at, after(seen, " => ")));
@@ -160,6 +159,11 @@ fn after(seen: &Seen, mark: &str) -> String {
     seen.details.split_once(mark).map_or("", |(_, rest)| rest).to_owned()
 }
 
+/// Some roles are the view of another node, in which a node that is down has the flag `fail`.
+fn own_role(role: &str) -> String {
+    if role.contains(", fail") { "down".to_owned() } else { role.replace(", ", ",") }
+}
+
 fn final_role(node: &str) -> String {
     format!("{node} at the end")
 }
@@ -180,8 +184,13 @@ pub(super) fn results(recorded: &Observed, runs: &[Observed], replay: &Replay) -
         let what = format!("{detail} of {kind}");
         one_of(&what, recorded, runs, |seen| Some(details(seen, kind, detail)))
     });
-    let replies = [("replies", "reply"), ("replies to the writer", CLIENT_REPLY)]
-        .map(|(what, kind)| one_of(what, recorded, runs, |seen| Some(replies(seen, kind))));
+    let replies =
+        [("replies", "reply"), ("replies to the writer", CLIENT_REPLY)].map(|(what, kind)| {
+            one_of(what, recorded, runs, |seen| {
+                // Some recordings omit the replies to commands.
+                Some(replies(seen, kind)).filter(|all| kind == CLIENT_REPLY || !all.is_empty())
+            })
+        });
     details.chain(replies).chain(texts(recorded, runs, replay)).collect()
 }
 
@@ -198,13 +207,18 @@ fn replies(observed: &Observed, kind: &str) -> String {
     own.sort_by_key(|seen| &seen.source);
     let text = own.iter().map(|seen| {
         let text = seen.details.split(" took_ms=").next().unwrap_or_default();
-        last_reply(text.strip_prefix("text=").unwrap_or(text))
+        normalized(text.strip_prefix("text=").unwrap_or(text))
     });
     text.collect::<Vec<_>>().join("; ")
 }
 
 /// Some recordings list the replies to both commands of `ASKING; GET x`, others only the last one.
-fn last_reply(text: &str) -> String {
+/// The order of listed keys is undefined.
+fn normalized(text: &str) -> String {
+    if let Some((command, list)) = text.split_once(" => ").filter(|it| it.0.contains("GETKEYS")) {
+        let keys: BTreeSet<&str> = list.split('"').skip(1).step_by(2).collect();
+        return format!("{command} => {keys:?}");
+    }
     match text.strip_suffix(']').and_then(|text| text.split_once(" => [\"OK\", ")) {
         Some((commands, last)) if commands.contains("; ") => format!("{commands} => {last}"),
         _ => text.to_owned(),

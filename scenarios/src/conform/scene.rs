@@ -85,7 +85,11 @@ impl Stage<'_> {
         let action = &self.driver.actions[index];
         let EventKind::Command { words, .. } = &action.what else { return None };
         let every = interval_in(words).or_else(|| is_flood(words).then_some(FLOOD_INTERVAL))?;
-        let last = self.end(None) + AFTERWARDS;
+        // `until 2 s after ...`: the driver ends the writes before its last action.
+        let stop = self.driver.actions.last().filter(|it| {
+            it.at > Micros::ZERO && words.contains(" until ") && words.contains(" s after ")
+        });
+        let last = stop.map_or(self.end(None) + AFTERWARDS, |it| it.at);
         Some((every, (last - action.at).over(every).clamp(2, REPEATS_MAX)))
     }
 

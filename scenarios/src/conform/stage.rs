@@ -97,7 +97,8 @@ impl<'r> Stage<'r> {
         let elected = if self.elects_itself() { ELECTION } else { Micros::ZERO };
         let replayed = self.recording.table.replay.and(self.driver.actions.first());
         let zero = match replayed {
-            Some(first) => STANDS_AT - first.at,
+            // Systems that count whole seconds depend on the phase of the wall clock.
+            Some(first) => STANDS_AT - first.at + up_to(&mut rng, Micros::secs(1)),
             None => STANDS_AT + elected + self.led_for(&mut rng),
         };
         let written = first_write.time();

@@ -93,7 +93,10 @@ fn every_caption_is_shown_at_the_seed_of_its_scenario() {
         }
         let steps = scenario.value()["steps"].as_array().map_or(&[][..], Vec::as_slice);
         for (index, step) in steps.iter().enumerate() {
-            assert!(step["only"].is_null(), "the numbers of steps would differ by system");
+            assert!(
+                step["only"].is_null() || steps.iter().all(|it| it["say"].is_null()),
+                "the numbers of steps would differ by system"
+            );
             if step["say"].is_string() && !shown.contains(&index) {
                 writeln!(missing, "{name}: steps[{index}]: {}", step["say"]).unwrap();
             }

@@ -32,6 +32,14 @@ fn a_conforming_recording_is_reported_as_json() {
 }
 
 #[test]
+fn slots_replies_and_failover_are_those_of_redis_cluster() {
+    for (case, seeds) in [("keyslots", 20), ("slot-migration", 30), ("cluster-failover", 30)] {
+        let output = run(&format!("conform redis/{case}-1.json --seeds {seeds}"));
+        assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stdout));
+    }
+}
+
+#[test]
 fn differences_are_printed_and_exit_with_1() {
     let words =
         "conform etcd/etcd-minority-n3-noprevote-1.json --seeds 40 --mutant candidate-gives-up";

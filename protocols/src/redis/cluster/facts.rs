@@ -222,8 +222,7 @@ pub enum ClusterFact {
     #[fact(
         weight = if *was_master { 92 } else { 61 },
         topics = Topics::OTHER,
-        caption = "{node} learns that the slots belong to {peer} in epoch {epoch}, and becomes \
-                   its replica."
+        caption = "{node} learns that the slots belong to {peer} in epoch {epoch}."
     )]
     BecameReplicaOf { peer: NodeId, epoch: u32, was_master: bool },
     /// A replica moves to a master without replicas.

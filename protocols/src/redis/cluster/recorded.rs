@@ -89,6 +89,7 @@ pub(super) const CLUSTER: Recorded = Recorded {
     replay: Some(Replay {
         fits: |_, options| options.contains(&"cluster-node-timeout"),
         role,
+        disk_sync: ("300us", "50ms"),
         other_options: &["cluster-enabled", "slots", NO_FAILOVER],
         command,
         details: &[

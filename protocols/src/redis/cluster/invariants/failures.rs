@@ -102,12 +102,12 @@ impl FactInvariant<RedisNode> for FailIsBroadcast {
     }
 }
 
-/// Also measures the time from the first crash of a master until the last change of an owner.
+/// Also measures the time from the first crash until the last survivor has changed an owner.
 #[derive(Debug, Default)]
 pub(super) struct ClusterState {
     /// The last time at which each master was seen in a minority.
     minority: BTreeMap<NodeId, Instant>,
-    crashed_at: Option<Instant>,
+    crashes: BTreeMap<NodeId, Instant>,
     failover_ms: Option<u64>,
     exercised: u64,
 }
@@ -120,12 +120,15 @@ impl ClusterState {
     );
 
     fn measure(&mut self, look: &Step<'_>) {
-        let conf = &look.durable(look.node).nodes;
-        if look.memory(look.node).is_none() && conf.exists() && conf.has_slots(look.node) {
-            self.crashed_at.get_or_insert(look.at);
+        if look.memory(look.node).is_none() && !look.node_list().node_spec(look.node).is_client {
+            self.crashes.entry(look.node).or_insert(look.at);
         }
-        if look.facts().any(|(_, it)| matches!(it, Fact::Cluster(ClusterFact::SlotOwner { .. }))) {
-            self.failover_ms = self.crashed_at.map(|at| look.at.since(at).as_millis());
+        if !self.crashes.contains_key(&look.node)
+            && look
+                .facts()
+                .any(|(_, it)| matches!(it, Fact::Cluster(ClusterFact::SlotOwner { .. })))
+        {
+            self.failover_ms = self.crashes.values().min().map(|&at| look.at.since(at).as_millis());
         }
     }
 }

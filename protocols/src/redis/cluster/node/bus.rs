@@ -19,8 +19,8 @@ impl Member {
         }
     }
 
-    pub(super) fn packet(&self, cx: &mut Cx<'_>) -> Box<Packet> {
-        Box::new(Packet { header: self.header(), gossip: self.gossip(cx) })
+    pub(super) fn packet(&self, cx: &mut Cx<'_>) -> Packet {
+        Packet { header: self.header(), gossip: self.gossip(cx) }
     }
 
     /// Sends a message on the link that this node has dialed, if that is up.
@@ -47,7 +47,7 @@ impl Member {
     /// Sends the own state without a request.
     pub(super) fn announce(&self, cx: &mut Cx<'_>, peers: Vec<NodeId>, out: &mut Out) {
         for peer in peers {
-            self.send(peer, Message::Announcement(self.packet(cx)), out);
+            self.send(peer, Message::Announcement(self.packet(cx).into()), out);
         }
     }
 
@@ -90,7 +90,11 @@ impl Member {
     }
 
     fn reply(&self, cx: &mut Cx<'_>, to: NodeId, out: &mut Out) {
-        self.transmit(LinkId::accepted(to, Port::Bus), Message::BusPong(self.packet(cx)), out);
+        self.transmit(
+            LinkId::accepted(to, Port::Bus),
+            Message::BusPong(self.packet(cx).into()),
+            out,
+        );
     }
 
     /// Every ping gets a reply, but only `MEET` adds its sender to the cluster.

@@ -151,6 +151,7 @@ impl Member {
             (Request::Admin(Admin::Replicaof { .. } | Admin::ReplicaofNoOne {}), _) => {
                 request.finish(Reply::error("REPLICAOF not allowed in cluster mode."), out);
             }
+            (Request::Admin(Admin::Inspect { key }), _) => out.emit(self.inspect(cx, *key)),
             (Request::Admin(Admin::Failover { .. }), _) => {
                 request.finish(Reply::error("FAILOVER not allowed in cluster mode."), out);
             }

@@ -76,7 +76,7 @@ impl Member {
             }
             for peer in added {
                 let (agree, masters) = (self.agreement(peer), self.conf().size);
-                let is_open = self.pfail.contains(&peer);
+                let is_open = self.pfail.contains(&peer) && !self.has_quorum(cx, peer);
                 ClusterFact::FailReport { peer, from, agree, masters, is_open }.emit(out);
             }
         }

@@ -1,10 +1,11 @@
 //! What figures show of a node.
 
-use sim_engine::{Detail, NodeView, RoleClass, Row, Standing, Tone};
+use sim_engine::{Detail, Key, NodeView, RoleClass, Row, Standing, Tone};
 
 use super::Member;
 use crate::kit::ToDetail;
 use crate::redis::state::cluster::Migration;
+use crate::redis::{Cx, Fact};
 
 impl Member {
     /// Returns the state. A replica has the configuration epoch of its master.
@@ -48,6 +49,19 @@ impl Member {
             Row::plain("keys", self.server.keyspace().len().to_string()),
         ];
         NodeView { cells: Vec::new(), rows }
+    }
+
+    pub(super) fn inspect(&self, cx: &Cx<'_>, series: Key) -> Fact {
+        let (series, slots) = (series.to_string(), self.claim.slots.to_string().replace('–', "-"));
+        let (serves, role) = match self.master() {
+            Some(master) => (0, format!("replica of {}", cx.node_list().name(master))),
+            None if !self.conf().has_slots(self.id) => (0, "master, no slots".to_owned()),
+            None => (
+                self.server.keyspace().count_with_prefix(&series),
+                format!("master, slots {slots}"),
+            ),
+        };
+        Fact::State { series, serves, role }
     }
 
     /// Returns values for captions.

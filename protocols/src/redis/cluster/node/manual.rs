@@ -53,9 +53,9 @@ impl Member {
         let master = self.master().ok_or("You should send CLUSTER FAILOVER to a replica")?;
         let phase = match mode {
             FailoverMode::Takeover => {
-                self.bump_epoch(out);
-                let (epoch, slots) = (self.conf().config_epoch(self.id), self.claim.slots.clone());
+                let (epoch, slots) = (self.bumped_epoch(), self.claim.slots.clone());
                 ClusterFact::Takeover { epoch, slots }.emit(out);
+                self.bump_epoch(out);
                 self.replace_master(cx, out);
                 return Ok(());
             }

@@ -175,8 +175,11 @@ impl Member {
             out.set_timer_between(Timer::Tick, Duration::millis(1), TICK);
         } else {
             out.set_timer(Timer::Tick, Duration::millis(1));
-            for peer in self.peers() {
-                self.ping(cx, peer, out);
+            // Each new link would carry a ping.
+            if !self.is_small() {
+                for peer in self.peers() {
+                    self.ping(cx, peer, out);
+                }
             }
         }
     }

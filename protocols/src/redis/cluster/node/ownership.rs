@@ -148,14 +148,19 @@ impl Member {
         }
     }
 
-    /// Takes a new epoch without votes, unless the own one is the greatest. Returns whether it did.
-    pub(super) fn bump_epoch(&mut self, out: &mut Out) -> bool {
+    /// The epoch that a node takes without votes: a new one, unless its own one is the greatest.
+    pub(super) fn bumped_epoch(&self) -> u32 {
         let (own, current) = (self.conf().config_epoch(self.id), self.conf().current_epoch);
-        let is_needed = own == 0 || own != current;
+        if own == current && own > 0 { own } else { current + 1 }
+    }
+
+    /// Returns whether the epoch has changed.
+    pub(super) fn bump_epoch(&mut self, out: &mut Out) -> bool {
+        let epoch = self.bumped_epoch();
+        let is_needed = epoch != self.conf().config_epoch(self.id);
         if is_needed {
-            self.set_config_epoch(current + 1, out);
-            ClusterFact::ConfigEpoch { epoch: current + 1, cause: "bump-without-consensus" }
-                .emit(out);
+            self.set_config_epoch(epoch, out);
+            ClusterFact::ConfigEpoch { epoch, cause: "bump-without-consensus" }.emit(out);
         }
         is_needed
     }

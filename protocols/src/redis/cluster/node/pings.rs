@@ -126,7 +126,7 @@ impl Member {
         }
         let is_meet = self.handshakes.get(&peer).is_some_and(|it| it.sends_meet);
         let kind = if is_meet { Message::Meet } else { Message::BusPing };
-        self.send(peer, kind(self.packet(cx)), out);
+        self.send(peer, kind(self.packet(cx).into()), out);
     }
 
     pub(super) fn on_pong(&mut self, cx: &Cx<'_>, peer: NodeId, out: &mut Out) {

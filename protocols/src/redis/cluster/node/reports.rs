@@ -53,13 +53,15 @@ impl Reports {
         for nodes in nodes.chunk_by(|one, two| group(*one) == group(*two)) {
             let key = |at| (group(nodes[0]), from, at);
             let new = nodes.iter().fold(0, |bits, node| bits | bit(*node));
-            let mut old = 0;
-            let clear = |_: &_, bits: &mut u64| {
+            let (mut old, mut empty) = (0, Vec::new());
+            for (key, bits) in self.bits.range_mut(key(Instant::default())..key(END)) {
                 old |= *bits;
                 *bits &= !new;
-                *bits == 0
-            };
-            self.bits.extract_if(key(Instant::default())..key(END), clear).for_each(drop);
+                empty.extend((*bits == 0).then_some(*key));
+            }
+            for key in empty {
+                self.bits.remove(&key);
+            }
             if let Some(at) = at {
                 *self.bits.entry(key(at)).or_default() |= new;
             }
@@ -72,11 +74,15 @@ impl Reports {
     }
 
     pub(super) fn expire(&mut self, now: Instant, validity: Duration) {
-        for ((group, ..), bits) in self.bits.extract_if(.., |key, _| now.since(key.2) > validity) {
+        self.bits.retain(|&(group, _, at), &mut bits| {
+            if now.since(at) <= validity {
+                return true;
+            }
             for n in (0..64).filter(|n| bits >> n & 1 == 1) {
                 adjust(&mut self.counts, NodeId::new(group * 64 + n), false);
             }
-        }
+            false
+        });
     }
 }
 
