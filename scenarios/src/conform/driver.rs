@@ -2,7 +2,7 @@
 
 use super::micros::Micros;
 use super::recording::{DriverActionFile, Recording};
-use super::replayed::listed_commands;
+use super::replayed::{await_migrations, listed_commands};
 use super::words::{Links, count_in, every_in, links, timeout_in};
 use crate::document::{Complaint, Path, Problem, quoted};
 
@@ -110,6 +110,7 @@ impl Driver {
                 .map_err(|complaint| recording.document.problem(complaint))?;
         }
         driver.actions.sort_by_key(|action| action.at);
+        await_migrations(&mut driver.actions);
         driver.complete_probe(recording);
         Ok(driver)
     }

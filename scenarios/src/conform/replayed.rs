@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 use serde_json::{Value, json};
 use sim_engine::Replay;
 
-use super::driver::EventKind;
+use super::driver::{DriverAction, EventKind};
 use super::edges::TOLERANCE;
 use super::micros::Micros;
 use super::observed::{Observed, Seen};
@@ -46,6 +46,19 @@ pub(super) fn listed_commands(recording: &Recording, action: &DriverActionFile) 
     let command =
         |words: &str| EventKind::Command { node: action.target.clone(), words: words.to_owned() };
     commands.filter(|words| words.starts_with(name)).map(command).collect()
+}
+
+/// The driver waits for each reply. `MIGRATE` involves a second node, but the next action can have
+/// the same time in whole milliseconds.
+pub(super) fn await_migrations(actions: &mut [DriverAction]) {
+    let mut idle_at = None;
+    for action in actions {
+        action.at = idle_at.map_or(action.at, |at| action.at.max(at));
+        if matches!(&action.what, EventKind::Command { words, .. } if words.starts_with("MIGRATE"))
+        {
+            idle_at = Some(action.at + Micros::millis(1));
+        }
+    }
 }
 
 impl Stage<'_> {

@@ -53,7 +53,7 @@ impl Member {
 
     pub(super) fn inspect(&self, cx: &Cx<'_>, series: Key) -> Fact {
         let (series, slots) = (series.to_string(), self.claim.slots.to_string().replace('–', "-"));
-        let (serves, role) = match self.master() {
+        let (keys, role) = match self.master() {
             Some(master) => (0, format!("replica of {}", cx.node_list().name(master))),
             None if !self.conf().has_slots(self.id) => (0, "master, no slots".to_owned()),
             None => (
@@ -61,7 +61,7 @@ impl Member {
                 format!("master, slots {slots}"),
             ),
         };
-        Fact::State { series, serves, role }
+        Fact::State { series, serves: keys, role }
     }
 
     /// Returns values for captions.
