@@ -3,9 +3,12 @@
 //! Independent of the protocols: the only input is a [`Report`]. [`formats::ALL`] lists all formats
 //! of a run.
 
+pub mod charts;
+pub mod comparison;
 pub mod figure;
 pub mod formats;
 pub mod history;
+pub mod measure;
 pub mod player;
 mod preset;
 mod report;

@@ -100,8 +100,15 @@ impl Script {
         };
         let (from, to) = (self.id(from), self.id(to));
         let epoch = (epoch > 0).then_some(epoch);
-        let what =
-            EventKind::Sent { to, kind, label: label.to_owned(), epoch, routine, link: None };
+        let what = EventKind::Sent {
+            to,
+            kind,
+            label: label.to_owned(),
+            epoch,
+            routine,
+            bytes: 0,
+            link: None,
+        };
         self.push(at, Some(from), cause, what)
     }
 

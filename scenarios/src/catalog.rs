@@ -188,6 +188,13 @@ pub const ALL: &[CatalogEntry] = embed![
     "redis" / "rcl-large-half-lost",
     "redis" / "redis-cluster-chaos",
     "redis" / "redis-cluster-steady",
+    "comparison" / "one-partition-six-systems",
+    "comparison" / "crash-the-leader",
+    "comparison" / "lose-a-room",
+    "comparison" / "slow-disk",
+    "comparison" / "pause-the-leader",
+    "comparison" / "clock-jump",
+    "comparison" / "failover-timeout",
 ];
 
 /// The scenario called `name`.

@@ -17,6 +17,7 @@ mod check;
 #[cfg(feature = "cli")]
 pub mod cli;
 pub mod client_history;
+mod compare;
 mod conform;
 mod document;
 mod failure;
@@ -31,6 +32,7 @@ mod sweep;
 mod tests;
 
 pub use check::Scenario;
+pub use compare::{compared, measure};
 pub use document::{Part, Path, Position, Problem};
 pub use failure::concrete;
 pub use run::{

@@ -5,6 +5,8 @@ use std::collections::BTreeMap;
 use serde::Serialize;
 use sim_engine::{Instant, InvariantKind, InvariantResult};
 
+use crate::comparison::MeasurementsJson;
+use crate::measure::Measured;
 use crate::report::Report;
 use crate::story::{Millis, Story};
 
@@ -87,6 +89,8 @@ struct Times {
     /// Numbers measured by invariants of the protocol.
     #[serde(flatten)]
     counts: BTreeMap<&'static str, u64>,
+    #[serde(flatten)]
+    compared: Option<MeasurementsJson>,
 }
 
 #[derive(Clone, Debug, Serialize)]
@@ -94,6 +98,18 @@ struct Step {
     number: usize,
     at_ms: Millis,
     sentence: String,
+}
+
+impl OutcomeJson {
+    /// Adds the measurements of a comparison.
+    #[must_use]
+    pub fn with(mut self, measured: &Measured) -> Self {
+        let all = &mut self.measurements;
+        all.counts.extend(measured.lost.map(|lost| ("acknowledged_writes_lost", lost)));
+        all.two_leaders = measured.leadership.two_leaders().into();
+        all.compared = Some(measured.into());
+        self
+    }
 }
 
 /// Converts the outcome of a run to JSON.
@@ -136,6 +152,7 @@ pub fn outcome_json(report: &Report) -> OutcomeJson {
             .collect(),
         operations: Operations { ok: counts.ok, failed: counts.failed, unknown: counts.unknown },
         measurements: Times {
+            compared: None,
             unavailable: Millis::from(measured.unavailable),
             two_leaders: Millis::from(measured.two_leaders),
             leaderless: Millis::from(measured.leaderless),

@@ -117,7 +117,7 @@ fn fact(node_list: &NodeList<()>, fact: &FactView) -> Value {
 }
 
 fn sent(node_list: &NodeList<()>, what: &EventKind) -> Value {
-    let EventKind::Sent { to, kind, label, epoch, routine, link: over } = what else {
+    let EventKind::Sent { to, kind, label, epoch, routine, link: over, .. } = what else {
         return Value::Null;
     };
     let to = words::name(node_list, *to);

@@ -2,10 +2,8 @@
 
 use super::HistoryReport;
 use super::layout::{DISC, Look, OpBox, Picture, note_words};
+use crate::svg::shapes::{SANS, line, rect, write};
 use crate::svg::{Element, Font, Px, Rect, Svg, Token, dark_style, path, px};
-
-const SANS: &str =
-    "Inter, 'Segoe UI', Roboto, 'Helvetica Neue', Arial, 'Liberation Sans', sans-serif";
 
 /// Draws the figure.
 pub(super) fn draw(picture: &Picture, report: &HistoryReport) -> String {
@@ -99,23 +97,4 @@ fn draw_box(svg: &mut Svg, op: &OpBox) {
     let ink = if op.look == Look::Refused { Token::Fault } else { Token::Ink };
     write(svg, &op.words, (x + DISC, middle + 45), (Font::OP, ink, "start"));
     svg.close("g");
-}
-
-fn write(svg: &mut Svg, text: &str, (x, y): (Px, Px), (font, ink, anchor): (Font, Token, &str)) {
-    let element = Element::new("text")
-        .px("x", x)
-        .px("y", y)
-        .px("font-size", font.size)
-        .attr("font-weight", &font.weight.to_string())
-        .attr("text-anchor", anchor)
-        .fill(ink);
-    svg.text(&element, text);
-}
-
-fn line((x1, y1): (Px, Px), (x2, y2): (Px, Px)) -> Element {
-    Element::new("line").px("x1", x1).px("y1", y1).px("x2", x2).px("y2", y2)
-}
-
-fn rect(rect: Rect) -> Element {
-    Element::new("rect").px("x", rect.x).px("y", rect.y).px("width", rect.w).px("height", rect.h)
 }

@@ -2,7 +2,9 @@
 //!
 //! Lengths are tenths of a pixel, printed with at most one decimal.
 
+pub(crate) mod backend;
 mod geometry;
+pub(crate) mod shapes;
 mod text;
 mod theme;
 

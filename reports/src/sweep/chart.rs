@@ -3,12 +3,13 @@
 use std::collections::BTreeSet;
 
 use plotters::element::Rectangle;
-use plotters::prelude::{DrawingArea, IntoDrawingArea, SVGBackend, Text};
-use plotters::style::text_anchor::{HPos, Pos, VPos};
-use plotters::style::{Color, IntoFont, RGBColor, ShapeStyle, TextStyle};
+use plotters::prelude::{IntoDrawingArea, SVGBackend};
+use plotters::style::text_anchor::HPos;
+use plotters::style::{Color, ShapeStyle};
 
 use super::summary::{Cell, SweepSummary};
-use crate::svg::{Token, dark_style, tokens};
+use crate::svg::backend::{Area, LARGE, SMALL, color, themed, words};
+use crate::svg::{Token, dark_style};
 
 /// The left and top edge of the first cell, the size of a cell, and the margins.
 const LEFT: i32 = 236;
@@ -18,11 +19,6 @@ const MARGIN: i32 = 24;
 const BOTTOM: i32 = 56;
 /// The minimum width: title and legend need it.
 const WIDTH_MIN: i32 = 720;
-/// The backend divides font sizes by 1.24: these become 12 and 16 pixels.
-const SMALL: f64 = 14.88;
-const LARGE: f64 = 19.84;
-
-type Area<'a> = DrawingArea<SVGBackend<'a>, plotters::coord::Shift>;
 
 /// The chart of a sweep.
 pub fn chart(sweep: &SweepSummary) -> String {
@@ -112,37 +108,9 @@ fn draw_cell(
     words(area, &text, (x + CELL.0 / 2, y + CELL.1 / 2), (SMALL, ink, HPos::Center))
 }
 
-/// Writes text, vertically centered.
-fn words(
-    area: &Area<'_>,
-    text: &str,
-    at: (i32, i32),
-    (size, ink, edge): (f64, Token, HPos),
-) -> Result<(), Box<dyn std::error::Error>> {
-    let font = ("sans-serif", size).into_font();
-    let ink = color(ink);
-    let style = TextStyle::from(font).color(&ink).pos(Pos::new(edge, VPos::Center));
-    area.draw(&Text::new(text.to_owned(), at, style))?;
-    Ok(())
-}
-
-/// The color of a token in the light theme.
-fn color(token: Token) -> RGBColor {
-    let hex = |from: usize| {
-        let digits = token.light().get(from..from + 2).unwrap_or_default();
-        u8::from_str_radix(digits, 16).unwrap_or(0)
-    };
-    RGBColor(hex(1), hex(3), hex(5))
-}
-
 /// Adds what the backend lacks: title, description and the dark theme.
 fn finish(svg: &str, sweep: &SweepSummary) -> String {
-    let mut out = svg.to_owned();
-    let mut known = BTreeSet::new();
-    for token in tokens().filter(|token| known.insert(token.light())) {
-        let fill = format!("fill=\"{}\"", token.light());
-        out = out.replace(&fill, &format!("{fill} data-fill=\"{}\"", token.name()));
-    }
+    let out = themed(svg);
     let title = escaped(&title(sweep));
     let about = escaped(&sweep.label());
     let head = format!(

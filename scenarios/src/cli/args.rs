@@ -10,6 +10,7 @@ use super::ranges::{SeedRange, Shard, budget};
 use crate::cli::commands::check_history::CheckHistoryArguments;
 use crate::cli::commands::explain::ExplainArguments;
 use crate::cli::commands::gallery::GalleryArguments;
+use crate::cli::commands::replay::ReplayArguments;
 use crate::cli::commands::test::TestArguments;
 use crate::cli::commands::upgrade::UpgradeArguments;
 
@@ -115,6 +116,9 @@ pub(crate) struct RunArguments {
     /// Write no files
     #[arg(long)]
     pub(super) no_files: bool,
+    /// Also draw charts [default with several systems]
+    #[arg(long, conflicts_with = "no_files")]
+    pub(super) charts: bool,
     /// Figure layout: figure, readme, slide or poster
     #[arg(long, value_enum, hide_possible_values = true, default_value_t = Preset::Figure)]
     pub(super) preset: Preset,
@@ -204,6 +208,7 @@ pub(crate) struct BenchArguments {
 }
 
 #[derive(Debug, Args)]
+#[expect(clippy::struct_excessive_bools, reason = "independent flags")]
 pub(crate) struct SweepArguments {
     /// Scenarios: NAME, NAME@VARIANT or a file
     #[arg(value_name = "SCENARIO", required = true)]
@@ -224,6 +229,9 @@ pub(crate) struct SweepArguments {
     /// Stop at the first seed that does not meet the expectation
     #[arg(long)]
     pub(super) fail_fast: bool,
+    /// Also draw charts of the first 200 seeds [default with --vary]
+    #[arg(long, conflicts_with_all = ["no_files", "shard"])]
+    pub(super) charts: bool,
     /// Run only this system of the scenario
     #[arg(long, value_name = "NAME")]
     pub(super) system: Option<String>,
@@ -366,25 +374,6 @@ pub(crate) struct ConformArguments {
     /// Output format: text or json
     #[arg(long, value_enum, hide_possible_values = true, default_value_t = Format::Text)]
     pub(super) format: Format,
-}
-
-#[derive(Debug, Args)]
-pub(crate) struct ReplayArguments {
-    /// Failure file written by `sweep` or `shrink`
-    #[arg(value_name = "FILE")]
-    pub(super) file: String,
-    /// Output format: text or json
-    #[arg(long, value_enum, hide_possible_values = true, default_value_t = Format::Text)]
-    pub(super) format: Format,
-    /// Output directory [default: partitura-out/FILE]
-    #[arg(long, value_name = "DIR", conflicts_with = "no_files")]
-    pub(super) out: Option<PathBuf>,
-    /// Write no files
-    #[arg(long)]
-    pub(super) no_files: bool,
-    /// Write one more output to FILE, or to stdout with `-`; repeatable
-    #[arg(long = "export", value_name = "KIND=FILE")]
-    pub(super) exports: Vec<String>,
 }
 
 /// Parses a seed.

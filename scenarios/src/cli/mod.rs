@@ -4,6 +4,7 @@ mod answer;
 mod args;
 mod command;
 pub(crate) mod commands;
+mod comparison;
 mod files;
 mod folder;
 mod index;

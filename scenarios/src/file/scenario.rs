@@ -107,6 +107,9 @@ const fn forty_two() -> u64 {
 #[serde(deny_unknown_fields)]
 pub(crate) struct SystemFile {
     pub(crate) name: String,
+    /// The name in a comparison, with details after a colon: `Quorum: N=3, W=2, R=2`.
+    #[serde(default)]
+    pub(crate) title: Option<String>,
     #[schemars(schema_with = "schema::protocol")]
     pub(crate) protocol: String,
     #[serde(default = "empty")]
@@ -203,6 +206,9 @@ pub(crate) struct WorkloadFile {
     pub(crate) until: Option<Duration>,
     pub(crate) every: Delay,
     pub(crate) keys: Vec<sim_engine::Key>,
+    /// The weights of operations. `insert` writes a new key that begins with one of `keys`,
+    /// `read-latest` reads the last such key of another client, and `read-back` reads each of them
+    /// once, which reveals lost writes.
     pub(crate) mix: BTreeMap<String, u32>,
 }
 

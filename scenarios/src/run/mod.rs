@@ -19,3 +19,4 @@ pub use prepared::{Prepared, Run, prepare, run};
 pub(crate) use protocol::{Drawn, Entry, Timetable};
 pub use randomize::{Randomized, randomized};
 pub use schema::schema;
+pub(crate) use workload::READ_BACK;

@@ -8,6 +8,11 @@ use super::names::Names;
 use crate::document::{Complaint, Path};
 use crate::file::{ActionFile, OPERATIONS_MAX, OperationAtFile, ScenarioFile, WorkloadFile};
 
+/// The name of the operation that reads each inserted key once.
+pub(crate) const READ_BACK: &str = "read-back";
+/// The longest prefix of inserted keys: the rest of a key is its number.
+const PREFIX_MAX: usize = 7;
+
 /// The operations of a scenario, listed and random ones.
 #[derive(Clone, Debug)]
 pub(crate) struct Workloads {
@@ -40,10 +45,13 @@ enum Kind {
     Acquire,
     Release,
     Transfer,
+    Insert,
+    ReadLatest,
+    ReadBack,
 }
 
 impl Kind {
-    const ALL: [Self; 8] = [
+    const ALL: [Self; 11] = [
         Self::Read,
         Self::Write,
         Self::Cas,
@@ -52,13 +60,26 @@ impl Kind {
         Self::Acquire,
         Self::Release,
         Self::Transfer,
+        Self::Insert,
+        Self::ReadLatest,
+        Self::ReadBack,
     ];
+
+    /// The name in a mix.
+    fn name(self, keys: (Key, Key)) -> &'static str {
+        match self {
+            Self::Insert => "insert",
+            Self::ReadLatest => "read-latest",
+            Self::ReadBack => READ_BACK,
+            _ => self.operation(keys, 1, 0).name(),
+        }
+    }
 
     /// The operation of this kind on these keys; `value` is unique.
     fn operation(self, (key, other): (Key, Key), value: i64, seen: i64) -> Operation {
         match self {
-            Self::Read => Operation::Read { key },
-            Self::Write => Operation::Write { key, value },
+            Self::Read | Self::ReadLatest | Self::ReadBack => Operation::Read { key },
+            Self::Write | Self::Insert => Operation::Write { key, value },
             Self::Cas => Operation::Cas { key, old: seen, new: value },
             Self::Append => Operation::Append { key, value },
             Self::Increment => Operation::Increment { key },
@@ -122,18 +143,33 @@ impl Workloads {
     fn with_values(&self, drafts: &[Draft]) -> Vec<PlannedOperation> {
         let mut value = 0;
         let mut newest: BTreeMap<Key, i64> = BTreeMap::new();
-        let planned = drafts.iter().map(|draft| {
-            let key = draft.keys.0;
+        let mut inserted: Vec<Key> = Vec::new();
+        let mut read_back = 0;
+        let mut latest: BTreeMap<NodeId, (i64, Key)> = BTreeMap::new();
+        let planned = drafts.iter().filter_map(|draft| {
+            let mut key = draft.keys.0;
             let seen = newest.get(&key).copied().unwrap_or(0);
-            if matches!(draft.kind, Kind::Write | Kind::Cas | Kind::Append) {
+            if matches!(draft.kind, Kind::Write | Kind::Cas | Kind::Append | Kind::Insert) {
                 value += 1;
                 while self.taken.contains(&value) {
                     value += 1;
                 }
                 newest.insert(key, value);
             }
-            let operation = draft.kind.operation(draft.keys, value, seen);
-            PlannedOperation { at: draft.at, client: draft.client, operation }
+            if draft.kind == Kind::Insert {
+                key = format!("{key}{value}").parse().ok()?;
+                inserted.push(key);
+                latest.insert(draft.client, (value, key));
+            } else if draft.kind == Kind::ReadLatest {
+                let last =
+                    latest.iter().max_by_key(|(client, it)| (**client != draft.client, it.0));
+                key = last.map_or(key, |(_, (_, key))| *key);
+            } else if draft.kind == Kind::ReadBack {
+                key = *inserted.get(read_back)?;
+                read_back += 1;
+            }
+            let operation = draft.kind.operation((key, draft.keys.1), value, seen);
+            Some(PlannedOperation { at: draft.at, client: draft.client, operation })
         });
         planned.collect()
     }
@@ -160,12 +196,15 @@ impl Workload {
         let mut mix = Vec::new();
         for (name, weight) in &file.mix {
             let path = path.key("mix").key(name);
-            let sample = |kind: &Kind| kind.operation(keys, 1, 0);
-            let known = Kind::ALL.map(|kind| sample(&kind).name());
-            let Some(kind) = Kind::ALL.into_iter().find(|kind| sample(kind).name() == name) else {
+            let known = Kind::ALL.map(|kind| kind.name(keys));
+            let Some(kind) = Kind::ALL.into_iter().find(|kind| kind.name(keys) == name) else {
                 return Err(Complaint::unknown(&path, "operation", name, known));
             };
-            names.operation(&sample(&kind), &path)?;
+            names.operation(&kind.operation(keys, 1, 0), &path)?;
+            if kind == Kind::Insert && file.keys.iter().any(|key| key.as_str().len() > PREFIX_MAX) {
+                let what = format!("`insert` requires `keys` of at most {PREFIX_MAX} bytes");
+                return Err(Complaint::new(&path, what));
+            }
             if kind == Kind::Transfer && keys.0 == keys.1 {
                 return Err(Complaint::new(&path, "`transfer` requires at least two `keys`"));
             }

@@ -17,7 +17,11 @@ fn every_report() -> impl Iterator<Item = (String, Report)> {
 }
 
 fn report(prepared: &Prepared, seed: u64) -> Report {
-    let run = run(prepared, seed, Recording::Everything);
+    report_of(prepared, run(prepared, seed, Recording::Everything))
+}
+
+pub(crate) fn report_of(prepared: &Prepared, run: scenarios::Run) -> Report {
+    let seed = run.outcome.seed;
     Report {
         scenario: prepared.scenario.clone(),
         system: prepared.system.clone(),

@@ -5,6 +5,12 @@
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
+use reports::comparison::Comparison;
+use scenarios::{Scenario, compared, measure};
+
+use crate::figures::report_of;
+use crate::selection::systems;
+
 const FIGURES: [&str; 5] = [
     "split-brain",
     "raft-figure8-indirect-commit@without-the-rule",
@@ -24,6 +30,16 @@ fn draw(name: &str) -> String {
     String::from_utf8(output.stdout).unwrap()
 }
 
+/// Draws the opening picture of the README.
+fn draw_comparison() -> String {
+    let scenario = Scenario::load("one-partition-six-systems").unwrap();
+    let reports = systems(&scenario).into_iter().map(|prepared| {
+        report_of(&prepared, measure(&scenario, &prepared, scenario.seed()).unwrap().0)
+    });
+    let reports: Vec<_> = reports.collect();
+    Comparison::new(&compared(&scenario, &reports).unwrap()).unwrap().small_svg()
+}
+
 fn file(name: &str) -> PathBuf {
     let gallery = Path::new(env!("CARGO_MANIFEST_DIR")).join("../reports/gallery");
     gallery.join(format!("{}.svg", name.replace(" --preset ", "-").replace('@', "-")))
@@ -33,8 +49,8 @@ fn file(name: &str) -> PathBuf {
 #[test]
 #[expect(clippy::disallowed_methods, reason = "the variable selects between writing and checking")]
 fn the_gallery_is_up_to_date() {
-    for name in FIGURES {
-        let drawn = draw(name);
+    let figures = FIGURES.into_iter().map(|name| (name, draw(name)));
+    for (name, drawn) in figures.chain([("comparison-small", draw_comparison())]) {
         if std::env::var("REWRITE").is_ok() {
             std::fs::write(file(name), &drawn).unwrap();
         }

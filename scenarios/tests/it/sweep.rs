@@ -33,7 +33,7 @@ fn with_chaos(name: &str) -> Folder {
 }
 
 impl Folder {
-    fn texts(&self, words: &str) -> (i32, String, String) {
+    pub(crate) fn texts(&self, words: &str) -> (i32, String, String) {
         let Output { status, stdout, stderr } = self.run(words);
         let text = |bytes| String::from_utf8(bytes).unwrap();
         (status.code().unwrap(), text(stdout), text(stderr))
@@ -227,7 +227,7 @@ fn values_are_varied_and_an_expected_violation_needs_one_seed() {
     );
     assert_ne!(list[0]["digest"], list[2]["digest"]);
     assert_eq!(list[0]["digest"], list[1]["digest"], "the seed of the scenario is not used");
-    assert_eq!(folder.names("there").len(), 6);
+    assert_eq!(folder.names("there").len(), 7);
 
     let may_violate = r#""may-violate":["election-safety","monotonicity"]"#;
     let expect = format!(r#"expect={{"violates":["vote-uniqueness"],{may_violate}}}"#);

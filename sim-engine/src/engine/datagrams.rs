@@ -43,7 +43,8 @@ impl<N: Node> Simulation<N> {
     ) {
         let label = if self.sink.is_full() { message.to_string() } else { String::new() };
         let (kind, epoch, routine) = (message.kind(), message.epoch(), message.is_routine());
-        let sent = EventKind::Sent { to, kind, label, epoch, routine, link };
+        let sent =
+            EventKind::Sent { to, kind, label, epoch, routine, bytes: message.bytes(), link };
         self.record(event, from, Some(cause), |_| sent);
     }
 

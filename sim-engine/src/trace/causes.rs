@@ -186,6 +186,7 @@ mod tests {
             label: String::new(),
             epoch: None,
             routine: false,
+            bytes: 0,
             link: None,
         };
         let delivered = EventKind::Delivered { message: EventId(3), from: A };

@@ -299,6 +299,7 @@ mod tests {
             label: String::new(),
             epoch: None,
             routine: false,
+            bytes: 0,
             link: None,
         }
     }

@@ -73,6 +73,8 @@ pub enum EventKind {
         epoch: Option<u64>,
         /// Whether it is a heartbeat or similar, which figures draw thin and combine.
         routine: bool,
+        /// The size in the model of the protocol, without headers of the network.
+        bytes: u32,
         /// The link; `None` for a datagram.
         link: Option<LinkView>,
     },

@@ -26,6 +26,8 @@ pub struct AcknowledgedWrites {
     data: Vec<u64>,
     /// The last write that a server confirmed to each client.
     confirmed: BTreeMap<NodeId, Write>,
+    /// The number of the last command of each client. Replies to earlier ones are too late.
+    awaited: BTreeMap<NodeId, u64>,
     /// The writes whose confirmation the clients received.
     acknowledged: Vec<Write>,
     lost: u64,
@@ -60,6 +62,13 @@ impl Invariant<RedisNode> for AcknowledgedWrites {
             let is_ok = |effect| matches!(effect, &Effect::Finish { ending: Ending::Ok(_), .. });
             if look.released.iter().any(|released| is_ok(&released.effect)) {
                 self.acknowledged.extend(self.confirmed.remove(&look.node));
+            }
+            for (_, _, message) in look.sent() {
+                if let Message::Command { number: number @ 1.., .. } = message
+                    && self.awaited.insert(look.node, *number) != Some(*number)
+                {
+                    self.confirmed.remove(&look.node);
+                }
             }
         }
         if let Some(cause) = cause(look) {
@@ -127,10 +136,11 @@ impl AcknowledgedWrites {
         if std::mem::replace(slot(&mut self.data, look.node), data) == data {
             return;
         }
-        let is_write = |message: &Message| {
-            matches!(message, Message::Reply { reply: Reply::Ok | Reply::Number(_), .. })
+        let is_write = |client: &NodeId, message: &Message| {
+            matches!(message, Message::Reply { reply: Reply::Ok | Reply::Number(_), number }
+                if self.awaited.get(client) == Some(number))
         };
-        for (event, client, _) in look.sent().filter(|(_, _, message)| is_write(message)) {
+        for (event, client, _) in look.sent().filter(|(_, to, message)| is_write(to, message)) {
             let mut latest = server.backlog().into_iter().flat_map(Backlog::latest);
             let entry = latest.find(|(_, entry)| entry.is_write()).map(|(_, entry)| entry.clone());
             let (position, at) = (server.position(), look.at);

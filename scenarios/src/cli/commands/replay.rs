@@ -6,12 +6,32 @@ use reports::Report;
 use sim_engine::Status;
 
 use crate::cli::answer::{Answer, MET, UNDECIDED, UNMET, io_problem};
-use crate::cli::args::{Format, ReplayArguments};
+use crate::cli::args::Format;
 use crate::cli::commands::run::{draft_exports, exports, name_files, report_of, write_files};
+use crate::cli::files::Files;
 use crate::cli::program::localize;
 use crate::cli::{command, folder, output};
 use crate::document::Problem;
 use crate::failure::Failure;
+
+#[derive(Debug, clap::Args)]
+pub(crate) struct ReplayArguments {
+    /// Failure file written by `sweep` or `shrink`
+    #[arg(value_name = "FILE")]
+    file: String,
+    /// Output format: text or json
+    #[arg(long, value_enum, hide_possible_values = true, default_value_t = Format::Text)]
+    format: Format,
+    /// Output directory [default: partitura-out/FILE]
+    #[arg(long, value_name = "DIR", conflicts_with = "no_files")]
+    out: Option<PathBuf>,
+    /// Write no files
+    #[arg(long)]
+    no_files: bool,
+    /// Write one more output to FILE, or to stdout with `-`; repeatable
+    #[arg(long = "export", value_name = "KIND=FILE")]
+    exports: Vec<String>,
+}
 
 pub(crate) fn answer(arguments: &ReplayArguments) -> Result<Answer, Problem> {
     let exports = exports(&arguments.exports, arguments.format)?;
@@ -35,7 +55,7 @@ pub(crate) fn answer(arguments: &ReplayArguments) -> Result<Answer, Problem> {
     }
     let (exported, drafts) = draft_exports(&exports, &reports)?;
     if let Some(folder) = &folder {
-        write_files(&mut reports, folder)?;
+        write_files(&mut reports, Files::default(), folder)?;
     }
     drafts.keep().map_err(|(path, error)| io_problem(&path, &error))?;
     let [report] = &reports;

@@ -4,6 +4,7 @@ use std::fmt::Write;
 use std::path::{Path, PathBuf};
 
 use reports::Report;
+use reports::comparison::{Compared, Comparison};
 use reports::formats::Format;
 use sim_engine::Recording;
 
@@ -12,7 +13,8 @@ use crate::cli::answer::{Answer, MET, UNDECIDED, UNMET, io_problem};
 use crate::cli::args::{Detail, Format as Printed, Preset, RunArguments};
 use crate::cli::commands::contrast::contrast;
 use crate::cli::program::localize;
-use crate::cli::{command, files, folder, output, panic, trace};
+use crate::cli::{command, comparison, files, folder, output, panic, trace};
+use crate::compare::{compared, read_back};
 use crate::document::Problem;
 use crate::run::{Prepared, Randomized, Run, prepare, randomized, run};
 
@@ -50,12 +52,12 @@ pub(crate) fn answer(arguments: &RunArguments) -> Result<Answer, Problem> {
     if let Some(folder) = &folder {
         name_files(&mut reports, folder);
     }
+    let is_measured = arguments.charts || reports.len() > 1;
+    let measured = compared(&scenario, if is_measured { &reports } else { &[] });
+    let too_long = if measured.is_none() { comparison::TOO_LONG } else { "" };
+    let measured = measured.unwrap_or_default();
     // The exports are drafted first: no file is left behind if one of them fails.
     let (exported, drafts) = draft_exports(&exports, &reports)?;
-    if let Some(folder) = &folder {
-        write_files(&mut reports, folder)?;
-    }
-    drafts.keep().map_err(|(path, error)| io_problem(&path, &error))?;
     let code = if reports.iter().all(Report::is_met) {
         MET
     } else if reports.iter().all(|report| report.is_met() || report.is_undecided()) {
@@ -65,13 +67,36 @@ pub(crate) fn answer(arguments: &RunArguments) -> Result<Answer, Problem> {
     };
     let out = match (exported, arguments.format) {
         (Some(exported), _) => exported,
-        (None, Printed::Json) => output::outcomes(&reports),
-        (None, Printed::Text) => {
-            localize(&reports.iter().map(output::text).collect::<Vec<_>>().join("\n"))
-        }
+        (None, Printed::Json) if measured.is_empty() => output::outcomes(&reports),
+        (None, Printed::Json) => comparison::json(&measured),
+        (None, Printed::Text) => localize(&text(&scenario, &reports, &measured, folder.as_deref())),
     };
-    let notes = drawn(&systems) + &notes(&reports, arguments);
+    if let Some(folder) = &folder {
+        let others = comparison::files(&measured);
+        write_files(&mut reports, others, folder)?;
+    }
+    drafts.keep().map_err(|(path, error)| io_problem(&path, &error))?;
+    let notes = drawn(&systems) + &notes(&reports, arguments) + too_long;
     Ok(Answer { out, notes, code })
+}
+
+/// The reports and their comparison. A scenario that counts lost writes prints only the latter.
+fn text(
+    scenario: &Scenario,
+    reports: &[Report],
+    measured: &[Compared<'_>],
+    folder: Option<&Path>,
+) -> String {
+    let table = Comparison::new(measured).map(|comparison| comparison.text());
+    let has_reports = table.is_none() || read_back(scenario).is_none();
+    let mut files = String::new();
+    for (name, systems) in [("comparison.svg", 2), ("charts", 1)] {
+        if let Some(folder) = folder.filter(|_| measured.len() >= systems) {
+            let _infallible = writeln!(files, "Wrote {}", folder.join(name).display());
+        }
+    }
+    let reports = reports.iter().filter(|_| has_reports).map(output::text);
+    reports.chain(table).collect::<Vec<_>>().join("\n") + &files
 }
 
 /// Suggests a command if the name of an unknown scenario resembles one.
@@ -207,9 +232,12 @@ pub(super) fn name_files(reports: &mut [Report], folder: &Path) {
     }
 }
 
-/// Writes the files of every system, all of them or none.
-pub(super) fn write_files(reports: &mut [Report], folder: &Path) -> Result<(), Problem> {
-    let mut all = files::Files::default();
+/// Writes the files of every system together with others, all of them or none.
+pub(super) fn write_files(
+    reports: &mut [Report],
+    mut all: files::Files,
+    folder: &Path,
+) -> Result<(), Problem> {
     let trace_max = trace::BYTES_MAX / reports.len().max(1);
     for report in reports {
         let system = PathBuf::from(&report.system);

@@ -11,7 +11,7 @@ use crate::cli::answer::{Answer, io_problem};
 use crate::cli::args::SweepArguments;
 use crate::cli::commands::run::report_of;
 use crate::cli::commands::summaries::{Printing, add_files, code, printed};
-use crate::cli::{command, files, folder};
+use crate::cli::{command, comparison, files, folder};
 use crate::document::Problem;
 use crate::failure::Failure;
 use crate::run::Prepared;
@@ -35,7 +35,15 @@ pub(crate) fn answer(arguments: &SweepArguments) -> Result<Answer, Problem> {
     let printing = Printing::new(arguments.format, arguments.junit.as_deref())?;
     let folder = (!arguments.no_files).then(|| folder(arguments, &cases));
     let (summaries, extent) = run_cases(&cases, arguments, folder.as_ref())?;
-    let out = printed(&summaries, &printing, folder.as_slice())?;
+    let mut out = printed(&summaries, &printing, folder.as_slice())?;
+    let is_whole = arguments.shard.is_none() && arguments.budget.is_none();
+    if let Some(folder) = &folder
+        && (arguments.charts || (is_whole && !arguments.vary.is_empty()))
+    {
+        let sweeps = sweeps(&cases, arguments, Clock::now())?;
+        let workers = Workers::new(arguments.jobs);
+        out.notes += &comparison::write_charts(&sweeps, &summaries, &workers, folder)?;
+    }
     Ok(Answer { code: code(&summaries, extent), ..out })
 }
 

@@ -145,6 +145,7 @@ impl TestArguments {
     /// The same arguments for sweeps.
     fn sweep(&self) -> SweepArguments {
         SweepArguments {
+            charts: false,
             names: Vec::new(),
             seeds: self.seeds,
             jobs: self.jobs,

@@ -1,0 +1,126 @@
+//! How long elections take, and how many of them are unnecessary.
+
+use std::collections::BTreeMap;
+
+use sim_engine::Duration;
+
+use super::plot::{Chart, HUES, Mark, Row};
+use super::scale::{FULL, Log, percentile, share, sorted, time};
+use super::{Series, finding, millis, shortened};
+use crate::comparison::{or_dash, round_up};
+use crate::measure::{Failover, count};
+
+fn failovers(series: &Series) -> impl Iterator<Item = Failover> {
+    series.runs.iter().flat_map(|run| run.leadership.failovers.iter().copied())
+}
+
+/// The times until a failed leader has a successor.
+fn times(series: &Series, with_pauses: bool) -> Vec<u64> {
+    sorted(failovers(series).filter_map(|failover| match failover {
+        Failover::After(time) => Some(Some(time)),
+        Failover::Missing => Some(None::<Duration>),
+        Failover::False(paused) => paused.filter(|_| with_pauses).map(Some),
+    }))
+}
+
+/// The cumulative distribution of election times.
+pub(super) fn election_time(all: &[Series]) -> Chart {
+    let samples: Vec<Vec<u64>> = all.iter().map(|series| times(series, true)).collect();
+    let scale = Log::new(samples.iter().flatten());
+    let medians: Vec<u64> = samples.iter().filter_map(|it| percentile(it, 50)).collect();
+    let mut chart = Chart {
+        title: finding("The median time until a new leader", &medians, time),
+        key: "Share of leader failures with a successor by this time; dots: p50 and p99",
+        axis: "time from the crash, isolation or pause of the leader (log scale)".to_owned(),
+        ticks: scale.ticks(),
+        row_height: 60,
+        columns: "election_ms",
+        ..Chart::default()
+    };
+    for (series, times) in all.iter().zip(&samples).filter(|(_, times)| !times.is_empty()) {
+        let (n, mut done, mut line) = (count(times.iter()), 0, vec![(0, 0)]);
+        for x in times.iter().filter(|it| **it < u64::MAX).map(|it| scale.at(*it)) {
+            line.extend([(x, share(done, n)), (x, share(done + 1, n))]);
+            done += 1;
+        }
+        line.push((FULL, share(done, n)));
+        let [p50, p99] = [50, 99].map(|percent| percentile(times, percent).unwrap_or(0));
+        let dots = [(p50, 500), (p99, 990)].map(|(it, y)| Mark::Dot((scale.at(it), y)));
+        chart.rows.push(Row {
+            labels: series.labels(""),
+            notes: vec![
+                format!("p50 {}, p99 {}", time(p50), time(p99)),
+                format!("{} of {n} without successor", n - done),
+            ],
+            top: "100 %".to_owned(),
+            marks: dots.into_iter().chain([Mark::Line(line)]).map(|it| (it, HUES[0])).collect(),
+        });
+        chart.data.extend(times.iter().map(|it| series.record(&[&millis(*it)])));
+    }
+    chart
+}
+
+/// Failover time and false failovers against the first varied value.
+pub(super) fn tradeoff(all: &[Series]) -> Chart {
+    let mut chart = Chart {
+        key: "A failover is false if the old leader had neither crashed nor been cut off",
+        row_height: 120,
+        columns: "runs,median_failover_ms,false_failovers",
+        ..Chart::default()
+    };
+    let mut curves: BTreeMap<_, Vec<&Series>> = BTreeMap::new();
+    for series in all {
+        let Some((_, others)) = series.varied.split_first() else { return chart };
+        curves.entry((&series.system, others)).or_default().push(series);
+    }
+    curves.retain(|_, curve| curve.iter().any(|series| failovers(series).next().is_some()));
+    let median = |it: &Series| percentile(&times(it, false), 50);
+    let false_ones =
+        |it: &Series| count(failovers(it).filter(|it| matches!(it, Failover::False(_))));
+    let rate = |it: &Series| (false_ones(it) * 100).checked_div(count(it.runs.iter()));
+    for ((system, others), curve) in curves {
+        chart.ticks.clear();
+        for (index, series) in curve.iter().enumerate() {
+            let (path, value) = series.varied[0].split_once('=').unwrap_or_default();
+            path.clone_into(&mut chart.axis);
+            chart.ticks.extend(is_labeled(index, &curve).then(|| (x(index, &curve), value.into())));
+            let median = median(series).map(millis).unwrap_or_default();
+            chart.data.push(series.record(&[&series.runs.len(), &median, &false_ones(series)]));
+        }
+        let labels = |what| {
+            let others = others.iter().map(|it| shortened(it));
+            [what, system.as_str()].into_iter().chain(others).map(str::to_owned).collect()
+        };
+        let (slow, wrong) = (row(&curve, &median, time), row(&curve, &rate, |n| n.to_string()));
+        chart.rows.push(Row { labels: labels("median failover time"), ..slow });
+        chart.rows.push(Row { labels: labels("false failovers per 100 runs"), ..wrong });
+    }
+    let medians: Vec<u64> = all.iter().filter_map(median).collect();
+    let most = or_dash(all.iter().filter_map(rate).max().map(|n| n.to_string()));
+    let times = finding("The failover time", &medians, time);
+    Chart { title: format!("{times}, with up to {most} false failovers per 100 runs"), ..chart }
+}
+
+/// Varied values have equal distances: they need not be numbers.
+fn x(index: usize, curve: &[&Series]) -> i32 {
+    share(2 * count(0..index) + 1, 2 * count(curve.iter()))
+}
+
+fn is_labeled(index: usize, curve: &[&Series]) -> bool {
+    index.is_multiple_of(curve.len().div_ceil(9))
+}
+
+fn row(curve: &[&Series], value: &dyn Fn(&Series) -> Option<u64>, text: fn(u64) -> String) -> Row {
+    let values: Vec<_> = (0..).zip(curve).filter_map(|(i, it)| Some((i, value(it)?))).collect();
+    let highest = values.iter().map(|(_, it)| *it).filter(|it| *it < u64::MAX).max();
+    let top = round_up(highest.unwrap_or(0));
+    let (mut marks, mut line) = (Vec::new(), Vec::new());
+    for (index, value) in values {
+        let at = (x(index, curve), share(value, top));
+        line.extend((value < u64::MAX).then_some(at));
+        marks.push((Mark::Dot(at), HUES[0]));
+        marks.extend(is_labeled(index, curve).then(|| (Mark::Label(at, text(value)), HUES[0])));
+    }
+    marks.push((Mark::Line(line), HUES[0]));
+    Row { top: highest.map(|_| text(top)).unwrap_or_default(), marks, ..Row::default() }
+}

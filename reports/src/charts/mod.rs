@@ -1,0 +1,79 @@
+//! Charts of measured runs, each with its data as CSV.
+
+mod costs;
+mod failovers;
+mod outages;
+mod plot;
+mod scale;
+
+use sim_engine::Duration;
+
+use crate::measure::Measured;
+use crate::story::Millis;
+
+/// The runs of one system with one combination of varied values.
+#[derive(Clone, Debug)]
+pub struct Series {
+    /// The name of the system.
+    pub system: String,
+    /// The varied values, each `PATH=VALUE`.
+    pub varied: Vec<String>,
+    /// One run for each seed.
+    pub runs: Vec<Measured>,
+}
+
+/// The names and contents of the files of all charts that have data.
+pub fn files(series: &[Series], subtitle: &str) -> Vec<(String, String)> {
+    let charts = [
+        ("election-time", failovers::election_time(series)),
+        ("failover-tradeoff", failovers::tradeoff(series)),
+        ("availability", outages::availability(series)),
+        ("recovery-time", outages::recovery_time(series)),
+        ("commit-latency", costs::commit_latency(series)),
+        ("messages-per-operation", costs::messages(series)),
+    ];
+    let charts = charts.into_iter().filter(|(_, chart)| !chart.data.is_empty());
+    let files = charts.flat_map(|(name, chart)| {
+        let csv = format!("system,varied,{}\n{}\n", chart.columns, chart.data.join("\n"));
+        [(format!("{name}.svg"), chart.svg(subtitle)), (format!("{name}.csv"), csv)]
+    });
+    files.collect()
+}
+
+impl Series {
+    /// The system with an addition, and the varied values with the last parts of their paths.
+    fn labels(&self, addition: &str) -> Vec<String> {
+        let varied: Vec<&str> = self.varied.iter().map(|change| shortened(change)).collect();
+        let lines = [format!("{}{addition}", self.system), varied.join(" ")];
+        lines.into_iter().filter(|line| !line.is_empty()).collect()
+    }
+
+    /// A line of CSV that begins with the name of the series.
+    fn record(&self, fields: &[&dyn std::fmt::Display]) -> String {
+        let names = [self.system.clone(), self.varied.join(" ")].into_iter();
+        let fields = names.chain(fields.iter().map(ToString::to_string)).map(|field| {
+            let is_plain = !field.contains([',', '"', '\n']);
+            if is_plain { field } else { format!("\"{}\"", field.replace('"', "\"\"")) }
+        });
+        fields.collect::<Vec<_>>().join(",")
+    }
+}
+
+fn shortened(change: &str) -> &str {
+    let path = change.split('=').next().unwrap_or_default();
+    &change[path.rfind('.').map_or(0, |dot| dot + 1)..]
+}
+
+/// A time in CSV; empty if it never happened.
+fn millis(nanos: u64) -> String {
+    if nanos == u64::MAX { String::new() } else { Millis::from(Duration::nanos(nanos)).to_string() }
+}
+
+/// A title with the lowest and the highest value of the rows.
+fn finding(what: &str, values: &[u64], text: fn(u64) -> String) -> String {
+    match (values.iter().copied().min().map(text), values.iter().copied().max().map(text)) {
+        (Some(low), Some(high)) if low != high => format!("{what} ranges from {low} to {high}"),
+        (Some(value), _) => format!("{what} is {value}"),
+        (None, _) => what.to_owned(),
+    }
+}

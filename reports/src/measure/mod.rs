@@ -1,0 +1,182 @@
+//! What a run cost its clients, from its client history and its trace alone.
+
+mod leaders;
+mod reads;
+#[cfg(test)]
+mod tests;
+mod writes;
+
+pub use leaders::{Failover, Leadership};
+pub(crate) use leaders::{is_cut_off, separates};
+pub use writes::{ClientWrites, Period, WriteState};
+
+use std::collections::BTreeSet;
+use std::ops::Range;
+
+use sim_engine::{
+    Duration, Ending, EventKind, FaultView, Instant, NodePart, Operation, OperationRecord, Outcome,
+    Trace,
+};
+
+/// The measurements of one run. They cover the workload, without the reads that check it.
+#[derive(Clone, Debug)]
+pub struct Measured {
+    /// The seed.
+    pub seed: u64,
+    /// From the first operation to the end of the last one.
+    pub window: Range<Instant>,
+    /// The first fault.
+    pub fault: Option<FirstFault>,
+    /// Acknowledged writes that the final reads miss; `None` unless they check all of them.
+    pub lost: Option<u64>,
+    /// Operations with an unknown outcome.
+    pub unknown: u64,
+    /// Reads that miss a write which was acknowledged or read before they began.
+    pub stale_reads: u64,
+    /// The clients that write.
+    pub clients: Vec<ClientWrites>,
+    /// The changes of the leader.
+    pub leadership: Leadership,
+    /// Before the first fault, and from then on.
+    pub costs: [Cost; 2],
+}
+
+/// The first fault of a run.
+#[derive(Clone, Debug)]
+pub struct FirstFault {
+    /// The description: `network partition`.
+    pub name: String,
+    /// The time of its injection.
+    pub from: Instant,
+    /// The time of its end, if it ends.
+    pub until: Option<Instant>,
+    /// `None` for a crash.
+    pub view: Option<FaultView>,
+}
+
+/// The work in a part of a run.
+#[derive(Clone, Debug, Default)]
+pub struct Cost {
+    /// Successful operations.
+    pub operations: u64,
+    /// All messages, including heartbeats and those of clients.
+    pub messages: u64,
+    /// The size of these messages.
+    pub bytes: u64,
+    /// Disk writes for which a node waited.
+    pub forced_writes: u64,
+    /// The latency of each write; `None` if it was not acknowledged.
+    pub latencies: Vec<Option<Duration>>,
+}
+
+impl Cost {
+    /// An amount per operation, in tenths.
+    pub(crate) fn tenths_each(&self, amount: u64) -> Option<u64> {
+        (amount * 10 + self.operations / 2).checked_div(self.operations)
+    }
+}
+
+impl Measured {
+    /// Measures a run whose clients read all keys back from the time `read_back` on. Returns `None`
+    /// if the trace has discarded events.
+    pub fn of(outcome: &Outcome, trace: &Trace, read_back: Option<Instant>) -> Option<Self> {
+        if trace.forgotten > 0 {
+            return None;
+        }
+        let all = &outcome.history.operations;
+        let is_workload =
+            |it: &OperationRecord| is_write(it) || read_back.is_none_or(|at| it.invoked_at < at);
+        let (workload, checks) =
+            all.split_at(all.iter().rposition(is_workload).map_or(0, |i| i + 1));
+        let ends = workload.iter().map(|it| it.ended.as_ref().map_or(trace.end, |ended| ended.at));
+        let start = workload.first().map_or(Instant::ZERO, |it| it.invoked_at);
+        let window = start..ends.max().unwrap_or(trace.end);
+        let lost = read_back.and_then(|_| reads::lost(workload, checks));
+        let fault = first_fault(trace);
+        let split = fault.as_ref().map_or(window.end, |it| it.from.clamp(start, window.end));
+        let writers: BTreeSet<_> =
+            workload.iter().filter(|it| is_write(it)).map(|it| it.client).collect();
+        let client = |id| ClientWrites::of(id, trace, workload, lost.as_ref());
+        let is_unknown = |it: &&_| matches!(ending(it), None | Some(Ending::Unknown(_)));
+        Some(Self {
+            seed: outcome.seed,
+            lost: lost.as_ref().map(|lost| count(lost.iter())),
+            unknown: count(workload.iter().filter(is_unknown)),
+            stale_reads: reads::stale(workload),
+            clients: writers.into_iter().map(client).collect(),
+            leadership: Leadership::of(trace),
+            costs: [start..split, split..window.end].map(|part| cost(&part, workload, trace)),
+            window,
+            fault,
+        })
+    }
+
+    /// The time 0 of pictures: that of the first fault.
+    pub(crate) fn origin(&self) -> Instant {
+        self.fault.as_ref().map_or(self.window.start, |fault| fault.from)
+    }
+}
+
+fn first_fault(trace: &Trace) -> Option<FirstFault> {
+    let mut events = trace.events.iter();
+    let (first, view) = events.find_map(|event| match &event.what {
+        EventKind::FaultBegan(view) => Some((event, Some(view))),
+        EventKind::Crashed { .. } => Some((event, None)),
+        _ => None,
+    })?;
+    let end = events.find(|event| match event.what {
+        EventKind::FaultEnded { began, .. } => began == first.id,
+        EventKind::Started { .. } => view.is_none() && event.node == first.node,
+        _ => false,
+    });
+    let name = match view {
+        None => "crash",
+        Some(FaultView::Partition { .. }) => "network partition",
+        Some(FaultView::Cut { .. }) => "link cut",
+        Some(FaultView::Node { part: NodePart::Pause, .. }) => "pause",
+        Some(FaultView::Network { words } | FaultView::Node { words, .. }) => words,
+    };
+    let (from, until) = (first.at, end.map(|event| event.at));
+    Some(FirstFault { name: name.to_owned(), from, until, view: view.cloned() })
+}
+
+fn cost(part: &Range<Instant>, workload: &[OperationRecord], trace: &Trace) -> Cost {
+    let mut cost = Cost::default();
+    for record in workload.iter().filter(|it| part.contains(&it.invoked_at)) {
+        let latency = acknowledged(record).map(|at| at - record.invoked_at);
+        cost.operations += u64::from(latency.is_some());
+        cost.latencies.extend(is_write(record).then_some(latency));
+    }
+    for event in trace.events.iter().filter(|event| part.contains(&event.at)) {
+        if let EventKind::Sent { bytes, .. } = event.what {
+            cost.messages += 1;
+            cost.bytes += u64::from(bytes);
+        } else if let EventKind::Written { forced: true, .. } = event.what {
+            cost.forced_writes += 1;
+        }
+    }
+    cost
+}
+
+fn is_write(record: &OperationRecord) -> bool {
+    !matches!(record.operation, Operation::Read { .. })
+}
+
+fn ending(record: &OperationRecord) -> Option<&Ending> {
+    record.ended.as_ref().map(|ended| &ended.ending)
+}
+
+/// The time at which an operation succeeded.
+fn acknowledged(record: &OperationRecord) -> Option<Instant> {
+    record.ended.as_ref().filter(|it| matches!(it.ending, Ending::Ok(_))).map(|it| it.at)
+}
+
+/// The number of items.
+pub(crate) fn count(items: impl Iterator) -> u64 {
+    items.map(|_| 1).sum()
+}
+
+/// The total length of periods.
+fn total<'a>(periods: impl Iterator<Item = &'a Range<Instant>>) -> Duration {
+    periods.fold(Duration::ZERO, |sum, period| sum + (period.end - period.start))
+}

@@ -1,0 +1,79 @@
+//! The comparison and the charts in the output of a run or a sweep.
+
+use std::path::Path;
+
+use reports::charts::{self, Series};
+use reports::comparison::{Compared, Comparison};
+use reports::sweep::SweepSummary;
+
+use super::answer::io_problem;
+use super::files::Files;
+use super::output;
+use crate::compare::measure_sweep;
+use crate::document::Problem;
+use crate::sweep::{Sweep, Workers};
+
+/// Charts show at most this number of seeds: each one is run again and recorded.
+const SEEDS_MAX: u64 = 200;
+/// The note for runs that cannot be measured.
+pub(super) const TOO_LONG: &str = "no comparison and no charts: a run is too long to be recorded\n";
+
+/// The outcomes of all systems with their measurements, as one JSON array.
+pub(super) fn json(systems: &[Compared<'_>]) -> String {
+    let outcome = |it: &Compared<'_>| reports::outcome_json(it.report).with(&it.measured);
+    output::pretty(&systems.iter().map(outcome).collect::<Vec<_>>())
+}
+
+/// The comparison and the charts of one seed.
+pub(super) fn files(systems: &[Compared<'_>]) -> Files {
+    let Some(first) = systems.first() else { return Files::default() };
+    let series = systems.iter().map(|it| Series {
+        system: it.report.system.clone(),
+        varied: Vec::new(),
+        runs: vec![it.measured.clone()],
+    });
+    let subtitle = format!("One run: {}", first.report.command);
+    let mut files = chart_files(&series.collect::<Vec<_>>(), &subtitle);
+    if let Some(comparison) = Comparison::new(systems) {
+        files.add("comparison.svg", comparison.svg());
+        files.add("comparison-small.svg", comparison.small_svg());
+        files.add("comparison.json", json(systems));
+    }
+    files
+}
+
+fn chart_files(series: &[Series], subtitle: &str) -> Files {
+    let mut files = Files::default();
+    for (name, text) in charts::files(series, subtitle) {
+        files.add(Path::new("charts").join(name), text);
+    }
+    files
+}
+
+/// Writes the charts of finished sweeps. Returns a note for people.
+pub(super) fn write_charts(
+    sweeps: &[(Sweep<'_>, &[String])],
+    summaries: &[SweepSummary],
+    workers: &Workers,
+    folder: &Path,
+) -> Result<String, Problem> {
+    let n = summaries.iter().map(|it| it.seeds.run).min().unwrap_or(0).min(SEEDS_MAX);
+    if n == 0 || summaries.iter().any(|it| it.panicked.is_some()) {
+        return Ok("no charts: a sweep has panicked or has run no seed\n".to_owned());
+    }
+    let mut names: Vec<String> = sweeps.iter().map(|(sweep, _)| sweep.scenario.label()).collect();
+    names.dedup();
+    let mut series = Vec::new();
+    for (sweep, varied) in sweeps {
+        let Some(runs) = measure_sweep(sweep, n, workers)? else { return Ok(TOO_LONG.to_owned()) };
+        let scenario =
+            if names.len() > 1 { sweep.scenario.label() + " · " } else { String::new() };
+        series.push(Series { system: scenario + sweep.system, varied: varied.to_vec(), runs });
+    }
+    let (first, _) = &sweeps[0];
+    let is_common = |change: &&String| sweeps.iter().all(|(it, _)| it.changes.contains(change));
+    names.extend(first.changes.iter().filter(is_common).cloned());
+    let subtitle = format!("{n} seeds {}..{} of {}", first.from, first.from + n, names.join(" "));
+    chart_files(&series, &subtitle).write(folder).map_err(|error| io_problem(folder, &error))?;
+    Ok(format!("charts of {n} seeds: {}\n", folder.join("charts").display()))
+}

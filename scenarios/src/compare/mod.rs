@@ -1,0 +1,53 @@
+//! Measures the runs of a scenario, for comparisons and charts.
+
+use reports::Report;
+use reports::comparison::Compared;
+use reports::measure::Measured;
+use sim_engine::{Instant, Recording};
+
+use crate::check::Scenario;
+use crate::document::Problem;
+use crate::run::{Prepared, READ_BACK, Run, run};
+use crate::sweep::{Sweep, Workers};
+
+/// Runs with more recorded events are not measured.
+const RECORDED_MAX: usize = 2_000_000;
+
+/// The time from which the clients of a scenario read all keys back.
+pub(crate) fn read_back(scenario: &Scenario) -> Option<Instant> {
+    let loads = scenario.file.workload.iter().filter(|load| load.mix.contains_key(READ_BACK));
+    loads.map(|load| Instant::ZERO + load.from).min()
+}
+
+/// Runs one seed and measures it, unless it is too long to be recorded.
+pub fn measure(scenario: &Scenario, prepared: &Prepared, seed: u64) -> Option<(Run, Measured)> {
+    let run = run(prepared, seed, Recording::Ring(RECORDED_MAX));
+    let measured = Measured::of(&run.outcome, &run.trace, read_back(scenario))?;
+    Some((run, measured))
+}
+
+/// Measures the reports of a scenario; `None` if one was not recorded completely.
+pub fn compared<'r>(scenario: &Scenario, reports: &'r [Report]) -> Option<Vec<Compared<'r>>> {
+    let one = |report: &'r Report| {
+        let system = scenario.file.systems.iter().find(|it| it.name == report.system)?;
+        let title = system.title.as_ref().unwrap_or(&system.name).clone();
+        let measured = Measured::of(&report.outcome, &report.trace, read_back(scenario))?;
+        Some(Compared { title, report, measured })
+    };
+    reports.iter().map(one).collect()
+}
+
+/// Measures the first `n` seeds of a sweep; `None` if one is too long to be recorded.
+pub(crate) fn measure_sweep(
+    sweep: &Sweep<'_>,
+    n: u64,
+    workers: &Workers,
+) -> Result<Option<Vec<Measured>>, Problem> {
+    let one = |(): &(), seed| {
+        let run = sweep.of_seed(seed).ok().and_then(|(it, system)| measure(&it, &system, seed));
+        let is_last = run.is_none();
+        (run.map(|(_, measured)| measured), is_last)
+    };
+    let done = workers.each(sweep.from..sweep.from + n, None, &|| Ok(()), &one)?;
+    Ok(done.results.into_iter().collect())
+}

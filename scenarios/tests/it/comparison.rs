@@ -1,0 +1,147 @@
+//! What the literature predicts for the same fault on several systems.
+
+#![expect(clippy::unwrap_used, reason = "a test that cannot be set up must fail")]
+
+use std::ops::Range;
+
+use reports::charts::{self, Series};
+use reports::measure::{Failover, Measured, WriteState};
+use scenarios::{Scenario, catalog, measure, prepare};
+
+use crate::folder::Folder;
+
+const PARTITION: &str = "one-partition-six-systems";
+
+/// `PARTITURA_SEEDS=200 cargo test comparison` checks more seeds.
+#[expect(clippy::disallowed_methods, reason = "a switch for the person who runs the tests")]
+fn seeds() -> Range<u64> {
+    0..std::env::var("PARTITURA_SEEDS").map_or(10, |n| n.parse().unwrap())
+}
+
+/// Measures runs, and compares the numbers with those of the engine and of invariants.
+fn runs(scenario: &Scenario, system: &str, seeds: Range<u64>) -> Vec<Measured> {
+    let prepared = prepare(scenario, system, None).unwrap();
+    let one = |seed| {
+        let (run, measured) = measure(scenario, &prepared, seed).unwrap();
+        let (name, own) =
+            (format!("{} {system} {seed}", scenario.label()), run.outcome.measurements);
+        assert_eq!(run.unmet, [""; 0], "{name}");
+        if let Some(lost) = own.counts.get("acknowledged_writes_lost") {
+            assert_eq!(measured.lost, Some(*lost), "{name}");
+        }
+        if measured.leadership.old.len() == 1 {
+            assert_eq!(measured.leadership.two_leaders(), own.two_leaders, "{name}");
+        }
+        measured
+    };
+    seeds.map(one).collect()
+}
+
+fn partitioned(system: &str) -> Vec<Measured> {
+    runs(&Scenario::load(PARTITION).unwrap(), system, seeds())
+}
+
+/// The milliseconds in a state: beside the old leader, and beside the majority.
+fn sides(run: &Measured, state: WriteState) -> [u64; 2] {
+    [0, 1].map(|client| run.clients[client].time(state).as_millis())
+}
+
+#[test]
+fn consensus_loses_nothing_and_has_a_gap_without_leader() {
+    for run in ["raft", "zab"].into_iter().flat_map(partitioned) {
+        let [old, majority] = sides(&run, WriteState::Unavailable);
+        assert_eq!(run.lost, Some(0), "seed {}", run.seed);
+        assert!(old >= 8_950 && (1_900..9_000).contains(&majority), "{old} and {majority} ms");
+        assert!(matches!(run.leadership.failovers[0], Failover::After(_)), "seed {}", run.seed);
+    }
+}
+
+#[test]
+fn a_quorum_store_loses_nothing_and_its_majority_has_no_gap() {
+    for run in partitioned("quorum") {
+        let [minority, majority] = sides(&run, WriteState::Unavailable);
+        assert_eq!((run.lost, majority, minority >= 8_950), (Some(0), 0, true), "{}", run.seed);
+    }
+}
+
+/// Sentinel: the partition and about 10 s more. With `min-replicas-to-write`: the maximum lag,
+/// which is checked in whole seconds. Cluster: the node timeout and up to half of it more.
+#[test]
+fn asynchronous_replication_loses_the_writes_of_a_known_window() {
+    for (system, window) in [
+        ("sentinel", 17_000..21_500),
+        ("sentinel+min-replicas", 1_000..4_000),
+        ("redis-cluster", 1_950..3_250),
+    ] {
+        for run in partitioned(system) {
+            let [old, majority] = sides(&run, WriteState::Lost);
+            assert!(window.contains(&old) && majority == 0, "{system} {}: {old} ms", run.seed);
+            assert!(run.lost.unwrap().abs_diff(old / 50) <= 1, "one write every 50 ms");
+        }
+    }
+}
+
+/// A read is stale only while a write is on one replica, so delays must vary widely.
+#[test]
+fn quorum_reads_are_stale_only_without_write_back() {
+    let stale = |reads: &str| {
+        let sets = [
+            reads,
+            "duration=2s",
+            r#"workload.0.keys=["x"]"#,
+            "workload.0.every=2ms",
+            "workload.0.until=700ms",
+            "workload.0.mix.read=3",
+            r#"network.delay={"exponential": {"min": "10us", "mean": "2ms"}}"#,
+            "network.loss=20%",
+            "config.client_retry=20ms",
+            r#"expect={"may-violate": ["linearizability"]}"#,
+        ];
+        let scenario = Scenario::load("quorum-steady").unwrap().with_sets(&sets).unwrap();
+        runs(&scenario, "quorum", seeds()).iter().map(|run| run.stale_reads).sum::<u64>()
+    };
+    assert!(stale("config.reads=plain") > 0);
+    assert_eq!(stale("config.reads=write-back"), 0);
+}
+
+#[test]
+fn every_comparison_meets_its_expectation_and_checks_all_writes() {
+    for entry in catalog::ALL.iter().filter(|entry| entry.text.contains("\"read-back\"")) {
+        let scenario = Scenario::load(entry.name).unwrap();
+        for system in scenario.systems() {
+            assert!(runs(&scenario, system, 42..43)[0].lost.is_some(), "{} {system}", entry.name);
+        }
+    }
+}
+
+#[test]
+fn a_run_of_several_systems_prints_a_table_and_writes_pictures() {
+    let folder = Folder::new("comparison");
+    let words = "clock-jump --set workload.0.until=2200ms --set workload.1.until=2300ms \
+                 --set workload.2.from=3s --set workload.2.until=4s --set duration=5s";
+    let (code, out, error) = folder.texts(&format!("{words} --out there"));
+    assert!(code == 0 && out.contains("writes lost"), "{out}{error}");
+    for name in ["charts", "comparison.json", "comparison.svg", "comparison-small.svg", "zab"] {
+        assert!(folder.names("there").iter().any(|it| it == name), "{name}");
+    }
+    let (_, out, _) = folder.texts(&format!("{words} --no-files --format json"));
+    let outcomes: serde_json::Value = serde_json::from_str(&out).unwrap();
+    let raft = &outcomes[0]["measurements"];
+    assert!(raft["acknowledged_writes_lost"] == 0 && raft["stale_reads"] == 0, "{raft}");
+}
+
+#[test]
+fn a_short_timeout_makes_failovers_fast_and_some_of_them_false() {
+    let series = ["50ms", "800ms"].map(|tick| {
+        let varied = vec![format!("config.tick_time={tick}")];
+        let scenario = Scenario::load("failover-timeout").unwrap().with_sets(&varied).unwrap();
+        Series { system: "zab".to_owned(), varied, runs: runs(&scenario, "zab", 0..3) }
+    });
+    let files = charts::files(&series, "");
+    assert_eq!(files.len(), 12, "six charts with their data");
+    let (_, csv) = files.iter().find(|(name, _)| name == "failover-tradeoff.csv").unwrap();
+    let numbers = |line: &str| line.split(',').skip(3).map(|it| it.parse().unwrap()).collect();
+    let rows: Vec<Vec<f64>> = csv.lines().skip(1).map(numbers).collect();
+    assert!(rows[0][0] < 1_000.0 && rows[1][0] > 3_500.0, "{csv}");
+    assert!(rows[0][1] > 3.0 && rows[1][1] < 1.0, "{csv}");
+}
