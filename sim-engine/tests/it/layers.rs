@@ -37,7 +37,7 @@ const PARTS: &str = "map config random mutants state admin roles directory topic
                      durable events facts resolution group standing node server sentinel \
                      participant coordinator client sentinel/client router invariants \
                      sentinel/invariants view details recorded nodes script \
-                     sentinel/protocol cluster";
+                     sentinel/recorded sentinel/protocol cluster";
 
 /// The place of `path` in a list: that of the longest name which it begins with.
 fn place(layers: &str, path: &str) -> Option<usize> {

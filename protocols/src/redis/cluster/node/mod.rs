@@ -13,7 +13,7 @@ mod migration;
 mod orphans;
 mod ownership;
 mod pings;
-mod reports;
+mod suspicions;
 
 pub(super) use health::Health;
 
@@ -27,7 +27,7 @@ use self::gossip::Pongs;
 use self::manual::Manual;
 use self::migration::Transfer;
 use self::pings::{Handshake, Link, Ping};
-use self::reports::Reports;
+use self::suspicions::Reports;
 use super::facts::ClusterFact;
 use super::layout;
 use crate::redis::message::Message;
