@@ -119,7 +119,7 @@ pub(crate) struct RunArguments {
     /// Also draw charts [default with several systems]
     #[arg(long, conflicts_with = "no_files")]
     pub(super) charts: bool,
-    /// Figure layout: figure, readme, slide or poster
+    /// Figure layout: figure, readme, slide, steps, poster
     #[arg(long, value_enum, hide_possible_values = true, default_value_t = Preset::Figure)]
     pub(super) preset: Preset,
     /// Figure content: lesson or full
@@ -146,9 +146,11 @@ pub(super) enum Preset {
     Figure,
     /// 900 pixels wide
     Readme,
-    /// 1280 by 720 pixels, with the captions in a separate file
+    /// 1280 by 720 pixels, with at most five steps
     Slide,
-    /// Two runs on one time axis
+    /// One slide for each step, and a PDF of them all
+    Steps,
+    /// Two runs that differ in one change
     Poster,
 }
 

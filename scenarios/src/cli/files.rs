@@ -8,12 +8,12 @@ use std::path::{Path, PathBuf};
 #[derive(Clone, Debug, Default)]
 pub(super) struct Files {
     /// Each with its path in the folder of the run.
-    list: Vec<(PathBuf, String)>,
+    list: Vec<(PathBuf, Vec<u8>)>,
 }
 
 impl Files {
-    pub(super) fn add(&mut self, path: impl Into<PathBuf>, text: String) {
-        self.list.push((path.into(), text));
+    pub(super) fn add(&mut self, path: impl Into<PathBuf>, content: impl Into<Vec<u8>>) {
+        self.list.push((path.into(), content.into()));
     }
 
     /// Writes all files into a temporary folder and moves them to `folder`. Other files in `folder`
@@ -30,10 +30,10 @@ impl Files {
     }
 
     fn write_into(&self, draft: &Path) -> Result<()> {
-        for (path, text) in &self.list {
+        for (path, content) in &self.list {
             let path = draft.join(path);
             fs::create_dir_all(path.parent().unwrap_or(draft))?;
-            fs::write(path, text)?;
+            fs::write(path, content)?;
         }
         Ok(())
     }

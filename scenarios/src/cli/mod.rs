@@ -15,6 +15,7 @@ mod pages;
 mod panic;
 mod program;
 mod ranges;
+mod steps;
 mod terms;
 mod trace;
 mod words;

@@ -472,7 +472,7 @@ fn help_lists_commands_options_and_examples() {
           --out <DIR>            Output directory [default: partitura-out/SCENARIO-SEED[+CHANGES]]
           --no-files             Write no files
           --charts               Also draw charts [default with several systems]
-          --preset <PRESET>      Figure layout: figure, readme, slide or poster [default: figure]
+          --preset <PRESET>      Figure layout: figure, readme, slide, steps, poster [default: figure]
           --detail <LEVEL>       Figure content: lesson or full [default: lesson]
           --format <FORMAT>      Output format: text or json [default: text]
           --export <KIND=FILE>   Write one more output to FILE, or to stdout with `-`; repeatable

@@ -13,7 +13,7 @@ use crate::cli::answer::{Answer, MET, UNDECIDED, UNMET, io_problem};
 use crate::cli::args::{Detail, Format as Printed, Preset, RunArguments};
 use crate::cli::commands::contrast::contrast;
 use crate::cli::program::localize;
-use crate::cli::{command, comparison, files, folder, output, panic, trace};
+use crate::cli::{command, comparison, files, folder, output, panic, steps, trace};
 use crate::compare::{compared, read_back};
 use crate::document::Problem;
 use crate::run::{Prepared, Randomized, Run, prepare, randomized, run};
@@ -200,6 +200,7 @@ const fn page(preset: Preset) -> reports::figure::Preset {
         Preset::Figure => reports::figure::Preset::Figure,
         Preset::Readme => reports::figure::Preset::Readme,
         Preset::Slide => reports::figure::Preset::Slide,
+        Preset::Steps => reports::figure::Preset::Steps,
         Preset::Poster => reports::figure::Preset::Poster,
     }
 }
@@ -229,6 +230,9 @@ pub(super) fn name_files(reports: &mut [Report], folder: &Path) {
         let system = folder.join(&report.system);
         let path = |format: &Format| system.join(format.file).display().to_string();
         report.files = output::kept(report).map(path).collect();
+        if report.preset == page(Preset::Steps) {
+            report.files.push(system.join(steps::PDF).display().to_string());
+        }
     }
 }
 
@@ -248,6 +252,9 @@ pub(super) fn write_files(
                 (format.render)(report)
             };
             all.add(system.join(format.file), text);
+        }
+        if report.preset == page(Preset::Steps) {
+            steps::add(&mut all, &system, report)?;
         }
     }
     all.write(folder).map_err(|error| io_problem(folder, &error))

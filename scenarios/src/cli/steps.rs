@@ -1,0 +1,72 @@
+//! The files of `--preset steps`: one picture for each step, and a PDF of them all.
+
+use std::collections::BTreeMap;
+use std::fmt::Display;
+use std::path::Path;
+use std::sync::Arc;
+
+use pdf_writer::{Content, Finish, Name, Pdf, Rect, Ref};
+use reports::Report;
+use svg2pdf::usvg::fontdb::{Database, Family, Query};
+use svg2pdf::{ConversionOptions, usvg};
+
+use super::files::Files;
+use crate::document::Problem;
+
+pub(super) const PDF: &str = "steps.pdf";
+/// The size of a page in points.
+const PAGE: (f32, f32) = (960.0, 540.0);
+/// The fonts that figures name; text in other fonts may not fit.
+const FONTS: [&str; 6] =
+    ["Inter", "Segoe UI", "Roboto", "Helvetica Neue", "Arial", "Liberation Sans"];
+
+/// Adds the pictures and the PDF to the files in `folder`.
+pub(super) fn add(files: &mut Files, folder: &Path, report: &Report) -> Result<(), Problem> {
+    let pictures = reports::figure::steps(report);
+    let mut fonts = Database::new();
+    fonts.load_system_fonts();
+    files.add(folder.join(PDF), pdf(&pictures, fonts)?);
+    for (picture, number) in pictures.into_iter().zip(1..) {
+        files.add(folder.join(format!("step-{number}.svg")), picture);
+    }
+    Ok(())
+}
+
+/// A document with one page for each picture.
+fn pdf(pictures: &[String], fonts: Database) -> Result<Vec<u8>, Problem> {
+    // The converter would silently leave out all text.
+    if fonts.query(&Query { families: &FONTS.map(Family::Name), ..Query::default() }).is_none() {
+        return Err(failed("no suitable font is installed")
+            .hint(format!("install one of {}", FONTS.join(", "))));
+    }
+    // Viewers draw the fill of a line as a hairline, which would join its dashes.
+    let style_sheet = Some("line { fill: none }".to_owned());
+    let options =
+        usvg::Options { fontdb: Arc::new(fonts), style_sheet, ..usvg::Options::default() };
+    let (mut pdf, mut ids) = (Pdf::new(), Ref::new(1));
+    let (root, content, name) = (ids.bump(), ids.bump(), Name(b"Picture"));
+    let mut fill_page = Content::new();
+    fill_page.transform([PAGE.0, 0.0, 0.0, PAGE.1, 0.0, 0.0]).x_object(name);
+    pdf.stream(content, &fill_page.finish());
+    let mut pages = Vec::new();
+    for picture in pictures {
+        let tree = usvg::Tree::from_str(picture, &options).map_err(failed)?;
+        let (chunk, own) =
+            svg2pdf::to_chunk(&tree, ConversionOptions::default()).map_err(failed)?;
+        let mut renumbered = BTreeMap::new();
+        pdf.extend(&chunk.renumber(|old| *renumbered.entry(old).or_insert_with(|| ids.bump())));
+        let id = ids.bump();
+        let mut page = pdf.page(id);
+        page.media_box(Rect::new(0.0, 0.0, PAGE.0, PAGE.1)).parent(root).contents(content);
+        page.resources().x_objects().pair(name, renumbered[&own]);
+        page.finish();
+        pages.push(id);
+    }
+    pdf.pages(root).count(i32::try_from(pages.len()).map_err(failed)?).kids(pages);
+    pdf.catalog(ids.bump()).pages(root);
+    Ok(pdf.finish())
+}
+
+fn failed(why: impl Display) -> Problem {
+    Problem::new(format!("cannot write `{PDF}`: {why}"))
+}
