@@ -74,7 +74,12 @@ fn marks(canvas: &Canvas<'_, '_>) -> Vec<(LegendMark, String)> {
     }
     let epochs: BTreeSet<u64> =
         layout.bars.iter().map(|bar| bar.epoch).filter(|epoch| *epoch > 0).collect();
-    if !epochs.is_empty() && !lexicon.epoch_sign.is_empty() {
+    if canvas.scene.first_epochs.is_some() {
+        marks.push((
+            LegendMark::Hues(vec![1, 2]),
+            format!("{0} as set up, later {0}", lexicon.epoch),
+        ));
+    } else if !epochs.is_empty() && !lexicon.epoch_sign.is_empty() {
         marks.push(hues(&epochs, lexicon.epoch));
     }
     let arrows = || layout.panels().flat_map(|panel| &panel.arrows);

@@ -177,6 +177,10 @@ impl<'a> Builder<'_, 'a> {
         let members = &of_class(RoleClass::Follower) | &of_class(RoleClass::Leader);
         let observers = &of_class(RoleClass::Observer) - &members;
         let has_epochs = !self.scene.trace.lexicon.epoch_sign.is_empty();
+        let first =
+            self.scene.states.iter().filter(|s| s.standing.leads && s.from == Instant::ZERO);
+        let epochs: BTreeSet<u64> = first.map(|state| state.standing.epoch).collect();
+        self.scene.first_epochs = epochs.last().copied().filter(|_| has_epochs && epochs.len() > 1);
         for state in &mut self.scene.states {
             if !has_epochs
                 && state.standing.class == RoleClass::Candidate

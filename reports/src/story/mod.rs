@@ -32,6 +32,8 @@ const STEPS_MAX: usize = 9;
 const SCORE_MIN: i32 = 30;
 /// The minimum score of a caption that is merged into another one.
 const MERGE_MIN: i32 = 60;
+/// The maximum length of two merged captions of facts.
+const MERGED_MAX: usize = 130;
 
 /// The story of a run.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -181,7 +183,16 @@ fn merge_simultaneous(scene: &Scene<'_>, drafts: &mut Vec<Draft>) {
             {
                 let rest = draft.predicate(scene).map(|predicate| format!("It {predicate}"));
                 let rest = rest.unwrap_or_else(|| draft.sentence.clone());
-                last.sentence = format!("{} {rest}", last.sentence);
+                // Two facts that repeat each other, or are too long together: one is enough.
+                let verb = rest.strip_prefix("It ").and_then(|rest| rest.split(' ').next());
+                let is_too_much = last.sentence.len() + rest.len() > MERGED_MAX
+                    || verb.is_some_and(|verb| verb.len() > 6 && last.sentence.contains(verb));
+                let is_fact = |draft: &Draft| draft.sign.is_none() && !draft.is_from_scenario();
+                if !(is_too_much && is_fact(last) && is_fact(&draft)) {
+                    last.sentence = format!("{} {rest}", last.sentence);
+                } else if draft.score > last.score {
+                    last.clone_from(&draft);
+                }
                 last.score = last.score.max(draft.score);
                 last.sign = last.sign.or(draft.sign);
                 last.is_merged = true;
@@ -204,7 +215,9 @@ fn devalue_repeats(scene: &Scene<'_>, drafts: &mut Vec<Draft>) {
         let repeats = kinds.entry(draft.kind).or_default();
         draft.score -= *repeats * draft.repeat_cost;
         *repeats += 1;
-        let predicate = draft.predicate(scene).map(str::to_owned);
+        let predicate = draft
+            .node
+            .map(|node| draft.sentence.replace(&words::name(&scene.trace.node_list, node), ""));
         // Each crash matters, on whichever node.
         if draft.sign.is_none() && predicate.is_some_and(|text| !predicates.insert(text)) {
             draft.score -= SAME_ON_OTHER_NODE;

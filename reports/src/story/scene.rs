@@ -105,6 +105,8 @@ pub(crate) struct Scene<'a> {
     pub(crate) violation: Option<&'a TraceEvent>,
     /// Its causal chain.
     pub(crate) chain: Chain,
+    /// The greatest epoch at the start, if shards begin with leaders of different epochs.
+    pub(crate) first_epochs: Option<u64>,
 }
 
 impl<'a> Scene<'a> {
@@ -123,6 +125,7 @@ impl<'a> Scene<'a> {
             causes: BTreeMap::new(),
             violation: report.explained_violation().map(|(event, _)| event),
             chain: Chain::default(),
+            first_epochs: None,
         };
         if let Some(violation) = scene.violation {
             scene.chain = Chain::of(trace, &CauseGraph::of(trace), violation.id);
@@ -156,6 +159,11 @@ impl<'a> Scene<'a> {
             }
             How::Timer | How::Kept | How::Missed => None,
         }
+    }
+
+    /// The epoch whose color an epoch has. Shards have one color as set up, and one afterwards.
+    pub(crate) fn hue(&self, epoch: u64) -> u64 {
+        self.first_epochs.map_or(epoch, |last| if epoch <= last { 1 } else { 2 })
     }
 
     /// The message with this id.

@@ -14,7 +14,11 @@ const FACTOR_MIN: u64 = 4;
 
 /// The shortest part with the most steps. Its margins have room for messages with this delay.
 pub(crate) fn find(scene: &Scene<'_>, story: &Story, whole: &Chosen, delay: u64) -> Option<Window> {
-    let longest = (whole.to - whole.from).as_nanos() / FACTOR_MIN;
+    // A lens that includes the violation may enlarge less.
+    let longest = |part: Window| {
+        let has_violation = scene.violation.is_some_and(|event| part.holds(event.at));
+        (whole.to - whole.from).as_nanos() / (FACTOR_MIN - u64::from(has_violation))
+    };
     let steps: Vec<_> = story
         .steps
         .iter()
@@ -22,7 +26,7 @@ pub(crate) fn find(scene: &Scene<'_>, story: &Story, whole: &Chosen, delay: u64)
         .collect();
     let runs = (STEPS_MIN..=steps.len()).flat_map(|n| steps.windows(n));
     let parts = runs.map(|run| (run.len(), Window { from: run[0].at, to: run[run.len() - 1].at }));
-    let parts = parts.filter(|(_, part)| part.nanos() + 8 * delay <= longest);
+    let parts = parts.filter(|(_, part)| part.nanos() + 8 * delay <= longest(*part));
     let (_, part) = parts.min_by_key(|(steps, part)| (Reverse(*steps), part.nanos()))?;
     let margin = Duration::nanos((part.nanos() / 12).max(4 * delay).max(1_000_000));
     Some(Window {

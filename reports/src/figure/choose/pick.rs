@@ -46,7 +46,7 @@ pub(super) fn pick_ops(
             steps.contains(&op.invoked) || ended.is_some_and(|event| steps.contains(&event));
         let is_usual = !clear_seen && fault.is_none_or(|fault| op.from < fault);
         clear_seen |= is_usual;
-        let score = if is_in_story { 100 } else { 0 }
+        let score = if is_in_story || scene.chain.events.contains(&op.invoked) { 100 } else { 0 }
             + if way.contains(&op.invoked) { 55 } else { 0 }
             + ending_score(op)
             + if is_usual { 15 } else { 0 }
@@ -171,6 +171,7 @@ pub(super) fn score(scene: &Scene<'_>, story: &Story, chosen: &Chosen, rounds: &
     lift_answers(scene, rounds);
     if chosen.detail == Detail::Lesson {
         hide_acknowledgments(scene, story, rounds);
+        hide_first_election(scene, rounds);
     }
     show_a_loss(scene, rounds);
 }
@@ -184,6 +185,22 @@ fn is_mentioned(scene: &Scene<'_>, story: &Story, round: &Round) -> bool {
         let stem = message.label.split(' ').next().unwrap_or_default().to_lowercase();
         stem.len() >= 3 && step.sentence.split(' ').any(|word| word.starts_with(&stem))
     })
+}
+
+/// Hides an election that only prepares the run: one before all faults, operations and captions.
+fn hide_first_election(scene: &Scene<'_>, rounds: &mut [Round]) {
+    let elected = scene.states.iter().find(|state| state.standing.leads).map(|state| state.from);
+    let Some((elected, fault)) = elected.zip(scene.first_fault()) else { return };
+    let is_told = scene.events().take_while(|event| event.at <= elected).any(|event| {
+        matches!(event.what, EventKind::Step { say: Some(_), .. } | EventKind::Invoked { .. })
+    });
+    if elected < fault && !is_told {
+        for round in rounds.iter_mut().filter(|round| {
+            round.at < elected || scene.exchange_of(&scene.messages[round.messages[0]]).1 < elected
+        }) {
+            round.score = 0;
+        }
+    }
 }
 
 /// Hides the acknowledgments of a request unless one of them leads to a step or is lost.

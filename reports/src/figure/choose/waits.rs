@@ -34,13 +34,19 @@ fn wait(state: &StateSpan, span: Window, what: &str) -> Wait {
 fn two_leaders(scene: &Scene<'_>) -> Option<Wait> {
     let leaders = scene.states.iter().filter(|state| state.standing.leads);
     let fault = scene.first_fault()?;
-    leaders.clone().filter(|new| new.from > fault).find_map(|new| {
-        let mut others = leaders.clone().filter(|old| old.from < new.from && new.from < old.to);
-        let old = others.next().filter(|old| old.standing.role == new.standing.role)?;
-        let span = Window { from: new.from, to: old.to };
-        (others.next().is_none() && old.to < new.to)
-            .then(|| wait(new, span, &format!("with two {}s", new.standing.role)))
-    })
+    if scene.first_epochs.is_some() {
+        return None;
+    }
+    leaders
+        .clone()
+        .filter(|new| new.from > fault && new.standing.class == RoleClass::Leader)
+        .find_map(|new| {
+            let mut others = leaders.clone().filter(|old| old.from < new.from && new.from < old.to);
+            let old = others.next().filter(|old| old.standing.role == new.standing.role)?;
+            let span = Window { from: new.from, to: old.to };
+            (others.next().is_none() && old.to < new.to)
+                .then(|| wait(new, span, &format!("with two {}s", new.standing.role)))
+        })
 }
 
 /// From the begin or end of each fault to the first suspicion, promotion, demotion and decision.
@@ -63,5 +69,16 @@ fn after_faults(scene: &Scene<'_>) -> Vec<Wait> {
             wait(state, Window { from, to: state.from }, &format!("until {}", state.standing.role))
         });
     }
-    waits.into_values().collect()
+    // Of two waits that end almost together, the more important one is enough.
+    let mut distinct: Vec<Wait> = Vec::new();
+    for wait in waits.into_values() {
+        let (from, nanos) = (wait.span.from, wait.span.nanos());
+        if !distinct
+            .iter()
+            .any(|Wait { span, .. }| span.from == from && span.nanos().abs_diff(nanos) < nanos / 20)
+        {
+            distinct.push(wait);
+        }
+    }
+    distinct
 }

@@ -10,6 +10,8 @@ use crate::svg::{Px, clamp_px};
 /// The minimum and the maximum width of a compressed gap.
 const BREAK_MIN: Px = 560;
 const BREAK_MAX: Px = 2_600;
+/// The minimum length of a compressed gap.
+const BREAK_NANOS_MIN: u64 = 8_000_000;
 
 /// The minimum width between two times.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -62,7 +64,9 @@ impl Axis {
         let mut lengths: Vec<u64> =
             moments.windows(2).map(|pair| (pair[1] - pair[0]).as_nanos()).collect();
         lengths.sort_unstable();
-        gaps.retain(|gap| gap.nanos() / 8 > lengths[lengths.len() / 3]);
+        gaps.retain(|gap| {
+            gap.nanos() >= BREAK_NANOS_MIN && gap.nanos() / 8 > lengths[lengths.len() / 3]
+        });
         // A gap is compressed only if that saves more than half of its width.
         loop {
             let axis = Self::with_breaks(ends, edges, gaps.clone());

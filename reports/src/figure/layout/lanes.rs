@@ -54,7 +54,7 @@ pub(crate) fn arrange(scene: &Scene<'_>, story: &Story, chosen: &Chosen, air: Px
     }
     let folded = all - nodes.len();
     let (above, below) = client_order(scene, chosen, &nodes);
-    let usual = if chosen.panel == Panel::Single { pitch(nodes.len()) } else { 560 };
+    let usual = if matches!(chosen.panel, Panel::Overview(_)) { 560 } else { pitch(nodes.len()) };
     let pitch = (usual + air).max(PITCH_MIN);
     let has_above = !above.is_empty();
     let mut lanes = Vec::new();
@@ -91,7 +91,9 @@ fn join_leaders(scene: &Scene<'_>, groups: Option<&Vec<Vec<NodeId>>>, nodes: &mu
             side.sort_by_key(|node| leaders.clone().any(|state| state.node == *node) == is_above);
         }
     } else if let Some(old) = leaders.clone().find(|state| state.to == fault)
-        && let Some(new) = leaders.clone().find(|state| state.from > fault)
+        && let Some(new) = leaders
+            .clone()
+            .find(|state| scene.standing(state.node, fault).is_some_and(|then| !then.leads))
     {
         nodes.sort_by_key(|node| if *node == new.node { (old.node, 1) } else { (*node, 0) });
     }

@@ -26,7 +26,7 @@ pub(crate) fn place_bars(canvas: &mut Canvas<'_, '_>) {
                 id: format!("role-{}-{}", lane.name, i + 1),
                 rect,
                 style: style(state.standing.class),
-                epoch: state.standing.epoch,
+                epoch: canvas.scene.hue(state.standing.epoch),
                 title: title(canvas, state, &lane.name),
             });
             canvas.obstacles.boxes.push(rect);
@@ -212,7 +212,7 @@ fn write_pill(
         return false;
     }
     let mut tag = pill(text, from + 80, y, Font::PILL);
-    tag.ink = Token::of_epoch(epoch);
+    tag.ink = Token::of_epoch(canvas.scene.hue(epoch));
     tag.edge = Some(tag.ink);
     tag.home = Home::Bar;
     let hits = |rect: Rect| {

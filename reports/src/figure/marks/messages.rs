@@ -97,7 +97,10 @@ fn lost_groups<'m, 'a>(
 
 pub(super) fn token(canvas: &Canvas<'_, '_>, message: &Message<'_>) -> Token {
     let with_client = canvas.scene.is_client(message.from) || canvas.scene.is_client(message.to);
-    message.epoch.filter(|_| !with_client).map_or(Token::Muted, Token::of_epoch)
+    message
+        .epoch
+        .filter(|_| !with_client)
+        .map_or(Token::Muted, |epoch| Token::of_epoch(canvas.scene.hue(epoch)))
 }
 
 /// True if the usual message is vertical at the scale of the axis.

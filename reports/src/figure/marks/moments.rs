@@ -69,7 +69,12 @@ pub(crate) fn place_diamonds(canvas: &mut Canvas<'_, '_>) {
             || fact.name.to_owned(),
             |c| words::fill(c, node, &canvas.scene.trace.node_list),
         );
-        canvas.layout.diamonds.push(Diamond { x, y, token: Token::of_epoch(epoch), title });
+        canvas.layout.diamonds.push(Diamond {
+            x,
+            y,
+            token: Token::of_epoch(canvas.scene.hue(epoch)),
+            title,
+        });
         canvas.obstacles.boxes.push(Rect::around(x, y, 140, 160));
     }
 }
@@ -85,6 +90,8 @@ fn violations<'a>(canvas: &Canvas<'_, 'a>) -> Vec<(&'a TraceEvent, &'static str,
         })
         .collect();
     violations.sort_by_key(|(event, ..)| Some(event.id) != explained);
+    // Triangles must not cover each other.
+    violations.dedup_by(|b, a| (canvas.axis.x(a.0.at) - canvas.axis.x(b.0.at)).abs() < 300);
     violations.truncate(VIOLATIONS_MAX);
     violations.sort_by_key(|(event, ..)| event.id);
     violations

@@ -98,7 +98,8 @@ fn place(canvas: &mut Canvas<'_, '_>, moment: &Moment) {
     let fate = if moment.is_lost { "lost" } else { "synced" };
     let title = format!("{name}: {what} {fate} at {}", words::moment(moment.at));
     let epoch = canvas.scene.standing(moment.node, moment.at).map_or(0, |s| s.epoch);
-    let token = if moment.is_lost { Token::Fault } else { Token::of_epoch(epoch) };
+    let token =
+        if moment.is_lost { Token::Fault } else { Token::of_epoch(canvas.scene.hue(epoch)) };
     let id = format!("disk-{name}-{}", moment.event);
     let (y, is_lost) = (rect.mid_y(), moment.is_lost);
     canvas.layout.stored.push(Stored { id, x, y, token, is_lost, title });
