@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 
 use sim_engine::{
     CauseGraph, Chain, ChainLink, DropCause, Duration, Ending, EventId, EventKind, FaultView, How,
-    Instant, NodeId, NodeView, OpId, Operation, Standing, Trace, TraceEvent,
+    Instant, NodeId, NodeView, OpId, Operation, Standing, Tone, Trace, TraceEvent,
 };
 
 use crate::report::Report;
@@ -164,6 +164,15 @@ impl<'a> Scene<'a> {
     /// The epoch whose color an epoch has. Shards have one color as set up, and one afterwards.
     pub(crate) fn hue(&self, epoch: u64) -> u64 {
         self.first_epochs.map_or(epoch, |last| if epoch <= last { 1 } else { 2 })
+    }
+
+    /// A tone with the color of its epoch.
+    pub(crate) fn tone(&self, tone: Tone) -> Tone {
+        match tone {
+            Tone::Plain => tone,
+            Tone::Settled(epoch) => Tone::Settled(self.hue(epoch)),
+            Tone::Open(epoch) => Tone::Open(self.hue(epoch)),
+        }
     }
 
     /// The message with this id.

@@ -182,8 +182,8 @@ fn is_mentioned(scene: &Scene<'_>, story: &Story, round: &Round) -> bool {
     let Some(step) = next.filter(|_| !round.is_routine) else { return false };
     let messages = round.messages.iter().map(|i| &scene.messages[*i]);
     messages.filter(|message| step.node.is_none_or(|node| node == message.to)).any(|message| {
-        let stem = message.label.split(' ').next().unwrap_or_default().to_lowercase();
-        stem.len() >= 3 && step.sentence.split(' ').any(|word| word.starts_with(&stem))
+        let noun = message.label.split(' ').next().unwrap_or_default().to_lowercase();
+        noun.len() >= 3 && step.sentence.split(' ').any(|word| word.starts_with(&noun))
     })
 }
 

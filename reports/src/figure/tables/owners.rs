@@ -70,7 +70,7 @@ pub(super) fn table(scene: &Scene<'_>, at: Instant) -> (Vec<String>, Vec<RowLine
                 .filter_map(|it| if are_rooms { it.place.clone() } else { Some(it.name.clone()) });
             let text = texts.reduce(|a, b| format!("{a}, {b}")).unwrap_or_else(|| "–".to_owned());
             let tone = holders.first().filter(|_| !are_rooms).map_or(Tone::Plain, |it| it.1.tone);
-            RowCell { text, tone, bar: None }
+            RowCell { text, tone: scene.tone(tone), bar: None }
         };
         RowLine { name: name.to_owned(), cells: Some(ranges.iter().map(cell).collect()) }
     };

@@ -138,7 +138,7 @@ fn values(scene: &Scene<'_>, shots: &[Shot], which: usize) -> (Vec<String>, Vec<
         let row = rows.iter().find(|row| row.name == head);
         let value = row.map_or(NOTHING, |row| row.value.as_str());
         let text = cut(value, font, VALUE_MAX);
-        RowCell { text, tone: row.map_or(Tone::Plain, |row| row.tone), bar: None }
+        RowCell { text, tone: row.map_or(Tone::Plain, |row| scene.tone(row.tone)), bar: None }
     };
     let lines: Vec<RowLine> = shot
         .rows

@@ -178,7 +178,7 @@ fn greatest_divergence(scene: &Scene<'_>, chosen: &Chosen) -> Option<Instant> {
     for (i, (node, at, view)) in scene.views.iter().enumerate() {
         current.insert(*node, view);
         let next = scene.views.get(i + 1).map_or(chosen.end_shot, |(_, next, _)| *next);
-        if next == *at || *at > chosen.end_shot || i % stride != 0 {
+        if next == *at || !(chosen.from..=chosen.end_shot).contains(at) || i % stride != 0 {
             continue;
         }
         // Prefer differences during a fault.
