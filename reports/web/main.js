@@ -1,10 +1,6 @@
 // Builds the page and keeps the position in its address.
 
-/** @type {Run[]} */
-const recorded = JSON.parse(document.getElementById("runs")?.textContent ?? "[]")
-  .map((/** @type {RunData} */ data) => new Run(data));
 const player = new Player();
-const controls = new Controls(player);
 let saving = 0;
 
 /** Writes the position into the address and returns that. */
@@ -18,16 +14,18 @@ function openLink() {
   player.go(readPosition(query, player.views.map((view) => view.run)));
 }
 
-document.body.append(
-  html("header", {}, html("h1", {}, document.title), player.sentence, player.status,
-    controls.element, player.notice),
-  html("main", {}, player.stages, player.details),
-);
-player.load(recorded);
-// Browsers limit how often the address may change.
-player.addEventListener("move", () => {
-  clearTimeout(saving);
-  saving = setTimeout(saveLink, 150);
+readRuns(document.getElementById("runs")?.textContent ?? "").then((runs) => {
+  document.body.append(
+    html("header", {}, html("h1", {}, document.title), player.sentence, player.status,
+      new Controls(player).element, player.notice),
+    html("main", {}, player.stages, player.details),
+  );
+  player.load(runs);
+  // Browsers limit how often the address may change.
+  player.addEventListener("move", () => {
+    clearTimeout(saving);
+    saving = setTimeout(saveLink, 150);
+  });
+  addEventListener("hashchange", openLink);
+  openLink();
 });
-addEventListener("hashchange", openLink);
-openLink();

@@ -100,8 +100,9 @@ class Player extends EventTarget {
   /** Moves the playheads at a constant speed, so that the order of events is seen.
    * @param {number} from */
   glideFrom(from) {
-    const [panel] = this.views[this.position.run].panels;
-    const xs = [panel.x(from), panel.x(this.run.times[this.position.event])];
+    const [{ panels }, to] = [this.views[this.position.run], this.run.times[this.position.event]];
+    const panel = panels.findLast((lens) => lens.contains(from) && lens.contains(to)) ?? panels[0];
+    const xs = [panel.x(from), panel.x(to)];
     if (xs[0] >= xs[1] || matchMedia("(prefers-reduced-motion: reduce)").matches) return;
     const start = performance.now();
     const draw = (/** @type {number} */ now) => {

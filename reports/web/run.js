@@ -146,6 +146,15 @@ class Run {
   }
 }
 
+/** Decodes the runs of a page: JSON, compressed, in Base64.
+ * @param {string} text @returns {Promise<Run[]>} */
+async function readRuns(text) {
+  const characters = atob(text);
+  const bytes = new Uint8Array(characters.length).map((_, i) => characters.charCodeAt(i));
+  const json = new Blob([bytes]).stream().pipeThrough(new DecompressionStream("deflate"));
+  return (await new Response(json).json()).map((/** @type {RunData} */ data) => new Run(data));
+}
+
 /** Reads a position from a link; values out of range become the nearest valid ones.
  * @param {URLSearchParams} query @param {Run[]} runs @returns {Position} */
 function readPosition(query, runs) {

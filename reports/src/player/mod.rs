@@ -9,6 +9,8 @@ pub use gallery::{Exhibit, gallery};
 
 use std::collections::BTreeSet;
 
+use base64::prelude::{BASE64_STANDARD, Engine};
+use miniz_oxide::deflate::compress_to_vec_zlib;
 use serde::Serialize;
 use serde_json::{Value, json};
 use sim_engine::{CauseGraph, Chain, EventId};
@@ -21,6 +23,8 @@ use events::Events;
 
 /// Longer runs keep the events around their story and their violations.
 const EVENTS_MAX: usize = 20_000;
+/// A fast level, of 0 to 10: every run writes a player.
+const COMPRESSION_LEVEL: u8 = 2;
 
 /// The files share one scope.
 const SCRIPT: &str = concat!(
@@ -51,19 +55,19 @@ pub fn html(report: &Report) -> String {
     }
     let is_narrow = reports.len() > 1 || report.preset == Preset::Readme;
     let preset = if is_narrow { Preset::Readme } else { Preset::Figure };
-    let runs = reports.iter().zip(["first", "second"]).map(|(run, id)| run_json(run, preset, id));
-    // Only `</` and `<!` can end the text of a script.
-    let runs = runs.collect::<Vec<_>>().join(",").replace("</", "<\\/").replace("<!", "\\u003c!");
+    let runs = reports.iter().zip(["first", "second"]).map(|(run, id)| run_data(run, preset, id));
+    let runs = serde_json::to_vec(&runs.collect::<Vec<_>>()).unwrap_or_default();
+    let runs = BASE64_STANDARD.encode(compress_to_vec_zlib(&runs, COMPRESSION_LEVEL));
     let body = format!(
         "<noscript>The player needs JavaScript.</noscript>\n\
-         <script id=\"runs\" type=\"application/json\">[{runs}]</script>\n\
+         <script id=\"runs\" type=\"application/zlib\">{runs}</script>\n\
          <script>\n\"use strict\";\n{SCRIPT}</script>\n"
     );
     page::page(&report.headline(), include_str!("../../web/player.css"), &body)
 }
 
-/// What the player shows of one run, as JSON. The ids in its figure begin with `id_prefix`.
-pub fn run_json(report: &Report, preset: Preset, id_prefix: &str) -> String {
+/// What the player shows of one run. The ids in its figure begin with `id_prefix`.
+fn run_data(report: &Report, preset: Preset, id_prefix: &str) -> RunData {
     let (trace, story) = (&report.trace, Story::of(report));
     let graph = CauseGraph::of(trace);
     let chains = chains(report, &graph);
@@ -94,7 +98,7 @@ pub fn run_json(report: &Report, preset: Preset, id_prefix: &str) -> String {
         "chains": chains.collect::<Vec<_>>(),
         "figure": figure::render(report, &options.in_theme(Theme::Light)).svg,
     });
-    serde_json::to_string(&RunData { about, events }).unwrap_or_default()
+    RunData { about, events }
 }
 
 /// The first violation of each invariant with all its causes; the explained one comes first.

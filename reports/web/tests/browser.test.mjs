@@ -31,6 +31,7 @@ let runs = 0;
 async function openPlayer(...words) {
   const [file] = partitura(...words, "--out", `run-${runs++}`).match(/\S+report\.html/);
   await page.goto(`file://${folder}/${file}`);
+  await page.waitForSelector("#sentence");
 }
 
 async function assertAccessible() {
@@ -123,8 +124,9 @@ test("two runs share the time, and the causes of a violation are marked", async 
   await assertStory();
 });
 
-test("the player follows a failover of many seconds", async () => {
+test("the player moves through a figure with a lens", async () => {
   await openPlayer("sen-failover-end-to-end");
+  assert.equal(await page.locator(".playhead").count(), 2);
   await assertStory();
 });
 

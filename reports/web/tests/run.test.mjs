@@ -6,14 +6,14 @@ import { test } from "node:test";
 import { partitura } from "./program.mjs";
 
 const read = (file) => readFileSync(new URL(`../${file}`, import.meta.url), "utf8");
-const { Run, WORDS, CHANGES, interpolate, readPosition, writePosition } = new Function(
+const { readRuns, WORDS, CHANGES, interpolate, readPosition, writePosition } = new Function(
   `${read("words.js")}${read("run.js")}
-  return { Run, WORDS, CHANGES, interpolate, readPosition, writePosition };`,
+  return { readRuns, WORDS, CHANGES, interpolate, readPosition, writePosition };`,
 )();
 
 const exported = (kind, words) => partitura(...words, "--no-files", "--export", `${kind}=-`);
-const runOf = (page) => new Run(JSON.parse(page.match(/json">(.*)<\/script>/)[1])[0]);
-const splitBrain = runOf(exported("html", ["split-brain"]));
+const runOf = async (page) => (await readRuns(page.match(/zlib">([^<]*)/)[1]))[0];
+const splitBrain = await runOf(exported("html", ["split-brain"]));
 const election = splitBrain.data.story.find(({ text }) => /becomes leader/.test(text)).event;
 
 test("every kind of part has a sentence or changes the state", () => {
@@ -51,12 +51,12 @@ test("links keep a position, and invalid ones give the nearest", () => {
   assert.equal(`${writePosition(open("step=x"))}`, "step=0");
 });
 
-test("a long run keeps 20,000 events in under 3 MB, and its state across gaps", () => {
+test("a long run keeps 20,000 events in under 3 MB, and its state across gaps", async () => {
   const write = { client: { client: "c2", operation: { write: { key: "x", value: 9 } } } };
   const steps = JSON.stringify([{ at: "115s", do: write }]);
   const words = ["split-brain", "--set", "duration=130s", "--set", `steps=${steps}`];
   const page = exported("html", words);
-  const run = runOf(page);
+  const run = await runOf(page);
   assert(page.length < 3e6 && run.last > 19_900);
   assert(run.parts.some(([part]) => part?.kind === "omitted"));
   assert.deepEqual(run.stateAfter(run.last).nodes.n1.cells.get("2"), ["x=9", "1", "settled"]);

@@ -114,7 +114,7 @@ fn several_systems_run_side_by_side() {
         folder.names("here/raft"),
         ["figure.svg", "outcome.json", "report.html", "trace.jsonl"]
     );
-    assert_eq!(outcomes[1]["files"][1], "here/raft+pre-vote/outcome.json");
+    assert_eq!(outcomes[1]["files"][2], "here/raft+pre-vote/outcome.json");
     let kept = std::fs::read(folder.0.join("here/raft/outcome.json")).unwrap();
     let kept: serde_json::Value = serde_json::from_slice(&kept).unwrap();
     assert_eq!(kept["digest"], outcomes[0]["digest"]);
@@ -443,6 +443,7 @@ fn help_lists_commands_options_and_examples() {
       list           List scenarios
       show           Show the lesson, the nodes and the steps of a scenario
       explain        Explain an invariant, a mutant, a fault or a term
+      gallery        Write a web page with the figure and the player of every scenario
       test           Run all scenarios with many seeds, with one result
       sweep          Run a scenario with many seeds
       merge          Combine the summaries of sweep shards
@@ -480,7 +481,8 @@ fn help_lists_commands_options_and_examples() {
       -V, --version              Print version
 
     Export kinds:
-      captions, causes-dot, facts, jepsen, outcome, svg, svg-dark, svg-light, text, topology-dot, trace
+      captions, causes-dot, facts, html, jepsen, outcome, svg, svg-dark, svg-light, text,
+      topology-dot, trace
 
     Examples:
       partitura split-brain                             Run a scenario and draw its figure

@@ -45,6 +45,14 @@ fn file(name: &str) -> PathBuf {
     gallery.join(format!("{}.svg", name.replace(" --preset ", "-").replace('@', "-")))
 }
 
+#[test]
+fn gallery_command_refuses_a_file_as_its_directory() {
+    let mut command = Command::new(env!("CARGO_BIN_EXE_partitura"));
+    let output = command.arg("gallery").arg(file("split-brain")).output().unwrap();
+    assert_eq!(output.status.code(), Some(2));
+    assert!(String::from_utf8_lossy(&output.stderr).contains("split-brain.svg"));
+}
+
 /// `REWRITE=1` redraws them: check each one before you commit it.
 #[test]
 #[expect(clippy::disallowed_methods, reason = "the variable selects between writing and checking")]
