@@ -31,10 +31,10 @@ class Panel {
     this.arrangeLayers(id);
   }
 
-  /** The marks that belong to a time: all but the axis and the lanes. */
+  /** The marks that belong to a time: all but the axis, the lanes and the funnel of a lens. */
   marks() {
     const children = /** @type {SVGGraphicsElement[]} */ ([...this.group.children]);
-    return children.filter((child) => !child.matches(".lane, [id$=-axis]"));
+    return children.filter((child) => !child.matches(".lane, .funnel, [id$=-axis]"));
   }
 
   /** Texts with their grounds, and the x at which each appears. They are never cut. */
@@ -48,7 +48,10 @@ class Panel {
       const hasGround = ground && Math.abs(ground.x - box.x) + Math.abs(ground.y - box.y) < 20
         && ground.width < box.width + 24;
       const parts = hasGround && before ? [before, text] : [text];
-      const x = box.x + (hasGround ? box.width / 2 - LABEL_LEAD : box.width);
+      // On a lane, a label appears after the node has passed it.
+      const isOnLane = [...this.lanes.values()].some((y) => box.y < y && y < box.y + box.height);
+      const isEarly = hasGround && (!isOnLane || before instanceof SVGCircleElement);
+      const x = box.x + (isEarly ? box.width / 2 - LABEL_LEAD : box.width + 10);
       const element = svg("g", { class: box.y > this.bottom ? "below" : "" });
       return { element, parts, x: box.x + box.width < this.xs[0] ? 0 : x };
     });

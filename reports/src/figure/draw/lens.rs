@@ -15,12 +15,14 @@ impl Pen<'_> {
             (frame.right(), frame.bottom()),
             (axis.right, y),
         ];
+        self.svg.open(&Element::new("g").attr("class", "funnel"));
         let funnel = Element::new("path").attr("d", &path(&corners, false));
         self.svg.put(&funnel.fill(Token::Surf).stroke(Token::Lane, 10));
         self.svg
             .put(&rect_element(frame).attr("rx", "3").attr("fill", "none").stroke(Token::Ink, 14));
         let x = frame.mid_x().clamp(axis.left + 1_400, axis.right - 1_400);
         self.write(&lens.words, (x, y - 60), (Font::LABEL, Token::Ink), "middle");
+        self.end_group();
     }
 
     /// Draws the panel of the lens, with ids of its own.
