@@ -16,7 +16,7 @@ pub enum SyncPolicy {
 }
 
 /// The highest initial counter, which leaves room for a few transactions in each epoch.
-const COUNTER_MAX: u64 = 0xffff_fff0;
+const COUNTER_MAX: u64 = 0xffff_fffa;
 
 /// The settings of an ensemble.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
@@ -32,8 +32,13 @@ pub struct ZabConfig {
     pub finalize_wait: Duration,
     /// Maximum time for which a vote waits in the queue of its receiver. A newer one replaces it.
     pub vote_delay: Duration,
+    /// Time that an elected leader needs to open its port. A learner that it refuses tries again
+    /// after 100 ms.
+    pub listen_delay: Duration,
     /// The version whose synchronization applies.
     pub sync_policy: SyncPolicy,
+    /// The log on disk serves learners that are far behind; `snapshotSizeFactor=-1` turns it off.
+    pub diff_from_disk: bool,
     /// Number of committed transactions that the leader keeps in memory for learners.
     pub commit_log_count: u64,
     /// A server writes a snapshot after half to all of this number of transactions.
@@ -41,7 +46,8 @@ pub struct ZabConfig {
     /// The counter at which each epoch begins, for tests of its overflow: ZooKeeper has
     /// `zookeeper.testingonly.initialZxid`.
     pub initial_counter: u64,
-    /// Time without contact after which the session of a client expires.
+    /// Time without contact after which the session of a client expires; servers grant 2 to 20
+    /// ticks.
     pub session_timeout: Duration,
     /// Time until a client gives up; the outcome of its operation is then unknown.
     pub client_give_up: Duration,
@@ -55,7 +61,9 @@ impl Default for ZabConfig {
             sync_limit: 5,
             finalize_wait: Duration::millis(200),
             vote_delay: Duration::millis(15),
+            listen_delay: Duration::ZERO,
             sync_policy: SyncPolicy::Zk38,
+            diff_from_disk: true,
             commit_log_count: 500,
             snap_count: 100_000,
             initial_counter: 0,
@@ -74,6 +82,11 @@ impl ZabConfig {
     /// The longest tolerated silence.
     pub fn sync_time(&self) -> Duration {
         self.tick_time.times(u64::from(self.sync_limit))
+    }
+
+    /// The session timeout that servers grant a client that asks for `wanted`.
+    pub fn granted(&self, wanted: Duration) -> Duration {
+        wanted.clamp(self.tick_time.times(2), self.tick_time.times(20))
     }
 
     /// Checks the settings.

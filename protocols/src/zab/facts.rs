@@ -1,6 +1,6 @@
 //! The facts that a server emits. Names are those of the recordings of ZooKeeper.
 
-use sim_engine::{Detail, Key, Mark, NodeId, Topics};
+use sim_engine::{Detail, Mark, NodeId, Topics};
 
 use super::topics::{APPLIES, COMMITS, PROPOSALS, REPLIES, ROLES, SESSIONS};
 use crate::kit::{self, ToDetail};
@@ -151,6 +151,9 @@ pub enum Fact {
     /// The leader closes a session without contact.
     #[fact(weight = 72, caption = "{node} expires the session of {client}.", topics = SESSIONS)]
     SessionExpired { client: NodeId },
+    /// The leader closes a session at the request of its client.
+    #[fact(topics = SESSIONS)]
+    SessionClosed { client: NodeId },
     /// An ephemeral node was deleted with its session.
     #[fact(
         weight = 30,
@@ -168,6 +171,12 @@ pub enum Fact {
     /// The client received a reply from a server whose last transaction is `zxid`.
     #[fact(topics = REPLIES)]
     ReplyReceived { from: NodeId, zxid: Zxid },
+    /// The result of a command.
+    #[fact(weight = 64, caption = "{node} calls {call}: {result}.", topics = Topics::OTHER)]
+    ClientReply { call: String, result: String },
+    /// A server has opened or continued the session of the client.
+    #[fact(topics = Topics::OTHER)]
+    Connected { to: NodeId },
     /// The client lost its connection.
     #[fact(topics = REPLIES)]
     Disconnected { from: NodeId },
@@ -176,5 +185,5 @@ pub enum Fact {
     SessionLost { from: NodeId },
     /// The client received the event of a watch.
     #[fact(weight = 70, caption = "A watch tells {node} that {key} was {what}.", topics = REPLIES)]
-    WatchTriggered { key: Key, what: Watched, zxid: Zxid },
+    WatchTriggered { key: Path, kind: &'static str, what: Watched, zxid: Zxid },
 }

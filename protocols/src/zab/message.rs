@@ -2,10 +2,10 @@
 
 use std::sync::Arc;
 
-use sim_engine::{Duration, Key, NodeId};
+use sim_engine::{Duration, NodeId};
 
-use crate::kit::{self, Answer, Request};
-use crate::zab::state::{Entry, Session, Snapshot, Watched, Zxid};
+use crate::kit;
+use crate::zab::state::{Call, Entry, Outcome, Session, Snapshot, Watch, Watched, Zxid};
 
 /// A vote: the proposed leader, its last transaction and its current epoch.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -105,8 +105,8 @@ pub enum Message {
     #[message(routine)]
     PingReply { sessions: Vec<Session> },
     /// A learner forwards the request of a client.
-    #[message(label = request.operation, bytes = 64)]
-    Forward { session: Session, request: Request },
+    #[message(label = call, bytes = 64)]
+    Forward { session: Session, seq: u64, call: Call },
     /// A learner forwards the creation of a session.
     #[message(label = "new session")]
     CreateSession { session: Session, timeout: Duration },
@@ -131,24 +131,24 @@ pub enum Message {
     /// The session is open; `None` if it has expired.
     #[message(label = if session.is_some() { "connected" } else { "expired" })]
     Connected { session: Option<Session> },
-    /// The request of a client. `watch`: the client wants to learn of the next change of the node.
-    #[message(label = request.operation, bytes = 64)]
-    ClientRequest { request: Request, watch: bool },
+    /// The request of a client.
+    #[message(label = call, bytes = 64)]
+    ClientRequest { seq: u64, call: Call },
     /// The reply: the last transaction applied at the server, and the result.
     #[message(label = answer, bytes = 64)]
-    ClientReply { seq: u64, zxid: Zxid, answer: Answer },
+    ClientReply { seq: u64, zxid: Zxid, answer: Outcome },
     /// A client calls `sync`. The next read waits for it.
     #[message(label = "sync")]
     ClientSync,
     /// A client pings its server; the server replies with the same.
     #[message(routine)]
     ClientPing,
-    /// A client sets its watches again at another server: the nodes, and whether they existed.
+    /// A client sets its watches again at another server.
     #[message(label = "watches")]
-    SetWatches { seen: Zxid, nodes: Vec<(Key, bool)> },
+    SetWatches { seen: Zxid, watches: Vec<Watch> },
     /// A watch was triggered.
-    #[message(label = format!("{key} {what}"))]
-    WatchEvent { key: Key, what: Watched, zxid: Zxid },
+    #[message(label = format!("{} {what}", watch.1))]
+    WatchEvent { watch: Watch, what: Watched, zxid: Zxid },
 }
 
 impl Sync {

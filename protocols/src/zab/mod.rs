@@ -26,6 +26,7 @@
 //! | sessions, ephemeral nodes | `SessionTrackerImpl` | `server/sessions` |
 //! | local reads, `sync`, watches | `FinalRequestProcessor` | `server/clients` |
 //! | the connection of a client | `ClientCnxn` | `client` |
+//! | the API and the lock recipe, as [`Command`] | `ZooKeeperMain` | `client/commands` |
 //!
 //! A zxid such as `0x200000003` is written `2.3`: epoch 2, counter 3. A read returns what the
 //! contacted server has, which can be old; writes are linearizable.
@@ -34,12 +35,11 @@
 //!
 //! Reconfiguration, weights and groups of servers, access control, and transactions of several
 //! operations. The size of the log on disk does not limit a DIFF. The packets of one
-//! synchronization are one message. A path has at most two levels: `x` and its sequential children.
-//! `cas` is checked by the leader, where a client of ZooKeeper reads the version first.
-//!
-//! What clients read is checked step by step, by zxid. Recordings with sessions or watches cannot
-//! be compared yet, because their clients are not played.
+//! synchronization are one message. A path has at most 15 bytes, and data is a number. Sequential
+//! nodes have no prefix and no children. `cas` is checked by the leader, where a client of
+//! ZooKeeper reads the version first.
 
+mod admin;
 mod client;
 mod config;
 mod facts;
@@ -53,23 +53,24 @@ mod server;
 mod state;
 mod topics;
 
+pub use admin::Command;
 pub use client::Connector;
 pub use config::{SyncPolicy, ZabConfig};
 pub use facts::Fact;
 pub use message::{Message, Notification, PeerState, Sync, Vote};
-pub use roles::{Alarm, ClientSettings, Ensemble, Port, ZabRole};
+pub use roles::{Alarm, ClientSettings, Ensemble, Port, Reconnect, ZabRole};
 pub use server::{
-    Call, Clients, Connection, Election, Handler, HandlerStage, Leader, Learner, Peers, Phase,
-    Role, Server, Sessions, Snapshots,
+    Clients, Connection, Election, Handler, HandlerStage, Leader, Learner, Peers, Phase, Role,
+    Server, Sessions, Snapshots,
 };
 pub use state::{
-    Change, CommittedLog, Delta, Durable, Entry, Initial, Log, Path, Session, Snapshot,
-    SyncDecision, SyncKind, Tree, Txn, Watched, Zxid, decide,
+    Call, Change, CommittedLog, Delta, Durable, Entry, Initial, Log, Outcome, Path, Session,
+    Snapshot, SyncDecision, SyncKind, Tree, Txn, Watch, WatchKind, Watched, Znode, Zxid, decide,
 };
 
 use sim_engine::{
-    Detail, Invariant, InvariantInfo, Lexicon, MutantInfo, Never, NodeList, NodeView, Protocol,
-    Recorded, Setting, SetupError, Standing,
+    Detail, Invariant, InvariantInfo, Lexicon, MutantInfo, NodeList, NodeView, Protocol, Recorded,
+    Setting, SetupError, Standing,
 };
 
 use crate::kit::{
@@ -92,7 +93,7 @@ impl Service for Server {
     type Timer = Alarm;
     type Durable = Durable;
     type Command = Only<{ READ | WRITE | CAS | APPEND | LOCKS }>;
-    type Admin = Never;
+    type Admin = Command;
     type Fact = Fact;
     type Router = Connector;
 
@@ -155,7 +156,9 @@ impl Protocol for Zab {
         Setting::one_of("sync_limit", &["2", "5"]),
         Setting::one_of("finalize_wait", &["20ms", "200ms"]),
         Setting::fixed("vote_delay", "a limit of queues that only reorders votes"),
+        Setting::fixed("listen_delay", "models the speed of a real process, as `slow-cpu` does"),
         Setting::one_of("sync_policy", &["zk38", "zk34"]),
+        Setting::one_of("diff_from_disk", &["true", "false"]),
         Setting::one_of("commit_log_count", &["1", "5", "500"]),
         Setting::one_of("snap_count", &["2", "10", "1000"]),
         Setting::fixed("initial_counter", "for tests of the overflow"),

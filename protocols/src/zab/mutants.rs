@@ -45,6 +45,8 @@ pub const FAILED_WRITE_KEPT: Mutant = Mutant("failed-write-kept");
 pub const JOIN_WITHOUT_LEADER: Mutant = Mutant("join-without-leader");
 /// A learner keeps its tree after a TRUNC.
 pub const TRUNC_LOG_ONLY: Mutant = Mutant("trunc-log-only");
+/// A leader checks a write against the committed tree, without its outstanding proposals.
+pub const CHECK_WITHOUT_PROPOSALS: Mutant = Mutant("check-without-proposals");
 
 const fn bug(mutant: Mutant, about: &'static str, violates: &'static [&'static str]) -> MutantInfo {
     MutantInfo { mutant, about, class: MutantClass::Bug, violates }
@@ -151,6 +153,11 @@ pub(super) const ALL: &[MutantInfo] = &[
         JOIN_WITHOUT_LEADER,
         "a server joins a leader from which it has not heard itself",
         &["leader-established", "requests-answered"],
+    ),
+    bug(
+        CHECK_WITHOUT_PROPOSALS,
+        "a leader checks a write without regard to its outstanding proposals",
+        &["sequential-consistency"],
     ),
     bug(TRUNC_LOG_ONLY, "a learner keeps its tree after a TRUNC", &["state-machine-safety"]),
 ];

@@ -5,7 +5,7 @@ use sim_engine::{EdgeBy, Recorded, RecordedEdge, RecordedOption, Scale};
 /// Recordings of ZooKeeper.
 pub(super) const ZOOKEEPER: Recorded = Recorded {
     system: "zookeeper",
-    settings: &[],
+    settings: &[("listen_delay", r#""40ms""#)],
     options: &[
         option("tickTime", "tick_time", Scale::Millis { percent: 100 }),
         option("initLimit", "init_limit", Scale::Same),
@@ -13,14 +13,12 @@ pub(super) const ZOOKEEPER: Recorded = Recorded {
         option("finalizeWait", "finalize_wait", Scale::Millis { percent: 100 }),
     ],
     member: r#"{"server": {}}"#,
-    client: r#"{"client": {
-        "contact": "{contact}", "give_up": "{give_up}", "keeps_contact": {keeps}, "sync": false
-    }}"#,
-    // The latest history wins the election before the first fault.
-    disk: r#"{"log": ["1.1"{leader:, "1.2"}]}"#,
+    // Clients and disks depend on the recording.
+    client: "",
+    disk: "",
     ticks_by: None,
     replay: None,
-    cold_step: Some(r#"{"log-normal": {"median": "11ms", "p99": "50ms"}}"#),
+    cold_step: None,
     leads_by: "",
     commands: &[],
     kinds: &[
@@ -34,13 +32,30 @@ pub(super) const ZOOKEEPER: Recorded = Recorded {
         "leader-lost",
         "leader-shutdown",
         "session-expired",
+        "ephemeral-removed",
+        "client-reply",
+        "connected",
+        "disconnected",
+        "session-lost",
+        "watch-triggered",
+        "reply-received",
     ],
     edges: &[
         edge("looking", "leading"),
         edge("looking", "following"),
+        RecordedEdge { by: EdgeBy::EffectNames("learner"), ..edge("following", "sync") },
         edge("leading", "new-epoch"),
+        edge("sync", "new-epoch"),
     ],
-    moments: &["leader-lost", "looking", "leading", "new-epoch", "serving", "leader-shutdown"],
+    moments: &[
+        "leader-lost",
+        "looking",
+        "leading",
+        "sync",
+        "new-epoch",
+        "serving",
+        "leader-shutdown",
+    ],
     counted: &["leading", "new-epoch", "leader-shutdown"],
     leads: "new-epoch",
     epoch: "epoch",

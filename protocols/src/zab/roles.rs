@@ -30,10 +30,25 @@ pub struct ClientSettings {
     pub give_up: Option<Duration>,
     /// Time without contact after which its session expires; default: the setting of the system.
     pub session_timeout: Option<Duration>,
+    /// The longest pause before it connects again; default: a tenth of the session timeout.
+    pub backoff: Option<Duration>,
+    /// What it does when the connection is lost.
+    pub reconnect: Reconnect,
     /// Call `sync` before each read.
     pub sync: bool,
     /// Set a watch with each read.
     pub watch: bool,
+}
+
+/// When a client connects again.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Deserialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+pub enum Reconnect {
+    /// After a pause. It also gives up a server that is silent.
+    #[default]
+    Automatic,
+    /// With the command `connect`.
+    Manual,
 }
 
 impl sim_engine::Role for ZabRole {
@@ -116,8 +131,8 @@ pub(super) fn check(node_list: &NodeList<ZabRole>) -> Result<(), SetupError> {
             });
         }
         let zero = Some(Duration::ZERO);
-        if settings.give_up == zero || settings.session_timeout == zero {
-            let what = "`give_up` and `session_timeout` must be greater than 0";
+        if [settings.give_up, settings.session_timeout, settings.backoff].contains(&zero) {
+            let what = "`give_up`, `backoff` and `session_timeout` must be greater than 0";
             return Err(SetupError::new(SetupPart::Role(id), what));
         }
     }
@@ -156,17 +171,19 @@ pub enum Alarm {
     Queue(u64),
     /// A learner dials the leader again, or gives it up.
     Connect,
-    /// A learner has not heard from its leader for too long.
+    /// A learner has not heard from its leader, or a client from its server, for too long.
     Silence,
     /// A new leader has no quorum in time.
     Init,
-    /// Half a tick has passed: pings, expiry of sessions, the quorum check.
+    /// Half a tick has passed: pings, the quorum check.
     Tick,
+    /// The clock of the leader is at a whole tick: sessions expire.
+    Expiry,
     /// A snapshot is complete.
     Snapshot,
     /// A client connects to the next server.
     Reconnect,
-    /// A client sends a ping, or gives its server up.
+    /// A client sends a ping.
     Ping,
     /// Required by the client of the kit; repeated requests are not sent.
     Retry,

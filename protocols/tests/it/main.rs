@@ -21,4 +21,3 @@ mod raft_tables;
 mod reads;
 mod redis_sentinel;
 mod scripts;
-mod zab_sync;

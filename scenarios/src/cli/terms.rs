@@ -106,7 +106,7 @@ pub(super) const ALL: &[Term] = &[
     term(
         &["zxid"],
         "The number of a ZooKeeper transaction: the epoch of its leader and a counter, as in 2.3.",
-        "zab-vote-order",
+        "zab-vote-order-epoch-zxid-sid",
     ),
     term(
         &["DIFF", "TRUNC", "SNAP"],
@@ -117,7 +117,7 @@ pub(super) const ALL: &[Term] = &[
     term(
         &["observer"],
         "A ZooKeeper server that receives all transactions, but neither votes nor acknowledges.",
-        "zab-observers",
+        "zab-observer-nonvoting",
     ),
     term(
         &["ephemeral node"],

@@ -338,7 +338,11 @@ impl Driver {
 }
 
 /// The members of a target: names, or a group such as `all other members` or `followers`.
-fn members(recording: &Recording, target: &str, path: &Path) -> Result<Vec<String>, Complaint> {
+pub(super) fn members(
+    recording: &Recording,
+    target: &str,
+    path: &Path,
+) -> Result<Vec<String>, Complaint> {
     let names = recording.names();
     let own = |is_meant: &dyn Fn(&str) -> bool| {
         let meant = names.iter().filter(|name| is_meant(name));
@@ -368,7 +372,7 @@ fn node(name: &str, names: &[&str], path: &Path) -> Result<String, Complaint> {
     Err(Complaint::unknown(&path.key("target"), "node", name, names.iter().copied()))
 }
 
-fn target_links(
+pub(super) fn target_links(
     action: &DriverActionFile,
     names: &[&str],
     path: &Path,

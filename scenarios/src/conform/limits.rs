@@ -42,6 +42,11 @@ const LIMITS: Widths = &[
 
 /// The widest range of a window; `None` if the options of the recording do not determine it.
 pub(super) fn limit(recording: &Recording, window: &str) -> Option<Micros> {
+    let mut events = recording.file.events.iter().filter(|event| event.at >= Micros::ZERO);
+    // A new leader restarts the timeouts of sessions.
+    if window.starts_with("session") && events.any(|event| event.event == recording.table.leads) {
+        return None;
+    }
     Some(width(LIMITS, recording, window)? + NOISE)
 }
 

@@ -6,8 +6,9 @@
 //!     └────────────────────> what was recorded ────────────────────────┘
 //! ```
 //!
-//! This module is independent of protocols: the table [`sim_engine::Recorded`] of a protocol names
-//! the real system and maps its events and options.
+//! The comparison is independent of protocols: the table [`sim_engine::Recorded`] of a protocol
+//! names the real system and maps its events and options. `zookeeper` has a stage of its own,
+//! because its recordings contain clients with sessions.
 
 mod answers;
 mod cases;
@@ -31,6 +32,7 @@ mod tests;
 mod verdict;
 mod windows;
 mod words;
+mod zookeeper;
 
 pub(crate) use cases::judge_together;
 pub(crate) use recording::Recording;
@@ -51,6 +53,9 @@ pub(crate) fn conform(
     mutant: Option<&str>,
     workers: &Workers,
 ) -> Result<Conformity, Problem> {
+    if zookeeper::has_made(recording) {
+        return zookeeper::conform(recording, seeds, mutant, workers);
+    }
     let stage = Stage::of(recording)?;
     let prepare = || stage.prepared(mutant);
     let work = |prepared: &Prepared, seed| (perform(&stage, prepared, seed), false);

@@ -82,18 +82,13 @@ impl Observed {
     /// The observations in a recording.
     pub(super) fn recorded(recording: &Recording, stage: &Stage<'_>) -> Self {
         let file = &recording.file;
-        let events = file.events.iter().filter_map(|event| {
-            let kind = recording.table.kinds.iter().find(|kind| **kind == event.event)?;
-            let (source, details) = (event.source.clone(), event.details.clone());
-            Some(Seen { at: event.at, source, kind, details })
-        });
         let number = |names: &[&str]| {
             let value = names.iter().find_map(|name| file.observations.get(*name))?;
             value.to_string().parse::<Micros>().ok()
         };
         let has_writer = stage.driver.requesters.iter().any(Requester::writes_continuously);
         Self {
-            events: events.collect(),
+            events: recorded_events(recording),
             actions: stage.driver.actions.iter().map(|action| action.at).collect(),
             first_write: stage.driver.probe.as_ref().map(|probe| probe.done),
             answers: answers::recorded(recording, &stage.driver),
@@ -115,15 +110,8 @@ impl Observed {
     ) -> Self {
         let table = stage.recording.table;
         let since = |at| Micros::of(at) - play.zero;
-        let events = trace.events.iter().filter_map(|event| {
-            let (Some(node), Happened::Fact(fact)) = (event.node, &event.what) else { return None };
-            let kind = table.kinds.iter().find(|kind| **kind == fact.name)?;
-            let source = trace.node_list.name(node).to_owned();
-            let details = fact.details_text(&trace.node_list);
-            Some(Seen { at: since(event.at), source, kind, details })
-        });
         let mut observed = Self {
-            events: events.collect(),
+            events: simulated_events(trace, table, play.zero),
             actions: play.actions.clone(),
             first_write: written,
             ..Self::default()
@@ -159,6 +147,28 @@ impl Observed {
             self.answers.extend(name_of(requester.request).map(|words| (words, result)));
         }
     }
+}
+
+/// The events of a recording that the protocol emits, too.
+pub(super) fn recorded_events(recording: &Recording) -> Vec<Seen> {
+    let events = recording.file.events.iter().filter_map(|event| {
+        let kind = recording.table.kinds.iter().find(|kind| **kind == event.event)?;
+        let (source, details) = (event.source.clone(), event.details.clone());
+        Some(Seen { at: event.at, source, kind, details })
+    });
+    events.collect()
+}
+
+/// The events of a run whose first fault is at `zero`.
+pub(super) fn simulated_events(trace: &Trace, table: &Recorded, zero: Micros) -> Vec<Seen> {
+    let events = trace.events.iter().filter_map(|event| {
+        let (Some(node), Happened::Fact(fact)) = (event.node, &event.what) else { return None };
+        let kind = table.kinds.iter().find(|kind| **kind == fact.name)?;
+        let source = trace.node_list.name(node).to_owned();
+        let details = fact.details_text(&trace.node_list);
+        Some(Seen { at: Micros::of(event.at) - zero, source, kind, details })
+    });
+    events.collect()
 }
 
 /// The time of the first successful write of the probe, since the first fault.

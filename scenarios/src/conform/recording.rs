@@ -156,7 +156,8 @@ fn table(file: &RecordingFile) -> Result<(&'static str, &'static Recorded), Comp
 
 fn check(file: &RecordingFile) -> Result<(), Complaint> {
     let nodes = Path::root().key("nodes");
-    if file.nodes.is_empty() || file.nodes.len() > NODES_MAX {
+    let is_run = !file.observations.contains_key("vectors");
+    if is_run && file.nodes.is_empty() || file.nodes.len() > NODES_MAX {
         let what = format!("found {} nodes; expected 1 to {NODES_MAX}", file.nodes.len());
         return Err(Complaint::new(&nodes, what));
     }

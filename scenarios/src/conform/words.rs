@@ -96,6 +96,12 @@ pub(super) fn timeout_in(text: &str) -> Option<Micros> {
     length_at(&words, index + 1).or_else(|| length_at(&words, index.checked_sub(2)?))
 }
 
+/// Finds the length of time after a word: `got 4000 ms`.
+pub(super) fn length_after(text: &str, word: &str) -> Option<Micros> {
+    let words = words(text);
+    length_at(&words, words.iter().position(|other| *other == word)? + 1)
+}
+
 /// Finds an interval and a duration: `every 10 ms for 7 s`.
 pub(super) fn every_in(text: &str) -> Option<(Micros, Micros)> {
     let words = words(text);

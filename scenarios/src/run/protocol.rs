@@ -61,7 +61,7 @@ pub(crate) type Facts = &'static [&'static str];
 /// The times of all steps and operations in one run, in place of those of the file.
 #[derive(Clone, Debug)]
 pub(crate) struct Timetable {
-    /// The time of each step; steps without one are skipped.
+    /// The time of each step; steps without one are skipped. A step with `when` keeps it.
     pub(crate) steps: Vec<Option<Instant>>,
     pub(crate) operations: Vec<PlannedOperation>,
     pub(crate) until: Instant,

@@ -100,7 +100,12 @@ impl<P: Protocol> Runner for Typed<P> {
     fn emitted(&self, seed: u64, facts: Facts, timetable: &Timetable) -> (Outcome, Trace) {
         let steps = self.steps.iter().zip(&timetable.steps);
         let steps = steps.filter_map(|(step, at)| {
-            at.map(|at| Step { trigger: Trigger::At(at), ..step.clone() })
+            at.map(|at| match step.trigger {
+                Trigger::When(_) => step.clone(),
+                Trigger::At(_) | Trigger::Previous => {
+                    Step { trigger: Trigger::At(at), ..step.clone() }
+                }
+            })
         });
         let spec = Spec {
             steps: steps.collect(),

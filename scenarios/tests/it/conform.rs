@@ -73,3 +73,61 @@ fn recordings_of_redis_conform_but_not_with_a_mutant() {
         assert_eq!(run(&format!("{words} --mutant {mutant}")).status.code(), Some(1), "{mutant}");
     }
 }
+
+/// Runs recordings of ZooKeeper; returns the exit code and the output.
+fn zookeeper(names: &str, options: &str) -> (Option<i32>, String) {
+    let files: Vec<_> = names.split(' ').map(|name| format!("zookeeper/zk-{name}.json")).collect();
+    let output = run(&format!("conform {} {options}", files.join(" ")));
+    (output.status.code(), String::from_utf8(output.stdout).unwrap())
+}
+
+#[test]
+fn recordings_of_zookeeper_conform() {
+    let names = "sync-decisions-1 create-reply-lost-n3-1 watch-reconnect-n3-1 trunc-n3-1 \
+                 lock-holder-paused-n3-1 ephemeral-clean-close-n3-1 kill-leader-n3-2";
+    let (code, out) = zookeeper(names, "--seeds 200");
+    assert_eq!(code, Some(0), "{out}");
+    assert!(out.contains("47 results without a run"), "{out}");
+}
+
+#[test]
+fn missing_watch_events_do_not_conform() {
+    let (code, out) = zookeeper("watch-reconnect-n3-1", "--seeds 20 --mutant forgotten-change");
+    assert!(code == Some(1) && out.contains("✕ watcher: watch events: "), "{out}");
+}
+
+#[test]
+fn too_few_seeds_are_undecided() {
+    assert_eq!(zookeeper("trunc-n3-1", "--seeds 3").0, Some(3));
+}
+
+/// Compares copies of a recording as the runs of one case.
+fn copies(count: u64, change: impl Fn(&mut serde_json::Value)) -> String {
+    let text = include_str!("../testdata/recordings/zookeeper/zk-kill-leader-n3-2.json");
+    let mut command = Command::new(env!("CARGO_BIN_EXE_partitura"));
+    command.args(["conform", "--seeds", "30"]);
+    for number in 0..count {
+        let mut recording: serde_json::Value = serde_json::from_str(text).unwrap();
+        recording["run"] = number.into();
+        change(&mut recording);
+        let path = format!("{}/copy-{number}-of-{count}.json", env!("CARGO_TARGET_TMPDIR"));
+        std::fs::write(&path, recording.to_string()).unwrap();
+        command.arg(path);
+    }
+    String::from_utf8(command.output().unwrap().stdout).unwrap()
+}
+
+#[test]
+fn runs_must_not_vary_more_than_five_recordings() {
+    assert!(copies(5, |_| ()).contains("more than twice the 0 ms of 5 recordings"));
+    assert!(!copies(4, |_| ()).contains("more than twice"));
+}
+
+#[test]
+fn a_recording_without_events_does_not_conform() {
+    let out = copies(1, |recording| {
+        recording["events"] = serde_json::json!([]);
+        recording["faults"] = serde_json::json!([]);
+    });
+    assert!(out.contains("does not conform (nothing to compare)"), "{out}");
+}

@@ -1,6 +1,7 @@
 //! The invariants of ZAB. Junqueira, Reed and Serafini define integrity, total order, agreement and
 //! the three forms of primary order; equal states at each index imply total order and agreement.
 
+mod consistency;
 mod epochs;
 mod histories;
 mod liveness;
@@ -8,6 +9,7 @@ mod order;
 mod replicated;
 mod sessions;
 
+pub use consistency::SequentialConsistency;
 pub use epochs::{EpochOrder, PrimaryIntegrity};
 pub use histories::HistoryPrefix;
 pub use liveness::LeaderEstablished;
@@ -40,6 +42,7 @@ pub(super) const INFO: &[InvariantInfo] = &[
     SessionOrder::INFO,
     EphemeralLifetime::INFO,
     WatchOrder::INFO,
+    SequentialConsistency::INFO,
     LeaderEstablished::INFO,
     REQUESTS_ANSWERED,
 ];
@@ -59,6 +62,7 @@ pub(super) fn all() -> Vec<Box<dyn Invariant<ZabNode>>> {
         each_fact::<_, SessionOrder>(),
         each_fact::<_, EphemeralLifetime>(),
         each_fact::<_, WatchOrder>(),
+        Box::<SequentialConsistency>::default(),
         Box::<LeaderEstablished>::default(),
         Box::<RequestsAnswered<ZabNode>>::default(),
     ]

@@ -2,20 +2,20 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use sim_engine::{EventId, InvariantInfo, Key, Look, NodeId, Reads, Violation};
+use sim_engine::{EventId, InvariantInfo, Look, NodeId, Reads, Violation};
 
 use super::info;
 use crate::kit::{Checked, FactInvariant, ServiceNode};
 use crate::zab::ZabNode;
 use crate::zab::config::ZabConfig;
 use crate::zab::facts::Fact;
-use crate::zab::state::{Change, Zxid};
+use crate::zab::state::{Change, Path, Session, Zxid};
 use crate::zab::topics::{COMMITS, REPLIES, SESSIONS};
 
 /// A session never sees an older state than before, even after it has moved to another server.
 #[derive(Debug, Default)]
 pub struct SessionOrder {
-    seen: BTreeMap<NodeId, (Zxid, EventId)>,
+    seen: BTreeMap<Session, (Zxid, EventId)>,
 }
 
 impl FactInvariant<ZabNode> for SessionOrder {
@@ -30,15 +30,13 @@ impl FactInvariant<ZabNode> for SessionOrder {
     }
 
     fn check(&mut self, fact: &Fact, event: EventId, look: &Look<'_, ZabNode>) -> Checked {
-        let zxid = match fact {
-            Fact::ReplyReceived { zxid, .. } => *zxid,
-            Fact::SessionLost { .. } => {
-                self.seen.remove(&look.node);
-                return Ok(false);
-            }
-            _ => return Ok(false),
+        let (&Fact::ReplyReceived { zxid, .. }, Some(ServiceNode::Client(client))) =
+            (fact, look.memory(look.node))
+        else {
+            return Ok(false);
         };
-        let Some((last, earlier)) = self.seen.insert(look.node, (zxid, event)) else {
+        let Some(session) = client.router().session() else { return Ok(false) };
+        let Some((last, earlier)) = self.seen.insert(session, (zxid, event)) else {
             return Ok(false);
         };
         if zxid < last {
@@ -60,7 +58,7 @@ impl FactInvariant<ZabNode> for EphemeralLifetime {
     const INFO: InvariantInfo = info(
         "ephemeral-lifetime",
         "ephemerals last as long as sessions",
-        "an ephemeral node is deleted only after the leader has expired its session",
+        "an ephemeral node is deleted only after the leader has expired or closed its session",
     );
 
     fn reads(_: &ZabConfig) -> Reads {
@@ -69,7 +67,7 @@ impl FactInvariant<ZabNode> for EphemeralLifetime {
 
     fn check(&mut self, fact: &Fact, event: EventId, look: &Look<'_, ZabNode>) -> Checked {
         match fact {
-            Fact::SessionExpired { client } => {
+            Fact::SessionExpired { client } | Fact::SessionClosed { client } => {
                 self.expired.insert(*client);
                 Ok(false)
             }
@@ -90,9 +88,9 @@ impl FactInvariant<ZabNode> for EphemeralLifetime {
 #[derive(Debug, Default)]
 pub struct WatchOrder {
     /// The committed changes of each node.
-    changes: BTreeMap<Key, Vec<(Zxid, EventId)>>,
+    changes: BTreeMap<Path, Vec<(Zxid, EventId)>>,
     /// The state at which each client began to watch a node.
-    watched: BTreeMap<(NodeId, Key), Zxid>,
+    watched: BTreeMap<(NodeId, Path), Zxid>,
 }
 
 impl FactInvariant<ZabNode> for WatchOrder {
@@ -107,8 +105,10 @@ impl FactInvariant<ZabNode> for WatchOrder {
     }
 
     fn check(&mut self, fact: &Fact, event: EventId, look: &Look<'_, ZabNode>) -> Checked {
-        if let Fact::Committed { zxid, change: Change::Set { path, .. }, .. } = fact {
-            self.changes.entry(path.key).or_default().push((*zxid, event));
+        if let Fact::Committed { zxid, change, .. } = fact
+            && let Change::Set { path, .. } | Change::Delete { path } = change
+        {
+            self.changes.entry(*path).or_default().push((*zxid, event));
         }
         match fact {
             Fact::WatchTriggered { key, .. } => drop(self.watched.remove(&(look.node, *key))),
@@ -120,7 +120,7 @@ impl FactInvariant<ZabNode> for WatchOrder {
         else {
             return Ok(false);
         };
-        let watched: Vec<Key> = client.router().watched().collect();
+        let watched: Vec<Path> = client.router().watched().collect();
         self.watched.retain(|(id, key), _| *id != look.node || watched.contains(key));
         for key in &watched {
             let since = *self.watched.entry((look.node, *key)).or_insert(*zxid);

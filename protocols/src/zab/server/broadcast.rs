@@ -4,13 +4,14 @@
 use sim_engine::{NodeId, Ticket};
 
 use super::{Cx, HandlerStage, Out, Phase, Role, Server};
-use crate::kit::{Request, quorum};
+use crate::kit::quorum;
 use crate::zab::facts::Fact;
 use crate::zab::message::Message;
 use crate::zab::mutants::{
-    COMMIT_OUT_OF_ORDER, COUNTER_OVERFLOW, OBSERVER_COUNTS, PROPOSE_TO_SYNCED_ONLY,
+    CHECK_WITHOUT_PROPOSALS, COMMIT_OUT_OF_ORDER, COUNTER_OVERFLOW, OBSERVER_COUNTS,
+    PROPOSE_TO_SYNCED_ONLY,
 };
-use crate::zab::state::{Change, Delta, Entry, Session, Txn, Zxid};
+use crate::zab::state::{Call, Change, Delta, Entry, Session, Txn, Zxid};
 
 impl Server {
     /// Converts a request into a transaction.
@@ -18,12 +19,17 @@ impl Server {
         &mut self,
         cx: &mut Cx<'_>,
         session: Session,
-        request: &Request,
+        (seq, call): (u64, Call),
         out: &mut Out,
     ) {
-        let Role::Leader(leader) = &self.role else { return };
-        let change = leader.prepared.prepare(session, &request.operation);
-        self.propose(cx, (session, request.seq), change, out);
+        let Role::Leader(leader) = &mut self.role else { return };
+        let tree = if cx.mutant(CHECK_WITHOUT_PROPOSALS) { &self.tree } else { &leader.prepared };
+        let change = tree.prepare(session, &call);
+        if change == Change::CloseSession {
+            leader.sessions.remove(session);
+            out.emit_now(Fact::SessionClosed { client: session.client });
+        }
+        self.propose(cx, (session, seq), change, out);
     }
 
     pub(super) fn propose(

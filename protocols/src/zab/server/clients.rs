@@ -3,15 +3,16 @@
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
-use sim_engine::{Duration, Key, LinkId, NodeId, Operation};
+use sim_engine::{Duration, LinkId, NodeId};
 
+use super::watches::Watches;
 use super::{Cx, Out, Role, Server};
-use crate::kit::{Answer, Request};
+use crate::kit::Answer;
 use crate::zab::facts::Fact;
 use crate::zab::message::Message;
-use crate::zab::mutants::{ACCEPT_AHEAD_CLIENT, FOLLOWER_EXPIRES, FORGOTTEN_CHANGE};
+use crate::zab::mutants::{ACCEPT_AHEAD_CLIENT, FOLLOWER_EXPIRES};
 use crate::zab::roles::Port;
-use crate::zab::state::{Change, Path, Session, Txn, Watched, Zxid};
+use crate::zab::state::{Call, Change, Outcome, Session, Txn, Zxid};
 
 /// The connections of clients, and their watches.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
@@ -19,7 +20,7 @@ pub struct Clients {
     open: BTreeMap<NodeId, Connection>,
     /// The sessions that were active since the last ping of the leader.
     touched: BTreeSet<Session>,
-    watches: BTreeMap<Key, BTreeSet<NodeId>>,
+    pub(super) watches: Watches,
 }
 
 /// The connection of one client.
@@ -28,21 +29,13 @@ pub struct Connection {
     session: Option<Session>,
     /// The leader has opened or confirmed the session.
     is_open: bool,
-    calls: VecDeque<Call>,
-    /// The first call waits for the leader.
-    is_waiting: bool,
+    /// The calls that wait for the leader, with their numbers; 0 if the client expects no reply.
+    forwarded: VecDeque<(u64, Call)>,
+    /// The calls after them.
+    calls: VecDeque<(u64, Call)>,
 }
 
-/// A call of a client.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub enum Call {
-    /// `sync`.
-    Sync,
-    /// An operation, and whether it sets a watch.
-    Request(Request, bool),
-}
-
-fn send(client: NodeId, message: Message, out: &mut Out) {
+pub(super) fn send(client: NodeId, message: Message, out: &mut Out) {
     out.transmit_now(LinkId::accepted(client, Port::Client), message);
 }
 
@@ -52,9 +45,7 @@ impl Clients {
     }
 
     pub(super) fn remove(&mut self, client: NodeId) -> Option<Connection> {
-        for watchers in self.watches.values_mut() {
-            watchers.remove(&client);
-        }
+        self.watches.remove(client);
         self.open.remove(&client)
     }
 
@@ -82,17 +73,6 @@ impl Clients {
     fn of(&mut self, session: Session) -> Option<&mut Connection> {
         self.open.get_mut(&session.client).filter(|it| it.session == Some(session))
     }
-
-    fn watch(&mut self, key: Key, client: NodeId) {
-        self.watches.entry(key).or_default().insert(client);
-    }
-
-    /// Reports a change to the clients that watch the node, once.
-    fn trigger(&mut self, key: Key, what: Watched, zxid: Zxid, out: &mut Out) {
-        for client in self.watches.remove(&key).into_iter().flatten() {
-            send(client, Message::WatchEvent { key, what, zxid }, out);
-        }
-    }
 }
 
 impl Server {
@@ -113,7 +93,7 @@ impl Server {
         let own = self.tree.ephemerals().filter(|(_, owner)| *owner == session);
         for (path, _) in own {
             out.emit_now(Fact::EphemeralRemoved { path: *path, client: session.client });
-            self.clients.trigger(path.key, Watched::Deleted, zxid, out);
+            self.clients.watches.report(Change::Delete { path: *path }, zxid, out);
         }
     }
 
@@ -136,20 +116,20 @@ impl Server {
             }
         }
         match message {
-            Message::ClientRequest { request, watch } => {
-                connection.calls.push_back(Call::Request(request, watch));
+            Message::ClientRequest { seq, call } => {
+                connection.calls.push_back((seq, call));
                 self.process_calls(cx, client, out);
             }
             Message::ClientSync => {
-                connection.calls.push_back(Call::Sync);
+                connection.calls.push_back((0, Call::Sync));
                 self.process_calls(cx, client, out);
             }
             Message::ClientPing => send(client, Message::ClientPing, out),
             Message::Connect { session, timeout, seen } => {
                 self.on_connect(cx, client, (session, timeout, seen), out);
             }
-            Message::SetWatches { seen, nodes } => {
-                self.set_watches(cx, client, (seen, nodes), out);
+            Message::SetWatches { seen, watches } => {
+                self.set_watches(cx, client, (seen, watches), out);
             }
             // Others are not sent by clients.
             _ => {}
@@ -200,113 +180,89 @@ impl Server {
         }
     }
 
-    /// Processes the calls of a client up to the first one that needs the leader.
+    /// Processes the calls of a client. Writes follow each other to the leader; other calls wait
+    /// for those before them.
     fn process_calls(&mut self, cx: &mut Cx<'_>, client: NodeId, out: &mut Out) {
         while let Some(connection) = self.clients.open.get_mut(&client)
             && connection.is_open
-            && !connection.is_waiting
-            && let (Some(session), Some(call)) = (connection.session, connection.calls.front())
+            && let (Some(session), Some(&(seq, call))) =
+                (connection.session, connection.calls.front())
+            && connection
+                .forwarded
+                .back()
+                .is_none_or(|(_, last)| last.is_write() && call.is_write())
         {
-            match *call {
-                Call::Request(request, watch) => {
-                    if let Operation::Read { key } = request.operation {
-                        if watch {
-                            self.clients.watch(key, client);
-                        }
-                        self.reply(client, request.seq, Answer::Applied(self.tree.read(key)), out);
-                        continue;
-                    }
-                    connection.is_waiting = true;
-                    match &self.role {
-                        Role::Leader(leader) if leader.sessions.has_left(session, self.id) => {
-                            self.clients.disconnect(session, out);
-                        }
-                        Role::Leader(_) => self.request(cx, session, &request, out),
-                        Role::Learner(_) | Role::Looking => {
-                            self.to_leader_now(Message::Forward { session, request }, out);
-                        }
-                    }
-                }
-                // The leader is up to date with itself, even if it has been deposed.
-                Call::Sync if matches!(self.role, Role::Leader(_)) => {
-                    connection.calls.pop_front();
-                }
-                Call::Sync => {
-                    connection.is_waiting = true;
-                    self.to_leader_now(Message::SyncRequest { client }, out);
-                }
+            connection.calls.pop_front();
+            // The leader is up to date with itself, even if it has been deposed.
+            let asks_leader = call == Call::Sync && !matches!(self.role, Role::Leader(_));
+            if call.is_write() || asks_leader {
+                connection.forwarded.push_back((seq, call));
+                self.forward(cx, session, (seq, call), out);
+                continue;
             }
+            let outcome = self.tree.look_up(&call);
+            if let Some(watch) = call.watch(&outcome) {
+                self.clients.watches.add(watch, client);
+            }
+            self.reply(client, seq, outcome, out);
         }
     }
 
-    /// Completes the first call of a client.
-    fn reply(&mut self, client: NodeId, seq: u64, answer: Answer, out: &mut Out) {
-        let zxid = self.applied_zxid();
-        if let Some(connection) = self.clients.open.get_mut(&client) {
-            connection.calls.pop_front();
-            connection.is_waiting = false;
-            send(client, Message::ClientReply { seq, zxid, answer }, out);
+    fn forward(
+        &mut self,
+        cx: &mut Cx<'_>,
+        session: Session,
+        (seq, call): (u64, Call),
+        out: &mut Out,
+    ) {
+        match self.leader() {
+            Some(leader) if leader.sessions.has_left(session, self.id) => {
+                self.clients.disconnect(session, out);
+            }
+            Some(_) => self.request(cx, session, (seq, call), out),
+            None if call == Call::Sync => {
+                self.to_leader_now(Message::SyncRequest { client: session.client }, out);
+            }
+            None => self.to_leader_now(Message::Forward { session, seq, call }, out),
+        }
+    }
+
+    fn reply(&self, client: NodeId, seq: u64, answer: Outcome, out: &mut Out) {
+        if seq != 0 {
+            send(client, Message::ClientReply { seq, zxid: self.applied_zxid(), answer }, out);
         }
     }
 
     pub(super) fn on_sync_reply(&mut self, cx: &mut Cx<'_>, client: NodeId, out: &mut Out) {
         if let Some(connection) = self.clients.open.get_mut(&client)
-            && connection.is_waiting
-            && connection.calls.front() == Some(&Call::Sync)
+            && let Some(&(seq, Call::Sync)) = connection.forwarded.front()
         {
-            connection.calls.pop_front();
-            connection.is_waiting = false;
+            connection.forwarded.pop_front();
+            self.reply(client, seq, Outcome::DONE, out);
             self.process_calls(cx, client, out);
         }
     }
 
     /// Reports an applied transaction: first to watches, then to the client that requested it.
     pub(super) fn answer(&mut self, cx: &mut Cx<'_>, txn: &Txn, answer: Answer, out: &mut Out) {
-        match txn.change {
-            Change::Create { path, .. } if path.child.is_none() => {
-                self.clients.trigger(path.key, Watched::Created, txn.zxid, out);
-            }
-            Change::Create { path, .. } | Change::Set { path, .. } => {
-                self.clients.trigger(path.key, Watched::Changed, txn.zxid, out);
-            }
-            Change::Delete { path } => {
-                self.clients.trigger(path.key, Watched::Deleted, txn.zxid, out);
-            }
-            Change::CreateSession { .. } | Change::CloseSession | Change::Error(_) => {}
-        }
+        self.clients.watches.report(txn.change, txn.zxid, out);
         let Some(session) = txn.session else { return };
         let Some(connection) = self.clients.of(session) else { return };
+        if let Some(&(seq, call)) = connection.forwarded.front()
+            && seq == txn.seq
+            && call.is_write()
+        {
+            connection.forwarded.pop_front();
+            let outcome = match (call, txn.change) {
+                (Call::Create { .. }, Change::Create { path, .. }) => Outcome::Created(path),
+                _ => Outcome::Answer(answer),
+            };
+            self.reply(session.client, seq, outcome, out);
+        }
         match txn.change {
             Change::CreateSession { .. } => self.on_revalidated(session, true, out),
             Change::CloseSession => self.clients.disconnect(session, out),
-            _ => {
-                let head = connection.calls.front();
-                if matches!(head, Some(Call::Request(request, _)) if request.seq == txn.seq) {
-                    self.reply(session.client, txn.seq, answer, out);
-                    self.process_calls(cx, session.client, out);
-                }
-            }
-        }
-    }
-
-    /// Sets the watches of a client that comes from another server. What changed in the meantime is
-    /// reported at once.
-    fn set_watches(
-        &mut self,
-        cx: &Cx<'_>,
-        client: NodeId,
-        (seen, nodes): (Zxid, Vec<(Key, bool)>),
-        out: &mut Out,
-    ) {
-        for (key, did_exist) in nodes {
-            let change = self.tree.changed_since(Path::of(key), did_exist, seen);
-            match change.filter(|_| !cx.mutant(FORGOTTEN_CHANGE)) {
-                Some(what) => {
-                    let zxid = self.applied_zxid();
-                    send(client, Message::WatchEvent { key, what, zxid }, out);
-                }
-                None => self.clients.watch(key, client),
-            }
+            _ => self.process_calls(cx, session.client, out),
         }
     }
 }

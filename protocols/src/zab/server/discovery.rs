@@ -27,6 +27,7 @@ impl Server {
             own_acked: self.durable.log.last_index(),
             syncs: VecDeque::new(),
             sessions: Sessions::default(),
+            listens: cx.monotonic() + cx.config().listen_delay,
             half_ticks: 0,
         }));
         out.set_timer(Alarm::Init, cx.config().init_time());

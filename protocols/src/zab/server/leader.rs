@@ -33,6 +33,8 @@ pub struct Leader {
     /// Calls of `sync` that wait for an index: the learner and its client.
     pub(super) syncs: VecDeque<(u64, NodeId, NodeId)>,
     pub(super) sessions: Sessions,
+    /// From this time on it accepts learners.
+    pub(super) listens: Instant,
     pub(super) half_ticks: u64,
 }
 
@@ -49,6 +51,8 @@ pub struct Handler {
     /// The last index that it has acknowledged.
     pub(in crate::zab) acked: u64,
     pub(super) heard: Instant,
+    /// A proposal that it has not acknowledged, and since when.
+    pub(super) awaited: Option<(u64, Instant)>,
 }
 
 /// The progress of a learner.
@@ -73,6 +77,16 @@ impl Handler {
             synced: 0,
             acked: 0,
             heard,
+            awaited: None,
+        }
+    }
+
+    /// Notes the oldest missing acknowledgement: answers to pings do not keep a follower whose disk
+    /// hangs. `last` is the index of the last proposal.
+    pub(super) fn await_ack(&mut self, last: u64, now: Instant) {
+        if self.awaited.is_none_or(|(index, _)| index <= self.acked) {
+            let is_behind = self.stage == HandlerStage::Synced && self.acked < last;
+            self.awaited = is_behind.then_some((last, now));
         }
     }
 }

@@ -26,6 +26,8 @@ pub struct Learner {
     pub(in crate::zab) leader: NodeId,
     pub(in crate::zab) phase: Phase,
     tries: u64,
+    /// The thread that writes its log has died; only with a mutant.
+    is_broken: bool,
     /// The snapshot of the leader. It is written to disk at NEWLEADER.
     snapshot: Option<Arc<Snapshot>>,
     /// The transactions that the leader sent before NEWLEADER. They are logged then.
@@ -39,6 +41,7 @@ impl Server {
             leader,
             phase: Phase::Discovery,
             tries: 0,
+            is_broken: false,
             snapshot: None,
             received: Vec::new(),
         });
@@ -101,7 +104,9 @@ impl Server {
         let Role::Learner(learner) = &mut self.role else { return };
         let (leader, is_partial) = (learner.leader, learner.snapshot.is_some());
         out.close(LinkId::dialed(leader, Port::Quorum));
-        out.emit_now(Fact::LeaderLost { leader });
+        if !learner.is_broken {
+            out.emit_now(Fact::LeaderLost { leader });
+        }
         if is_partial {
             // The tree on disk is still the old one.
             if cx.mutant(PARTIAL_SNAP) {
@@ -111,6 +116,28 @@ impl Server {
             }
         }
         self.start_over(cx, out);
+    }
+
+    /// A follower that serves notices the error with the next proposal or ping.
+    pub(super) fn survive_disk_error(&mut self, cx: &mut Cx<'_>, out: &mut Out) {
+        match &mut self.role {
+            Role::Learner(learner) if learner.phase == Phase::Broadcast => learner.is_broken = true,
+            _ => self.leave_leader(cx, out),
+        }
+    }
+
+    /// A log is read only up to a record that could not be written: later transactions are lost.
+    pub(super) fn cut_at_tear(&mut self, out: &mut Out) {
+        let log = &self.durable.log;
+        let zxid = |index| log.entry(index).map(|entry| entry.payload().zxid);
+        let is_torn = |index: &u64| {
+            let pair = zxid(*index).zip(zxid(index + 1));
+            pair.is_some_and(|(one, next)| one.epoch == next.epoch && one.next() != next)
+        };
+        if let Some(last) = (log.start().index..log.last_index()).find(is_torn) {
+            out.persist(&mut self.durable, Delta::TruncateAfter(last));
+            self.reload();
+        }
     }
 
     /// Reads the tree from disk again.
@@ -127,6 +154,7 @@ impl Server {
         let patience = if is_serving { cx.config().sync_time() } else { cx.config().init_time() };
         out.set_timer(Alarm::Silence, patience);
         match message {
+            Message::Proposal(_) | Message::Ping if learner.is_broken => self.leave_leader(cx, out),
             Message::Proposal(entry) => self.on_proposal(cx, entry, out),
             Message::Commit { zxid } => self.on_commit(cx, zxid, out),
             Message::Inform(entry) => {

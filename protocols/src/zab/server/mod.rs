@@ -12,8 +12,9 @@ mod sessions;
 mod snapshots;
 mod synchronization;
 mod upkeep;
+mod watches;
 
-pub use clients::{Call, Clients, Connection};
+pub use clients::{Clients, Connection};
 pub use election::Election;
 pub use leader::{Handler, HandlerStage, Leader};
 pub use learner::Learner;
@@ -118,13 +119,20 @@ impl Server {
         out: &mut Out,
     ) {
         match event {
-            Event::Started => self.look(cx, out),
+            Event::Started => {
+                if cx.mutant(FAILED_WRITE_KEPT) {
+                    self.cut_at_tear(out);
+                }
+                self.look(cx, out);
+            }
             Event::Received { link, message } => self.on_message(cx, link, message, out),
             Event::LinkUp(link) => self.on_link_up(cx, link, out),
             Event::LinkDown { link, .. } => self.on_link_down(cx, link, out),
             Event::Timer(alarm) => self.on_timer(cx, alarm, out),
             Event::Synced(ticket) => self.on_synced(cx, ticket, out),
-            Event::DiskFailed if cx.mutant(FAILED_WRITE_KEPT) => self.leave_leader(cx, out),
+            Event::DiskFailed if cx.mutant(FAILED_WRITE_KEPT) && self.leader().is_none() => {
+                self.survive_disk_error(cx, out);
+            }
             // The log on disk is unknown. It is read again after the restart.
             Event::DiskFailed => out.halt(),
             // Messages travel on links; clients issue the commands.
@@ -153,7 +161,8 @@ impl Server {
         match (link.port, &self.role) {
             (Port::Election, _) => self.peers.linked(link, out),
             (Port::Quorum, _) if self.is_to_leader(link) => self.connected(cx, out),
-            (Port::Quorum, Role::Leader(_)) if !link.is_dialed() => {}
+            (Port::Quorum, Role::Leader(leader))
+                if !link.is_dialed() && cx.monotonic() >= leader.listens => {}
             (Port::Client, _) if self.is_serving() => self.clients.accept(link.peer),
             // The port is closed: the peer tries again later, or elsewhere.
             (Port::Quorum | Port::Client, _) => out.close(link),
@@ -178,6 +187,7 @@ impl Server {
             Alarm::Silence => self.leave_leader(cx, out),
             Alarm::Init => self.on_init_timeout(cx, out),
             Alarm::Tick => self.on_half_tick(cx, out),
+            Alarm::Expiry => self.expire_sessions(cx, out),
             Alarm::Snapshot => self.write_snapshot(out),
             // Timers of clients.
             Alarm::Reconnect | Alarm::Ping | Alarm::Retry | Alarm::GiveUp => {}

@@ -5,7 +5,9 @@ use std::collections::BTreeMap;
 use sim_engine::{Duration, Instant, NodeId};
 
 use super::{Cx, Out, Role, Server};
+use crate::zab::facts::Fact;
 use crate::zab::message::Message;
+use crate::zab::roles::Alarm;
 use crate::zab::state::{Change, Session, Tree};
 
 /// The open sessions.
@@ -62,6 +64,10 @@ impl Sessions {
         true
     }
 
+    pub(super) fn remove(&mut self, session: Session) {
+        self.open.remove(&session);
+    }
+
     /// Removes and returns the sessions that have expired.
     pub(super) fn take_expired(&mut self, now: Instant) -> Vec<Session> {
         let over = self.open.iter().filter(|(_, entry)| entry.expires <= now);
@@ -80,7 +86,23 @@ fn expiry(cx: &Cx<'_>, timeout: Duration) -> Instant {
     Instant::from_nanos((end / tick + 1) * tick)
 }
 
+/// Sets the timer for the end of the current tick.
+pub(super) fn set_expiry(cx: &Cx<'_>, out: &mut Out) {
+    let rest = expiry(cx, Duration::ZERO).since(cx.monotonic());
+    // With a drifting clock the timer can be early by a rounding error.
+    out.set_timer(Alarm::Expiry, rest.max(Duration::micros(1)));
+}
+
 impl Server {
+    pub(super) fn expire_sessions(&mut self, cx: &mut Cx<'_>, out: &mut Out) {
+        let Role::Leader(leader) = &mut self.role else { return };
+        set_expiry(cx, out);
+        for session in leader.sessions.take_expired(cx.monotonic()) {
+            out.emit_now(Fact::SessionExpired { client: session.client });
+            self.propose(cx, (session, 0), Change::CloseSession, out);
+        }
+    }
+
     pub(super) fn create_session(
         &mut self,
         cx: &mut Cx<'_>,

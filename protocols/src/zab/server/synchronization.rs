@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use sim_engine::NodeId;
 
+use super::sessions::set_expiry;
 use super::upkeep::set_tick;
 use super::{Cx, HandlerStage, Out, Phase, Role, Server};
 use crate::kit::LogStart;
@@ -24,7 +25,7 @@ impl Server {
         let kept = (applied + 1).saturating_sub(cx.config().commit_log_count);
         let committed = CommittedLog { first: self.first_cached.max(kept), last: applied };
         let log = &self.durable.log;
-        let decision = decide(cx.config().sync_policy, log, committed, last, handler.last);
+        let decision = decide(cx.config(), log, committed, last, handler.last);
         // Observers receive committed transactions only.
         let end = if is_voter { log.last_index() } else { applied };
         let (from, to_index) = self.uncached;
@@ -36,15 +37,16 @@ impl Server {
         let sent = u64::try_from(entries.len()).unwrap_or(u64::MAX);
         let peer = handler.last;
         let sync = Sync { entries, committed: applied, epoch: leader.epoch };
-        let (kind, message) = match decision.kind {
-            SyncKind::Diff => ("DIFF", Message::Diff(sync)),
-            SyncKind::Trunc(keep) => ("TRUNC", Message::Trunc { keep, sync }),
+        let kind = decision.kind.name();
+        let message = match decision.kind {
+            SyncKind::Diff => Message::Diff(sync),
+            SyncKind::Trunc(keep) => Message::Trunc { keep, sync },
             SyncKind::Snap => {
                 let (term, digest) = (log.term_at(applied), log.digest_at(applied));
                 let (term, digest) = (term.unwrap_or_default(), digest.unwrap_or_default());
                 let start = LogStart { index: applied, term, digest };
                 let snapshot = Snapshot { last: start, zxid: last, tree: self.tree.clone() };
-                ("SNAP", Message::Snap { snapshot: Arc::new(snapshot), sync })
+                Message::Snap { snapshot: Arc::new(snapshot), sync }
             }
         };
         out.emit_now(Fact::Sync { learner: to, kind, peer, last, sent });
@@ -91,6 +93,7 @@ impl Server {
         self.election.vote.epoch = epoch;
         out.cancel_timer(Alarm::Init);
         set_tick(cx, out);
+        set_expiry(cx, out);
         out.emit_now(Fact::NewEpoch { epoch, supporters, last });
         out.emit_now(Fact::HistoryCommitted { epoch, last, index });
         self.serve(out);

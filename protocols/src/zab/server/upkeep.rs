@@ -1,5 +1,4 @@
-//! What a leader does every half tick: pings, the expiry of sessions, and the check that a quorum
-//! follows.
+//! What a leader does every half tick: pings, and the check that a quorum follows.
 
 use sim_engine::{Duration, LinkId, NodeId};
 
@@ -8,7 +7,6 @@ use crate::zab::facts::Fact;
 use crate::zab::message::Message;
 use crate::zab::mutants::NO_QUORUM_CHECK;
 use crate::zab::roles::{Alarm, Port};
-use crate::zab::state::Change;
 
 /// Sets the timer for the next half tick.
 pub(super) fn set_tick(cx: &Cx<'_>, out: &mut Out) {
@@ -22,7 +20,15 @@ impl Server {
         set_tick(cx, out);
         leader.half_ticks += 1;
         let is_full = leader.half_ticks.is_multiple_of(2);
-        let is_silent = |handler: &Handler| now.since(handler.heard) > patience;
+        let last = self.durable.log.last_index();
+        for (_, handler) in leader.learners.iter_mut().filter(|it| self.ensemble.is_voter(*it.0)) {
+            handler.await_ack(last, now);
+        }
+        let is_silent = |handler: &Handler| {
+            let since = handler.awaited.map_or(handler.heard, |(_, at)| at.min(handler.heard));
+            let is_synced = handler.stage == HandlerStage::Synced;
+            now.since(since) > if is_synced { patience } else { cx.config().init_time() }
+        };
         let silent = leader.learners.iter().filter(|(_, handler)| is_silent(handler));
         for learner in silent.map(|(id, _)| *id).collect::<Vec<_>>() {
             out.close(LinkId::accepted(learner, Port::Quorum));
@@ -35,10 +41,6 @@ impl Server {
         }
         for learner in leader.learners_at(HandlerStage::Syncing) {
             leader.send(learner, Message::Ping, out);
-        }
-        for session in leader.sessions.take_expired(now) {
-            out.emit_now(Fact::SessionExpired { client: session.client });
-            self.propose(cx, (session, 0), Change::CloseSession, out);
         }
     }
 
@@ -83,9 +85,9 @@ impl Server {
             Message::Forward { session, .. } if leader.sessions.has_left(session, from) => {
                 leader.send(from, Message::SessionMoved { session }, out);
             }
-            Message::Forward { session, request } => {
+            Message::Forward { session, seq, call } => {
                 leader.sessions.touch(cx, session);
-                self.request(cx, session, &request, out);
+                self.request(cx, session, (seq, call), out);
             }
             Message::PingReply { sessions } => {
                 for session in sessions {

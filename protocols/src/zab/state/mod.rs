@@ -1,15 +1,18 @@
 //! The replicated state and what is on disk. Nothing here sends messages.
 
+mod call;
 mod durable;
+mod requests;
 mod sync;
 mod tree;
 mod txn;
 mod zxid;
 
+pub use call::{Call, Outcome, Watch, WatchKind};
 pub use durable::{Delta, Durable, Initial, Snapshot};
+pub(in crate::zab) use requests::{REFUSALS, SESSION_EXPIRED, error_code};
 pub use sync::{CommittedLog, SyncDecision, SyncKind, decide};
-pub(in crate::zab) use tree::REFUSALS;
-pub use tree::{Tree, Watched};
+pub use tree::{Tree, Watched, Znode};
 pub use txn::{Change, Path, Session, Txn};
 pub use zxid::Zxid;
 

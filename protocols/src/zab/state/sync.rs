@@ -1,7 +1,7 @@
 //! How a leader brings a learner up to date: the decision of ZooKeeper's `LearnerHandler`.
 
 use super::{Log, Zxid};
-use crate::zab::config::SyncPolicy;
+use crate::zab::config::{SyncPolicy, ZabConfig};
 
 /// The committed transactions that the leader keeps in memory: a range of its log.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
@@ -23,6 +23,17 @@ pub enum SyncKind {
     Snap,
 }
 
+impl SyncKind {
+    /// The name of the packet.
+    pub const fn name(self) -> &'static str {
+        match self {
+            Self::Diff => "DIFF",
+            Self::Trunc(_) => "TRUNC",
+            Self::Snap => "SNAP",
+        }
+    }
+}
+
 /// The decision for one learner.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct SyncDecision {
@@ -34,12 +45,14 @@ pub struct SyncDecision {
 
 /// Decides how to synchronize a learner whose last transaction is `peer`.
 pub fn decide(
-    policy: SyncPolicy,
+    config: &ZabConfig,
     log: &Log,
     committed: CommittedLog,
     last_processed: Zxid,
     peer: Zxid,
 ) -> SyncDecision {
+    let policy = config.sync_policy;
+    let uses_disk = policy == SyncPolicy::Zk38 && config.diff_from_disk;
     let diff = |after| SyncDecision { kind: SyncKind::Diff, after };
     if peer == last_processed {
         return diff(committed.last);
@@ -55,8 +68,7 @@ pub fn decide(
     }
     // The log on disk helps only if it provably begins before the end of the learner's log.
     let is_on_disk = || zxid(log.start().index + 1).is_some_and(|first| first <= peer);
-    let is_covered =
-        (min..=max).contains(&peer) || peer < min && policy == SyncPolicy::Zk38 && is_on_disk();
+    let is_covered = (min..=max).contains(&peer) || peer < min && uses_disk && is_on_disk();
     let snap = SyncDecision { kind: SyncKind::Snap, after: committed.last };
     if !is_covered {
         return snap;

@@ -2,27 +2,22 @@
 
 use std::collections::BTreeMap;
 
-use sim_engine::{Duration, Key, Operation, Reply};
+use sim_engine::{Duration, Key, Reply};
 
-use super::{Change, Path, Session, Txn, Zxid};
+use super::{Change, Path, Session, Txn, Watch, WatchKind, Zxid};
 use crate::kit::{Answer, StateDigest};
-
-const NODE_EXISTS: &str = "the node exists";
-const NO_NODE: &str = "the node does not exist";
-const BAD_VERSION: &str = "the node has another version";
-const SESSION_EXPIRED: &str = "the session has expired";
-/// The reasons for which an operation fails because of the state.
-pub(in crate::zab) const REFUSALS: &[&str] = &[NODE_EXISTS, NO_NODE, BAD_VERSION];
 
 /// A node of the tree.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-struct Znode {
-    value: i64,
-    version: u64,
+pub struct Znode {
+    /// The data.
+    pub value: i64,
+    /// The number of changes of the data.
+    pub version: u64,
     /// The transaction that changed it last.
     modified: Zxid,
     /// The session that an ephemeral node belongs to.
-    owner: Option<Session>,
+    pub owner: Option<Session>,
 }
 
 /// What changed, for watches.
@@ -34,6 +29,8 @@ pub enum Watched {
     Changed,
     /// It was deleted.
     Deleted,
+    /// A child was created or deleted.
+    Children,
 }
 
 /// The tree and the sessions.
@@ -42,6 +39,8 @@ pub struct Tree {
     nodes: BTreeMap<Path, Znode>,
     /// The number of the next sequential child, by parent.
     next_child: BTreeMap<Key, u64>,
+    /// The transaction that last changed the children of a node.
+    children_changed: BTreeMap<Path, Zxid>,
     sessions: BTreeMap<Session, Duration>,
     digest: StateDigest,
 }
@@ -79,64 +78,41 @@ impl Tree {
 
     /// Returns what has happened to a node since `seen`, for a client that watched it: the net
     /// difference, not each change.
-    pub fn changed_since(&self, path: Path, did_exist: bool, seen: Zxid) -> Option<Watched> {
-        match self.nodes.get(&path) {
-            Some(_) if !did_exist => Some(Watched::Created),
-            Some(znode) if znode.modified > seen => Some(Watched::Changed),
-            None if did_exist => Some(Watched::Deleted),
-            Some(_) | None => None,
+    pub fn changed_since(&self, (kind, path): Watch, seen: Zxid) -> Option<Watched> {
+        let children = self.children_changed.get(&path);
+        // The list of an operation consists of children only.
+        let is_list = children.is_some() && !path.key.as_str().starts_with('/');
+        match (kind, self.node(path)) {
+            (WatchKind::Persistent, _) => None,
+            (WatchKind::Exists, znode) => (znode.is_some() || is_list).then_some(Watched::Created),
+            (_, None) if !is_list => Some(Watched::Deleted),
+            (WatchKind::Data, znode) => (znode?.modified > seen).then_some(Watched::Changed),
+            (WatchKind::Children, _) => (*children? > seen).then_some(Watched::Children),
         }
     }
 
-    /// Converts a request into the change that it causes. The leader does this once, against the
-    /// state after all of its proposals.
-    pub fn prepare(&self, session: Session, operation: &Operation) -> Change {
-        if !self.sessions.contains_key(&session) {
-            return Change::Error(SESSION_EXPIRED);
-        }
-        match *operation {
-            Operation::Write { key, value } => self.put(Path::of(key), value),
-            Operation::Cas { key, old, new } => match self.get(Path::of(key)) {
-                Some((value, _)) if value == old => self.put(Path::of(key), new),
-                Some(_) => Change::Error(BAD_VERSION),
-                None => Change::Error(NO_NODE),
-            },
-            Operation::Append { key, value } => {
-                let child = Some(self.next_child.get(&key).copied().unwrap_or(0));
-                Change::Create { path: Path { key, child }, value, is_ephemeral: false }
-            }
-            Operation::Acquire { lock } => match self.nodes.get(&Path::of(lock)) {
-                Some(_) => Change::Error(NODE_EXISTS),
-                None => Change::Create { path: Path::of(lock), value: 0, is_ephemeral: true },
-            },
-            Operation::Release { lock } => match self.nodes.get(&Path::of(lock)) {
-                Some(znode) if znode.owner == Some(session) => {
-                    Change::Delete { path: Path::of(lock) }
-                }
-                _ => Change::Error(NO_NODE),
-            },
-            // `Command` accepts no other operation, and reads are local.
-            Operation::Read { .. } | Operation::Increment { .. } | Operation::Transfer { .. } => {
-                Change::Error(NO_NODE)
-            }
-        }
+    pub(super) fn node(&self, path: Path) -> Option<&Znode> {
+        self.nodes.get(&path)
     }
 
-    fn put(&self, path: Path, value: i64) -> Change {
-        match self.get(path) {
-            Some((_, version)) => Change::Set { path, value, version: version + 1 },
-            None => Change::Create { path, value, is_ephemeral: false },
-        }
+    pub(super) fn children(&self, parent: Path) -> impl Iterator<Item = Path> + use<'_> {
+        self.nodes.keys().copied().filter(move |path| path.parent() == Some(parent))
+    }
+
+    /// The path of the next sequential child.
+    pub(super) fn next_child(&self, key: Key) -> Path {
+        Path { key, child: Some(self.next_child.get(&key).copied().unwrap_or(0)) }
     }
 
     /// Applies a transaction and returns the result for its client.
     pub fn apply(&mut self, txn: &Txn) -> Answer {
         match (txn.change, txn.session) {
             (Change::CreateSession { timeout }, Some(session)) => self.open(session, timeout),
-            (Change::CloseSession, Some(session)) => self.close(session),
+            (Change::CloseSession, Some(session)) => self.close(session, txn.zxid),
             (Change::Create { path, value, is_ephemeral }, session) => {
                 let owner = session.filter(|_| is_ephemeral);
                 self.insert(path, Znode { value, version: 0, modified: txn.zxid, owner });
+                self.touch_parent(path, txn.zxid);
                 if let Some(number) = path.child {
                     self.count_child(path.key, number + 1);
                 }
@@ -145,7 +121,7 @@ impl Tree {
                 let owner = self.nodes.get(&path).and_then(|znode| znode.owner);
                 self.insert(path, Znode { value, version, modified: txn.zxid, owner });
             }
-            (Change::Delete { path }, _) => self.remove(path),
+            (Change::Delete { path }, _) => self.remove(path, txn.zxid),
             (Change::Error(why), _) => return Answer::Refused(why),
             (Change::CreateSession { .. } | Change::CloseSession, None) => {}
         }
@@ -158,13 +134,13 @@ impl Tree {
         }
     }
 
-    fn close(&mut self, session: Session) {
+    fn close(&mut self, session: Session, zxid: Zxid) {
         if self.sessions.remove(&session).is_some() {
             self.digest.remove(session);
         }
         let own = self.ephemerals().filter(|(_, owner)| *owner == session);
         for path in own.map(|(path, _)| *path).collect::<Vec<_>>() {
-            self.remove(path);
+            self.remove(path, zxid);
         }
     }
 
@@ -175,9 +151,17 @@ impl Tree {
         }
     }
 
-    fn remove(&mut self, path: Path) {
+    fn remove(&mut self, path: Path, zxid: Zxid) {
+        self.touch_parent(path, zxid);
         if let Some(old) = self.nodes.remove(&path) {
             self.digest.remove((path, old));
+        }
+    }
+
+    fn touch_parent(&mut self, path: Path, zxid: Zxid) {
+        if let Some(parent) = path.parent() {
+            let changed = self.children_changed.entry(parent).or_default();
+            *changed = zxid.max(*changed);
         }
     }
 
@@ -193,6 +177,7 @@ impl std::fmt::Display for Watched {
             Self::Created => "created",
             Self::Changed => "changed",
             Self::Deleted => "deleted",
+            Self::Children => "changed in its children",
         })
     }
 }

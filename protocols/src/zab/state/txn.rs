@@ -15,7 +15,8 @@ pub struct Session {
     pub number: u64,
 }
 
-/// The path of a znode: `x`, or a sequential child of it, `x/0000000003`.
+/// The path of a znode: `/a/b`, or a sequential child of it, `/a/b/0000000003`. The keys of
+/// operations are paths without a slash.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Path {
     /// The name of the node, or of the parent.
@@ -68,6 +69,27 @@ impl Path {
     pub const fn of(key: Key) -> Self {
         Self { key, child: None }
     }
+
+    /// The parent; `None` if that is the root.
+    pub fn parent(self) -> Option<Self> {
+        if self.child.is_some() {
+            return Some(Self::of(self.key));
+        }
+        self.key.as_str().rsplit_once('/')?.0.parse().ok().map(Self::of)
+    }
+}
+
+impl std::str::FromStr for Path {
+    type Err = String;
+
+    fn from_str(text: &str) -> Result<Self, String> {
+        let parts = text.rsplit_once('/').filter(|(_, name)| !name.is_empty());
+        let Some((parent, name)) = parts.filter(|_| text.starts_with('/')) else {
+            return Err(format!("expected a path such as `/a/b`; found `{text}`"));
+        };
+        let child = name.parse().ok().filter(|_| name.len() == 10);
+        Ok(Self { key: if child.is_some() { parent } else { text }.parse()?, child })
+    }
 }
 
 impl fmt::Display for Path {
@@ -84,6 +106,9 @@ impl fmt::Display for Change {
         match self {
             Self::CreateSession { .. } => f.write_str("open session"),
             Self::CloseSession => f.write_str("close session"),
+            Self::Create { path, .. } if path.key.as_str().starts_with('/') => {
+                write!(f, "create {path}")
+            }
             Self::Create { path, is_ephemeral: true, .. } => write!(f, "lock {path}"),
             Self::Create { path, value, .. } | Self::Set { path, value, .. } => {
                 write!(f, "{path}={value}")

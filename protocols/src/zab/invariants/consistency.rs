@@ -1,0 +1,135 @@
+//! The consistency of the client history: ordered sequential consistency (Lev-Ari, Bortnikov,
+//! Keidar and Shraer, 2017).
+//!
+//! The zxids of the replies name the order, so none has to be searched. With zxids in place of
+//! times the history must be linearizable, and a write must follow all that any client saw before
+//! it began. `session-order` checks that this order is that of each session.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use history_checkers::{Answer, Call, ClientHistory, KeyId, Linearizability, Model, Verdict};
+use sim_engine::{End, EventId, Invariant, InvariantInfo, Look, Reads, Violation};
+
+use super::info;
+use crate::kit::client_history;
+use crate::zab::ZabNode;
+use crate::zab::config::ZabConfig;
+use crate::zab::facts::Fact;
+use crate::zab::state::{REFUSALS, Zxid};
+use crate::zab::topics::{REPLIES, ROLES};
+
+/// The step limit of the check.
+const STEPS: u64 = 2_000_000;
+
+/// Writes are linearizable, and reads return the state after some of them.
+#[derive(Debug, Default)]
+pub struct SequentialConsistency {
+    /// By the event of each reply: its zxid, and the highest one so far.
+    replies: BTreeMap<u64, (Zxid, Zxid)>,
+    /// An initial disk contains writes of `x`, which no client has requested.
+    has_initial_writes: bool,
+    answered: u64,
+    is_undecided: bool,
+}
+
+/// The time of a transaction. The reads of its result lie between it and the next one.
+const fn time(zxid: Zxid) -> u64 {
+    ((zxid.epoch << 32) + zxid.counter) * 4
+}
+
+impl SequentialConsistency {
+    pub(super) const INFO: InvariantInfo = info(
+        "sequential-consistency",
+        "clients see one order of writes",
+        "writes are linearizable in the order of their zxids, and a read returns the state at the \
+         zxid of its reply",
+    );
+
+    fn reply_before(&self, event: u64) -> (Zxid, Zxid) {
+        self.replies.range(..event).next_back().map(|(_, zxids)| *zxids).unwrap_or_default()
+    }
+
+    /// The keys that also change without an operation: locks expire, and commands write paths.
+    fn foreign_keys(&self, history: &mut ClientHistory) -> BTreeSet<KeyId> {
+        let initial = self.has_initial_writes.then(|| history.key("x"));
+        let foreign = history.operations.iter().filter(|it| {
+            matches!(it.call, Call::Acquire | Call::Release)
+                || history.key_name(it.key).starts_with('/')
+        });
+        foreign.map(|it| it.key).chain(initial).collect()
+    }
+
+    /// Replaces times by zxids. Fails with the index of a write that took effect before it began.
+    fn order_by_zxid(&mut self, history: &mut ClientHistory) -> Result<(), usize> {
+        let foreign = self.foreign_keys(history);
+        for (index, it) in history.operations.iter_mut().enumerate() {
+            let (seen, own) = (self.reply_before(it.invoked).1, self.reply_before(it.ended).0);
+            let is_answered = matches!(it.answer, Answer::Ok(_) | Answer::Refused);
+            it.invoked = match it.call {
+                _ if !is_answered => time(seen) + 4,
+                Call::Read => time(own) + 2,
+                _ if own <= seen => return Err(index),
+                _ => time(own),
+            };
+            it.ended = it.invoked + 1;
+            if foreign.contains(&it.key) {
+                it.answer = Answer::Failed;
+            } else {
+                self.answered += u64::from(is_answered);
+            }
+        }
+        Ok(())
+    }
+
+    /// Returns the index of an operation that the order does not explain.
+    fn contradiction(&mut self, history: &ClientHistory) -> Option<usize> {
+        let Ok(mut check) = Linearizability::new(Model::Store, history) else {
+            unreachable!("the store has all operations")
+        };
+        let verdict = check.advance(STEPS);
+        self.is_undecided = verdict == Verdict::Undecided;
+        (verdict == Verdict::Illegal).then(|| check.finding(STEPS).map_or(0, |it| it.refused))
+    }
+}
+
+impl Invariant<ZabNode> for SequentialConsistency {
+    fn name(&self) -> &'static str {
+        Self::INFO.name
+    }
+
+    fn reads(&self, _: &ZabConfig) -> Reads {
+        Reads::facts(REPLIES.and(ROLES))
+    }
+
+    fn look(&mut self, look: &Look<'_, ZabNode>) -> Result<(), Violation> {
+        for (EventId(event), fact) in look.facts() {
+            if let Fact::ReplyReceived { zxid, .. } = *fact {
+                self.replies.insert(event, (zxid, zxid.max(self.reply_before(event).1)));
+            } else if let Fact::Looking { .. } = fact {
+                let server = look.memory(look.node).and_then(ZabNode::server);
+                let first = server.and_then(|server| server.durable.log.entries().first());
+                self.has_initial_writes |= first.is_some_and(|it| it.payload().session.is_none());
+            }
+        }
+        Ok(())
+    }
+
+    fn at_end(&mut self, end: &End<'_, ZabNode>) -> Result<(), Violation> {
+        let mut history = client_history(end.history, REFUSALS);
+        let early = self.order_by_zxid(&mut history).err();
+        let Some(index) = early.or_else(|| self.contradiction(&history)) else { return Ok(()) };
+        let record = &end.history.operations[index];
+        let (what, client) = (history.describe(index), end.node_list().name(record.client));
+        let why = format!("the order of the zxids does not explain `{what}` of {client}");
+        let ended = record.ended.as_ref().map(|ended| ended.event);
+        Err(Violation::new(why, std::iter::once(record.invoked).chain(ended)))
+    }
+
+    fn exercised(&self) -> u64 {
+        self.answered
+    }
+
+    fn is_undecided(&self) -> bool {
+        self.is_undecided
+    }
+}

@@ -1,0 +1,78 @@
+//! The watches of the clients of this server. They are not replicated: a client that comes from
+//! another server sets them again.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use sim_engine::NodeId;
+
+use super::clients::send;
+use super::{Cx, Out, Server};
+use crate::zab::message::Message;
+use crate::zab::mutants::FORGOTTEN_CHANGE;
+use crate::zab::state::{Change, Watch, WatchKind, Watched, Zxid};
+
+/// The clients of each watch.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
+pub(super) struct Watches(BTreeMap<Watch, BTreeSet<NodeId>>);
+
+impl Watches {
+    pub(super) fn add(&mut self, watch: Watch, client: NodeId) {
+        self.0.entry(watch).or_default().insert(client);
+    }
+
+    pub(super) fn remove(&mut self, client: NodeId) {
+        for watchers in self.0.values_mut() {
+            watchers.remove(&client);
+        }
+    }
+
+    /// Reports a change to the clients that watch the node or its parent.
+    pub(super) fn report(&mut self, change: Change, zxid: Zxid, out: &mut Out) {
+        use WatchKind::{Children, Data, Exists, Persistent};
+        let (path, what, kinds): (_, _, &[WatchKind]) = match change {
+            _ if self.0.is_empty() => return,
+            Change::Create { path, .. } => (path, Watched::Created, &[Exists, Persistent]),
+            Change::Set { path, .. } => (path, Watched::Changed, &[Data, Persistent]),
+            Change::Delete { path } => (path, Watched::Deleted, &[Data, Children, Persistent]),
+            Change::CreateSession { .. } | Change::CloseSession | Change::Error(_) => return,
+        };
+        for kind in kinds {
+            self.trigger((*kind, path), what, zxid, out);
+        }
+        if let Some(parent) = path.parent().filter(|_| what != Watched::Changed) {
+            // The list of an operation begins to exist with its first child.
+            for kind in [Exists, Children, Persistent] {
+                self.trigger((kind, parent), Watched::Children, zxid, out);
+            }
+        }
+    }
+
+    fn trigger(&mut self, watch: Watch, what: Watched, zxid: Zxid, out: &mut Out) {
+        for client in self.0.get(&watch).into_iter().flatten() {
+            send(*client, Message::WatchEvent { watch, what, zxid }, out);
+        }
+        if watch.0 != WatchKind::Persistent {
+            self.0.remove(&watch);
+        }
+    }
+}
+
+impl Server {
+    /// Sets the watches of a client that comes from another server. What changed in the meantime is
+    /// reported at once.
+    pub(super) fn set_watches(
+        &mut self,
+        cx: &Cx<'_>,
+        client: NodeId,
+        (seen, watches): (Zxid, Vec<Watch>),
+        out: &mut Out,
+    ) {
+        let zxid = self.applied_zxid();
+        for watch in watches {
+            match self.tree.changed_since(watch, seen).filter(|_| !cx.mutant(FORGOTTEN_CHANGE)) {
+                Some(what) => send(client, Message::WatchEvent { watch, what, zxid }, out),
+                None => self.clients.watches.add(watch, client),
+            }
+        }
+    }
+}

@@ -1,0 +1,80 @@
+//! Plays recordings of ZooKeeper, whose clients are nodes with sessions, calls and watches.
+
+mod actions;
+mod calls;
+mod clients;
+mod decisions;
+mod observations;
+mod plan;
+mod servers;
+
+use std::ops::Range;
+
+use protocols::zab::Zab;
+use sim_engine::Protocol;
+
+use super::observed::simulated_events;
+use super::recording::Recording;
+use super::verdict::{Conformity, Subject, judge};
+use crate::document::Problem;
+use crate::run::Prepared;
+use crate::sweep::Workers;
+use plan::Plan;
+
+/// The events of the main thread of a server. The others have no order among them.
+const ORDERED: &[&str] = &[
+    "vote-changed",
+    "looking",
+    "following",
+    "leading",
+    "new-epoch",
+    "serving",
+    "leader-lost",
+    "leader-shutdown",
+];
+
+/// The options that the plan reads itself, or that repeat the list of nodes.
+const OPTIONS: &[&str] = &[
+    "servers",
+    "client",
+    "session_timeout",
+    "reconfigEnabled",
+    "snapshotSizeFactor",
+    "initialZxid",
+];
+
+/// True for a recording of ZooKeeper.
+pub(super) fn has_made(recording: &Recording) -> bool {
+    recording.protocol == Zab::NAME
+}
+
+pub(super) fn conform(
+    recording: &Recording,
+    seeds: Range<u64>,
+    mutant: Option<&str>,
+    workers: &Workers,
+) -> Result<Conformity, Problem> {
+    if recording.file.nodes.is_empty() {
+        return decisions::compare(recording);
+    }
+    let plan = Plan::of(recording).map_err(|complaint| recording.document.problem(complaint))?;
+    let work = |prepared: &Prepared, seed| {
+        let (timetable, zero) = plan.timetable(seed);
+        let (_, trace) = prepared.emitted(seed, recording.table.kinds, &timetable);
+        (plan.simulated(&simulated_events(&trace, recording.table, zero)), false)
+    };
+    let runs = workers.each(seeds.clone(), None, &|| plan.prepared(mutant), &work)?.results;
+    // Votes are logged at a level that not all recordings have.
+    let has_votes = recording.file.events.iter().any(|event| event.event == ORDERED[0]);
+    let subject = Subject {
+        recording,
+        // The server id decides elections, so no two servers are interchangeable.
+        members: plan.servers.iter().map(|name| (*name, (*name).to_owned())).collect(),
+        actions: plan.actions.clone(),
+        ordered: &ORDERED[usize::from(!has_votes)..],
+        not_played: plan.not_played.clone(),
+    };
+    let mut one = judge(&subject, &plan.recorded(), &runs, &seeds);
+    one.ignored_options.retain(|name| !OPTIONS.iter().any(|known| name.ends_with(known)));
+    Ok(one)
+}
