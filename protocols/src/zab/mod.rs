@@ -152,9 +152,9 @@ impl Protocol for Zab {
     const RECORDED: &'static [Recorded] = &[recorded::ZOOKEEPER];
     const SETTINGS: &'static [Setting] = &[
         Setting::one_of("tick_time", &["50ms", "200ms"]),
-        Setting::one_of("init_limit", &["2", "10"]),
+        Setting::one_of("init_limit", &["5", "10"]),
         Setting::one_of("sync_limit", &["2", "5"]),
-        Setting::one_of("finalize_wait", &["20ms", "200ms"]),
+        Setting::one_of("finalize_wait", &["50ms", "200ms"]),
         Setting::fixed("vote_delay", "a limit of queues that only reorders votes"),
         Setting::fixed("listen_delay", "models the speed of a real process, as `slow-cpu` does"),
         Setting::one_of("sync_policy", &["zk38", "zk34"]),

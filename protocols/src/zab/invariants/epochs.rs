@@ -22,8 +22,8 @@ impl FactInvariant<ZabNode> for EpochOrder {
     const INFO: InvariantInfo = info(
         "epoch-order",
         "epochs on disk only increase",
-        "the epochs on disk never decrease, and the accepted epoch is at least the current one, \
-         which is at least that of the last transaction",
+        "the epochs on disk never decrease, and the accepted epoch is at least the current one \
+         and that of the last transaction",
     );
 
     fn reads(_: &ZabConfig) -> Reads {
@@ -36,7 +36,8 @@ impl FactInvariant<ZabNode> for EpochOrder {
         let logged = disk.log.last_term();
         let seen = self.seen.insert(look.node, (accepted, current, event));
         let name = look.node_list().name(look.node);
-        if accepted < current || current < logged {
+        // A learner stores the history before the current epoch, and can crash in between.
+        if accepted < current.max(logged) {
             let why = format!(
                 "{name} has accepted epoch {accepted}, current epoch {current} and a transaction \
                  of epoch {logged} on disk"

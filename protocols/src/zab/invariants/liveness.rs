@@ -1,7 +1,7 @@
 //! Progress after a quorum has recovered.
 
 use sim_engine::{
-    Invariant, InvariantInfo, InvariantKind, Look, NodeId, Reads, Recovery, Violation,
+    Duration, Invariant, InvariantInfo, InvariantKind, Look, NodeId, Reads, Recovery, Violation,
 };
 
 use crate::kit::{Recovers, RecoveryWatch, impairment, with_clients};
@@ -34,7 +34,7 @@ impl Recovers for ZabNode {
         }
         let link = recovery.usual_link();
         let round = link.delay.longest().times(2) + recovery.usual_disk().sync.longest();
-        if round > config.finalize_wait || link.loss > 0 {
+        if !has_time_for(config, round) || link.loss > 0 {
             return Some("messages are too slow or get lost".to_owned());
         }
         // The old leader is given up, an attempt to follow another one fails, and the next
@@ -43,6 +43,17 @@ impl Recovers for ZabNode {
         let time = recovery.window.until.since(recovery.window.since);
         (time < need).then(|| format!("a recovery can take {need}, but the time limit is {time}"))
     }
+}
+
+/// Returns `true` if the timeouts suffice for round trips, with a disk sync, of this length.
+fn has_time_for(config: &ZabConfig, round: Duration) -> bool {
+    round <= config.finalize_wait
+        // The connection, the epoch, its acknowledgement, and the history.
+        && round.times(5) <= config.init_time()
+        && round.times(2) <= config.sync_time()
+        // A client has a third of its timeout to connect and to have its session committed.
+        && round.times(12) <= config.granted(config.session_timeout)
+        && round.times(3) <= config.client_give_up
 }
 
 /// A leader with a quorum is established within the time limit.

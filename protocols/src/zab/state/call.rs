@@ -120,6 +120,8 @@ impl fmt::Display for Call {
             Self::Operation { operation, .. } => operation.fmt(f),
             Self::Create { path, is_sequential: true, .. } => write!(f, "create -s {path}"),
             Self::Create { path, .. } => write!(f, "create {path}"),
+            Self::Set { path, value, version: Some(it) } => write!(f, "set {path} {value} {it}"),
+            Self::Delete { path, version: Some(it) } => write!(f, "delete {path} {it}"),
             Self::Set { path, value, .. } => write!(f, "set {path} {value}"),
             Self::Delete { path, .. } => write!(f, "delete {path}"),
             Self::Read { path, kind, .. } => write!(f, "{} {path}", kind.command()),

@@ -78,6 +78,11 @@ impl Plan<'_> {
     /// A process runs from its first election on. A new virtual machine is slow, most of all when
     /// it stores its first history and loads the code that serves clients.
     fn add_start(&mut self, kind: &'static str, name: &str, at: Micros) {
+        let near = at - Micros::secs(1)..at + Micros::secs(1);
+        let starts = self.recording.file.faults.iter().filter(|it| it.action.ends_with("start"));
+        // First starts, and processes that compete for the CPU, vary more.
+        let is_calm = kind == "restart" && starts.filter(|it| near.contains(&it.at)).count() == 1;
+        let takes = if is_calm { log_normal("5ms", "22ms") } else { log_normal("4ms", "40ms") };
         let first = self.events.iter().find(|seen| seen.source == name && seen.at >= at);
         let at = first.map_or(at, |seen| seen.at);
         self.actions.push((at, kind));
@@ -85,7 +90,7 @@ impl Plan<'_> {
         let mut kills = self.recording.file.faults.iter().filter(|it| it.action == "kill");
         let has_run = kills.any(|it| it.target == name && (Micros::ZERO..=at).contains(&it.at));
         self.step(when, if has_run { "restart" } else { "start" }, &json!({"node": name}));
-        self.step(when, "slow-cpu", &json!({"node": name, "takes": log_normal("4ms", "40ms")}));
+        self.step(when, "slow-cpu", &json!({"node": name, "takes": takes}));
         let slow = json!({"slow-disk": {"node": name, "takes": log_normal("60ms", "400ms")}});
         let accepted = json!({"delivered": {"kind": "AckEpoch", "from": name}});
         let step = json!({"when": accepted, "may_miss": true, "do": slow, "lasts": "100ms"});
