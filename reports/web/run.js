@@ -48,6 +48,10 @@ class Run {
     const lost = new Set(data.events.lost);
     let now = 0;
     this.data = data;
+    // The story may tell simultaneous events in another order; the state must not go back.
+    data.story.forEach((step, i, all) => {
+      step.event = Math.max(step.event, all[i - 1]?.event ?? 0);
+    });
     this.last = waits.length - 1;
     this.times = waits.map((wait) => (now += wait));
     this.parts = contents.map((indexes) => indexes.map((index) => decoded[index]));
@@ -140,7 +144,7 @@ class Run {
     const all = this.sentences(event);
     const [input, ...effects] = all.length > 1 ? all.filter(({ kind }) => kind !== "step") : all;
     if (!input || event === 0) return input?.text ?? WORDS.stateChanges;
-    const kinds = ["caption", "ok", "failed", "unknown", "sent", "role"];
+    const kinds = "crashed crashedWithLoss caption ok failed unknown sent role".split(" ");
     const main = kinds.flatMap((kind) => effects.filter((effect) => effect.kind === kind)).at(0);
     return main ? `${input.text} ${main.text}` : input.text;
   }
