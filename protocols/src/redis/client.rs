@@ -18,8 +18,8 @@ pub struct SingleConnection {
     connection: Option<Connection<Port, Message>>,
     /// The number of the command that was sent last on the connection and has no reply.
     sent: Option<u64>,
-    /// Whether the write of this operation is done and its `WAIT` is not.
-    is_waiting: bool,
+    /// The result of the write of this operation, until its `WAIT` returns.
+    written: Option<Ending>,
     wait: Option<Wait>,
     value_bytes: u32,
 }
@@ -35,7 +35,7 @@ impl Router<Instance> for SingleConnection {
             servers: Servers::new(all, options.contact, options.keeps_contact),
             connection: None,
             sent: None,
-            is_waiting: false,
+            written: None,
             wait: settings.wait,
             value_bytes: settings.value_bytes,
         }
@@ -52,7 +52,7 @@ impl Router<Instance> for SingleConnection {
         if self.servers.target() != before {
             self.connection = None;
         }
-        self.is_waiting = false;
+        self.written = None;
     }
 
     fn send(&mut self, cx: &mut Cx<'_>, pending: &Pending, out: &mut Out) {
@@ -134,11 +134,11 @@ impl SingleConnection {
     }
 
     fn on_reply(&mut self, pending: &Pending, reply: &Reply, out: &mut Out) -> Next {
-        if self.is_waiting {
+        if let Some(written) = self.written.take() {
             self.sent = None;
             let enough = self.wait.map_or(0, |wait| i64::from(wait.replicas));
             return Next::Finish(match reply {
-                Reply::Number(replicas) if *replicas >= enough => Ending::Ok(Outcome::Done),
+                Reply::Number(replicas) if *replicas >= enough => written,
                 _ => Ending::Unknown("too few replicas"),
             });
         }
@@ -152,12 +152,13 @@ impl SingleConnection {
             Reply::Error(why) => Ending::Failed(why.text()),
             _ => ending(&pending.request.operation, reply),
         };
-        let is_write = !matches!(pending.request.operation, Operation::Read { .. });
+        let is_write = matches!(ending, Ending::Ok(_))
+            && !matches!(pending.request.operation, Operation::Read { .. });
         if let (Some(wait), Some(connection), true) = (self.wait, &mut self.connection, is_write) {
             let (number, command) =
                 (pending.request.seq, Command::Wait(wait.replicas, wait.timeout));
             connection.send(Message::Command { number, command }, out);
-            self.is_waiting = true;
+            self.written = Some(ending);
             return Next::Wait;
         }
         self.sent = None;
