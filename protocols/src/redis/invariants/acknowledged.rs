@@ -141,8 +141,8 @@ impl AcknowledgedWrites {
                 if self.awaited.get(client) == Some(number))
         };
         for (event, client, _) in look.sent().filter(|(_, to, message)| is_write(to, message)) {
-            let mut latest = server.backlog().into_iter().flat_map(Backlog::latest);
-            let entry = latest.find(|(_, entry)| entry.is_write()).map(|(_, entry)| entry.clone());
+            let mut latest = server.backlog().into_iter().flat_map(Backlog::latest_writes);
+            let entry = latest.next().map(|(_, entry)| entry.clone());
             let (position, at) = (server.position(), look.at);
             let write = Write { position, entry, client, event, at, cause: None };
             self.confirmed.insert(client, write);

@@ -112,8 +112,7 @@ impl Server {
     }
 
     fn cells(&self) -> Vec<Cell> {
-        let latest = self.backlog.iter().flat_map(Backlog::latest);
-        let writes = latest.filter(|(_, entry)| entry.is_write()).take(CELLS);
+        let writes = self.backlog.iter().flat_map(Backlog::latest_writes).take(CELLS);
         let epoch = u64::from(self.position.id.node.number()) + 1;
         let cell = |(index, entry): (u64, &Entry)| Cell {
             index,

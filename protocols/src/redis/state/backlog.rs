@@ -20,12 +20,14 @@ pub struct Backlog {
     last: u64,
     /// Each command with the offset of its last byte. The first one may have lost some bytes.
     entries: VecDeque<(u64, Entry)>,
+    /// The offsets of the writes among them. An idle stream has thousands of other commands.
+    writes: VecDeque<u64>,
 }
 
 impl Backlog {
     /// Creates an empty backlog for a stream of which `offset` bytes exist.
     pub fn new(offset: u64) -> Self {
-        Self { first: offset + 1, last: offset, entries: VecDeque::new() }
+        Self { first: offset + 1, last: offset, entries: VecDeque::new(), writes: VecDeque::new() }
     }
 
     /// Returns the offset of the first byte.
@@ -47,6 +49,9 @@ impl Backlog {
     /// `needed` on, needed by a replica.
     pub fn push(&mut self, entry: Entry, size: u64, needed: Option<u64>) {
         self.last += entry.bytes();
+        if entry.is_write() {
+            self.writes.push_back(self.last);
+        }
         self.entries.push_back((self.last, entry));
         let is_needed = |next: u64| needed.is_some_and(|offset| offset < next);
         while self.len() > size + BLOCK && !is_needed(self.first + BLOCK) {
@@ -54,6 +59,7 @@ impl Backlog {
             while self.entries.front().is_some_and(|(end, _)| *end < self.first) {
                 self.entries.pop_front();
             }
+            self.writes.drain(..self.writes.partition_point(|end| *end < self.first));
         }
     }
 
@@ -63,6 +69,7 @@ impl Backlog {
         while self.entries.back().is_some_and(|(_, entry)| matches(entry)) {
             self.last -= self.entries.pop_back().map_or(0, |(_, entry)| entry.bytes());
         }
+        self.writes.truncate(self.writes.partition_point(|end| *end <= self.last));
         before - self.last
     }
 
@@ -71,7 +78,8 @@ impl Backlog {
     pub fn moved_to(self, offset: u64) -> Self {
         let moved = |old: u64| (old + offset).saturating_sub(self.last);
         let entries = self.entries.into_iter().map(|(end, entry)| (moved(end), entry)).collect();
-        Self { first: moved(self.first).max(1), last: offset, entries }
+        let writes = self.writes.into_iter().map(moved).collect();
+        Self { first: moved(self.first).max(1), last: offset, entries, writes }
     }
 
     /// Returns the memory of the output buffer of a replica that has read the stream up to before
@@ -105,9 +113,10 @@ impl Backlog {
         rest
     }
 
-    /// Returns the last commands with the offsets of their last bytes, newest first.
-    pub fn latest(&self) -> impl Iterator<Item = (u64, &Entry)> {
-        self.entries.iter().rev().map(|(end, entry)| (*end, entry))
+    /// Returns the writes with the offsets of their last bytes, newest first.
+    pub fn latest_writes(&self) -> impl Iterator<Item = (u64, &Entry)> {
+        let find = |at: &u64| self.entries.get(self.entries.partition_point(|(end, _)| end < at));
+        self.writes.iter().rev().filter_map(find).map(|(end, entry)| (*end, entry))
     }
 }
 
