@@ -306,13 +306,13 @@ pub enum SentinelEvent {
     #[fact(
         name = "+tilt",
         weight = 78,
-        caption = "{node} finds {gap} between two ticks: TILT. It decides nothing for 30 s.",
+        caption = "{node} finds {jump} between two ticks: TILT. It decides nothing for 30 s.",
         topics = OPINIONS,
         details = text("#tilt mode entered")
     )]
     TiltEntered {
-        /// The time between the ticks.
-        gap: Duration,
+        /// What the clock showed, in words.
+        jump: String,
     },
     /// The mode TILT ends.
     #[fact(name = "-tilt", weight = 40, topics = OPINIONS, details = text("#tilt mode exited"))]

@@ -28,6 +28,7 @@ pub(super) const ANSWER_VALIDITY: Duration = Duration::secs(5);
 pub(super) struct Count {
     /// The Sentinel with most votes.
     pub(super) first: NodeId,
+    /// The votes for the Sentinel that counts.
     pub(super) votes: u32,
     pub(super) known: u32,
     /// The number of votes that it needs.
@@ -167,7 +168,8 @@ impl Sentinel {
             () if cx.mutant(IGNORE_QUORUM) => half,
             () => quorum.max(half),
         };
-        let (first, votes) = first(&count).unwrap_or((self.id, 0));
+        let first = first(&count).map_or(self.id, |it| it.0);
+        let votes = count.get(&self.id).copied().unwrap_or(0);
         Count { first, votes, known: u32::try_from(others + 1).unwrap_or(u32::MAX), needed }
     }
 

@@ -136,7 +136,6 @@ impl Sentinel {
         }
         let timeout = ELECTION_TIMEOUT.min(cx.config().sentinel.failover_timeout);
         if self.failover.started_at.is_some_and(|at| now.since(at) > timeout) {
-            let votes = if result.first == self.id { votes } else { 0 };
             out.emit(Fact::Sentinel(SentinelEvent::NotElected { of, votes, known, needed }));
             self.abort_failover(now);
         }

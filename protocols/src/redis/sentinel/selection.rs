@@ -70,6 +70,6 @@ impl Sentinel {
             Some(format!("{} {why}", cx.node_list().name(replica.node)))
         });
         let reasons: Vec<String> = reasons.collect();
-        if reasons.is_empty() { "it knows no replica".to_owned() } else { reasons.join(", ") }
+        if reasons.is_empty() { "none is known".to_owned() } else { reasons.join(", ") }
     }
 }

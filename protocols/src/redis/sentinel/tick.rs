@@ -67,8 +67,12 @@ impl Sentinel {
         self.last_tick = now;
         if is_wrong && !cx.mutant(IGNORE_TILT) {
             self.tilt_since = Some(now);
-            let gap = tenths(gap);
-            out.emit(Fact::Sentinel(SentinelEvent::TiltEntered { gap }));
+            let jump = if gap > TILT_TRIGGER {
+                tenths(gap).to_string()
+            } else {
+                "a negative time".to_owned()
+            };
+            out.emit(Fact::Sentinel(SentinelEvent::TiltEntered { jump }));
         } else if self.tilt_since.is_some_and(|since| now.since(since) >= TILT_PERIOD) {
             self.tilt_since = None;
             out.emit(Fact::Sentinel(SentinelEvent::TiltExited));

@@ -1,5 +1,7 @@
 //! At rest, all Sentinels and servers agree on the master.
 
+use std::collections::BTreeMap;
+
 use sim_engine::{Duration, Invariant, Look, NodeId, Reads, Recovery, Violation};
 
 use super::sentinel;
@@ -7,9 +9,12 @@ use crate::kit::{RecoveryWatch, connection_fault, node_fault};
 use crate::redis::MasterLink;
 use crate::redis::RedisNode;
 use crate::redis::config::RedisConfig;
+use crate::redis::events::{FAILOVERS, SentinelEvent};
+use crate::redis::facts::Fact;
 use crate::redis::invariants::server;
 use crate::redis::roles::{sentinels, servers};
 use crate::redis::sentinel::Sentinel;
+use crate::redis::state::Subject;
 
 /// TILT, the correction of a second master, and connection attempts.
 const DELAYS: Duration = Duration::secs(30 + 28 + 8);
@@ -20,6 +25,8 @@ const ATTEMPTS: u64 = 3;
 #[derive(Clone, Debug, Default)]
 pub struct SentinelsAgree {
     watch: RecoveryWatch,
+    /// The replica that was promoted in each epoch, with the master that it replaced.
+    promoted: BTreeMap<u64, Subject>,
     exercised: u64,
 }
 
@@ -29,15 +36,24 @@ impl Invariant<RedisNode> for SentinelsAgree {
     }
 
     fn reads(&self, _: &RedisConfig) -> Reads {
-        Reads::NOTHING
+        Reads::facts(FAILOVERS)
     }
 
-    fn look(&mut self, _: &Look<'_, RedisNode>) -> Result<(), Violation> {
+    fn look(&mut self, look: &Look<'_, RedisNode>) -> Result<(), Violation> {
+        for (_, fact) in look.facts() {
+            if let Fact::Sentinel(SentinelEvent::PromotedSlave { of, epoch }) = fact {
+                self.promoted.insert(*epoch, *of);
+            }
+        }
         Ok(())
     }
 
     fn recovery(&mut self, recovery: &Recovery<'_, RedisNode>) -> Result<(), Violation> {
-        if !self.watch.is_due_unless(recovery, suspension) {
+        let promoted = &self.promoted;
+        if !self
+            .watch
+            .is_due_unless(recovery, |it| suspension(it).or_else(|| overlap(it, promoted)))
+        {
             return Ok(());
         }
         let name = |node| recovery.node_list().name(node);
@@ -100,17 +116,21 @@ fn suspension(recovery: &Recovery<'_, RedisNode>) -> Option<String> {
     }
     let node_list = recovery.node_list();
     let all: Vec<NodeId> = servers(node_list).chain(sentinels(node_list)).collect();
-    node_fault(recovery, &all)
-        .or_else(|| connection_fault(recovery, &all))
-        .or_else(|| overlap(recovery))
+    node_fault(recovery, &all).or_else(|| connection_fault(recovery, &all))
 }
 
 /// Redis has no remedy if a failover restores the old master before the leader of the last one has
-/// finished: that leader adopts the new epoch, and then switches to its own choice.
-fn overlap(recovery: &Recovery<'_, RedisNode>) -> Option<String> {
+/// finished: that leader adopts the new epoch, and then switches to its own choice
+/// (`sentinelProcessHelloMessage` in `sentinel.c`). Other disagreements are violations.
+fn overlap(
+    recovery: &Recovery<'_, RedisNode>,
+    promoted: &BTreeMap<u64, Subject>,
+) -> Option<String> {
     let all = || sentinels(recovery.node_list()).filter_map(|it| sentinel(recovery.memory(it)));
-    let latest = all().max_by_key(|it| it.config_epoch())?;
-    let (epoch, master) = (latest.config_epoch(), latest.current_master());
-    let differs = all().any(|it| it.config_epoch() == epoch && it.current_master() != master);
-    (epoch > 0 && differs).then(|| format!("failovers overlapped: epoch {epoch} has two masters"))
+    let epoch = all().map(Sentinel::config_epoch).max()?;
+    let restored = promoted.get(&epoch)?.node;
+    let had_replaced =
+        |node| promoted.range(..epoch).any(|(_, it)| it.master == restored && it.node == node);
+    let differs = all().any(|it| it.config_epoch() == epoch && had_replaced(it.current_master()));
+    differs.then(|| format!("failovers overlapped: epoch {epoch} has two masters"))
 }

@@ -59,18 +59,27 @@ impl Invariant<RedisNode> for FailedMasterReplaced {
         };
         let latest = running().map(|(_, it)| it.config_epoch()).max();
         let current = || running().filter(|(_, it)| Some(it.config_epoch()) == latest);
-        if !current().all(|(_, sentinel)| is_waiting(sentinel, end.config())) {
+        // A master that runs has failed only if no Sentinel gets its replies.
+        let is_unanimous = current().all(|(_, it)| is_waiting(it, end.config()));
+        let has_failed = |it: &Sentinel| is_unanimous || end.memory(it.master().node).is_none();
+        let waiting = current().filter(|(_, it)| is_waiting(it, end.config()) && has_failed(it));
+        let progress = |it: &Sentinel| {
+            (it.tilt_since.is_none(), it.failover().phase, it.is_odown(), agreeing(it))
+        };
+        let Some((_, sentinel)) = waiting.max_by_key(|(_, it)| progress(it)) else {
             return Ok(());
-        }
-        // The Sentinel that was closest to a failover.
-        let Some((_, sentinel)) = current().max_by_key(|(_, it)| (it.is_odown(), agreeing(it)))
-        else {
-            return Ok(());
+        };
+        let in_tilt = current().filter(|(_, it)| it.tilt_since.is_some());
+        let in_tilt: Vec<_> = in_tilt.map(|(node, _)| end.node_list().name(node)).collect();
+        let tilt = if in_tilt.is_empty() {
+            String::new()
+        } else {
+            format!("; in TILT: {}", in_tilt.join(", "))
         };
         let exclusions = current().find_map(|(node, _)| self.exclusions.get(&node));
         let master = end.node_list().name(sentinel.master().node);
         let why = obstacle(sentinel, end.config(), exclusions);
-        Err(Violation::new(format!("no failover of {master}: {why}"), []))
+        Err(Violation::new(format!("no failover of {master}: {why}{tilt}"), []))
     }
 
     fn exercised(&self) -> u64 {
@@ -82,8 +91,12 @@ impl Invariant<RedisNode> for FailedMasterReplaced {
 fn is_waiting(sentinel: &Sentinel, config: &RedisConfig) -> bool {
     let loading = sentinel.master().loading_since.map(|since| since + config.sentinel.down_after);
     let since = sentinel.master().down_since.or(loading);
+    let now = sentinel.last_tick();
+    // In TILT a silent master does not become SDOWN.
+    let is_ignored = sentinel.tilt_since.is_some_and(|since| now.since(since) > PATIENCE)
+        && sentinel.master().link.silent_for(now) > config.sentinel.down_after + PATIENCE;
     let is_replaced = sentinel.failover().phase >= Phase::ReconfSlaves;
-    !is_replaced && since.is_some_and(|since| sentinel.last_tick().since(since) > PATIENCE)
+    !is_replaced && (is_ignored || since.is_some_and(|since| now.since(since) > PATIENCE))
 }
 
 /// The number of Sentinels that consider the master down.
@@ -98,7 +111,12 @@ fn obstacle(sentinel: &Sentinel, config: &RedisConfig, exclusions: Option<&Strin
     let quorum = usize::try_from(config.sentinel.quorum).unwrap_or(usize::MAX);
     let needed = majority(known).max(quorum);
     let agree = agreeing(sentinel);
-    if !sentinel.master().is_down() {
+    let phase = sentinel.failover().phase;
+    if sentinel.tilt_since.is_some() {
+        "a Sentinel decides nothing for 30 s after a pause or a jump of its clock".to_owned()
+    } else if phase > Phase::WaitStart {
+        "a Sentinel is elected, but no replica has reported role:master to it yet".to_owned()
+    } else if !sentinel.master().is_down() {
         "it replies LOADING, which counts as a valid reply".to_owned()
     } else if !sentinel.is_odown() {
         let s = if agree == 1 { "s" } else { "" };
@@ -108,8 +126,11 @@ fn obstacle(sentinel: &Sentinel, config: &RedisConfig, exclusions: Option<&Strin
         format!("{reachable} of {known} known Sentinels {are} reachable, {needed} must vote")
     } else if let Some(exclusions) = exclusions {
         format!("no replica may be promoted, {exclusions}")
+    } else if phase == Phase::WaitStart {
+        let epoch = sentinel.failover().epoch;
+        format!("a candidate of epoch {epoch} still waits for {needed} of {known} votes")
     } else {
         let pause = config.sentinel.failover_timeout.times(2);
-        format!("the last attempt failed, and the next one begins {pause} after it")
+        format!("the last attempt did not finish, and the next one begins {pause} after it")
     }
 }

@@ -1,6 +1,6 @@
 //! The election of the Sentinel that executes a failover.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use sim_engine::{EventId, InvariantInfo, InvariantKind, Look, NodeId, Reads, Violation};
 
@@ -91,9 +91,19 @@ impl FactInvariant<RedisNode> for OneVotePerEpoch {
 /// An elected Sentinel has the votes of a majority of all known Sentinels, and of the quorum.
 #[derive(Debug, Default)]
 pub struct LeaderHasMajority {
-    /// The latest epoch in which a candidate had the vote of a Sentinel. A candidate that learns of
-    /// a later epoch requests and counts votes in that one.
-    votes: BTreeMap<NodeId, BTreeMap<NodeId, u64>>,
+    /// The Sentinels that voted for a candidate in an epoch.
+    votes: BTreeMap<(NodeId, u64), BTreeSet<NodeId>>,
+}
+
+impl LeaderHasMajority {
+    /// The own vote is of the epoch of the failover. The others are all of the current epoch, which
+    /// can be a later one (`sentinelGetLeader` in `sentinel.c`).
+    fn count(&self, leader: NodeId, epoch: u64) -> usize {
+        let has_own = self.votes.get(&(leader, epoch)).is_some_and(|it| it.contains(&leader));
+        let epochs = self.votes.range((leader, epoch)..=(leader, u64::MAX));
+        let others = epochs.map(|(_, voters)| voters.iter().filter(|it| **it != leader).count());
+        usize::from(has_own) + others.max().unwrap_or(0)
+    }
 }
 
 impl FactInvariant<RedisNode> for LeaderHasMajority {
@@ -112,13 +122,12 @@ impl FactInvariant<RedisNode> for LeaderHasMajority {
     fn check(&mut self, fact: &Fact, event: EventId, look: &Look<'_, RedisNode>) -> Checked {
         match fact {
             Fact::Sentinel(SentinelEvent::VoteForLeader { leader, epoch, .. }) => {
-                self.votes.entry(*leader).or_default().insert(look.node, *epoch);
+                self.votes.entry((*leader, *epoch)).or_default().insert(look.node);
                 Ok(false)
             }
             Fact::Sentinel(SentinelEvent::ElectedLeader { epoch, is_forced: false, .. }) => {
                 let Some(sentinel) = stepped(look) else { return Ok(false) };
-                let epochs = self.votes.entry(look.node).or_default();
-                let votes = epochs.values().filter(|latest| *latest >= epoch).count();
+                let votes = self.count(look.node, *epoch);
                 let quorum = usize::try_from(look.config().sentinel.quorum).unwrap_or(usize::MAX);
                 let known = sentinel.peers().len() + 1;
                 let needed = majority(known).max(quorum);
