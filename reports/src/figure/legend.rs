@@ -10,6 +10,16 @@ use crate::figure::layout::{
 use crate::figure::tables::is_by_rows;
 use crate::svg::{Font, Px, Token, count_px};
 
+/// The styles of bars, in the order of the legend.
+const STYLES: [BarStyle; 6] = [
+    BarStyle::Solid,
+    BarStyle::Hollow,
+    BarStyle::Hatched,
+    BarStyle::Outlined,
+    BarStyle::Thin,
+    BarStyle::Hairline,
+];
+
 /// Places the legend below `top`. Returns where it ends.
 pub(super) fn place_legend(canvas: &mut Canvas<'_, '_>, across: (Px, Px), top: Px) -> Px {
     let marks = marks(canvas);
@@ -63,12 +73,15 @@ fn marks(canvas: &Canvas<'_, '_>) -> Vec<(LegendMark, String)> {
     let layout = &canvas.layout;
     let mut marks = Vec::new();
     let lexicon = canvas.scene.trace.lexicon;
-    if lexicon.epoch_sign.is_empty() {
+    // A hue that stands for a leader says nothing about the role.
+    let is_by_hue = lexicon.epoch_sign.is_empty()
+        && canvas.scene.states.iter().all(|state| state.standing.role != lexicon.epoch);
+    if is_by_hue {
         marks.extend(roles_with_hues(canvas));
     }
-    for style in [BarStyle::Solid, BarStyle::Hatched, BarStyle::Thin, BarStyle::Hairline] {
+    for style in STYLES {
         let roles = roles(canvas, style);
-        if !roles.is_empty() && !lexicon.epoch_sign.is_empty() {
+        if !roles.is_empty() && !is_by_hue {
             marks.push((LegendMark::Bar(style), roles.join(", ")));
         }
     }
@@ -159,7 +172,7 @@ fn roles_with_hues(canvas: &Canvas<'_, '_>) -> Vec<(LegendMark, String)> {
         if canvas.scene.is_client(state.node) || !is_shown {
             continue;
         }
-        let style = crate::figure::marks::style(standing.class);
+        let style = crate::figure::marks::style(standing);
         let is_drawn = |bar: &Bar| bar.style == style && bar.epoch == standing.epoch;
         if !canvas.layout.bars.iter().any(is_drawn) {
             continue;
@@ -187,11 +200,11 @@ fn roles(canvas: &Canvas<'_, '_>, style: BarStyle) -> Vec<&'static str> {
         .iter()
         .filter(|state| drawn && canvas.chosen.shows_span(state.from, Some(state.to)))
     {
-        let is_same = crate::figure::marks::style(state.standing.class) == style;
+        let is_same = crate::figure::marks::style(state.standing) == style;
         let is_client = canvas.scene.is_client(state.node);
         if is_same && !is_client && !roles.contains(&state.standing.role) {
             roles.push(state.standing.role);
         }
     }
-    roles
+    roles.into_iter().map(crate::story::words::role).collect()
 }

@@ -159,7 +159,8 @@ fn attach(overview: &mut Layout, axis: &Axis, mut lens: Panel<'_>) -> usize {
     let width = axis.width(part.nanos()).max(1);
     let frame = Rect::new(axis.x(part.from), top, width.max(40), bottom - top);
     let factor = (lens.axis.width(part.nanos()) + width / 2) / width;
-    let words = format!("{}, enlarged {factor}×", words::length(part.nanos()));
+    let limit = if lens.axis.breaks().next().is_some() { "up to " } else { "" };
+    let words = format!("{}, enlarged {limit}{factor}×", words::length(part.nanos()));
     overview.lens = Some(Box::new(Lens { frame, words, panel }));
     removed
 }

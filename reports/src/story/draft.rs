@@ -305,7 +305,7 @@ impl<'a> Drafts<'_, 'a> {
         let (at, event, sentence, score) = match op.end {
             Some((_, _, Ending::Ok(_))) => return,
             Some((at, event, Ending::Failed(_))) => {
-                (at, event, format!("{name} receives an error: {operation} had no effect."), 68)
+                (at, event, format!("{name} is told that {operation} has failed."), 68)
             }
             Some((at, event, Ending::Unknown(_))) => {
                 let sentence = format!("{name} gives up: the outcome of {operation} is unknown.");

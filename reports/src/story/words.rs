@@ -8,6 +8,15 @@ pub(crate) fn name(node_list: &NodeList<()>, id: NodeId) -> String {
     if id.index() < node_list.len() { node_list.name(id).to_owned() } else { id.to_string() }
 }
 
+/// A role as a label: abbreviations are written in capitals.
+pub(crate) fn role(role: &'static str) -> &'static str {
+    match role {
+        "sdown" => "SDOWN",
+        "odown" => "ODOWN",
+        _ => role,
+    }
+}
+
 /// `n1`, `n1 and n2`, `n1, n2 and n3`.
 pub(crate) fn and_list(names: &[String]) -> String {
     match names {

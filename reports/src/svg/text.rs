@@ -103,9 +103,18 @@ pub(crate) fn wrap(text: &str, font: Font, width: Px, lines_max: usize) -> Vec<S
     even.find(|other| !is_lonely(other) && other.join(" ") == whole).unwrap_or(lines)
 }
 
+/// True if no line ends between two words: `term 2`, `150 ms`.
+fn belong_together(first: &str, second: &str) -> bool {
+    let is_number = |word: &str| word.starts_with(|c: char| c.is_ascii_digit());
+    let is_unit = matches!(second.trim_end_matches(['.', ',', ':', ';']), "ms" | "s" | "%");
+    (is_number(first) && is_unit)
+        || (matches!(first, "term" | "epoch" | "index" | "offset") && is_number(second))
+}
+
 fn break_lines(text: &str, font: Font, width: Px, lines_max: usize) -> Vec<String> {
     let mut lines: Vec<String> = Vec::new();
-    for word in text.split_whitespace() {
+    let words: Vec<&str> = text.split_whitespace().collect();
+    for word in words.chunk_by(|a, b| belong_together(a, b)).map(|words| words.join(" ")) {
         if let Some(line) = lines.last_mut() {
             let longer = format!("{line} {word}");
             if font.width(&longer) <= width {
@@ -118,7 +127,7 @@ fn break_lines(text: &str, font: Font, width: Px, lines_max: usize) -> Vec<Strin
                 return lines;
             }
         }
-        lines.push(cut(word, font, width));
+        lines.push(cut(&word, font, width));
     }
     lines
 }

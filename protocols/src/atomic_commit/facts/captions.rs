@@ -54,7 +54,7 @@ pub(super) fn found_in_log(txn: Txn, decision: Option<Decision>) -> Caption {
         return Caption { template, values };
     };
     values.extend(details![decision = word(decision)]);
-    let template = "{node} finds {decision} {txn} in its log and sends the decision again.";
+    let template = "{node} finds {decision} {txn} in its log and sends the decision.";
     Caption { template, values }
 }
 

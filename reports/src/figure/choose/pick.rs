@@ -172,6 +172,7 @@ pub(super) fn score(scene: &Scene<'_>, story: &Story, chosen: &Chosen, rounds: &
     if chosen.detail == Detail::Lesson {
         hide_acknowledgments(scene, story, rounds);
         hide_first_election(scene, rounds);
+        thin_replies(scene, story, rounds);
     }
     show_a_loss(scene, rounds);
 }
@@ -221,6 +222,34 @@ fn hide_acknowledgments(scene: &Scene<'_>, story: &Story, rounds: &mut [Round]) 
             && !told.contains(&scene.exchange_of(message))
         {
             round.score = 0;
+        }
+    }
+}
+
+/// Of many replies to one round, keeps those at a step, and one for each other label.
+fn thin_replies(scene: &Scene<'_>, story: &Story, rounds: &mut [Round]) {
+    const REPLIES_MAX: usize = 5;
+    let mut exchanges: BTreeMap<_, Vec<_>> = BTreeMap::new();
+    for round in rounds.iter_mut().filter(|round| round.score >= SCORE_MIN) {
+        let reply = &scene.messages[round.messages[0]];
+        let Fate::Arrived { at, .. } = reply.fate else { continue };
+        if round.messages.len() == 1 && scene.request_of(reply).is_some() {
+            let ends = [(reply.sent_at, Some(reply.from)), (at, Some(reply.to))];
+            let is_told = story.steps.iter().any(|step| ends.contains(&(step.at, step.node)));
+            exchanges.entry(scene.exchange_of(reply)).or_default().push((
+                is_told,
+                reply.label,
+                round,
+            ));
+        }
+    }
+    for mut replies in exchanges.into_values().filter(|replies| replies.len() > REPLIES_MAX) {
+        replies.sort_by_key(|(is_told, ..)| !is_told);
+        let mut labels = BTreeSet::new();
+        for (is_told, label, round) in replies {
+            if !labels.insert(label) && !is_told {
+                round.score = 0;
+            }
         }
     }
 }

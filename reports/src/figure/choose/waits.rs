@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use sim_engine::{Instant, NodeId, RoleClass};
+use sim_engine::{Instant, NodeId, RoleClass, Standing};
 
 use super::Chosen;
 use crate::story::{Scene, StateSpan, Window, words};
@@ -15,6 +15,8 @@ pub(crate) struct Wait {
     pub(crate) node: NodeId,
     pub(crate) span: Window,
     pub(crate) words: String,
+    /// The label if `words` is too wide.
+    pub(crate) short: String,
 }
 
 /// The waits within a figure, the most important one first.
@@ -26,8 +28,27 @@ pub(crate) fn find(scene: &Scene<'_>, chosen: &Chosen) -> Vec<Wait> {
     waits
 }
 
-fn wait(state: &StateSpan, span: Window, what: &str) -> Wait {
-    Wait { node: state.node, span, words: format!("{} {what}", words::length(span.nanos())) }
+fn wait(state: &StateSpan, span: Window, what: &str, short: Option<&str>) -> Wait {
+    let label = |what: &str| format!("{} {what}", words::length(span.nanos()));
+    Wait { node: state.node, span, words: label(what), short: label(short.unwrap_or(what)) }
+}
+
+/// Describes the change of role that ends a wait, with a short form if there is one.
+fn until(scene: &Scene<'_>, old: Standing, new: &StateSpan) -> (String, Option<&'static str>) {
+    let name = words::name(&scene.trace.node_list, new.node);
+    match (old.role, new.standing.role) {
+        (_, role @ ("leader" | "master" | "primary")) => {
+            (format!("until {name} is {role}"), Some("to take over"))
+        }
+        ("leader" | "master" | "primary", _) if !new.standing.leads => {
+            (format!("until {name} steps down"), Some("to step down"))
+        }
+        (_, "candidate" | "looking" | "election") => ("until the election".to_owned(), None),
+        _ if new.standing.class == RoleClass::Decided => {
+            (format!("until {name} decides"), Some("to decide"))
+        }
+        (_, role) => (format!("until {}", words::role(role)), None),
+    }
 }
 
 /// The first interval in which a node leads beside the only earlier leader.
@@ -45,7 +66,7 @@ fn two_leaders(scene: &Scene<'_>) -> Option<Wait> {
             let old = others.next().filter(|old| old.standing.role == new.standing.role)?;
             let span = Window { from: new.from, to: old.to };
             (others.next().is_none() && old.to < new.to)
-                .then(|| wait(new, span, &format!("with two {}s", new.standing.role)))
+                .then(|| wait(new, span, &format!("with two {}s", new.standing.role), None))
         })
 }
 
@@ -66,7 +87,8 @@ fn after_faults(scene: &Scene<'_>) -> Vec<Wait> {
             _ => continue,
         };
         waits.entry((rank, from)).or_insert_with(|| {
-            wait(state, Window { from, to: state.from }, &format!("until {}", state.standing.role))
+            let (what, short) = until(scene, old, state);
+            wait(state, Window { from, to: state.from }, &what, short)
         });
     }
     // Of two waits that end almost together, the more important one is enough.

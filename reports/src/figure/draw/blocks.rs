@@ -164,7 +164,7 @@ impl Pen<'_> {
 
     fn role(&mut self, (x, y): (Px, Px), style: BarStyle, epoch: u64) {
         let half = match style {
-            BarStyle::Solid | BarStyle::Hatched => 90,
+            BarStyle::Solid | BarStyle::Hatched | BarStyle::Hollow | BarStyle::Outlined => 90,
             BarStyle::Thin => 40,
             BarStyle::Hairline => 20,
         };

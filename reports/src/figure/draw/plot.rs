@@ -129,7 +129,7 @@ impl Pen<'_> {
     fn bar(&mut self, bar: &Bar) {
         let class = match bar.style {
             BarStyle::Solid => "role in-charge",
-            BarStyle::Hatched => "role trying",
+            BarStyle::Hatched | BarStyle::Hollow | BarStyle::Outlined => "role trying",
             BarStyle::Thin => "role following",
             BarStyle::Hairline => "role observing",
         };
@@ -148,6 +148,12 @@ impl Pen<'_> {
                 let number = if epoch == 0 { 0 } else { (epoch - 1) % 4 + 1 };
                 let hatch = format!("url(#{})", self.id(&format!("hatch{number}")));
                 self.svg.put(&shape.attr("fill", &hatch));
+            }
+            BarStyle::Hollow | BarStyle::Outlined => {
+                let (edge, width) =
+                    if style == BarStyle::Hollow { (hue, 10) } else { (Token::Ink, 20) };
+                self.svg
+                    .put(&rect_element(rect).attr("rx", "3").fill(Token::Bg).stroke(edge, width));
             }
             BarStyle::Thin => {
                 self.svg.put(&rect_element(rect).attr("rx", "2").fill(tint).stroke(hue, 10));

@@ -65,7 +65,7 @@ impl Axis {
             moments.windows(2).map(|pair| (pair[1] - pair[0]).as_nanos()).collect();
         lengths.sort_unstable();
         gaps.retain(|gap| {
-            gap.nanos() >= BREAK_NANOS_MIN && gap.nanos() / 8 > lengths[lengths.len() / 3]
+            gap.nanos() >= BREAK_NANOS_MIN && gap.nanos() / 6 > lengths[lengths.len() / 3]
         });
         // A gap is compressed only if that saves more than half of its width.
         loop {

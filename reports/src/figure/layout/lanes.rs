@@ -153,7 +153,12 @@ fn kind(scene: &Scene<'_>, node: NodeId) -> String {
             .node_list
             .iter()
             .all(|(_, other)| other.is_client || other.kind == node_spec.kind);
-    if is_plain { node_spec.place.clone().unwrap_or_default() } else { node_spec.kind.clone() }
+    let is_in_name = scene.trace.node_list.name(node).starts_with(&node_spec.kind);
+    if is_plain || is_in_name {
+        node_spec.place.clone().unwrap_or_default()
+    } else {
+        node_spec.kind.clone()
+    }
 }
 
 /// The width of the names and of the text below them, at the smallest font size.

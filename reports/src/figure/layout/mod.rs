@@ -118,6 +118,10 @@ pub(crate) struct Lane {
 pub(crate) enum BarStyle {
     Solid,
     Hatched,
+    /// A suspicion of a single node.
+    Hollow,
+    /// An observer that was elected to act.
+    Outlined,
     Thin,
     Hairline,
 }

@@ -1,6 +1,6 @@
 //! Role bars: the hue shows the epoch, the height the role; each change has a label.
 
-use sim_engine::{Instant, NodePart, RoleClass};
+use sim_engine::{Instant, NodePart, RoleClass, Standing};
 
 use crate::figure::choose::Panel;
 use crate::figure::layout::{Anchor, Bar, BarStyle, Canvas, Head, Home, Tag, half_of, pill};
@@ -25,7 +25,7 @@ pub(crate) fn place_bars(canvas: &mut Canvas<'_, '_>) {
             canvas.layout.bars.push(Bar {
                 id: format!("role-{}-{}", lane.name, i + 1),
                 rect,
-                style: style(state.standing.class),
+                style: style(state.standing),
                 epoch: canvas.scene.hue(state.standing.epoch),
                 title: title(canvas, state, &lane.name),
             });
@@ -54,9 +54,11 @@ fn shown_states(canvas: &Canvas<'_, '_>, node: sim_engine::NodeId) -> Vec<StateS
     shown
 }
 
-pub(crate) const fn style(class: RoleClass) -> BarStyle {
-    match class {
+pub(crate) fn style(standing: Standing) -> BarStyle {
+    match standing.class {
         RoleClass::Leader | RoleClass::Decided => BarStyle::Solid,
+        RoleClass::Candidate if standing.role == "sdown" => BarStyle::Hollow,
+        RoleClass::Candidate if standing.role == "failover" => BarStyle::Outlined,
         RoleClass::Candidate => BarStyle::Hatched,
         RoleClass::Follower => BarStyle::Thin,
         RoleClass::Observer | RoleClass::Client => BarStyle::Hairline,
@@ -85,24 +87,46 @@ pub(crate) fn place_words(canvas: &mut Canvas<'_, '_>) {
             let (from, to) = (canvas.axis.x(state.from), canvas.axis.x(state.to));
             let epoch = state.standing.epoch;
             let next = shown.get(i + 1);
-            let is_said = match style(state.standing.class) {
+            let role = words::role(state.standing.role).to_owned();
+            let is_wide = to - from > Font::PILL.width(&role) + 400;
+            let is_said = match style(state.standing) {
                 BarStyle::Solid => write_inside(canvas, state, (from, to), lane.y),
                 _ if needs_role(canvas, state) => {
-                    write_pill(canvas, state.standing.role.to_owned(), epoch, (from, to), lane.y)
+                    write_pill(canvas, role, epoch, (from, to), lane.y)
+                }
+                BarStyle::Hatched if said == Some(epoch) && is_wide => {
+                    write_pill(canvas, role, epoch, (from, to), lane.y)
                 }
                 BarStyle::Hatched if is_labeled_next(canvas, state, next) => false,
-                BarStyle::Hatched | BarStyle::Thin | BarStyle::Hairline => {
+                BarStyle::Hatched
+                | BarStyle::Hollow
+                | BarStyle::Outlined
+                | BarStyle::Thin
+                | BarStyle::Hairline => {
                     let is_short =
                         to - from < 300 && next.is_some_and(|n| n.standing.epoch == epoch);
                     (said != Some(epoch) || to - from > 700)
                         && !is_short
-                        && write_pill(canvas, canvas.epoch_sign(epoch), epoch, (from, to), lane.y)
+                        && write_pill(canvas, hue_sign(canvas, state), epoch, (from, to), lane.y)
                 }
             };
             if is_said {
                 said = Some(epoch);
             }
         }
+    }
+}
+
+/// What the hue of a bar stands for: its epoch, or the leader that an observer reports.
+fn hue_sign(canvas: &Canvas<'_, '_>, state: &StateSpan) -> String {
+    let (trace, Standing { role, class, epoch, .. }) = (canvas.scene.trace, state.standing);
+    let observes =
+        class == RoleClass::Observer && trace.node_list.node_spec(state.node).kind == role;
+    let mut leaders =
+        canvas.scene.states.iter().filter(|it| it.standing.role == trace.lexicon.epoch);
+    match leaders.find(|leader| observes && leader.standing.epoch == epoch) {
+        Some(leader) => format!("→ {}", words::name(&trace.node_list, leader.node)),
+        None => canvas.epoch_sign(epoch),
     }
 }
 

@@ -239,22 +239,24 @@ fn place_disc(canvas: &mut Canvas<'_, '_>, step: &StoryStep) {
 /// Swaps adjacent numbers in one row if they are out of order.
 fn sort_discs(canvas: &mut Canvas<'_, '_>) {
     const NEAR: Px = 300;
-    let when: Vec<(usize, Px)> = canvas
+    let when: Vec<_> = canvas
         .story
         .steps
         .iter()
         .filter(|step| step.sign.is_none())
-        .map(|step| (step.number, canvas.axis.x(step.at)))
+        .map(|step| (step.number, (canvas.axis.x(step.at), step.node)))
         .collect();
-    let moment = |number: usize| when.iter().find(|(n, _)| *n == number).map(|(_, x)| *x);
+    let moment = |number: usize| when.iter().find(|(n, _)| *n == number).map(|(_, place)| *place);
     let discs = &mut canvas.layout.discs;
     for i in 0..discs.len() {
         for j in i + 1..discs.len() {
             let is_row = discs[i].y == discs[j].y && discs[i].x > discs[j].x;
             let is_near = [(i, j), (j, i)].into_iter().all(|(of, to)| {
-                moment(discs[of].number).is_some_and(|x| (x - discs[to].x).abs() <= NEAR)
+                moment(discs[of].number).is_some_and(|(x, _)| (x - discs[to].x).abs() <= NEAR)
             });
-            if is_row && is_near {
+            let both = moment(discs[i].number).zip(moment(discs[j].number));
+            let is_same_node = both.is_some_and(|((_, one), (_, other))| one == other);
+            if is_row && (is_near || is_same_node) {
                 let x = discs[i].x;
                 discs[i].x = discs[j].x;
                 discs[j].x = x;

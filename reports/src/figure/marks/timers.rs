@@ -125,9 +125,10 @@ pub(super) fn place_waits(canvas: &mut Canvas<'_, '_>) {
         let Some(lane) = canvas.lanes.y(wait.node) else { continue };
         let (from, to) = (canvas.axis.x(wait.span.from), canvas.axis.x(wait.span.to));
         let has_timer = canvas.layout.timers.iter().any(|timer| timer.to == to);
-        let tag = pill(wait.words, 0, 0, Font::SMALL);
+        let [long, short] = [wait.words, wait.short].map(|text| pill(text, 0, 0, Font::SMALL));
+        let tag = if long.rect.w + 240 <= to - from { long } else { short };
         let room = to - from - tag.rect.w;
-        if has_timer || room < 160 || canvas.layout.waits.len() >= WAITS_MAX {
+        if has_timer || room < 120 || canvas.layout.waits.len() >= WAITS_MAX {
             continue;
         }
         // A step number may stand at either end.

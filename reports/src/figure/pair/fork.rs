@@ -261,7 +261,7 @@ fn legend(pair: &Pair<'_>, layout: &Layout) -> Vec<(LegendMark, String)> {
     let scene = &pair.scenes[0];
     let mut marks = Vec::new();
     for bar in [BarStyle::Solid, BarStyle::Hatched, BarStyle::Thin] {
-        let states = scene.states.iter().filter(|state| style(state.standing.class) == bar);
+        let states = scene.states.iter().filter(|state| style(state.standing) == bar);
         let roles: BTreeSet<&str> = states.map(|state| state.standing.role).collect();
         marks.push((LegendMark::Bar(bar), Vec::from_iter(roles).join(", ")));
     }

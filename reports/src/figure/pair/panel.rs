@@ -88,7 +88,7 @@ impl<'s> Panel<'s> {
             let Some(rect) = self.span(state.from, Some(state.to), y, half_of(class)) else {
                 continue;
             };
-            let style = if newest == Some(epoch) { BarStyle::Solid } else { style(class) };
+            let style = if newest == Some(epoch) { BarStyle::Solid } else { style(state.standing) };
             let title = format!("{} is {role}, {word} {epoch}", self.name(node));
             let id = format!("role-{}", layout.bars.len() + 1);
             layout.bars.push(Bar { id, rect, style, epoch, title });

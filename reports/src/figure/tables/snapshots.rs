@@ -181,9 +181,11 @@ fn greatest_divergence(scene: &Scene<'_>, chosen: &Chosen) -> Option<Instant> {
         if next == *at || !(chosen.from..=chosen.end_shot).contains(at) || i % stride != 0 {
             continue;
         }
-        // Prefer differences during a fault.
+        // Prefer differences during a fault, and while most nodes are down.
         let differs = divergence(&current);
-        let differs = differs + if differs > 0 && is_in_fault(scene, *at) { 9 } else { 0 };
+        let down = current.keys().filter(|node| scene.is_down(**node, *at)).count();
+        let bonus = 9 + usize::from(2 * down > current.len());
+        let differs = differs + if differs > 0 && is_in_fault(scene, *at) { bonus } else { 0 };
         let until = next.min(chosen.end_shot);
         // Without a conflict, only differences during a fault or at a late start are relevant.
         let starts = !view.cells.is_empty()
