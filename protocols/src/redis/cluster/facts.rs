@@ -75,8 +75,6 @@ pub enum ClusterFact {
         masters: u32,
         reporters: Vec<NodeId>,
         oldest: Duration,
-        #[fact(hidden)]
-        links: u32,
         has_slots: bool,
     },
     /// Another node has found that majority.

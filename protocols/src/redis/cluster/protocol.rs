@@ -1,11 +1,12 @@
 //! The protocol `redis-cluster`.
 
 use sim_engine::{
-    Duration, Invariant, InvariantInfo, Lexicon, MutantInfo, NodeList, Protocol, Recorded, Setting,
-    SetupError,
+    Duration, Exemption, Invariant, InvariantInfo, Lexicon, MutantInfo, NodeList, Protocol,
+    Recorded, Setting, SetupError,
 };
 
 use super::{invariants, layout, mutants, recorded};
+use crate::redis::invariants::ACKNOWLEDGED_WRITES;
 use crate::redis::state::Disk;
 use crate::redis::{RedisConfig, RedisNode, RedisReplication, RedisRole, nodes, random};
 
@@ -67,6 +68,14 @@ impl Protocol for RedisCluster {
     fn check_nodes(node_list: &NodeList<RedisRole>, disks: &[Disk]) -> Result<(), SetupError> {
         layout::check(node_list)?;
         nodes::check(node_list, disks)
+    }
+
+    fn exemptions(_: &RedisConfig, _: &[&str]) -> Vec<Exemption> {
+        vec![Exemption {
+            invariant: ACKNOWLEDGED_WRITES.name,
+            reason: "A master replies before it replicates or saves a write (Redis cluster \
+                     specification, Write safety).",
+        }]
     }
 
     fn subtitle(config: &RedisConfig) -> Vec<String> {

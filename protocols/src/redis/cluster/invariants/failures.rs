@@ -1,6 +1,6 @@
 //! FAIL, and when a node refuses commands.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use sim_engine::{EventId, Instant, Invariant, InvariantInfo, NodeId, Reads, Violation};
 
@@ -14,8 +14,8 @@ use crate::redis::{RedisConfig, RedisNode};
 
 #[derive(Debug, Default)]
 pub(super) struct FailNeedsMajority {
-    /// The nodes that have sent a report as masters.
-    reporters: BTreeSet<NodeId>,
+    /// For each node, whether it has sent a report about each other node as a master.
+    reports: BTreeMap<NodeId, Vec<bool>>,
     /// A measurement: the size of all pings and pongs.
     gossip_bytes: u64,
     exercised: u64,
@@ -42,22 +42,29 @@ impl Invariant<RedisNode> for FailNeedsMajority {
         for (.., message) in look.sent() {
             if let Message::BusPing(packet)
             | Message::BusPong(packet)
+            | Message::Meet(packet)
             | Message::Announcement(packet) = message
             {
                 self.gossip_bytes += u64::from(packet.bytes());
                 if packet.header.is_master && !packet.gossip.failing.is_empty() {
-                    self.reporters.insert(look.node);
+                    let reports = self.reports.entry(look.node).or_default();
+                    reports.resize(look.node_list().len(), false);
+                    for peer in &packet.gossip.failing {
+                        reports[peer.index()] = true;
+                    }
                 }
             }
         }
         for (event, fact) in look.facts() {
-            let Fact::Cluster(ClusterFact::Fail { reporters, masters, oldest, .. }) = fact else {
+            let Fact::Cluster(ClusterFact::Fail { peer, reporters, masters, oldest, .. }) = fact
+            else {
                 continue;
             };
             self.exercised += 1;
-            let valid = count(
-                reporters.iter().filter(|it| **it == look.node || self.reporters.contains(it)),
-            );
+            let has_reported =
+                |node: NodeId| self.reports.get(&node).is_some_and(|it| it[peer.index()]);
+            let valid =
+                count(reporters.iter().filter(|it| **it == look.node || has_reported(**it)));
             if valid <= masters / 2 {
                 return violation(
                     look,
@@ -92,10 +99,15 @@ impl FactInvariant<RedisNode> for FailIsBroadcast {
     );
 
     fn check(&mut self, fact: &Fact, event: EventId, look: &Step<'_>) -> Checked {
-        let Fact::Cluster(ClusterFact::Fail { peer, links, .. }) = fact else { return Ok(false) };
+        let Fact::Cluster(ClusterFact::Fail { peer, .. }) = fact else { return Ok(false) };
+        // Links can change while messages wait for the disk.
+        let node = member(look.memory(look.node)).filter(|_| look.synced.is_empty());
+        let Some(node) = node else { return Ok(false) };
+        let links =
+            count(node.conf().nodes().filter(|it| *it != look.node && node.is_connected(*it)));
         let sent =
             count(look.sent().filter(|(.., it)| matches!(it, Message::Fail(node) if node == peer)));
-        if sent >= *links {
+        if sent >= links {
             return Ok(true);
         }
         violation(look, event, &format!("sends FAIL to {sent} of {links} connected nodes"))

@@ -1,18 +1,28 @@
 //! Keys and clients while slots move.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
-use sim_engine::{End, EventId, Invariant, InvariantInfo, Reads, Violation};
+use sim_engine::{End, EventId, Invariant, InvariantInfo, Key, Moment, NodeId, Reads, Violation};
 
 use super::{Step, member, violation};
 use crate::kit::{Checked, FactInvariant, safety};
 use crate::redis::cluster::facts::{ClusterFact, REDIRECTS};
 use crate::redis::facts::Fact;
-use crate::redis::state::cluster::slot_of;
+use crate::redis::message::Message;
+use crate::redis::state::Command;
+use crate::redis::state::cluster::{ClusterCommand, slot_of};
 use crate::redis::{Connections, RedisConfig, RedisNode};
 
 #[derive(Debug, Default)]
 pub(super) struct KeysAtOwner {
+    /// The nodes that have not synchronized since they started or changed their master.
+    unsynchronized: BTreeSet<NodeId>,
+    /// The keys that such a node had at its promotion. They can be those of its previous shard: a
+    /// defect of Redis 7.0 (valkey-io/valkey#885).
+    inherited: BTreeSet<Key>,
+    /// The keys that each node has sent with `MIGRATE`, and whether it may still have a copy: after
+    /// a timeout (see the documentation of `MIGRATE`), or from its snapshot after a restart.
+    sent: BTreeMap<NodeId, BTreeMap<Key, bool>>,
     exercised: u64,
 }
 
@@ -22,6 +32,34 @@ impl KeysAtOwner {
         "each key is at one master",
         "at the end, each key is either at the owner of its slot or at the master that imports it",
     );
+
+    fn on_fact(&mut self, fact: &Fact, look: &Step<'_>) {
+        let Some(node) = member(look.memory(look.node)) else { return };
+        let keyspace = node.server.keyspace();
+        match fact {
+            Fact::LinkUp { .. } => _ = self.unsynchronized.remove(&look.node),
+            Fact::Cluster(
+                ClusterFact::ReplicaMigration { .. } | ClusterFact::BecameReplicaOf { .. },
+            ) => _ = self.unsynchronized.insert(look.node),
+            Fact::Cluster(
+                ClusterFact::ElectionWon { slots, .. } | ClusterFact::Takeover { slots, .. },
+            ) if self.unsynchronized.contains(&look.node) => {
+                let keys = keyspace.iter().map(|(key, _)| key);
+                self.inherited.extend(keys.filter(|key| !slots.contains(slot_of(*key))));
+            }
+            Fact::Cluster(ClusterFact::KeysMigrated { .. }) => {
+                for (key, may_remain) in self.sent.entry(look.node).or_default() {
+                    *may_remain &= keyspace.get(*key).is_some();
+                }
+            }
+            _ => {}
+        }
+    }
+
+    fn is_explained(&self, node: NodeId, key: Key) -> bool {
+        self.inherited.contains(&key)
+            || self.sent.get(&node).is_some_and(|keys| keys.get(&key) == Some(&true))
+    }
 }
 
 impl Invariant<RedisNode> for KeysAtOwner {
@@ -30,10 +68,27 @@ impl Invariant<RedisNode> for KeysAtOwner {
     }
 
     fn reads(&self, _: &RedisConfig) -> Reads {
-        Reads::NOTHING
+        Reads::FACTS.and(Reads::MESSAGES).and(Reads::INCARNATIONS)
     }
 
-    fn look(&mut self, _: &Step<'_>) -> Result<(), Violation> {
+    fn look(&mut self, look: &Step<'_>) -> Result<(), Violation> {
+        if matches!(look.moment, Moment::Boot) {
+            self.unsynchronized.insert(look.node);
+            for may_remain in self.sent.entry(look.node).or_default().values_mut() {
+                *may_remain = true;
+            }
+        }
+        for (_, fact) in look.facts() {
+            self.on_fact(fact, look);
+        }
+        for (.., message) in look.sent() {
+            if let Message::Command { command: Command::Cluster(command), .. } = message
+                && let ClusterCommand::Restore(items, _) = &**command
+            {
+                let keys = items.iter().map(|(key, _)| (*key, true));
+                self.sent.entry(look.node).or_default().extend(keys);
+            }
+        }
         Ok(())
     }
 
@@ -45,6 +100,9 @@ impl Invariant<RedisNode> for KeysAtOwner {
                 member(end.memory(id)).filter(|it| it.is_master() && !it.is_migrating_keys());
             let (Some(node), name) = (node, &node_spec.name) else { continue };
             for (key, _) in node.server.keyspace().iter() {
+                if self.is_explained(id, key) {
+                    continue;
+                }
                 self.exercised += 1;
                 let slot = slot_of(key);
                 let owner = node.conf().map.owner(slot);

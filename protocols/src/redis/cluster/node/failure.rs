@@ -3,7 +3,7 @@
 use sim_engine::{Duration, NodeId};
 
 use super::gossip::ids;
-use super::{Member, count, node_timeout};
+use super::{Member, node_timeout};
 use crate::redis::cluster::facts::ClusterFact;
 use crate::redis::cluster::mutants::{KEEP_REPORTS, ONE_REPORT, SILENT_REPLICA};
 use crate::redis::message::Message;
@@ -110,7 +110,6 @@ impl Member {
             agree: self.agreement(peer),
             masters: self.conf().size,
             oldest: ages.max().unwrap_or(Duration::ZERO),
-            links: count(self.peers().into_iter().filter(|it| self.is_connected(*it))),
             has_slots: self.conf().has_slots(peer),
         };
         fact.emit(out);
