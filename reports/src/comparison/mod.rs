@@ -1,6 +1,7 @@
 //! Several systems under the same clients and faults: one table and one picture.
 
 mod picture;
+mod reactions;
 mod strips;
 mod table;
 
@@ -20,6 +21,8 @@ pub struct Compared<'r> {
     pub report: &'r Report,
     /// Its measurements.
     pub measured: Measured,
+    /// The last fact that the scenario expects of this system.
+    pub reaction: Option<String>,
 }
 
 /// The runs of all systems of a scenario with one seed.
@@ -35,6 +38,11 @@ impl<'r> Comparison<'r> {
         let mut systems: Vec<_> = systems.iter().collect();
         systems.sort_by_key(|system| system.measured.lost.unwrap_or(u64::MAX));
         (systems.len() > 1).then_some(Self { systems })
+    }
+
+    /// True if each system has operations of clients.
+    fn has_operations(&self) -> bool {
+        self.systems.iter().all(|it| !it.report.outcome.history.operations.is_empty())
     }
 
     /// Title and lesson. Those of the scenario describe only its expected, unchanged run.

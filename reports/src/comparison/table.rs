@@ -6,12 +6,13 @@ use std::fmt::Write;
 use serde::Serialize;
 use sim_engine::Status;
 
+use super::reactions::REACTIONS;
 use super::{Compared, Comparison, grouped, length, or_dash, tenths};
 use crate::measure::{Cost, Measured, WriteState};
 use crate::story::Millis;
 
 /// The two lines of a heading, and the cell of a system.
-type Column = (&'static str, &'static str, fn(&Compared<'_>) -> String);
+pub(super) type Column = (&'static str, &'static str, fn(&Compared<'_>) -> String);
 
 const EFFECTS: [Column; 5] = [
     ("acknowledged", "writes lost", |it| or_dash(it.measured.lost.map(grouped))),
@@ -52,11 +53,7 @@ fn invariants(system: &Compared<'_>, status: Status) -> Vec<&'static str> {
 impl Comparison<'_> {
     /// The table for a terminal.
     pub fn text(&self) -> String {
-        let (title, effects, costs) = (self.headline().0, self.block(&EFFECTS), self.block(&COSTS));
-        let mut out = format!(
-            "{title}\n\n{effects}\n{costs}\nCosts are those before the first fault, with \
-             heartbeats and the messages of clients.\n"
-        );
+        let mut out = format!("{}\n\n{}\n", self.headline().0, self.blocks());
         for system in &self.systems {
             let violated = invariants(system, Status::Violated).join(", ");
             let violated = (!violated.is_empty()).then(|| format!("violated: {violated}"));
@@ -69,6 +66,18 @@ impl Comparison<'_> {
             }
         }
         format!("{out}\n{}\nRepeat: {}\n", self.verdict(), self.systems[0].report.command)
+    }
+
+    fn blocks(&self) -> String {
+        if !self.has_operations() {
+            return self.block(&REACTIONS)
+                + "\nTimes and messages, with heartbeats, are counted from the first fault.";
+        }
+        let (effects, costs) = (self.block(&EFFECTS), self.block(&COSTS));
+        format!(
+            "{effects}\n{costs}\nCosts are those before the first fault, with heartbeats and the \
+             messages of clients."
+        )
     }
 
     fn block(&self, columns: &[Column]) -> String {

@@ -6,7 +6,7 @@ use serde::Serialize;
 use sim_engine::{Instant, InvariantKind, InvariantResult};
 
 use crate::comparison::MeasurementsJson;
-use crate::measure::Measured;
+use crate::measure::{Measured, two_leaders};
 use crate::report::Report;
 use crate::story::{Millis, Story};
 
@@ -79,7 +79,7 @@ struct Times {
     #[serde(rename = "unavailable_ms")]
     unavailable: Millis,
     #[serde(rename = "two_leaders_ms")]
-    two_leaders: Millis,
+    two_leaders: Option<Millis>,
     #[serde(rename = "leaderless_ms")]
     leaderless: Millis,
     forced_writes: u64,
@@ -106,7 +106,6 @@ impl OutcomeJson {
     pub fn with(mut self, measured: &Measured) -> Self {
         let all = &mut self.measurements;
         all.counts.extend(measured.lost.map(|lost| ("acknowledged_writes_lost", lost)));
-        all.two_leaders = measured.leadership.two_leaders().into();
         all.compared = Some(measured.into());
         self
     }
@@ -154,7 +153,7 @@ pub fn outcome_json(report: &Report) -> OutcomeJson {
         measurements: Times {
             compared: None,
             unavailable: Millis::from(measured.unavailable),
-            two_leaders: Millis::from(measured.two_leaders),
+            two_leaders: two_leaders(outcome, &report.trace).map(Millis::from),
             leaderless: Millis::from(measured.leaderless),
             forced_writes: measured.forced_writes,
             spans: measured.spans.iter().map(|(name, sum)| (*name, Millis::from(*sum))).collect(),

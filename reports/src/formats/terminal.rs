@@ -2,8 +2,9 @@
 
 use std::fmt::Write;
 
-use sim_engine::{CauseGraph, Chain, InvariantResult, Measurements, Status};
+use sim_engine::{CauseGraph, Chain, InvariantResult, Status};
 
+use crate::measure::two_leaders;
 use crate::report::Report;
 use crate::story::{Story, reasons, words};
 
@@ -227,12 +228,13 @@ impl Writer {
         for (name, number) in counts {
             self.entry("measured", &format!("{} {number}", name.replace('_', " ")));
         }
-        self.times(&outcome.measurements);
+        self.times(report);
     }
 
-    fn times(&mut self, measured: &Measurements) {
+    fn times(&mut self, report: &Report) {
+        let measured = &report.outcome.measurements;
         let times = [
-            (measured.two_leaders, "two leaders"),
+            (two_leaders(&report.outcome, &report.trace).unwrap_or_default(), "two leaders"),
             (measured.leaderless, "no leader"),
             (measured.unavailable, "unavailable"),
         ];

@@ -117,6 +117,18 @@ impl Measured {
     }
 }
 
+/// The time with more leaders than shards. The engine counts the leaders of all shards together, so
+/// the time is unknown if there are several and the trace has discarded events.
+pub(crate) fn two_leaders(outcome: &Outcome, trace: &Trace) -> Option<Duration> {
+    let counted = outcome.measurements.two_leaders;
+    if trace.forgotten > 0 {
+        return (counted < outcome.simulated).then_some(counted);
+    }
+    let start = trace.events.iter().take_while(|event| event.at == Instant::ZERO);
+    let shards = start.filter(|it| matches!(&it.what, EventKind::StateChanged(now) if now.leads));
+    Some(if shards.count() > 1 { Leadership::of(trace).two_leaders() } else { counted })
+}
+
 fn first_fault(trace: &Trace) -> Option<FirstFault> {
     let mut events = trace.events.iter();
     let (first, view) = events.find_map(|event| match &event.what {
