@@ -136,10 +136,11 @@ impl Observed {
         self
     }
 
-    /// Logs round times down, so that an event can appear before the command that caused it.
+    /// An event can appear before the command that caused it: logs round times down, and the
+    /// driver can note a command late.
     fn align_with_commands(&mut self, recording: &Recording) {
         for command in recording.file.faults.iter().filter(|action| action.action == "command") {
-            let before = command.at - TOLERANCE..command.at;
+            let before = command.at - TOLERANCE - TOLERANCE..command.at;
             let own = self.events.iter_mut().filter(|seen| seen.source == command.target);
             for seen in own.filter(|seen| seen.kind != "reply" && before.contains(&seen.at)) {
                 seen.at = command.at;
