@@ -150,17 +150,30 @@ pub enum Fact {
     SnapshotWritten { zxid: Zxid },
     /// The leader closes a session without contact.
     #[fact(weight = 72, caption = "{node} expires the session of {client}.", topics = SESSIONS)]
-    SessionExpired { client: NodeId },
+    SessionExpired {
+        client: NodeId,
+        #[fact(hidden)]
+        session: u64,
+    },
     /// The leader closes a session at the request of its client.
     #[fact(topics = SESSIONS)]
-    SessionClosed { client: NodeId },
+    SessionClosed {
+        client: NodeId,
+        #[fact(hidden)]
+        session: u64,
+    },
     /// An ephemeral node was deleted with its session.
     #[fact(
         weight = 30,
         caption = "{node} deletes {path}, which belonged to {client}.",
         topics = SESSIONS
     )]
-    EphemeralRemoved { path: Path, client: NodeId },
+    EphemeralRemoved {
+        path: Path,
+        client: NodeId,
+        #[fact(hidden)]
+        session: u64,
+    },
     /// The server refused a client that has seen newer data.
     #[fact(
         weight = 66,

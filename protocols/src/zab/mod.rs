@@ -37,7 +37,8 @@
 //! operations. The size of the log on disk does not limit a DIFF. The packets of one
 //! synchronization are one message. A path has at most 15 bytes, and data is a number. Sequential
 //! nodes have no prefix and no children. `cas` is checked by the leader, where a client of
-//! ZooKeeper reads the version first.
+//! ZooKeeper reads the version first. A server whose last transaction is of a later epoch than its
+//! current one starts, where ZooKeeper refuses to (`QuorumPeer.loadDataBase`).
 
 mod admin;
 mod client;

@@ -9,6 +9,7 @@ use crate::kit::{Checked, FactInvariant};
 use crate::zab::ZabNode;
 use crate::zab::config::ZabConfig;
 use crate::zab::facts::Fact;
+use crate::zab::server::Server;
 use crate::zab::topics::{COMMITS, ROLES};
 
 /// The epochs on disk never decrease, and the accepted one is the highest.
@@ -22,8 +23,8 @@ impl FactInvariant<ZabNode> for EpochOrder {
     const INFO: InvariantInfo = info(
         "epoch-order",
         "epochs on disk only increase",
-        "the epochs on disk never decrease, and the accepted epoch is at least the current one \
-         and that of the last transaction",
+        "the epochs on disk never decrease, the accepted epoch is the highest, and a server that \
+         serves has no transaction after its current epoch",
     );
 
     fn reads(_: &ZabConfig) -> Reads {
@@ -37,7 +38,9 @@ impl FactInvariant<ZabNode> for EpochOrder {
         let seen = self.seen.insert(look.node, (accepted, current, event));
         let name = look.node_list().name(look.node);
         // A learner stores the history before the current epoch, and can crash in between.
-        if accepted < current.max(logged) {
+        let serves =
+            look.memory(look.node).and_then(ZabNode::server).is_some_and(Server::is_serving);
+        if accepted < current.max(logged) || serves && current < logged {
             let why = format!(
                 "{name} has accepted epoch {accepted}, current epoch {current} and a transaction \
                  of epoch {logged} on disk"

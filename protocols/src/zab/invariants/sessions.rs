@@ -51,7 +51,8 @@ impl FactInvariant<ZabNode> for SessionOrder {
 /// An ephemeral node lasts as long as its session, which only the leader can end.
 #[derive(Debug, Default)]
 pub struct EphemeralLifetime {
-    expired: BTreeSet<NodeId>,
+    /// The client and the number of each session that a leader has ended.
+    ended: BTreeSet<(NodeId, u64)>,
 }
 
 impl FactInvariant<ZabNode> for EphemeralLifetime {
@@ -67,11 +68,13 @@ impl FactInvariant<ZabNode> for EphemeralLifetime {
 
     fn check(&mut self, fact: &Fact, event: EventId, look: &Look<'_, ZabNode>) -> Checked {
         match fact {
-            Fact::SessionExpired { client } | Fact::SessionClosed { client } => {
-                self.expired.insert(*client);
+            Fact::SessionExpired { client, session } | Fact::SessionClosed { client, session } => {
+                self.ended.insert((*client, *session));
                 Ok(false)
             }
-            Fact::EphemeralRemoved { client, path } if !self.expired.contains(client) => {
+            Fact::EphemeralRemoved { client, path, session }
+                if !self.ended.contains(&(*client, *session)) =>
+            {
                 let node_list = look.node_list();
                 let (name, client) = (node_list.name(look.node), node_list.name(*client));
                 let why =

@@ -27,7 +27,7 @@ impl Server {
         let change = tree.prepare(session, &call);
         if change == Change::CloseSession {
             leader.sessions.remove(session);
-            out.emit_now(Fact::SessionClosed { client: session.client });
+            out.emit_now(Fact::SessionClosed { client: session.client, session: session.number });
         }
         self.propose(cx, (session, seq), change, out);
     }
@@ -74,6 +74,9 @@ impl Server {
         {
             leader.own_writes.pop_front();
             leader.own_acked = index;
+        }
+        if leader.phase == Phase::Synchronization && leader.own_writes.is_empty() {
+            return self.establish(cx, out);
         }
         self.advance_commit(cx, out);
     }

@@ -92,7 +92,11 @@ impl Server {
     pub(super) fn remove_ephemerals(&mut self, session: Session, zxid: Zxid, out: &mut Out) {
         let own = self.tree.ephemerals().filter(|(_, owner)| *owner == session);
         for (path, _) in own {
-            out.emit_now(Fact::EphemeralRemoved { path: *path, client: session.client });
+            out.emit_now(Fact::EphemeralRemoved {
+                path: *path,
+                client: session.client,
+                session: session.number,
+            });
             self.clients.watches.report(Change::Delete { path: *path }, zxid, out);
         }
     }

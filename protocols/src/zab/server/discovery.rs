@@ -102,11 +102,16 @@ impl Server {
         }
         let epoch = leader.epoch;
         leader.phase = Phase::Synchronization;
-        out.persist(&mut self.durable, Delta::CurrentEpoch(epoch));
+        if self.ensemble.is_quorum(|id| id == self.id) {
+            // No acknowledgement will prove that the epoch and the history are on its disk.
+            let ticket = out.persist_with_ticket(&mut self.durable, Delta::CurrentEpoch(epoch));
+            leader.own_writes.push_back((ticket, leader.inherited));
+        } else {
+            out.persist(&mut self.durable, Delta::CurrentEpoch(epoch));
+        }
         out.emit_now(Fact::Phase { phase: Phase::Synchronization.name(), epoch });
         for learner in leader.learners_at(HandlerStage::Accepted) {
             self.synchronize(cx, learner, out);
         }
-        self.establish(cx, out);
     }
 }

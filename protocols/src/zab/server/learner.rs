@@ -150,6 +150,15 @@ impl Server {
 
     pub(super) fn on_leader_message(&mut self, cx: &mut Cx<'_>, message: Message, out: &mut Out) {
         let Role::Learner(learner) = &mut self.role else { return };
+        // A packet that waited for the disk of the leader can be meant for an earlier connection.
+        // Each one begins with LEADERINFO, and has only one.
+        match (&message, learner.phase) {
+            (Message::LeaderInfo { .. }, Phase::Discovery) => {}
+            (Message::LeaderInfo { epoch }, _) if *epoch == self.durable.accepted_epoch => return,
+            (Message::LeaderInfo { .. }, _) => return self.leave_leader(cx, out),
+            (_, Phase::Discovery) => return,
+            _ => {}
+        }
         let is_serving = learner.phase == Phase::Broadcast;
         let patience = if is_serving { cx.config().sync_time() } else { cx.config().init_time() };
         out.set_timer(Alarm::Silence, patience);

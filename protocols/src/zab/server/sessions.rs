@@ -98,7 +98,7 @@ impl Server {
         let Role::Leader(leader) = &mut self.role else { return };
         set_expiry(cx, out);
         for session in leader.sessions.take_expired(cx.monotonic()) {
-            out.emit_now(Fact::SessionExpired { client: session.client });
+            out.emit_now(Fact::SessionExpired { client: session.client, session: session.number });
             self.propose(cx, (session, 0), Change::CloseSession, out);
         }
     }
