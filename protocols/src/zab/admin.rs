@@ -36,7 +36,13 @@ impl TryFrom<String> for Command {
     type Error = String;
 
     fn try_from(text: String) -> Result<Self, String> {
-        let is_flag = |word: &&str| ["-e", "-s", "-w", "-k"].contains(word);
+        let known: &[&str] = match text.split_whitespace().next() {
+            Some("create") => &["-e", "-s"],
+            Some("get" | "exists" | "ls") => &["-w"],
+            Some("connect") => &["-k"],
+            _ => &[],
+        };
+        let is_flag = |word: &&str| known.contains(word);
         let (flags, words): (Vec<&str>, Vec<&str>) = text.split_whitespace().partition(is_flag);
         let has = |flag| flags.contains(&flag);
         let version = |at: usize| words.get(at).map(|word| number(word)).transpose();

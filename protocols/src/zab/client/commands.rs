@@ -140,6 +140,9 @@ impl Connector {
         self.watches.extend(issued.call.watch(outcome));
         match (issued.lock, issued.call, outcome) {
             (Some(_), _, Outcome::Created(own)) => self.list_queue(*own, out),
+            (Some(own), _, Outcome::Children(all)) if !all.contains(&own) => {
+                issued.report(format!("{own} was deleted"), out);
+            }
             (Some(own), _, Outcome::Children(all)) => match all.iter().rfind(|it| **it < own) {
                 Some(&path) => {
                     let call = Call::Read { path, kind: WatchKind::Exists, watch: true };

@@ -153,6 +153,10 @@ impl Tree {
 
     fn remove(&mut self, path: Path, zxid: Zxid) {
         self.touch_parent(path, zxid);
+        // The counter is part of the node: the children of a new one begin at 0 again.
+        if path.child.is_none() && path.key.as_str().starts_with('/') {
+            self.next_child.remove(&path.key);
+        }
         if let Some(old) = self.nodes.remove(&path) {
             self.digest.remove((path, old));
         }

@@ -59,12 +59,13 @@ impl Plan<'_> {
         let each = list.split("; ").flat_map(|group| {
             let (kind, names) = group.split_once(' ').unwrap_or((group, group));
             let verb = match kind {
-                "data" => "get",
-                "children" => "ls",
+                "data" => "get -w",
+                "children" => "ls -w",
+                "exists" => "exists -w",
                 "persistent" => "addWatch",
                 other => other,
             };
-            names.split(',').map(move |name| format!("{verb} -w /{parent}/{name}"))
+            names.split(',').map(move |name| format!("{verb} /{parent}/{name}"))
         });
         each.filter(|command| subject_of(command).is_some()).collect()
     }
