@@ -20,7 +20,7 @@ pub enum Command {
     /// The lock recipe: an ephemeral sequential child, and a watch on the one before it.
     Lock(Path),
     /// Moves the session to this server. With `-k` the old connection stays open for a later
-    /// `connect`.
+    /// `connect`, which then has no handshake: the session can see older data.
     Connect(String, bool),
     /// Sends no more pings.
     Mute,

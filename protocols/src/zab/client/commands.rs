@@ -82,12 +82,13 @@ impl Connector {
         }
         let next = self.disconnect(pending, out);
         self.target = target;
-        if let Some(server) = self.server().filter(|server| self.kept.remove(server)) {
-            self.on_connected(server, self.session, out);
-        } else {
+        let Some(server) = self.server().filter(|server| self.kept.remove(server)) else {
             self.dial(out);
-        }
-        next
+            return next;
+        };
+        self.await_server(out);
+        let resumed = self.on_connected(server, self.session, out);
+        if matches!(next, Next::Wait) { resumed } else { next }
     }
 
     /// Reports the result of the command `connect`, if one waits.

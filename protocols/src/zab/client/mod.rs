@@ -88,10 +88,18 @@ impl Connector {
         }
     }
 
+    /// A server that is silent for two thirds of the timeout is given up.
+    fn await_server(&self, out: &mut Out<Server>) {
+        if self.is_automatic() {
+            out.set_timer(Alarm::Silence, self.third().times(2));
+        }
+    }
+
     /// Connects to the current server.
     fn dial(&mut self, out: &mut Out<Server>) {
         if let Some(server) = self.server() {
             self.state = State::Dialing;
+            self.kept.remove(&server);
             out.dial(server, Port::Client);
             out.set_timer(Alarm::Reconnect, self.third());
         }
@@ -139,6 +147,9 @@ impl Connector {
         self.queued_behind.clear();
         self.fail_commands(SESSION_EXPIRED, out);
         self.close(out);
+        for server in std::mem::take(&mut self.kept) {
+            out.close(LinkId::dialed(server, Port::Client));
+        }
         self.pause(State::Ended, out);
     }
 
@@ -196,9 +207,7 @@ impl Connector {
         pending: Option<&Pending>,
         out: &mut Out<Server>,
     ) -> Next {
-        if self.is_automatic() {
-            out.set_timer(Alarm::Silence, self.third().times(2));
-        }
+        self.await_server(out);
         match message {
             Message::Connected { session } => return self.on_connected(from, session, out),
             Message::ClientReply { seq, zxid, answer } => {
