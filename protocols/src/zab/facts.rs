@@ -112,12 +112,8 @@ pub enum Fact {
     #[fact(topics = ROLES)]
     LearnerLost { learner: NodeId },
     /// The leader stepped down.
-    #[fact(weight = 85, caption = "{node} stops leading epoch {epoch}: {reason}.", topics = ROLES)]
-    LeaderShutdown {
-        #[fact(hidden)]
-        epoch: u64,
-        reason: &'static str,
-    },
+    #[fact(weight = 85, caption = "{node} stops leading: {reason}.", topics = ROLES)]
+    LeaderShutdown { reason: &'static str },
     /// The leader proposed a transaction.
     #[fact(weight = 40, caption = "{node} proposes {zxid}: {change}.", topics = PROPOSALS)]
     Proposed { zxid: Zxid, change: Change },

@@ -53,7 +53,7 @@ impl Server {
 
     pub(super) fn stop_leading(&mut self, cx: &mut Cx<'_>, reason: &'static str, out: &mut Out) {
         let Role::Leader(leader) = &self.role else { return };
-        out.emit_now(Fact::LeaderShutdown { epoch: leader.epoch, reason });
+        out.emit_now(Fact::LeaderShutdown { reason });
         for learner in leader.learners.keys() {
             out.close(LinkId::accepted(*learner, Port::Quorum));
         }
