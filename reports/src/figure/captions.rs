@@ -25,7 +25,8 @@ pub(super) fn subtitle(canvas: &Canvas<'_, '_>, report: &Report) -> Vec<String> 
     // Hues without an epoch sign are explained once a bar has one.
     let has_hues = canvas.scene.states.iter().any(|state| state.standing.epoch > 0);
     sentences.push(if has_hues && !lexicon.epoch.is_empty() {
-        format!("Hue = {}, bar height = role.", lexicon.epoch)
+        let which = if canvas.scene.first_epochs.is_some() { "first or later " } else { "" };
+        format!("Hue = {which}{}, bar height = role.", lexicon.epoch)
     } else {
         "Bar height = role.".to_owned()
     });

@@ -12,7 +12,11 @@ use crate::svg::Font;
 pub(crate) fn moments(scene: &Scene<'_>, story: &Story, chosen: &fold::Chosen) -> Vec<Instant> {
     let mut moments = vec![chosen.from, chosen.to];
     moments.extend(chosen.messages.iter().flat_map(|i| fold::moments_of(scene, *i)));
-    moments.extend(story.steps.iter().map(|step| step.at));
+    // The steps of clients stay in the overview.
+    let steps = story.steps.iter().filter(|step| {
+        chosen.panel != fold::Panel::Lens || !step.node.is_some_and(|node| scene.is_client(node))
+    });
+    moments.extend(steps.map(|step| step.at));
     for op in chosen.ops.iter().map(|i| &scene.ops[*i]) {
         moments.push(op.from);
         moments.extend(op.end.map(|(at, ..)| at));

@@ -277,9 +277,9 @@ impl<'a> Drafts<'_, 'a> {
         let sentence = match death {
             CrashCause::Machine => format!("{subject} crashes and loses its memory{lost}."),
             CrashCause::Process => {
-                format!("The process of {subject} crashes; its writes are kept.")
+                format!("The process of {subject} crashes; its files are kept.")
             }
-            CrashCause::Halt => format!("{subject} exits; its writes are kept."),
+            CrashCause::Halt => format!("{subject} exits; its files are kept."),
         };
         self.push(event, sentence, 90, ("crash", 6));
     }

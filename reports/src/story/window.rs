@@ -1,5 +1,7 @@
 //! The part of a run that fits into one figure.
 
+use std::collections::BTreeSet;
+
 use sim_engine::{Duration, EventKind, Instant, RoleClass};
 
 use super::scene::Scene;
@@ -8,6 +10,8 @@ use super::{episode, recovery};
 /// The maximum number of state changes and of faults in a figure.
 const CHANGES_MAX: usize = 26;
 const FAULTS_MAX: usize = 5;
+/// A cluster with more nodes is large.
+const NODES_MAX: usize = 9;
 /// The minimum time shown before the first fault.
 const PRELUDE: Duration = Duration::millis(120);
 
@@ -35,7 +39,9 @@ impl Window {
             return Self { from: from.max(start), to };
         }
         let from = match scene.first_fault() {
-            Some(fault) if has_changes(scene, start, fault) => prelude(scene, fault).max(start),
+            Some(fault) if is_large(scene) || has_changes(scene, start, fault) => {
+                prelude(scene, fault).max(start)
+            }
             Some(_) | None => start,
         };
         let marks = marks(scene);
@@ -74,12 +80,20 @@ enum Mark {
     Fault,
 }
 
-/// Changes of states and begins of faults, in order.
+/// True if a figure has lanes for only some of the nodes.
+fn is_large(scene: &Scene<'_>) -> bool {
+    scene.trace.node_list.ids().filter(|id| !scene.is_client(*id)).count() > NODES_MAX
+}
+
+/// Changes of states and begins of faults, in order. In a large cluster, all changes to the same
+/// role within a second count as one.
 fn marks(scene: &Scene<'_>) -> Vec<(Instant, Mark)> {
+    let (is_large, mut seen) = (is_large(scene), BTreeSet::new());
     let changes = scene
         .states
         .iter()
         .filter(|state| state.standing.class != RoleClass::Client)
+        .filter(|it| !is_large || seen.insert((it.standing.role, it.from.nanos() / 1_000_000_000)))
         .map(|state| (state.from, Mark::Change));
     let faults = scene.conditions.iter().map(|condition| (condition.from, Mark::Fault));
     let downs = scene.downs.iter().map(|down| (down.from, Mark::Fault));

@@ -14,6 +14,8 @@ use crate::story::{Fate, Scene, Story, Window, episode, recovery};
 
 /// The maximum number of operations with a box.
 const OPS_MAX: usize = 6;
+/// The maximum number of arrows in a lesson with a violation, whose causes must stand out.
+const ARROWS_WITH_CHAIN: usize = 30;
 /// The minimum score of a drawn message.
 pub(super) const SCORE_MIN: i32 = 35;
 
@@ -140,7 +142,10 @@ impl<'s, 'a> Ranking<'s, 'a> {
     }
 
     /// Selects the content of a figure with one panel.
-    pub(crate) fn choose(&self, density: Density) -> Chosen {
+    pub(crate) fn choose(&self, mut density: Density) -> Chosen {
+        if self.base.detail == Detail::Lesson && !self.chain.is_empty() {
+            density.arrows = density.arrows.min(ARROWS_WITH_CHAIN);
+        }
         // A lesson shows routine messages as the normal case before a fault.
         let is_normal = |fold: &&Fold| {
             self.base.detail == Detail::Full

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use sim_engine::{Ending, EventId, EventKind, Instant, NodeId};
+use sim_engine::{Ending, EventId, EventKind, Instant, NodeId, RoleClass};
 
 use super::fold::{Chosen, Round, SCORE_MIN};
 use crate::preset::Detail;
@@ -173,6 +173,7 @@ pub(super) fn score(scene: &Scene<'_>, story: &Story, chosen: &Chosen, rounds: &
         hide_acknowledgments(scene, story, rounds);
         hide_first_election(scene, rounds);
         thin_replies(scene, story, rounds);
+        hide_echoes(scene, story, rounds);
     }
     show_a_loss(scene, rounds);
 }
@@ -221,6 +222,27 @@ fn hide_acknowledgments(scene: &Scene<'_>, story: &Story, rounds: &mut [Round]) 
             && !is_mentioned(scene, story, round)
             && !told.contains(&scene.exchange_of(message))
         {
+            round.score = 0;
+        }
+    }
+}
+
+/// Hides a broadcast if a step describes the same one of another node. Rival candidates stay.
+fn hide_echoes(scene: &Scene<'_>, story: &Story, rounds: &mut [Round]) {
+    const APART_NANOS_MAX: u64 = 5_000_000;
+    let content = |round: &Round| (round.kind, scene.messages[round.messages[0]].label);
+    let broadcasts = rounds.iter_mut().filter(|round| round.messages.len() >= 3);
+    let (told, others): (Vec<_>, Vec<_>) = broadcasts.partition(|round| {
+        story.steps.iter().any(|step| (step.at, step.node) == (round.at, Some(round.sender)))
+    });
+    for round in others {
+        let is_echo = told.iter().any(|first| {
+            first.sender != round.sender
+                && content(first) == content(round)
+                && first.at.nanos().abs_diff(round.at.nanos()) <= APART_NANOS_MAX
+        });
+        let is_rival = |it: sim_engine::Standing| it.class == RoleClass::Candidate;
+        if is_echo && !scene.standing(round.sender, round.at).is_some_and(is_rival) {
             round.score = 0;
         }
     }

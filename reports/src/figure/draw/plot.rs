@@ -72,7 +72,7 @@ impl Pen<'_> {
             let x = from.midpoint(*to);
             self.line((*from, axis.y), (*to, axis.y), (Token::Bg, 20), "3 2");
             self.write(
-                &words::length(*nanos),
+                &format!("+{}", words::length(*nanos)),
                 (x, axis.y + 185),
                 (Font::KIND, Token::Muted),
                 "middle",

@@ -49,6 +49,8 @@ pub(crate) fn arrange(scene: &Scene<'_>, story: &Story, chosen: &Chosen, air: Px
         nodes.retain(|node| takes_part(scene, story, chosen, *node));
     }
     let most = if chosen.detail == Detail::Lesson && all > LARGE.0 { LARGE.1 } else { LANES_MAX };
+    let has_step = |node: &&NodeId| story.steps.iter().any(|step| step.node == Some(**node));
+    let most = most.max(nodes.iter().filter(has_step).count());
     if nodes.len() > most {
         keep_most_active(scene, story, chosen, &mut nodes, most);
     }
@@ -117,7 +119,7 @@ fn keep_most_active(
 ) {
     let mut events: BTreeMap<NodeId, usize> = BTreeMap::new();
     for node in story.steps.iter().filter_map(|step| step.node) {
-        *events.entry(node).or_default() += 100;
+        *events.entry(node).or_default() += 1_000;
     }
     let visible = scene.states.iter().filter(|state| chosen.shows_span(state.from, Some(state.to)));
     for state in visible {
@@ -125,7 +127,7 @@ fn keep_most_active(
         *events.entry(state.node).or_default() += if is_plain { 0 } else { 50 };
     }
     for down in scene.downs.iter().filter(|down| chosen.shows_span(down.from, down.to)) {
-        *events.entry(down.node).or_default() += 100;
+        *events.entry(down.node).or_default() += 500;
     }
     for message in chosen.messages.iter().map(|i| &scene.messages[*i]) {
         let relevance = usize::from(!message.routine);

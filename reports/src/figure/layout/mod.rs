@@ -480,7 +480,7 @@ impl AxisLine {
     pub(crate) fn gap_labels(&self) -> impl Iterator<Item = Rect> {
         self.breaks
             .iter()
-            .map(|(from, to, _)| Rect::around(mid(*from, *to), self.y + 140, 460, 120))
+            .map(|(from, to, _)| Rect::around(mid(*from, *to), self.y + 140, 500, 120))
     }
 }
 

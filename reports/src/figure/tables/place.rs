@@ -59,6 +59,7 @@ pub(crate) fn place_tables(
     (left, right): (Px, Px),
     top: Px,
 ) -> Px {
+    let shots = &with_lanes(canvas, shots);
     let (scene, tables) = (canvas.scene, &mut canvas.layout.snapshots);
     let committed: Vec<_> = shots.iter().map(|shot| committed(scene, shot.at)).collect();
     let count = count_px(shots.len()).max(1);
@@ -91,6 +92,16 @@ pub(crate) fn place_tables(
         }
     }
     bottom
+}
+
+/// The snapshots without the values of nodes that have no lane.
+fn with_lanes(canvas: &Canvas<'_, '_>, shots: &[Shot]) -> Vec<Shot> {
+    let mut shots = shots.to_vec();
+    let has_lane = |node| canvas.lanes.y(node).is_some() || canvas.scene.is_client(node);
+    for shot in shots.iter_mut().filter(|shot| shot.rows.iter().any(|row| has_lane(row.0))) {
+        shot.rows.retain(|row| has_lane(row.0));
+    }
+    shots
 }
 
 /// The width of a table with its title, notes and sentence.
