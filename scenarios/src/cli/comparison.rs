@@ -20,11 +20,14 @@ pub(super) const TOO_LONG: &str = "no comparison and no charts: a run is too lon
 
 /// The outcomes of all systems with their measurements, as one JSON array.
 pub(super) fn json(systems: &[Compared<'_>]) -> String {
-    let outcome = |it: &Compared<'_>| reports::outcome_json(it.report).with(&it.measured);
     output::pretty(&systems.iter().map(outcome).collect::<Vec<_>>())
 }
 
-/// The comparison and the charts of one seed.
+fn outcome(system: &Compared<'_>) -> reports::OutcomeJson {
+    reports::outcome_json(system.report).with(&system.measured)
+}
+
+/// The comparison, the charts and the measured outcomes of one seed.
 pub(super) fn files(systems: &[Compared<'_>]) -> Files {
     let Some(first) = systems.first() else { return Files::default() };
     let series = systems.iter().map(|it| Series {
@@ -34,6 +37,10 @@ pub(super) fn files(systems: &[Compared<'_>]) -> Files {
     });
     let subtitle = format!("One run: {}", first.report.command);
     let mut files = chart_files(&series.collect::<Vec<_>>(), &subtitle);
+    for system in systems {
+        let path = Path::new(&system.report.system).join("outcome.json");
+        files.add(path, output::pretty(&outcome(system)));
+    }
     if let Some(comparison) = Comparison::new(systems) {
         files.add("comparison.svg", comparison.svg());
         files.add("comparison-small.svg", comparison.small_svg());

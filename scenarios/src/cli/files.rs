@@ -16,6 +16,10 @@ impl Files {
         self.list.push((path.into(), content.into()));
     }
 
+    pub(super) fn contains(&self, path: &Path) -> bool {
+        self.list.iter().any(|(own, _)| own == path)
+    }
+
     /// Writes all files into a temporary folder and moves them to `folder`. Other files in `folder`
     /// stay.
     pub(super) fn write(&self, folder: &Path) -> Result<()> {

@@ -30,6 +30,11 @@ pub(super) fn of_run(name: &str, sets: &[String], mutant: Option<&str>) -> PathB
     Path::new(ROOT).join(with_changes(name, changes))
 }
 
+/// `raft-chaos-42+randomize`, if the seed draws the settings.
+pub(super) fn randomized(name: String, randomizes: bool) -> String {
+    if randomizes { name + "+randomize" } else { name }
+}
+
 /// `split-brain-42+nodes=7`, as the name of a file.
 pub(super) fn with_changes<'c>(name: &'c str, changes: impl Iterator<Item = &'c str>) -> String {
     file_name(&std::iter::once(name).chain(changes).collect::<Vec<_>>().join("+"))
@@ -75,11 +80,17 @@ pub(super) fn check_sweep(folder: &Path, file: &str, labels: &[String]) -> Resul
         serde_json::from_value(one).ok().map(|one: reports::sweep::SweepSummary| one.label())
     };
     let kept: Vec<String> = kept.into_iter().filter_map(label).collect();
-    if kept.is_empty() || kept == labels { Ok(()) } else { Err(other(folder, &kept.join(", "))) }
+    match kept.as_slice() {
+        [one] if kept != labels => Err(other(folder, one)),
+        [first, rest @ ..] if kept != labels => {
+            Err(other(folder, &format!("{first} and {} more", rest.len())))
+        }
+        _ => Ok(()),
+    }
 }
 
 /// Refuses a path that cannot be a folder because a part of it is a file.
-fn check_path(folder: &Path) -> Result<(), Problem> {
+pub(super) fn check_path(folder: &Path) -> Result<(), Problem> {
     match folder.ancestors().find(|part| part.exists()) {
         Some(part) if !part.is_dir() => {
             Err(Problem::new(format!("`{}` is not a directory", part.display())))

@@ -9,7 +9,9 @@ use serde::Serialize;
 use crate::document::{Problem, suggest};
 
 /// The formats that every run writes.
-const KEPT: [&str; 4] = ["svg", "html", "outcome", "trace"];
+const KEPT: [&str; 3] = ["svg", "html", "outcome"];
+/// A run of more systems writes no traces: each would be cut early.
+const TRACED_MAX: usize = 4;
 
 /// The format of an `--export`.
 pub(super) fn find(name: &str) -> Result<&'static Format, Problem> {
@@ -19,10 +21,17 @@ pub(super) fn find(name: &str) -> Result<&'static Format, Problem> {
     })
 }
 
-/// The formats that a run writes. The captions of a slide are a separate file.
-pub(super) fn kept(report: &Report) -> impl Iterator<Item = &'static Format> + use<> {
+/// The formats that a run writes for one of its systems. The captions of a slide are a file.
+pub(super) fn kept(
+    report: &Report,
+    systems: usize,
+) -> impl Iterator<Item = &'static Format> + use<> {
     let is_slide = report.preset == Preset::Slide;
-    let is_kept = move |name: &str| KEPT.contains(&name) || (is_slide && name == "captions");
+    let is_kept = move |name: &str| match name {
+        "captions" => is_slide,
+        "trace" => systems <= TRACED_MAX,
+        _ => KEPT.contains(&name),
+    };
     formats::ALL.iter().filter(move |format| is_kept(format.name))
 }
 

@@ -124,6 +124,9 @@ fn a_run_of_several_systems_prints_a_table_and_writes_pictures() {
     for name in ["charts", "comparison.json", "comparison.svg", "comparison-small.svg", "zab"] {
         assert!(folder.names("there").iter().any(|it| it == name), "{name}");
     }
+    assert_eq!(folder.names("there/zab"), ["figure.svg", "outcome.json", "report.html"]);
+    let outcome = std::fs::read_to_string(folder.0.join("there/zab/outcome.json")).unwrap();
+    assert!(outcome.contains("without_writes_ms"));
     let (_, out, _) = folder.texts(&format!("{words} --no-files --format json"));
     let outcomes: serde_json::Value = serde_json::from_str(&out).unwrap();
     let raft = &outcomes[0]["measurements"];

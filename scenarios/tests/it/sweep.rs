@@ -108,6 +108,22 @@ fn shards_merge_into_the_whole() {
 }
 
 #[test]
+fn tests_and_their_shards_end_with_one_verdict() {
+    let folder = with_chaos("suite");
+    folder.file("other.json", &CHAOS.replace(r#""name": "chaos""#, r#""name": "other""#));
+    for (words, passed) in [("test chaos.json", 1), ("test chaos.json other.json", 2)] {
+        let (_, out, notes) = folder.texts(words);
+        assert!(out.ends_with(&format!("{passed} passed, 0 failed\n")), "{out}{notes}");
+    }
+    for shard in 1..=2 {
+        folder.texts(&format!("test chaos.json other.json --shard {shard}/2 --out parts"));
+    }
+    let (_, out, notes) = folder.texts("merge parts/summary-1-of-2.json parts/summary-2-of-2.json");
+    assert!(out.ends_with("2 passed, 0 failed\n"), "{out}{notes}");
+    assert_eq!(folder.file("empty.json", "[]").texts("merge empty.json").0, 2);
+}
+
+#[test]
 fn an_interrupted_sweep_resumes() {
     let folder = with_chaos("resume");
     let mut child = folder.command("sweep chaos.json --seeds 900000 --out there").spawn().unwrap();

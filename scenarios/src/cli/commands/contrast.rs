@@ -17,6 +17,10 @@ pub(super) fn contrast(
     seed: u64,
     arguments: &RunArguments,
 ) -> Result<Contrast, Problem> {
+    if arguments.randomize {
+        return Err(Problem::new("`--preset poster` cannot be used with `--randomize`")
+            .hint("a poster shows one change: `--set PATH=VALUE` or `--mutant NAME`".to_owned()));
+    }
     let plain = RunArguments { sets: Vec::new(), mutant: None, ..arguments.clone() };
     let argument = scenario.argument();
     let is_changed = !arguments.sets.is_empty() || arguments.mutant.is_some();

@@ -30,7 +30,7 @@ pub(crate) fn answer(arguments: &MergeArguments) -> Result<Answer, Problem> {
     }
     let folder = |file: &String| Path::new(file).parent().map(Path::to_owned);
     let folders: Vec<PathBuf> = arguments.files.iter().filter_map(folder).collect();
-    let out = printed(&wholes, &printing, &folders)?;
+    let out = printed(&wholes, &printing, &folders, 1)?;
     Ok(Answer { code: code(&wholes, Extent::Whole), ..out })
 }
 
@@ -39,7 +39,8 @@ fn summaries(file: &str) -> Result<Vec<SweepSummary>, Problem> {
     let problem = |what: String| Problem { origin: Some(file.to_owned()), ..Problem::new(what) };
     let value: Value = serde_json::from_str(&read_at_most(file, BYTES_MAX)?)
         .map_err(|error| problem(format!("not JSON: {error}")))?;
-    let list = value.as_array().cloned().unwrap_or_else(|| vec![value]);
+    let list = value.as_array().filter(|list| !list.is_empty()).cloned();
+    let list = list.unwrap_or_else(|| vec![value]);
     let summary = |value: Value| match value["format"].as_str() {
         Some(FORMAT) => serde_json::from_value(value).map_err(|error| problem(error.to_string())),
         Some(other) => Err(problem(format!("unsupported format `{other}`; expected `{FORMAT}`"))),

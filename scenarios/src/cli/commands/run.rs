@@ -40,14 +40,13 @@ pub(crate) fn answer(arguments: &RunArguments) -> Result<Answer, Problem> {
     if let Some(folder) = &folder {
         folder::check_run(folder, &command_of(&scenario, seed, arguments))?;
     }
-    let mut reports: Vec<Report> = systems
-        .iter()
-        .map(|system| report(&system.scenario, &system.prepared, seed, arguments))
-        .collect();
-    if arguments.preset == Preset::Poster {
-        for (report, system) in reports.iter_mut().zip(&systems) {
-            report.contrast = Some(contrast(&scenario, &system.prepared, seed, arguments)?);
-        }
+    let mut reports = Vec::new();
+    for system in &systems {
+        let contrast = (arguments.preset == Preset::Poster)
+            .then(|| contrast(&scenario, &system.prepared, seed, arguments))
+            .transpose()?;
+        let report = report(&system.scenario, &system.prepared, seed, arguments);
+        reports.push(Report { contrast, ..report });
     }
     if let Some(folder) = &folder {
         name_files(&mut reports, folder);
@@ -220,32 +219,38 @@ fn record(prepared: &Prepared, seed: u64) -> Run {
 
 fn folder(arguments: &RunArguments, scenario: &Scenario, seed: u64) -> PathBuf {
     let name = format!("{}-{seed}", folder::scenario_name(scenario));
+    let name = folder::randomized(name, arguments.randomize);
     let usual = || folder::of_run(&name, &arguments.sets, arguments.mutant.as_deref());
     arguments.out.clone().unwrap_or_else(usual)
 }
 
 /// Adds the paths of the files to each report: its outcome lists them.
 pub(super) fn name_files(reports: &mut [Report], folder: &Path) {
+    let systems = reports.len();
     for report in reports {
         let system = folder.join(&report.system);
         let path = |format: &Format| system.join(format.file).display().to_string();
-        report.files = output::kept(report).map(path).collect();
+        report.files = output::kept(report, systems).map(path).collect();
         if report.preset == page(Preset::Steps) {
             report.files.push(system.join(steps::PDF).display().to_string());
         }
     }
 }
 
-/// Writes the files of every system together with others, all of them or none.
+/// Writes the files of every system that `all` lacks, together with `all`: all of them or none.
 pub(super) fn write_files(
     reports: &mut [Report],
     mut all: files::Files,
     folder: &Path,
 ) -> Result<(), Problem> {
-    let trace_max = trace::BYTES_MAX / reports.len().max(1);
+    let systems = reports.len();
+    let trace_max = trace::BYTES_MAX / systems.max(1);
     for report in reports {
         let system = PathBuf::from(&report.system);
-        for format in output::kept(report) {
+        for format in output::kept(report, systems) {
+            if all.contains(&system.join(format.file)) {
+                continue;
+            }
             let text = if format.name == "trace" {
                 trace::cut_trace(report, trace_max)
             } else {

@@ -15,8 +15,6 @@ use crate::cli::{files, output};
 use crate::document::Problem;
 use crate::sweep::Extent;
 
-/// More sweeps than this are printed as one verdict.
-const PRINTED_MAX: usize = 32;
 /// A bug in this program.
 const OUR_BUG: u8 = 101;
 
@@ -65,17 +63,18 @@ impl Printing {
 }
 
 /// Prints summaries, writes the JUnit report, and annotates a workflow on GitHub. `folders` may
-/// contain the failure files.
+/// contain the failure files. More than `printed_max` summaries are printed as one verdict.
 pub(super) fn printed(
     summaries: &[SweepSummary],
     printing: &Printing,
     folders: &[PathBuf],
+    printed_max: usize,
 ) -> Result<Answer, Problem> {
     let located = &locate_failures(summaries, folders);
     let notes = printing.report_to_ci(located, &[])?;
     let out = match printing.format {
         Format::Json => json(summaries),
-        Format::Text if located.len() > PRINTED_MAX => localize(&Verdict::of(&[], located).text()),
+        Format::Text if located.len() > printed_max => localize(&Verdict::of(&[], located).text()),
         Format::Text => localize(&located.iter().map(output::sweep).collect::<Vec<_>>().join("\n")),
     };
     Ok(Answer { out, notes, code: MET })

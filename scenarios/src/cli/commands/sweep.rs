@@ -19,6 +19,9 @@ use crate::sweep::{
     Clock, Extent, Kept, Sweep, Workers, judge_sweep, panics_are_results, variations,
 };
 
+/// More sweeps than this are printed as one verdict.
+const PRINTED_MAX: usize = 32;
+
 /// One scenario with one combination of varied values.
 pub(super) struct Case {
     pub(super) scenario: Scenario,
@@ -35,7 +38,7 @@ pub(crate) fn answer(arguments: &SweepArguments) -> Result<Answer, Problem> {
     let printing = Printing::new(arguments.format, arguments.junit.as_deref())?;
     let folder = (!arguments.no_files).then(|| folder(arguments, &cases));
     let (summaries, extent) = run_cases(&cases, arguments, folder.as_ref())?;
-    let mut out = printed(&summaries, &printing, folder.as_slice())?;
+    let mut out = printed(&summaries, &printing, folder.as_slice(), PRINTED_MAX)?;
     let is_whole = arguments.shard.is_none() && arguments.budget.is_none();
     if let Some(folder) = &folder
         && (arguments.charts || (is_whole && !arguments.vary.is_empty()))
@@ -57,7 +60,9 @@ pub(super) fn run_cases(
     let sweeps = sweeps(cases, arguments, began)?;
     let shard = arguments.shard.map(|shard| format!("-{}-of-{}", shard.number, shard.of));
     let shard = shard.unwrap_or_default();
-    if let Some(folder) = folder {
+    let is_test = arguments.names.is_empty();
+    // `test` replaces its last result, whatever that had selected.
+    if let Some(folder) = folder.filter(|_| !is_test) {
         let labels: Vec<String> = sweeps.iter().map(|(sweep, _)| label(sweep)).collect();
         folder::check_sweep(folder, &format!("summary{shard}.json"), &labels)?;
     }
@@ -66,18 +71,18 @@ pub(super) fn run_cases(
     let bar = progress(&sweeps);
     let mut all = files::Files::default();
     let mut summaries = Vec::new();
+    let kept = folder.map(|folder| Kept::in_folder(folder.join("blocks"))).unwrap_or_default();
     for (sweep, varied) in &sweeps {
-        let kept = folder.map(|folder| Kept::in_folder(folder.join("blocks")));
         let advance = |n| bar.inc(n);
         // Drawing a figure has changed the handling of panics.
         panics_are_results();
-        let mut summary = sweep.run(&workers, &kept.unwrap_or_default(), &advance)?;
+        let mut summary = sweep.run(&workers, &kept, &advance)?;
         judge_sweep(&mut summary, extent);
         if extent == Extent::Shard {
             summary.whole = Some(arguments.seeds.into());
         }
         if folder.is_some() {
-            add_failures(sweep, varied, &mut summary, &mut all)?;
+            add_failures(sweep, varied, is_test, &mut summary, &mut all)?;
         }
         summaries.push(summary);
     }
@@ -170,10 +175,11 @@ fn progress(sweeps: &[(Sweep<'_>, &[String])]) -> ProgressBar {
 fn add_failures(
     sweep: &Sweep<'_>,
     varied: &[String],
+    skips_expected: bool,
     summary: &mut SweepSummary,
     all: &mut files::Files,
 ) -> Result<(), Problem> {
-    for violation in &mut summary.violated {
+    for violation in summary.violated.iter_mut().filter(|it| !(skips_expected && it.expected)) {
         let seed = violation.first_seed;
         let (scenario, prepared) = sweep.of_seed(seed)?;
         let command = violation.command.clone();
@@ -213,6 +219,7 @@ fn folder(arguments: &SweepArguments, cases: &[Case]) -> PathBuf {
         _ => "sweep".to_owned(),
     };
     let name = format!("{name}-{}..{}", seeds.from, seeds.to);
+    let name = folder::randomized(name, arguments.randomize);
     let changes = || arguments.sets.iter().chain(&arguments.vary).cloned().collect::<Vec<_>>();
     let usual = || folder::of_run(&name, &changes(), arguments.mutant.as_deref());
     arguments.out.clone().unwrap_or_else(usual)

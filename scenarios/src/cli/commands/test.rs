@@ -14,7 +14,7 @@ use crate::cli::commands::sweep::{Case, run_cases};
 use crate::cli::commands::verdict::Verdict;
 use crate::cli::program::localize;
 use crate::cli::ranges::{SeedRange, Shard, budget};
-use crate::cli::{command, index, output};
+use crate::cli::{command, folder, index, output};
 use crate::document::Problem;
 use crate::failure::Failure;
 
@@ -63,12 +63,14 @@ pub(crate) struct TestArguments {
 
 pub(crate) fn answer(arguments: &TestArguments) -> Result<Answer, Problem> {
     let printing = Printing::new(arguments.format, arguments.junit.as_deref())?;
-    let cases = cases(arguments)?;
+    folder::check_path(&arguments.out)?;
+    let (cases, skipped) = cases(arguments)?;
     let replayed = replay_all(arguments.regressions.as_deref())?;
     let folder = (!arguments.no_files).then(|| arguments.out.clone());
     let (summaries, extent) = run_cases(&cases, &arguments.sweep(), folder.as_ref())?;
     let located = locate_failures(&summaries, folder.as_slice());
-    let notes = printing.report_to_ci(&located, &replayed)?;
+    let mut notes = printing.report_to_ci(&located, &replayed)?;
+    notes.extend((skipped > 0).then(|| format!("{skipped} skipped as slow; `--slow` runs them\n")));
     let verdict = Verdict::of(&replayed, &located);
     let out = match arguments.format {
         Format::Json => output::pretty(&verdict),
@@ -82,8 +84,9 @@ pub(crate) fn answer(arguments: &TestArguments) -> Result<Answer, Problem> {
     Ok(Answer { out, notes, code })
 }
 
-/// The scenarios that match, or those of the given files, with their variants.
-fn cases(arguments: &TestArguments) -> Result<Vec<Case>, Problem> {
+/// The scenarios that match, or those of the given files, with their variants. Also returns
+/// the number of skipped ones.
+fn cases(arguments: &TestArguments) -> Result<(Vec<Case>, usize), Problem> {
     let words = &arguments.words;
     let mut scenarios = Vec::new();
     if words.iter().any(|word| is_path(word)) {
@@ -95,7 +98,8 @@ fn cases(arguments: &TestArguments) -> Result<Vec<Case>, Problem> {
             scenarios.push(Scenario::load(&found.name)?);
         }
     }
-    scenarios.retain(|scenario| arguments.slow || !scenario.is_slow());
+    let (scenarios, skipped): (Vec<_>, Vec<_>) =
+        scenarios.into_iter().partition(|scenario| arguments.slow || !scenario.is_slow());
     if scenarios.is_empty() {
         let hint = "`--slow` runs them".to_owned();
         return Err(Problem::new("all selected scenarios have the tag `slow`").hint(hint));
@@ -104,7 +108,7 @@ fn cases(arguments: &TestArguments) -> Result<Vec<Case>, Problem> {
         let randomizes = arguments.randomize && scenario.file.chaos.is_some();
         Case { scenario, sets: Vec::new(), varied: Vec::new(), randomizes }
     };
-    Ok(scenarios.into_iter().map(case).collect())
+    Ok((scenarios.into_iter().map(case).collect(), skipped.len()))
 }
 
 /// Replays the failure files in a folder. One with a mutant must violate its invariant again, one
