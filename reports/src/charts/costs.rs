@@ -25,7 +25,7 @@ pub(super) fn commit_latency(all: &[Series]) -> Chart {
         title: finding("Without faults, the median commit latency", &medians(&samples), time),
         key: "Share of writes; solid: before the first fault; outline: after its start. Numbers: \
               p50, p95, p99",
-        axis: "time until a write is acknowledged (log scale)".to_owned(),
+        axis: "time from sending a write until it is acknowledged (log scale)".to_owned(),
         ticks: scale.ticks(),
         row_height: 60,
         columns: "first_fault,from_ms,to_ms,writes",

@@ -97,7 +97,7 @@ pub(super) fn tradeoff(all: &[Series]) -> Chart {
     }
     let medians: Vec<u64> = all.iter().filter_map(median).collect();
     let most = or_dash(all.iter().filter_map(rate).max().map(|n| n.to_string()));
-    let times = finding("The failover time", &medians, time);
+    let times = finding("The median failover time", &medians, time);
     Chart { title: format!("{times}, with up to {most} false failovers per 100 runs"), ..chart }
 }
 

@@ -47,7 +47,8 @@ pub(super) fn availability(all: &[Series]) -> Chart {
     let end = ends.max().unwrap_or(0);
     let (step, mut medians) = (round_up(end / 300), Vec::new());
     let mut chart = Chart {
-        key: "Height: share of runs in which the client's writes are acknowledged; red: then lost",
+        key: "Height: share of runs in which the client's writes are acknowledged; red: then lost; \
+              gray: during the first fault",
         axis: "simulated time".to_owned(),
         ticks: linear_ticks(end, tick),
         row_height: 22,
@@ -91,8 +92,8 @@ fn fault_band(series: &Series, end: u64, is_named: bool) -> Vec<(Mark, Token)> {
     let common = faults.next().flatten().filter(|first| faults.all(|it| it == Some(*first)));
     let Some((from, until, name)) = common else { return Vec::new() };
     let x = share(from.nanos(), end)..until.map_or(FULL, |it| share(it.nanos(), end));
-    let label = (Mark::Label((x.start.midpoint(x.end), FULL), name.clone()), Token::Fault);
-    is_named.then_some(label).into_iter().chain([(Mark::Bar(x, FULL), Token::FaultTint)]).collect()
+    let label = (Mark::Label((x.start.midpoint(x.end), FULL), name.clone()), Token::Muted);
+    is_named.then_some(label).into_iter().chain([(Mark::Bar(x, FULL), Token::Grid)]).collect()
 }
 
 /// The longest outage of each client in each run.

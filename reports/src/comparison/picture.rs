@@ -20,9 +20,11 @@ const COLUMNS: [(Px, [&str; 2]); 4] = [
     (10_030, ["stale", "reads"]),
     (10_920, ["messages", "per operation"]),
 ];
-const NOTES: [&str; 2] = [
+const NOTES: [&str; 3] = [
     "Lost: acknowledged, but missing when all keys are read at the end. Stale: a read misses a \
      write that was acknowledged or read before it began.",
+    "Without writes: from an operation that fails or takes at least 100 ms until the next \
+     acknowledged write.",
     "Time counts from the first fault. Messages are counted before it, with heartbeats and those \
      of clients.",
 ];

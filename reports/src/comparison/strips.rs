@@ -97,8 +97,8 @@ impl Axis {
         mut explains: bool,
     ) {
         let mut periods: Vec<&Period> = client.periods.iter().collect();
-        // The shortest loss stays visible: it has a minimum width and is drawn last.
-        periods.sort_by_key(|period| period.state == WriteState::Lost);
+        // A single write stays visible: it has a minimum width and is drawn over outages.
+        periods.sort_by_key(|period| (period.writes > 0, period.state == WriteState::Lost));
         for period in periods {
             let area = self.area(measured.origin(), &period.time, y, STRIP);
             let (shape, font, ink) = look(period.state, Rect { w: area.w.max(15), ..area });
@@ -161,9 +161,9 @@ fn labels(period: &Period) -> Vec<String> {
         WriteState::Lost => vec![format!("{n} acknowledged, then lost"), format!("{n} lost"), n],
         WriteState::Unavailable => {
             let outage = format!("{time} without writes");
-            let refused = period.refusal.into_iter().flat_map(|reply| {
-                let is_code = |word: &&str| word.chars().all(|c| c.is_ascii_uppercase());
-                let code = reply.split(' ').next().filter(is_code).unwrap_or(reply);
+            let is_code = |word: &&str| word.chars().all(|c| c.is_ascii_uppercase());
+            let code = period.refusal.and_then(|reply| reply.split(' ').next()).filter(is_code);
+            let refused = code.into_iter().flat_map(|code| {
                 [format!("{outage}: {code}"), format!("{time}: {code}"), code.to_owned()]
             });
             refused.chain([outage.clone(), time.clone()]).collect()

@@ -59,7 +59,7 @@ impl Comparison<'_> {
             let violated = (!violated.is_empty()).then(|| format!("violated: {violated}"));
             let spans = system.report.outcome.measurements.spans.iter().map(|(name, time)| {
                 let name = name.trim_end_matches("_ms").replace('_', " ");
-                format!("{name} for {}, summed over all nodes", length(*time))
+                format!("{name} for {}, summed over all nodes and operations", length(*time))
             });
             for note in violated.into_iter().chain(spans).chain(system.report.unmet.clone()) {
                 let _infallible = writeln!(out, "  {}: {note}", system.report.system);

@@ -154,7 +154,9 @@ fn first_fault(trace: &Trace) -> Option<FirstFault> {
 
 fn cost(part: &Range<Instant>, workload: &[OperationRecord], trace: &Trace) -> Cost {
     let mut cost = Cost::default();
-    for record in workload.iter().filter(|it| part.contains(&it.invoked_at)) {
+    // An operation that a fault interrupts belongs to the time after the fault.
+    let end = |it: &OperationRecord| it.ended.as_ref().map_or(trace.end, |ended| ended.at);
+    for record in workload.iter().filter(|it| part.start < end(it) && end(it) <= part.end) {
         let latency = acknowledged(record).map(|at| at - record.invoked_at);
         cost.operations += u64::from(latency.is_some());
         cost.latencies.extend(is_write(record).then_some(latency));

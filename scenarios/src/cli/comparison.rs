@@ -37,14 +37,15 @@ pub(super) fn files(systems: &[Compared<'_>]) -> Files {
     });
     let subtitle = format!("One run: {}", first.report.command);
     let mut files = chart_files(&series.collect::<Vec<_>>(), &subtitle);
-    for system in systems {
+    let outcomes: Vec<_> = systems.iter().map(outcome).collect();
+    for (system, outcome) in systems.iter().zip(&outcomes) {
         let path = Path::new(&system.report.system).join("outcome.json");
-        files.add(path, output::pretty(&outcome(system)));
+        files.add(path, output::pretty(outcome));
     }
     if let Some(comparison) = Comparison::new(systems) {
         files.add("comparison.svg", comparison.svg());
         files.add("comparison-small.svg", comparison.small_svg());
-        files.add("comparison.json", json(systems));
+        files.add("comparison.json", output::pretty(&outcomes));
     }
     files
 }
@@ -80,7 +81,7 @@ pub(super) fn write_charts(
     let (first, _) = &sweeps[0];
     let is_common = |change: &&String| sweeps.iter().all(|(it, _)| it.changes.contains(change));
     names.extend(first.changes.iter().filter(is_common).cloned());
-    let subtitle = format!("{n} seeds {}..{} of {}", first.from, first.from + n, names.join(" "));
+    let subtitle = format!("Seeds {}..{} of {}", first.from, first.from + n, names.join(" "));
     chart_files(&series, &subtitle).write(folder).map_err(|error| io_problem(folder, &error))?;
     Ok(format!("charts of {n} seeds: {}\n", folder.join("charts").display()))
 }
