@@ -277,9 +277,9 @@ impl<'a> Drafts<'_, 'a> {
         let sentence = match death {
             CrashCause::Machine => format!("{subject} crashes and loses its memory{lost}."),
             CrashCause::Process => {
-                format!("The process of {subject} crashes; its writes are kept.")
+                format!("The process of {subject} crashes; its files are kept.")
             }
-            CrashCause::Halt => format!("{subject} exits; its writes are kept."),
+            CrashCause::Halt => format!("{subject} exits; its files are kept."),
         };
         self.push(event, sentence, 90, ("crash", 6));
     }
@@ -305,7 +305,7 @@ impl<'a> Drafts<'_, 'a> {
         let (at, event, sentence, score) = match op.end {
             Some((_, _, Ending::Ok(_))) => return,
             Some((at, event, Ending::Failed(_))) => {
-                (at, event, format!("{name} receives an error: {operation} had no effect."), 68)
+                (at, event, format!("{name} is told that {operation} has failed."), 68)
             }
             Some((at, event, Ending::Unknown(_))) => {
                 let sentence = format!("{name} gives up: the outcome of {operation} is unknown.");

@@ -82,12 +82,13 @@ impl Connector {
         }
         let next = self.disconnect(pending, out);
         self.target = target;
-        if let Some(server) = self.server().filter(|server| self.kept.remove(server)) {
-            self.on_connected(server, self.session, out);
-        } else {
+        let Some(server) = self.server().filter(|server| self.kept.remove(server)) else {
             self.dial(out);
-        }
-        next
+            return next;
+        };
+        self.await_server(out);
+        let resumed = self.on_connected(server, self.session, out);
+        if matches!(next, Next::Wait) { resumed } else { next }
     }
 
     /// Reports the result of the command `connect`, if one waits.
@@ -140,6 +141,9 @@ impl Connector {
         self.watches.extend(issued.call.watch(outcome));
         match (issued.lock, issued.call, outcome) {
             (Some(_), _, Outcome::Created(own)) => self.list_queue(*own, out),
+            (Some(own), _, Outcome::Children(all)) if !all.contains(&own) => {
+                issued.report(format!("{own} was deleted"), out);
+            }
             (Some(own), _, Outcome::Children(all)) => match all.iter().rfind(|it| **it < own) {
                 Some(&path) => {
                     let call = Call::Read { path, kind: WatchKind::Exists, watch: true };
