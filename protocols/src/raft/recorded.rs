@@ -25,7 +25,6 @@ pub(super) const ETCD: Recorded = Recorded {
     // The log of a new cluster starts with one entry of term 1 per member.
     disk: r#"{"term": 1, "log": [{each:1}]}"#,
     ticks_by: Some(("tick", "heartbeat-interval")),
-    cold_step: None,
     leads_by: "election",
     commands: &[("move-leader to ", r#"{"transfer": {"to": "{}"}}"#)],
     kinds: &[

@@ -66,7 +66,6 @@ pub(super) const REPLICATION: Recorded = Recorded {
     counted: &["continue", "full-resync", "rdb-loaded", "link-up", "id-change", "promoted"],
     leads: "promoted",
     epoch: "",
-    cold_step: None,
     replay: Some(REPLAY),
 };
 

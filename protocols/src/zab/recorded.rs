@@ -18,7 +18,6 @@ pub(super) const ZOOKEEPER: Recorded = Recorded {
     disk: "",
     ticks_by: None,
     replay: None,
-    cold_step: None,
     leads_by: "",
     commands: &[],
     kinds: &[

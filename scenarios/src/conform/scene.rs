@@ -99,8 +99,7 @@ impl Stage<'_> {
         let member = |node: &MemberFile| {
             let (name, role) = (node.name.as_str(), role(self.recording, node));
             let is_late = self.driver.starts_late(name);
-            let leads = self.recording.leader() == Some(name);
-            let disk = read(&fill_disk(&for_leader(table.disk, leads), names.len()));
+            let disk = read(&fill_disk(table.disk, names.len()));
             json!({"name": name, "role": role, "durable": disk, "late": is_late})
         };
         self.recording.file.nodes.iter().map(member).collect()
@@ -144,14 +143,12 @@ impl Stage<'_> {
         };
         match what {
             EventKind::Start(node) => {
-                self.cold(node).into_iter().chain([json!({"start": {"node": node}})]).collect()
+                vec![json!({"start": {"node": node}})]
             }
             EventKind::Kill(node) => vec![json!({"crash": {"node": node, "of": "process"}})],
             // The process may have been killed while it was paused.
             EventKind::Restart(node) => {
-                let restart =
-                    [json!({"restart": {"node": node}}), json!({"release": {"to": node}})];
-                self.cold(node).into_iter().chain(restart).collect()
+                vec![json!({"restart": {"node": node}}), json!({"release": {"to": node}})]
             }
             // Messages for a paused process wait in several sockets: their order is undefined when
             // it resumes.
@@ -169,12 +166,6 @@ impl Stage<'_> {
                 vec![json!({"admin": {"node": node, "command": command}})]
             }
         }
-    }
-
-    /// The speed of a process that has just started.
-    fn cold(&self, node: &str) -> Option<Value> {
-        let takes = read(self.recording.table.cold_step?);
-        Some(json!({"slow-cpu": {"node": node, "takes": takes}}))
     }
 
     /// Checks that all admin commands are supported.
@@ -209,13 +200,6 @@ fn fill_disk(template: &str, members: usize) -> String {
     let Some((before, rest)) = template.split_once("{each:") else { return template.to_owned() };
     let Some((one, after)) = rest.split_once('}') else { return template.to_owned() };
     format!("{before}{}{after}", vec![one; members].join(", "))
-}
-
-/// Replaces `{leader:X}` by X for the recorded leader, and removes it for the others.
-fn for_leader(template: &str, leads: bool) -> String {
-    let Some((before, rest)) = template.split_once("{leader:") else { return template.to_owned() };
-    let Some((only, after)) = rest.split_once('}') else { return template.to_owned() };
-    format!("{before}{}{after}", if leads { only } else { "" })
 }
 
 /// Parses a template of the protocol's table.

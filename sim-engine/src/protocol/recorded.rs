@@ -19,14 +19,11 @@ pub struct Recorded {
     /// `{stale}`, whether a member answers reads alone.
     pub client: &'static str,
     /// The initial disk of a member as JSON. Placeholders: `{members}`, the number of members;
-    /// `{each:X}`, `X` repeated for each member; `{leader:X}`, `X` for the recorded leader only.
+    /// `{each:X}`, `X` repeated for each member.
     pub disk: &'static str,
     /// For systems that count time in ticks: the timer of the tick, and the option with its length
     /// in milliseconds.
     pub ticks_by: Option<(&'static str, &'static str)>,
-    /// How long each step of a process takes that was started during the recording, as a delay in
-    /// JSON: the code of a virtual machine is slow at first. `None` if it is fast at once.
-    pub cold_step: Option<&'static str>,
     /// The timer that starts an election; empty if the members elect a leader when they start.
     pub leads_by: &'static str,
     /// The operator commands: the beginning of the command line, and the administrator's command as

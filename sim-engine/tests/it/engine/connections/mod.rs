@@ -59,9 +59,9 @@ fn peer_without_process_refuses_connection() {
 fn machine_without_power_does_not_answer_until_restart() {
     let (_, trace) = play(2, vec![crash(5, "n1"), dial(10)]);
     assert_eq!(lines(&trace), ["5 n1 crashes"]);
-    // Attempts at 10 ms, then 1, 2 and 4 s after each loss.
+    // Attempts at 10 ms, then 1 s after each loss.
     let (_, trace) = play(2, vec![crash(5, "n1"), dial(10), restart(1_500, "n1")]);
-    assert_eq!(lines(&trace), ["5 n1 crashes", "3030 n0 up to n1 red", "3035 n1 up from n0 red"]);
+    assert_eq!(lines(&trace), ["5 n1 crashes", "2030 n0 up to n1 red", "2035 n1 up from n0 red"]);
 }
 
 #[test]
