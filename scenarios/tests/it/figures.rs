@@ -1,5 +1,6 @@
 //! The figures of all scenarios are complete and free of overlaps.
 
+use std::cell::LazyCell;
 use std::collections::BTreeSet;
 use std::fmt::Write;
 
@@ -9,12 +10,6 @@ use scenarios::{Prepared, Scenario, prepare, run};
 use sim_engine::{CauseGraph, Chain, EventId, EventKind, Recording, Trace};
 
 use crate::selection::{every_system, only, systems};
-
-/// The reports of all systems of all scenarios and variants.
-fn every_report() -> impl Iterator<Item = (String, Report)> {
-    every_system()
-        .map(|(scenario, prepared)| (scenario.label(), report(&prepared, scenario.seed())))
-}
 
 fn report(prepared: &Prepared, seed: u64) -> Report {
     report_of(prepared, run(prepared, seed, Recording::Everything))
@@ -45,10 +40,12 @@ pub(crate) fn report_of(prepared: &Prepared, run: scenarios::Run) -> Report {
     }
 }
 
+/// One test, because recording the runs takes longer than all checks.
 #[test]
-fn figures_are_complete_readable_and_reproducible() {
-    let mut failures = String::new();
-    for (name, report) in every_report() {
+fn figures_and_reports_are_complete_readable_and_reproducible() {
+    let (mut failures, mut violations) = (String::new(), 0);
+    for (scenario, prepared) in every_system() {
+        let (name, report) = (scenario.label(), report(&prepared, scenario.seed()));
         let figure = render(&report, &Options::default());
         assert_eq!(figure, render(&report, &Options::default()), "{name}");
         let Figure { svg, labels_omitted, collisions } = &figure;
@@ -57,25 +54,27 @@ fn figures_are_complete_readable_and_reproducible() {
         }
         assert!(svg.len() < 1_000_000, "{name}: {} bytes", svg.len());
         check_well_formed(&name, svg);
+        let text = terminal(&report, false);
+        let columns = text.lines().map(|line| line.chars().count()).max().unwrap_or(0);
+        let lines = text.lines().count();
+        if columns > 100 || lines > 90 {
+            writeln!(failures, "{name}: {lines} lines of {columns} columns").unwrap();
+        }
+        check_captions(&name, &report, &text, svg);
+        violations += check_chains(&name, &report, svg);
     }
     assert!(failures.is_empty(), "{failures}");
+    assert!(violations >= 3 || only().is_some(), "too few violations");
 }
 
-#[test]
-fn reports_fit_on_two_screens_and_contain_all_captions() {
-    for (name, report) in every_report() {
-        let text = terminal(&report, false);
-        let widest = text.lines().map(|line| line.chars().count()).max().unwrap_or(0);
-        assert!(widest <= 100, "{name}: a line of {widest} columns\n{text}");
-        assert!(text.lines().count() <= 90, "{name}: {} lines", text.lines().count());
-        let spaced = |text: &str| text.split_whitespace().collect::<Vec<_>>().join(" ");
-        let (text, svg) = (spaced(&text), render(&report, &Options::default()).svg);
-        for step in reports::Story::of(&report).steps {
-            assert!(text.contains(&step.sentence), "{name}: {}", step.sentence);
-            let sentence = step.sentence.replace('&', "&amp;").replace('<', "&lt;");
-            let sentence = sentence.replace('>', "&gt;").replace('"', "&quot;");
-            assert!(svg.contains(&sentence), "{name}: {sentence}");
-        }
+/// Checks that the terminal and the figure contain all captions.
+fn check_captions(name: &str, report: &Report, text: &str, svg: &str) {
+    let text = text.split_whitespace().collect::<Vec<_>>().join(" ");
+    for step in reports::Story::of(report).steps {
+        assert!(text.contains(&step.sentence), "{name}: {}", step.sentence);
+        let sentence = step.sentence.replace('&', "&amp;").replace('<', "&lt;");
+        let sentence = sentence.replace('>', "&gt;").replace('"', "&quot;");
+        assert!(svg.contains(&sentence), "{name}: {sentence}");
     }
 }
 
@@ -89,34 +88,31 @@ fn done_by_steps(trace: &Trace, witness: &[EventId]) -> bool {
     witness.iter().all(by_step)
 }
 
-#[test]
-fn violations_have_a_short_chain_of_causes() {
+/// Checks that each violation has a short chain of causes. Returns the number of violations.
+fn check_chains(name: &str, report: &Report, svg: &str) -> usize {
     let mut violations = 0;
-    for (name, report) in every_report() {
-        let violated = report.trace.events.iter().filter_map(|event| {
-            let EventKind::Violated { invariant, why, witness } = &event.what else { return None };
-            Some((event, *invariant, why, witness))
-        });
-        let graph = CauseGraph::of(&report.trace);
-        // The figure contains the chain of the first violation.
-        let mut has_links = None;
-        for (event, invariant, why, witness) in violated {
-            violations += 1;
-            let chain = Chain::of(&report.trace, &graph, event.id);
-            // An admin command may be the direct cause of the witness.
-            let least = usize::from(!done_by_steps(&report.trace, witness));
-            assert!((least..=12).contains(&chain.links.len()), "{name}: {invariant} {chain:?}");
-            // Without a witness, the chain begins at the violation itself.
-            assert!(witness.is_empty() || &chain.witness == witness, "{name}: {invariant}");
-            has_links.get_or_insert(!chain.links.is_empty());
-            let lines = reports::why(&report.trace, invariant);
-            assert!((1..=24).contains(&lines.len()), "{name}: {lines:?}");
-            assert!(lines.last().is_some_and(|last| last.ends_with(why.as_str())), "{lines:?}");
-        }
-        let drawn = render(&report, &Options::default()).svg.contains("id=\"fig-chain\"");
-        assert_eq!(drawn, has_links.unwrap_or(false), "{name}");
+    let violated = report.trace.events.iter().filter_map(|event| {
+        let EventKind::Violated { invariant, why, witness } = &event.what else { return None };
+        Some((event, *invariant, why, witness))
+    });
+    let graph = LazyCell::new(|| CauseGraph::of(&report.trace));
+    // The figure contains the chain of the first violation.
+    let mut has_links = None;
+    for (event, invariant, why, witness) in violated {
+        violations += 1;
+        let chain = Chain::of(&report.trace, &graph, event.id);
+        // An admin command may be the direct cause of the witness.
+        let least = usize::from(!done_by_steps(&report.trace, witness));
+        assert!((least..=12).contains(&chain.links.len()), "{name}: {invariant} {chain:?}");
+        // Without a witness, the chain begins at the violation itself.
+        assert!(witness.is_empty() || &chain.witness == witness, "{name}: {invariant}");
+        has_links.get_or_insert(!chain.links.is_empty());
+        let lines = reports::why(&report.trace, invariant);
+        assert!((1..=24).contains(&lines.len()), "{name}: {lines:?}");
+        assert!(lines.last().is_some_and(|last| last.ends_with(why.as_str())), "{lines:?}");
     }
-    assert!(violations >= 3 || only().is_some(), "too few violations");
+    assert_eq!(svg.contains("id=\"fig-chain\""), has_links.unwrap_or(false), "{name}");
+    violations
 }
 
 #[test]
@@ -124,8 +120,8 @@ fn all_presets_are_complete_and_have_their_size() {
     let sizes = [(Preset::Readme, 900), (Preset::Slide, 1_280), (Preset::Poster, 1_680)];
     let mut failures = String::new();
     // Variants have the same layout.
-    let is_base = |name: &str| !name.contains('@');
-    for (name, mut report) in every_report().filter(|(name, _)| is_base(name)) {
+    for (scenario, prepared) in every_system().filter(|(it, _)| !it.label().contains('@')) {
+        let (name, mut report) = (scenario.label(), report(&prepared, scenario.seed()));
         for (preset, width) in sizes {
             report.contrast = None;
             if preset == Preset::Poster {
@@ -182,7 +178,7 @@ fn lost_messages_are_drawn_or_counted() {
 
 /// The figure of a scenario with one system.
 fn svg_of(name: &str, detail: Detail) -> String {
-    let scenario = Scenario::load(name).unwrap();
+    let scenario = Scenario::load(name).unwrap_or_else(|problem| panic!("{problem}"));
     let report = report(&systems(&scenario)[0], scenario.seed());
     render(&Report { detail, ..report }, &Options::default()).svg
 }
