@@ -15,7 +15,7 @@ use crate::redis::server::Server;
 use crate::redis::state::{Backlog, Entry, Position, ReplicationId, Reply};
 
 /// The number of lost writes that a violation names for each cause.
-const NAMED: usize = 8;
+const NAMED: usize = 3;
 
 /// Every write that a client saw succeed is in the history of a running server at the end.
 #[derive(Clone, Debug, Default)]
