@@ -109,7 +109,8 @@ fn several_systems_run_side_by_side() {
     let outcomes: serde_json::Value = serde_json::from_slice(&output.stdout).unwrap();
     assert_eq!(outcomes.as_array().unwrap().len(), 2);
     assert_ne!(outcomes[0]["digest"], outcomes[1]["digest"]);
-    assert_eq!(folder.names("here"), ["raft", "raft+pre-vote"]);
+    let names = "charts comparison-small.svg comparison.json comparison.svg raft raft+pre-vote";
+    assert_eq!(folder.names("here").join(" "), names);
     assert_eq!(
         folder.names("here/raft"),
         ["figure.svg", "outcome.json", "report.html", "trace.jsonl"]
@@ -509,7 +510,7 @@ fn list_prints_all_scenarios() {
         let scenario = scenarios::Scenario::load(entry.name).unwrap();
         let line = listed.lines().find(|line| line.trim().split(' ').next() == Some(entry.name));
         let line = line.unwrap_or_else(|| panic!("`{}` is not listed", entry.name));
-        assert!(line.ends_with(scenario.title()), "{line}");
+        assert!(line.contains(scenario.title()), "{line}");
     }
 }
 

@@ -114,7 +114,7 @@ fn invalid_values_are_rejected() {
         ("/events_max", 1_000_000_001.into()),
         ("/seed", (-1).into()),
         ("/format", 1.into()),
-        ("/nodes/0/count", 1_001.into()),
+        ("/nodes/0/count", 4_001.into()),
         ("/nodes/0/role", serde_json::json!({ "sever": {} })),
         ("/systems/0/protocol", "rafft".into()),
         ("/systems/0/config", serde_json::json!({ "prevote": true })),
