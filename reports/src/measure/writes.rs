@@ -41,7 +41,7 @@ pub struct Period {
     pub time: Range<Instant>,
     /// The number of acknowledged writes.
     pub writes: u64,
-    /// The first reply that refused a write.
+    /// The reply that began an outage. A later one may have another cause.
     pub refusal: Option<&'static str>,
 }
 
@@ -82,7 +82,6 @@ impl ClientWrites {
             if last.state == next.state {
                 last.time.end = next.time.end;
                 last.writes += next.writes;
-                last.refusal = last.refusal.or(next.refusal);
                 return;
             }
             last.time.end = next.time.start;
