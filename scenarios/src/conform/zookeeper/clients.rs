@@ -160,7 +160,7 @@ impl Plan<'_> {
             "contact": self.contact_of(client),
             "session_timeout": timeout.unwrap_or(LONG_SESSION).in_file(),
             "reconnect": if is_automatic { "automatic" } else { "manual" },
-            "backoff": if library.is_some_and(|name| name.contains("Java")) { "1s" } else { "100ms" },
+            "backoff": if library.is_some_and(|it| it.contains("Java")) { "1s" } else { "100ms" },
         })
     }
 
