@@ -103,16 +103,25 @@ fn split<'a>(
     let linear = |from, to| Axis::new(vec![from, to], edges, &[], 0);
     panel.chosen = ranking.overview(&panel.chosen, part, density);
     panel.axis = linear(panel.chosen.from, panel.chosen.to);
-    let chosen = ranking.enlarged(part, density);
-    let times = moments::moments(&run.scene, &run.story, &chosen);
-    let cut = Axis::new(times, edges, &moments::rooms(&run.scene, &chosen), BREAKS_MAX);
+    let mut chosen = ranking.enlarged(part, density);
+    let cut = |chosen: &Chosen| {
+        let times = moments::moments(&run.scene, &run.story, chosen);
+        Axis::new(times, edges, &moments::rooms(&run.scene, chosen), BREAKS_MAX)
+    };
     let whole = linear(part.from, part.to);
     // The lens has gaps if that separates the numbers of two steps or makes room between arrows.
     let steps: Vec<_> = run.story.steps.iter().filter(|step| part.holds(step.at)).collect();
     let is_tight = steps
         .windows(2)
         .any(|s| s[0].node == s[1].node && whole.x(s[1].at) - whole.x(s[0].at) < 200);
-    let axis = if is_tight || whole.width(delay) >= MESSAGE_MIN { cut } else { whole };
+    if is_tight && run.scene.violation.is_none() && cut(&chosen).width(delay) < MESSAGE_MIN {
+        // Messages between the steps would use up the gaps.
+        chosen.messages.retain(|i| {
+            let sent = run.scene.messages[*i].sent_at.nanos();
+            steps.iter().any(|step| step.at.nanos().abs_diff(sent) <= 8 * delay)
+        });
+    }
+    let axis = if is_tight || whole.width(delay) >= MESSAGE_MIN { cut(&chosen) } else { whole };
     Some(Panel { run, chosen, axis, air: density.air })
 }
 

@@ -189,7 +189,8 @@ impl Writer {
         for (reason, n) in reasons.iter().zip(1..) {
             let number = self.paint(Style::Bold, &format!("{n:>5}"));
             let at = self.paint(Style::Dim, &format!("{:>9}", words::moment(reason.at)));
-            self.wrapped(&format!("{number}  {at}  "), 18, &reason.words);
+            // The list of invariants has the whole message of the violation.
+            self.wrapped(&format!("{number}  {at}  "), 18, words::first_clauses(&reason.words));
         }
         self.line("");
     }

@@ -15,7 +15,7 @@ use crate::story::{Fate, Scene, Story, Window, episode, recovery};
 /// The maximum number of operations with a box.
 const OPS_MAX: usize = 6;
 /// The maximum number of arrows in a lesson with a violation, whose causes must stand out.
-const ARROWS_WITH_CHAIN: usize = 30;
+const ARROWS_WITH_CHAIN: usize = 31;
 /// The minimum score of a drawn message.
 pub(super) const SCORE_MIN: i32 = 35;
 

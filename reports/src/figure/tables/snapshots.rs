@@ -184,7 +184,8 @@ fn greatest_divergence(scene: &Scene<'_>, chosen: &Chosen) -> Option<Instant> {
         // Prefer differences during a fault, and while most nodes are down.
         let differs = divergence(&current);
         let down = current.keys().filter(|node| scene.is_down(**node, *at)).count();
-        let bonus = 9 + usize::from(2 * down > current.len());
+        let servers = current.keys().filter(|node| !scene.is_client(**node)).count();
+        let bonus = 9 + usize::from(2 * down > servers);
         let differs = differs + if differs > 0 && is_in_fault(scene, *at) { bonus } else { 0 };
         let until = next.min(chosen.end_shot);
         // Without a conflict, only differences during a fault or at a late start are relevant.
