@@ -6,6 +6,9 @@ use crate::atomic_commit::coordinator::{Coordinator, Phase};
 use crate::atomic_commit::participant::Participant;
 use crate::atomic_commit::state::{Decision, Log, PreDecision, RecordKind, Txn};
 
+/// The number of values in a view: one is recorded after every step.
+const VALUES_MAX: usize = 12;
+
 impl Coordinator {
     /// The color is the state of the oldest undecided transaction, or else of the last one.
     pub(super) fn standing(&self) -> Standing {
@@ -79,8 +82,10 @@ impl Participant {
             .accounts
             .keys()
             .chain(self.log.store.keys().filter(|key| !self.accounts.contains_key(key)));
-        let values =
+        let mut all =
             values.filter_map(|key| self.value(*key).map(|value| format!("{key}={value}")));
+        let first: Vec<String> = all.by_ref().take(VALUES_MAX).collect();
+        let values = first.into_iter().chain(all.next().map(|_| "…".to_owned()));
         let rows = vec![
             last_record(&self.log),
             locks_row(joined(locks)),

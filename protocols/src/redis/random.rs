@@ -20,7 +20,13 @@ pub(in crate::redis) const SETTINGS: &[Setting] = &[
     Setting::fixed("rdb_key_save_delay", "the speed of a machine"),
     Setting::fixed("rdb_save_rate", "the speed of a machine"),
     Setting::fixed("rdb_load_rate", "the speed of a machine"),
-    Setting::fixed("sentinel", "scenarios state how soon a failure is noticed"),
+    Setting::one_of(
+        "sentinel",
+        &[
+            r#"{"quorum": 2, "down_after": "2s", "failover_timeout": "3s", "parallel_syncs": 3}"#,
+            r#"{"quorum": 3, "down_after": "1500ms", "failover_timeout": "4s"}"#,
+        ],
+    ),
     Setting::one_of("client_retry", &["20ms", "300ms"]),
     Setting::one_of("client_give_up", &["400ms", "5s"]),
 ];
