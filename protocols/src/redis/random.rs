@@ -7,7 +7,7 @@ pub(in crate::redis) const SETTINGS: &[Setting] = &[
     Setting::fixed("cluster", "only Redis Cluster reads it"),
     Setting::one_of("repl_timeout", &["2s", "10s"]),
     Setting::one_of("repl_ping_replica_period", &["1s", "3s"]),
-    Setting::one_of("repl_backlog_size", &["200", "16384"]),
+    Setting::one_of("repl_backlog_size", &["16384", "32768"]),
     Setting::one_of("repl_backlog_ttl", &["2s", "1000s"]),
     Setting::one_of("repl_diskless_sync", &["true", "false"]),
     Setting::one_of("repl_diskless_sync_delay", &["0s", "2s"]),

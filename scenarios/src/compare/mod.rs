@@ -32,7 +32,7 @@ pub fn compared<'r>(scenario: &Scenario, reports: &'r [Report]) -> Option<Vec<Co
         let system = scenario.file.systems.iter().find(|it| it.name == report.system)?;
         let title = system.title.as_ref().unwrap_or(&system.name).clone();
         let measured = Measured::of(&report.outcome, &report.trace, read_back(scenario))?;
-        let prepared = crate::prepare(scenario, &system.name, None).ok()?;
+        let prepared = crate::run::prepare(scenario, &system.name, None).ok()?;
         let reaction = prepared.expectation.reaches().last().cloned();
         Some(Compared { title, report, measured, reaction })
     };
