@@ -52,6 +52,8 @@ struct StableGroup {
     /// The replicas that cannot send.
     others: Vec<NodeId>,
     since: EventId,
+    /// Until this time, CheckQuorum also counts replies that were lost before the recovery.
+    checked_at: Instant,
 }
 
 fn replica(node: Option<&MultiRaftNode>, group: GroupId) -> Option<&raft::Server> {
@@ -122,7 +124,8 @@ impl GroupsIndependent {
                 server.standing().epoch == term && server.leader() == Some(leader)
             }) && self.is_stable_replica((group, *id), recovery)
         };
-        let stable = StableGroup { leader, term, core, others, since: recovery.event };
+        let checked_at = recovery.at + config.raft.election_timeout.min;
+        let stable = StableGroup { leader, term, core, others, since: recovery.event, checked_at };
         // Earlier messages of the silent replicas may still arrive.
         let is_older = |id: &NodeId| {
             recovery.durable(*id).groups.get(&group).is_none_or(|durable| durable.term <= term)
@@ -217,6 +220,11 @@ impl Invariant<MultiRaftNode> for GroupsIndependent {
                 self.stable_groups.remove(group);
             }
         }
+        self.stable_groups.retain(|group, stable| {
+            let has_resigned = |it: &raft::Server| !leads(it) && it.standing().epoch == stable.term;
+            look.at > stable.checked_at
+                || !replica(look.memory(stable.leader), *group).is_some_and(has_resigned)
+        });
         for (group, stable) in &self.stable_groups {
             if !stable.core.contains(&look.node) {
                 continue;
