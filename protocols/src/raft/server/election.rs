@@ -21,7 +21,9 @@ impl Server {
         }
         if !self.is_promotable() || self.may_have_acked_lease(cx) {
             // Learners and spare servers never start an election. A server that has confirmed a
-            // lease waits for its end.
+            // lease waits for its end. Neither redirects clients to the silent leader any longer,
+            // or ignores candidates because of it.
+            self.set_leader(cx, None, out);
             return self.restart_election_timer(cx, out);
         }
         let term = self.durable.term;

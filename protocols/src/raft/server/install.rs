@@ -132,8 +132,12 @@ impl Server {
 impl Leader<'_> {
     /// Sends or repeats the next part of the snapshot to the peer at `position`.
     pub(super) fn send_snapshot(&mut self, cx: &Cx<'_>, position: usize, out: &mut Out) {
-        let Some(snapshot) = &self.durable.snapshot else { return };
         let progress = &mut self.state.progress[position];
+        // A transfer that has begun is completed: with frequent snapshots none would end otherwise.
+        if !matches!(progress.state, ProgressState::Snapshot { offset: 1.., .. }) {
+            progress.snapshot.clone_from(&self.durable.snapshot);
+        }
+        let Some(snapshot) = &progress.snapshot else { return };
         let index = snapshot.last.index;
         let offset = match progress.state {
             ProgressState::Snapshot { index: sent, offset } if sent == index => offset,

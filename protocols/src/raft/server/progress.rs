@@ -1,11 +1,12 @@
 //! The volatile state of a leader: the replication progress of its peers and its pending writes.
 
 use std::collections::VecDeque;
+use std::sync::Arc;
 
 use sim_engine::{NodeId, Ticket};
 
 use super::reads::ReadQueue;
-use crate::raft::state::Membership;
+use crate::raft::state::{Membership, Snapshot};
 
 /// Up to this number of peers, a linear search is faster than a binary search.
 const LINEAR_SEARCH_MAX: usize = 8;
@@ -46,6 +47,8 @@ pub struct Progress {
     pub(in crate::raft) is_active: bool,
     /// The last index of each unacknowledged message with entries, oldest first.
     pub(super) inflight: VecDeque<u64>,
+    /// The snapshot of the last transfer to the peer.
+    pub(super) snapshot: Option<Arc<Snapshot>>,
 }
 
 /// How the leader sends to a peer, as in etcd.
@@ -130,6 +133,7 @@ impl Progress {
             probe_sent: false,
             is_active: true,
             inflight: VecDeque::new(),
+            snapshot: None,
         }
     }
 

@@ -41,10 +41,6 @@ impl Server {
         if matches!(self.role, Role::Leader(_)) {
             self.on_leader_tick(cx, out);
         } else if self.election_elapsed >= ticks(cx, self.timeout) && !is_stuck {
-            // A non-voter keeps counting: a reset would renew the lease of a dead leader.
-            if !self.is_promotable() {
-                return;
-            }
             self.election_elapsed = 0;
             self.on_election_timeout(cx, out);
         }
