@@ -137,6 +137,15 @@ impl Progress {
         }
     }
 
+    /// Allows the transfer of a newer snapshot if the peer has acknowledged the current one.
+    pub(super) fn end_transfer(&mut self, acknowledged: u64) {
+        if let ProgressState::Snapshot { index, offset } = &mut self.state
+            && acknowledged >= *index
+        {
+            *offset = 0;
+        }
+    }
+
     /// Returns true if flow control allows another message with entries.
     pub(super) fn is_ready(&self, max_inflight: u32) -> bool {
         match self.state {

@@ -115,6 +115,7 @@ impl Server {
                 let index = index.min(log.last_index());
                 let needs_snapshot = matches!(progress.state, ProgressState::Snapshot { .. })
                     && index < log.start().index;
+                progress.end_transfer(index);
                 if !needs_snapshot && progress.note_match(index) {
                     if index > leader.commit {
                         self.advance_commit(cx, out);
