@@ -10,8 +10,11 @@
 //! | mutual exclusion | [`Exclusion`] |
 //! | atomic commit (AC1 to AC5) | [`AtomicCommit`] |
 //! | convergence | [`Convergence`] |
+//! | isolation of transactions | [`check_transactions`] of an [`Isolation`] |
+//! | logs with offsets | [`check_kafka`] |
 //! | any consistency level by name | [`Check`] of a [`Consistency`] |
 
+mod anomaly;
 mod check;
 mod commit;
 mod convergence;
@@ -19,20 +22,25 @@ mod exclusion;
 mod finding;
 mod hash;
 mod history;
+mod kafka;
 mod linearizability;
 mod machines;
 mod search;
 mod sequential;
 mod session;
+mod transactions;
 mod versions;
 
+pub use anomaly::{Anomaly, Completion};
 pub use check::{Check, Consistency};
 pub use commit::{AtomicCommit, CommitEvent, CommitRule, CommitStep, CommitViolation};
 pub use convergence::Convergence;
 pub use exclusion::Exclusion;
 pub use finding::Finding;
 pub use history::{Answer, Call, ClientHistory, ClientOperation, KeyId, Model, Value, ValueId};
+pub use kafka::{KafkaCall, KafkaOperation, check_kafka};
 pub use linearizability::{Linearizability, Unsupported, Verdict, linearizable};
 pub use sequential::Sequential;
 pub use session::Sessions;
+pub use transactions::{Isolation, MicroOp, Transaction, check_transactions};
 pub use versions::Guarantee;

@@ -8,7 +8,7 @@ const LAYERS: [(&str, &str); 5] = [
     (
         "sim-engine/history-checkers/src",
         "hash history machines search finding linearizability sequential versions session \
-         exclusion commit convergence check",
+         exclusion commit convergence check anomaly kafka transactions",
     ),
     (
         "sim-engine/src",

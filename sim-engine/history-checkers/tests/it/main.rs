@@ -6,9 +6,11 @@
 mod additions;
 mod commit;
 mod hand;
+mod kafka;
 mod large;
 mod linearizable;
 mod many;
 mod oracle;
 mod random;
+mod transactions;
 mod weaker;

@@ -1,0 +1,113 @@
+//! Anomalies that one or two reads of a key prove, without a cycle.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use super::history::{Index, Isolation, Key, Read};
+use crate::anomaly::Anomaly;
+
+/// Checks one level after the other, so that the most severe anomaly is returned.
+pub(super) fn check(index: &Index<'_>, level: Isolation) -> Result<(), Anomaly> {
+    let keys = || index.keys.iter().map(|(id, key)| Reads { id: *id, key });
+    keys().try_for_each(|reads| reads.check_written_once())?;
+    if level >= Isolation::ReadCommitted {
+        keys().try_for_each(|reads| reads.check_committed(index))?;
+        keys().try_for_each(|reads| reads.check_order())?;
+    }
+    if level >= Isolation::SnapshotIsolation {
+        keys().try_for_each(|reads| reads.check_internal())?;
+        keys().try_for_each(|reads| reads.check_updates())?;
+    }
+    Ok(())
+}
+
+struct Reads<'a> {
+    id: i64,
+    key: &'a Key<'a>,
+}
+
+impl Reads<'_> {
+    fn anomaly(&self, name: &'static str, read: &Read<'_>, other: usize, rest: &str) -> Anomaly {
+        let (txn, seen) = (read.txn, self.key.show(read.seen));
+        let mut witnesses = vec![txn, other];
+        witnesses.dedup();
+        Anomaly {
+            name,
+            message: format!("T{txn} read {seen} from key {}{rest}", self.id),
+            witnesses,
+        }
+    }
+
+    fn check_written_once(&self) -> Result<(), Anomaly> {
+        for read in &self.key.reads {
+            let mut earlier = BTreeSet::new();
+            for value in read.seen {
+                let Some(write) = self.key.writes.get(value) else {
+                    let rest = format!(", but no transaction wrote {value}");
+                    return Err(self.anomaly("garbage-read", read, read.txn, &rest));
+                };
+                if !earlier.insert(value) {
+                    let rest = format!(", but T{} appended {value} only once", write.txn);
+                    return Err(self.anomaly("duplicate-elements", read, write.txn, &rest));
+                }
+            }
+        }
+        Ok(())
+    }
+
+    fn check_committed(&self, index: &Index<'_>) -> Result<(), Anomaly> {
+        for read in &self.key.reads {
+            for value in read.seen {
+                let write = &self.key.writes[value];
+                let writer = write.txn;
+                let (name, rest) = if index.failed(writer) {
+                    ("G1a", format!(", but T{writer}, which wrote {value}, was aborted"))
+                } else if writer == read.txn && !read.own.contains(value) {
+                    ("future-read", format!(" before it wrote {value} itself"))
+                } else if writer != read.txn && write.intermediate && read.seen.ends_with(&[*value])
+                {
+                    ("G1b", format!(", an intermediate state of T{writer}"))
+                } else {
+                    continue;
+                };
+                return Err(self.anomaly(name, read, writer, &rest));
+            }
+        }
+        Ok(())
+    }
+
+    fn check_order(&self) -> Result<(), Anomaly> {
+        let Some([read, Read { txn, seen, .. }]) = self.key.incompatible() else { return Ok(()) };
+        let rest = format!(" and T{txn} read {seen:?}; neither is a prefix of the other");
+        Err(self.anomaly("incompatible-order", read, *txn, &rest))
+    }
+
+    /// Checks each read against the earlier reads and writes of its own transaction.
+    fn check_internal(&self) -> Result<(), Anomaly> {
+        for reads in self.key.reads.chunk_by(|a, b| a.txn == b.txn) {
+            let first = &reads[0];
+            let others = first.seen.iter().filter(|value| !first.own.contains(value));
+            for read in reads {
+                let all = others.clone().chain(&read.own).copied();
+                let expected: Vec<_> =
+                    if self.key.is_list { all.collect() } else { all.rev().take(1).collect() };
+                if read.seen != expected {
+                    let expected = self.key.show(&expected);
+                    let rest = format!(", but its own earlier operations imply {expected}");
+                    return Err(self.anomaly("internal", read, read.txn, &rest));
+                }
+            }
+        }
+        Ok(())
+    }
+
+    fn check_updates(&self) -> Result<(), Anomaly> {
+        let mut updaters = BTreeMap::new();
+        for read in self.key.updates() {
+            if let Some(other) = updaters.insert(read.seen.last(), read.txn) {
+                let rest = format!(", as T{other} did, and both wrote the key and committed");
+                return Err(self.anomaly("lost-update", read, other, &rest));
+            }
+        }
+        Ok(())
+    }
+}
