@@ -6,7 +6,7 @@ use sim_engine::{Operation, Payload, Topics};
 
 use super::topics::{ANSWERS, REQUESTS, TERMS, VOTES};
 use crate::kit::{self, Answer, ClientMessage, Request, Response, message_bytes};
-use crate::raft::state::{Chunk, ChunkReply, Entry};
+use crate::raft::state::{self, Chunk, ChunkReply, Entry};
 
 /// A message of Raft.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, kit::Message)]
@@ -192,8 +192,11 @@ impl fmt::Display for AppendRequest {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self.entries.as_slice() {
             [] => write!(f, "heartbeat"),
+            [entry] if matches!(entry.payload(), state::Payload::Members(_)) => {
+                write!(f, "Append configuration")
+            }
             [entry] => write!(f, "Append {}", entry.payload()),
-            entries => write!(f, "Append ×{}", entries.len()),
+            entries => write!(f, "Append {} entries", entries.len()),
         }
     }
 }
@@ -202,7 +205,7 @@ impl fmt::Display for AppendReply {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self.result {
             AppendResult::Matches { .. } => f.write_str("ack"),
-            AppendResult::Conflict { prev_index, .. } => write!(f, "no {prev_index}"),
+            AppendResult::Conflict { prev_index, .. } => write!(f, "mismatch at {prev_index}"),
             AppendResult::Stale => write!(f, "term {}", self.term),
         }
     }

@@ -46,7 +46,7 @@ pub enum Fact {
     NotificationReceived { from: NodeId, leader: NodeId, zxid: Zxid, peer_epoch: u64, round: u64 },
     /// The server adopted a better vote.
     #[fact(
-        weight = 40,
+        weight = 56,
         caption = "{node} votes for {to}, whose history ends at {zxid}.",
         topics = ROLES
     )]

@@ -38,6 +38,8 @@ pub(super) fn of_commit(index: u64, value: &Payload, copies: &VoterCount) -> Cap
     } else {
         "{value} is on {copies} of {of} voters, a majority: {node} commits log index {index}."
     };
+    let is_members = matches!(value, Payload::Members(_));
+    let value = if is_members { "The configuration".to_owned() } else { value.to_string() };
     with_count(caption!(template, index, value), copies, ["copies", "of", "old_copies", "old_of"])
 }
 

@@ -76,9 +76,15 @@ impl TransferPhase {
 }
 
 fn members_caption(members: &Membership) -> Caption {
-    let template = "{node} switches to configuration {members}.";
-    if members.is_joint() || !members.learners().is_empty() {
-        return caption!(template, members = members.to_string());
+    let voters = members.voters().to_vec();
+    if members.is_joint() {
+        let template = "{node} uses the joint configuration: it needs a majority of {old} and one \
+                        of {new}.";
+        return caption!(template, old = members.outgoing().to_vec(), new = voters);
     }
-    caption!(template, members = members.voters().to_vec())
+    if members.learners().is_empty() {
+        return caption!("{node} switches to configuration {members}.", members = voters);
+    }
+    let template = "{node} switches to the voters {members} and the learners {learners}.";
+    caption!(template, members = voters, learners = members.learners().to_vec())
 }

@@ -11,7 +11,7 @@ use crate::raft::message::{
 use crate::raft::mutants::{
     ACK_BEFORE_FSYNC, COMMIT_TO_LAST_INDEX, NO_PREV_CHECK, STALE_TERM_ACCEPT, TRUNCATE_ALWAYS,
 };
-use crate::raft::state::{Delta, Entry};
+use crate::raft::state::{Delta, Entry, Payload};
 
 impl Server {
     pub(super) fn on_append_entries(
@@ -156,8 +156,9 @@ impl Server {
     }
 
     fn describe_entries(&self, from: u64, to: u64) -> String {
-        match self.durable.log.entry(from) {
-            Some(entry) if from == to => entry.payload().to_string(),
+        match self.durable.log.entry(from).map(Entry::payload) {
+            Some(Payload::Members(members)) if from == to => members.to_string(),
+            Some(payload) if from == to => payload.to_string(),
             _ => format!("{} entries", to + 1 - from),
         }
     }

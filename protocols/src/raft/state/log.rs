@@ -46,7 +46,7 @@ impl fmt::Display for Payload {
                 write!(f, "{key}+{value}")
             }
             Self::Command { operation, .. } => operation.fmt(f),
-            Self::Members(members) => members.fmt(f),
+            Self::Members(members) => f.write_str(&members.label()),
         }
     }
 }

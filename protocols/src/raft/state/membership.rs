@@ -212,6 +212,17 @@ impl Membership {
         }
     }
 
+    /// The text of its log entry: `voters 1,2,3`, `old 1,2,3 + new 3,4,5`.
+    pub(super) fn label(&self) -> String {
+        let voters = if self.is_joint() { "new" } else { "voters" };
+        let parts = [("old", &self.outgoing), (voters, &self.voters), ("learners", &self.learners)];
+        let parts = parts.into_iter().filter(|(_, ids)| !ids.is_empty());
+        parts
+            .map(|(name, ids)| format!("{name} {}", numbers(ids, ",")))
+            .collect::<Vec<_>>()
+            .join(" + ")
+    }
+
     fn checked(self, old: &Self) -> Result<Self, &'static str> {
         if self.voters.is_empty() {
             return Err("the configuration would have no voters");
@@ -221,6 +232,10 @@ impl Membership {
         }
         Ok(self)
     }
+}
+
+fn numbers(ids: &[NodeId], separator: &str) -> String {
+    ids.iter().map(|id| (id.number() + 1).to_string()).collect::<Vec<_>>().join(separator)
 }
 
 fn insert(list: &mut Vec<NodeId>, id: NodeId) {
@@ -233,10 +248,8 @@ impl fmt::Display for Membership {
     /// `(1 2 3)`; joint `(3 4 5)&(1 2 3)`; with learners `(1 2 3) learners (6)`. Servers are
     /// numbered from 1 in the order of the node list.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let list = |f: &mut fmt::Formatter<'_>, ids: &[NodeId]| {
-            let ids: Vec<String> = ids.iter().map(|id| (id.number() + 1).to_string()).collect();
-            write!(f, "({})", ids.join(" "))
-        };
+        let list =
+            |f: &mut fmt::Formatter<'_>, ids: &[NodeId]| write!(f, "({})", numbers(ids, " "));
         list(f, &self.voters)?;
         if self.is_joint() {
             f.write_str("&")?;
