@@ -110,6 +110,19 @@ impl Report {
         titles.max_by_key(String::len).unwrap_or(rule)
     }
 
+    /// The command with the options that select the page and the content of the figure.
+    pub(crate) fn full_command(&self) -> String {
+        let preset = match self.preset {
+            Preset::Figure => "",
+            Preset::Readme => " --preset readme",
+            Preset::Slide => " --preset slide",
+            Preset::Steps => " --preset steps",
+            Preset::Poster => " --preset poster",
+        };
+        let detail = if self.detail == Detail::Full { " --detail full" } else { "" };
+        format!("{}{preset}{detail}", self.command)
+    }
+
     /// The changed values and the mutant, if there are any.
     pub(crate) fn changes_text(&self) -> Option<String> {
         let mutant = self.mutant.iter().map(|mutant| format!("mutant {mutant}"));

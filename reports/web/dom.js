@@ -43,6 +43,6 @@ function showDialog(title, ...content) {
 
 /** A style that selects the colors of an epoch, as in the figure. @param {number} epoch */
 function hueStyle(epoch) {
-  const hue = ((epoch - 1) % 4) + 1;
+  const hue = ((epoch - 1) % 8) + 1;
   return epoch ? `--hue:var(--e${hue});--tint:var(--t${hue})` : "";
 }

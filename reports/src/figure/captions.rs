@@ -2,7 +2,7 @@
 
 use sim_engine::{EventKind, Instant, Status};
 
-use crate::figure::layout::{Canvas, CaptionBlock, Footer};
+use crate::figure::layout::{CaptionBlock, Footer, Frame, Layout};
 use crate::preset::Detail;
 use crate::report::Report;
 use crate::story::words;
@@ -11,7 +11,8 @@ use crate::svg::{Font, Px, Rect, count_px, mono_width, wrap};
 pub(super) const MARGIN: Px = 280;
 
 /// The subtitle: settings, how to read the figure, and what is hidden.
-pub(super) fn subtitle(canvas: &Canvas<'_, '_>, report: &Report) -> Vec<String> {
+pub(super) fn subtitle(frame: &Frame<'_>, layout: &Layout) -> Vec<String> {
+    let report = frame.report;
     let mut text = report.subtitle.join(", ");
     if let Some(mutant) = &report.mutant {
         text = if text.is_empty() { String::new() } else { format!("{text}, ") };
@@ -21,33 +22,28 @@ pub(super) fn subtitle(canvas: &Canvas<'_, '_>, report: &Report) -> Vec<String> 
     if !text.is_empty() {
         sentences.push(format!("{}.", text.trim_end_matches('.')));
     }
-    let lexicon = canvas.scene.trace.lexicon;
+    let lexicon = frame.scene.trace.lexicon;
     // Hues without an epoch sign are explained once a bar has one.
-    let has_hues = canvas.scene.states.iter().any(|state| state.standing.epoch > 0);
+    let has_hues = frame.scene.states.iter().any(|state| state.standing.epoch > 0);
     sentences.push(if has_hues && !lexicon.epoch.is_empty() {
-        let which = if canvas.scene.first_epochs.is_some() { "first or later " } else { "" };
+        let which = if frame.scene.first_epochs.is_some() { "first or later " } else { "" };
         format!("Hue = {which}{}, bar height = role.", lexicon.epoch)
     } else {
         "Bar height = role.".to_owned()
     });
-    sentences.extend(hidden(canvas));
-    let end = canvas.scene.trace.end;
-    let rest = end.since(canvas.chosen.to).as_nanos();
-    if rest > 50_000_000 || canvas.chosen.from > Instant::ZERO {
-        let (from, to) = (words::moment(canvas.chosen.from), words::moment(canvas.chosen.to));
+    sentences.extend(hidden(frame, layout));
+    let end = frame.scene.trace.end;
+    let rest = end.since(frame.chosen.to).as_nanos();
+    if rest > 50_000_000 || frame.chosen.from > Instant::ZERO {
+        let (from, to) = (words::moment(frame.chosen.from), words::moment(frame.chosen.to));
         let from = from.trim_end_matches(" ms");
         sentences.push(format!("Shown: {from} to {to} of {}.", words::moment(end)));
     }
-    if canvas.scene.trace.forgotten > 0 {
+    if frame.scene.trace.forgotten > 0 {
         sentences.push("The beginning was not recorded.".to_owned());
     }
     let text = sentences.join(" ");
-    wrap(
-        &text,
-        Font::SUBTITLE,
-        canvas.layout.width - 2 * MARGIN,
-        subtitle_lines(report, canvas.layout.width),
-    )
+    wrap(&text, Font::SUBTITLE, layout.width - 2 * MARGIN, subtitle_lines(report, layout.width))
 }
 
 /// The number of lines that are reserved for the subtitle.
@@ -59,19 +55,19 @@ pub(super) fn subtitle_lines(report: &Report, width: Px) -> usize {
 }
 
 /// The sentences about what is not drawn.
-fn hidden(canvas: &Canvas<'_, '_>) -> Vec<String> {
-    let Canvas { scene, chosen, .. } = *canvas;
+fn hidden(frame: &Frame<'_>, layout: &Layout) -> Vec<String> {
+    let Frame { scene, chosen, .. } = *frame;
     let mut sentences = Vec::new();
     if chosen.messages.len() < scene.messages.len() {
         sentences.push("Selected messages are drawn.".to_owned());
     }
     if chosen.detail == Detail::Full {
-        sentences.extend(crate::figure::marks::sentence(&canvas.layout.losses_hidden));
+        sentences.extend(crate::figure::marks::sentence(&layout.losses_hidden));
     }
     let streams = chosen.streams.iter().flat_map(|stream| &stream.ops);
     let drawn = streams.chain(&chosen.ops).filter(|i| chosen.shows(scene.ops[**i].from)).count();
     let ops = scene.ops.iter().filter(|op| chosen.shows(op.from)).count() - drawn;
-    for (n, noun) in [(ops, "client operation"), (canvas.lanes.without_lane, "node")] {
+    for (n, noun) in [(ops, "client operation"), (frame.lanes.without_lane, "node")] {
         sentences.extend((n > 0).then(|| hidden_count(n, noun)));
     }
     sentences
@@ -84,18 +80,23 @@ pub(super) fn hidden_count(n: usize, noun: &str) -> String {
 }
 
 /// Places the captions in columns below `top`. Returns where they end.
-pub(super) fn place_captions(canvas: &mut Canvas<'_, '_>, columns: usize, top: Px) -> Px {
-    let steps = &canvas.story.steps;
+pub(super) fn place_captions(
+    layout: &mut Layout,
+    frame: &Frame<'_>,
+    columns: usize,
+    top: Px,
+) -> Px {
+    let steps = &frame.story.steps;
     let rows = steps.len().div_ceil(columns);
-    let column = (canvas.layout.width - 2 * MARGIN) / count_px(columns);
+    let column = (layout.width - 2 * MARGIN) / count_px(columns);
     let mut y = top;
     for row in 0..rows {
         let mut height = 0;
         for (index, step) in steps.iter().enumerate().filter(|(index, _)| index % rows == row) {
             let x = MARGIN + column * count_px(index / rows);
-            let lines = wrap(&step.sentence, Font::CAPTION, column - 480, 5);
+            let lines = wrap(&step.sentence, Font::CAPTION, column - 480, 7);
             height = height.max(count_px(lines.len()));
-            canvas.layout.captions.push(CaptionBlock {
+            layout.captions.push(CaptionBlock {
                 number: step.number,
                 x,
                 y,
@@ -105,7 +106,7 @@ pub(super) fn place_captions(canvas: &mut Canvas<'_, '_>, columns: usize, top: P
         }
         y += 170 * height.max(1) + 70;
     }
-    canvas.layout.captions.sort_by_key(|caption| caption.number);
+    layout.captions.sort_by_key(|caption| caption.number);
     y
 }
 
@@ -124,23 +125,32 @@ fn unexpected(report: &Report) -> Option<String> {
     Some(format!("Not as expected: {named}{more}"))
 }
 
+/// A sentence for each violation. A lesson has one for the explained one, and names the others.
+fn violations(report: &Report) -> Vec<String> {
+    let is_full = report.detail == Detail::Full;
+    let results = report.outcome.invariants.iter();
+    let mut all: Vec<_> =
+        results.filter_map(|it| Some((it.violation.as_ref()?, it.name))).collect();
+    all.sort_by_key(|(violation, name)| (report.subject.as_deref() != Some(name), violation.event));
+    let others = all.split_off(if is_full || all.len() <= 2 { all.len() } else { 1 });
+    let others: Vec<&str> = others.into_iter().map(|(_, name)| name).collect();
+    let sentences = all.into_iter().map(|(violation, name)| {
+        let why =
+            if is_full { violation.why.clone() } else { words::first_clauses(&violation.why) };
+        format!("Violated at {}: {}; {why}", words::moment(violation.at), report.short(name))
+    });
+    let rest = (!others.is_empty()).then(|| format!("Also violated: {}", others.join(" · ")));
+    sentences.chain(rest).collect()
+}
+
 /// Places the results of the invariants and the command below `top`. Returns where it ends.
-pub(super) fn place_footer(canvas: &mut Canvas<'_, '_>, report: &Report, top: Px) -> Px {
+pub(super) fn place_footer(layout: &mut Layout, report: &Report, top: Px) -> Px {
     let is_full = report.detail == Detail::Full;
     let of = |status: Status| -> Vec<String> {
         let results = report.outcome.invariants.iter().filter(|result| result.status() == status);
         results.map(|result| report.short(result.name)).collect()
     };
-    let mut words: Vec<(char, String)> = Vec::new();
-    let results = report.outcome.invariants.iter();
-    let mut violations: Vec<_> =
-        results.filter_map(|result| Some((result.violation.as_ref()?, result.name))).collect();
-    violations.sort_by_key(|(violation, _)| violation.at);
-    for (violation, name) in violations {
-        let (at, short) = (words::moment(violation.at), report.short(name));
-        let why = if is_full { &violation.why } else { words::first_clauses(&violation.why) };
-        words.push(('✕', format!("Violated at {at}: {short}; {why}")));
-    }
+    let mut words: Vec<_> = violations(report).into_iter().map(|text| ('✕', text)).collect();
     let is_violated = !words.is_empty();
     words.extend(unexpected(report).map(|text| ('✕', text)));
     for (status, sign, head) in [
@@ -163,9 +173,9 @@ pub(super) fn place_footer(canvas: &mut Canvas<'_, '_>, report: &Report, top: Px
     if report.invariants.is_empty() && words.is_empty() {
         words.push(('–', "No invariant was checked.".to_owned()));
     }
-    let footer = footer(words, &report.command, canvas.layout.width, top);
-    canvas.layout.footer = Footer { is_violated, ..footer };
-    canvas.layout.footer.rect.map_or(top, Rect::bottom)
+    let footer = footer(words, &report.full_command(), layout.width, top);
+    layout.footer = Footer { is_violated, ..footer };
+    layout.footer.rect.map_or(top, Rect::bottom)
 }
 
 /// A footer of sentences with their signs, for a page of this width.
@@ -191,11 +201,11 @@ pub(super) fn footer(words: Vec<(char, String)>, command: &str, page: Px, top: P
 }
 
 /// The description for screen readers.
-pub(super) fn description(canvas: &Canvas<'_, '_>) -> String {
-    let scene = canvas.scene;
+pub(super) fn description(frame: &Frame<'_>) -> String {
+    let scene = frame.scene;
     let nodes = scene.trace.node_list.iter().filter(|(_, node_spec)| !node_spec.is_client).count();
     let mut text = format!("Space-time diagram of {} nodes.", words::number(nodes));
-    for step in &canvas.story.steps {
+    for step in &frame.story.steps {
         text.push(' ');
         text.push_str(&step.sentence);
     }

@@ -5,25 +5,31 @@ use std::collections::BTreeSet;
 use sim_engine::NodePart;
 
 use crate::figure::layout::{
-    Bar, BarStyle, Canvas, Head, Layout, LegendItem, LegendMark, Line, SnapshotCell, mark_width,
+    Bar, BarStyle, Frame, Head, Layout, LegendItem, LegendMark, Line, SnapshotCell, mark_width,
 };
 use crate::figure::tables::is_by_rows;
 use crate::svg::{Font, Px, Token, count_px};
 
 /// The styles of bars, in the order of the legend.
-const STYLES: [BarStyle; 6] = [
+const STYLES: [BarStyle; 7] = [
     BarStyle::Solid,
     BarStyle::Hollow,
     BarStyle::Hatched,
     BarStyle::Outlined,
+    BarStyle::Dashed,
     BarStyle::Thin,
     BarStyle::Hairline,
 ];
 
 /// Places the legend below `top`. Returns where it ends.
-pub(super) fn place_legend(canvas: &mut Canvas<'_, '_>, across: (Px, Px), top: Px) -> Px {
-    let marks = marks(canvas);
-    place_items(&mut canvas.layout, marks, across, top)
+pub(super) fn place_legend(
+    layout: &mut Layout,
+    frame: &Frame<'_>,
+    across: (Px, Px),
+    top: Px,
+) -> Px {
+    let marks = marks(frame, layout);
+    place_items(layout, marks, across, top)
 }
 
 /// Distributes marks over lines between two edges. Returns where they end.
@@ -69,25 +75,25 @@ pub(super) fn place_items(
     y + 230
 }
 
-fn marks(canvas: &Canvas<'_, '_>) -> Vec<(LegendMark, String)> {
-    let layout = &canvas.layout;
+/// The bars and their hues.
+fn bars(frame: &Frame<'_>, layout: &Layout) -> Vec<(LegendMark, String)> {
     let mut marks = Vec::new();
-    let lexicon = canvas.scene.trace.lexicon;
+    let lexicon = frame.scene.trace.lexicon;
     // A hue that stands for a leader says nothing about the role.
     let is_by_hue = lexicon.epoch_sign.is_empty()
-        && canvas.scene.states.iter().all(|state| state.standing.role != lexicon.epoch);
+        && frame.scene.states.iter().all(|state| state.standing.role != lexicon.epoch);
     if is_by_hue {
-        marks.extend(roles_with_hues(canvas));
+        marks.extend(roles_with_hues(frame, layout));
     }
     for style in STYLES {
-        let roles = roles(canvas, style);
+        let roles = roles(frame, layout, style);
         if !roles.is_empty() && !is_by_hue {
             marks.push((LegendMark::Bar(style), roles.join(", ")));
         }
     }
     let epochs: BTreeSet<u64> =
-        layout.bars.iter().map(|bar| bar.epoch).filter(|epoch| *epoch > 0).collect();
-    if canvas.scene.first_epochs.is_some() {
+        layout.plot.bars.iter().map(|bar| bar.epoch).filter(|epoch| *epoch > 0).collect();
+    if frame.scene.first_epochs.is_some() {
         marks.push((
             LegendMark::Hues(vec![1, 2]),
             format!("{0} as set up, later {0}", lexicon.epoch),
@@ -95,16 +101,29 @@ fn marks(canvas: &Canvas<'_, '_>) -> Vec<(LegendMark, String)> {
     } else if !epochs.is_empty() && !lexicon.epoch_sign.is_empty() {
         marks.push(hues(&epochs, lexicon.epoch));
     }
-    let arrows = || layout.panels().flat_map(|panel| &panel.arrows);
+    if layout.plots().flat_map(|plot| &plot.bars).any(|bar| bar.style == BarStyle::Black) {
+        marks.push((LegendMark::Bar(BarStyle::Hollow), "PFAIL: one opinion".to_owned()));
+        marks.push((LegendMark::Bar(BarStyle::Black), "FAIL: a majority agrees".to_owned()));
+    }
+    marks
+}
+
+fn marks(frame: &Frame<'_>, layout: &Layout) -> Vec<(LegendMark, String)> {
+    let mut marks = bars(frame, layout);
+    let arrows = || layout.plots().flat_map(|panel| &panel.arrows);
     let has_head = |head| arrows().any(|arrow| arrow.head == head);
     let has_state = |state: &str| arrows().any(|a| a.data.iter().any(|(_, value)| value == state));
-    let copies = layout.tags.iter().any(|tag| tag.text == "×2");
+    let copies = layout.plots().flat_map(|plot| &plot.tags).any(|tag| tag.text == "×2");
     let cells = || layout.snapshots.iter().flat_map(|s| &s.rows).flat_map(|row| &row.cells);
     // The tables of a slide are filled after its legend.
     let has_entries = cells().any(|cell| matches!(cell, SnapshotCell::Entry { .. }))
-        || (layout.is_slide && !is_by_rows(canvas.scene));
+        || (layout.is_slide && !is_by_rows(frame.scene));
     let is_paused = |paused: bool| {
-        layout.node_faults.iter().any(|node_fault| (node_fault.part == NodePart::Pause) == paused)
+        layout
+            .plot
+            .node_faults
+            .iter()
+            .any(|node_fault| (node_fault.part == NodePart::Pause) == paused)
     };
     let plain = [
         (has_head(Head::Filled), LegendMark::Delivered, "delivered"),
@@ -113,21 +132,18 @@ fn marks(canvas: &Canvas<'_, '_>) -> Vec<(LegendMark, String)> {
         (copies, LegendMark::Duplicate, "duplicate"),
         (arrows().any(|a| a.style == Line::Slow), LegendMark::Slow, "slow"),
         (has_state("in-flight"), LegendMark::InFlight, "in flight"),
-        (layout.panels().any(|p| !p.timers.is_empty()), LegendMark::Timer, "timer fires"),
-        (layout.panels().any(|p| !p.diamonds.is_empty()), LegendMark::Majority, "majority"),
-        (layout.panels().any(|p| !p.stored.is_empty()), LegendMark::Stored, "written to disk"),
-        (!layout.bands.is_empty(), LegendMark::Down, "down"),
+        (layout.plots().any(|p| !p.timers.is_empty()), LegendMark::Timer, "timer fires"),
+        (layout.plots().any(|p| !p.diamonds.is_empty()), LegendMark::Majority, "majority"),
+        (layout.plots().any(|p| !p.ballots.is_empty()), LegendMark::Ballot, "node that agrees"),
+        (layout.plots().any(|p| !p.stored.is_empty()), LegendMark::Stored, "written to disk"),
+        (!layout.plot.bands.is_empty(), LegendMark::Down, "down"),
         (is_paused(true), LegendMark::Paused, "paused"),
         (is_paused(false), LegendMark::NodeFault, "node fault"),
-        (layout.ops.iter().any(|op| op.waits.is_some()), LegendMark::Waits, "waits"),
-        (
-            layout.panels().any(|p| !p.chain.is_empty()),
-            LegendMark::Chain,
-            "causes of the violation",
-        ),
+        (layout.plot.ops.iter().any(|op| op.waits.is_some()), LegendMark::Waits, "waits"),
+        (layout.plots().any(|p| !p.chain.is_empty()), LegendMark::Chain, "causes of the violation"),
         (has_entries, LegendMark::Committed, "committed, uncommitted"),
         (
-            layout.panels().any(|p| !p.axis.breaks.is_empty()),
+            layout.plots().any(|p| !p.axis.breaks.is_empty()),
             LegendMark::Compressed,
             "time compressed",
         ),
@@ -141,7 +157,7 @@ fn marks(canvas: &Canvas<'_, '_>) -> Vec<(LegendMark, String)> {
     marks
 }
 
-/// The hues with their epochs. There are four hues: the fifth epoch has that of the first.
+/// The hues with their epochs. There are eight hues: the ninth epoch has that of the first.
 pub(super) fn hues(epochs: &BTreeSet<u64>, word: &str) -> (LegendMark, String) {
     const NAMED_MAX: usize = 3;
     let mut by_hue: Vec<(Token, Vec<u64>)> = Vec::new();
@@ -164,17 +180,17 @@ pub(super) fn hues(epochs: &BTreeSet<u64>, word: &str) -> (LegendMark, String) {
 }
 
 /// The roles with their hue, for protocols whose hues have no epoch numbers.
-fn roles_with_hues(canvas: &Canvas<'_, '_>) -> Vec<(LegendMark, String)> {
+fn roles_with_hues(frame: &Frame<'_>, layout: &Layout) -> Vec<(LegendMark, String)> {
     let mut found: Vec<(BarStyle, u64, Vec<&str>)> = Vec::new();
-    for state in &canvas.scene.states {
+    for state in &frame.scene.states {
         let standing = state.standing;
-        let is_shown = canvas.chosen.shows_span(state.from, Some(state.to));
-        if canvas.scene.is_client(state.node) || !is_shown {
+        let is_shown = frame.chosen.shows_span(state.from, Some(state.to));
+        if frame.scene.is_client(state.node) || !is_shown {
             continue;
         }
-        let style = crate::figure::marks::style(standing);
+        let style = BarStyle::of(standing);
         let is_drawn = |bar: &Bar| bar.style == style && bar.epoch == standing.epoch;
-        if !canvas.layout.bars.iter().any(is_drawn) {
+        if !layout.plots().flat_map(|plot| &plot.bars).any(is_drawn) {
             continue;
         }
         match found.iter_mut().find(|(s, epoch, _)| *s == style && *epoch == standing.epoch) {
@@ -191,17 +207,17 @@ fn roles_with_hues(canvas: &Canvas<'_, '_>) -> Vec<(LegendMark, String)> {
 }
 
 /// The roles drawn in one style.
-fn roles(canvas: &Canvas<'_, '_>, style: BarStyle) -> Vec<&'static str> {
-    let drawn = canvas.layout.bars.iter().any(|bar| bar.style == style);
+fn roles(frame: &Frame<'_>, layout: &Layout, style: BarStyle) -> Vec<&'static str> {
+    let drawn = layout.plots().flat_map(|plot| &plot.bars).any(|bar| bar.style == style);
     let mut roles = Vec::new();
-    for state in canvas
+    for state in frame
         .scene
         .states
         .iter()
-        .filter(|state| drawn && canvas.chosen.shows_span(state.from, Some(state.to)))
+        .filter(|state| drawn && frame.chosen.shows_span(state.from, Some(state.to)))
     {
-        let is_same = crate::figure::marks::style(state.standing) == style;
-        let is_client = canvas.scene.is_client(state.node);
+        let is_same = BarStyle::of(state.standing) == style;
+        let is_client = frame.scene.is_client(state.node);
         if is_same && !is_client && !roles.contains(&state.standing.role) {
             roles.push(state.standing.role);
         }

@@ -66,8 +66,8 @@ fn partition_into_three_groups_has_two_walls() {
     let groups = groups.iter().map(|side| side.iter().map(|n| s.id(n)).collect()).collect();
     condition(&mut s, (20, 90), &FaultView::Partition { groups });
     let layout = laid_out("three-groups", &report("Three groups", s.trace(ms(120))));
-    assert_eq!(layout.walls[0].walls.len(), 2);
-    assert!(layout.tags.iter().any(|tag| tag.text.ends_with("{n1, n2} | {n3} | {n4, n5}")));
+    assert_eq!(layout.plot.walls[0].walls.len(), 2);
+    assert!(layout.plot.tags.iter().any(|tag| tag.text.ends_with("{n1, n2} | {n3} | {n4, n5}")));
 }
 
 #[test]
@@ -81,9 +81,9 @@ fn partition_of_nonadjacent_groups_is_drawn_as_stripes() {
     condition(&mut s, (20, 200), &FaultView::Partition { groups: long });
     condition(&mut s, (260, 300), &FaultView::Partition { groups: short });
     let layout = laid_out("stripes", &report("Two partitions", s.trace(ms(330))));
-    let letters: String = layout.walls[1].stripes.iter().map(|stripe| stripe.letter).collect();
-    assert_eq!((letters.as_str(), layout.walls[1].walls.len()), ("ABBA", 0));
-    assert!(layout.tags.iter().any(|tag| tag.text.ends_with("A {n1, n4} | B {n2, n3}")));
+    let letters: String = layout.plot.walls[1].stripes.iter().map(|stripe| stripe.letter).collect();
+    assert_eq!((letters.as_str(), layout.plot.walls[1].walls.len()), ("ABBA", 0));
+    assert!(layout.plot.tags.iter().any(|tag| tag.text.ends_with("A {n1, n4} | B {n2, n3}")));
 }
 
 #[test]
@@ -132,9 +132,10 @@ fn slow_messages_are_dashed_and_labeled() {
     let got = s.deliver(ms(205), slow);
     s.fact(ms(205), "n2", "filled", (60, "{node} fills the gap."), Some(got));
     let layout = laid_out("slow", &report("Slow", s.trace(ms(220))));
-    let lines: Vec<_> = layout.arrows.iter().filter(|arrow| arrow.style == Line::Slow).collect();
+    let lines: Vec<_> =
+        layout.plot.arrows.iter().filter(|arrow| arrow.style == Line::Slow).collect();
     assert!(matches!(&lines[..], [line] if line.holds(slow)));
-    assert!(layout.tags.iter().any(|tag| tag.text == "+92 ms"), "{layout}");
+    assert!(layout.plot.tags.iter().any(|tag| tag.text == "+92 ms"), "{layout}");
 }
 
 #[test]
@@ -158,8 +159,8 @@ fn operation_shows_the_lock_it_waits_for() {
     let got = s.deliver(ms(306), done);
     s.finish(ms(306), "c1", op, Ending::Ok(Reply::Done), Some(got));
     let layout = laid_out("waits", &report("A lock", s.trace(ms(320))));
-    assert!(layout.ops[0].waits.is_some_and(|(from, to)| to > from + 1_000), "{layout}");
-    assert!(layout.tags.iter().any(|tag| tag.text == "waits for n2’s lock"), "{layout}");
+    assert!(layout.plot.ops[0].waits.is_some_and(|(from, to)| to > from + 1_000), "{layout}");
+    assert!(layout.plot.tags.iter().any(|tag| tag.text == "waits for n2’s lock"), "{layout}");
 }
 
 /// Two-phase commit: hues show decisions, nodes have named values.
@@ -223,7 +224,7 @@ fn inactive_nodes_are_hidden_if_there_are_too_many() {
     let mut s = led(30, 0);
     append(&mut s, 20, ("n1", "n27"), 9);
     let layout = laid_out("many", &report("Thirty servers", s.trace(ms(60))));
-    let names: Vec<_> = layout.lanes.iter().map(|lane| lane.name.as_str()).collect();
+    let names: Vec<_> = layout.plot.lanes.iter().map(|lane| lane.name.as_str()).collect();
     assert_eq!(names.len(), 7);
     assert!(names.contains(&"n1") && names.contains(&"n27"), "{names:?}");
     assert!(layout.subtitle.join(" ").contains("23 nodes are hidden."));
@@ -257,7 +258,7 @@ fn violation_is_a_line_with_its_causal_chain() {
         ]
     );
     let layout = laid_out("violation", &report);
-    assert_eq!(layout.chain.len(), 2);
+    assert_eq!(layout.plot.chain.len(), 2);
     insta::assert_snapshot!(layout);
 }
 
@@ -292,9 +293,9 @@ fn burst_is_one_arrow_with_a_count() {
         s.fact(ms(at), "n1", "received", (60, "{node} receives it."), Some(got));
     }
     let layout = laid_out("burst", &report("A burst", s.trace(ms(60))));
-    let [arrow] = &layout.arrows[..] else { panic!("{:?}", layout.arrows) };
+    let [arrow] = &layout.plot.arrows[..] else { panic!("{:?}", layout.plot.arrows) };
     assert!(arrow.title.contains("to n1, 6 times at 20 ms"), "{}", arrow.title);
-    assert!(layout.tags.iter().any(|tag| tag.text == "ack ×6"));
+    assert!(layout.plot.tags.iter().any(|tag| tag.text == "ack ×6"));
 }
 
 /// The same run with changed nodes.
@@ -319,7 +320,7 @@ fn long_names_and_values_fit_on_the_page() {
         }
     }
     let layout = lay_out(&report, Preset::Figure);
-    assert!(layout.axis.left > 1_700, "{}", layout.axis.left);
+    assert!(layout.plot.axis.left > 1_700, "{}", layout.plot.axis.left);
     for table in &layout.snapshots {
         assert!(table.x + tables::width(table) <= layout.width - 200, "{table:?}");
         let cells = table.rows.iter().flat_map(|row| row.cells.iter().zip(&table.columns));
@@ -335,20 +336,20 @@ fn lane_shows_the_location_of_its_node() {
     let place = |node_spec: &mut NodeSpec<()>| node_spec.place = Some("room-a".to_owned());
     let layout = lay_out(&renamed(crate::sample::split_brain(), place), Preset::Figure);
     let kind =
-        |name: &str| layout.lanes.iter().find(|lane| lane.name == name).unwrap().kind.clone();
+        |name: &str| layout.plot.lanes.iter().find(|lane| lane.name == name).unwrap().kind.clone();
     assert_eq!((kind("n1").as_str(), kind("c1").as_str()), ("room-a", "client"));
 }
 
 #[test]
 fn legend_lists_epochs_with_the_same_hue() {
     let mut s = Script::new(1, 0);
-    for term in 1..=6 {
-        s.enter(ms(20 * term), "n1", "leader", term, None);
+    for term in 1..=10 {
+        s.enter(ms(12 * term), "n1", "leader", term, None);
     }
     s.fact(ms(150), "n1", "rests", (60, "{node} rests."), None);
-    let layout = laid_out("hues", &report("Six terms", s.trace(ms(160))));
+    let layout = laid_out("hues", &report("Ten terms", s.trace(ms(160))));
     let words: Vec<_> = layout.legend.iter().map(|item| item.words.as_str()).collect();
-    assert!(words.contains(&"term 1 or 5, 2 or 6, 3, 4"), "{words:?}");
+    assert!(words.contains(&"term 1 or 9, 2 or 10, 3, 4, 5, 6, 7, 8"), "{words:?}");
 }
 
 #[test]
@@ -363,7 +364,7 @@ fn each_fault_shows_a_lost_message() {
         }
     }
     let layout = laid_out("routine", &report("Silence", s.trace(ms(120))));
-    let lost = layout.arrows.iter().filter(|arrow| arrow.head == layout::Head::Cross);
+    let lost = layout.plot.arrows.iter().filter(|arrow| arrow.head == layout::Head::Cross);
     assert_eq!(lost.count(), 1, "{layout}");
 }
 
@@ -375,6 +376,6 @@ fn concurrent_timers_do_not_overlap() {
     let timeout = s.timer(ms(80), "n1", "timeout", 75);
     s.fact(ms(80), "n1", "timed-out", (60, "{node} times out."), Some(timeout));
     let layout = laid_out("timers", &report("Two timers", s.trace(ms(120))));
-    let [a, b] = &layout.timers[..] else { panic!("{:?}", layout.timers) };
+    let [a, b] = &layout.plot.timers[..] else { panic!("{:?}", layout.plot.timers) };
     assert!((a.y - b.y).abs() >= 150, "{a:?} {b:?}");
 }

@@ -1,7 +1,14 @@
 //! The figure: a space-time diagram of a run, computed from its trace.
 //!
-//! The way from trace to picture is in `plan.rs`: rank the content once (`choose`), give each panel
-//! its part and its axis, place the marks (`panel`), add the text around them, and draw.
+//! Each stage takes the value of the one before it:
+//!
+//! 1. `choose`: which events are drawn.
+//! 2. `panel`: their frame, which maps times to x and nodes to y. A long run also gets a `lens`.
+//! 3. `marks`: the plot of each frame.
+//! 4. `page`: the plots with title, tables, captions and legend.
+//! 5. `draw`: the SVG.
+//!
+//! `plan` repeats 1 to 4 with fewer messages until all labels fit.
 //!
 //! The hue shows the epoch, the height of a bar the role.
 //! Red marks faults, dashed lines lost messages, black discs the steps of the story.
@@ -11,10 +18,12 @@ mod choose;
 mod draw;
 mod layout;
 mod legend;
+mod lens;
 #[cfg(test)]
 mod mark_tests;
 mod marks;
 mod moments;
+mod page;
 mod pair;
 mod panel;
 mod plan;
@@ -27,7 +36,7 @@ mod tests;
 pub use crate::preset::{Detail, Options, Preset, Theme};
 
 use crate::report::Report;
-use layout::{Canvas, Layout};
+use layout::Layout;
 
 /// A rendered figure.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -68,42 +77,10 @@ fn drawn(report: &Report, options: &Options) -> Figure {
     let layout = slide::pages(lay_out(report, preset)).pop().unwrap_or_default();
     let svg = draw::draw(&[(&layout, 0)], &options.id_prefix);
     let collisions = layout.collisions();
-    Figure { svg, labels_omitted: layout.omitted, collisions }
+    Figure { svg, labels_omitted: layout.omitted(), collisions }
 }
 
 /// Computes the layout, with the first density at which all labels fit.
 pub(crate) fn lay_out(report: &Report, preset: Preset) -> Layout {
     plan::best(&[report], preset).into_iter().next().unwrap_or_default()
-}
-
-/// Places the blocks below the plot.
-fn place_blocks(
-    canvas: &mut Canvas<'_, '_>,
-    report: &Report,
-    preset: Preset,
-    shots: &[tables::Shot],
-) {
-    match preset {
-        Preset::Slide => return slide::place(canvas, shots),
-        Preset::Steps => return slide::place_stages(canvas),
-        Preset::Figure | Preset::Readme | Preset::Poster => {}
-    }
-    let across = (captions::MARGIN, canvas.layout.width - captions::MARGIN);
-    let mut y = canvas.lanes.bottom + 200;
-    if !shots.is_empty() {
-        y = tables::place_tables(canvas, shots, across, y + 200) + 60;
-    }
-    if !canvas.story.steps.is_empty() {
-        y += 160;
-        canvas.layout.rules.push(y);
-        y = captions::place_captions(canvas, preset.columns(), y + 260);
-    }
-    let under = legend::place_legend(canvas, across, y + 290);
-    // Both runs of a poster share one legend, which is placed below them.
-    if preset != Preset::Poster {
-        canvas.layout.rules.push(y);
-        y = under;
-    }
-    y = captions::place_footer(canvas, report, y);
-    canvas.layout.height = y + 200;
 }

@@ -1,14 +1,17 @@
 //! A panel: lanes over one axis. What has no room in it is left out.
 
+use super::moments;
 use crate::figure::choose::Chosen;
-use crate::figure::layout::{Axis, AxisLine, Canvas, Layout, Obstacles, Pace, lanes, ticks};
+use crate::figure::layout::{Axis, Frame, Pace, Plot, lanes};
 use crate::figure::marks;
 use crate::figure::tables::{self, Shot};
-use crate::preset::Preset;
+use crate::preset::{Density, Preset};
 use crate::report::Report;
-use crate::story::{Scene, Story};
+use crate::story::{Scene, Story, episode};
 use crate::svg::{Px, Rect};
 
+/// The maximum number of compressed gaps.
+pub(super) const BREAKS_MAX: usize = 5;
 /// The minimum distance of steep arrows.
 const ARROWS_APART: Px = 280;
 /// The maximum number of times that marks without room are removed.
@@ -29,6 +32,8 @@ pub(super) struct Panel<'a> {
     pub(super) axis: Axis,
     /// Added to the usual distance of lanes.
     pub(super) air: Px,
+    /// The number of labels whose marks were left out.
+    pub(super) removed: usize,
 }
 
 impl<'a> Run<'a> {
@@ -39,22 +44,42 @@ impl<'a> Run<'a> {
     }
 }
 
-impl<'a> Panel<'a> {
-    /// Places the marks below an axis at height `y`, without those whose labels have no room.
-    /// Also returns the number of such labels.
-    pub(super) fn fit(&mut self, y: Px, shots: &[Shot]) -> (Layout, usize) {
+/// One panel for each run, all with the same axis.
+pub(super) fn panels<'a>(
+    runs: &'a [Run<'a>],
+    mut selections: Vec<Chosen>,
+    preset: Preset,
+    density: Density,
+) -> Vec<Panel<'a>> {
+    let from = selections.iter().map(|chosen| chosen.from).min().unwrap_or_default();
+    let to = selections.iter().map(|chosen| chosen.to).max().unwrap_or_default();
+    let (mut times, mut rooms) = (Vec::new(), Vec::new());
+    for (run, chosen) in runs.iter().zip(&mut selections) {
+        (chosen.from, chosen.to) = (from, to);
+        times.extend(moments::moments(&run.scene, &run.story, chosen));
+        rooms.extend(moments::rooms(&run.scene, chosen));
+    }
+    let names = runs.iter().map(|run| lanes::names_width(&run.scene)).max().unwrap_or(0);
+    let edges = (lanes::LEFT.max(names + lanes::BESIDE_NAMES), preset.width() - 220);
+    let axis = Axis::new(times, edges, &rooms, BREAKS_MAX);
+    let panel =
+        |(run, chosen)| Panel { run, chosen, axis: axis.clone(), air: density.air, removed: 0 };
+    runs.iter().zip(selections).map(panel).collect()
+}
+
+impl Panel<'_> {
+    /// The plot below an axis at height `top`, without the marks whose labels have no room.
+    pub(super) fn plot(&mut self, top: Px, shots: &[Shot]) -> Plot {
         self.separate_arrows();
-        let (mut removed, mut removals) = (0, 0);
+        let mut removals = 0;
         loop {
-            let mut canvas = self.canvas(y);
-            tables::place_lines(&mut canvas, shots);
-            marks::place(&mut canvas, self.run.report);
-            let Canvas { layout, crowded, .. } = canvas;
-            if crowded.is_empty() || removals == REMOVALS_MAX {
-                return (layout, removed);
+            let frame = self.frame(top);
+            let plot = marks::plot(&frame, tables::lines(&frame, shots));
+            if plot.unlabeled.is_empty() || removals == REMOVALS_MAX {
+                return plot;
             }
-            self.chosen.remove(&self.run.scene, &crowded);
-            removed += layout.omitted.len();
+            self.chosen.remove(&self.run.scene, &plot.unlabeled);
+            self.removed += plot.omitted.len();
             removals += 1;
         }
     }
@@ -62,7 +87,9 @@ impl<'a> Panel<'a> {
     /// Of the exchanges that would be steep lines at one place, keeps the most relevant one.
     fn separate_arrows(&mut self) {
         let Run { scene, story, pace, .. } = self.run;
-        if pace.usual().is_none_or(|delay| self.axis.width(delay) >= ARROWS_APART / 2) {
+        // The few causes of a violation may stand closer together.
+        let least = ARROWS_APART / if episode::is_about_causes(scene) { 4 } else { 2 };
+        if pace.usual().is_none_or(|delay| self.axis.width(delay) >= least) {
             return;
         }
         let lanes = lanes::arrange(scene, story, &self.chosen, 0);
@@ -86,31 +113,15 @@ impl<'a> Panel<'a> {
         }
     }
 
-    /// A canvas with the axis at height `y` and the lanes below it.
-    pub(super) fn canvas(&self, y: Px) -> Canvas<'_, 'a> {
-        let (Run { scene, story, pace, .. }, chosen) = (self.run, &self.chosen);
-        let axis = self.axis.clone();
+    /// The frame with the axis at height `top` and the lanes below it.
+    pub(super) fn frame(&self, top: Px) -> Frame<'_> {
+        let (Run { report, scene, story, pace }, chosen) = (self.run, &self.chosen);
         let mut lanes = lanes::arrange(scene, story, chosen, self.air);
-        let top = y + 200 + if marks::has_brackets(scene) { 260 } else { 0 };
+        let shift = top + 200 + if marks::has_brackets(scene) { 260 } else { 0 };
         for lane in &mut lanes.list {
-            lane.y += top;
+            lane.y += shift;
         }
-        lanes.bottom += top;
-        let (left, right) = axis.edges();
-        let (breaks, grid) = (axis.breaks().collect(), (y + 200, lanes.bottom));
-        let line = AxisLine {
-            y,
-            left,
-            right,
-            ticks: ticks(&axis),
-            breaks,
-            grid,
-            knots: axis.knots.clone(),
-        };
-        let layout = Layout { axis: line, lanes: lanes.list.clone(), ..Layout::default() };
-        let mut obstacles =
-            Obstacles::new(Rect::new(left - 60, y + 80, right - left + 170, lanes.bottom - y));
-        obstacles.boxes.extend(layout.axis.gap_labels());
-        Canvas { scene, story, chosen, axis, lanes, layout, obstacles, pace, crowded: Vec::new() }
+        lanes.bottom += shift;
+        Frame { report, scene, story, pace, chosen, axis: &self.axis, top, lanes }
     }
 }

@@ -13,7 +13,7 @@ pub(super) fn render(report: &Report, contrast: &Contrast, options: &Options) ->
     }
     if let Some(layout) = pair::lay_out(reports, &contrast.change) {
         let svg = draw::draw(&[(&layout, 0)], &options.id_prefix);
-        return Figure { svg, collisions: layout.collisions(), labels_omitted: layout.omitted };
+        return Figure { svg, collisions: layout.collisions(), labels_omitted: layout.omitted() };
     }
     let mut layouts = plan::best(&reports, Preset::Poster);
     let last = legend_of(&mut layouts);
@@ -25,7 +25,7 @@ pub(super) fn render(report: &Report, contrast: &Contrast, options: &Options) ->
     }
     pages.push((&last, y));
     let svg = draw::draw(&pages, &options.id_prefix);
-    let labels_omitted = layouts.iter().flat_map(|layout| layout.omitted.clone()).collect();
+    let labels_omitted = layouts.iter().flat_map(Layout::omitted).collect();
     let collisions = layouts.iter().flat_map(Layout::collisions).collect();
     Figure { svg, labels_omitted, collisions }
 }

@@ -3,7 +3,7 @@
 
 use super::captions::MARGIN;
 use super::legend::place_legend;
-use crate::figure::layout::{Canvas, CaptionBlock, Layout, Stage};
+use crate::figure::layout::{CaptionBlock, Frame, Layout, Stage};
 use crate::figure::tables::{self, Shot, snapshots};
 use crate::story::StoryStep;
 use crate::svg::{Font, Px, Rect, count_px, wrap};
@@ -14,42 +14,42 @@ const TABLE_MAX: (Px, Px) = (6_200, 2_700);
 const BEYOND: Px = 1_300;
 
 /// Places the legend, and below it a snapshot beside the text of all steps.
-pub(super) fn place(canvas: &mut Canvas<'_, '_>, shots: &[Shot]) {
-    let top = begin(canvas);
-    let left = place_table(canvas, shots, top);
-    let steps = &canvas.story.steps;
+pub(super) fn place(layout: &mut Layout, frame: &Frame<'_>, shots: &[Shot]) {
+    let top = begin(layout, frame);
+    let left = place_table(layout, frame, shots, top);
+    let steps = &frame.story.steps;
     let columns = if left == MARGIN { 2 } else { 1 };
-    let width = (canvas.layout.width - MARGIN - left) / count_px(columns);
+    let width = (layout.width - MARGIN - left) / count_px(columns);
     for (column, n) in steps.chunks(steps.len().div_ceil(columns).max(1)).zip(0..) {
         let mut y = top + 50;
         for step in column {
-            y = place_caption(&mut canvas.layout, step, (left + width * n, y), width, Font::SLIDE);
+            y = place_caption(layout, step, (left + width * n, y), width, Font::SLIDE);
         }
     }
 }
 
 /// Places the legend, and for each step its text and the state of the nodes after it.
-pub(super) fn place_stages(canvas: &mut Canvas<'_, '_>) {
-    let top = begin(canvas);
-    let (steps, width) = (&canvas.story.steps, canvas.layout.width);
-    let (above, below) = (canvas.layout.axis.y + 195, canvas.lanes.bottom + 20);
+pub(super) fn place_stages(layout: &mut Layout, frame: &Frame<'_>) {
+    let top = begin(layout, frame);
+    let (steps, width) = (&frame.story.steps, layout.width);
+    let (above, below) = (layout.plot.axis.y + 195, frame.lanes.bottom + 20);
     let mut left = MARGIN;
     for (index, step) in steps.iter().enumerate() {
-        let next = steps.get(index + 1).map(|next| canvas.axis.x(next.at));
-        let at = if next.is_some() { step.at } else { canvas.chosen.end_shot.max(step.at) };
-        let shots = Vec::from_iter(snapshots::at(canvas.scene, at));
-        canvas.layout.snapshots.clear();
-        tables::place_lines(canvas, &shots);
-        left = left.max(place_table(canvas, &shots, top));
-        let x = canvas.axis.x(step.at);
+        let next = steps.get(index + 1).map(|next| frame.axis.x(next.at));
+        let at = if next.is_some() { step.at } else { frame.chosen.end_shot.max(step.at) };
+        let shots = Vec::from_iter(snapshots::at(frame.scene, at));
+        layout.plot.snapshot_lines = tables::lines(frame, &shots);
+        left = left.max(place_table(layout, frame, &shots, top));
+        let x = frame.axis.x(step.at);
         let edge = next.map(|next| (next - 100).clamp(x + 30, x + BEYOND));
         let cover = edge.map(|edge| Rect::new(edge, above, width - edge, below - above));
-        let snapshots = std::mem::take(&mut canvas.layout.snapshots);
-        canvas.layout.stages.push(Stage { cover, snapshots });
+        let snapshots = std::mem::take(&mut layout.snapshots);
+        let lines = std::mem::take(&mut layout.plot.snapshot_lines);
+        layout.stages.push(Stage { lines, cover, snapshots });
     }
     for step in steps {
         let at = (left, top + 400);
-        place_caption(&mut canvas.layout, step, at, width - MARGIN - left, Font::STEP);
+        place_caption(layout, step, at, width - MARGIN - left, Font::STEP);
     }
 }
 
@@ -59,13 +59,15 @@ pub(super) fn pages(mut layout: Layout) -> Vec<Layout> {
     if stages.is_empty() {
         return vec![layout];
     }
-    let page = |(Stage { cover, snapshots }, number): (Stage, usize)| {
+    let page = |(Stage { lines, cover, snapshots }, number): (Stage, usize)| {
         let mut page = Layout { cover, snapshots, ..layout.clone() };
         let edge = cover.map_or(layout.width, |cover| cover.x);
-        page.tags.retain(|tag| tag.rect.right() <= edge);
-        page.arrows.retain(|arrow| arrow.line.x1 <= edge);
-        page.violations.retain(|violation| violation.x <= edge);
-        page.discs.retain(|disc| disc.number <= number);
+        page.plot.snapshot_lines = lines;
+        page.plot.ballots.retain(|ballot| ballot.rect().right() <= edge);
+        page.plot.tags.retain(|tag| tag.rect.right() <= edge);
+        page.plot.arrows.retain(|arrow| arrow.line.x1 <= edge);
+        page.plot.violations.retain(|violation| violation.x <= edge);
+        page.plot.discs.retain(|disc| disc.number <= number);
         page.captions.retain(|caption| caption.number == number);
         page.desc = page.captions.iter().map(|caption| caption.lines.join(" ")).collect();
         page
@@ -74,20 +76,21 @@ pub(super) fn pages(mut layout: Layout) -> Vec<Layout> {
 }
 
 /// Places the legend. Returns the height of the first line below it.
-fn begin(canvas: &mut Canvas<'_, '_>) -> Px {
-    let across = (MARGIN, canvas.layout.width - MARGIN);
-    canvas.layout.is_slide = true;
-    let rule = place_legend(canvas, across, canvas.lanes.bottom + 420) - 100;
-    canvas.layout.rules.push(rule);
-    canvas.layout.height = rule + 100;
+fn begin(layout: &mut Layout, frame: &Frame<'_>) -> Px {
+    let across = (MARGIN, layout.width - MARGIN);
+    layout.is_slide = true;
+    let rule = place_legend(layout, frame, across, frame.lanes.bottom + 420) - 100;
+    layout.rules.push(rule);
+    layout.height = rule + 100;
     rule + 220
 }
 
 /// Places a snapshot, unless it leaves no room for the text. Returns where the text begins.
-fn place_table(canvas: &mut Canvas<'_, '_>, shots: &[Shot], top: Px) -> Px {
-    let bottom = tables::place_tables(canvas, shots, (MARGIN, MARGIN + TABLE_MAX.0), top);
-    let layout = &mut canvas.layout;
+fn place_table(layout: &mut Layout, frame: &Frame<'_>, shots: &[Shot], top: Px) -> Px {
+    let bottom;
+    (layout.snapshots, bottom) = tables::tables(frame, shots, (MARGIN, MARGIN + TABLE_MAX.0), top);
     layout.snapshots.retain(|it| tables::width(it) <= TABLE_MAX.0 && bottom - top <= TABLE_MAX.1);
+    layout.plot.snapshot_lines.truncate(layout.snapshots.len());
     let Some(table) = layout.snapshots.first() else { return MARGIN };
     layout.height = layout.height.max(bottom + 100);
     MARGIN + tables::width(table) + 400

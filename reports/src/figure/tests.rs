@@ -193,37 +193,38 @@ fn all() -> Vec<(&'static str, Report)> {
 #[test]
 fn split_brain_layout() {
     let layout = laid_out("split-brain", &sample::split_brain());
-    assert_eq!(layout.omitted, Vec::<String>::new());
+    assert_eq!(layout.plot.omitted, Vec::<String>::new());
     insta::assert_snapshot!(layout);
 }
 
 #[test]
 fn messages_to_a_crashed_node_end_at_its_band() {
     let layout = laid_out("crash", &crash());
-    let [band] = &layout.bands[..] else { panic!("one band") };
-    let lost: Vec<_> = layout.arrows.iter().filter(|arrow| arrow.head == Head::Cross).collect();
+    let [band] = &layout.plot.bands[..] else { panic!("one band") };
+    let lost: Vec<_> =
+        layout.plot.arrows.iter().filter(|arrow| arrow.head == Head::Cross).collect();
     let [lost] = &lost[..] else { panic!("one lost message") };
     assert!(lost.line.x2 > band.rect.x && lost.line.x2 < band.rect.right());
     assert_eq!(lost.line.y2, band.rect.bottom());
-    let words: Vec<_> = layout.tags.iter().map(|tag| tag.text.as_str()).collect();
+    let words: Vec<_> = layout.plot.tags.iter().map(|tag| tag.text.as_str()).collect();
     assert!(words.contains(&"DOWN 100 ms") && words.contains(&"restart"), "{words:?}");
 }
 
 #[test]
 fn lanes_are_ordered_by_partition_group() {
     let layout = laid_out("scattered", &scattered_partition());
-    let lanes: Vec<_> = layout.lanes.iter().map(|lane| lane.name.as_str()).collect();
+    let lanes: Vec<_> = layout.plot.lanes.iter().map(|lane| lane.name.as_str()).collect();
     assert_eq!(lanes, ["n1", "n3", "n2", "n4", "n5"]);
-    assert_eq!(layout.walls[0].walls.len(), 1);
+    assert_eq!(layout.plot.walls[0].walls.len(), 1);
 }
 
 #[test]
 fn dropped_fan_out_is_one_line() {
     let layout = lay_out(&scattered_partition(), Preset::Figure);
-    let [arrow] = &layout.arrows[..] else { panic!("one line for three messages") };
+    let [arrow] = &layout.plot.arrows[..] else { panic!("one line for three messages") };
     assert_eq!((arrow.style, arrow.head), (Line::Dashed, Head::Cross));
-    assert_eq!(arrow.line.y2, layout.walls[0].walls[0].mid_y());
-    assert!(layout.tags.iter().any(|tag| tag.text == "to n2, n4, n5"));
+    assert_eq!(arrow.line.y2, layout.plot.walls[0].walls[0].mid_y());
+    assert!(layout.plot.tags.iter().any(|tag| tag.text == "to n2, n4, n5"));
 }
 
 #[test]
@@ -242,8 +243,8 @@ fn operation_outcomes_have_labels() {
 fn labels_do_not_overlap() {
     for (name, report) in all() {
         let layout = laid_out(name, &report);
-        for (i, tag) in layout.tags.iter().enumerate() {
-            for other in &layout.tags[i + 1..] {
+        for (i, tag) in layout.plot.tags.iter().enumerate() {
+            for other in &layout.plot.tags[i + 1..] {
                 assert!(!tag.rect.overlaps(other.rect), "{name}: {tag:?} and {other:?}");
             }
         }

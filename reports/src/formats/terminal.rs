@@ -190,7 +190,7 @@ impl Writer {
             let number = self.paint(Style::Bold, &format!("{n:>5}"));
             let at = self.paint(Style::Dim, &format!("{:>9}", words::moment(reason.at)));
             // The list of invariants has the whole message of the violation.
-            self.wrapped(&format!("{number}  {at}  "), 18, words::first_clauses(&reason.words));
+            self.wrapped(&format!("{number}  {at}  "), 18, &words::first_clauses(&reason.words));
         }
         self.line("");
     }
@@ -263,7 +263,7 @@ impl Writer {
         if !report.files.is_empty() {
             self.entry("files", &report.files.join(" "));
         }
-        self.entry("repeat", &report.command);
+        self.entry("repeat", &report.full_command());
     }
 
     fn entry(&mut self, name: &str, text: &str) {

@@ -145,8 +145,10 @@ impl<'a> Drafts<'_, 'a> {
         } else if let EventKind::Violated { invariant, why, .. } = &event.what {
             let why = words::first_clauses(why);
             let sentence =
-                format!("Violated: {}; {}", self.report.short(invariant), full_stop(why));
-            self.push(event, sentence, 100, (VIOLATION, 5));
+                format!("Violated: {}; {}", self.report.short(invariant), full_stop(&why));
+            // Further violations mostly follow from the explained one.
+            let is_explained = self.scene.violation.is_some_and(|it| it.id == event.id);
+            self.push(event, sentence, 100 + i32::from(is_explained), (VIOLATION, 14));
         }
     }
 
@@ -353,5 +355,5 @@ fn sign_of(event: &TraceEvent) -> Option<&'static str> {
 /// Adds a missing full stop.
 fn full_stop(text: &str) -> String {
     let text = text.trim();
-    if text.ends_with(['.', '!', '?']) { text.to_owned() } else { format!("{text}.") }
+    if text.ends_with(['.', '!', '?', '…']) { text.to_owned() } else { format!("{text}.") }
 }

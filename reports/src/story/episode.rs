@@ -35,6 +35,11 @@ pub(crate) fn is_needed(scene: &Scene<'_>) -> bool {
         && !scene.events().any(|event| matches!(event.what, EventKind::Step { say: Some(_), .. }))
 }
 
+/// True if the episode is that of a violation which was found when it happened.
+pub(crate) fn is_about_causes(scene: &Scene<'_>) -> bool {
+    scene.violation.is_some_and(|event| event.at < scene.trace.end) && is_needed(scene)
+}
+
 /// The episode with the most kinds of important events and the fewest faults.
 pub(super) fn best(scene: &Scene<'_>) -> Option<Window> {
     let faults = faults(scene);

@@ -1,9 +1,12 @@
 //! The story of a run: at most nine numbered captions, the same in the figure and in the terminal.
 
 mod builder;
+pub(crate) mod detection;
 mod draft;
 pub(crate) mod episode;
+pub(crate) mod facts;
 pub(crate) mod fault_words;
+mod joint;
 pub(crate) mod recovery;
 mod scene;
 mod shorten;
@@ -12,7 +15,7 @@ mod why;
 mod window;
 pub(crate) mod words;
 
-pub(crate) use scene::{Condition, Fate, Fired, Message, Op, Scene, StateSpan};
+pub(crate) use scene::{Condition, Fate, Fired, Message, Op, SLOTS, Scene, StateSpan};
 pub(crate) use sides::{Sides, named, sides};
 pub(crate) use why::reasons;
 pub use why::why;
@@ -23,7 +26,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use sim_engine::{EventId, EventKind, Instant, NodeId};
 
-use crate::report::Report;
+use crate::report::{Report, violations};
 use draft::{Draft, SCENARIO_FACT, VIOLATION};
 
 /// The maximum number of steps.
@@ -81,6 +84,9 @@ impl Story {
                 .position(|draft| matches!(draft.sign, Some("split" | "crash" | "fault")));
             drafts.drain(..fault.unwrap_or(0));
         }
+        if episode::is_about_causes(scene) {
+            keep_causes(scene, &mut drafts);
+        }
         let outside = total - drafts.len();
         prefer_scenario(scene, &mut drafts);
         merge_violations(scene, &mut drafts);
@@ -115,6 +121,23 @@ fn captions_valid_until(report: &Report, scene: &Scene<'_>) -> Instant {
     }
     let violation = scene.events().find(|event| matches!(event.what, EventKind::Violated { .. }));
     violation.map_or(Instant::NEVER, |event| event.at)
+}
+
+/// Keeps the faults, the explained violation, its causes, and what happens at later violations.
+fn keep_causes(scene: &Scene<'_>, drafts: &mut Vec<Draft>) {
+    let ids = scene.chain.events.iter().chain(&scene.chain.witness);
+    let causes = ids.filter_map(|id| scene.causes.get(id).copied());
+    let events = causes.chain(violations(scene.trace).map(|(event, _)| event));
+    let places: BTreeSet<_> = events.map(|event| (event.at, event.node)).collect();
+    drafts.retain_mut(|draft| {
+        if draft.kind == VIOLATION {
+            return scene.violation.is_some_and(|event| event.id == draft.event);
+        }
+        if scene.chain.witness.contains(&draft.event) {
+            draft.score = draft.score.max(99);
+        }
+        draft.sign.is_some() || places.contains(&(draft.at, draft.node))
+    });
 }
 
 /// Drops the protocol's captions for events that the scenario describes itself.
@@ -217,7 +240,7 @@ fn devalue_repeats(scene: &Scene<'_>, drafts: &mut Vec<Draft>) {
         *repeats += 1;
         let predicate = draft
             .node
-            .map(|node| draft.sentence.replace(&words::name(&scene.trace.node_list, node), ""));
+            .map(|node| draft.sentence.replacen(&words::name(&scene.trace.node_list, node), "", 1));
         // Each crash matters, on whichever node.
         if draft.sign.is_none() && predicate.is_some_and(|text| !predicates.insert(text)) {
             draft.score -= SAME_ON_OTHER_NODE;

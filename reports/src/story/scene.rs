@@ -6,10 +6,15 @@ use std::collections::BTreeMap;
 
 use sim_engine::{
     CauseGraph, Chain, ChainLink, DropCause, Duration, Ending, EventId, EventKind, FaultView, How,
-    Instant, NodeId, NodeView, OpId, Operation, Standing, Tone, Trace, TraceEvent,
+    Instant, NodeId, NodeView, OpId, Operation, Row, Standing, Tone, Trace, TraceEvent,
 };
 
+use super::detection::Detection;
+use super::joint::Joint;
 use crate::report::Report;
+
+/// The name of the value with the slots of a shard: in a box for the owner, plain for a replica.
+pub(crate) const SLOTS: &str = "slots";
 
 /// A message with its end.
 #[derive(Clone, Debug)]
@@ -107,6 +112,8 @@ pub(crate) struct Scene<'a> {
     pub(crate) chain: Chain,
     /// The greatest epoch at the start, if shards begin with leaders of different epochs.
     pub(crate) first_epochs: Option<u64>,
+    pub(crate) detection: Option<Detection<'a>>,
+    pub(crate) joint: Option<Joint<'a>>,
 }
 
 impl<'a> Scene<'a> {
@@ -126,12 +133,14 @@ impl<'a> Scene<'a> {
             violation: report.explained_violation().map(|(event, _)| event),
             chain: Chain::default(),
             first_epochs: None,
+            detection: None,
+            joint: None,
         };
         if let Some(violation) = scene.violation {
             scene.chain = Chain::of(trace, &CauseGraph::of(trace), violation.id);
         }
         super::builder::fill(&mut scene);
-        scene
+        Self { detection: Detection::of(&scene), joint: Joint::of(&scene), ..scene }
     }
 
     /// All events, without those of unknown nodes.
@@ -231,6 +240,24 @@ impl<'a> Scene<'a> {
             down.node == node && down.from <= at && down.to.is_none_or(|to| at < to)
         };
         self.downs.iter().rfind(is_it)?.disk_view
+    }
+
+    /// The slots that a node last reported.
+    pub(crate) fn slots(&self, node: NodeId, at: Instant) -> Option<&'a Row> {
+        self.view(node, at)?.rows.iter().find(|row| row.name == SLOTS)
+    }
+
+    /// The slots of a node in a state, if it has any and they do not change.
+    pub(crate) fn slots_during(&self, state: &StateSpan) -> Option<&'a str> {
+        let first = &self.slots(state.node, state.from)?.value;
+        let last = &self.slots(state.node, super::before(state.to, Duration::nanos(1)))?.value;
+        (first == last && first.starts_with(char::is_numeric)).then_some(first)
+    }
+
+    /// The nodes that own slots, as they last reported.
+    pub(crate) fn owners(&self, at: Instant) -> Vec<NodeId> {
+        let owns = |row: &Row| row.tone != Tone::Plain && row.value.starts_with(char::is_numeric);
+        self.trace.node_list.ids().filter(|id| self.slots(*id, at).is_some_and(owns)).collect()
     }
 
     /// The last view of a node up to a time, since its last start.

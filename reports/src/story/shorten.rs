@@ -12,14 +12,16 @@ impl Story {
         if preset == Preset::Slide { self.shortened(SLIDE_STEPS) } else { self }
     }
 
-    /// At most `most` steps, numbered anew. Of equally important ones, those far from the selected
-    /// steps are preferred, so that the story keeps its beginning and its end.
+    /// At most `most` steps, numbered anew. Those far from the selected steps are preferred, and
+    /// the last one, so that the story keeps its end.
     pub(crate) fn shortened(mut self, most: usize) -> Self {
         let mut rest = std::mem::take(&mut self.steps);
+        let last = rest.last().map_or(0, |step| step.number);
         while self.steps.len() < most {
             let rank = |step: &StoryStep| {
                 let distances = self.steps.iter().map(|kept| kept.number.abs_diff(step.number));
-                (step.score, distances.min())
+                let distance = i32::try_from(distances.min().unwrap_or(0).min(3)).unwrap_or(0);
+                step.score + 4 * distance + if step.number == last { 30 } else { 0 }
             };
             let Some(best) = (0..rest.len()).rev().max_by_key(|i| rank(&rest[*i])) else { break };
             self.steps.push(rest.remove(best));

@@ -12,6 +12,7 @@ pub(crate) fn name(node_list: &NodeList<()>, id: NodeId) -> String {
 pub(crate) fn role(role: &'static str) -> &'static str {
     match role {
         "sdown" => "SDOWN",
+        "clusterdown" => "CLUSTERDOWN",
         "odown" => "ODOWN",
         _ => role,
     }
@@ -163,12 +164,21 @@ pub(crate) fn length(nanos: u64) -> String {
     format!("{}.{} s", tenths / 10, tenths % 10)
 }
 
-/// The message of a violation; of a long one, the first clauses.
-pub(crate) fn first_clauses(why: &str) -> &str {
+/// The message of a violation. A long one loses its examples, and then its last clauses.
+pub(crate) fn first_clauses(why: &str) -> String {
     const LENGTH_MAX: usize = 170;
-    let ends = ["; ", ": "].iter().flat_map(|mark| why.match_indices(mark)).map(|(end, _)| end);
-    let end = ends.chain([why.len()]).filter(|end| *end <= LENGTH_MAX).max();
-    end.map_or(why, |end| &why[..end])
+    if why.len() <= LENGTH_MAX {
+        return why.to_owned();
+    }
+    let mut clauses = why.split("; ").map(|it| it.split_once(": `").map_or(it, |(head, _)| head));
+    let mut text = clauses.next().unwrap_or_default().to_owned();
+    for clause in clauses {
+        if text.len() + clause.len() > LENGTH_MAX {
+            return text + "; …";
+        }
+        text = format!("{text}; {clause}");
+    }
+    text
 }
 
 /// A rounded time since the start.
@@ -230,6 +240,13 @@ impl Serialize for Millis {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_long_violation_keeps_all_causes_without_their_examples() {
+        let examples = "`SET x 1`, ".repeat(9);
+        let why = format!("9 are lost; a failed: {examples}; b failed: {examples}");
+        assert_eq!(first_clauses(&why), "9 are lost; a failed; b failed");
+    }
 
     #[test]
     fn lists_end_with_and() {

@@ -78,15 +78,6 @@ impl Segment {
         (along(self.x1, self.x2, per_mille), along(self.y1, self.y2, per_mille))
     }
 
-    /// The x at a height; the end if the line is horizontal.
-    pub(crate) fn x_at(self, y: Px) -> Px {
-        let rise = i64::from(self.y2 - self.y1);
-        if rise == 0 {
-            return self.x2;
-        }
-        along(self.x1, self.x2, i64::from(y - self.y1) * 1_000 / rise)
-    }
-
     /// The length, rounded down, at least 1.
     pub(crate) fn length(self) -> i64 {
         let (dx, dy) = (i64::from(self.x2 - self.x1), i64::from(self.y2 - self.y1));
@@ -161,6 +152,5 @@ mod tests {
         assert_eq!(line.near_end(50, 0), (270, 360));
         assert_eq!(line.near_end(0, 50), (260, 430));
         assert_eq!(line.at(500), (150, 200));
-        assert_eq!(line.x_at(200), 150);
     }
 }

@@ -12,7 +12,7 @@ pub(crate) enum Token {
     Lane,
     Grid,
     Neutral,
-    /// One of the four hues of epochs.
+    /// One of the hues of epochs.
     Epoch(u8),
     /// The tint of such a hue.
     Tint(u8),
@@ -24,8 +24,11 @@ pub(crate) enum Token {
     Highlight,
 }
 
+/// The number of hues of epochs.
+pub(crate) const HUES: u8 = 8;
+
 /// Token, name in `data-fill`, light, dark.
-const TABLE: [(Token, &str, &str, &str); 21] = [
+const TABLE: [(Token, &str, &str, &str); 29] = [
     (Token::Bg, "bg", "#FFFFFF", "#0D1117"),
     (Token::Surf, "surf", "#F6F8FA", "#151B23"),
     (Token::Ink, "ink", "#17202E", "#E6EDF3"),
@@ -37,10 +40,18 @@ const TABLE: [(Token, &str, &str, &str); 21] = [
     (Token::Epoch(1), "e2", "#A84B06", "#F2A154"),
     (Token::Epoch(2), "e3", "#0B7560", "#4FD1B0"),
     (Token::Epoch(3), "e4", "#75306B", "#F0B6E0"),
+    (Token::Epoch(4), "e5", "#5C6600", "#C5D44F"),
+    (Token::Epoch(5), "e6", "#5B3FD1", "#B5A5FF"),
+    (Token::Epoch(6), "e7", "#B01874", "#FF8AD0"),
+    (Token::Epoch(7), "e8", "#0A5568", "#6FDDF2"),
     (Token::Tint(0), "t1", "#DCE8F6", "#15304D"),
     (Token::Tint(1), "t2", "#FDEDDF", "#43290F"),
     (Token::Tint(2), "t3", "#DDF2EC", "#0F3B32"),
     (Token::Tint(3), "t4", "#F2DEEC", "#432239"),
+    (Token::Tint(4), "t5", "#EFF2D0", "#2F3410"),
+    (Token::Tint(5), "t6", "#E9E4FC", "#2A2255"),
+    (Token::Tint(6), "t7", "#FCE4F2", "#4A1535"),
+    (Token::Tint(7), "t8", "#D8F0F6", "#0E3540"),
     (Token::Onfill, "onfill", "#FFFFFF", "#0D1117"),
     (Token::Fault, "fault", "#C3152B", "#FF7B84"),
     (Token::FaultTint, "faultt", "#FCE9EB", "#3A1519"),
@@ -81,7 +92,7 @@ pub(crate) fn tokens() -> impl Iterator<Item = Token> {
 }
 
 fn hue(epoch: u64) -> u8 {
-    u8::try_from((epoch - 1) % 4).unwrap_or(0)
+    u8::try_from((epoch - 1) % u64::from(HUES)).unwrap_or(0)
 }
 
 /// The CSS rules for the dark theme.
@@ -190,7 +201,7 @@ mod tests {
             (Token::Warn, Token::Bg),
             (Token::Bg, Token::Ink),
         ];
-        for hue in 0..4 {
+        for hue in 0..HUES {
             pairs.push((Token::Epoch(hue), Token::Bg));
             pairs.push((Token::Epoch(hue), Token::Surf));
             pairs.push((Token::Epoch(hue), Token::Tint(hue)));
@@ -211,7 +222,7 @@ mod tests {
         for (token, name, ..) in TABLE {
             assert_eq!(token.name(), name);
         }
-        assert_eq!(Token::of_epoch(5), Token::Epoch(0));
+        assert_eq!(Token::of_epoch(9), Token::Epoch(0));
         assert_eq!(Token::of_epoch(0), Token::Muted);
     }
 }

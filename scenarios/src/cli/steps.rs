@@ -20,6 +20,10 @@ const PAGE: (f32, f32) = (960.0, 540.0);
 const FONTS: [&str; 6] =
     ["Inter", "Segoe UI", "Roboto", "Helvetica Neue", "Arial", "Liberation Sans"];
 
+/// Sans-serif fonts with the signs ✓ and ✕.
+const SIGN_FONTS: [&str; 4] =
+    ["DejaVu Sans", "Segoe UI Symbol", "Arial Unicode MS", "Noto Sans Symbols 2"];
+
 /// Adds the pictures and the PDF to the files in `folder`.
 pub(super) fn add(files: &mut Files, folder: &Path, report: &Report) -> Result<(), Problem> {
     let pictures = reports::figure::steps(report);
@@ -41,8 +45,12 @@ fn pdf(pictures: &[String], fonts: Database) -> Result<Vec<u8>, Problem> {
     }
     // Viewers draw the fill of a line as a hairline, which would join its dashes.
     let style_sheet = Some("line { fill: none }".to_owned());
-    let options =
-        usvg::Options { fontdb: Arc::new(fonts), style_sheet, ..usvg::Options::default() };
+    let options = usvg::Options {
+        fontdb: Arc::new(fonts),
+        style_sheet,
+        font_resolver: resolver(),
+        ..usvg::Options::default()
+    };
     let (mut pdf, mut ids) = (Pdf::new(), Ref::new(1));
     let (root, content, name) = (ids.bump(), ids.bump(), Name(b"Picture"));
     let mut fill_page = Content::new();
@@ -65,6 +73,18 @@ fn pdf(pictures: &[String], fonts: Database) -> Result<Vec<u8>, Problem> {
     pdf.pages(root).count(i32::try_from(pages.len()).map_err(failed)?).kids(pages);
     pdf.catalog(ids.bump()).pages(root);
     Ok(pdf.finish())
+}
+
+/// Prefers a sans-serif font for missing signs: the converter sets the whole label in that font.
+fn resolver() -> usvg::FontResolver<'static> {
+    let any = usvg::FontResolver::default_fallback_selector();
+    let select_fallback: usvg::FallbackSelectionFn<'_> = Box::new(move |sign, tried, fonts| {
+        let sans =
+            fonts.query(&Query { families: &SIGN_FONTS.map(Family::Name), ..Query::default() });
+        sans.filter(|id| "✓✕".contains(sign) && !tried.contains(id))
+            .or_else(|| any(sign, tried, fonts))
+    });
+    usvg::FontResolver { select_fallback, ..usvg::FontResolver::default() }
 }
 
 fn failed(why: impl Display) -> Problem {

@@ -190,6 +190,19 @@ fn a_long_run_has_a_lens_waits_and_streams() {
         assert!(svg.contains(words), "{words}");
     }
     assert!(!svg.contains("tick timer"));
+    assert_eq!(svg.matches(">still master<").count(), 1);
+}
+
+#[test]
+fn majorities_show_their_voters() {
+    for (name, labels) in [
+        ("rcl-failover-three-rooms", [">PFAIL<", ">1 of 3<", "not to scale"]),
+        ("raft-joint-consensus", [">2 of 3 old<", ">2 of 3 new<", ">old and new<"]),
+        ("zab-crash-leader", [">vote for n1 ", ">vote for n2 ", ", enlarged "]),
+    ] {
+        let svg = svg_of(name, Detail::Lesson);
+        assert_eq!(labels.map(|label| svg.contains(label)), [true; 3], "{name}: {labels:?}");
+    }
 }
 
 #[test]
@@ -197,7 +210,7 @@ fn only_full_detail_lists_the_invariants() {
     let [lesson, full] = [Detail::Lesson, Detail::Full].map(|it| svg_of("split-brain", it));
     let invariant = "at most one leader per term";
     assert!(lesson.contains(" invariants held") && !lesson.contains(invariant));
-    assert!(full.contains(invariant));
+    assert!(full.contains(invariant) && full.contains(" --detail full<"));
 }
 
 /// Checks that tags are balanced and ids are unique.

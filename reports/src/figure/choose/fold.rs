@@ -7,7 +7,7 @@ use sim_engine::{Duration, EventId, Instant, NodeId, RoleClass};
 use super::pick::pick_ops;
 use super::streams::Stream;
 use super::timers::timers_of;
-use super::{bursts, pick, streams};
+use super::{bursts, lesson, pick, streams};
 use crate::preset::{Density, Detail};
 use crate::report::Report;
 use crate::story::{Fate, Scene, Story, Window, episode, recovery};
@@ -51,15 +51,25 @@ pub(crate) enum Panel {
     /// The only panel.
     #[default]
     Single,
-    /// The whole time, above a lens that enlarges this part.
-    Overview(Window),
+    /// The whole time, above a lens that enlarges this part, if there is one.
+    Overview(Option<Window>),
     Lens,
+    /// A lens that shows a failure detection in steps.
+    Detection,
 }
 
 impl Chosen {
+    pub(crate) const fn window(&self) -> Window {
+        Window { from: self.from, to: self.to }
+    }
+
+    pub(crate) const fn is_lens(&self) -> bool {
+        matches!(self.panel, Panel::Lens | Panel::Detection)
+    }
+
     /// True if the events of this time are drawn in this panel, and not in its lens.
     pub(crate) fn explains(&self, at: Instant) -> bool {
-        self.shows(at) && !matches!(self.panel, Panel::Overview(lens) if lens.holds(at))
+        self.shows(at) && !matches!(self.panel, Panel::Overview(Some(lens)) if lens.holds(at))
     }
 
     /// Removes the messages, operations and timers with these events.
@@ -131,13 +141,19 @@ impl<'s, 'a> Ranking<'s, 'a> {
             let is_brief = detail == Detail::Lesson && episode::is_needed(scene);
             base.ops = pick_ops(scene, story, window, if is_brief { OPS_MAX / 2 } else { OPS_MAX });
         }
+        if detail == Detail::Lesson && episode::is_about_causes(scene) {
+            base.ops.retain(|i| pick::is_cause(scene, &scene.ops[*i]));
+        }
         let mut rounds = rounds_of(scene, window, &base.bursts);
         pick::score(scene, story, &base, &mut rounds);
         base.folds = fold_routine(scene, &rounds);
         base.timers = timers_of(scene, story);
         rounds.retain(|round| round.score >= SCORE_MIN);
         rounds.sort_by_key(|round| (-round.score, round.at, round.sender));
-        let (chain, recovered) = (on_the_chain(scene, window), recovery::end(scene, window));
+        let (mut chain, recovered) = (on_the_chain(scene, window), recovery::end(scene, window));
+        if detail == Detail::Lesson && lesson::is_crowded(scene) {
+            chain = lesson::last_exchanges(scene, &chain);
+        }
         Self { scene, story, window, chain, rounds, recovered, base }
     }
 
@@ -176,15 +192,23 @@ impl<'s, 'a> Ranking<'s, 'a> {
     }
 
     /// Selects the content of the panel above a lens: one round for each step outside the lens.
-    pub(crate) fn overview(&self, whole: &Chosen, lens: Window, density: Density) -> Chosen {
+    pub(crate) fn overview(
+        &self,
+        whole: &Chosen,
+        lens: Option<Window>,
+        density: Density,
+    ) -> Chosen {
         let rounds = self.story.steps.iter().filter_map(|step| {
             self.ranked()
                 .find(|round| step.sign.is_none() && self.moments(round).any(|at| at == step.at))
         });
-        let rounds = self.chain.chunks(1).take(1).chain(rounds);
-        let rounds = rounds.filter(|round| self.moments(round).all(|at| !lens.holds(at)));
+        let causes = if episode::is_about_causes(self.scene) { usize::MAX } else { 1 };
+        let rounds = self.chain.chunks(1).take(causes).chain(rounds);
+        let is_outside = |at| lens.is_none_or(|lens| !lens.holds(at));
+        let rounds = rounds.filter(|round| self.moments(round).all(is_outside));
         let Chosen { messages, rounds, mut timers, .. } = self.take(density, rounds);
-        timers.retain(|i| self.scene.fired[*i].waited.as_nanos() > lens.nanos());
+        let shortest = lens.map_or(whole.window().nanos() / 10, Window::nanos);
+        timers.retain(|i| self.scene.fired[*i].waited.as_nanos() > shortest);
         let panel = Panel::Overview(lens);
         Chosen { messages, rounds, timers, panel, folds: Vec::new(), ..whole.clone() }
     }

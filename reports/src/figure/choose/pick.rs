@@ -5,6 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use sim_engine::{Ending, EventId, EventKind, Instant, NodeId, RoleClass};
 
 use super::fold::{Chosen, Round, SCORE_MIN};
+use super::lens::becomes;
+use super::lesson;
 use crate::preset::Detail;
 use crate::story::{Fate, Op, Scene, Story, Window};
 
@@ -61,6 +63,13 @@ pub(super) fn pick_ops(
     scored.into_iter().map(|(_, i)| i).collect()
 }
 
+/// True if the client of an operation has an event of the causal chain during it.
+pub(super) fn is_cause(scene: &Scene<'_>, op: &Op<'_>) -> bool {
+    let ids = scene.chain.events.iter().chain(&scene.chain.witness);
+    let mut events = ids.filter_map(|id| scene.causes.get(id));
+    events.any(|event| event.node.is_some_and(|node| is_open(op, node, event.at)))
+}
+
 fn ending_score(op: &Op<'_>) -> i32 {
     match op.end.map(|(_, _, ending)| ending) {
         Some(Ending::Ok(_)) => 0,
@@ -80,7 +89,7 @@ fn is_during(scene: &Scene<'_>, op: &Op<'_>) -> bool {
 }
 
 /// True if a client has this operation open.
-pub(super) fn is_open(op: &Op<'_>, client: NodeId, at: Instant) -> bool {
+pub(crate) fn is_open(op: &Op<'_>, client: NodeId, at: Instant) -> bool {
     op.client == client && op.from <= at && op.end.is_none_or(|(end, ..)| at <= end)
 }
 
@@ -169,17 +178,17 @@ pub(super) fn score(scene: &Scene<'_>, story: &Story, chosen: &Chosen, rounds: &
         round.score = score + if is_mentioned(scene, story, round) { 30 } else { 0 };
     }
     lift_answers(scene, rounds);
+    show_first_votes(scene, story, rounds);
     if chosen.detail == Detail::Lesson {
-        hide_acknowledgments(scene, story, rounds);
-        hide_first_election(scene, rounds);
-        thin_replies(scene, story, rounds);
-        hide_echoes(scene, story, rounds);
+        lesson::hide(scene, story, rounds);
     }
-    show_a_loss(scene, rounds);
+    if chosen.detail == Detail::Full || !lesson::is_crowded(scene) {
+        show_a_loss(scene, rounds);
+    }
 }
 
 /// True if the next step is one of a receiver and has the word of the label: `vote`, `ack`.
-fn is_mentioned(scene: &Scene<'_>, story: &Story, round: &Round) -> bool {
+pub(super) fn is_mentioned(scene: &Scene<'_>, story: &Story, round: &Round) -> bool {
     let next = story.steps.iter().find(|step| step.at > round.at);
     let Some(step) = next.filter(|_| !round.is_routine) else { return false };
     let messages = round.messages.iter().map(|i| &scene.messages[*i]);
@@ -189,89 +198,14 @@ fn is_mentioned(scene: &Scene<'_>, story: &Story, round: &Round) -> bool {
     })
 }
 
-/// Hides an election that only prepares the run: one before all faults, operations and captions.
-fn hide_first_election(scene: &Scene<'_>, rounds: &mut [Round]) {
-    let elected = scene.states.iter().find(|state| state.standing.leads).map(|state| state.from);
-    let Some((elected, fault)) = elected.zip(scene.first_fault()) else { return };
-    let is_told = scene.events().take_while(|event| event.at <= elected).any(|event| {
-        matches!(event.what, EventKind::Step { say: Some(_), .. } | EventKind::Invoked { .. })
-    });
-    if elected < fault && !is_told {
-        for round in rounds.iter_mut().filter(|round| {
-            round.at < elected || scene.exchange_of(&scene.messages[round.messages[0]]).1 < elected
-        }) {
-            round.score = 0;
-        }
-    }
-}
-
-/// Hides the acknowledgments of a request unless one of them leads to a step or is lost.
-fn hide_acknowledgments(scene: &Scene<'_>, story: &Story, rounds: &mut [Round]) {
-    const HOPS: usize = 4;
-    let causes =
-        story.steps.iter().flat_map(|step| causes_of(scene, step.event).into_iter().take(HOPS));
-    let told: BTreeSet<_> =
-        causes.filter_map(|(id, _)| Some(scene.exchange_of(scene.message(id)?))).collect();
-    for round in rounds {
-        let message = &scene.messages[round.messages[0]];
-        let is_ack = message.label.get(..3).is_some_and(|word| word.eq_ignore_ascii_case("ack"));
-        let Fate::Arrived { at, .. } = message.fate else { continue };
-        let is_at_step = story.steps.iter().any(|step| step.at == at || step.at == round.at);
-        if is_ack
-            && !is_at_step
-            && !is_mentioned(scene, story, round)
-            && !told.contains(&scene.exchange_of(message))
+/// A node that becomes a candidate in a step shows the first vote that it sends.
+fn show_first_votes(scene: &Scene<'_>, story: &Story, rounds: &mut [Round]) {
+    for step in story.steps.iter().filter(|step| becomes(scene, step, RoleClass::Candidate)) {
+        let next = rounds.iter_mut().find(|it| Some(it.sender) == step.node && it.at >= step.at);
+        if let Some(round) =
+            next.filter(|it| scene.messages[it.messages[0]].label.starts_with("vote "))
         {
-            round.score = 0;
-        }
-    }
-}
-
-/// Hides a broadcast if a step describes the same one of another node. Rival candidates stay.
-fn hide_echoes(scene: &Scene<'_>, story: &Story, rounds: &mut [Round]) {
-    const APART_NANOS_MAX: u64 = 5_000_000;
-    let content = |round: &Round| (round.kind, scene.messages[round.messages[0]].label);
-    let broadcasts = rounds.iter_mut().filter(|round| round.messages.len() >= 3);
-    let (told, others): (Vec<_>, Vec<_>) = broadcasts.partition(|round| {
-        story.steps.iter().any(|step| (step.at, step.node) == (round.at, Some(round.sender)))
-    });
-    for round in others {
-        let is_echo = told.iter().any(|first| {
-            first.sender != round.sender
-                && content(first) == content(round)
-                && first.at.nanos().abs_diff(round.at.nanos()) <= APART_NANOS_MAX
-        });
-        let is_rival = |it: sim_engine::Standing| it.class == RoleClass::Candidate;
-        if is_echo && !scene.standing(round.sender, round.at).is_some_and(is_rival) {
-            round.score = 0;
-        }
-    }
-}
-
-/// Of many replies to one round, keeps those at a step, and one for each other label.
-fn thin_replies(scene: &Scene<'_>, story: &Story, rounds: &mut [Round]) {
-    const REPLIES_MAX: usize = 5;
-    let mut exchanges: BTreeMap<_, Vec<_>> = BTreeMap::new();
-    for round in rounds.iter_mut().filter(|round| round.score >= SCORE_MIN) {
-        let reply = &scene.messages[round.messages[0]];
-        let Fate::Arrived { at, .. } = reply.fate else { continue };
-        if round.messages.len() == 1 && scene.request_of(reply).is_some() {
-            let ends = [(reply.sent_at, Some(reply.from)), (at, Some(reply.to))];
-            let is_told = story.steps.iter().any(|step| ends.contains(&(step.at, step.node)));
-            exchanges.entry(scene.exchange_of(reply)).or_default().push((
-                is_told,
-                reply.label,
-                round,
-            ));
-        }
-    }
-    for mut replies in exchanges.into_values().filter(|replies| replies.len() > REPLIES_MAX) {
-        replies.sort_by_key(|(is_told, ..)| !is_told);
-        let mut labels = BTreeSet::new();
-        for (is_told, label, round) in replies {
-            if !labels.insert(label) && !is_told {
-                round.score = 0;
-            }
+            round.score = round.score.max(2 * SCORE_MIN);
         }
     }
 }

@@ -3,7 +3,7 @@
 use super::{MONO, Pen, rect_element, text_element};
 use crate::figure::layout::{
     Arrow, BarStyle, EntryState, Footer, Head, LegendItem, LegendMark, Line, Shape, Snapshot,
-    SnapshotCell, mark_width,
+    SnapshotCell, Vote, mark_width,
 };
 use crate::figure::tables::{CELL_GAP, SIGN};
 use crate::svg::{Font, Px, Rect, Segment, Token, count_px};
@@ -132,6 +132,7 @@ impl Pen<'_> {
             }
             LegendMark::Timer => self.hourglass((x + 60, y)),
             LegendMark::Majority => self.diamond((x + 60, y), Token::Muted),
+            LegendMark::Ballot => self.vote((x, y), "1", Vote::Counted, Token::Muted),
             LegendMark::Down => self.fault_fill(Rect::new(x, y - 80, 300, 160)),
             LegendMark::Committed => {
                 self.cell_box(Rect::new(x, y - 80, 220, 160), 1, true);
@@ -163,11 +164,7 @@ impl Pen<'_> {
     }
 
     fn role(&mut self, (x, y): (Px, Px), style: BarStyle, epoch: u64) {
-        let half = match style {
-            BarStyle::Solid | BarStyle::Hatched | BarStyle::Hollow | BarStyle::Outlined => 90,
-            BarStyle::Thin => 40,
-            BarStyle::Hairline => 20,
-        };
+        let half = style.half().min(90);
         self.bar_shape(Rect::new(x, y - half, 300, 2 * half), style, epoch);
     }
 

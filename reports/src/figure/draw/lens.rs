@@ -1,13 +1,15 @@
 //! The marks of long runs: the lens and waits.
 
 use super::{Pen, rect_element};
+use crate::figure::layout::Lens;
 use crate::svg::{Element, Font, Px, Segment, Token, path};
 
 impl Pen<'_> {
     /// Draws the frame around the enlarged part, and the funnel from there to the lens.
     pub(super) fn funnel(&mut self) {
-        let Some(lens) = &self.layout.lens else { return };
-        let (frame, axis) = (lens.frame, &lens.panel.axis);
+        let is_below = |lens: &&Lens| lens.plot.axis.y > self.plot.axis.y;
+        let Some(lens) = self.layout.lens.as_ref().filter(is_below) else { return };
+        let (frame, axis) = (lens.frame, &lens.plot.axis);
         let y = axis.y - 240;
         let corners = [
             (axis.left, y),
@@ -20,7 +22,8 @@ impl Pen<'_> {
         self.svg.put(&funnel.fill(Token::Surf).stroke(Token::Lane, 10));
         self.svg
             .put(&rect_element(frame).attr("rx", "3").attr("fill", "none").stroke(Token::Ink, 14));
-        let x = frame.mid_x().clamp(axis.left + 1_400, axis.right - 1_400);
+        let margin = (Font::LABEL.width(&lens.words) / 2 + 700).min((axis.right - axis.left) / 2);
+        let x = frame.mid_x().clamp(axis.left + margin, axis.right - margin);
         self.write(&lens.words, (x, y - 60), (Font::LABEL, Token::Ink), "middle");
         self.end_group();
     }
@@ -31,14 +34,14 @@ impl Pen<'_> {
         let Some(lens) = &outer.lens else { return };
         let inner = self.id("lens");
         let prefix = std::mem::replace(&mut self.prefix, inner);
-        self.layout = &lens.panel;
+        self.plot = &lens.plot;
         self.hatches();
         self.panel();
-        (self.layout, self.prefix) = (outer, prefix);
+        (self.plot, self.prefix) = (&outer.plot, prefix);
     }
 
     pub(super) fn waits(&mut self) {
-        for wait in &self.layout.waits {
+        for wait in &self.plot.waits {
             let (y, ink) = (wait.y1, (Token::Muted, 12));
             self.line((wait.x1, y), (wait.x2, y), ink, "");
             for (from, to) in [(wait.x1, wait.x2), (wait.x2, wait.x1)] {

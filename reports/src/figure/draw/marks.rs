@@ -1,12 +1,12 @@
 //! Small marks: timers, diamonds, discs, violations, the lines of snapshots.
 
-use super::Pen;
-use crate::figure::layout::Layout;
-use crate::svg::{Element, Font, Px, Token, path};
+use super::{Pen, rect_element};
+use crate::figure::layout::{Ballot, Plot, Vote};
+use crate::svg::{Element, Font, Px, Rect, Token, path};
 
 /// The parts of a vertical line that cross no label.
-fn around_words(layout: &Layout, x: Px, (top, bottom): (Px, Px)) -> Vec<(Px, Px)> {
-    let words = layout.tags.iter().map(|tag| tag.rect.grown(20, 0)).chain(layout.axis.gap_labels());
+fn around_words(plot: &Plot, x: Px, (top, bottom): (Px, Px)) -> Vec<(Px, Px)> {
+    let words = plot.tags.iter().map(|tag| tag.rect.grown(20, 0)).chain(plot.axis.gap_labels());
     let words = words.filter(|rect| rect.x <= x && x <= rect.right());
     let mut taken: Vec<(Px, Px)> = words.map(|rect| (rect.y, rect.bottom())).collect();
     taken.sort_unstable();
@@ -25,7 +25,7 @@ fn around_words(layout: &Layout, x: Px, (top, bottom): (Px, Px)) -> Vec<(Px, Px)
 
 impl Pen<'_> {
     pub(super) fn timers(&mut self) {
-        for timer in &self.layout.timers {
+        for timer in &self.plot.timers {
             self.group(&timer.id, "timer", &timer.title);
             let (from, to, y) = (timer.from, timer.to, timer.y);
             self.line((from, y), (to, y), (Token::Muted, 14), "1.5 3");
@@ -46,7 +46,7 @@ impl Pen<'_> {
     }
 
     pub(super) fn diamonds(&mut self) {
-        for diamond in &self.layout.diamonds {
+        for diamond in &self.plot.diamonds {
             let title = diamond.title.clone();
             self.group(&format!("majority-{}-{}", diamond.x, diamond.y), "majority", &title);
             self.diamond((diamond.x, diamond.y), diamond.token);
@@ -61,11 +61,40 @@ impl Pen<'_> {
         self.svg.put(&shape.fill(Token::Bg).stroke(token, 14));
     }
 
+    pub(super) fn ballots(&mut self) {
+        for ballot in &self.plot.ballots {
+            let rect = ballot.rect();
+            self.group(&format!("ballot-{}-{}", rect.x, rect.y), "ballot", &ballot.words);
+            self.svg.put(&rect_element(rect).attr("rx", "2").fill(Token::Bg));
+            let (mut x, y) = (rect.x + 15, rect.mid_y());
+            for (name, vote) in &ballot.boxes {
+                self.vote((x, y), name, *vote, ballot.token);
+                x += Ballot::PITCH;
+            }
+            self.write(&ballot.words, (x + 20, y + 43), (Font::LABEL, ballot.token), "start");
+            self.end_group();
+        }
+    }
+
+    /// The box of a voter.
+    pub(super) fn vote(&mut self, (x, y): (Px, Px), name: &str, vote: Vote, token: Token) {
+        let shape = rect_element(Rect::new(x, y - 72, 145, 145)).attr("rx", "2");
+        let empty = shape.clone().fill(Token::Bg).stroke(Token::Muted, 10);
+        let (shape, ink) = match vote {
+            Vote::Counted => (shape.fill(token).stroke(token, 10), Token::Onfill),
+            Vote::Missing => (empty, Token::Muted),
+            Vote::Absent => (empty.attr("stroke-dasharray", "2 2"), Token::Muted),
+        };
+        self.svg.put(&shape);
+        self.write(name, (x + 72, y + 41), (Font::PILL, ink), "middle");
+    }
+
     pub(super) fn violations(&mut self) {
-        for violation in &self.layout.violations {
+        for violation in &self.plot.violations {
             self.group(&violation.id, "violation", &violation.title);
             let (x, y) = (violation.x, violation.culprit);
-            for (from, to) in around_words(self.layout, x, (violation.top, violation.bottom)) {
+            let parts = around_words(self.plot, x, (violation.top, violation.bottom));
+            for (from, to) in parts.into_iter().filter(|_| violation.has_line) {
                 self.line((x, from), (x, to), (Token::Fault, 16), "");
             }
             let points = [(x, y - 160), (x + 150, y + 100), (x - 150, y + 100)];
@@ -78,9 +107,9 @@ impl Pen<'_> {
     }
 
     pub(super) fn snapshot_lines(&mut self) {
-        for shot in &self.layout.snapshots {
-            let (x, ink) = (shot.line_x, (Token::Ink, 10));
-            for (from, to) in around_words(self.layout, x, (shot.line_top, shot.line_bottom)) {
+        for shot in &self.plot.snapshot_lines {
+            let (x, ink) = (shot.line.x1, (Token::Ink, 10));
+            for (from, to) in around_words(self.plot, x, (shot.line.y1, shot.line.y2)) {
                 self.line((x, from), (x, to), ink, "1 3.5");
             }
             self.ring(shot.ring, shot.letter);
@@ -96,7 +125,7 @@ impl Pen<'_> {
     }
 
     pub(super) fn discs(&mut self) {
-        for disc in &self.layout.discs {
+        for disc in &self.plot.discs {
             self.group(&format!("step-{}", disc.number), "step", &disc.title);
             let halo = Element::new("circle").px("cx", disc.x).px("cy", disc.y).px("r", 115);
             self.svg.put(&halo.fill(Token::Bg));

@@ -9,9 +9,9 @@ mod plot;
 mod rows;
 mod shapes;
 
-use crate::figure::layout::Layout;
+use crate::figure::layout::{Layout, Plot};
 use crate::preset::SLIDE;
-use crate::svg::{Element, Font, Px, Rect, Svg, Token, dark_style, px};
+use crate::svg::{Element, Font, HUES, Px, Rect, Svg, Token, dark_style, px};
 
 const SANS: &str =
     "Inter, 'Segoe UI', Roboto, 'Helvetica Neue', Arial, 'Liberation Sans', sans-serif";
@@ -21,6 +21,8 @@ const MONO: &str = "'JetBrains Mono', 'SFMono-Regular', Consolas, 'DejaVu Sans M
 struct Pen<'l> {
     svg: Svg,
     layout: &'l Layout,
+    /// The plot that is being drawn: that of the layout, or of its lens.
+    plot: &'l Plot,
     prefix: String,
 }
 
@@ -28,10 +30,11 @@ struct Pen<'l> {
 pub(super) fn draw(pages: &[(&Layout, Px)], prefix: &str) -> String {
     let Some((first, _)) = pages.first() else { return String::new() };
     let height = pages.iter().map(|(layout, y)| y + layout.height).max().unwrap_or(0);
-    let mut pen = Pen { svg: Svg::default(), layout: first, prefix: prefix.to_owned() };
+    let mut pen =
+        Pen { svg: Svg::default(), layout: first, plot: &first.plot, prefix: prefix.to_owned() };
     pen.open(pages, height);
     for ((layout, y), n) in pages.iter().zip(0..) {
-        pen.layout = layout;
+        (pen.layout, pen.plot) = (layout, &layout.plot);
         if n > 0 {
             pen.prefix = format!("{prefix}-{}", n + 1);
             let moved = Element::new("g").attr("transform", &format!("translate(0 {})", px(*y)));
@@ -40,6 +43,7 @@ pub(super) fn draw(pages: &[(&Layout, Px)], prefix: &str) -> String {
         pen.hatches();
         pen.head();
         pen.panel();
+        pen.lens();
         pen.blocks();
         if n > 0 {
             pen.svg.close("g");
@@ -96,7 +100,7 @@ impl Pen<'_> {
     /// Defines the hatch patterns of bars and faults.
     fn hatches(&mut self) {
         self.svg.open(&Element::new("defs"));
-        for hue in 0..4 {
+        for hue in 0..HUES {
             let id = self.id(&format!("hatch{}", hue + 1));
             self.hatch(&id, 60, (Token::Epoch(hue), 20));
         }

@@ -8,7 +8,7 @@ use crate::svg::{Element, Px, Token};
 
 impl Pen<'_> {
     pub(super) fn node_faults(&mut self) {
-        for node_fault in &self.layout.node_faults {
+        for node_fault in &self.plot.node_faults {
             self.group(
                 &node_fault.id,
                 &format!("fault {}", node_fault.part.word()),
@@ -17,7 +17,7 @@ impl Pen<'_> {
             self.node_fault(node_fault);
             self.end_group();
         }
-        for stored in &self.layout.stored {
+        for stored in &self.plot.stored {
             self.group(&stored.id, "disk", &stored.title);
             self.stored(stored);
             self.end_group();

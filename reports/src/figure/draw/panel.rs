@@ -6,7 +6,7 @@ use crate::svg::{Element, px};
 impl Pen<'_> {
     /// Draws the plot in a group of the class `panel`.
     pub(super) fn panel(&mut self) {
-        let (axis, lanes) = (&self.layout.axis, &self.layout.lanes);
+        let (axis, lanes) = (&self.plot.axis, &self.plot.lanes);
         if axis.knots.is_empty() {
             return self.plot();
         }
@@ -21,6 +21,5 @@ impl Pen<'_> {
         self.svg.open(&panel);
         self.plot();
         self.svg.close("g");
-        self.lens();
     }
 }

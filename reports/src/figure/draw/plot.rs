@@ -5,59 +5,60 @@ use crate::figure::layout::{
     Anchor, Arrow, BESIDE_NAMES, Bar, BarStyle, Head, Line, OpBox, OpEnd, Tag, Wall,
 };
 use crate::story::words;
-use crate::svg::{Element, Font, Px, Rect, Segment, Token, cut, path};
+use crate::svg::{Element, Font, HUES, Px, Rect, Segment, Token, cut, path};
 
 impl Pen<'_> {
     pub(super) fn plot(&mut self) {
-        let layout = self.layout;
-        for wall in &layout.walls {
+        let plot = self.plot;
+        for wall in &plot.walls {
             self.span(wall);
         }
         self.axis();
         self.shapes(true);
-        for band in &layout.bands {
+        for band in &plot.bands {
             self.band(&band.id, band.rect, band.is_open, &band.title);
         }
         self.lanes();
         self.chain();
-        for wall in &layout.walls {
+        for wall in &plot.walls {
             self.wall(wall);
         }
         self.brackets();
-        for bar in &layout.bars {
+        for bar in &plot.bars {
             self.bar(bar);
         }
-        for band in layout.bands.iter().filter(|band| band.has_cross) {
+        for band in plot.bands.iter().filter(|band| band.has_cross) {
             self.cross_shape((band.rect.x, band.rect.mid_y()), 80, 26);
         }
-        for op in &layout.ops {
+        for op in &plot.ops {
             self.op(op);
         }
         self.node_faults();
         self.timers();
         self.waits();
         self.funnel();
-        for arrow in &layout.arrows {
+        for arrow in &plot.arrows {
             self.arrow(arrow);
         }
-        for arrow in layout.arrows.iter().filter(|arrow| arrow.head == Head::Cross) {
+        for arrow in plot.arrows.iter().filter(|arrow| arrow.head == Head::Cross) {
             self.cross((arrow.line.x2, arrow.line.y2));
         }
         self.diamonds();
+        self.ballots();
         self.shapes(false);
-        if let Some(cover) = layout.cover {
+        if let Some(cover) = self.layout.cover {
             self.svg.put(&rect_element(cover).fill(Token::Bg));
         }
-        for tag in &layout.tags {
+        for tag in &plot.tags {
             self.tag(tag);
         }
-        self.violations();
         self.snapshot_lines();
+        self.violations();
         self.discs();
     }
 
     fn axis(&mut self) {
-        let axis = &self.layout.axis;
+        let axis = &self.plot.axis;
         let id = self.id("axis");
         self.svg.open(&Element::new("g").attr("id", &id));
         let line = (Token::Lane, 10);
@@ -88,15 +89,15 @@ impl Pen<'_> {
     }
 
     fn lanes(&mut self) {
-        let (left, right) = (self.layout.axis.left, self.layout.axis.right);
-        for lane in &self.layout.lanes {
+        let (left, right) = (self.plot.axis.left, self.plot.axis.right);
+        for lane in &self.plot.lanes {
             let id = self.id(&format!("lane-{}", lane.name));
             self.svg.open(&Element::new("g").attr("id", &id).attr("class", "lane"));
             let dash = if lane.is_client { "2 4" } else { "" };
             self.line((left, lane.y), (right, lane.y), (Token::Lane, 10), dash);
             // Long names get a smaller font first, then they are shortened.
             let (x, room) = (left - 280, left - BESIDE_NAMES);
-            let mut font = Font::LANE;
+            let mut font = if lane.is_small { Font::CELL } else { Font::LANE };
             while font.width(&lane.name) > room.max(800) && font.size > Font::LANE_LEAST.size {
                 font.size -= 10;
             }
@@ -109,11 +110,11 @@ impl Pen<'_> {
     }
 
     fn chain(&mut self) {
-        if self.layout.chain.is_empty() {
+        if self.plot.chain.is_empty() {
             return;
         }
         self.group("chain", "chain", "Causal chain of the first violation");
-        for line in &self.layout.chain {
+        for line in &self.plot.chain {
             self.marker(line);
         }
         self.end_group();
@@ -128,10 +129,10 @@ impl Pen<'_> {
 
     fn bar(&mut self, bar: &Bar) {
         let class = match bar.style {
-            BarStyle::Solid => "role in-charge",
+            BarStyle::Solid | BarStyle::Black => "role in-charge",
             BarStyle::Hatched | BarStyle::Hollow | BarStyle::Outlined => "role trying",
             BarStyle::Thin => "role following",
-            BarStyle::Hairline => "role observing",
+            BarStyle::Hairline | BarStyle::Dashed => "role observing",
         };
         self.group(&bar.id, class, &bar.title);
         self.bar_shape(bar.rect, bar.style, bar.epoch);
@@ -145,7 +146,7 @@ impl Pen<'_> {
             BarStyle::Hatched => {
                 let shape = rect_element(rect).attr("rx", "3");
                 self.svg.put(&shape.clone().fill(tint).stroke(hue, 14));
-                let number = if epoch == 0 { 0 } else { (epoch - 1) % 4 + 1 };
+                let number = if epoch == 0 { 0 } else { (epoch - 1) % u64::from(HUES) + 1 };
                 let hatch = format!("url(#{})", self.id(&format!("hatch{number}")));
                 self.svg.put(&shape.attr("fill", &hatch));
             }
@@ -155,6 +156,8 @@ impl Pen<'_> {
                 self.svg
                     .put(&rect_element(rect).attr("rx", "3").fill(Token::Bg).stroke(edge, width));
             }
+            BarStyle::Black => self.svg.put(&rect_element(rect).attr("rx", "3").fill(Token::Ink)),
+            BarStyle::Dashed => self.cell_box(rect, epoch, false),
             BarStyle::Thin => {
                 self.svg.put(&rect_element(rect).attr("rx", "2").fill(tint).stroke(hue, 10));
             }
@@ -209,7 +212,7 @@ impl Pen<'_> {
     }
 
     fn brackets(&mut self) {
-        for bracket in &self.layout.brackets {
+        for bracket in &self.plot.brackets {
             self.group(&bracket.id, "fault network", &bracket.title);
             let rect = bracket.rect;
             let (y, ink) = (rect.mid_y(), (Token::Fault, 14));

@@ -7,7 +7,7 @@ use crate::svg::{Element, Rect, Token};
 impl Pen<'_> {
     /// Draws the guides, or all other shapes.
     pub(super) fn shapes(&mut self, guides: bool) {
-        for shape in &self.layout.shapes {
+        for shape in &self.plot.shapes {
             if matches!(shape, Shape::Guide(_)) == guides {
                 self.shape(shape);
             }

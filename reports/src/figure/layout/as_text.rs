@@ -3,7 +3,7 @@
 use std::fmt;
 use std::fmt::Display;
 
-use super::{Layout, SnapshotCell};
+use super::{Layout, Plot, SnapshotCell};
 use crate::svg::px;
 
 impl Display for Layout {
@@ -12,23 +12,23 @@ impl Display for Layout {
         for line in self.title.iter().chain(&self.subtitle) {
             writeln!(f, "head {line}")?;
         }
-        for (x, text) in &self.axis.ticks {
+        for (x, text) in &self.plot.axis.ticks {
             writeln!(f, "tick {} {text}", px(*x))?;
         }
-        for (from, to, _) in &self.axis.breaks {
+        for (from, to, _) in &self.plot.axis.breaks {
             writeln!(f, "break {}..{}", px(*from), px(*to))?;
         }
-        for lane in &self.lanes {
+        for lane in &self.plot.lanes {
             writeln!(f, "lane {} y {}", lane.name, px(lane.y))?;
         }
-        self.fmt_plot(f)?;
+        self.plot.fmt_marks(f)?;
         self.fmt_blocks(f)?;
-        writeln!(f, "omitted {}", self.omitted.len())
+        writeln!(f, "omitted {}", self.omitted().len())
     }
 }
 
-impl Layout {
-    fn fmt_plot(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+impl Plot {
+    fn fmt_marks(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         for bar in &self.bars {
             writeln!(f, "{} {} {:?} epoch {}", bar.id, bar.rect, bar.style, bar.epoch)?;
         }
@@ -99,10 +99,12 @@ impl Layout {
         }
         Ok(())
     }
+}
 
+impl Layout {
     fn fmt_blocks(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        for shot in &self.snapshots {
-            writeln!(f, "snapshot {} line {} {}", shot.letter, px(shot.line_x), shot.title)?;
+        for (shot, at) in self.snapshots.iter().zip(&self.plot.snapshot_lines) {
+            writeln!(f, "snapshot {} line {} {}", shot.letter, px(at.line.x1), shot.title)?;
             for row in &shot.rows {
                 write!(f, "  {}", row.name)?;
                 for cell in &row.cells {

@@ -5,7 +5,7 @@ use std::cmp::Reverse;
 use sim_engine::Instant;
 
 use crate::story::Window;
-use crate::svg::{Px, clamp_px};
+use crate::svg::{Px, clamp_px, count_px};
 
 /// The minimum and the maximum width of a compressed gap.
 const BREAK_MIN: Px = 560;
@@ -28,6 +28,8 @@ pub(crate) struct Axis {
     pub(crate) knots: Vec<(u64, Px)>,
     /// The total width and the total nanoseconds of the stretches.
     scale: (Px, u64),
+    /// True if the knots are steps at equal distances, and there is no scale.
+    pub(crate) is_of_steps: bool,
 }
 
 impl Axis {
@@ -78,11 +80,28 @@ impl Axis {
         }
     }
 
+    pub(crate) fn linear(window: Window, edges: (Px, Px)) -> Self {
+        Self::new(vec![window.from, window.to], edges, &[], 0)
+    }
+
+    /// An axis with one column for each of some times, which lie within `window` in order.
+    pub(crate) fn of_steps(window: Window, times: &[Instant], (left, right): (Px, Px)) -> Self {
+        let mut axis = Self { is_of_steps: true, ..Self::linear(window, (left, right)) };
+        let (first, pitch) = (left + 160, (right - left - 300) / count_px(times.len().max(1)));
+        axis.knots
+            .splice(1..1, times.iter().zip(0..).map(|(at, n)| (at.nanos(), first + pitch * n)));
+        axis
+    }
+
     fn with_breaks((from, to): (u64, u64), (left, right): (Px, Px), mut gaps: Vec<Room>) -> Self {
         gaps.sort_by_key(|gap| gap.from);
         let width = right - left - gaps.iter().map(|gap| gap.width).sum::<Px>();
         let nanos = to - from - gaps.iter().map(Room::nanos).sum::<u64>();
-        let mut axis = Self { knots: vec![(from, left)], scale: (width.max(0), nanos.max(1)) };
+        let mut axis = Self {
+            knots: vec![(from, left)],
+            scale: (width.max(0), nanos.max(1)),
+            is_of_steps: false,
+        };
         for gap in gaps {
             let (at, x) = axis.knots[axis.knots.len() - 1];
             let x = x + axis.width(gap.from.nanos() - at);
@@ -122,7 +141,7 @@ impl Axis {
 
     /// The compressed gaps: their left and right ends and their nanoseconds.
     pub(crate) fn breaks(&self) -> impl Iterator<Item = (Px, Px, u64)> {
-        let gaps = self.knots.windows(2).skip(1).step_by(2);
+        let gaps = self.knots.windows(2).skip(1).step_by(2).filter(|_| !self.is_of_steps);
         gaps.map(|pair| (pair[0].1, pair[1].1, pair[1].0 - pair[0].0))
     }
 

@@ -1,12 +1,12 @@
 //! Finds overlapping text and marks.
 
-use super::{Head, Home, Layout, Tag};
+use super::{Head, Home, Plot, Tag};
 use crate::svg::Rect;
 
 /// Overlaps up to this size are ignored, in tenths of a pixel.
 const SLACK: i32 = 5;
 
-impl Layout {
+impl Plot {
     /// Describes each overlap.
     pub(crate) fn collisions(&self) -> Vec<String> {
         let marks = self.marks();
@@ -32,15 +32,13 @@ impl Layout {
                 found.push(format!("disc {} on a disc", disc.number));
             }
         }
-        found.extend(self.lens.iter().flat_map(|lens| lens.panel.collisions()));
+        for (i, a) in self.violations.iter().enumerate() {
+            let mut later = self.violations[i + 1..].iter();
+            if later.any(|b| (a.x - b.x).abs() < 300 && (a.culprit - b.culprit).abs() < 260) {
+                found.push(format!("{} on a violation", a.id));
+            }
+        }
         found
-    }
-
-    /// True if a new label would overlap no other label and no mark.
-    pub(crate) fn has_room_for(&self, tag: &Tag) -> bool {
-        !self.tags.iter().any(|other| other.rect.overlaps(tag.rect))
-            && self.on_ground(tag, tag.rect).is_empty()
-            && !self.marks().iter().any(|(_, mark)| mark.overlaps(tag.rect))
     }
 
     /// Marks that text must not cover.
@@ -63,6 +61,7 @@ impl Layout {
         for timer in &self.timers {
             marks.push((timer.id.clone(), Rect::around(timer.to, timer.y, 80, 100)));
         }
+        marks.extend(self.ballots.iter().map(|ballot| ("a ballot".to_owned(), ballot.rect())));
         marks
     }
 

@@ -1,38 +1,61 @@
-//! Label placement: beside their arrow, at the lowest cost, the most constrained first.
+//! Labels: marks that can stand in several places. Each lists them, and `placer.rs` selects one.
 
 use sim_engine::{EventId, Instant, NodeId};
 
-use super::{Anchor, Home, Tag};
-use crate::svg::{Font, Px, Rect, Segment, Token};
+use super::{Ballot, Disc, Home, Mark, Stored, Tag};
+use crate::svg::{Px, Rect, Segment};
 
-/// Positions along the arrow in thousandths, in the order of preference.
-const FRACTIONS: [i64; 11] = [500, 420, 580, 340, 660, 260, 740, 180, 820, 120, 880];
-/// The distance of a label that has no room directly beside its arrow, and its cost.
-const AWAY: Px = 160;
-const AWAY_COST: i64 = 190;
-const BOX_COST: i64 = 1_000;
-const LINE_COST: i64 = 100;
-/// The maximum cost of a label over several arrows.
-const CROWD_COST: i64 = 5 * LINE_COST;
-
-/// Marks that labels must avoid.
-#[derive(Clone, Debug)]
-pub(crate) struct Obstacles {
-    pub(crate) bounds: Rect,
-    pub(crate) boxes: Vec<Rect>,
-    pub(crate) lines: Vec<Segment>,
+/// The order in which labels get their places.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Rank {
+    /// Text on a bar, a band, a bracket or the box of an operation.
+    Interval,
+    Step,
+    Ballot,
+    Violation,
+    Operation,
+    Fault,
+    Receivers,
+    Partition,
+    Timer,
+    Wait,
+    Disk,
+    Message,
+    Remark,
 }
 
-/// A label to be placed.
+/// A possible place: the left edge, the height of the center, and a cost. Each line that crosses
+/// the place adds 100 to the cost.
+pub(crate) type Spot = (Px, Px, i64);
+
+/// What a label draws.
 #[derive(Clone, Debug)]
-pub(crate) struct Wanted {
-    pub(crate) text: String,
-    pub(crate) ink: Token,
-    pub(crate) font: Font,
-    pub(crate) places: Vec<(Rect, i64)>,
-    /// Labels with the same text and fan can be represented by one of them.
-    pub(crate) fan: Fan,
-    pub(crate) messages: Vec<EventId>,
+pub(crate) enum Movable {
+    Tag(Tag),
+    Disc(Disc),
+    Stored(Stored),
+    Ballot(Ballot, Home),
+    /// Text on a horizontal line with these ends.
+    Wait(Tag, (Px, Px)),
+}
+
+/// One way to draw a label.
+#[derive(Debug)]
+pub(super) struct Form {
+    pub(super) mark: Movable,
+    pub(super) spots: Vec<Spot>,
+    /// A place must cost less than this.
+    pub(super) limit: i64,
+}
+
+/// A mark without a position. The first of its forms that has room is drawn.
+#[derive(Debug)]
+pub(crate) struct Label {
+    pub(super) rank: Rank,
+    pub(super) forms: Vec<Form>,
+    pub(super) note: Option<Tag>,
+    pub(super) needed_by: Option<Vec<EventId>>,
+    pub(super) fan: Option<Fan>,
 }
 
 /// The common origin of labels.
@@ -40,205 +63,98 @@ pub(crate) struct Wanted {
 pub(crate) enum Fan {
     /// Replies to the same request.
     Answers(NodeId, EventId),
-    /// Messages sent at the same time.
+    /// Messages sent at about the same time.
     SentAt(Instant),
+    /// Messages lost in the same column of the plot.
+    LostIn(Px),
 }
 
-impl Obstacles {
-    pub(crate) fn new(bounds: Rect) -> Self {
-        Self { bounds, boxes: Vec::new(), lines: Vec::new() }
+impl Label {
+    pub(crate) const fn new(rank: Rank) -> Self {
+        Self { rank, forms: Vec::new(), note: None, needed_by: None, fan: None }
     }
 
-    /// True if a rectangle overlaps no box; lines are ignored.
-    pub(crate) fn is_free(&self, rect: Rect) -> bool {
-        self.bounds.holds(rect) && !self.boxes.iter().any(|b| b.overlaps(rect))
+    /// Adds a form, whose place must cost less than `limit`.
+    pub(crate) fn form(
+        mut self,
+        mark: impl Into<Movable>,
+        spots: impl IntoIterator<Item = Spot>,
+        limit: i64,
+    ) -> Self {
+        self.forms.push(Form { mark: mark.into(), spots: spots.into_iter().collect(), limit });
+        self
     }
 
-    /// The cost of a label at this position.
-    pub(crate) fn cost(&self, rect: Rect) -> i64 {
-        if self.is_free(rect) { self.lines_hit(rect) } else { BOX_COST }
+    /// Adds text that stands beside the label if there is room.
+    pub(crate) fn with_note(self, note: Option<Tag>) -> Self {
+        Self { note, ..self }
     }
 
-    /// The cost of the lines that cross a label.
-    pub(crate) fn lines_hit(&self, rect: Rect) -> i64 {
-        let grown = rect.grown(10, 0);
-        let n = self.lines.iter().filter(|line| line.crosses(grown)).count();
-        i64::try_from(n).unwrap_or(0) * LINE_COST
+    /// Reports the label as omitted if it has no room, with the events that it explains.
+    pub(crate) fn needed_by(self, events: impl IntoIterator<Item = EventId>) -> Self {
+        Self { needed_by: Some(events.into_iter().collect()), ..self }
     }
 
-    /// The cheapest position; the first one if several cost the same.
-    pub(crate) fn cheapest(&self, places: &[(Rect, i64)]) -> Option<(Rect, i64)> {
-        places
-            .iter()
-            .map(|(rect, extra)| (*rect, self.cost(*rect) + extra))
-            .min_by_key(|(_, cost)| *cost)
+    /// Lets another label with the same text and fan stand for this one.
+    pub(crate) fn in_fan(self, fan: Fan) -> Self {
+        Self { fan: Some(fan), ..self }
+    }
+
+    pub(super) fn text(&self) -> String {
+        match self.forms.first().map(|form| &form.mark) {
+            Some(Movable::Tag(tag) | Movable::Wait(tag, _)) => tag.text.clone(),
+            Some(Movable::Disc(disc)) => format!("step {}", disc.number),
+            Some(Movable::Ballot(ballot, _)) => ballot.words.clone(),
+            Some(Movable::Stored(_)) | None => String::new(),
+        }
     }
 }
 
-/// Positions beside an arrow, on both sides.
-pub(crate) fn beside(line: Segment, text: &str, font: Font) -> Vec<(Rect, i64)> {
-    let (w, h) = (font.width(text) + 40, font.height());
-    let rise = i64::from((line.y2 - line.y1).abs()).max(1);
-    let run = i64::from((line.x2 - line.x1).abs());
+impl Movable {
+    /// The area at a spot, and the kind of mark that it may cover.
+    pub(super) fn area(&self, (x, y, _): Spot) -> (Rect, Home) {
+        let (w, h, home) = match self {
+            Self::Tag(tag) | Self::Wait(tag, _) => (tag.rect.w, tag.rect.h, tag.home),
+            Self::Disc(_) => (210, 210, Home::Free),
+            Self::Stored(_) => (130, 170, Home::Free),
+            Self::Ballot(ballot, home) => (ballot.rect().w, ballot.rect().h, *home),
+        };
+        (Rect::new(x, y - h / 2, w, h), home)
+    }
+}
+
+impl From<Tag> for Movable {
+    fn from(tag: Tag) -> Self {
+        Self::Tag(tag)
+    }
+}
+
+impl From<Label> for Mark {
+    fn from(label: Label) -> Self {
+        Self::Label(label)
+    }
+}
+
+/// The spots of a label of this width within an interval. The middle is the cheapest.
+pub(crate) fn along((from, to): (Px, Px), y: Px, width: Px) -> impl Iterator<Item = Spot> {
+    const STEPS: Px = 16;
+    let room = to - from - width;
+    let steps = (0..=STEPS).flat_map(|n| [n, -n]).skip(1).filter(move |_| room >= 0);
+    steps.map(move |n| (from + room * (STEPS + n) / (2 * STEPS), y, i64::from(n.abs())))
+}
+
+/// The spots of a tag on both sides of an arrow.
+pub(crate) fn beside(line: Segment, tag: &Tag) -> Vec<Spot> {
+    /// Positions along the arrow in thousandths.
+    const FRACTIONS: [i64; 11] = [500, 420, 580, 340, 660, 260, 740, 180, 820, 120, 880];
     // The flatter the arrow, the larger the distance needed.
-    let lean = Px::try_from(run * i64::from(h) / 2 / rise).unwrap_or(2_000).min(2_000);
-    let gap = 40 + lean;
-    let mut places = Vec::new();
-    for fraction in FRACTIONS {
-        let (x, y) = line.at(fraction);
-        let off_middle = (fraction - 500).abs() / 50;
-        places.push((Rect::new(x + gap, y - h / 2, w, h), off_middle));
-        places.push((Rect::new(x - gap - w, y - h / 2, w, h), off_middle + 1));
-        // A larger distance is better than covering two arrows.
-        places.push((Rect::new(x + gap + AWAY, y - h / 2, w, h), AWAY_COST + off_middle / 2));
-        places.push((Rect::new(x - gap - w - AWAY, y - h / 2, w, h), AWAY_COST + off_middle / 2));
-    }
-    // Positions beside the head.
-    let (x, y) = (line.x2, line.y2);
-    places.push((Rect::new(x + gap + AWAY, y - h / 2, w, h), AWAY_COST + 5));
-    places.push((Rect::new(x - gap - w - AWAY, y - h / 2, w, h), AWAY_COST + 6));
-    places
-}
-
-/// A label with the current cost of each position.
-struct Waiting {
-    label: Wanted,
-    costs: Vec<i64>,
-}
-
-impl Waiting {
-    fn new(obstacles: &Obstacles, label: Wanted) -> Self {
-        let costs =
-            label.places.iter().map(|(rect, extra)| obstacles.cost(*rect) + extra).collect();
-        Self { label, costs }
-    }
-
-    /// The number of free positions.
-    fn free(&self) -> usize {
-        self.costs.iter().filter(|cost| **cost < LINE_COST).count()
-    }
-
-    /// Raises the cost of the positions that overlap a new label.
-    fn mind(&mut self, taken: Rect) {
-        for ((rect, _), cost) in self.label.places.iter().zip(&mut self.costs) {
-            if taken.overlaps(*rect) {
-                *cost += BOX_COST;
-            }
-        }
-    }
-
-    /// The label at its cheapest position, if that costs less than `limit`.
-    fn tag(&self, limit: i64) -> Option<Tag> {
-        let places = self.label.places.iter().zip(&self.costs);
-        let ((rect, _), cost) =
-            places.min_by_key(|(_, cost)| **cost).filter(|(_, cost)| **cost < limit)?;
-        Some(Tag {
-            home: Home::Free,
-            rect: *rect,
-            text: self.label.text.clone(),
-            font: self.label.font,
-            ink: self.label.ink,
-            ground: (*cost >= LINE_COST).then_some(Token::Bg),
-            edge: None,
-            anchor: Anchor::Middle,
-        })
-    }
-}
-
-/// Places the labels. Returns those placed, and those omitted.
-pub(crate) fn place(obstacles: &mut Obstacles, wanted: Vec<Wanted>) -> (Vec<Tag>, Vec<Wanted>) {
-    let mut waiting: Vec<Waiting> =
-        wanted.into_iter().map(|label| Waiting::new(obstacles, label)).collect();
-    let mut late = Vec::new();
-    let mut placed = Placed { obstacles, tags: Vec::new(), said: Vec::new() };
-    // The most constrained first; the first one if several are equal.
-    while let Some(next) = (0..waiting.len()).min_by_key(|i| waiting[*i].free()) {
-        let label = waiting.remove(next);
-        if !placed.put(&label, 2 * LINE_COST, [&mut waiting, &mut late]) {
-            late.push(label);
-        }
-    }
-    // Then allow labels over two arrows, and finally over several.
-    for limit in [3 * LINE_COST, CROWD_COST] {
-        let mut left = Vec::new();
-        while !late.is_empty() {
-            let label = late.remove(0);
-            if !placed.has_said(&label) && !placed.put(&label, limit, [&mut late, &mut left]) {
-                left.push(label);
-            }
-        }
-        late = left;
-    }
-    let left = late.into_iter().filter(|label| !placed.has_said(label));
-    let omitted = left.map(|label| label.label).collect();
-    (placed.tags, omitted)
-}
-
-/// The labels placed so far.
-struct Placed<'o> {
-    obstacles: &'o mut Obstacles,
-    tags: Vec<Tag>,
-    said: Vec<(String, Fan)>,
-}
-
-impl Placed<'_> {
-    /// True if a label with the same text and fan is placed.
-    fn has_said(&self, label: &Waiting) -> bool {
-        let Wanted { text, fan, .. } = &label.label;
-        self.said.iter().any(|(said, of)| of == fan && said == text)
-    }
-
-    /// Places a label if a position costs less than `limit`, and updates the waiting ones.
-    fn put(&mut self, label: &Waiting, limit: i64, waiting: [&mut Vec<Waiting>; 2]) -> bool {
-        let Some(tag) = label.tag(limit) else { return false };
-        for other in waiting.into_iter().flatten() {
-            other.mind(tag.rect);
-        }
-        self.obstacles.boxes.push(tag.rect);
-        self.said.push((label.label.text.clone(), label.label.fan));
-        self.tags.push(tag);
-        true
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    fn wanted(text: &str, line: Segment) -> Wanted {
-        let font = Font::LABEL;
-        Wanted {
-            text: text.to_owned(),
-            ink: Token::Ink,
-            font,
-            places: beside(line, text, font),
-            fan: Fan::SentAt(Instant::ZERO),
-            messages: Vec::new(),
-        }
-    }
-
-    #[test]
-    fn labels_of_crossing_arrows_touch_nothing() {
-        let mut obstacles = Obstacles::new(Rect::new(0, 0, 4_000, 2_000));
-        let lines =
-            [Segment::new((500, 200), (1_500, 1_500)), Segment::new((500, 1_500), (1_500, 200))];
-        obstacles.lines = lines.to_vec();
-        let (tags, omitted) =
-            place(&mut obstacles, vec![wanted("Append x=2", lines[0]), wanted("ack", lines[1])]);
-        assert!(omitted.is_empty());
-        assert_eq!(tags.len(), 2);
-        assert!(!tags[0].rect.overlaps(tags[1].rect));
-        for tag in &tags {
-            assert!(lines.iter().all(|line| !line.crosses(tag.rect)), "{tag:?}");
-        }
-    }
-
-    #[test]
-    fn a_label_without_room_is_left_out_and_named() {
-        let mut obstacles = Obstacles::new(Rect::new(0, 0, 300, 300));
-        let line = Segment::new((10, 10), (290, 290));
-        obstacles.boxes.push(Rect::new(0, 0, 300, 300));
-        let (tags, omitted) = place(&mut obstacles, vec![wanted("Append x=2", line)]);
-        assert_eq!((tags.len(), omitted[0].text.as_str()), (0, "Append x=2"));
-    }
+    let lean = (line.x2 - line.x1).abs() * tag.rect.h / 2 / (line.y2 - line.y1).abs().max(1);
+    let gap = 40 + lean.min(2_000);
+    let sides = |fraction: i64, gap: Px, cost: i64| {
+        let ((x, y), cost) = (line.at(fraction), cost + (fraction - 500).abs() / 50);
+        [(x + gap, y, cost), (x - gap - tag.rect.w, y, cost + 1)]
+    };
+    // A larger distance is better than covering two arrows.
+    let far = FRACTIONS.into_iter().chain([1_000]).flat_map(|at| sides(at, gap + 160, 185));
+    FRACTIONS.into_iter().flat_map(|at| sides(at, gap, 0)).chain(far).collect()
 }

@@ -2,9 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use sim_engine::{NodeId, RoleClass};
+use sim_engine::{FaultView, NodeId, RoleClass};
 
-use super::Lane;
 use crate::figure::choose::{Chosen, Panel};
 use crate::preset::Detail;
 use crate::story::{Condition, Scene, Story, sides, words};
@@ -26,6 +25,19 @@ pub(crate) const BESIDE_NAMES: Px = 380;
 /// The maximum width of a name.
 const NAME_MAX: Px = 1_500;
 
+/// The lane of a node.
+#[derive(Clone, Debug)]
+pub(crate) struct Lane {
+    pub(crate) node: NodeId,
+    pub(crate) name: String,
+    /// The text below the name.
+    pub(crate) kind: String,
+    pub(crate) is_client: bool,
+    /// True if the node plays no part: its lane is close to its neighbors.
+    pub(crate) is_small: bool,
+    pub(crate) y: Px,
+}
+
 /// The lanes and their extent.
 #[derive(Clone, Debug)]
 pub(crate) struct Lanes {
@@ -40,21 +52,7 @@ pub(crate) struct Lanes {
 pub(crate) fn arrange(scene: &Scene<'_>, story: &Story, chosen: &Chosen, air: Px) -> Lanes {
     let main = longest_partition(scene, chosen);
     let main = main.as_ref();
-    let mut nodes = node_order(scene, main);
-    let all = nodes.len();
-    if chosen.panel != Panel::Single {
-        join_leaders(scene, main, &mut nodes);
-    }
-    if chosen.panel == Panel::Lens {
-        nodes.retain(|node| takes_part(scene, story, chosen, *node));
-    }
-    let most = if chosen.detail == Detail::Lesson && all > LARGE.0 { LARGE.1 } else { LANES_MAX };
-    let has_step = |node: &&NodeId| story.steps.iter().any(|step| step.node == Some(**node));
-    let most = most.max(nodes.iter().filter(has_step).count());
-    if nodes.len() > most {
-        keep_most_active(scene, story, chosen, &mut nodes, most);
-    }
-    let folded = all - nodes.len();
+    let (nodes, folded) = select(scene, story, chosen, main);
     let (above, below) = client_order(scene, chosen, &nodes);
     let usual = if matches!(chosen.panel, Panel::Overview(_)) { 560 } else { pitch(nodes.len()) };
     let pitch = (usual + air).max(PITCH_MIN);
@@ -67,20 +65,60 @@ pub(crate) fn arrange(scene: &Scene<'_>, story: &Story, chosen: &Chosen, air: Px
     }
     for (i, node) in nodes.iter().enumerate() {
         let is_apart = i > 0 && main.is_some_and(|main| are_apart(main, nodes[i - 1], *node));
+        let is_small = is_bystander(scene, story, chosen, *node);
+        let is_after_small = lanes.last().is_some_and(|lane: &Lane| lane.is_small);
         y += match (i, has_above) {
             (0, true) => 680,
             (0, false) => 500,
             _ if is_apart => pitch + WALL_ROOM,
+            _ if is_small && is_after_small => 300,
+            _ if is_small => 440,
             _ => pitch,
         };
-        lanes.push(lane(scene, *node, y));
+        let lane = lane(scene, *node, y);
+        lanes.push(if is_small { Lane { is_small, kind: String::new(), ..lane } } else { lane });
     }
     for (i, client) in below.iter().enumerate() {
         y += if i == 0 { 640 } else { 420 };
         lanes.push(lane(scene, *client, y));
     }
+    if chosen.panel == Panel::Detection {
+        for lane in lanes.iter_mut().filter(|lane| !lane.is_small) {
+            lane.kind = scene.standing(lane.node, chosen.from).map_or("", |it| it.role).into();
+        }
+    }
     let bottom = y + if below.is_empty() { 360 } else { 260 };
     Lanes { list: lanes, bottom, without_lane: folded }
+}
+
+/// The nodes that get a lane, from top to bottom, and the number of the others.
+fn select(
+    scene: &Scene<'_>,
+    story: &Story,
+    chosen: &Chosen,
+    main: Option<&Vec<Vec<NodeId>>>,
+) -> (Vec<NodeId>, usize) {
+    let mut nodes = node_order(scene, main);
+    let all = nodes.len();
+    if chosen.panel != Panel::Single {
+        join_leaders(scene, main, &mut nodes);
+    }
+    if chosen.panel == Panel::Lens {
+        nodes.retain(|node| takes_part(scene, story, chosen, *node));
+    }
+    if let (Panel::Detection, Some(detection)) = (chosen.panel, &scene.detection) {
+        nodes.retain(|node| {
+            *node != detection.suspect && !scene.is_down(*node, detection.verdict.at)
+        });
+    }
+    let most = if chosen.detail == Detail::Lesson && all > LARGE.0 { LARGE.1 } else { LANES_MAX };
+    let has_step = |node: &&NodeId| story.steps.iter().any(|step| step.node == Some(**node));
+    let most = most.max(nodes.iter().filter(has_step).count());
+    if nodes.len() > most {
+        keep_most_active(scene, story, chosen, &mut nodes, most);
+    }
+    let others = all - nodes.len();
+    (nodes, others)
 }
 
 /// Makes the old and the new leader neighbors: across the wall, or else below the crashed one.
@@ -96,6 +134,7 @@ fn join_leaders(scene: &Scene<'_>, groups: Option<&Vec<Vec<NodeId>>>, nodes: &mu
         && let Some(new) = leaders
             .clone()
             .find(|state| scene.standing(state.node, fault).is_some_and(|then| !then.leads))
+        && old.node.index().abs_diff(new.node.index()) > 1
     {
         nodes.sort_by_key(|node| if *node == new.node { (old.node, 1) } else { (*node, 0) });
     }
@@ -107,6 +146,16 @@ fn takes_part(scene: &Scene<'_>, story: &Story, chosen: &Chosen, node: NodeId) -
     messages.any(|message| message.from == node || message.to == node)
         || story.steps.iter().any(|step| step.node == Some(node) && chosen.shows(step.at))
         || scene.states.iter().any(|state| state.node == node && chosen.shows(state.from))
+}
+
+/// True for a replica of another shard in the figure of a failure detection.
+fn is_bystander(scene: &Scene<'_>, story: &Story, chosen: &Chosen, node: NodeId) -> bool {
+    let mut faults = scene.conditions.iter();
+    matches!(chosen.panel, Panel::Overview(_) | Panel::Detection)
+        && scene.detection.as_ref().is_some_and(|detection| !detection.involves(node))
+        && story.steps.iter().all(|step| step.node != Some(node))
+        && scene.downs.iter().all(|down| down.node != node)
+        && !faults.any(|it| matches!(it.view, FaultView::Node { node: of, .. } if *of == node))
 }
 
 /// Keeps the nodes with the most events.
@@ -143,11 +192,14 @@ fn keep_most_active(
 fn lane(scene: &Scene<'_>, node: NodeId, y: Px) -> Lane {
     let node_spec = scene.trace.node_list.node_spec(node);
     let (name, is_client) = (words::name(&scene.trace.node_list, node), node_spec.is_client);
-    Lane { node, name, kind: kind(scene, node), is_client, y }
+    Lane { node, name, kind: kind(scene, node), is_client, is_small: false, y }
 }
 
 /// The text below a name: the role, or the location if all nodes have the same role.
 fn kind(scene: &Scene<'_>, node: NodeId) -> String {
+    if let Some(membership) = scene.joint.and_then(|joint| joint.membership(node)) {
+        return membership.to_owned();
+    }
     let node_spec = scene.trace.node_list.node_spec(node);
     let is_plain = !node_spec.is_client
         && scene

@@ -12,6 +12,10 @@ const SECOND: u64 = 1_000 * MILLI;
 
 /// The ticks of an axis with their labels, in equal steps. The first one has the unit.
 pub(crate) fn ticks(axis: &Axis) -> Vec<(Px, String)> {
+    if axis.is_of_steps {
+        let steps = axis.knots[1..axis.knots.len() - 1].iter();
+        return steps.map(|(at, x)| (*x, format!("{} s", decimal(*at, SECOND, MILLI)))).collect();
+    }
     let mut steps = (3..18).flat_map(|power| [1, 2, 5].map(|n| n * 10_u64.pow(power)));
     let step = steps.find(|step| axis.width(*step) >= APART).unwrap_or(u64::MAX);
     let (unit, name) =

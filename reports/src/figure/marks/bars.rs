@@ -1,46 +1,57 @@
 //! Role bars: the hue shows the epoch, the height the role; each change has a label.
 
-use sim_engine::{Instant, NodePart, RoleClass, Standing};
+use sim_engine::{FaultView, Instant, NodePart, RoleClass, Standing};
 
 use crate::figure::choose::Panel;
-use crate::figure::layout::{Anchor, Bar, BarStyle, Canvas, Head, Home, Tag, half_of, pill};
+use crate::figure::layout::{Bar, BarStyle, Frame, Home, Label, Mark, Rank, Spot, Tag, epoch_sign};
 use crate::story::{StateSpan, words};
 use crate::svg::{Font, Px, Rect, Token};
 
-/// The label is repeated after this width.
-const REPEAT_AFTER: Px = 4_200;
-
-/// Places all bars.
-pub(crate) fn place_bars(canvas: &mut Canvas<'_, '_>) {
-    let lanes = canvas.lanes.list.clone();
-    for lane in lanes.iter().filter(|lane| !lane.is_client) {
-        let shown: Vec<StateSpan> = shown_states(canvas, lane.node);
-        for (i, state) in shown.iter().enumerate() {
-            let (from, to) = (canvas.axis.x(state.from), canvas.axis.x(state.to));
-            if to <= from {
+/// The bars of all lanes: thick ones with text, thin ones with pills.
+pub(super) fn marks(frame: &Frame<'_>) -> Vec<Mark> {
+    let mut marks = Vec::new();
+    for lane in frame.lanes.list.iter().filter(|lane| !lane.is_client) {
+        let states = shown_states(frame, lane.node);
+        let mut labeled = None;
+        for (i, state) in states.iter().enumerate() {
+            let bar = bar(frame, state, lane.y, i + 1);
+            let epoch = Some(state.standing.epoch);
+            if bar.rect.w <= 0 {
                 continue;
             }
-            let half = half_of(state.standing.class);
-            let rect = Rect::new(from, lane.y - half, to - from, 2 * half);
-            canvas.layout.bars.push(Bar {
-                id: format!("role-{}-{}", lane.name, i + 1),
-                rect,
-                style: style(state.standing),
-                epoch: canvas.scene.hue(state.standing.epoch),
-                title: title(canvas, state, &lane.name),
-            });
-            canvas.obstacles.boxes.push(rect);
+            if bar.style == BarStyle::Solid {
+                marks.extend(inscriptions(frame, state, bar.rect));
+                labeled = epoch;
+            } else if let Some(text) = pill_text(frame, &states[i..], &bar, labeled == epoch) {
+                marks.push(pill(frame, text, &bar).into());
+                labeled = epoch;
+            }
+            marks.push(Mark::Bar(bar));
         }
+    }
+    marks
+}
+
+/// The bar of a state; `number` counts the bars of its lane.
+pub(super) fn bar(frame: &Frame<'_>, state: &StateSpan, y: Px, number: usize) -> Bar {
+    let (from, to) = frame.across(state.from, Some(state.to));
+    let (name, style) = (frame.name(state.node), BarStyle::of(state.standing));
+    Bar {
+        id: format!("role-{name}-{number}"),
+        rect: Rect::new(from, y - style.half(), to - from, 2 * style.half()),
+        style,
+        epoch: frame.scene.hue(state.standing.epoch),
+        title: title(frame, state, &name),
     }
 }
 
 /// The visible states of a node; equal consecutive ones are merged.
-fn shown_states(canvas: &Canvas<'_, '_>, node: sim_engine::NodeId) -> Vec<StateSpan> {
+fn shown_states(frame: &Frame<'_>, node: sim_engine::NodeId) -> Vec<StateSpan> {
     let mut shown: Vec<StateSpan> = Vec::new();
-    for state in canvas.scene.states.iter().filter(|state| state.node == node) {
+    for state in frame.scene.states.iter().filter(|state| state.node == node) {
         let mut state = state.clone();
-        state.from = state.from.max(canvas.chosen.from);
-        state.to = state.to.min(canvas.chosen.to);
+        state.from = state.from.max(frame.chosen.from);
+        state.to = state.to.min(frame.chosen.to);
         if state.to < state.from || state.standing.class == RoleClass::Client {
             continue;
         }
@@ -54,19 +65,8 @@ fn shown_states(canvas: &Canvas<'_, '_>, node: sim_engine::NodeId) -> Vec<StateS
     shown
 }
 
-pub(crate) fn style(standing: Standing) -> BarStyle {
-    match standing.class {
-        RoleClass::Leader | RoleClass::Decided => BarStyle::Solid,
-        RoleClass::Candidate if standing.role == "sdown" => BarStyle::Hollow,
-        RoleClass::Candidate if standing.role == "failover" => BarStyle::Outlined,
-        RoleClass::Candidate => BarStyle::Hatched,
-        RoleClass::Follower => BarStyle::Thin,
-        RoleClass::Observer | RoleClass::Client => BarStyle::Hairline,
-    }
-}
-
-fn title(canvas: &Canvas<'_, '_>, state: &StateSpan, name: &str) -> String {
-    let lexicon = canvas.scene.trace.lexicon;
+fn title(frame: &Frame<'_>, state: &StateSpan, name: &str) -> String {
+    let lexicon = frame.scene.trace.lexicon;
     let epoch = if lexicon.epoch_sign.is_empty() || state.standing.epoch == 0 {
         String::new()
     } else {
@@ -76,204 +76,121 @@ fn title(canvas: &Canvas<'_, '_>, state: &StateSpan, name: &str) -> String {
     format!("{name} is {}{epoch}, {from} to {to}", state.standing.role)
 }
 
-/// Labels the bars: text in thick ones, pills on thin ones. Called after the arrows are placed,
-/// because pills avoid them.
-pub(crate) fn place_words(canvas: &mut Canvas<'_, '_>) {
-    let lanes = canvas.lanes.list.clone();
-    for lane in lanes.iter().filter(|lane| !lane.is_client) {
-        let shown = shown_states(canvas, lane.node);
-        let mut said: Option<u64> = None;
-        for (i, state) in shown.iter().enumerate() {
-            let (from, to) = (canvas.axis.x(state.from), canvas.axis.x(state.to));
-            let epoch = state.standing.epoch;
-            let next = shown.get(i + 1);
-            let role = words::role(state.standing.role).to_owned();
-            let is_wide = to - from > Font::PILL.width(&role) + 400;
-            let is_said = match style(state.standing) {
-                BarStyle::Solid => write_inside(canvas, state, (from, to), lane.y),
-                _ if needs_role(canvas, state) => {
-                    write_pill(canvas, role, epoch, (from, to), lane.y)
-                }
-                BarStyle::Hatched if said == Some(epoch) && is_wide => {
-                    write_pill(canvas, role, epoch, (from, to), lane.y)
-                }
-                BarStyle::Hatched if is_labeled_next(canvas, state, next) => false,
-                BarStyle::Hatched
-                | BarStyle::Hollow
-                | BarStyle::Outlined
-                | BarStyle::Thin
-                | BarStyle::Hairline => {
-                    let is_short =
-                        to - from < 300 && next.is_some_and(|n| n.standing.epoch == epoch);
-                    (said != Some(epoch) || to - from > 700)
-                        && !is_short
-                        && write_pill(canvas, hue_sign(canvas, state), epoch, (from, to), lane.y)
-                }
-            };
-            if is_said {
-                said = Some(epoch);
-            }
-        }
+/// The text on the bar of the first of `states`. `is_known`: its epoch is labeled further left.
+fn pill_text(frame: &Frame<'_>, states: &[StateSpan], bar: &Bar, is_known: bool) -> Option<String> {
+    let (state, next, width) = (&states[0], states.get(1), bar.rect.w);
+    let role = words::role(state.standing.role);
+    let is_hatched = bar.style == BarStyle::Hatched;
+    if needs_role(frame, state) || (is_hatched && is_known && width > Font::PILL.width(role) + 400)
+    {
+        return Some(role.to_owned());
     }
+    let is_short = width < 300 && next.is_some_and(|it| it.standing.epoch == state.standing.epoch);
+    let is_as_set_up = frame.scene.first_epochs.is_some() && bar.epoch == 1;
+    let is_needless = is_short
+        || is_as_set_up
+        || (is_known && width <= 700)
+        || (is_hatched && is_labeled_next(frame, state, next));
+    Some(hue_sign(frame, state)).filter(|sign| !is_needless && !sign.is_empty())
 }
 
 /// What the hue of a bar stands for: its epoch, or the leader that an observer reports.
-fn hue_sign(canvas: &Canvas<'_, '_>, state: &StateSpan) -> String {
-    let (trace, Standing { role, class, epoch, .. }) = (canvas.scene.trace, state.standing);
+fn hue_sign(frame: &Frame<'_>, state: &StateSpan) -> String {
+    let (trace, Standing { role, class, epoch, .. }) = (frame.scene.trace, state.standing);
     let observes =
         class == RoleClass::Observer && trace.node_list.node_spec(state.node).kind == role;
     let mut leaders =
-        canvas.scene.states.iter().filter(|it| it.standing.role == trace.lexicon.epoch);
+        frame.scene.states.iter().filter(|it| it.standing.role == trace.lexicon.epoch);
     match leaders.find(|leader| observes && leader.standing.epoch == epoch) {
         Some(leader) => format!("→ {}", words::name(&trace.node_list, leader.node)),
-        None => canvas.epoch_sign(epoch),
+        None => epoch_sign(frame.scene, epoch),
     }
 }
 
 /// True if only its role explains a bar: it has no epoch, or it is a leader that does not serve.
-fn needs_role(canvas: &Canvas<'_, '_>, state: &StateSpan) -> bool {
+fn needs_role(frame: &Frame<'_>, state: &StateSpan) -> bool {
     match state.standing.class {
-        RoleClass::Candidate => canvas.epoch_sign(state.standing.epoch).is_empty(),
+        RoleClass::Candidate => epoch_sign(frame.scene, state.standing.epoch).is_empty(),
         RoleClass::Observer => state.standing.leads,
         RoleClass::Leader | RoleClass::Follower | RoleClass::Decided | RoleClass::Client => false,
     }
 }
 
 /// True if the bar of a candidate is followed by a leader's bar with the same epoch.
-fn is_labeled_next(canvas: &Canvas<'_, '_>, state: &StateSpan, next: Option<&StateSpan>) -> bool {
+fn is_labeled_next(frame: &Frame<'_>, state: &StateSpan, next: Option<&StateSpan>) -> bool {
     next.is_some_and(|next| {
         next.standing.epoch == state.standing.epoch
             && next.standing.class == RoleClass::Leader
-            && canvas.axis.x(next.to) - canvas.axis.x(next.from) > 300
+            && frame.axis.x(next.to) - frame.axis.x(next.from) > 300
     })
 }
 
-fn write_inside(
-    canvas: &mut Canvas<'_, '_>,
-    state: &StateSpan,
-    (from, to): (Px, Px),
-    y: Px,
-) -> bool {
-    let lexicon = canvas.scene.trace.lexicon;
-    let role = words::capital(state.standing.role);
-    let sign = canvas.epoch_sign(state.standing.epoch);
-    let long = if lexicon.epoch_sign.is_empty() || state.standing.epoch == 0 {
-        role
-    } else {
-        format!("{role} · {} {}", lexicon.epoch, state.standing.epoch)
+/// The text in a solid bar. It is repeated where another node has taken over.
+pub(super) fn inscriptions(frame: &Frame<'_>, state: &StateSpan, bar: Rect) -> Vec<Mark> {
+    let (scene, Standing { role, epoch, .. }) = (frame.scene, state.standing);
+    let sign = epoch_sign(scene, epoch);
+    let with_epoch = |text: &str| match sign.as_str() {
+        "" => text.to_owned(),
+        _ => format!("{text} · {} {epoch}", scene.trace.lexicon.epoch),
     };
-    let font = Font::LABEL;
-    let place = |text: &str| {
-        let width = font.width(text);
-        let pad = if width + 200 <= to - from { 100 } else { 30 };
-        free_inside(canvas, (from + pad, to - 30), width, y)
+    let owned = scene.slots_during(state).map(|slots| format!("Slots {slots}"));
+    let owned = owned.map(|text| if scene.hue(epoch) == 1 { text } else { with_epoch(&text) });
+    let inside = |texts: Vec<String>, from: Px| {
+        let texts = texts.into_iter().filter(|text| !text.is_empty());
+        Mark::Label(texts.fold(Label::new(Rank::Interval), |label, text| {
+            let tag = Tag::new(text, Font::LABEL, Token::Onfill).on(Home::Bar);
+            let spots = spots_inside(frame, state, (from, bar), tag.rect.w);
+            label.form(tag, spots, 1_000)
+        }))
     };
-    let fits = [&long, &sign].into_iter().filter(|text| !text.is_empty());
-    let Some((text, x)) = fits.clone().find_map(|text| Some((text.clone(), place(text)?))) else {
-        return false;
-    };
-    inside(canvas, text, x, y);
-    let mut last = x;
-    let again = format!("still {}{}", long[..1].to_lowercase(), &long[1..]);
-    let width = font.width(&again);
-    while state.standing.leads
-        && to - last > REPEAT_AFTER + width + 300
-        && let Some(x) = free_inside(canvas, (last + REPEAT_AFTER, to - 100), width, y)
-    {
-        inside(canvas, again.clone(), x, y);
-        last = x;
+    let texts = owned.into_iter().chain([with_epoch(&words::capital(role)), sign.clone()]);
+    let mut marks = vec![inside(texts.collect(), bar.x)];
+    if let Some(at) = replaced_at(frame, state) {
+        let from = frame.axis.x(at).max(bar.x + 2_000);
+        marks.push(inside(vec![with_epoch(&format!("still {role}"))], from));
     }
-    true
+    marks
 }
 
-/// The first x in a bar where text overlaps no mark and, if possible, no arrow.
-fn free_inside(canvas: &Canvas<'_, '_>, (from, to): (Px, Px), width: Px, y: Px) -> Option<Px> {
-    let is_crossed = |x: &Px| {
-        let rect = Rect::new(x - 20, y - 80, width + 40, 160);
-        canvas.obstacles.lines.iter().any(|line| line.crosses(rect))
-    };
-    let is_free = |x: &Px| {
-        let rect = Rect::new(x - 20, y - 80, width + 40, 160);
-        let layout = &canvas.layout;
-        let diamonds = layout.diamonds.iter().map(|d| Rect::around(d.x, d.y, 140, 160));
-        let warnings =
-            layout.violations.iter().map(|v| Rect::around(v.x, v.culprit - 20, 320, 260));
-        let paused =
-            layout.node_faults.iter().filter(|node_fault| node_fault.part == NodePart::Pause);
-        let paused = paused.map(|node_fault| node_fault.rect);
-        let crosses = layout.arrows.iter().filter(|arrow| arrow.head == Head::Cross);
-        let crosses = crosses.map(|arrow| Rect::around(arrow.line.x2, arrow.line.y2, 130, 130));
-        !diamonds.chain(warnings).chain(paused).chain(crosses).any(|mark| mark.overlaps(rect))
-    };
-    let places = (from..=(to - width).max(from - 1)).step_by(40).filter(is_free);
-    places.clone().find(|x| !is_crossed(x)).or_else(|| places.clone().next())
-}
-
-fn inside(canvas: &mut Canvas<'_, '_>, text: String, x: Px, y: Px) {
-    let font = Font::LABEL;
-    let rect = Rect::new(x, y - 80, font.width(&text), 160);
-    canvas.put_tag(Tag {
-        home: Home::Bar,
-        rect,
-        text,
-        font,
-        ink: Token::Onfill,
-        ground: None,
-        edge: None,
-        anchor: Anchor::Start,
+/// The time at which another node takes the role of a leader that keeps it.
+fn replaced_at(frame: &Frame<'_>, old: &StateSpan) -> Option<Instant> {
+    let scene = frame.scene;
+    let successor = scene.states.iter().find(|new| {
+        (old.standing.leads && new.standing.role == old.standing.role)
+            && (old.from < new.from && new.from < old.to)
+            && new.standing.epoch != old.standing.epoch
+            && scene.slots_during(new) == scene.slots_during(old)
     });
+    successor.map(|new| new.from)
 }
 
-/// Places a pill on a bar: its epoch, or its role if epochs are not shown.
-fn write_pill(
-    canvas: &mut Canvas<'_, '_>,
-    text: String,
-    epoch: u64,
-    (from, to): (Px, Px),
-    y: Px,
-) -> bool {
-    if text.is_empty() {
-        return false;
-    }
-    let mut tag = pill(text, from + 80, y, Font::PILL);
-    tag.ink = Token::of_epoch(canvas.scene.hue(epoch));
-    tag.edge = Some(tag.ink);
-    tag.home = Home::Bar;
-    let hits = |rect: Rect| {
-        let lines = canvas.obstacles.lines.iter().filter(|line| line.crosses(rect)).count();
-        let tags = canvas.layout.tags.iter().filter(|other| other.rect.overlaps(rect)).count();
-        let layout = &canvas.layout;
-        let warnings =
-            layout.violations.iter().map(|v| Rect::around(v.x, v.culprit - 20, 320, 260));
-        let marks = layout.diamonds.iter().map(|d| Rect::around(d.x, d.y, 120, 140));
-        let marks = marks.chain(warnings).chain(super::timers::hourglasses(canvas));
-        lines + 3 * tags + 3 * marks.filter(|mark| mark.overlaps(rect)).count()
-    };
-    // The bar itself is not an obstacle, only arrows and other labels are.
-    let best_of = |shifts: &[Px]| {
-        let on_bar = shifts.iter().map(|shift| Rect { x: from + shift, ..tag.rect });
-        let on_bar = on_bar.filter(|rect| rect.right() <= to);
-        on_bar.map(|rect| (hits(rect), rect)).min_by_key(|(hits, _)| *hits)
-    };
-    let best = best_of(&[80, 120, 160, 200, 260, 320, 400, 500, 30]);
-    let far = best_of(&[700, 1_000, 1_500]);
-    let is_overview = matches!(canvas.chosen.panel, Panel::Overview(_));
-    // If the bar is too short, the label stands above or below it.
-    let near = [190, -190].into_iter().flat_map(|dy| {
-        [0, -100, 100, -250].map(|dx| Rect { x: from + dx, y: tag.rect.y - dy, ..tag.rect })
+/// The spots in a bar to the right of `from`, except where the node is paused.
+fn spots_inside(frame: &Frame<'_>, state: &StateSpan, (from, bar): (Px, Rect), w: Px) -> Vec<Spot> {
+    let pauses = frame.scene.conditions.iter().filter(|fault| {
+        let FaultView::Node { node, part, .. } = fault.view else { return false };
+        (*node, *part) == (state.node, NodePart::Pause)
     });
-    let near =
-        near.filter(|rect| !is_overview && to - from >= 150 && canvas.obstacles.cost(*rect) < 200);
-    let near = near.map(|rect| (hits(rect), rect)).min_by_key(|(hits, _)| *hits);
-    let is_clear = |(hits, _): &(usize, Rect)| *hits < 3;
-    let found = best.filter(is_clear).or(near).or(far.filter(is_clear));
-    let Some((_, rect)) = found else { return false };
-    tag.rect = rect;
-    if !canvas.layout.has_room_for(&tag) || rect.right() > canvas.layout.axis.right {
-        return false;
+    let pauses: Vec<_> = pauses.map(|pause| frame.across(pause.from, pause.to)).collect();
+    let lefts = (from + 80..bar.right()).step_by(40).chain([from + 10]);
+    let fits = |x: &Px| x + w < bar.right() && pauses.iter().all(|it| x + w <= it.0 || it.1 <= *x);
+    lefts.filter(fits).map(|x| (x, bar.mid_y(), 0)).collect()
+}
+
+/// A pill at the begin of a bar; above or below it if the bar is too short.
+fn pill(frame: &Frame<'_>, text: String, bar: &Bar) -> Label {
+    let (x, y, width) = (bar.rect.x, bar.rect.mid_y(), bar.rect.w);
+    let tag = Tag::new(text, Font::PILL, Token::of_epoch(bar.epoch));
+    let tag = if bar.style == BarStyle::Dashed { tag } else { tag.outlined() };
+    let shifts = [80_i32, 120, 160, 200, 260, 320, 400, 500, 30, 700, 1_000, 1_500].into_iter();
+    let on_bar = shifts
+        .filter(|dx| dx + tag.rect.w <= width)
+        .map(|dx| (x + dx, y, i64::from((dx - 80).abs() / 20)));
+    let label = Label::new(Rank::Interval).form(tag.clone().on(Home::Bar), on_bar, 300);
+    if width < 150 || matches!(frame.chosen.panel, Panel::Overview(_)) {
+        return label;
     }
-    canvas.put_tag(tag);
-    true
+    let near = [-190, 190].map(|dy| [0, -100, 100, -250].map(|dx| (x + dx, y + dy, 0)));
+    label.form(tag, near.concat(), 200)
 }
 
 /// The times at which bars change; empty if there are too many for the axis.

@@ -9,7 +9,7 @@ use crate::story::{Fate, Scene, words};
 
 /// The number of lost messages that are not drawn, by cause.
 pub(crate) fn hidden(scene: &Scene<'_>, layout: &Layout) -> BTreeMap<DropCause, u64> {
-    let arrows = layout.panels().flat_map(|panel| &panel.arrows);
+    let arrows = layout.plots().flat_map(|plot| &plot.arrows);
     let drawn: BTreeSet<_> = arrows.flat_map(|arrow| &arrow.messages).collect();
     let mut hidden = BTreeMap::new();
     for message in &scene.messages {

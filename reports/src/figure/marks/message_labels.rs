@@ -1,118 +1,144 @@
 //! The labels of arrows.
 
-use std::collections::BTreeMap;
-
-use sim_engine::EventId;
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::messages::token;
-use crate::figure::choose::Panel;
-use crate::figure::layout::{Canvas, Fan, Home, Tag, Wanted, beside, tag_plain};
-use crate::story::{Fate, Message};
-use crate::svg::{Font, Px, Rect, Segment, Token, cut};
+use crate::figure::choose::{Fold, Panel, is_open};
+use crate::figure::layout::{Fan, Frame, Home, Label, Rank, Tag, beside};
+use crate::story::{Fate, Message, facts, words};
+use crate::svg::{Font, Px, Segment, Token, cut};
 
 /// The maximum width of a label; the title of the arrow has the complete text.
 const LABEL_MAX: Px = 1_500;
 
-/// Labels of arrows.
-pub(super) type Labels = Vec<Wanted>;
-
-/// The label of lost messages, the position of their ✕, and the messages.
-pub(super) type Lost = (String, (Px, Px), Vec<EventId>);
-
-/// One label for all arrows of a round.
-pub(super) fn label(canvas: &Canvas<'_, '_>, lines: &[(&Message<'_>, Segment)]) -> Labels {
-    let mut by_text: BTreeMap<&str, Vec<&(&Message<'_>, Segment)>> = BTreeMap::new();
-    for pair in lines.iter().filter(|(message, _)| is_labeled(canvas, message)) {
-        by_text.entry(text_of(pair.0)).or_default().push(pair);
+/// One label for all arrows of a round that have the same text.
+pub(super) fn contents(frame: &Frame<'_>, lines: &[(&Message<'_>, Segment)]) -> Vec<Label> {
+    let mut by_text: BTreeMap<String, Vec<&(&Message<'_>, Segment)>> = BTreeMap::new();
+    for pair in lines.iter().filter(|(message, _)| is_labeled(frame, message)) {
+        by_text.entry(text_of(frame, pair.0)).or_default().push(pair);
     }
-    let mut labels = Labels::new();
+    let mut labels = Vec::new();
     for (text, mut lines) in by_text {
         lines.sort_by_key(|(_, line)| line.length());
-        let font = Font::LABEL;
-        let text = cut(text, font, LABEL_MAX);
-        let times = lines.iter().filter_map(|(m, _)| canvas.chosen.bursts.get(&m.id)).max();
-        let text = times.map_or(text.clone(), |times| format!("{text} ×{times}"));
+        let times = lines.iter().filter_map(|(m, _)| frame.chosen.bursts.get(&m.id)).max();
+        let text = times
+            .filter(|times| **times > 1)
+            .map_or(text.clone(), |times| format!("{text} ×{times}"));
+        let tag = Tag::new(text, Font::LABEL, token(frame, lines[0].0));
         // Shorter arrows are preferred.
-        let places = lines.iter().zip(0_i64..).flat_map(|((_, line), rank)| {
-            let places = beside(*line, &text, font).into_iter();
-            places.map(move |(rect, cost)| (rect, cost + 15 * rank))
+        let spots = lines.iter().zip(0_i64..).flat_map(|((_, line), rank)| {
+            beside(*line, &tag).into_iter().map(move |(x, y, cost)| (x, y, cost + 15 * rank))
         });
-        let places = places.collect();
-        let fan = fan_of(canvas, lines[0].0);
-        let messages = lines.iter().map(|(message, _)| message.id).collect();
-        labels.push(Wanted { ink: token(canvas, lines[0].0), font, places, text, fan, messages });
+        let label = Label::new(Rank::Message).form(tag.clone(), spots, 500);
+        let messages = lines.iter().map(|(message, _)| message.id);
+        labels.push(label.in_fan(fan_of(frame, lines[0].0)).needed_by(messages));
     }
     labels
 }
 
 /// The common origin of a message's labels.
-fn fan_of(canvas: &Canvas<'_, '_>, message: &Message<'_>) -> Fan {
-    let request = canvas.scene.request_of(message).and_then(|request| request.cause);
-    request.map_or(Fan::SentAt(message.sent_at), |cause| Fan::Answers(message.to, cause))
+fn fan_of(frame: &Frame<'_>, message: &Message<'_>) -> Fan {
+    let request = frame.scene.request_of(message).and_then(|request| request.cause);
+    let drawn = frame.chosen.messages.iter().map(|i| &frame.scene.messages[*i]);
+    let x = frame.axis.x(message.sent_at);
+    let mut alike = drawn.filter(|it| {
+        (it.from, it.label) == (message.from, message.label)
+            && (frame.axis.x(it.sent_at) - x).abs() < 400
+    });
+    let first = alike.next().map_or(message.sent_at, |it| it.sent_at);
+    let request = request.filter(|_| alike.next().is_none());
+    request.map_or(Fan::SentAt(first), |cause| Fan::Answers(message.to, cause))
 }
 
-fn text_of<'m>(message: &Message<'m>) -> &'m str {
+/// The label of a message. That of a vote also names the leader that its receiver finds in it.
+fn text_of(frame: &Frame<'_>, message: &Message<'_>) -> String {
+    if let Some(history) = message.label.strip_prefix("vote ")
+        && let Some(leader) =
+            facts::on_arrival(frame.scene, message).iter().find_map(|it| it.node("leader"))
+    {
+        return format!("vote for {} ({history})", frame.name(leader));
+    }
     let is_short = !message.label.is_empty() && Font::LABEL.width(message.label) <= LABEL_MAX;
-    if is_short { message.label } else { message.kind }
+    cut(if is_short { message.label } else { message.kind }, Font::LABEL, LABEL_MAX)
 }
 
 /// False if the box of an operation shows the same.
-fn is_labeled(canvas: &Canvas<'_, '_>, message: &Message<'_>) -> bool {
-    if (message.routine && canvas.chosen.panel == Panel::Single) || message.copy_of.is_some() {
+fn is_labeled(frame: &Frame<'_>, message: &Message<'_>) -> bool {
+    if (message.routine && frame.chosen.panel == Panel::Single) || message.copy_of.is_some() {
         return false;
     }
-    if canvas.scene.is_client(message.from) {
-        return false;
+    if frame.scene.is_client(message.from) {
+        let mut ops = frame.chosen.ops.iter().map(|i| &frame.scene.ops[*i]);
+        return frame.chosen.streams.is_empty()
+            && !ops.any(|op| is_open(op, message.from, message.sent_at));
     }
     let Fate::Arrived { event, .. } = message.fate else { return true };
-    !canvas.scene.is_client(message.to)
-        || !canvas.scene.ops.iter().any(|op| {
+    !frame.scene.is_client(message.to)
+        || !frame.scene.ops.iter().any(|op| {
             op.end.is_some_and(|(_, end, _)| {
-                canvas.scene.causes.get(&end).is_some_and(|end| end.cause == Some(event))
+                frame.scene.causes.get(&end).is_some_and(|end| end.cause == Some(event))
             })
         })
 }
 
-/// Labels lost messages with their receivers.
-pub(crate) fn place_lost_names(canvas: &mut Canvas<'_, '_>, lost: &[Lost]) {
-    for (text, (x, y), messages) in lost {
-        let font = Font::LABEL;
-        let (w, h) = (font.width(text) + 60, 160);
-        let places = [
-            (Rect::new(x + 110, y - h / 2, w, h), 0),
-            (Rect::new(x - 110 - w, y - h / 2, w, h), 2),
-            (Rect::new(x + 60, y + 90, w, h), 4),
-            (Rect::new(x + 60, y - 90 - h, w, h), 5),
-            (Rect::new(x - w / 2, y + 90, w, h), 6),
-            (Rect::new(x - w / 2, y - 90 - h, w, h), 7),
-            (Rect::new(x - 60 - w, y + 90, w, h), 8),
-            (Rect::new(x - 60 - w, y - 90 - h, w, h), 9),
-            (Rect::new(x + 220, y - h / 2, w, h), 300),
-            (Rect::new(x - 220 - w, y - h / 2, w, h), 301),
-            (Rect::new(x - w / 2, y + 200, w, h), 310),
-            (Rect::new(x - w / 2, y - 200 - h, w, h), 311),
-        ];
-        // The label may stand on the wall.
-        let tag = |rect| Tag {
-            home: Home::Wall,
-            ground: Some(Token::Bg),
-            ..tag_plain(text, rect, Token::Fault)
-        };
-        let mut places = places.map(|(rect, cost)| (canvas.obstacles.lines_hit(rect) + cost, rect));
-        places.sort_by_key(|(cost, _)| *cost);
-        let mut tags = places.into_iter().map(|(_, rect)| tag(rect));
-        if let Some(tag) = tags
-            .find(|tag| canvas.obstacles.bounds.holds(tag.rect) && canvas.layout.has_room_for(tag))
-        {
-            canvas.put_tag(tag);
-        } else if !is_said_near(canvas, text, (*x, *y)) {
-            canvas.omit(text.clone(), messages.iter().copied());
-        }
+/// The receivers of lost messages, beside their cross.
+pub(super) fn receivers(frame: &Frame<'_>, lost: &[&Message<'_>], (x, y): (Px, Px)) -> Label {
+    let nodes: BTreeSet<_> = lost.iter().map(|message| message.to).collect();
+    let names: Vec<String> = nodes.into_iter().map(|node| frame.name(node)).collect();
+    let text = format!("to {}", words::ranges(&names).join(", "));
+    let tag = Tag::new(text, Font::LABEL, Token::Fault).on(Home::Wall);
+    let w = tag.rect.w;
+    let mut spots =
+        vec![(x + 110, y, 0), (x - 110 - w, y, 2), (x + 220, y, 300), (x - 220 - w, y, 301)];
+    for (dy, cost) in [(170, 4), (-170, 5), (280, 310), (-280, 311)] {
+        spots.extend([x + 60, x - w / 2, x - 60 - w].map(|left| (left, y + dy, cost)));
     }
+    let label = Label::new(Rank::Receivers).form(tag, spots, 1_000).in_fan(Fan::LostIn(x / 1_000));
+    label.needed_by(lost.iter().map(|message| message.id))
 }
 
-/// True if the same label exists nearby.
-fn is_said_near(canvas: &Canvas<'_, '_>, text: &str, (x, y): (Px, Px)) -> bool {
-    let near = Rect::around(x, y, 1_000, 800);
-    canvas.layout.tags.iter().any(|tag| tag.text == text && tag.rect.overlaps(near))
+/// Says near the head of an arrow that its message is slow, overtaken or a duplicate.
+pub(super) fn remarks(frame: &Frame<'_>, message: &Message<'_>, line: Segment) -> Vec<Label> {
+    let delay = match frame.pace.extra(message).filter(|_| !message.routine) {
+        Some(extra) => Some(format!("+{}", words::short_ms(extra))),
+        None => is_overtaken(frame, message).then(|| "late".to_owned()),
+    };
+    let label = |text: String| {
+        let tag = Tag::new(text, Font::LABEL, token(frame, message));
+        let w = tag.rect.w;
+        let spots = [250, 350, 450, 600, 750, 950].map(|back| {
+            let centers = [1, -1].map(|side| line.near_end(back, side * (120 + w / 3)));
+            centers.map(|(x, y)| (x - w / 2, y, i64::from(back) / 50))
+        });
+        Label::new(Rank::Fault).form(tag, spots.concat(), 200)
+    };
+    delay.into_iter().chain(message.copy_of.map(|_| "×2".to_owned())).map(label).collect()
+}
+
+/// True if a later drawn message of the same link arrives first.
+fn is_overtaken(frame: &Frame<'_>, message: &Message<'_>) -> bool {
+    let Fate::Arrived { at, .. } = message.fate else { return false };
+    let drawn = frame.chosen.messages.iter().map(|i| &frame.scene.messages[*i]);
+    let mut overtaking = drawn.filter(|other| {
+        (other.from, other.to) == (message.from, message.to)
+            && other.copy_of.is_none()
+            && message.sent_at < other.sent_at
+            && matches!(other.fate, Fate::Arrived { at: other, .. } if other < at)
+    });
+    message.copy_of.is_none() && overtaking.next().is_some()
+}
+
+/// The number of routine rounds that a drawn one stands for.
+pub(super) fn repetitions(frame: &Frame<'_>, fold: &Fold) -> Option<Label> {
+    let is_drawn = fold.messages.iter().any(|i| frame.chosen.messages.contains(i));
+    let (x, y) = (frame.axis.x(fold.at), frame.lanes.y(fold.sender).filter(|_| is_drawn)?);
+    let plural = if fold.word.contains(' ') || fold.word.ends_with('s') { "" } else { "s" };
+    let text = cut(&format!("{}{plural} ×{}", fold.word, fold.rounds), Font::SMALL, 1_600);
+    let shifts = [-350, 20, -600, 150, 300, -900, 500, 700, -1_200, 900, 1_200, 1_600, 2_000];
+    let spots = shifts.into_iter().zip((0_i64..).step_by(25)).flat_map(|(dx, far)| {
+        [(-250, 0), (-200, 2), (200, 40), (-400, 42)].map(|(dy, cost)| (x + dx, y + dy, far + cost))
+    });
+    let label =
+        Label::new(Rank::Remark).form(Tag::new(text, Font::SMALL, Token::Muted), spots, 400);
+    Some(label.needed_by(fold.messages.iter().map(|i| frame.scene.messages[*i].id)))
 }

@@ -4,70 +4,54 @@ use std::collections::BTreeMap;
 
 use sim_engine::{DropCause, EventKind, Instant, NodeId};
 
-use super::message_labels::{Labels, Lost, label};
-use crate::figure::layout::{Arrow, Canvas, Head, Line, overtaking as pace};
+use super::{message_labels as labels, walls};
+use crate::figure::layout::{Arrow, Frame, Head, Line, Mark};
 use crate::story::{Fate, Message, words};
-use crate::svg::{Px, Rect, Segment, Token};
+use crate::svg::{Px, Segment, Token};
 
 /// An arrow that is narrower than this is vertical.
 const STEEP: Px = 60;
 
-/// Labels to be placed after all arrows.
-#[derive(Debug, Default)]
-pub(in crate::figure) struct Pending {
-    pub(in crate::figure) labels: Labels,
-    /// The receivers of lost messages, with the position of the ✕.
-    pub(in crate::figure) lost: Vec<Lost>,
-    /// Labels at arrow heads: delay, duplicate.
-    near_heads: Vec<(String, Segment, Token)>,
-}
-
-/// Places the arrows of the selected messages.
-pub(crate) fn place_arrows(canvas: &mut Canvas<'_, '_>) -> Pending {
-    let mut pending = Pending::default();
-    let mut groups: BTreeMap<(Instant, NodeId, &str), Vec<&Message<'_>>> = BTreeMap::new();
-    let scene = canvas.scene;
-    for message in canvas.chosen.messages.iter().map(|i| &scene.messages[*i]) {
-        let key = (message.sent_at, message.from, message.kind);
-        groups.entry(key).or_default().push(message);
+/// The arrows of the selected messages, with their labels.
+pub(super) fn marks(frame: &Frame<'_>) -> Vec<Mark> {
+    let mut rounds: BTreeMap<(Instant, NodeId, &str), Vec<&Message<'_>>> = BTreeMap::new();
+    for message in frame.chosen.messages.iter().map(|i| &frame.scene.messages[*i]) {
+        rounds.entry((message.sent_at, message.from, message.kind)).or_default().push(message);
     }
-    for group in groups.into_values() {
-        let arrived: Vec<_> = group
-            .iter()
-            .copied()
-            .filter(|message| !matches!(message.fate, Fate::Lost { .. }))
-            .collect();
+    let (mut arrows, mut texts) = (Vec::new(), Vec::new());
+    for round in rounds.into_values() {
         let mut lines = Vec::new();
-        for message in &arrived {
-            if !join_exchange(canvas, message)
-                && let Some(line) = place_delivered(canvas, message, &mut pending)
+        for &message in &round {
+            if !join_exchange(frame, &mut arrows, message)
+                && let Some(arrow) = delivered(frame, message)
             {
-                lines.push((*message, line));
+                texts.extend(labels::remarks(frame, message, arrow.line));
+                lines.push((message, arrow.line));
+                arrows.push(arrow);
             }
         }
-        pending.labels.extend(label(canvas, &lines));
-        for lost in lost_groups(canvas, &group) {
-            if let Some(line) = place_lost(canvas, &lost, &mut pending)
-                && arrived.is_empty()
-            {
-                pending.labels.extend(label(canvas, &[(lost[0], line)]));
-            }
+        let are_all_lost = round.iter().all(|message| matches!(message.fate, Fate::Lost { .. }));
+        for lost in lost_groups(frame, &round) {
+            let Some(arrow) = dropped(frame, &lost) else { continue };
+            let cross = (arrow.line.x2, arrow.line.y2);
+            texts.extend((lost.len() > 1).then(|| labels::receivers(frame, &lost, cross)));
+            lines.extend(are_all_lost.then_some((lost[0], arrow.line)));
+            arrows.push(arrow);
         }
+        texts.extend(labels::contents(frame, &lines));
     }
-    for (text, line, ink) in std::mem::take(&mut pending.near_heads) {
-        pace::near_head(canvas, &text, line, ink);
-    }
-    pending
+    texts.extend(frame.chosen.folds.iter().filter_map(|fold| labels::repetitions(frame, fold)));
+    arrows.into_iter().map(Mark::Arrow).chain(texts.into_iter().map(Mark::Label)).collect()
 }
 
 /// Draws a prompt reply as a second head on the vertical arrow of its request, if there is one.
-fn join_exchange(canvas: &mut Canvas<'_, '_>, reply: &Message<'_>) -> bool {
-    let (Some(request), Fate::Arrived { at, .. }) = (canvas.scene.request_of(reply), reply.fate)
+fn join_exchange(frame: &Frame<'_>, arrows: &mut [Arrow], reply: &Message<'_>) -> bool {
+    let (Some(request), Fate::Arrived { at, .. }) = (frame.scene.request_of(reply), reply.fate)
     else {
         return false;
     };
-    let x = canvas.axis.x(at);
-    let arrow = canvas.layout.arrows.iter_mut().find(|arrow| arrow.messages == [request.id]);
+    let x = frame.axis.x(at);
+    let arrow = arrows.iter_mut().find(|arrow| arrow.messages == [request.id]);
     let Some(arrow) = arrow.filter(|a| a.line.x1 == a.line.x2 && x - a.line.x1 < 2 * STEEP) else {
         return false;
     };
@@ -79,14 +63,11 @@ fn join_exchange(canvas: &mut Canvas<'_, '_>, reply: &Message<'_>) -> bool {
 }
 
 /// Groups lost messages by cause and direction.
-fn lost_groups<'m, 'a>(
-    canvas: &Canvas<'_, '_>,
-    group: &[&'m Message<'a>],
-) -> Vec<Vec<&'m Message<'a>>> {
+fn lost_groups<'m, 'a>(frame: &Frame<'_>, group: &[&'m Message<'a>]) -> Vec<Vec<&'m Message<'a>>> {
     let mut lost: BTreeMap<(DropCause, bool, Option<NodeId>), Vec<&Message<'_>>> = BTreeMap::new();
     for message in group {
         if let Fate::Lost { why, .. } = message.fate {
-            let is_down = canvas.lanes.y(message.to) > canvas.lanes.y(message.from);
+            let is_down = frame.lanes.y(message.to) > frame.lanes.y(message.from);
             // Drawn at the band of the receiver.
             let own = (why == DropCause::Down).then_some(message.to);
             lost.entry((why, is_down, own)).or_default().push(message);
@@ -95,44 +76,40 @@ fn lost_groups<'m, 'a>(
     lost.into_values().collect()
 }
 
-pub(super) fn token(canvas: &Canvas<'_, '_>, message: &Message<'_>) -> Token {
-    let with_client = canvas.scene.is_client(message.from) || canvas.scene.is_client(message.to);
+pub(super) fn token(frame: &Frame<'_>, message: &Message<'_>) -> Token {
+    let with_client = frame.scene.is_client(message.from) || frame.scene.is_client(message.to);
     message
         .epoch
         .filter(|_| !with_client)
-        .map_or(Token::Muted, |epoch| Token::of_epoch(canvas.scene.hue(epoch)))
+        .map_or(Token::Muted, |epoch| Token::of_epoch(frame.scene.hue(epoch)))
 }
 
 /// True if the usual message is vertical at the scale of the axis.
-fn is_coarse(canvas: &Canvas<'_, '_>) -> bool {
-    canvas.pace.usual().is_some_and(|delay| canvas.axis.width(delay) < STEEP)
+fn is_coarse(frame: &Frame<'_>) -> bool {
+    frame.pace.usual().is_some_and(|delay| frame.axis.width(delay) < STEEP)
 }
 
 /// The start of an arrow; a reply starts slightly later.
-fn start(canvas: &Canvas<'_, '_>, message: &Message<'_>) -> Option<(Px, Px)> {
-    let (from, to) = (canvas.lanes.y(message.from)?, canvas.lanes.y(message.to)?);
-    let half = canvas.half(message.from, message.sent_at);
+fn start(frame: &Frame<'_>, message: &Message<'_>) -> Option<(Px, Px)> {
+    let (from, to) = (frame.lanes.y(message.from)?, frame.lanes.y(message.to)?);
+    let half = frame.half(message.from, message.sent_at);
     let answers =
-        message.cause.and_then(|cause| canvas.scene.causes.get(&cause)).is_some_and(|cause| {
+        message.cause.and_then(|cause| frame.scene.causes.get(&cause)).is_some_and(|cause| {
             matches!(cause.what, EventKind::Delivered { .. }) && cause.at == message.sent_at
         });
-    let x = canvas.axis.x(message.sent_at) + if answers && !is_coarse(canvas) { 35 } else { 0 };
+    let x = frame.axis.x(message.sent_at) + if answers && !is_coarse(frame) { 35 } else { 0 };
     Some((x, if to > from { from + half } else { from - half }))
 }
 
-fn place_delivered(
-    canvas: &mut Canvas<'_, '_>,
-    message: &Message<'_>,
-    pending: &mut Pending,
-) -> Option<Segment> {
-    let (x1, y1) = start(canvas, message)?;
-    let to_y = canvas.lanes.y(message.to)?;
-    let right = canvas.layout.axis.right;
+fn delivered(frame: &Frame<'_>, message: &Message<'_>) -> Option<Arrow> {
+    let (x1, y1) = start(frame, message)?;
+    let to_y = frame.lanes.y(message.to)?;
+    let right = frame.axis.edges().1;
     let (line, head) = match message.fate {
-        Fate::Arrived { at, .. } if at <= canvas.chosen.to => {
-            let half = canvas.half(message.to, at);
+        Fate::Arrived { at, .. } if at <= frame.chosen.to => {
+            let half = frame.half(message.to, at);
             let y2 = if to_y > y1 { to_y - half } else { to_y + half };
-            let x2 = if canvas.axis.x(at) - x1 < STEEP { x1 } else { canvas.axis.x(at) };
+            let x2 = if frame.axis.x(at) - x1 < STEEP { x1 } else { frame.axis.x(at) };
             let head = if message.copy_of.is_some() { Head::Hollow } else { Head::Filled };
             (Segment::new((x1, y1), (x2, y2)), head)
         }
@@ -143,34 +120,23 @@ fn place_delivered(
         }
         Fate::Lost { .. } => return None,
     };
-    let extra = canvas.pace.extra(message);
+    let extra = frame.pace.extra(message);
     let style = match extra {
         _ if message.routine => Line::Thin,
         Some(_) => Line::Slow,
         None => Line::Solid,
     };
-    push(canvas, message, (line, style, head), &[message]);
-    let ink = token(canvas, message);
-    let said = match extra.filter(|_| !message.routine) {
-        Some(extra) => Some(format!("+{}", words::short_ms(extra))),
-        None => pace::is_overtaken(canvas, message).then(|| "late".to_owned()),
-    };
-    let copy = message.copy_of.map(|_| "×2".to_owned());
-    pending.near_heads.extend([said, copy].into_iter().flatten().map(|text| (text, line, ink)));
-    Some(line)
+    Some(arrow(frame, message, (line, style, head), &[message]))
 }
 
-fn place_lost(
-    canvas: &mut Canvas<'_, '_>,
-    lost: &[&Message<'_>],
-    pending: &mut Pending,
-) -> Option<Segment> {
-    let first = nearest(canvas, lost)?;
-    let (x1, y1) = start(canvas, first)?;
-    let to_y = canvas.lanes.y(first.to)?;
+/// One arrow for messages that are lost together.
+fn dropped(frame: &Frame<'_>, lost: &[&Message<'_>]) -> Option<Arrow> {
+    let first = nearest(frame, lost)?;
+    let (x1, y1) = start(frame, first)?;
+    let to_y = frame.lanes.y(first.to)?;
     let Fate::Lost { at, why } = first.fate else { return None };
-    let drop_x = canvas.axis.x(at);
-    let wall = wall_between(canvas, (x1, y1), to_y, at);
+    let drop_x = frame.axis.x(at);
+    let wall = wall_between(frame, (x1, y1), to_y, at);
     let reach = (to_y - y1).abs();
     let slope = |height: Px| (height * 3 / 10).max(140);
     let end = match (why, wall) {
@@ -201,62 +167,37 @@ fn place_lost(
             _,
         ) => {
             let far = if drop_x > x1 + 60 { drop_x - x1 } else { slope(reach) * 10 / 6 };
-            on_the_way(canvas, (x1, y1), (far, to_y - y1))
+            on_the_way(frame, (x1, y1), (far, to_y - y1))
         }
     };
-    let is_vertical = is_coarse(canvas) && drop_x - x1 < STEEP;
-    let end =
-        (if is_vertical { x1 } else { end.0.min(canvas.layout.axis.right - 80).max(x1) }, end.1);
-    if canvas.layout.tags.iter().any(|tag| tag.rect.overlaps(Rect::around(end.0, end.1, 130, 130)))
-    {
-        canvas.omit(first.label.to_owned(), lost.iter().map(|message| message.id));
-    }
-    let line = Segment::new((x1, y1), end);
-    push(canvas, first, (line, Line::Dashed, Head::Cross), lost);
-    canvas.obstacles.boxes.push(Rect::around(end.0, end.1, 160, 160));
-    if lost.len() > 1 {
-        let mut names: Vec<NodeId> = lost.iter().map(|m| m.to).collect();
-        names.sort_unstable();
-        names.dedup();
-        let names = words::ranges(&words::names(&canvas.scene.trace.node_list, &names));
-        pending.lost.push((
-            format!("to {}", names.join(", ")),
-            end,
-            lost.iter().map(|m| m.id).collect(),
-        ));
-    }
-    Some(line)
+    let is_vertical = is_coarse(frame) && drop_x - x1 < STEEP;
+    let end = (if is_vertical { x1 } else { end.0.min(frame.axis.edges().1 - 80).max(x1) }, end.1);
+    Some(arrow(frame, first, (Segment::new((x1, y1), end), Line::Dashed, Head::Cross), lost))
 }
 
-/// Where a lost message ends: after the middle if possible, and on no other mark.
-fn on_the_way(canvas: &Canvas<'_, '_>, (x1, y1): (Px, Px), (dx, dy): (Px, Px)) -> (Px, Px) {
+/// Where a lost message ends: after the middle if possible, and between lanes.
+fn on_the_way(frame: &Frame<'_>, (x1, y1): (Px, Px), (dx, dy): (Px, Px)) -> (Px, Px) {
     let at = |tenths: Px| ((x1 + dx * tenths / 10).max(x1 + 60), y1 + dy * tenths / 10);
-    let is_free = |tenths: &Px| {
-        let (x, y) = at(*tenths);
-        let cross = Rect::around(x, y, 160, 160);
-        let bars = canvas.layout.bars.iter().map(|bar| bar.rect);
-        let ops = canvas.layout.ops.iter().map(|op| op.rect);
-        !bars.chain(ops).any(|mark| mark.overlaps(cross))
-    };
+    let is_free =
+        |tenths: &Px| frame.lanes.list.iter().all(|lane| (lane.y - at(*tenths).1).abs() >= 180);
     at([6, 5, 7, 4, 8, 3].into_iter().find(is_free).unwrap_or(6))
 }
 
 /// The lost message with the nearest receiver.
-fn nearest<'m, 'a>(canvas: &Canvas<'_, '_>, lost: &[&'m Message<'a>]) -> Option<&'m Message<'a>> {
+fn nearest<'m, 'a>(frame: &Frame<'_>, lost: &[&'m Message<'a>]) -> Option<&'m Message<'a>> {
     let distance = |message: &&&Message<'_>| {
-        let ys = (canvas.lanes.y(message.from), canvas.lanes.y(message.to));
+        let ys = (frame.lanes.y(message.from), frame.lanes.y(message.to));
         if let (Some(a), Some(b)) = ys { (a - b).abs() } else { Px::MAX }
     };
     lost.iter().min_by_key(distance).copied()
 }
 
 /// The height of the first wall on the way.
-fn wall_between(canvas: &Canvas<'_, '_>, (x1, y1): (Px, Px), to_y: Px, at: Instant) -> Option<Px> {
-    let x = canvas.axis.x(at).max(x1);
-    let mut ys: Vec<Px> = canvas
-        .layout
-        .walls
+fn wall_between(frame: &Frame<'_>, (x1, y1): (Px, Px), to_y: Px, at: Instant) -> Option<Px> {
+    let x = frame.axis.x(at).max(x1);
+    let mut ys: Vec<Px> = walls::walls(frame)
         .iter()
+        .map(|(wall, _)| wall)
         .filter(|wall| wall.span.x <= x && x <= wall.span.right())
         .flat_map(|wall| &wall.walls)
         .map(|wall| wall.mid_y())
@@ -266,13 +207,14 @@ fn wall_between(canvas: &Canvas<'_, '_>, (x1, y1): (Px, Px), to_y: Px, at: Insta
     ys.first().copied()
 }
 
-fn push(
-    canvas: &mut Canvas<'_, '_>,
+/// The arrow of a message, which stands for `all`.
+pub(super) fn arrow(
+    frame: &Frame<'_>,
     message: &Message<'_>,
     (line, style, head): (Segment, Line, Head),
     all: &[&Message<'_>],
-) {
-    let scene = canvas.scene;
+) -> Arrow {
+    let scene = frame.scene;
     let name = |id| words::name(&scene.trace.node_list, id);
     let (from, to) = (name(message.from), all.iter().map(|m| name(m.to)).collect::<Vec<_>>());
     let what = if message.label.is_empty() || message.label == message.kind {
@@ -286,7 +228,7 @@ fn push(
         Fate::InFlight => ("in-flight", "in flight at the end".to_owned()),
     };
     let copy = if message.copy_of.is_some() { "a duplicate of " } else { "" };
-    let times = canvas.chosen.bursts.get(&message.id);
+    let times = frame.chosen.bursts.get(&message.id).filter(|times| **times > 1);
     let times = times.map_or_else(String::new, |times| format!(", {times} times"));
     let title = format!(
         "{from} sends {copy}{what} to {}{times} at {}; {end}",
@@ -300,9 +242,8 @@ fn push(
     ];
     data.extend(message.epoch.map(|epoch| ("data-epoch", epoch.to_string())));
     data.push(("data-state", state.to_owned()));
-    let token = token(canvas, message);
+    let token = token(frame, message);
     let id = format!("msg-{}", message.id);
-    canvas.obstacles.lines.push(line);
     let messages = all.iter().map(|message| message.id).collect();
-    canvas.layout.arrows.push(Arrow { id, messages, line, style, head, token, data, title });
+    Arrow { id, messages, line, style, head, token, data, title }
 }

@@ -1,77 +1,60 @@
-//! Places the marks of a panel: one file a kind.
+//! The marks of a panel: one file a kind.
 //!
-//! There are three layers, and each avoids the ones before it: intervals, events, words.
+//! Each kind is a function of the frame alone. It returns shapes at their positions, and labels
+//! with the places that they accept. `layout::place` then selects a place for each label.
 
 pub(crate) mod bars;
 mod chain;
 pub(crate) mod clients;
+mod crashes;
+mod detection;
+mod joint;
 pub(crate) mod losses;
+mod majorities;
 mod message_labels;
 mod messages;
-mod moments;
 mod network_faults;
 mod node_faults;
+mod steps;
 mod storage;
 mod streams;
 pub(crate) mod timers;
+mod violations;
 mod walls;
 
-pub(crate) use bars::style;
 pub(crate) use losses::sentence;
 pub(crate) use network_faults::has_brackets;
 
-use crate::figure::layout::{self, Canvas};
-use crate::report::Report;
+use crate::figure::choose::Panel;
+use crate::figure::layout::{self, Frame, Mark, Plot, SnapshotLine};
 
-/// Places all marks of a panel.
-pub(crate) fn place(canvas: &mut Canvas<'_, '_>, report: &Report) {
-    let ops = place_intervals(canvas);
-    let arrows = place_events(canvas);
-    place_words(canvas, report, &ops, arrows);
-    chain::place_chain(canvas);
-    walls::shade_grounds(canvas);
-}
+type Kind = fn(&Frame<'_>) -> Vec<Mark>;
 
-/// Roles, faults and operations. Lanes and axis alone determine their positions.
-fn place_intervals(canvas: &mut Canvas<'_, '_>) -> clients::Outside {
-    bars::place_bars(canvas);
-    walls::place_walls(canvas);
-    network_faults::place_bands(canvas);
-    network_faults::place_brackets(canvas, canvas.layout.axis.y + 300);
-    node_faults::place_node_faults(canvas);
-    streams::place_streams(canvas);
-    clients::place_ops(canvas)
-}
+/// The kinds of marks over a time axis, in alphabetical order.
+const KINDS: &[Kind] = &[
+    bars::marks,
+    clients::marks,
+    crashes::marks,
+    joint::marks,
+    majorities::marks,
+    messages::marks,
+    network_faults::marks,
+    node_faults::marks,
+    steps::marks,
+    storage::marks,
+    streams::marks,
+    timers::marks,
+    violations::marks,
+    walls::marks,
+];
+/// The kinds of marks in the lens of a failure detection.
+const DETECTION: &[Kind] = &[detection::marks, steps::marks];
 
-/// Violations, majorities and messages. Arrows end at the intervals.
-fn place_events(canvas: &mut Canvas<'_, '_>) -> messages::Pending {
-    moments::place_violations(canvas, (canvas.layout.axis.y + 60, canvas.lanes.bottom));
-    moments::place_diamonds(canvas);
-    messages::place_arrows(canvas)
-}
-
-/// Everything that can move. The order is the priority: the first has the best position.
-fn place_words(
-    canvas: &mut Canvas<'_, '_>,
-    report: &Report,
-    ops: &clients::Outside,
-    arrows: messages::Pending,
-) {
-    bars::place_words(canvas);
-    moments::place_discs(canvas);
-    moments::name_violations(canvas, report);
-    clients::name_ops(canvas, ops);
-    node_faults::name_node_faults(canvas);
-    message_labels::place_lost_names(canvas, &arrows.lost);
-    walls::name_walls(canvas);
-    walls::guard_edges(canvas);
-    timers::place_timers(canvas);
-    timers::place_waits(canvas);
-    storage::place_stored(canvas);
-    let (tags, omitted) = layout::place(&mut canvas.obstacles, arrows.labels);
-    canvas.layout.tags.extend(tags);
-    for label in omitted {
-        canvas.omit(label.text, label.messages);
-    }
-    moments::place_folds(canvas);
+/// The plot of a frame, with the lines of these snapshots.
+pub(crate) fn plot(frame: &Frame<'_>, snapshots: Vec<SnapshotLine>) -> Plot {
+    let kinds = if frame.chosen.panel == Panel::Detection { DETECTION } else { KINDS };
+    let mut marks: Vec<Mark> = kinds.iter().flat_map(|kind| kind(frame)).collect();
+    marks.extend(snapshots.into_iter().map(Mark::Snapshot));
+    let plot = layout::place(frame.empty_plot(), marks);
+    Plot { chain: chain::highlights(frame, &plot), ..plot }
 }

@@ -2,45 +2,34 @@
 
 use sim_engine::{FaultView, NodePart};
 
-use crate::figure::layout::{Anchor, Canvas, Home, NodeFault, Tag, pill};
+use crate::figure::layout::{Frame, Home, Label, Mark, NodeFault, Rank, Tag};
 use crate::story::words;
 use crate::svg::{Font, Px, Rect, Token};
 
 /// The distance of the dotted line from the center of the lane.
 const BELOW: Px = 140;
 
-/// Places the marks of node faults. [`name_node_faults`] adds the labels.
-pub(crate) fn place_node_faults(canvas: &mut Canvas<'_, '_>) {
-    let (scene, chosen) = (canvas.scene, canvas.chosen);
+/// The faults of the nodes that have a lane, with their labels.
+pub(super) fn marks(frame: &Frame<'_>) -> Vec<Mark> {
+    let mut marks = Vec::new();
+    let (scene, chosen) = (frame.scene, frame.chosen);
     for (i, condition) in scene.conditions.iter().enumerate() {
         let FaultView::Node { node, part, words } = condition.view else { continue };
-        let Some(y) = canvas.lanes.y(*node) else { continue };
+        let Some(y) = frame.lanes.y(*node) else { continue };
         if !chosen.shows_span(condition.from, condition.to) {
             continue;
         }
-        let ended = condition.to.filter(|to| *to <= chosen.to);
-        let to = ended.unwrap_or(chosen.to);
-        let (x1, x2) = (canvas.axis.x(condition.from), canvas.axis.x(to));
+        let (x1, x2) = frame.across(condition.from, condition.to);
         let rect = Rect::new(x1, y - 110, (x2 - x1).max(10), 220);
         let name = words::name(&scene.trace.node_list, *node);
         let statement =
             statement(*part, words, condition.to.map(|to| (to - condition.from).as_nanos()));
         let title = format!("{name}: {statement}, from {}", words::moment(condition.from));
         let id = format!("fault-{}-{name}-{}", part.word(), i + 1);
-        if *part != NodePart::Pause {
-            let glyph = Rect::around(x1, y + BELOW + 90, 120, 150);
-            canvas.obstacles.boxes.push(glyph);
-        }
-        let line = y + BELOW;
-        canvas.layout.node_faults.push(NodeFault {
-            id,
-            part: *part,
-            rect,
-            line,
-            words: statement,
-            title,
-        });
+        let fault = NodeFault { id, part: *part, rect, line: y + BELOW, words: statement, title };
+        marks.extend([label(&fault).into(), Mark::NodeFault(fault)]);
     }
+    marks
 }
 
 /// The label of a fault; a pause has its length.
@@ -52,62 +41,23 @@ fn statement(part: NodePart, words: &str, lasted: Option<u64>) -> String {
     }
 }
 
-/// Labels each fault at its begin.
-pub(crate) fn name_node_faults(canvas: &mut Canvas<'_, '_>) {
-    for node_fault in canvas.layout.node_faults.clone() {
-        let short = node_fault.words.split(',').next().unwrap_or_default().to_owned();
-        let is_put = (node_fault.part == NodePart::Pause && put_inside(canvas, &node_fault))
-            || [node_fault.words.clone(), short]
-                .into_iter()
-                .any(|text| put(canvas, &node_fault, text));
-        if !is_put {
-            canvas.layout.omitted.push(node_fault.words.clone());
-        }
+/// Names a fault near its begin; a pause on its bar, if there is room.
+fn label(fault: &NodeFault) -> Label {
+    let (x, y) = (fault.rect.x, fault.rect.mid_y());
+    let mut label = Label::new(Rank::Fault).needed_by([]);
+    if fault.part == NodePart::Pause {
+        let tag = Tag::new(&fault.words, Font::SMALL, Token::Fault).outlined().on(Home::Bar);
+        let lefts = (x + 160..fault.rect.right() - 40 - tag.rect.w).step_by(150);
+        label = label.form(tag, lefts.map(|left| (left, y, 0)), 100);
     }
-}
-
-/// Labels a pause on its bar, if there is room.
-fn put_inside(canvas: &mut Canvas<'_, '_>, node_fault: &NodeFault) -> bool {
-    let mut tag = pill(node_fault.words.clone(), 0, node_fault.rect.mid_y(), Font::SMALL);
-    let is_free = |rect: Rect| {
-        let on_tag = !canvas.layout.has_room_for(&Tag { rect, home: Home::Bar, ..tag.clone() });
-        !on_tag && !canvas.obstacles.lines.iter().any(|line| line.crosses(rect))
-    };
-    let mut places = (0..40).map(|n| Rect { x: node_fault.rect.x + 160 + 150 * n, ..tag.rect });
-    let found = places.find(|rect| rect.right() + 40 <= node_fault.rect.right() && is_free(*rect));
-    let Some(rect) = found else { return false };
-    tag.rect = rect;
-    tag.home = Home::Bar;
-    tag.ink = Token::Fault;
-    tag.edge = Some(Token::Fault);
-    canvas.put_tag(tag);
-    true
-}
-
-fn put(canvas: &mut Canvas<'_, '_>, node_fault: &NodeFault, text: String) -> bool {
-    let font = Font::SMALL;
-    let (w, h) = (font.width(&text) + 60, 160);
-    let (x, top, bottom) = (node_fault.rect.x, node_fault.rect.y, node_fault.rect.bottom());
-    let mut places = Vec::new();
-    for (n, shift) in [90, 20, 300, 600, -w - 90, 900, -w - 300, 1_300].into_iter().enumerate() {
+    for text in [&fault.words, fault.words.split(',').next().unwrap_or_default()] {
+        let tag = Tag { ground: Some(Token::Bg), ..Tag::new(text, Font::SMALL, Token::Fault) };
+        let shifts = [90, 20, 300, 600, -tag.rect.w - 90, 900, -tag.rect.w - 300, 1_300];
         // Covering an arrow is better than a large distance.
-        let cost = i64::try_from(n).unwrap_or(0) * 40;
-        places.push((Rect::new(x + shift, bottom + 30, w, h), cost));
-        places.push((Rect::new(x + shift, bottom + 130, w, h), cost + 3));
-        places.push((Rect::new(x + shift, top - 30 - h, w, h), cost + 5));
-        places.push((Rect::new(x + shift, top - 200 - h, w, h), cost + 20));
+        let spots = shifts.into_iter().zip((0_i64..).step_by(40)).flat_map(|(dx, far)| {
+            [(225, 0), (320, 3), (-220, 5), (-390, 20)].map(|(dy, it)| (x + dx, y + dy, far + it))
+        });
+        label = label.form(tag, spots, 600);
     }
-    let found = canvas.obstacles.cheapest(&places).filter(|(_, cost)| *cost < 600);
-    let Some((rect, _)) = found else { return false };
-    canvas.put_tag(Tag {
-        home: Home::Free,
-        rect,
-        text,
-        font,
-        ink: Token::Fault,
-        ground: Some(Token::Bg),
-        edge: None,
-        anchor: Anchor::Middle,
-    });
-    true
+    label
 }

@@ -4,10 +4,10 @@ use std::collections::BTreeSet;
 
 use sim_engine::{EventId, EventKind, Instant, NodeId};
 
-use crate::figure::layout::{Anchor, Canvas, Home, Stored, Tag};
+use crate::figure::layout::{Frame, Label, Mark, Movable, Rank, Stored, Tag};
 use crate::preset::Detail;
 use crate::story::words;
-use crate::svg::{Font, Px, Rect, Token, cut};
+use crate::svg::{Font, Px, Token, cut};
 
 /// The maximum number of cylinders.
 const STORED_MAX: usize = 8;
@@ -26,28 +26,26 @@ struct Moment {
     relevance: u8,
 }
 
-/// Places a cylinder at each sync that a step or a drawn message depends on, and at lost writes.
-pub(crate) fn place_stored(canvas: &mut Canvas<'_, '_>) {
-    let mut moments = moments(canvas);
+/// A cylinder at each sync that a step or a drawn message depends on, and at lost writes.
+pub(super) fn marks(frame: &Frame<'_>) -> Vec<Mark> {
+    let mut moments = moments(frame);
     moments.sort_by_key(|moment| (std::cmp::Reverse(moment.relevance), moment.event));
     moments.truncate(STORED_MAX);
     moments.sort_by_key(|moment| moment.event);
-    for moment in moments {
-        place(canvas, &moment);
-    }
+    moments.iter().filter_map(|moment| cylinder(frame, moment)).collect()
 }
 
-fn moments(canvas: &Canvas<'_, '_>) -> Vec<Moment> {
-    let scene = canvas.scene;
-    let is_full = canvas.chosen.detail == Detail::Full;
-    let steps: BTreeSet<(NodeId, Instant)> = canvas
+fn moments(frame: &Frame<'_>) -> Vec<Moment> {
+    let scene = frame.scene;
+    let is_full = frame.chosen.detail == Detail::Full;
+    let steps: BTreeSet<(NodeId, Instant)> = frame
         .story
         .steps
         .iter()
         .filter(|step| is_full || DISK_WORDS.iter().any(|word| step.sentence.contains(word)))
         .filter_map(|step| Some((step.node?, step.at)))
         .collect();
-    let drawn = canvas.chosen.messages.iter().map(|i| &scene.messages[*i]);
+    let drawn = frame.chosen.messages.iter().map(|i| &scene.messages[*i]);
     let drawn: BTreeSet<(NodeId, Instant)> =
         drawn.filter(|m| !m.routine).map(|m| (m.from, m.sent_at)).collect();
     let mut written: Vec<(NodeId, Instant, &str)> = Vec::new();
@@ -60,7 +58,7 @@ fn moments(canvas: &Canvas<'_, '_>) -> Vec<Moment> {
         }
         let is_lost = matches!(event.what, EventKind::Crashed { writes_lost: 1.., .. });
         if !(is_lost || matches!(event.what, EventKind::Synced { .. }))
-            || !canvas.chosen.explains(event.at)
+            || !frame.chosen.explains(event.at)
         {
             continue;
         }
@@ -85,48 +83,19 @@ fn moments(canvas: &Canvas<'_, '_>) -> Vec<Moment> {
     moments
 }
 
-fn place(canvas: &mut Canvas<'_, '_>, moment: &Moment) {
-    let Some(lane) = canvas.lanes.y(moment.node) else { return };
-    let x = canvas.axis.x(moment.at);
-    let places = [(210, 0), (-310, 6), (330, 8), (-420, 9)]
-        .map(|(dy, cost)| (Rect::around(x, lane + dy, 130, 170), cost));
-    let found = canvas.obstacles.cheapest(&places).filter(|(_, cost)| *cost < 400);
-    let Some((rect, _)) = found else { return };
-    canvas.obstacles.boxes.push(rect);
-    let name = words::name(&canvas.scene.trace.node_list, moment.node);
+/// A cylinder above or below the lane. One that the story needs names its write.
+fn cylinder(frame: &Frame<'_>, moment: &Moment) -> Option<Mark> {
+    let &Moment { node, at, is_lost, .. } = moment;
+    let (x, y, name) = (frame.axis.x(at), frame.lanes.y(node)?, frame.name(node));
     let what = if moment.label.is_empty() { "a write" } else { moment.label.as_str() };
-    let fate = if moment.is_lost { "lost" } else { "synced" };
-    let title = format!("{name}: {what} {fate} at {}", words::moment(moment.at));
-    let epoch = canvas.scene.standing(moment.node, moment.at).map_or(0, |s| s.epoch);
-    let token =
-        if moment.is_lost { Token::Fault } else { Token::of_epoch(canvas.scene.hue(epoch)) };
+    let (fate, state) = if is_lost { ("lost", "lost") } else { ("synced", "on disk") };
+    let title = format!("{name}: {what} {fate} at {}", words::moment(at));
+    let token = if is_lost { Token::Fault } else { frame.hue(node, at) };
     let id = format!("disk-{name}-{}", moment.event);
-    let (y, is_lost) = (rect.mid_y(), moment.is_lost);
-    canvas.layout.stored.push(Stored { id, x, y, token, is_lost, title });
-    if moment.relevance >= 2 && !moment.label.is_empty() {
-        label(canvas, moment, (x, y), token);
-    }
-}
-
-/// Labels a cylinder with the write, if there is room.
-fn label(canvas: &mut Canvas<'_, '_>, moment: &Moment, (x, y): (Px, Px), token: Token) {
-    let font = Font::SMALL;
-    let state = if moment.is_lost { "lost" } else { "on disk" };
-    let text = cut(&format!("{} {state}", moment.label), font, LABEL_MAX);
-    let (w, h) = (font.width(&text) + 40, 150);
-    let places =
-        [(Rect::new(x + 80, y - h / 2, w, h), 0), (Rect::new(x - 80 - w, y - h / 2, w, h), 1)];
-    let found = canvas.obstacles.cheapest(&places).filter(|(_, cost)| *cost < 100);
-    if let Some((rect, _)) = found {
-        canvas.put_tag(Tag {
-            home: Home::Free,
-            rect,
-            text,
-            font,
-            ink: token,
-            ground: None,
-            edge: None,
-            anchor: Anchor::Middle,
-        });
-    }
+    let stored = Movable::Stored(Stored { id, x, y, token, is_lost, title });
+    let spots = [(210, 0), (-310, 6), (330, 8), (-420, 9)].map(|(dy, cost)| (x - 65, y + dy, cost));
+    let text = cut(&format!("{what} {state}"), Font::SMALL, LABEL_MAX);
+    let is_named = moment.relevance >= 2 && !moment.label.is_empty();
+    let note = is_named.then(|| Tag::new(text, Font::SMALL, token));
+    Some(Label::new(Rank::Disk).form(stored, spots, 800).with_note(note).into())
 }

@@ -3,19 +3,20 @@
 use sim_engine::Operation;
 
 use crate::figure::choose::streams::{Outcome, server_of};
-use crate::figure::layout::{Canvas, Home, OP_HALF, OpBox, OpEnd, Tag, pill};
+use crate::figure::layout::{Frame, Home, Label, Mark, OP_HALF, OpBox, OpEnd, Rank, Tag, along};
 use crate::story::{Op, Scene, words};
 use crate::svg::{Font, Rect, Token};
 
-/// Places the streams, each with the longest label that fits.
-pub(super) fn place_streams(canvas: &mut Canvas<'_, '_>) {
-    let (scene, chosen) = (canvas.scene, canvas.chosen);
+/// The streams, each with the longest label that fits.
+pub(super) fn marks(frame: &Frame<'_>) -> Vec<Mark> {
+    let mut marks = Vec::new();
+    let (scene, chosen) = (frame.scene, frame.chosen);
     for stream in &chosen.streams {
         let ops = stream.ops.iter().map(|i| &scene.ops[*i]);
         let ops: Vec<&Op<'_>> = ops.filter(|op| chosen.shows(op.from)).collect();
-        let Some((last, y)) = ops.last().zip(canvas.lanes.y(stream.client)) else { continue };
-        let from = canvas.axis.x(ops[0].from);
-        let to = canvas.axis.x(last.end.map_or(chosen.to, |(at, ..)| at));
+        let Some((last, y)) = ops.last().zip(frame.lanes.y(stream.client)) else { continue };
+        let from = frame.axis.x(ops[0].from);
+        let to = frame.axis.x(last.end.map_or(chosen.to, |(at, ..)| at));
         let rect = Rect::new(from, y - OP_HALF, (to - from).max(10), 2 * OP_HALF);
         let (end, ink) = match stream.outcome {
             Outcome::Ok => (OpEnd::Ok, Token::Good),
@@ -26,21 +27,15 @@ pub(super) fn place_streams(canvas: &mut Canvas<'_, '_>) {
         let name = words::name(&scene.trace.node_list, stream.client);
         let (id, title) =
             (format!("op-{name}-{}", ops[0].id.0 + 1), format!("{name}: {}", labels[0]));
-        canvas.layout.ops.push(OpBox {
-            id,
-            rect,
-            end,
-            is_stream: ops.len() > 1,
-            waits: None,
-            title,
+        marks.push(Mark::Op(OpBox { id, rect, end, is_stream: ops.len() > 1, waits: None, title }));
+        let label = labels.into_iter().fold(Label::new(Rank::Interval), |label, text| {
+            let tag = Tag::new(text, Font::LABEL, ink).filled(Token::Neutral).on(Home::Op);
+            let spots = along((from + 10, to - 10), y, tag.rect.w);
+            label.form(tag, spots, 1_000)
         });
-        canvas.obstacles.boxes.push(rect);
-        let mut tags = labels.into_iter().map(|text| pill(text, 0, y, Font::LABEL));
-        if let Some(tag) = tags.find(|tag| tag.rect.w + 40 <= rect.w) {
-            let rect = Rect { x: rect.mid_x() - tag.rect.w / 2, ..tag.rect };
-            canvas.put_tag(Tag { home: Home::Op, rect, ink, ground: Some(Token::Neutral), ..tag });
-        }
+        marks.push(label.into());
     }
+    marks
 }
 
 /// The labels of a stream, from long to short.

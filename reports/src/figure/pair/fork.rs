@@ -16,7 +16,7 @@ use crate::figure::layout::{
     Anchor, BarStyle, Head, Home, Layout, LegendMark, Shape, Tag, group_of, pill,
 };
 use crate::figure::legend::hues;
-use crate::figure::marks::{clients::ending, style};
+use crate::figure::marks::clients::ending;
 use crate::story::{Scene, StoryStep, sides, words};
 use crate::svg::{Font, Px, Segment, Token, count_px, wrap};
 
@@ -73,7 +73,7 @@ pub(super) fn lay_out(pair: &Pair<'_>) -> Option<Layout> {
     let below = place_lesson(&mut layout, pair, (stem - MARGIN - 200, below + 450));
     let mut corner = (MARGIN + 1_600, y);
     for (run, (leader, phases)) in runs.iter().enumerate() {
-        layout.shapes.push(Shape::Line(Segment::new(corner, (stem, y)), Token::Ink, 17));
+        layout.plot.shapes.push(Shape::Line(Segment::new(corner, (stem, y)), Token::Ink, 17));
         corner = (stem, y);
         let branch = Segment::new(corner, (stem + 320, y));
         page::arrow(&mut layout, branch, (Head::Filled, Token::Ink), &format!("Run {}", run + 1));
@@ -133,12 +133,22 @@ impl<'s> Fork<'s> {
 
     fn place_phases(&self, layout: &mut Layout, phases: &[Phase<'_>], y: Px) {
         for (phase, ends) in phases.iter().zip(self.borders.windows(2)) {
-            layout.tags.push(text(&phase.name.to_uppercase(), (ends[0], y), Anchor::Start, PHASE));
+            layout.plot.tags.push(text(
+                &phase.name.to_uppercase(),
+                (ends[0], y),
+                Anchor::Start,
+                PHASE,
+            ));
             let line = Segment::new((ends[0], y + 120), (ends[1] - 50, y + 120));
-            layout.shapes.push(Shape::Line(line, Token::Lane, 20));
+            layout.plot.shapes.push(Shape::Line(line, Token::Lane, 20));
         }
         let logs = self.pair.scenes[0].trace.lexicon.cells.to_uppercase();
-        layout.tags.push(text(&logs, (self.borders[phases.len()] + 200, y), Anchor::Start, PHASE));
+        layout.plot.tags.push(text(
+            &logs,
+            (self.borders[phases.len()] + 200, y),
+            Anchor::Start,
+            PHASE,
+        ));
     }
 
     /// Places the events from the first fault to the fork. Returns where the panel ends.
@@ -153,7 +163,7 @@ impl<'s> Fork<'s> {
         let crash = scene.downs.iter().rfind(|down| fault < down.from && down.from < fork);
         knots.extend(crash.map(|down| (down.from, right - 200)));
         let panel = Panel::new(scene, self.lanes(op.map(|op| op.client), y), knots, &fans);
-        layout.tags.push(text("The same in both runs", (MARGIN, y), Anchor::Start, HEADING));
+        layout.plot.tags.push(text("The same in both runs", (MARGIN, y), Anchor::Start, HEADING));
         panel.place_lanes(layout, None);
         place_times(layout, &panel, [fault, fork].into_iter());
         for (fan, x) in &fans {
@@ -199,13 +209,18 @@ impl<'s> Fork<'s> {
             }
         }
         let left = area.right() + 200;
-        layout.tags.push(text(&self.histories.result(scene), (left, y), Anchor::Start, HEADING));
+        layout.plot.tags.push(text(
+            &self.histories.result(scene),
+            (left, y),
+            Anchor::Start,
+            HEADING,
+        ));
         self.histories.place(layout, &panel, end, left);
         if let Some(op) = scene.ops.last().filter(|op| op.from > phases[0].from)
             && let (Operation::Read { key }, Some((.., Ending::Ok(value)))) = (op.operation, op.end)
         {
             let read = format!("{} reads {key}={value}", panel.name(op.client));
-            layout.tags.push(text(&read, (left, y + 240), Anchor::Start, NOTE));
+            layout.plot.tags.push(text(&read, (left, y + 240), Anchor::Start, NOTE));
         }
         panel
     }
@@ -217,9 +232,9 @@ fn place_times(layout: &mut Layout, panel: &Panel<'_>, times: impl Iterator<Item
     for at in times {
         let (x, style) = (panel.x(at), (Font::AXIS, Token::Muted));
         let time = text(&words::moment(at), (x, area.y - 110), Anchor::Middle, style);
-        if layout.tags.iter().all(|tag| !tag.rect.overlaps(time.rect.grown(20, 0))) {
-            layout.tags.push(time);
-            layout.shapes.push(Shape::Guide(Segment::new((x, area.y), (x, area.bottom()))));
+        if layout.plot.tags.iter().all(|tag| !tag.rect.overlaps(time.rect.grown(20, 0))) {
+            layout.plot.tags.push(time);
+            layout.plot.shapes.push(Shape::Guide(Segment::new((x, area.y), (x, area.bottom()))));
         }
     }
 }
@@ -234,11 +249,11 @@ fn place_votes(layout: &mut Layout, panel: &Panel<'_>, vote: &Fan<'_>, during: (
         });
         for (sent, n) in votes.iter().rev().map(Fan::first).zip(0..) {
             let tag = pill(sent.label.to_owned(), panel.x(sent.sent_at) + 60, y, Font::PILL);
-            let mut bars = layout.bars.iter().filter(|bar| bar.style == BarStyle::Hatched);
-            let is_free = layout.tags.iter().all(|other| !other.rect.overlaps(tag.rect));
+            let mut bars = layout.plot.bars.iter().filter(|bar| bar.style == BarStyle::Hatched);
+            let is_free = layout.plot.tags.iter().all(|other| !other.rect.overlaps(tag.rect));
             if is_free && bars.any(|bar| bar.rect.holds(tag.rect)) {
                 let edge = (n == 0).then_some(Token::Ink);
-                layout.tags.push(Tag { home: Home::Bar, edge, ..tag });
+                layout.plot.tags.push(Tag { home: Home::Bar, edge, ..tag });
             }
         }
     }
@@ -252,7 +267,7 @@ fn place_lesson(layout: &mut Layout, pair: &Pair<'_>, (width, top): (Px, Px)) ->
     let lines = wrap(&pair.reports[0].lesson, Font::CAPTION, width, 12);
     for (line, n) in lines.iter().zip(0..) {
         let style = (Font::CAPTION, Token::Ink);
-        layout.tags.push(text(line, (MARGIN, top + 190 * n), Anchor::Start, style));
+        layout.plot.tags.push(text(line, (MARGIN, top + 190 * n), Anchor::Start, style));
     }
     top + 190 * count_px(lines.len())
 }
@@ -261,11 +276,11 @@ fn legend(pair: &Pair<'_>, layout: &Layout) -> Vec<(LegendMark, String)> {
     let scene = &pair.scenes[0];
     let mut marks = Vec::new();
     for bar in [BarStyle::Solid, BarStyle::Hatched, BarStyle::Thin] {
-        let states = scene.states.iter().filter(|state| style(state.standing) == bar);
+        let states = scene.states.iter().filter(|state| BarStyle::of(state.standing) == bar);
         let roles: BTreeSet<&str> = states.map(|state| state.standing.role).collect();
         marks.push((LegendMark::Bar(bar), Vec::from_iter(roles).join(", ")));
     }
-    let epochs = layout.bars.iter().map(|bar| bar.epoch).filter(|epoch| *epoch > 0).collect();
+    let epochs = layout.plot.bars.iter().map(|bar| bar.epoch).filter(|epoch| *epoch > 0).collect();
     marks.push(hues(&epochs, scene.trace.lexicon.epoch));
     marks.push((LegendMark::Committed, "committed, uncommitted".to_owned()));
     marks.push((LegendMark::Removed, "removed".to_owned()));

@@ -90,9 +90,9 @@ impl Histories {
                         }
                         (false, _) => continue,
                     };
-                layout.shapes.push(Shape::Entry(rect, column.2, state));
+                layout.plot.shapes.push(Shape::Entry(rect, column.2, state));
                 let style = (Font::LABEL, ink);
-                layout.tags.push(text(&column.1, (rect.mid_x(), y), Anchor::Middle, style));
+                layout.plot.tags.push(text(&column.1, (rect.mid_x(), y), Anchor::Middle, style));
             }
         }
     }

@@ -20,5 +20,5 @@ use crate::report::{Change, Report};
 pub(super) fn lay_out(reports: [&Report; 2], change: &Change) -> Option<Layout> {
     let pair = runs::Pair::of(reports, change)?;
     let layout = reads::lay_out(&pair).or_else(|| fork::lay_out(&pair))?;
-    layout.omitted.is_empty().then_some(layout)
+    layout.plot.omitted.is_empty().then_some(layout)
 }

@@ -5,8 +5,7 @@ use sim_engine::Status;
 use super::runs::Pair;
 use crate::figure::captions::{MARGIN, footer};
 use crate::figure::layout::{
-    Anchor, Arrow, CaptionBlock, Head, Layout, LegendMark, Line, Obstacles, Shape, Tag, pill,
-    tag_plain,
+    Anchor, Arrow, CaptionBlock, Head, Home, Layout, LegendMark, Line, Obstacles, Tag, pill,
 };
 use crate::figure::legend;
 use crate::report::Report;
@@ -37,13 +36,13 @@ pub(super) fn text(words: &str, (x, y): (Px, Px), anchor: Anchor, style: (Font, 
         Anchor::Middle => x - width / 2,
         Anchor::End => x - width,
     };
-    Tag { font, anchor, ..tag_plain(words, Rect::new(left, y - 70, width, 140), ink) }
+    Tag { rect: Rect::new(left, y - 70, width, 140), anchor, ..Tag::new(words, font, ink) }
 }
 
 /// Adds an arrow; one that ends in a cross is dashed.
 pub(super) fn arrow(layout: &mut Layout, line: Segment, (head, token): (Head, Token), title: &str) {
-    layout.arrows.push(Arrow {
-        id: format!("arrow-{}", layout.arrows.len() + 1),
+    layout.plot.arrows.push(Arrow {
+        id: format!("arrow-{}", layout.plot.arrows.len() + 1),
         messages: Vec::new(),
         line,
         style: if head == Head::Cross { Line::Dashed } else { Line::Solid },
@@ -56,22 +55,9 @@ pub(super) fn arrow(layout: &mut Layout, line: Segment, (head, token): (Head, To
 
 /// The first of some positions that covers no mark, and as few lines as possible.
 pub(super) fn free(layout: &Layout, positions: impl Iterator<Item = Rect>) -> Option<Rect> {
-    let mut taken = Obstacles::new(Rect::new(0, 0, layout.width, 100_000));
-    taken.boxes.extend(layout.tags.iter().map(|tag| tag.rect));
-    taken.boxes.extend(layout.bars.iter().map(|bar| bar.rect));
-    taken.boxes.extend(layout.bands.iter().map(|band| band.rect));
-    taken.boxes.extend(layout.ops.iter().map(|op| op.rect));
-    taken.boxes.extend(layout.walls.iter().flat_map(|wall| &wall.walls));
-    taken.boxes.extend(layout.discs.iter().map(|disc| Rect::around(disc.x, disc.y, 220, 220)));
-    let lost = layout.arrows.iter().filter(|arrow| arrow.head == Head::Cross);
-    taken.boxes.extend(lost.map(|arrow| Rect::around(arrow.line.x2, arrow.line.y2, 130, 130)));
-    taken.lines.extend(layout.arrows.iter().map(|arrow| arrow.line));
-    for shape in &layout.shapes {
-        if let Shape::Line(line, ..) = shape {
-            taken.lines.push(*line);
-        }
-    }
-    positions.filter(|rect| taken.is_free(*rect)).min_by_key(|rect| taken.cost(*rect))
+    let taken = Obstacles::of(&layout.plot, Rect::new(0, 0, layout.width, 100_000));
+    let free = positions.filter_map(|rect| Some((rect, taken.cost(rect, Home::Free)?)));
+    free.min_by_key(|(_, cost)| *cost).map(|(rect, _)| rect)
 }
 
 /// Places the title of a run: the changed value in a pill, followed by its consequence.
@@ -82,7 +68,11 @@ pub(super) fn name_run(layout: &mut Layout, pair: &Pair<'_>, run: usize, at: (Px
     let value = pill(value, name.rect.right() + 60, at.1, Font::CELL);
     let rect = value.rect.grown(20, 15);
     let so = text(so, (rect.right() + 90, at.1), Anchor::Start, (Font::CAPTION, Token::Ink));
-    layout.tags.extend([name, Tag { rect, ink: Token::Bg, ground: Some(Token::Ink), ..value }, so]);
+    layout.plot.tags.extend([
+        name,
+        Tag { rect, ink: Token::Bg, ground: Some(Token::Ink), ..value },
+        so,
+    ]);
 }
 
 /// Places captions, legend and verdicts below `top`.
@@ -99,7 +89,7 @@ pub(super) fn finish(
     for ((steps, head), n) in captions.iter().zip(["Both runs", "Run 1", "Run 2"]).zip(0..) {
         let (x, mut y) = (MARGIN + column * n, top + 470);
         if !steps.is_empty() {
-            layout.tags.push(text(head, (x, top + 180), Anchor::Start, HEADING));
+            layout.plot.tags.push(text(head, (x, top + 180), Anchor::Start, HEADING));
             description.push(format!("{head}:"));
         }
         for step in steps {
@@ -119,7 +109,7 @@ pub(super) fn finish(
     }
     layout.desc = description.join(" ");
     layout.rules = vec![top, bottom];
-    if layout.arrows.iter().any(|arrow| arrow.head == Head::Cross) {
+    if layout.plot.arrows.iter().any(|arrow| arrow.head == Head::Cross) {
         marks.push((LegendMark::Dropped, "does not get through".to_owned()));
     }
     let across = (MARGIN, layout.width - MARGIN);

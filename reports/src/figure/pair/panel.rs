@@ -6,9 +6,8 @@ use super::fan::{Fan, arrival};
 use super::page::{arrow, free, text};
 use crate::figure::layout::{
     Anchor, Band, Bar, BarStyle, Disc, Head, Home, Layout, OP_HALF, OpBox, OpEnd, Tag, Wall,
-    group_of, half_of, pill,
+    group_of, pill,
 };
-use crate::figure::marks::style;
 use crate::story::{Op, Scene, StoryStep, named, sides, words};
 use crate::svg::{Font, Px, Rect, Segment, Token, clamp_px};
 
@@ -72,7 +71,12 @@ impl<'s> Panel<'s> {
     pub(super) fn place_lanes(&self, layout: &mut Layout, newest: Option<u64>) {
         for &(node, y) in &self.lanes {
             let at = (self.area().x - 110, y);
-            layout.tags.push(text(&self.name(node), at, Anchor::End, (Font::LANE, Token::Ink)));
+            layout.plot.tags.push(text(
+                &self.name(node),
+                at,
+                Anchor::End,
+                (Font::LANE, Token::Ink),
+            ));
             if !self.scene.is_client(node) {
                 self.place_bars(layout, (node, y), newest);
                 self.place_bands(layout, (node, y));
@@ -84,18 +88,19 @@ impl<'s> Panel<'s> {
     fn place_bars(&self, layout: &mut Layout, (node, y): (NodeId, Px), newest: Option<u64>) {
         let word = self.scene.trace.lexicon.epoch;
         for state in self.scene.states.iter().filter(|state| state.node == node) {
-            let Standing { role, class, epoch, leads } = state.standing;
-            let Some(rect) = self.span(state.from, Some(state.to), y, half_of(class)) else {
+            let Standing { role, epoch, leads, .. } = state.standing;
+            let style = BarStyle::of(state.standing);
+            let Some(rect) = self.span(state.from, Some(state.to), y, style.half()) else {
                 continue;
             };
-            let style = if newest == Some(epoch) { BarStyle::Solid } else { style(state.standing) };
+            let style = if newest == Some(epoch) { BarStyle::Solid } else { style };
             let title = format!("{} is {role}, {word} {epoch}", self.name(node));
-            let id = format!("role-{}", layout.bars.len() + 1);
-            layout.bars.push(Bar { id, rect, style, epoch, title });
+            let id = format!("role-{}", layout.plot.bars.len() + 1);
+            layout.plot.bars.push(Bar { id, rect, style, epoch, title });
             let label = format!("{} · {word} {epoch}", words::capital(role));
             let label = text(&label, (rect.x + 70, y), Anchor::Start, (Font::LABEL, Token::Onfill));
             if leads && rect.holds(label.rect) {
-                layout.tags.push(Tag { home: Home::Bar, ..label });
+                layout.plot.tags.push(Tag { home: Home::Bar, ..label });
             }
         }
     }
@@ -103,8 +108,8 @@ impl<'s> Panel<'s> {
     fn place_bands(&self, layout: &mut Layout, (node, y): (NodeId, Px)) {
         for down in self.scene.downs.iter().filter(|down| down.node == node) {
             let Some(rect) = self.span(down.from, down.to, y, 100) else { continue };
-            layout.bands.push(Band {
-                id: format!("fault-crash-{}", layout.bands.len() + 1),
+            layout.plot.bands.push(Band {
+                id: format!("fault-crash-{}", layout.plot.bands.len() + 1),
                 rect,
                 is_open: rect.right() == self.area().right(),
                 has_cross: rect.x > self.area().x,
@@ -113,7 +118,7 @@ impl<'s> Panel<'s> {
             let label = pill("DOWN".to_owned(), rect.mid_x() - 250, y, Font::PILL);
             if rect.holds(label.rect.grown(100, 0)) {
                 let (ink, edge) = (Token::Fault, Some(Token::Fault));
-                layout.tags.push(Tag { home: Home::Band, ink, edge, ..label });
+                layout.plot.tags.push(Tag { home: Home::Band, ink, edge, ..label });
             }
         }
     }
@@ -126,8 +131,8 @@ impl<'s> Panel<'s> {
             let group = |(node, _): (NodeId, Px)| group_of(&sides.groups, node);
             let borders = self.lanes.windows(2).filter(|two| group(two[0]) != group(two[1]));
             let wall = |y: Px| Rect { y: y - 45, h: 90, ..span };
-            layout.walls.push(Wall {
-                id: format!("fault-partition-{}", layout.walls.len() + 1),
+            layout.plot.walls.push(Wall {
+                id: format!("fault-partition-{}", layout.plot.walls.len() + 1),
                 span,
                 walls: borders.map(|two| wall(two[0].1.midpoint(two[1].1))).collect(),
                 stripes: Vec::new(),
@@ -143,7 +148,7 @@ impl<'s> Panel<'s> {
         if self.scene.is_client(node) {
             return OP_HALF;
         }
-        self.scene.standing(node, at).map_or(0, |standing| half_of(standing.class))
+        self.scene.standing(node, at).map_or(0, |standing| BarStyle::of(standing).half())
     }
 
     /// Places a vertical line with a head at each receiver. Messages that do not get through end in
@@ -190,7 +195,7 @@ impl<'s> Panel<'s> {
             let to = format!("to {}", names.join(", "));
             arrow(layout, line_to(y, 0), (Head::Cross, hue), &format!("{} {to}", first.label));
             let tag = pill(to, x + 70, y, Font::LABEL);
-            layout.tags.push(Tag { home: Home::Wall, ink: Token::Fault, ..tag });
+            layout.plot.tags.push(Tag { home: Home::Wall, ink: Token::Fault, ..tag });
         }
         if !label.is_empty() {
             place_beside(layout, &text(label, (x, 0), Anchor::Middle, (Font::LABEL, hue)), &gaps);
@@ -208,13 +213,13 @@ impl<'s> Panel<'s> {
         let Some(y) = self.y(op.client) else { return };
         let rect = Rect::new(left, y - OP_HALF, right - left, 2 * OP_HALF);
         let title = format!("{}: {}, {outcome}", self.name(op.client), op.operation);
-        let id = format!("op-{}", layout.ops.len() + 1);
-        layout.ops.push(OpBox { id, rect, end, waits: None, is_stream: false, title });
+        let id = format!("op-{}", layout.plot.ops.len() + 1);
+        layout.plot.ops.push(OpBox { id, rect, end, waits: None, is_stream: false, title });
         let tags = [
             text(&op.operation.to_string(), (left + 80, y), Anchor::Start, (Font::OP, Token::Ink)),
             text(outcome, (right - 90, y), Anchor::End, (Font::OP, end.token())),
         ];
-        layout.tags.extend(tags.map(|tag| Tag { home: Home::Op, ..tag }));
+        layout.plot.tags.extend(tags.map(|tag| Tag { home: Home::Op, ..tag }));
     }
 
     /// Places the numbers of steps near their events.
@@ -229,7 +234,12 @@ impl<'s> Panel<'s> {
                 [0, 225, -225, 200, -200].map(|dy| Rect::around(x + dx, y + dy, 190, 190))
             });
             let (x, y) = free(layout, near).map_or((x, y), |rect| (rect.mid_x(), rect.mid_y()));
-            layout.discs.push(Disc { number: step.number, x, y, title: step.sentence.clone() });
+            layout.plot.discs.push(Disc {
+                number: step.number,
+                x,
+                y,
+                title: step.sentence.clone(),
+            });
         }
     }
 }
@@ -241,7 +251,7 @@ fn place_beside(layout: &mut Layout, label: &Tag, heights: &[Px]) {
         [aside, -aside].map(|dx| Rect::around(rect.mid_x() + dx, *y, rect.w, rect.h))
     });
     match free(layout, positions) {
-        Some(rect) => layout.tags.push(Tag { rect, ..label.clone() }),
-        None => layout.omitted.push(label.text.clone()),
+        Some(rect) => layout.plot.tags.push(Tag { rect, ..label.clone() }),
+        None => layout.plot.omitted.push(label.text.clone()),
     }
 }

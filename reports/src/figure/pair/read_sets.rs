@@ -35,9 +35,9 @@ pub(super) fn place_replies(
     newest: u64,
 ) {
     let end = dots.iter().map(|(dot, _)| *dot).max_by_key(|dot| (dot - y).abs()).unwrap_or(y);
-    layout.shapes.push(Shape::Line(Segment::new((x, y), (x, end)), Token::Ink, 17));
+    layout.plot.shapes.push(Shape::Line(Segment::new((x, y), (x, end)), Token::Ink, 17));
     for &(y, epoch) in dots {
-        layout.shapes.push(Shape::Reply { at: (x, y), epoch, is_newest: epoch == newest });
+        layout.plot.shapes.push(Shape::Reply { at: (x, y), epoch, is_newest: epoch == newest });
     }
 }
 
@@ -67,7 +67,7 @@ pub(super) fn place(
     let sets = subsets(&replicas, actual.len());
     let table = Table { panel, replicas, sets, actual, reader: panel.name(read.client), newest };
     let (left, top) = (panel.area().x, panel.area().bottom() + 330);
-    layout.tags.push(text(&table.heading(), (left, top), Anchor::Start, HEADING));
+    layout.plot.tags.push(text(&table.heading(), (left, top), Anchor::Start, HEADING));
     if table.sets.len() <= DRAWN_MAX {
         table.place_sets(layout, top + 310)
     } else {
@@ -104,29 +104,39 @@ impl Table<'_> {
         let y = |id: NodeId| top + ROW * count_px(self.replicas.partition_point(|it| it.0 < id));
         for &(id, _) in &self.replicas {
             let at = (area.x - 110, y(id));
-            layout.tags.push(text(&self.panel.name(id), at, Anchor::End, (Font::OP, Token::Ink)));
+            layout.plot.tags.push(text(
+                &self.panel.name(id),
+                at,
+                Anchor::End,
+                (Font::OP, Token::Ink),
+            ));
             let line = Segment::new((area.x, at.1), (area.right(), at.1));
-            layout.shapes.push(Shape::Line(line, Token::Grid, 10));
+            layout.plot.shapes.push(Shape::Line(line, Token::Grid, 10));
         }
         let results = top + ROW * count_px(self.replicas.len()) + 30;
-        layout.tags.push(text("result", (area.x - 110, results), Anchor::End, NOTE));
+        layout.plot.tags.push(text("result", (area.x - 110, results), Anchor::End, NOTE));
         let pitch = area.w / count_px(DRAWN_MAX);
         for (set, n) in self.sets.iter().zip(0..) {
             let x = area.x + pitch / 2 + pitch * n;
             let result = set.iter().map(|(_, version)| *version).max().unwrap_or(0);
             if set.iter().all(|replica| self.actual.contains(replica)) {
                 let frame = Rect::new(x - 170, top - 140, 340, results - top + 270);
-                layout.shapes.push(if result == self.newest {
+                layout.plot.shapes.push(if result == self.newest {
                     Shape::Frame(frame, Token::Bg, Token::Ink)
                 } else {
                     Shape::Frame(frame, Token::FaultTint, Token::Fault)
                 });
-                layout.tags.push(text(&self.reader, (x, results + 260), Anchor::Middle, HEADING));
+                layout.plot.tags.push(text(
+                    &self.reader,
+                    (x, results + 260),
+                    Anchor::Middle,
+                    HEADING,
+                ));
             }
             let dots: Vec<_> = set.iter().map(|(id, version)| (y(*id), *version)).collect();
             place_replies(layout, (x, dots[0].0), &dots, self.newest);
             let (sign, hue) = (epoch_sign(self.panel.scene, result), Token::of_epoch(result));
-            layout.tags.push(text(&sign, (x, results), Anchor::Middle, (Font::CELL, hue)));
+            layout.plot.tags.push(text(&sign, (x, results), Anchor::Middle, (Font::CELL, hue)));
         }
         results + 450
     }
@@ -139,7 +149,7 @@ impl Table<'_> {
             for n in 0..size {
                 let (at, is_newest) = ((left + 200 * count_px(n), y), n < copies);
                 let epoch = if is_newest { self.newest } else { older.unwrap_or(0) };
-                layout.shapes.push(Shape::Reply { at, epoch, is_newest });
+                layout.plot.shapes.push(Shape::Reply { at, epoch, is_newest });
             }
             let count = format!("{} of {} sets", self.with(copies), self.sets.len());
             let (words, style) = if copies == self.copies(self.actual) {
@@ -147,7 +157,12 @@ impl Table<'_> {
             } else {
                 (count, NOTE)
             };
-            layout.tags.push(text(&words, (left + 200 * count_px(size), y), Anchor::Start, style));
+            layout.plot.tags.push(text(
+                &words,
+                (left + 200 * count_px(size), y),
+                Anchor::Start,
+                style,
+            ));
             y += ROW;
         }
         y

@@ -126,7 +126,7 @@ pub(super) fn lay_out(pair: &Pair<'_>) -> Option<Layout> {
         let below = read_sets::place(&mut layout, &panel, last.op, &last.versions(scene), newest);
         bottom = bottom.max(below);
     }
-    let older = layout.bars.iter().map(|bar| bar.epoch).filter(|epoch| *epoch < newest).max();
+    let older = layout.plot.bars.iter().map(|bar| bar.epoch).filter(|epoch| *epoch < newest).max();
     let (older, word) = (older.unwrap_or(0), pair.scenes[0].trace.lexicon.epoch);
     let marks = vec![
         (LegendMark::Role(BarStyle::Solid, newest), format!("has {sign}")),
@@ -176,7 +176,12 @@ fn place_run<'s>(
     for &(node, y) in &panel.lanes {
         let epoch = scene.standing(node, scene.trace.end).map_or(0, |standing| standing.epoch);
         let style = (Font::PILL, Token::of_epoch(epoch));
-        layout.tags.push(text(&epoch_sign(scene, epoch), (right + 60, y), Anchor::Start, style));
+        layout.plot.tags.push(text(
+            &epoch_sign(scene, epoch),
+            (right + 60, y),
+            Anchor::Start,
+            style,
+        ));
     }
     for (index, access) in accesses.iter().enumerate() {
         let before = accesses[..index].last().filter(|it| end(it.op).0 <= access.op.from);
@@ -242,8 +247,8 @@ fn place_order(layout: &mut Layout, panel: &Panel<'_>, ops: [&Op<'_>; 2], x: Px)
     if from < to {
         let corner = (x - 420, to);
         let down = Segment::new((corner.0, from + OP_HALF), corner);
-        layout.shapes.push(Shape::Line(down, Token::Muted, 17));
+        layout.plot.shapes.push(Shape::Line(down, Token::Muted, 17));
         page::arrow(layout, Segment::new(corner, (x, to)), (Head::Filled, Token::Muted), "then");
-        layout.tags.push(text("then", (corner.0 - 80, to), Anchor::End, NOTE));
+        layout.plot.tags.push(text("then", (corner.0 - 80, to), Anchor::End, NOTE));
     }
 }

@@ -8,6 +8,6 @@ mod rows;
 pub(crate) mod snapshots;
 
 pub(crate) use logs::{CELL_GAP, SIGN};
-pub(crate) use place::{place_lines, place_tables, width};
+pub(crate) use place::{lines, tables, width};
 pub(crate) use rows::{COLUMN_GAP, is_by_rows};
 pub(crate) use snapshots::Shot;

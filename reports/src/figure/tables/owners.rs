@@ -5,17 +5,15 @@ use sim_engine::{Instant, NodeId, Row, Tone};
 use super::snapshots::{Shot, first_fault_word, just_before};
 use crate::figure::choose::Chosen;
 use crate::figure::layout::{RowCell, RowLine};
-use crate::story::{Scene, words};
+use crate::story::{SLOTS, Scene, words};
 
-/// The name of the value. It is in a box for an owner, and plain for its replicas.
-pub(super) const SLOTS: &str = "slots";
 const RANGES_MAX: usize = 4;
 
 /// A node with the slots that it last reported.
 type Claim<'a> = (NodeId, &'a Row);
 
 pub(super) fn claims<'a>(scene: &Scene<'a>, at: Instant) -> Vec<Claim<'a>> {
-    let claim = |id| Some((id, scene.view(id, at)?.rows.iter().find(|row| row.name == SLOTS)?));
+    let claim = |id| Some((id, scene.slots(id, at)?));
     scene.trace.node_list.ids().filter_map(claim).collect()
 }
 
@@ -62,25 +60,20 @@ fn holders<'a>(scene: &Scene<'a>, at: Instant, range: &str, are_owners: bool) ->
 /// The ranges, and lines with their masters and replicas and the rooms of these.
 pub(super) fn table(scene: &Scene<'_>, at: Instant) -> (Vec<String>, Vec<RowLine>) {
     let (ranges, nodes) = (ranges(&claims(scene, at)), &scene.trace.node_list);
-    let line = |name: &str, are_owners: bool, are_rooms: bool| {
+    let with_room = |(id, _): &Claim<'_>| match &nodes.node_spec(*id).place {
+        Some(room) => format!("{} · {}", nodes.name(*id), room.trim_start_matches("room-")),
+        None => nodes.name(*id).to_owned(),
+    };
+    let lines = [("master", true), ("replica", false)].map(|(name, are_owners)| {
         let cell = |range: &String| {
             let holders = holders(scene, at, range, are_owners);
-            let specs = holders.iter().map(|(id, _)| nodes.node_spec(*id));
-            let texts = specs
-                .filter_map(|it| if are_rooms { it.place.clone() } else { Some(it.name.clone()) });
-            let text = texts.reduce(|a, b| format!("{a}, {b}")).unwrap_or_else(|| "–".to_owned());
-            let tone = holders.first().filter(|_| !are_rooms).map_or(Tone::Plain, |it| it.1.tone);
-            RowCell { text, tone: scene.tone(tone), bar: None }
+            let text = holders.iter().map(with_room).reduce(|a, b| format!("{a}, {b}"));
+            let tone = scene.tone(holders.first().map_or(Tone::Plain, |it| it.1.tone));
+            RowCell { text: text.unwrap_or_else(|| "–".to_owned()), tone, bar: None }
         };
         RowLine { name: name.to_owned(), cells: Some(ranges.iter().map(cell).collect()) }
-    };
-    let has_rooms = nodes.iter().any(|(_, node)| node.place.is_some());
-    let mut lines = Vec::new();
-    for (name, are_owners) in [("master", true), ("replica", false)] {
-        lines.push(line(name, are_owners, false));
-        lines.extend(has_rooms.then(|| line("room", are_owners, true)));
-    }
-    (ranges, lines)
+    });
+    (ranges, lines.into())
 }
 
 /// Names the ranges that do not have exactly one owner, and the owners that do not serve.

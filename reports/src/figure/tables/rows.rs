@@ -7,13 +7,13 @@ use super::owners;
 use super::snapshots::{Shot, during, end_words, is_in_fault};
 use crate::figure::choose::Chosen;
 use crate::figure::layout::{RowCell, RowLine, RowTable, Snapshot};
-use crate::story::{Scene, words};
+use crate::story::{SLOTS, Scene, words};
 use crate::svg::{Font, Px, cut};
 
 /// The maximum width of a value.
 const VALUE_MAX: Px = 1_900;
 /// The gap between two columns.
-pub(crate) const COLUMN_GAP: Px = 160;
+pub(crate) const COLUMN_GAP: Px = 120;
 /// Shown in place of a missing value.
 const NOTHING: &str = "–";
 
@@ -102,7 +102,7 @@ fn has_result(scene: &Scene<'_>, client: NodeId, at: Instant) -> bool {
 /// Fills the table of a snapshot.
 pub(super) fn fill(table: &mut Snapshot, scene: &Scene<'_>, (shots, which): (&[Shot], usize)) {
     let (corner, (heads, lines)) = if shots[which].of_owners {
-        (owners::SLOTS, owners::table(scene, shots[which].at))
+        (SLOTS, owners::table(scene, shots[which].at))
     } else {
         ("node", values(scene, shots, which))
     };

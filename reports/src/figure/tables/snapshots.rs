@@ -8,7 +8,7 @@ use sim_engine::{Cell, Duration, Instant, NodeId, NodeView, Row};
 use super::{owners, rows};
 use crate::figure::choose::Chosen;
 use crate::figure::layout::epoch_sign;
-use crate::story::{Scene, sides, words};
+use crate::story::{Scene, episode, sides, words};
 
 /// A log entry: index, value, epoch.
 pub(crate) type Entry = (u64, String, u64);
@@ -46,7 +46,10 @@ pub(crate) fn take(scene: &Scene<'_>, chosen: &Chosen) -> Vec<Shot> {
         shots.push(shot(scene, at, &format!("before the {}", first_fault_word(scene))));
     }
     let divergence = greatest_divergence(scene, chosen);
-    if let Some(at) = divergence
+    if let Some(event) = scene.violation.filter(|_| episode::is_about_causes(scene)) {
+        let at = Instant::from_nanos(event.at.nanos().saturating_sub(1));
+        shots = vec![shot(scene, at, "just before the violation")];
+    } else if let Some(at) = divergence
         && before.is_none_or(|before| before < at)
         && at < chosen.end_shot
     {
@@ -350,10 +353,10 @@ pub(super) fn first_difference(logs: &[&Vec<Cell>]) -> Option<u64> {
     }
     // By last index, not by length: a compacted log lacks its first entries.
     let longest = logs.iter().max_by_key(|log| log.last().map(|cell| cell.index))?;
-    longest
-        .iter()
-        .find(|cell| !logs.iter().all(|log| has(log, &entry(cell))))
-        .map(|cell| cell.index)
+    let missing = longest.iter().filter(|cell| !logs.iter().all(|log| has(log, &entry(cell))));
+    // An entry that is not committed yet says more than one that a majority has.
+    let is_committed = |cell: &&Cell| cells().any(|it| it.index == cell.index && it.committed);
+    missing.min_by_key(is_committed).map(|cell| cell.index)
 }
 
 /// True if a log has this entry, or a view omits it.

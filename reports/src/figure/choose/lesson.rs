@@ -1,0 +1,138 @@
+//! Hides the messages that a lesson does not need, by setting their score to 0.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use sim_engine::{EventKind, RoleClass};
+
+use super::fold::{Round, SCORE_MIN};
+use super::pick::{causes_of, is_mentioned};
+use crate::report::violations;
+use crate::story::{Fate, Message, Scene, Story, episode};
+
+pub(super) fn hide(scene: &Scene<'_>, story: &Story, rounds: &mut [Round]) {
+    hide_acknowledgments(scene, story, rounds);
+    hide_first_election(scene, rounds);
+    thin_replies(scene, story, rounds);
+    hide_echoes(scene, story, rounds);
+    if is_crowded(scene) {
+        hide_all_but_causes(scene, story, rounds);
+    }
+}
+
+/// True if a violation would not stand out among its consequences, or among random faults.
+pub(super) fn is_crowded(scene: &Scene<'_>) -> bool {
+    violations(scene.trace).count() >= 3 || episode::is_about_causes(scene)
+}
+
+/// Keeps the exchanges that cause a step directly, and the messages of clients.
+fn hide_all_but_causes(scene: &Scene<'_>, story: &Story, rounds: &mut [Round]) {
+    let steps = story.steps.iter().filter(|step| step.sign.is_none());
+    let causes: Vec<&Message<'_>> = steps.filter_map(|step| scene.received(step.event)).collect();
+    for round in rounds {
+        let first = &scene.messages[round.messages[0]];
+        let is_cause = causes.iter().any(|cause| {
+            let is_like =
+                (cause.label, scene.exchange_of(cause)) == (first.label, scene.exchange_of(first));
+            let is_request =
+                round.messages.len() > 1 && scene.exchange_of(cause) == (round.sender, round.at);
+            is_like || is_request || (cause.from, cause.sent_at) == (round.sender, round.at)
+        });
+        if !(is_cause || scene.is_client(first.from) || scene.is_client(first.to)) {
+            round.score = 0;
+        }
+    }
+}
+
+/// Hides an election that only prepares the run: one before all faults, operations and captions.
+fn hide_first_election(scene: &Scene<'_>, rounds: &mut [Round]) {
+    let elected = scene.states.iter().find(|state| state.standing.leads).map(|state| state.from);
+    let Some((elected, fault)) = elected.zip(scene.first_fault()) else { return };
+    let is_told = scene.events().take_while(|event| event.at <= elected).any(|event| {
+        matches!(event.what, EventKind::Step { say: Some(_), .. } | EventKind::Invoked { .. })
+    });
+    if elected < fault && !is_told {
+        for round in rounds.iter_mut().filter(|round| {
+            round.at < elected || scene.exchange_of(&scene.messages[round.messages[0]]).1 < elected
+        }) {
+            round.score = 0;
+        }
+    }
+}
+
+/// Hides the acknowledgments of a request unless one of them leads to a step or is lost.
+fn hide_acknowledgments(scene: &Scene<'_>, story: &Story, rounds: &mut [Round]) {
+    const HOPS: usize = 4;
+    let causes =
+        story.steps.iter().flat_map(|step| causes_of(scene, step.event).into_iter().take(HOPS));
+    let told: BTreeSet<_> =
+        causes.filter_map(|(id, _)| Some(scene.exchange_of(scene.message(id)?))).collect();
+    for round in rounds {
+        let message = &scene.messages[round.messages[0]];
+        let is_ack = message.label.get(..3).is_some_and(|word| word.eq_ignore_ascii_case("ack"));
+        let Fate::Arrived { at, .. } = message.fate else { continue };
+        let is_at_step = story.steps.iter().any(|step| step.at == at || step.at == round.at);
+        if is_ack
+            && !is_at_step
+            && !is_mentioned(scene, story, round)
+            && !told.contains(&scene.exchange_of(message))
+        {
+            round.score = 0;
+        }
+    }
+}
+
+/// Hides a broadcast if a step describes the same one of another node. Rival candidates stay.
+fn hide_echoes(scene: &Scene<'_>, story: &Story, rounds: &mut [Round]) {
+    const APART_NANOS_MAX: u64 = 5_000_000;
+    let content = |round: &Round| (round.kind, scene.messages[round.messages[0]].label);
+    let broadcasts = rounds.iter_mut().filter(|round| round.messages.len() >= 3);
+    let (told, others): (Vec<_>, Vec<_>) = broadcasts.partition(|round| {
+        story.steps.iter().any(|step| (step.at, step.node) == (round.at, Some(round.sender)))
+    });
+    for round in others {
+        let is_echo = told.iter().any(|first| {
+            first.sender != round.sender
+                && content(first) == content(round)
+                && first.at.nanos().abs_diff(round.at.nanos()) <= APART_NANOS_MAX
+        });
+        let is_rival = |it: sim_engine::Standing| it.class == RoleClass::Candidate;
+        if is_echo && !scene.standing(round.sender, round.at).is_some_and(is_rival) {
+            round.score = 0;
+        }
+    }
+}
+
+/// Of many replies to one round, keeps those at a step, and one for each other label.
+fn thin_replies(scene: &Scene<'_>, story: &Story, rounds: &mut [Round]) {
+    const REPLIES_MAX: usize = 5;
+    let mut exchanges: BTreeMap<_, Vec<_>> = BTreeMap::new();
+    for round in rounds.iter_mut().filter(|round| round.score >= SCORE_MIN) {
+        let reply = &scene.messages[round.messages[0]];
+        let Fate::Arrived { at, .. } = reply.fate else { continue };
+        if round.messages.len() == 1 && scene.request_of(reply).is_some() {
+            let ends = [(reply.sent_at, Some(reply.from)), (at, Some(reply.to))];
+            let is_told = story.steps.iter().any(|step| ends.contains(&(step.at, step.node)));
+            exchanges.entry(scene.exchange_of(reply)).or_default().push((
+                is_told,
+                reply.label,
+                round,
+            ));
+        }
+    }
+    for mut replies in exchanges.into_values().filter(|replies| replies.len() > REPLIES_MAX) {
+        replies.sort_by_key(|(is_told, ..)| !is_told);
+        let mut labels = BTreeSet::new();
+        for (is_told, label, round) in replies {
+            if !labels.insert(label) && !is_told {
+                round.score = 0;
+            }
+        }
+    }
+}
+
+/// Of consecutive messages between the same two nodes, the last two.
+pub(super) fn last_exchanges(scene: &Scene<'_>, messages: &[usize]) -> Vec<usize> {
+    let ends = |i: &usize| BTreeSet::from([scene.messages[*i].from, scene.messages[*i].to]);
+    let dialogs = messages.chunk_by(|a, b| ends(a) == ends(b));
+    dialogs.flat_map(|dialog| &dialog[dialog.len().saturating_sub(2)..]).copied().collect()
+}

@@ -1,0 +1,200 @@
+//! Gives each label the cheapest of its places that is still free, in the order of their ranks.
+
+use super::labels::Form;
+use super::obstacles::{LINE_COST, crossings};
+use super::{
+    Ballot, Disc, Fan, Home, Label, Mark, Movable, Obstacles, Plot, Rank, Spot, Stored, Tag,
+};
+use crate::svg::{Px, Rect, Segment, Token};
+
+/// The cost of a place beside which the note of the label has no room.
+const NOTE_COST: i64 = 500;
+/// The cost of a step number to the left of an earlier one in the same row.
+const DISORDER_COST: i64 = 300;
+/// The cost of text on the edge of a partition or on the line of a snapshot.
+const GUIDE_COST: i64 = 40;
+
+/// Adds marks to a plot, and places the labels among them.
+pub(crate) fn place(mut plot: Plot, marks: Vec<Mark>) -> Plot {
+    let mut labels = plot.add(marks);
+    let mut placer = Placer::new(plot);
+    // Of the labels of messages, those with the fewest clear places come first.
+    labels
+        .sort_by_cached_key(|it| (it.rank, (it.rank == Rank::Message).then(|| placer.choices(it))));
+    for label in labels {
+        placer.place(label);
+    }
+    placer.plot
+}
+
+struct Placer {
+    plot: Plot,
+    obstacles: Obstacles,
+    guides: Vec<Segment>,
+    /// The text of the placed labels that belong to a fan.
+    fans: Vec<(Fan, String)>,
+}
+
+impl Placer {
+    fn new(plot: Plot) -> Self {
+        let axis = &plot.axis;
+        let bounds = Rect::new(
+            axis.left - 60,
+            axis.y + 80,
+            axis.right - axis.left + 170,
+            axis.grid.1 - axis.y,
+        );
+        let edges = plot.walls.iter().map(|wall| wall.span).flat_map(|span| {
+            [span.x, span.right()].map(|x| Segment::new((x, span.y), (x, span.bottom())))
+        });
+        let guides = edges.chain(plot.snapshot_lines.iter().map(|it| it.line)).collect();
+        Self { obstacles: Obstacles::of(&plot, bounds), plot, guides, fans: Vec::new() }
+    }
+
+    fn place(&mut self, label: Label) {
+        let fan = label.fan.map(|fan| (fan, label.text()));
+        let is_repeated = fan.as_ref().is_some_and(|fan| self.fans.contains(fan));
+        let found = label.forms.iter().find_map(|form| {
+            let (spot, cost) = self.cheapest(form, label.note.as_ref())?;
+            (!is_repeated || cost < LINE_COST).then_some((form, spot))
+        });
+        if let Some((form, spot)) = found {
+            let rect = self.put(form.mark.clone(), spot);
+            self.fans.extend(fan);
+            if let Some(note) = label.note.map(|note| note_beside(rect, note))
+                && let Some((spot, _)) = self.cheapest(&note, None)
+            {
+                self.put(note.mark, spot);
+            }
+        } else if let Some(events) = label.needed_by.as_ref().filter(|_| !is_repeated) {
+            self.plot.omitted.push(label.text());
+            self.plot.unlabeled.extend(events);
+        }
+    }
+
+    /// The number of places of a label that no line crosses.
+    fn choices(&self, label: &Label) -> usize {
+        let costs = label.forms.iter().flat_map(|form| {
+            let near = form.spots.iter().filter(|spot| spot.2 < LINE_COST);
+            near.filter_map(|spot| self.cost(&form.mark, *spot))
+        });
+        costs.filter(|cost| *cost < LINE_COST).count()
+    }
+
+    /// The first of the cheapest spots of a form, with its cost.
+    fn cheapest(&self, form: &Form, note: Option<&Tag>) -> Option<(Spot, i64)> {
+        let note_cost = |spot: Spot| {
+            let Some(note) = note else { return 0 };
+            let note = note_beside(form.mark.area(spot).0, note.clone());
+            self.cheapest(&note, None).map_or(NOTE_COST, |(_, cost)| cost / 2)
+        };
+        let (mut best, mut least) = (None, form.limit);
+        for &spot in &form.spots {
+            if spot.2 < least
+                && let Some(cost) = self.cost(&form.mark, spot).map(|cost| cost + note_cost(spot))
+                && cost < least
+            {
+                (best, least) = (Some(spot), cost);
+            }
+        }
+        best.map(|spot| (spot, least))
+    }
+
+    /// The cost of a mark at a spot; `None` if that is not free.
+    fn cost(&self, mark: &Movable, spot: Spot) -> Option<i64> {
+        let (rect, home) = mark.area(spot);
+        let lines = self.obstacles.cost(rect, home)?;
+        let own = match mark {
+            Movable::Disc(_) => {
+                let is_late = self.plot.discs.iter().any(|it| it.y == spot.1 && it.x > rect.x);
+                DISORDER_COST * i64::from(is_late)
+            }
+            Movable::Wait(_, ends) => {
+                self.obstacles.cost(wait_area(*ends, spot.1), home)? / LINE_COST
+            }
+            Movable::Tag(_) if home != Home::Bar => GUIDE_COST * crossings(&self.guides, rect),
+            Movable::Tag(_) | Movable::Stored(_) | Movable::Ballot(..) => 0,
+        };
+        Some(spot.2 + lines + own)
+    }
+
+    /// Adds a mark to the plot. Returns its area.
+    fn put(&mut self, mark: Movable, spot: Spot) -> Rect {
+        let (rect, _) = mark.area(spot);
+        let (x, y) = (rect.mid_x(), spot.1);
+        match mark {
+            Movable::Tag(tag) => self.put_tag(Tag { rect, ..tag }),
+            Movable::Disc(disc) => self.plot.discs.push(Disc { x, y, ..disc }),
+            Movable::Stored(stored) => self.plot.stored.push(Stored { x, y, ..stored }),
+            Movable::Ballot(it, _) => self.plot.ballots.push(Ballot { at: (rect.x, rect.y), ..it }),
+            Movable::Wait(tag, ends) => {
+                self.put_tag(Tag { rect, ..tag });
+                self.plot.waits.push(Segment::new((ends.0, y), (ends.1, y)));
+                self.obstacles.add(wait_area(ends, y));
+            }
+        }
+        self.obstacles.add(rect);
+        rect
+    }
+
+    /// Adds text. Where a line would cross it out, it gets a box in the color of its background.
+    fn put_tag(&mut self, mut tag: Tag) {
+        let is_crossed = self.obstacles.cost(tag.rect, tag.home) != Some(0)
+            || crossings(&self.guides, tag.rect) > 0;
+        tag.ground = tag.ground.or(match tag.home {
+            Home::Rule | Home::Wall | Home::Band => Some(Token::Bg),
+            Home::Free => is_crossed.then_some(Token::Bg),
+            Home::Op => is_crossed.then_some(Token::Neutral),
+            Home::Bar => None,
+        });
+        let is_shaded = self.plot.walls.iter().any(|wall| wall.span.holds(tag.rect));
+        if is_shaded && tag.edge.is_none() && tag.ground == Some(Token::Bg) {
+            tag.ground = Some(Token::Surf);
+        }
+        self.plot.tags.push(tag);
+    }
+}
+
+fn note_beside(rect: Rect, note: Tag) -> Form {
+    let y = rect.mid_y();
+    let spots = vec![(rect.right() + 10, y, 0), (rect.x - 10 - note.rect.w, y, 3)];
+    Form { mark: note.into(), spots, limit: 3 * LINE_COST }
+}
+
+/// The line of a wait, without its ends: a step number may stand there.
+const fn wait_area((from, to): (Px, Px), y: Px) -> Rect {
+    Rect::new(from + 120, y - 30, to - from - 240, 60)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::figure::layout::{AxisLine, Shape, beside};
+    use crate::svg::Font;
+
+    /// A square plot with lines that are labeled `Append x=2`.
+    fn plot(size: Px, lines: &[Segment]) -> Plot {
+        let marks = lines.iter().flat_map(|line| {
+            let tag = Tag::new("Append x=2", Font::LABEL, Token::Ink);
+            let label = Label::new(Rank::Message).form(tag.clone(), beside(*line, &tag), 500);
+            [label.needed_by([]).into(), Mark::Shape(Shape::Line(*line, Token::Ink, 10))]
+        });
+        let axis = AxisLine { right: size, grid: (0, size), ..AxisLine::default() };
+        place(Plot { axis, ..Plot::default() }, marks.collect())
+    }
+
+    #[test]
+    fn labels_of_crossing_arrows_touch_nothing() {
+        let lines =
+            [Segment::new((500, 200), (1_500, 1_500)), Segment::new((500, 1_500), (1_500, 200))];
+        let tags = plot(4_000, &lines).tags;
+        assert!(!tags[0].rect.overlaps(tags[1].rect));
+        assert!(tags.iter().all(|tag| crossings(&lines, tag.rect) == 0), "{tags:?}");
+    }
+
+    #[test]
+    fn a_label_without_room_is_left_out_and_named() {
+        let plot = plot(300, &[Segment::new((10, 10), (290, 290))]);
+        assert_eq!((plot.tags.len(), plot.omitted), (0, vec!["Append x=2".to_owned()]));
+    }
+}

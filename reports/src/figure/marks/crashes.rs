@@ -1,0 +1,39 @@
+//! Bands of nodes that are down.
+
+use crate::figure::layout::{Band, DOWN_HALF, Frame, Home, Label, Mark, Rank, Tag, along};
+use crate::story::words;
+use crate::svg::{Font, Rect, Token};
+
+/// A band for each interval in which a node is down, with its length.
+pub(super) fn marks(frame: &Frame<'_>) -> Vec<Mark> {
+    let mut marks = Vec::new();
+    for (i, down) in frame.scene.downs.iter().enumerate() {
+        let is_shown = frame.chosen.shows_span(down.from, down.to);
+        let Some(y) = frame.lanes.y(down.node).filter(|_| is_shown) else { continue };
+        let (x1, x2) = frame.across(down.from, down.to);
+        let rect = Rect::new(x1, y - DOWN_HALF, (x2 - x1).max(10), 2 * DOWN_HALF);
+        let name = frame.name(down.node);
+        let (words, title) = match down.to {
+            Some(to) => {
+                let length = words::length((to - down.from).as_nanos());
+                (format!("DOWN {length}"), format!("{name} is down for {length}"))
+            }
+            None => ("DOWN".to_owned(), format!("{name} is down until the end")),
+        };
+        let title = format!("{title}, from {}", words::moment(down.from));
+        let id = format!("fault-crash-{name}-{}", i + 1);
+        let has_cross = down.is_crash && down.from >= frame.chosen.from;
+
+        marks.push(Mark::Band(Band {
+            id,
+            rect,
+            is_open: frame.is_open(down.to),
+            has_cross,
+            title,
+        }));
+        let tag = Tag::new(words, Font::SMALL, Token::Fault).outlined().on(Home::Band);
+        let spots = along((x1 + 30, x2 - 30), y, tag.rect.w);
+        marks.push(Label::new(Rank::Interval).form(tag, spots, 1_000).into());
+    }
+    marks
+}

@@ -1,0 +1,69 @@
+//! The numbers of the steps, with their signs: `split`, `heal`, `crash`.
+
+use super::network_faults;
+use crate::figure::layout::{Disc, Frame, Label, Mark, Movable, Rank, Tag};
+use crate::story::StoryStep;
+use crate::svg::{Font, Px, Token};
+
+/// Horizontal distances of a number from its event, and their costs.
+const SHIFTS: [(Px, i64); 6] = [(0, 0), (130, 12), (180, 16), (260, 24), (350, 600), (480, 700)];
+const RADIUS: Px = 105;
+
+/// The numbers of the steps that this panel explains.
+pub(super) fn marks(frame: &Frame<'_>) -> Vec<Mark> {
+    let chosen = frame.chosen;
+    let steps = frame.story.steps.iter().filter(|step| {
+        // The steps of clients stay in the overview, which has all their operations.
+        if step.node.is_some_and(|node| frame.scene.is_client(node)) {
+            chosen.shows(step.at) && !chosen.is_lens()
+        } else {
+            chosen.explains(step.at)
+        }
+    });
+    steps.map(|step| number(frame, step).into()).collect()
+}
+
+fn number(frame: &Frame<'_>, step: &StoryStep) -> Label {
+    let (x, (y, below)) = (frame.axis.x(step.at), heights(frame, step));
+    // A number leaves room for the next one at the same place.
+    let next = frame.story.steps.get(step.number).filter(|next| next.node == step.node);
+    let is_shared = next.is_some_and(|next| frame.axis.x(next.at) - x < RADIUS);
+    let x = x - RADIUS - if is_shared { RADIUS } else { 0 };
+    let shifts = SHIFTS.into_iter().flat_map(|(dx, cost)| [(x + dx, cost), (x - dx, cost)]);
+    let near =
+        shifts.flat_map(|(x, cost)| [(x, y, cost), (x, y - 225, cost + 40), (x, below, cost + 45)]);
+    let grid = (-10..=10).flat_map(|dx: Px| {
+        (-8..=8).map(move |dy: Px| (x + 110 * dx, y + 70 * dy, 10 * i64::from(dx * dx + dy * dy)))
+    });
+    let disc = Movable::Disc(Disc { number: step.number, x, y, title: step.sentence.clone() });
+    let sign = step.sign.filter(|sign| !matches!(*sign, "" | "fault" | "clear"));
+    Label::new(Rank::Step)
+        .form(disc.clone(), near, i64::MAX)
+        .form(disc, grid, i64::MAX)
+        .with_note(sign.map(|sign| Tag::new(sign, Font::LABEL, Token::Fault)))
+        .needed_by([])
+}
+
+/// The best height of a number, and a lower one.
+fn heights(frame: &Frame<'_>, step: &StoryStep) -> (Px, Px) {
+    let Some((node, y)) = step.node.and_then(|node| Some((node, frame.lanes.y(node)?))) else {
+        let y = network_height(frame, step);
+        return (y, y + 225);
+    };
+    if frame.scene.is_client(node) {
+        return (y, y + 225);
+    }
+    let mut downs = frame.scene.downs.iter().filter(|down| down.node == node);
+    let rise = if downs.any(|it| it.from == step.at || it.to == Some(step.at)) { 340 } else { 210 };
+    (y - rise, y + rise)
+}
+
+/// The height of a step of the network: at its bracket, or above the lanes.
+fn network_height(frame: &Frame<'_>, step: &StoryStep) -> Px {
+    let x = frame.axis.x(step.at);
+    let mut brackets = network_faults::brackets(frame).into_iter().map(|(it, _)| it.rect);
+    match brackets.find(|rect| rect.x == x || rect.right() == x) {
+        Some(rect) if !matches!(step.sign, Some("split" | "heal")) => rect.mid_y(),
+        Some(_) | None => frame.lanes.node_span().map_or(0, |(top, _)| top - 310),
+    }
+}

@@ -1,0 +1,57 @@
+//! Violations: a warning triangle at the node, and a labeled line through all lanes.
+
+use sim_engine::EventKind;
+
+use crate::figure::layout::{Frame, Label, Mark, Rank, Tag, ViolationLine};
+use crate::preset::Detail;
+use crate::story::words;
+use crate::svg::{Font, Px, Token};
+
+/// The maximum number of triangles; the footer lists all violations.
+const VIOLATIONS_MAX: usize = 3;
+/// The minimum distance of triangles.
+const APART: Px = 340;
+/// The maximum length of a short form in a label.
+const SHORT_MAX: usize = 24;
+
+/// The explained violation and the first others. In a lesson, these need a step and have no line.
+pub(super) fn marks(frame: &Frame<'_>) -> Vec<Mark> {
+    let explained = frame.scene.violation;
+    let (top, bottom) = (frame.top + 60, frame.lanes.bottom);
+    let (mut marks, mut taken) = (Vec::new(), Vec::<Px>::new());
+    for event in explained.into_iter().chain(frame.scene.events()) {
+        let EventKind::Violated { invariant, why, .. } = &event.what else { continue };
+        let x = frame.axis.x(event.at);
+        let has_line =
+            frame.chosen.detail == Detail::Full || explained.is_some_and(|it| it.id == event.id);
+        let is_step = frame.story.steps.iter().any(|step| step.event == event.id);
+        let has_room =
+            taken.len() < VIOLATIONS_MAX && taken.iter().all(|it| (it - x).abs() >= APART);
+        if !(frame.shows(event.at) && has_room && (has_line || is_step)) {
+            continue;
+        }
+        taken.push(x);
+        let culprit = event.node.and_then(|node| frame.lanes.y(node)).unwrap_or(top + 300);
+        let id = format!("violation-{}", taken.len());
+        let title = format!("{invariant} is violated at {}: {why}", words::moment(event.at));
+        let line = ViolationLine { id, x, top, bottom, culprit, has_line, title };
+        marks.extend(has_line.then(|| label(frame, invariant, &line).into()));
+        marks.push(Mark::Violation(line));
+    }
+    marks
+}
+
+/// Names the invariant beside the triangle, or elsewhere on the line.
+fn label(frame: &Frame<'_>, invariant: &str, line: &ViolationLine) -> Label {
+    let short = frame.report.short(invariant);
+    let name = if short.chars().count() > SHORT_MAX { invariant } else { &short };
+    let tag = Tag::new(format!("violated: {name}"), Font::PILL, Token::Onfill).filled(Token::Fault);
+    let (top, bottom, w) = (line.top + 145, line.bottom - 95, tag.rect.w);
+    let best = [line.culprit - 335, line.culprit + 335, top, top + 180, bottom, top + 360];
+    let rows = best.into_iter().zip(0..).chain((top..bottom).step_by(90).map(|y| (y, 150)));
+    let spots = rows.flat_map(|(y, cost)| {
+        [(80, 0), (-80 - w, 1), (200, 2), (-200 - w, 3), (400, 300), (-400 - w, 301)]
+            .map(|(dx, more)| (line.x + dx, y, cost + more))
+    });
+    Label::new(Rank::Violation).form(tag, spots, i64::MAX).needed_by([])
+}

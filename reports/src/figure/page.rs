@@ -1,0 +1,68 @@
+//! Stacks the parts of a page: title, plot, lens, tables, captions, legend and footer.
+
+use super::captions::{self, MARGIN};
+use super::panel::Panel;
+use super::{legend, lens, slide};
+use crate::figure::layout::{Frame, Layout};
+use crate::figure::marks::losses;
+use crate::figure::tables::{self, Shot, snapshots};
+use crate::preset::Preset;
+use crate::svg::{Font, count_px, wrap};
+
+/// The page of a panel and its lens.
+pub(super) fn page(
+    title: &str,
+    panel: &mut Panel<'_>,
+    lens: Option<&mut Panel<'_>>,
+    preset: Preset,
+) -> Layout {
+    let (width, shots) = (preset.width(), shots(panel, preset));
+    let title = wrap(title, Font::TITLE, width - 2 * MARGIN, 2);
+    let subtitle_lines = captions::subtitle_lines(panel.run.report, width);
+    let top = 470 + 260 * count_px(title.len().max(1)) + 170 * count_px(subtitle_lines);
+    let plot = panel.plot(top, &shots);
+    let lens = lens.map(|lens| lens::below(&plot, &panel.axis, lens));
+    let frame = panel.frame(top);
+    let desc = captions::description(&frame);
+    let mut layout = Layout { width, title, desc, plot, lens, ..Layout::default() };
+    layout.losses_hidden = losses::hidden(frame.scene, &layout);
+    layout.subtitle = captions::subtitle(&frame, &layout);
+    match preset {
+        Preset::Slide => slide::place(&mut layout, &frame, &shots),
+        Preset::Steps => slide::place_stages(&mut layout, &frame),
+        Preset::Figure | Preset::Readme | Preset::Poster => {
+            place_blocks(&mut layout, &frame, &shots, preset);
+        }
+    }
+    layout
+}
+
+/// The snapshots of a page. A slide shows the one with the greatest difference.
+fn shots(panel: &Panel<'_>, preset: Preset) -> Vec<Shot> {
+    let shots = snapshots::take(&panel.run.scene, &panel.chosen);
+    if preset != Preset::Slide {
+        return shots;
+    }
+    Vec::from_iter(shots.get(shots.len().saturating_sub(2)).cloned())
+}
+
+/// Places the blocks below the plots, from top to bottom.
+fn place_blocks(layout: &mut Layout, frame: &Frame<'_>, shots: &[Shot], preset: Preset) {
+    let across = (MARGIN, layout.width - MARGIN);
+    let mut y = layout.plots_bottom() + 200;
+    if !shots.is_empty() {
+        (layout.snapshots, y) = tables::tables(frame, shots, across, y + 200);
+        y += 60;
+    }
+    if !frame.story.steps.is_empty() {
+        layout.rules.push(y + 160);
+        y = captions::place_captions(layout, frame, preset.columns(), y + 420);
+    }
+    let under = legend::place_legend(layout, frame, across, y + 290);
+    // Both runs of a poster share one legend, which is placed below them.
+    if preset != Preset::Poster {
+        layout.rules.push(y);
+        y = under;
+    }
+    layout.height = captions::place_footer(layout, frame.report, y) + 200;
+}

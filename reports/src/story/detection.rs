@@ -1,0 +1,98 @@
+//! How a majority of masters detects that one of them has failed, and replaces it.
+
+use sim_engine::{Instant, NodeId};
+
+use super::facts::{self, Fact};
+use super::scene::{Message, Scene};
+
+/// The maximum number of masters on a ballot.
+const MASTERS_MAX: usize = 5;
+
+/// The events from the first suspicion of a master to the election of its successor.
+#[derive(Clone, Debug)]
+pub(crate) struct Detection<'a> {
+    pub(crate) suspect: NodeId,
+    pub(crate) masters: Vec<NodeId>,
+    /// PFAIL at each node, in order.
+    pub(crate) suspicions: Vec<Fact<'a>>,
+    /// The first FAIL.
+    pub(crate) verdict: Fact<'a>,
+    /// The messages that increased the count of the node with the first FAIL.
+    pub(crate) reports: Vec<Message<'a>>,
+    /// FAIL at each node, in order.
+    pub(crate) verdicts: Vec<Fact<'a>>,
+    pub(crate) election: Option<Election<'a>>,
+}
+
+/// The only election of a run.
+#[derive(Clone, Debug)]
+pub(crate) struct Election<'a> {
+    pub(crate) started: Instant,
+    pub(crate) votes: Vec<Message<'a>>,
+    pub(crate) won: Fact<'a>,
+}
+
+impl<'a> Detection<'a> {
+    /// The detection in a run; `None` if there are several, or if a node changes its opinion.
+    pub(super) fn of(scene: &Scene<'a>) -> Option<Self> {
+        let verdict = facts::named(scene, "fail").next()?;
+        let suspect = verdict.node("peer")?;
+        let masters = scene.owners(verdict.at);
+        let election = Election::of(scene).filter(|it| it.started > verdict.at);
+        let end = election.as_ref().map_or(scene.trace.end, |it| it.won.at);
+        let about = |name: &str| -> Vec<Fact<'a>> {
+            let all = facts::named(scene, name);
+            all.filter(|it| it.node("peer") == Some(suspect) && it.at <= end).collect()
+        };
+        let counted = about("fail-report")
+            .into_iter()
+            .filter(|it| it.of == verdict.of && it.at <= verdict.at);
+        let reports: Vec<_> =
+            counted.filter_map(|it| scene.received(it.event.id).cloned()).collect();
+        let others = verdict.nodes("reporters").iter().filter(|id| **id != verdict.of);
+        let is_simple = masters.len() <= MASTERS_MAX
+            && masters.contains(&suspect)
+            && reports.len() == others.count()
+            && facts::named(scene, "election-started").count() == usize::from(election.is_some())
+            && ["pfail-cleared", "fail-cleared"].iter().all(|name| about(name).is_empty());
+        let (suspicions, verdicts) = (about("pfail"), about("fail"));
+        is_simple.then_some(Self {
+            suspect,
+            masters,
+            suspicions,
+            verdict,
+            reports,
+            verdicts,
+            election,
+        })
+    }
+
+    /// True if a node suspects, counts or is elected on the way to the result.
+    pub(crate) fn involves(&self, node: NodeId) -> bool {
+        let is_winner = self.election.as_ref().is_some_and(|it| it.won.of == node);
+        is_winner || node == self.verdict.of || self.masters.contains(&node)
+    }
+
+    /// The times of the decisive events, in order.
+    pub(crate) fn times(&self) -> Vec<Instant> {
+        let counts =
+            |node| node == self.verdict.of || self.reports.iter().any(|it| it.from == node);
+        let mut times = vec![self.verdict.at];
+        times.extend(self.suspicions.iter().filter(|it| counts(it.of)).map(|it| it.at));
+        times.extend(self.reports.iter().map(|report| report.sent_at));
+        times.extend(self.election.iter().flat_map(|it| [it.started, it.won.at]));
+        times.sort_unstable();
+        times.dedup();
+        times
+    }
+}
+
+impl<'a> Election<'a> {
+    fn of(scene: &Scene<'a>) -> Option<Self> {
+        let started = facts::named(scene, "election-started").next()?.at;
+        let won = facts::named(scene, "election-won").next()?;
+        let received = facts::named(scene, "vote-received").filter(|it| it.event.id < won.event.id);
+        let votes = received.filter_map(|it| scene.received(it.event.id).cloned()).collect();
+        Some(Self { started, votes, won })
+    }
+}
