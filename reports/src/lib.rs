@@ -8,6 +8,7 @@ pub mod comparison;
 pub mod figure;
 pub mod formats;
 pub mod history;
+pub mod lang;
 pub mod measure;
 pub mod player;
 mod preset;

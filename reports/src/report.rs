@@ -105,6 +105,7 @@ impl Report {
         let why = &violation.why;
         let clauses = CLAUSE_STARTS.iter().flat_map(|start| why.match_indices(start));
         let ends = clauses.map(|(end, _)| end).chain([why.len()]);
+        let ends = ends.filter(|end| crate::lang::can_shorten(why, &why[..*end]));
         let titles = ends.map(|end| format!("{rule}; {}", why[..end].trim_end_matches(',')));
         let titles = titles.filter(|title| title.chars().count() <= TITLE_MAX);
         titles.max_by_key(String::len).unwrap_or(rule)

@@ -24,6 +24,7 @@ mod failure;
 #[cfg(test)]
 mod fake;
 mod file;
+mod lang;
 mod run;
 #[cfg(test)]
 mod step_tests;
@@ -35,6 +36,8 @@ pub use check::Scenario;
 pub use compare::{compared, measure};
 pub use document::{Part, Path, Position, Problem};
 pub use failure::concrete;
+pub use file::Lang;
+pub use lang::Translations;
 pub use run::{
     Expectation, Prepared, Randomized, Run, judge, prepare, randomized, registry, run, schema,
 };

@@ -113,8 +113,9 @@ impl Comparison<'_> {
         }
         for (index, (x, lines)) in COLUMNS.into_iter().enumerate() {
             let (font, ink) = if index == 0 { (BOLD, Token::Ink) } else { (TEXT, Token::Muted) };
-            write(svg, lines[0], (x, y + 200), (font, ink, "end"));
-            write(svg, lines[1], (x, y + 370), (font, ink, "end"));
+            let lines = super::table::heading(lines);
+            write(svg, &lines[0], (x, y + 200), (font, ink, "end"));
+            write(svg, &lines[1], (x, y + 370), (font, ink, "end"));
         }
     }
 

@@ -8,6 +8,7 @@ use sim_engine::Status;
 
 use super::reactions::REACTIONS;
 use super::{Compared, Comparison, grouped, length, or_dash, tenths};
+use crate::lang::{self, translate};
 use crate::measure::{Cost, Measured, WriteState};
 use crate::story::Millis;
 
@@ -45,6 +46,13 @@ pub(super) fn each(measured: &Measured, amount: fn(&Cost) -> u64) -> Option<Stri
     cost.tenths_each(amount(cost)).map(tenths)
 }
 
+/// Translates the two lines of a heading, which are one entry.
+pub(super) fn heading(lines: [&str; 2]) -> [String; 2] {
+    let text = lang::template(&lines.join("\n"));
+    let (above, below) = text.split_once('\n').unwrap_or(("", &text));
+    [above, below].map(str::to_owned)
+}
+
 fn invariants(system: &Compared<'_>, status: Status) -> Vec<&'static str> {
     let all = system.report.outcome.invariants.iter();
     all.filter(|it| it.status() == status).map(|it| it.name).collect()
@@ -53,7 +61,7 @@ fn invariants(system: &Compared<'_>, status: Status) -> Vec<&'static str> {
 impl Comparison<'_> {
     /// The table for a terminal.
     pub fn text(&self) -> String {
-        let mut out = format!("{}\n\n{}\n", self.headline().0, self.blocks());
+        let mut out = format!("{}\n\n{}\n", translate(&self.headline().0), self.blocks());
         for system in &self.systems {
             let violated = invariants(system, Status::Violated).join(", ");
             let violated = (!violated.is_empty()).then(|| format!("violated: {violated}"));
@@ -62,35 +70,36 @@ impl Comparison<'_> {
                 format!("{name} for {}, summed over all nodes and operations", length(*time))
             });
             for note in violated.into_iter().chain(spans).chain(system.report.unmet.clone()) {
-                let _infallible = writeln!(out, "  {}: {note}", system.report.system);
+                let _infallible = writeln!(out, "  {}: {}", system.report.system, translate(&note));
             }
         }
-        format!("{out}\n{}\nRepeat: {}\n", self.verdict(), self.systems[0].report.command)
+        let repeat = format!("Repeat: {}", self.systems[0].report.command);
+        format!("{out}\n{}\n{}\n", translate(&self.verdict()), translate(&repeat))
     }
 
     fn blocks(&self) -> String {
         if !self.has_operations() {
-            return self.block(&REACTIONS)
-                + "\nTimes and messages, with heartbeats, are counted from the first fault.";
+            let note = "Times and messages, with heartbeats, are counted from the first fault.";
+            return format!("{}\n{}", self.block(&REACTIONS), translate(note));
         }
-        let (effects, costs) = (self.block(&EFFECTS), self.block(&COSTS));
-        format!(
-            "{effects}\n{costs}\nCosts are those before the first fault, with heartbeats and the \
-             messages of clients."
-        )
+        let note =
+            "Costs are those before the first fault, with heartbeats and the messages of clients.";
+        format!("{}\n{}\n{}", self.block(&EFFECTS), self.block(&COSTS), translate(note))
     }
 
     fn block(&self, columns: &[Column]) -> String {
         let cells = |(above, below, cell): &Column| {
-            let heading = [above, below].map(|line| (*line).to_owned()).into_iter();
+            let heading = heading([above, below]).into_iter();
             let cells: Vec<_> = heading.chain(self.systems.iter().map(|it| cell(it))).collect();
-            (cells.iter().map(|cell| cell.chars().count()).max().unwrap_or(0), cells)
+            (cells.iter().map(|cell| lang::columns(cell)).max().unwrap_or(0), cells)
         };
+        let gap = |cell: &str, width| " ".repeat(width - lang::columns(cell));
         let (width, names) = cells(&("", "system", |it| it.report.system.clone()));
-        let mut lines: Vec<String> = names.iter().map(|name| format!("  {name:width$}")).collect();
+        let mut lines: Vec<String> =
+            names.iter().map(|name| format!("  {name}{}", gap(name, width))).collect();
         for (width, column) in columns.iter().map(cells) {
             for (line, cell) in lines.iter_mut().zip(column) {
-                let _infallible = write!(line, "   {cell:>width$}");
+                let _infallible = write!(line, "   {}{cell}", gap(&cell, width));
             }
         }
         lines.iter().flat_map(|line| [line.trim_end(), "\n"]).collect()

@@ -17,6 +17,7 @@ pub use topology_dot::topology_dot;
 pub use trace_jsonl::trace_jsonl;
 
 use crate::figure;
+use crate::lang::translate;
 use crate::preset::{Options, Theme};
 use crate::report::Report;
 use crate::story::Story;
@@ -81,11 +82,11 @@ fn captions(report: &Report) -> String {
     let shown = story.clone().on(report.preset).steps;
     let steps = story.steps.iter().map(|step| {
         match shown.iter().find(|shown| shown.sentence == step.sentence) {
-            Some(shown) => format!("{}. {}\n", shown.number, step.sentence),
-            None => format!("-  {}\n", step.sentence),
+            Some(shown) => format!("{}. {}\n", shown.number, translate(&step.sentence)),
+            None => format!("-  {}\n", translate(&step.sentence)),
         }
     });
-    std::iter::once(format!("{}\n\n", report.headline())).chain(steps).collect()
+    std::iter::once(format!("{}\n\n", translate(&report.headline()))).chain(steps).collect()
 }
 
 fn text(report: &Report) -> String {

@@ -116,6 +116,7 @@ pub fn outcome_json(report: &Report) -> OutcomeJson {
     let outcome = &report.outcome;
     let counts = outcome.history.counts();
     let measured = &outcome.measurements;
+    let _english = crate::lang::english();
     let story = Story::of(report).steps.into_iter().map(|step| Step {
         number: step.number,
         at_ms: Millis::from(step.at),

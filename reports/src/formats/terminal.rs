@@ -4,6 +4,7 @@ use std::fmt::Write;
 
 use sim_engine::{CauseGraph, Chain, InvariantResult, Status};
 
+use crate::lang::{fragment, padded, translate, wrap_columns};
 use crate::measure::two_leaders;
 use crate::report::Report;
 use crate::story::{Story, reasons, words};
@@ -59,26 +60,8 @@ impl Writer {
 
     /// Writes wrapped text; all lines but the first are indented.
     fn wrapped(&mut self, first: &str, indent: usize, text: &str) {
-        let mut line = first.to_owned();
-        let mut used = indent;
-        let mut is_fresh = true;
-        for word in text.split_whitespace() {
-            let length = word.chars().count();
-            if !is_fresh && used + 1 + length > WIDTH {
-                self.line(&line);
-                line = " ".repeat(indent);
-                used = indent;
-                is_fresh = true;
-            }
-            if !is_fresh {
-                line.push(' ');
-                used += 1;
-            }
-            line.push_str(word);
-            used += length;
-            is_fresh = false;
-        }
-        self.line(&line);
+        let lines = wrap_columns(&translate(text), WIDTH.saturating_sub(indent));
+        self.line(&format!("{first}{}", lines.join(&format!("\n{:indent$}", ""))));
     }
 
     /// Writes wrapped text in one style.
@@ -136,7 +119,7 @@ impl Writer {
                 Status::Suspended => ("–", Style::Unsure),
             };
             let word = status.word().replace('-', " ");
-            let head = self.paint(style, &format!("{sign} {word:<13}"));
+            let head = self.paint(style, &format!("{sign} {}", padded(&word, 13)));
             let short = report.short(invariant.name);
             let line = format!("  {head}  {:<width$}  ", invariant.name);
             match &invariant.violation {
@@ -161,16 +144,16 @@ impl Writer {
         let names = report.outcome.invariants.iter().filter(|result| !is_exercised(result));
         let names: Vec<&str> = names.map(|invariant| invariant.name).collect();
         if !names.is_empty() {
-            let head = self.paint(Style::Dim, &format!("– {:<13}", "not exercised"));
-            self.wrapped(&format!("  {head}  "), 19, &names.join(", "));
+            let head = self.paint(Style::Dim, &format!("– {}", padded("not exercised", 13)));
+            self.wrapped(&format!("  {head}  "), 19, &fragment(names.join(", ")));
         }
         let (style, head) = if report.is_undecided() {
-            (Style::Unsure, "  ? undecided      ")
+            (Style::Unsure, format!("  ? {}", padded("undecided", 15)))
         } else {
-            (Style::Bad, "  ✕ not as expected")
+            (Style::Bad, format!("  ✕ {}", padded("not as expected", 15)))
         };
         for unmet in &report.unmet {
-            let head = self.paint(style, head);
+            let head = self.paint(style, &head);
             self.wrapped(&format!("{head}  "), 21, unmet);
         }
     }
@@ -184,7 +167,8 @@ impl Writer {
             return;
         }
         self.line("");
-        let head = self.paint(Style::Bold, &format!("  why {invariant} was violated"));
+        let head = format!("why {invariant} was violated");
+        let head = self.paint(Style::Bold, &format!("  {}", translate(&head)));
         self.line(&head);
         for (reason, n) in reasons.iter().zip(1..) {
             let number = self.paint(Style::Bold, &format!("{n:>5}"));
@@ -261,13 +245,13 @@ impl Writer {
         );
         self.entry("run", &run);
         if !report.files.is_empty() {
-            self.entry("files", &report.files.join(" "));
+            self.entry("files", &fragment(report.files.join(" ")));
         }
         self.entry("repeat", &report.full_command());
     }
 
     fn entry(&mut self, name: &str, text: &str) {
-        let head = self.paint(Style::Dim, &format!("  {name:<11}"));
+        let head = self.paint(Style::Dim, &format!("  {}", padded(name, 11)));
         self.wrapped(&format!("{head} "), 14, text);
     }
 }

@@ -266,7 +266,7 @@ impl<'t> Builder<'t> {
 
     fn put(&mut self, event: usize, node: Option<NodeId>, (kind, arguments): Part) -> usize {
         let node = node.map(|node| words::name(&self.trace.node_list, node)).unwrap_or_default();
-        let strings = [kind.to_owned(), node].into_iter().chain(arguments);
+        let strings = [kind.to_owned(), node].into_iter().chain(parts::translated(kind, arguments));
         let strings = strings.map(|string| self.events.strings.index(string)).collect();
         let part = self.events.parts.index(strings);
         self.events.contents[event].push(part);

@@ -2,7 +2,7 @@
 
 use std::fmt::Write;
 
-use super::page::{escaped, page};
+use super::page::{escaped, page, translated};
 
 /// A run in the gallery.
 #[derive(Clone, Debug)]
@@ -36,9 +36,11 @@ pub fn gallery(exhibits: &[Exhibit]) -> String {
         let _ = writeln!(sections, "<h2 id=\"{group}\">{group}</h2>\n<div>\n{cards}</div>");
     }
     let title = "Partitura gallery";
+    let [heading, about] =
+        [title, "Each figure is one run. Open it to step through its events."].map(translated);
     let body = format!(
-        "<header>\n<h1>{title}</h1>\n<p>Each figure is one run. Open it to step through its \
-         events.</p>\n<nav>\n{links}</nav>\n</header>\n<main>\n{sections}</main>\n"
+        "<header>\n<h1>{heading}</h1>\n<p>{about}</p>\n<nav>\n{links}</nav>\n</header>\n\
+         <main>\n{sections}</main>\n"
     );
     page(title, include_str!("../../web/gallery.css"), &body)
 }
@@ -47,12 +49,13 @@ fn card(exhibit: &Exhibit) -> String {
     let Exhibit { folder, title, lesson, command, .. } = exhibit;
     let [folder, title, lesson, command] =
         [folder, title, lesson, command].map(|text| escaped(text));
+    let [player, figure] = ["Player", "Figure"].map(translated);
     format!(
         "<article>\n<h3>{title}</h3>\n<p>{lesson}</p>\n<code>{command}</code>\n\
-         <p><a href=\"{folder}/report.html\">Player</a> · \
+         <p><a href=\"{folder}/report.html\">{player}</a> · \
          <a href=\"{folder}/figure.svg\">SVG</a></p>\n\
          <a href=\"{folder}/report.html\">\
-         <img src=\"{folder}/figure.svg\" alt=\"Figure: {title}\" loading=\"lazy\"></a>\n\
+         <img src=\"{folder}/figure.svg\" alt=\"{figure}: {title}\" loading=\"lazy\"></a>\n\
          </article>\n"
     )
 }

@@ -16,6 +16,7 @@ use serde_json::{Value, json};
 use sim_engine::{CauseGraph, Chain, EventId};
 
 use crate::figure;
+use crate::lang::translate;
 use crate::preset::{Options, Preset, Theme};
 use crate::report::{Report, violations};
 use crate::story::Story;
@@ -26,9 +27,8 @@ const EVENTS_MAX: usize = 20_000;
 /// A fast level, of 0 to 10: every run writes a player.
 const COMPRESSION_LEVEL: u8 = 2;
 
-/// The files share one scope.
+/// The files share one scope with `words.js`.
 const SCRIPT: &str = concat!(
-    include_str!("../../web/words.js"),
     include_str!("../../web/run.js"),
     include_str!("../../web/dom.js"),
     include_str!("../../web/panel.js"),
@@ -58,10 +58,11 @@ pub fn html(report: &Report) -> String {
     let runs = reports.iter().zip(["first", "second"]).map(|(run, id)| run_data(run, preset, id));
     let runs = serde_json::to_vec(&runs.collect::<Vec<_>>()).unwrap_or_default();
     let runs = BASE64_STANDARD.encode(compress_to_vec_zlib(&runs, COMPRESSION_LEVEL));
+    let (words, notice) = (page::words(), page::translated("The player needs JavaScript."));
     let body = format!(
-        "<noscript>The player needs JavaScript.</noscript>\n\
+        "<noscript>{notice}</noscript>\n\
          <script id=\"runs\" type=\"application/zlib\">{runs}</script>\n\
-         <script>\n\"use strict\";\n{SCRIPT}</script>\n"
+         <script>\n\"use strict\";\n{words}{SCRIPT}</script>\n"
     );
     page::page(&report.headline(), include_str!("../../web/player.css"), &body)
 }
@@ -76,7 +77,7 @@ fn run_data(report: &Report, preset: Preset, id_prefix: &str) -> RunData {
     let events = Events::of(trace, &graph, &anchors, EVENTS_MAX);
 
     let story = story.steps.iter().filter_map(|step| {
-        Some(json!({ "event": events.containing(step.event)?, "text": step.sentence }))
+        Some(json!({ "event": events.containing(step.event)?, "text": translate(&step.sentence) }))
     });
     let chains = chains.iter().map(|chain| {
         chain.iter().filter_map(|record| events.containing(*record)).collect::<BTreeSet<_>>()
@@ -84,14 +85,14 @@ fn run_data(report: &Report, preset: Preset, id_prefix: &str) -> RunData {
     let options = Options { id_prefix: id_prefix.to_owned(), ..Options::on(preset) };
     let statuses = report.outcome.invariants.iter().map(|result| result.status().word());
     let about = json!({
-        "title": report.headline(),
-        "changes": report.changes_text(),
-        "lesson": if report.is_met() { &report.lesson } else { "" },
+        "title": translate(&report.headline()),
+        "changes": report.changes_text().as_deref().map(translate),
+        "lesson": translate(if report.is_met() { &report.lesson } else { "" }),
         "command": report.command,
         "digest": report.outcome.digest.to_string(),
         "statuses": statuses.collect::<Vec<_>>(),
         "nodes": trace.node_list.iter().map(|(_, node)| &node.name).collect::<Vec<_>>(),
-        "epoch": trace.lexicon.epoch,
+        "epoch": translate(trace.lexicon.epoch),
         "epochSign": trace.lexicon.epoch_sign,
         "forgotten": trace.forgotten,
         "story": story.collect::<Vec<_>>(),

@@ -9,6 +9,7 @@ use sim_engine::{
     Cell, Ending, EventKind, FactView, FaultView, NodeId, NodeList, NodeView, Tone, TraceEvent,
 };
 
+use crate::lang::translate;
 use crate::story::{fault_words, words};
 
 /// A kind and its arguments.
@@ -59,6 +60,22 @@ pub(super) fn describe(record: &TraceEvent, nodes: &NodeList<()>, label: &str) -
         EventKind::Violated { invariant, why, .. } => part!("violated", invariant, why),
         EventKind::TimerSet { .. } | EventKind::Viewed(_) => return None,
     })
+}
+
+/// Translates the arguments that are words. The others are names, or keys of the scripts.
+pub(super) fn translated(kind: &str, mut arguments: Vec<String>) -> Vec<String> {
+    let words: &[usize] = match kind {
+        "fact" | "step" | "dialed" | "linkUp" | "linkClosed" => &[],
+        "row" | "corrupted" => &[0, 1],
+        "dropped" => &[0, 2],
+        "cell" | "violated" => &[1],
+        "linkDown" => &[2],
+        _ => &[0],
+    };
+    for (_, text) in arguments.iter_mut().enumerate().filter(|(index, _)| words.contains(index)) {
+        *text = translate(text).into_owned();
+    }
+    arguments
 }
 
 fn fact(view: &FactView, node: NodeId, nodes: &NodeList<()>) -> Part {

@@ -355,5 +355,9 @@ fn sign_of(event: &TraceEvent) -> Option<&'static str> {
 /// Adds a missing full stop.
 fn full_stop(text: &str) -> String {
     let text = text.trim();
-    if text.ends_with(['.', '!', '?', '…']) { text.to_owned() } else { format!("{text}.") }
+    if text.ends_with(['.', '!', '?', '…', '。', '！', '？']) {
+        text.to_owned()
+    } else {
+        format!("{text}.")
+    }
 }

@@ -174,11 +174,12 @@ pub(crate) fn first_clauses(why: &str) -> String {
     let mut text = clauses.next().unwrap_or_default().to_owned();
     for clause in clauses {
         if text.len() + clause.len() > LENGTH_MAX {
-            return text + "; …";
+            text += "; …";
+            break;
         }
         text = format!("{text}; {clause}");
     }
-    text
+    if crate::lang::can_shorten(why, &text) { text } else { why.to_owned() }
 }
 
 /// A rounded time since the start.

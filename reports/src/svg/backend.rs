@@ -24,7 +24,7 @@ pub(crate) fn words(
     let font = ("sans-serif", size).into_font();
     let ink = color(ink);
     let style = TextStyle::from(font).color(&ink).pos(Pos::new(edge, VPos::Center));
-    area.draw(&Text::new(text.to_owned(), at, style))?;
+    area.draw(&Text::new(crate::lang::translate(text), at, style))?;
     Ok(())
 }
 

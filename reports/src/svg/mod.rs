@@ -14,6 +14,8 @@ pub(crate) use theme::{HUES, Token, dark_style, darkened, page_style, tokens, wi
 
 use std::fmt::Write;
 
+use crate::lang::{self, translate};
+
 /// A length in tenths of a pixel.
 pub(crate) type Px = i32;
 
@@ -45,6 +47,14 @@ impl Element {
         self
     }
 
+    /// Adds the fonts of a document, and its language unless that is English.
+    pub(crate) fn fonts(self, families: &str) -> Self {
+        let Some(language) = lang::current() else { return self.attr("font-family", families) };
+        let last = format!("'{}', sans-serif", language.fonts.join("', '"));
+        let families = families.replace("sans-serif", &last);
+        self.attr("font-family", &families).attr("xml:lang", language.tag)
+    }
+
     /// Adds a length.
     pub(crate) fn px(self, name: &str, value: Px) -> Self {
         self.attr(name, &px(value))
@@ -72,10 +82,10 @@ impl Svg {
         self.out.push_str("/>\n");
     }
 
-    /// Writes an element that holds text.
+    /// Writes an element that holds the translation of a text.
     pub(crate) fn text(&mut self, element: &Element, text: &str) {
         self.begin(element);
-        escape_into(&mut self.out, text);
+        escape_into(&mut self.out, &translate(text));
         self.end(element.tag);
     }
 
@@ -96,7 +106,7 @@ impl Svg {
         for (name, value) in data {
             element = element.attr(name, value);
         }
-        self.open(&element.attr("role", "img").attr("aria-label", title));
+        self.open(&element.attr("role", "img").attr("aria-label", &translate(title)));
         self.text(&Element::new("title"), title);
     }
 

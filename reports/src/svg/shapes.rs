@@ -10,7 +10,7 @@ pub(crate) fn page((w, h): (Px, Px), title: &str, about: &str, body: &str) -> St
     let mut svg = Svg::default();
     let root = Element::new("svg").attr("xmlns", "http://www.w3.org/2000/svg").attr("role", "img");
     let root = root.attr("viewBox", &format!("0 0 {} {}", px(w), px(h)));
-    svg.open(&root.px("width", w).px("height", h).attr("font-family", SANS));
+    svg.open(&root.px("width", w).px("height", h).fonts(SANS));
     svg.text(&Element::new("title"), title);
     svg.text(&Element::new("desc"), about);
     svg.put(&rect(Rect::new(0, 0, w, h)).fill(Token::Bg));

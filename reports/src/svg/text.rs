@@ -2,6 +2,7 @@
 
 use super::Px;
 use super::geometry::clamp_px;
+use crate::lang::{fragment, is_wide, pieces, translate};
 
 /// Widths of the characters 32 to 126 in thousandths of the font size: the maximum of Inter Medium,
 /// Liberation Sans and Roboto Medium.
@@ -49,8 +50,12 @@ impl Font {
         Self { size, weight }
     }
 
-    /// The maximum width of `text`.
+    /// The maximum width of the translation of `text`.
     pub(crate) fn width(self, text: &str) -> Px {
+        self.measure(&translate(text))
+    }
+
+    fn measure(self, text: &str) -> Px {
         let sum: i64 = text.chars().map(|c| i64::from(of(c))).sum();
         let plain = sum * i64::from(self.size) / 1_000;
         clamp_px(if self.weight >= 600 { plain * 105 / 100 } else { plain })
@@ -69,7 +74,7 @@ impl Font {
 
 /// The width of monospace text.
 pub(crate) fn mono_width(text: &str, size: Px) -> Px {
-    let n = i64::try_from(text.chars().count()).unwrap_or(10_000);
+    let n = i64::try_from(crate::lang::columns(text)).unwrap_or(10_000);
     clamp_px(n * MONO * i64::from(size) / 1_000)
 }
 
@@ -78,6 +83,7 @@ fn of(c: char) -> u16 {
         '·' => 320,
         '–' | '×' | '✓' | '✕' => 700,
         '…' | '→' => OTHER,
+        c if !c.is_ascii() && is_wide(c) => 1_000,
         c => u32::from(c)
             .checked_sub(32)
             .and_then(|place| usize::try_from(place).ok())
@@ -86,12 +92,17 @@ fn of(c: char) -> u16 {
     }
 }
 
-/// Wraps `text` into at most `lines_max` lines, the last one with an ellipsis if text is left.
-/// Avoids a short last line.
+/// Wraps the translation of `text` into at most `lines_max` lines, the last one with an ellipsis if
+/// text is left.
 pub(crate) fn wrap(text: &str, font: Font, width: Px, lines_max: usize) -> Vec<String> {
+    even_lines(&translate(text), font, width, lines_max).into_iter().map(fragment).collect()
+}
+
+/// Avoids a short last line.
+fn even_lines(text: &str, font: Font, width: Px, lines_max: usize) -> Vec<String> {
     let lines = break_lines(text, font, width, lines_max);
     let is_lonely = |lines: &[String]| {
-        lines.len() > 1 && lines.last().is_some_and(|last| font.width(last) < width * 3 / 10)
+        lines.len() > 1 && lines.last().is_some_and(|last| font.measure(last) < width * 3 / 10)
     };
     if !is_lonely(&lines) {
         return lines;
@@ -99,46 +110,56 @@ pub(crate) fn wrap(text: &str, font: Font, width: Px, lines_max: usize) -> Vec<S
     let narrower =
         (60..100).rev().map(|part| break_lines(text, font, width / 100 * part, lines_max));
     let mut even = narrower.take_while(|other| other.len() == lines.len());
-    let whole = lines.join(" ");
-    even.find(|other| !is_lonely(other) && other.join(" ") == whole).unwrap_or(lines)
+    let whole = |lines: &[String]| lines.concat().replace(' ', "");
+    even.find(|other| !is_lonely(other) && whole(other) == whole(&lines)).unwrap_or(lines)
 }
 
-/// True if no line ends between two words: `term 2`, `150 ms`.
+/// True if no line ends between two words: `term 2`, `150 ms`, `任期 2`, `3 个`.
 fn belong_together(first: &str, second: &str) -> bool {
     let is_number = |word: &str| word.starts_with(|c: char| c.is_ascii_digit());
     let is_unit = matches!(second.trim_end_matches(['.', ',', ':', ';']), "ms" | "s" | "%");
+    let is_chinese = |word: &str| word.chars().all(|c| is_wide(c) && c.is_alphabetic());
     (is_number(first) && is_unit)
+        || (first.parse::<u64>().is_ok() && second.starts_with(is_wide))
+        || (is_chinese(first) && is_number(second))
         || (matches!(first, "term" | "epoch" | "index" | "offset") && is_number(second))
 }
 
 fn break_lines(text: &str, font: Font, width: Px, lines_max: usize) -> Vec<String> {
     let mut lines: Vec<String> = Vec::new();
-    let words: Vec<&str> = text.split_whitespace().collect();
-    for word in words.chunk_by(|a, b| belong_together(a, b)).map(|words| words.join(" ")) {
+    let words = pieces(text);
+    for word in words.chunk_by(|a, b| belong_together(a.trim(), b.trim())).map(<[_]>::concat) {
         if let Some(line) = lines.last_mut() {
-            let longer = format!("{line} {word}");
-            if font.width(&longer) <= width {
+            let longer = format!("{line}{word}");
+            if font.measure(&longer) <= width {
                 *line = longer;
                 continue;
             }
             if lines.len() == lines_max {
                 let last = lines.pop().unwrap_or_default();
-                lines.push(cut(&format!("{last} {word} …"), font, width));
+                lines.push(shorten(&format!("{last}{word} …"), font, width));
                 return lines;
             }
         }
-        lines.push(cut(&word, font, width));
+        lines.push(shorten(word.trim_start(), font, width));
     }
     lines
 }
 
-/// Shortens `text` with an ellipsis if it is too wide.
+/// Shortens `text` with an ellipsis if its translation is too wide.
 pub(crate) fn cut(text: &str, font: Font, width: Px) -> String {
     if font.width(text) <= width {
         return text.to_owned();
     }
+    fragment(shorten(&translate(text), font, width))
+}
+
+fn shorten(text: &str, font: Font, width: Px) -> String {
+    if font.measure(text) <= width {
+        return text.to_owned();
+    }
     let mut kept: String = text.trim_end_matches('…').trim_end().to_owned();
-    while !kept.is_empty() && font.width(&format!("{kept}…")) > width {
+    while !kept.is_empty() && font.measure(&format!("{kept}…")) > width {
         kept.pop();
     }
     format!("{}…", kept.trim_end())

@@ -1,4 +1,5 @@
-// Figures, player and gallery in the Chromium that `CHROMIUM` names, light and dark.
+// Figures, player and gallery in the Chromium that `CHROMIUM` names, light and dark, in English
+// and in Chinese.
 
 import assert from "node:assert/strict";
 import { readFileSync, readdirSync } from "node:fs";
@@ -60,19 +61,22 @@ test("the measurement finds overlapping and clipped text", async () => {
   assert.deepEqual(await page.evaluate(textDefects), ["overlap: cd | ab", "clipped: ef"]);
 });
 
-test("figures fit their text and follow the color scheme", async () => {
+async function assertFigure(figure, name) {
   const source = readFileSync(new URL("src/svg/text.rs", reports), "utf8");
   const widths = source.match(/^const WIDTHS.*?^];/ms)[0].match(/\b\d+(?=,)/g).map(Number);
+  await page.setContent(`<body style="overflow: auto; contain: paint">${figure}`);
+  await assertNone(textDefects);
+  await assertNone(labelDefects, widths);
+  for (const [colorScheme, ground] of Object.entries(GROUNDS)) {
+    await page.emulateMedia({ colorScheme });
+    assert.equal(await color("[data-fill=bg]", "fill"), ground, name);
+  }
+}
+
+test("figures fit their text and follow the color scheme", async () => {
   const files = readdirSync(new URL("gallery", reports)).filter((file) => file.endsWith(".svg"));
   for (const file of files) {
-    const figure = readFileSync(new URL(`gallery/${file}`, reports), "utf8");
-    await page.setContent(`<body style="overflow: auto; contain: paint">${figure}`);
-    await assertNone(textDefects);
-    await assertNone(labelDefects, widths);
-    for (const [colorScheme, ground] of Object.entries(GROUNDS)) {
-      await page.emulateMedia({ colorScheme });
-      assert.equal(await color("[data-fill=bg]", "fill"), ground, file);
-    }
+    await assertFigure(readFileSync(new URL(`gallery/${file}`, reports), "utf8"), file);
   }
 });
 
@@ -137,4 +141,41 @@ test("the gallery shows figures and links their players", async () => {
   await assertAccessible();
   await page.click("article img");
   await page.waitForSelector("#sentence");
+});
+
+const CHINESE = ["--lang", "zh"];
+const HAN = /\p{Script=Han}/u;
+
+test("Chinese figures fit their text in every preset", async () => {
+  for (const [preset, scenario] of Object.entries({
+    figure: "sen-failover-end-to-end",
+    readme: "txn2-coordinator-crash-blocks-locks",
+    slide: "split-brain",
+    steps: "raft-figure8-indirect-commit@without-the-rule",
+    poster: "quorum-new-old-inversion",
+  })) {
+    const words = [scenario, "--preset", preset, "--no-files", "--export", "svg=-"];
+    await assertFigure(partitura(...words, ...CHINESE), scenario);
+    assert.match(await page.textContent("text"), HAN);
+  }
+});
+
+test("the Chinese player tells the story, in wide and narrow windows", async () => {
+  await openPlayer("split-brain", ...CHINESE);
+  assert.equal(await page.getAttribute("html", "lang"), "zh-Hans");
+  await assertStory();
+  for (const text of await page.locator("h1, h2, #sentence, #status, #play").allTextContents()) {
+    assert.match(text, HAN);
+  }
+  await assertAccessible();
+  await page.setViewportSize({ width: 420, height: 800 });
+  await assertNone(textDefects);
+  await page.setViewportSize(WINDOW);
+});
+
+test("the Chinese gallery fits its text", async () => {
+  await page.goto(`file://${folder}/${partitura("gallery", "zh", "deadlock", ...CHINESE).trim()}`);
+  for (const text of await page.locator("h1, h3, p").allTextContents()) assert.match(text, HAN);
+  await assertNone(textDefects);
+  await assertAccessible();
 });

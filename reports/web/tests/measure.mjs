@@ -41,9 +41,9 @@ export function labelDefects(widths) {
     if (isPill && Math.max(ground.x - box.x, box.x + box.width - ground.x - ground.width) > 1.5) {
       defects.push(`outside its box: ${words}`);
     }
-    // Fonts differ most in single signs.
-    if (text.hasAttribute("font-family") || !/^[ -~]{2,}$/.test(words)) continue;
-    const sum = [...words].reduce((sum, c) => sum + widths[c.charCodeAt(0) - 32], 0);
+    // Fonts differ most in single signs. A Chinese character is as wide as the font size.
+    if (text.hasAttribute("font-family") || !/^[ -~、-鿿！-？]{2,}$/.test(words)) continue;
+    const sum = [...words].reduce((sum, c) => sum + (widths[c.charCodeAt(0) - 32] ?? 1000), 0);
     const bold = text.getAttribute("font-weight") >= 600 ? 1.05 : 1;
     const expected = (sum * bold * text.getAttribute("font-size")) / 1000;
     widest = Math.max(widest, text.getComputedTextLength() / expected);

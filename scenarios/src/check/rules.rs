@@ -56,6 +56,9 @@ pub(crate) fn check(file: &ScenarioFile) -> Checked {
     for (index, step) in file.steps.iter().enumerate() {
         check_step(step, file.duration, &systems, &root.key("steps").index(index))?;
     }
+    for (lang, entries) in &file.translations {
+        crate::file::table(entries, &root.key("translations").key(lang.code()))?;
+    }
     check_variants(file)
 }
 

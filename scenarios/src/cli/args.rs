@@ -4,6 +4,7 @@ use std::path::PathBuf;
 
 use clap::{Args, Parser, Subcommand, ValueEnum};
 
+use super::language::LanguageArguments;
 use super::manual::{CompletionsArguments, ManArguments};
 use super::names::{MutantName, ScenarioName};
 use super::ranges::{SeedRange, Shard, budget};
@@ -12,6 +13,7 @@ use crate::cli::commands::explain::ExplainArguments;
 use crate::cli::commands::gallery::GalleryArguments;
 use crate::cli::commands::replay::ReplayArguments;
 use crate::cli::commands::test::TestArguments;
+use crate::cli::commands::untranslated::UntranslatedArguments;
 use crate::cli::commands::upgrade::UpgradeArguments;
 
 const AFTER_HELP: &str = "\
@@ -80,6 +82,8 @@ pub(super) enum Command {
     Schema,
     /// Convert files of an older format
     Upgrade(UpgradeArguments),
+    /// List the texts of scenarios that have no translation
+    Untranslated(UntranslatedArguments),
     /// Print a shell completion script
     Completions(CompletionsArguments),
     /// Write manual pages
@@ -126,6 +130,8 @@ pub(crate) struct RunArguments {
     #[arg(long, value_enum, value_name = "LEVEL", hide_possible_values = true)]
     #[arg(default_value_t = Detail::Lesson)]
     pub(super) detail: Detail,
+    #[command(flatten)]
+    pub(super) language: LanguageArguments,
     /// Output format: text or json
     #[arg(long, value_enum, hide_possible_values = true, default_value_t = Format::Text)]
     pub(super) format: Format,
@@ -170,6 +176,8 @@ pub(crate) struct ListArguments {
     /// List only scenarios of this protocol
     #[arg(long, value_name = "PROTOCOL")]
     pub(super) family: Option<String>,
+    #[command(flatten)]
+    pub(super) language: LanguageArguments,
     /// Output format: text or json
     #[arg(long, value_enum, hide_possible_values = true, default_value_t = Format::Text)]
     pub(super) format: Format,
@@ -183,6 +191,8 @@ pub(crate) struct ShowArguments {
     /// Print the scenario file
     #[arg(long)]
     pub(super) source: bool,
+    #[command(flatten)]
+    pub(super) language: LanguageArguments,
     /// Also print the random faults of this seed
     #[arg(long, value_name = "N", allow_negative_numbers = true, value_parser = seed)]
     #[arg(conflicts_with = "source")]

@@ -88,8 +88,9 @@ impl Indexed {
     /// Whether a word occurs in the names, tags, title or lesson, under any of its aliases.
     pub(super) fn contains(&self, word: &str) -> bool {
         let text = [&self.name, &self.title, &self.lesson, &self.family].into_iter();
+        let translated = [&self.title, &self.lesson].map(|text| reports::lang::template(text));
         let lists = self.systems.iter().chain(&self.protocols).chain(&self.mutants);
-        let lists = lists.chain(&self.tags);
+        let lists = lists.chain(&self.tags).chain(&translated);
         let text = text.chain(lists).map(|text| plain(text)).collect::<Vec<_>>().join(" ");
         let mut names = vec![plain(word)];
         names.extend(terms::aliases(word).into_iter().map(plain));

@@ -8,6 +8,7 @@ mod comparison;
 mod files;
 mod folder;
 mod index;
+mod language;
 mod manual;
 mod names;
 mod output;
@@ -125,6 +126,7 @@ fn answer(arguments: Arguments) -> Result<Answer, Problem> {
         Some(Command::Gallery(gallery)) => commands::gallery::answer(&gallery),
         Some(Command::Schema) => Ok(Answer { out: crate::run::schema(), ..Answer::default() }),
         Some(Command::Upgrade(upgrade)) => commands::upgrade::answer(&upgrade),
+        Some(Command::Untranslated(texts)) => commands::untranslated::answer(&texts),
         Some(Command::Test(test)) => commands::test::answer(&test),
         Some(Command::Sweep(sweep)) => commands::sweep::answer(&sweep),
         Some(Command::Merge(merge)) => commands::merge::answer(&merge),

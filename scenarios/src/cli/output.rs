@@ -2,6 +2,7 @@
 
 use reports::figure::Preset;
 use reports::formats::Format;
+use reports::lang::wrap_columns;
 use reports::sweep::SweepSummary;
 use reports::{OutcomeJson, Report, formats};
 use serde::Serialize;
@@ -68,22 +69,8 @@ const WIDTH: usize = 96;
 
 /// Wraps a text between words. `indent` is the width before each line but the first.
 pub(super) fn wrapped(text: &str, indent: usize) -> String {
-    let mut out = String::new();
-    let mut width = indent;
-    for word in text.split(' ') {
-        let length = word.chars().count();
-        if width > indent && width + 1 + length > WIDTH {
-            out.push('\n');
-            out.extend(std::iter::repeat_n(' ', indent));
-            width = indent;
-        } else if width > indent {
-            out.push(' ');
-            width += 1;
-        }
-        out.push_str(word);
-        width += length;
-    }
-    out
+    let lines = text.lines().flat_map(|line| wrap_columns(line, WIDTH.saturating_sub(indent)));
+    lines.collect::<Vec<_>>().join(&format!("\n{:indent$}", ""))
 }
 
 #[cfg(test)]

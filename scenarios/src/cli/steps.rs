@@ -38,16 +38,21 @@ pub(super) fn add(files: &mut Files, folder: &Path, report: &Report) -> Result<(
 
 /// A document with one page for each picture.
 fn pdf(pictures: &[String], fonts: Database) -> Result<Vec<u8>, Problem> {
+    let language = reports::lang::current();
+    let names = language.map_or(FONTS.as_slice(), |language| language.fonts);
+    let families: Vec<_> = names.iter().copied().map(Family::Name).collect();
     // The converter would silently leave out all text.
-    if fonts.query(&Query { families: &FONTS.map(Family::Name), ..Query::default() }).is_none() {
+    if fonts.query(&Query { families: &families, ..Query::default() }).is_none() {
         return Err(failed("no suitable font is installed")
-            .hint(format!("install one of {}", FONTS.join(", "))));
+            .hint(format!("install one of {}", names.join(", "))));
     }
     // Viewers draw the fill of a line as a hairline, which would join its dashes.
-    let style_sheet = Some("line { fill: none }".to_owned());
+    let mut style = "line { fill: none }".to_owned();
+    // For characters that the first font lacks, the converter would take any other one.
+    style.extend(language.map(|_| format!("svg {{ font-family: '{}' }}", names.join("', '"))));
     let options = usvg::Options {
         fontdb: Arc::new(fonts),
-        style_sheet,
+        style_sheet: Some(style),
         font_resolver: resolver(),
         ..usvg::Options::default()
     };

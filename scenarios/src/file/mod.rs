@@ -8,6 +8,7 @@ mod scenario;
 mod schema;
 mod step;
 mod topology;
+mod translations;
 mod upgrade;
 mod values;
 
@@ -28,5 +29,7 @@ pub(crate) use step::{
     ActionFile, ChooseFile, RECOVERY_ACTIONS, ReleaseFile, RepeatFile, StepFile, WhenFile,
 };
 pub(crate) use topology::{RoomLinkFile, TopologyFile};
+pub use translations::Lang;
+pub(crate) use translations::table;
 pub(crate) use upgrade::{check_format, outdated, upgrade};
 pub(crate) use values::Holds;

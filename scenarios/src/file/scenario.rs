@@ -14,6 +14,7 @@ use super::chaos::ChaosFile;
 use super::schema;
 use super::step::StepFile;
 use super::topology::TopologyFile;
+use super::translations::{Entries, Lang};
 use super::values::Holds;
 
 /// A scenario file.
@@ -68,10 +69,13 @@ pub(crate) struct ScenarioFile {
     #[serde(default)]
     #[schemars(length(max = VARIANTS_MAX))]
     pub(crate) variants: Vec<VariantFile>,
+    /// For each language: titles, lessons and captions of this file with their translations.
+    #[serde(default)]
+    pub(crate) translations: BTreeMap<Lang, Entries>,
 }
 
 /// The top-level fields of a file, for hints. A test compares them with [`ScenarioFile`].
-pub(crate) const FIELDS: [&str; 20] = [
+pub(crate) const FIELDS: [&str; 21] = [
     "format",
     "name",
     "family",
@@ -92,6 +96,7 @@ pub(crate) const FIELDS: [&str; 20] = [
     "steps",
     "expect",
     "variants",
+    "translations",
 ];
 
 const fn million() -> u64 {

@@ -457,6 +457,7 @@ fn help_lists_commands_options_and_examples() {
       bench          Measure the speed of a scenario
       schema         Print the JSON Schema of scenario files
       upgrade        Convert files of an older format
+      untranslated   List the texts of scenarios that have no translation
       completions    Print a shell completion script
       man            Write manual pages
 
@@ -476,6 +477,8 @@ fn help_lists_commands_options_and_examples() {
           --charts               Also draw charts [default with several systems]
           --preset <PRESET>      Figure layout: figure, readme, slide, steps, poster [default: figure]
           --detail <LEVEL>       Figure content: lesson or full [default: lesson]
+          --lang <LANG>          Language of figures, pages and text: en or zh [default: en]
+          --translations <FILE>  Also use this translation file; repeatable
           --format <FORMAT>      Output format: text or json [default: text]
           --export <KIND=FILE>   Write one more output to FILE, or to stdout with `-`; repeatable
       -h, --help                 Print help

@@ -15,6 +15,7 @@ mod conform;
 mod figures;
 mod fuzz;
 mod gallery;
+mod lang;
 mod mutate;
 mod pages;
 mod readme;

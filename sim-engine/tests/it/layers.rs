@@ -21,13 +21,13 @@ const LAYERS: [(&str, &str); 5] = [
     ),
     (
         "reports/src",
-        "svg preset report sample story measure comparison charts \
+        "lang svg preset report sample story measure comparison charts \
          sweep history figure/choose figure/layout figure/marks \
          figure/tables figure/draw figure player formats",
     ),
     (
         "scenarios/src",
-        "document file catalog check fake run/protocol run/registry run sweep failure \
+        "document file catalog check fake run/protocol run/registry run lang sweep failure \
          compare client_history conform cli main tests step_tests",
     ),
 ];

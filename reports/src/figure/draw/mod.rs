@@ -69,7 +69,7 @@ impl Pen<'_> {
             .px("height", size.1)
             .attr("role", "img")
             .attr("aria-labelledby", &format!("{} {}", self.id("title"), self.id("desc")))
-            .attr("font-family", SANS)
+            .fonts(SANS)
             .attr("data-lost-hidden", &hidden.to_string());
         self.svg.open(&root);
         let title = Element::new("title").attr("id", &self.id("title"));

@@ -44,7 +44,11 @@ pub(super) fn marks(frame: &Frame<'_>) -> Vec<Mark> {
 /// Names the invariant beside the triangle, or elsewhere on the line.
 fn label(frame: &Frame<'_>, invariant: &str, line: &ViolationLine) -> Label {
     let short = frame.report.short(invariant);
-    let name = if short.chars().count() > SHORT_MAX { invariant } else { &short };
+    let name = if crate::lang::columns(&crate::lang::translate(&short)) > SHORT_MAX {
+        invariant
+    } else {
+        &short
+    };
     let tag = Tag::new(format!("violated: {name}"), Font::PILL, Token::Onfill).filled(Token::Fault);
     let (top, bottom, w) = (line.top + 145, line.bottom - 95, tag.rect.w);
     let best = [line.culprit - 335, line.culprit + 335, top, top + 180, bottom, top + 360];

@@ -4,12 +4,14 @@ use std::path::{Path, PathBuf};
 
 use clap::Args;
 use indicatif::ProgressIterator;
+use reports::lang::translate;
 use reports::player::{self, Exhibit};
 
 use crate::check::Scenario;
 use crate::cli::answer::{Answer, io_problem};
 use crate::cli::commands::run::report_of;
 use crate::cli::files::Files;
+use crate::cli::language::LanguageArguments;
 use crate::cli::{command, index, output};
 use crate::document::Problem;
 use crate::run::prepare;
@@ -25,13 +27,18 @@ pub(crate) struct GalleryArguments {
     /// Include only scenarios of this protocol
     #[arg(long, value_name = "PROTOCOL")]
     family: Option<String>,
+    #[command(flatten)]
+    language: LanguageArguments,
 }
 
 pub(crate) fn answer(arguments: &GalleryArguments) -> Result<Answer, Problem> {
     let folder = &arguments.folder;
+    let translations = arguments.language.load()?;
     let mut exhibits = Vec::new();
+    let _language = translations.enter(None);
     for found in index::matching(&arguments.words, arguments.family.as_deref())?.iter().progress() {
         let scenario = Scenario::load(&found.name)?;
+        let _language = translations.enter(Some(&scenario));
         for system in scenario.systems() {
             exhibits.push(write_run(&scenario, system, folder)?);
         }
@@ -54,8 +61,8 @@ fn write_run(scenario: &Scenario, system: &str, gallery: &Path) -> Result<Exhibi
     Ok(Exhibit {
         group: prepared.protocol.to_owned(),
         folder,
-        title: report.headline(),
-        lesson: report.lesson,
+        title: translate(&report.headline()).into_owned(),
+        lesson: translate(&report.lesson).into_owned(),
         command: report.command,
     })
 }

@@ -2,6 +2,7 @@
 
 use std::fmt::Write;
 
+use reports::lang::translate;
 use serde::Serialize;
 
 use crate::cli::answer::Answer;
@@ -28,6 +29,7 @@ struct List {
 }
 
 pub(crate) fn answer(arguments: &ListArguments) -> Result<Answer, Problem> {
+    let _language = arguments.language.load()?.enter(None);
     let found = index::matching(&arguments.words, arguments.family.as_deref())?;
     let out = match arguments.format {
         Format::Text => text_of(&found),
@@ -58,7 +60,8 @@ fn text_of(found: &[Indexed]) -> String {
                 1 => String::new(),
                 _ => format!(" [{}]", one.systems.join(", ")),
             };
-            let _infallible = writeln!(out, "  {:width$}  {}{several}", one.name, one.title);
+            let _infallible =
+                writeln!(out, "  {:width$}  {}{several}", one.name, translate(&one.title));
         }
     }
     out

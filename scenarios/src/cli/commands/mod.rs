@@ -16,6 +16,7 @@ pub(crate) mod shrink;
 mod summaries;
 pub(crate) mod sweep;
 pub(crate) mod test;
-pub(crate) mod upgrade;
+pub(crate) mod untranslated;
+pub(super) mod upgrade;
 mod verdict;
 pub(crate) mod verify;

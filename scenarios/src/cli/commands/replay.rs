@@ -5,10 +5,12 @@ use std::path::{Path, PathBuf};
 use reports::Report;
 use sim_engine::Status;
 
+use crate::check::Scenario;
 use crate::cli::answer::{Answer, MET, UNDECIDED, UNMET, io_problem};
 use crate::cli::args::Format;
 use crate::cli::commands::run::{draft_exports, exports, name_files, report_of, write_files};
 use crate::cli::files::Files;
+use crate::cli::language::LanguageArguments;
 use crate::cli::program::localize;
 use crate::cli::{command, folder, output};
 use crate::document::Problem;
@@ -28,6 +30,8 @@ pub(crate) struct ReplayArguments {
     /// Write no files
     #[arg(long)]
     no_files: bool,
+    #[command(flatten)]
+    language: LanguageArguments,
     /// Write one more output to FILE, or to stdout with `-`; repeatable
     #[arg(long = "export", value_name = "KIND=FILE")]
     exports: Vec<String>,
@@ -43,6 +47,8 @@ pub(crate) fn answer(arguments: &ReplayArguments) -> Result<Answer, Problem> {
         }),
         ..problem
     })?;
+    let scenario = Scenario::parse(&arguments.file, &failure.run.to_string()).ok();
+    let _language = arguments.language.load()?.enter(scenario.as_ref());
     let command = format!("partitura replay {}", command::quoted(&arguments.file));
     let folder = (!arguments.no_files).then(|| folder(arguments));
     if let Some(folder) = &folder {
@@ -77,6 +83,7 @@ pub(crate) fn answer(arguments: &ReplayArguments) -> Result<Answer, Problem> {
         (Some(exported), _) => (exported, format!("{sentence}\n")),
         (None, Format::Json) => (output::outcomes(&reports), format!("{sentence}\n")),
         (None, Format::Text) => {
+            let sentence = reports::lang::translate(&sentence);
             (localize(&format!("{}\n{sentence}\n", output::text(report))), String::new())
         }
     };

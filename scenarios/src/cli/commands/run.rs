@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 use reports::Report;
 use reports::comparison::{Compared, Comparison};
 use reports::formats::Format;
+use reports::lang::translate;
 use sim_engine::Recording;
 
 use crate::check::Scenario;
@@ -30,6 +31,7 @@ pub(crate) fn answer(arguments: &RunArguments) -> Result<Answer, Problem> {
     let scenario = Scenario::load(argument)
         .map_err(|problem| suggest_command(argument, problem))?
         .with_sets(&arguments.sets)?;
+    let _language = arguments.language.load()?.enter(Some(&scenario));
     let seed = arguments.seed.unwrap_or(scenario.seed());
     let systems = prepared(&scenario, seed, arguments)?;
     if systems.len() > 1 && !exports.is_empty() {
@@ -91,7 +93,8 @@ fn text(
     let mut files = String::new();
     for (name, systems) in [("comparison.svg", 2), ("charts", 1)] {
         if let Some(folder) = folder.filter(|_| measured.len() >= systems) {
-            let _infallible = writeln!(files, "Wrote {}", folder.join(name).display());
+            let _infallible =
+                writeln!(files, "{} {}", translate("Wrote"), folder.join(name).display());
         }
     }
     let reports = reports.iter().filter(|_| has_reports).map(output::text);

@@ -2,6 +2,8 @@
 
 use std::fmt::Write;
 
+use reports::lang::{padded, template, translate};
+
 use crate::check::{Scenario, nodes_of};
 use crate::cli::answer::Answer;
 use crate::cli::args::ShowArguments;
@@ -14,6 +16,7 @@ use crate::run::prepare;
 
 pub(crate) fn answer(arguments: &ShowArguments) -> Result<Answer, Problem> {
     let scenario = Scenario::load(&arguments.name)?;
+    let _language = arguments.language.load()?.enter(Some(&scenario));
     let mut out = match (arguments.source, &scenario.variant) {
         (true, None) => scenario.source().to_owned(),
         // A variant has no file: print that of the scenario with the changes applied.
@@ -27,26 +30,27 @@ pub(crate) fn answer(arguments: &ShowArguments) -> Result<Answer, Problem> {
 }
 
 pub(crate) fn in_words(scenario: &Scenario) -> String {
-    let mut out = format!("{}\n\n{}\n\n", scenario.title(), wrapped(scenario.lesson(), 0));
+    let [title, lesson] = [scenario.title(), scenario.lesson()].map(translate);
+    let mut out = format!("{title}\n\n{}\n\n", wrapped(&lesson, 0));
     for (head, words) in settings(scenario) {
-        let _infallible = writeln!(out, "  {head:10}{}", wrapped(&words, 12));
+        let _infallible = writeln!(out, "  {}{}", padded(head, 10), wrapped(&words, 12));
     }
     let file = &scenario.file;
     if !file.steps.is_empty() {
-        out.push_str("\nSteps\n");
+        out.extend(["\n", &translate("Steps"), "\n"]);
     }
     for (index, step) in file.steps.iter().enumerate() {
         let _infallible = writeln!(out, "  {index:>2}  {}", one_line(step));
         if let Some(say) = &step.say {
-            let _infallible = writeln!(out, "      \"{}\"", wrapped(say, 7));
+            let _infallible = writeln!(out, "      \"{}\"", wrapped(&template(say), 7));
         }
     }
     if !file.variants.is_empty() {
-        out.push_str("\nVariants\n");
+        out.extend(["\n", &translate("Variants"), "\n"]);
     }
     let width = file.variants.iter().map(|variant| variant.name.len()).max().unwrap_or(0);
     for VariantFile { name, title, .. } in &file.variants {
-        let title = title.as_deref().unwrap_or(&file.title);
+        let title = translate(title.as_deref().unwrap_or(&file.title));
         let _infallible = writeln!(out, "  {}@{name:width$}  {title}", file.name);
     }
     out
