@@ -209,8 +209,33 @@ impl<N: Node> Simulation<N> {
 
     /// Runs to the end.
     pub fn run(mut self) -> (Outcome, Trace) {
-        while self.advance() {}
+        self.process_events();
         self.finish()
+    }
+
+    /// Runs up to and including `at`, then replaces all random streams by those of `seed`.
+    /// Messages in flight and running timers keep their times. The outcome has the new seed.
+    pub fn reseed_after(&mut self, at: Instant, seed: u64) {
+        let until = self.until;
+        self.until = at.min(until);
+        self.process_events();
+        (self.until, self.seed) = (until, seed);
+        if self.stopped == Stopped::Time {
+            self.stopped = Stopped::Quiet;
+        }
+        let rng_set = RngSet::new(seed);
+        self.network.reseed(&rng_set);
+        for id in self.node_list.ids() {
+            let rng = &mut self.rng[id.index()];
+            *rng = NodeRngs { nonces: rng.nonces, ..NodeRngs::new(id.number(), &rng_set) };
+            self.hosts[id.index()].reseed(id.number(), &rng_set);
+        }
+    }
+
+    /// Not inlined, so that the loop is compiled once.
+    #[inline(never)]
+    fn process_events(&mut self) {
+        while self.advance() {}
     }
 
     /// Boots all nodes that do not start late, and schedules the operations and the first steps.

@@ -62,6 +62,15 @@ impl Impairments {
         }
     }
 
+    /// Replaces all random streams.
+    pub(super) fn reseed(&mut self, rng_set: &RngSet) {
+        self.rng_set = rng_set.clone();
+        self.burst_rng.clear();
+        self.reordering_rng.clear();
+        self.corruption_rng.clear();
+        self.corruption_content_rng = None;
+    }
+
     /// Draws the additional delay of a message.
     fn draw_extra_delay(&mut self, from: NodeId, to: NodeId) -> Duration {
         let Some((rate, by)) = self.reordering.get(from, to) else { return Duration::ZERO };

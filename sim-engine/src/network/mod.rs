@@ -128,6 +128,16 @@ impl Network {
         network
     }
 
+    /// Replaces all random streams.
+    pub(crate) fn reseed(&mut self, rng_set: &RngSet) {
+        for (rng, node) in self.rng.iter_mut().zip(0..) {
+            *rng = rng_set.stream(RngPurpose::Network, node);
+        }
+        self.room_rng = RoomRng::default();
+        self.segment_rng = SegmentRng::default();
+        self.impairments.reseed(rng_set);
+    }
+
     /// Updates the flags that select the fast paths.
     pub(crate) fn update_flags(&mut self) {
         let is_split = self.rooms.as_ref().is_some_and(|rooms| rooms.is_split);

@@ -17,7 +17,7 @@ use crate::trace::{CrashCause, EventKind, FaultView, NodePart};
 /// The faults of one disk. Kept after they end, because of the random stream.
 #[derive(Clone, Debug)]
 pub(crate) struct DiskConditions {
-    rng: Rng,
+    pub(super) rng: Rng,
     /// The active faults, at most one of each kind.
     open: Vec<ActiveCondition>,
 }

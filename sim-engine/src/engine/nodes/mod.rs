@@ -138,6 +138,16 @@ pub(crate) struct OperationQueue {
 }
 
 impl<N: Node> Host<N> {
+    /// Replaces the random streams of a slow processor and a faulty disk.
+    pub(super) fn reseed(&mut self, node: u16, rng_set: &RngSet) {
+        if let Some(rare) = &mut self.rare {
+            rare.processor.rng = rng_set.stream(RngPurpose::Processor, node);
+        }
+        if let Some(condition) = &mut self.condition {
+            condition.rng = rng_set.stream(RngPurpose::Damage, node);
+        }
+    }
+
     pub(crate) fn new(durable: N::Durable) -> Self {
         Self {
             node: None,

@@ -30,7 +30,7 @@ pub(crate) struct Processor<N: Node> {
     slow: Option<(Delay, EventId)>,
     /// When a slow processor completes the first input. Events at other times are stale.
     done_at: Instant,
-    rng: Rng,
+    pub(super) rng: Rng,
 }
 
 /// An input deferred while its node is suspended.

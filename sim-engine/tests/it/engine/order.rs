@@ -137,3 +137,18 @@ fn run_ends_at_time_limit_or_event_limit_or_when_idle() {
     let (outcome, _) = Simulation::new(limited).run();
     assert_eq!((outcome.stopped, outcome.events), (Stopped::EventLimit, 20));
 }
+
+#[test]
+fn reseeding_changes_only_later_events() {
+    let new = || Simulation::new(random_run(7, Recording::Everything));
+    let reseeded = |time, seed| {
+        let mut simulation = new();
+        simulation.reseed_after(time, seed);
+        simulation.run().1.events
+    };
+    let (original, forked) = (new().run().1.events, reseeded(at(25), 8));
+    let (first, _) = original.iter().zip(&forked).find(|(one, other)| one != other).unwrap();
+    assert!(at(25) < first.at && first.at < at(35), "{first:?}");
+    let other = Simulation::new(random_run(8, Recording::Everything)).run().1.events;
+    assert_eq!(reseeded(at(0), 8), other);
+}
