@@ -18,6 +18,8 @@ mod sample;
 mod story;
 mod svg;
 pub mod sweep;
+mod timeline;
+pub mod why;
 
 pub use formats::{
     OutcomeJson, causes_dot, facts, jepsen, outcome_json, terminal, topology_dot, trace_jsonl,

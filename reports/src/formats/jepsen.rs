@@ -4,9 +4,10 @@
 //! `:fail` with `:error :refused`; any other `:fail` had no effect. Faults belong to the process
 //! `:nemesis`.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write;
 
-use sim_engine::{Ending, EventKind, Instant, NodeId, Operation, Reply, TraceEvent};
+use sim_engine::{Ending, EventId, EventKind, Instant, NodeId, Operation, Reply, TraceEvent};
 
 use crate::report::Report;
 use crate::story::{Scene, fault_words, words};
@@ -46,6 +47,59 @@ pub fn jepsen(report: &Report) -> String {
         };
         lines.push((ended.event, Line { at: ended.at, text }));
     }
+    with_faults(report, lines)
+}
+
+/// The appends and reads of lists as transactions of Elle's `list-append` workload, each with one
+/// operation. A comment counts the operations that are omitted.
+pub(super) fn transactions(report: &Report) -> String {
+    let records = &report.outcome.history.operations;
+    let lists = records.iter().filter_map(|record| match record.operation {
+        Operation::Append { key, .. } => Some(key),
+        _ => None,
+    });
+    let lists: BTreeSet<_> = lists.collect();
+    let (mut lines, mut processes, mut omitted) = (Vec::new(), BTreeMap::new(), 0);
+    for record in records {
+        let function = match record.operation {
+            Operation::Append { .. } => "append",
+            Operation::Read { key } if lists.contains(&key) => "r",
+            _ => {
+                omitted += 1;
+                continue;
+            }
+        };
+        let process = processes.entry(record.client).or_insert(record.client.index());
+        let line = |at, kind: &str, pair: &str| {
+            let value = pair.replacen('[', &format!("[:{function} "), 1);
+            let text = format!(":process {process}, :type :{kind}, :f :txn, :value [{value}]");
+            Line { at, text }
+        };
+        let request = request(&record.operation);
+        lines.push((record.invoked, line(record.invoked_at, "invoke", &request)));
+        let (kind, value) = match record.ended.as_ref().map(|ended| &ended.ending) {
+            Some(Ending::Ok(reply)) => ("ok", reply_value(&record.operation, reply)),
+            Some(Ending::Failed(_)) => ("fail", request),
+            Some(Ending::Unknown(_)) | None => ("info", request),
+        };
+        let end = (EventId(u64::MAX), report.trace.end);
+        let (event, at) = record.ended.as_ref().map_or(end, |ended| (ended.event, ended.at));
+        lines.push((event, line(at, kind, &value)));
+        // In Jepsen, a process invokes nothing after an unknown outcome.
+        if kind == "info" {
+            *process += report.trace.node_list.len();
+        }
+    }
+    let history = with_faults(report, lines);
+    if omitted == 0 {
+        return history;
+    }
+    let omitted = words::count(omitted, "operation");
+    format!("; {omitted} omitted: only `append` and `read` of lists are exported\n{history}")
+}
+
+/// Adds the faults and numbers all lines.
+fn with_faults(report: &Report, mut lines: Vec<(EventId, Line)>) -> String {
     let scene = Scene::of(report);
     lines.extend(scene.events().filter_map(|event| Some((event.id, nemesis(report, event)?))));
     lines.sort_by_key(|(event, _)| *event);

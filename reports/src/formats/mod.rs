@@ -4,6 +4,9 @@ mod causes_dot;
 mod facts;
 mod jepsen;
 mod outcome_json;
+mod perfetto;
+mod sequence;
+mod shiviz;
 mod terminal;
 mod topology_dot;
 mod trace_jsonl;
@@ -46,6 +49,11 @@ pub const ALL: &[Format] = &[
     Format { name: "captions", file: "captions.txt", render: captions },
     Format { name: "topology-dot", file: "topology.dot", render: topology_dot },
     Format { name: "jepsen", file: "history.edn", render: jepsen },
+    Format { name: "jepsen-txn", file: "transactions.edn", render: jepsen::transactions },
+    Format { name: "perfetto", file: "perfetto.json", render: perfetto::perfetto },
+    Format { name: "shiviz", file: "shiviz.log", render: shiviz::shiviz },
+    Format { name: "mermaid", file: "sequence.mmd", render: sequence::mermaid },
+    Format { name: "plantuml", file: "sequence.puml", render: sequence::plantuml },
     Format { name: "text", file: "report.txt", render: text },
 ];
 

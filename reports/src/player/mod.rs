@@ -1,11 +1,14 @@
-//! Web pages: the player of a run and the gallery. Their scripts and styles are in `web/`.
+//! Web pages: the player of a run, the gallery and the report of sweeps. Their scripts and styles
+//! are in `web/`.
 
 mod events;
 mod gallery;
 mod page;
 mod parts;
+mod sweep;
 
 pub use gallery::{Exhibit, gallery};
+pub use sweep::{ShownFailure, SweepSection, sweep_page};
 
 use std::collections::BTreeSet;
 

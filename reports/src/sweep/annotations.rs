@@ -7,9 +7,11 @@ use super::summary::SweepSummary;
 /// The maximum number of annotations.
 const SHOWN_MAX: usize = 10;
 
-/// Workflow commands: one error per unmet expectation.
+/// Workflow commands: one error per unmet expectation; warnings if a sweep is undecided.
 pub fn annotations(sweeps: &[SweepSummary]) -> String {
     let mut out = String::new();
+    let mut sweeps: Vec<&SweepSummary> = sweeps.iter().collect();
+    sweeps.sort_by_key(|sweep| sweep.expectation == "undecided");
     let all = sweeps.iter().flat_map(|sweep| sweep.unmet.iter().map(move |why| (sweep, why)));
     for (sweep, why) in all.take(SHOWN_MAX) {
         let violation = sweep
@@ -18,8 +20,9 @@ pub fn annotations(sweeps: &[SweepSummary]) -> String {
             .find(|violation| why.starts_with(&format!("`{}`", violation.invariant)))
             .map(|violation| format!("\n{}\n{}", violation.why, violation.command));
         let text = format!("{why}{}", violation.unwrap_or_default());
+        let level = if sweep.expectation == "undecided" { "warning" } else { "error" };
         let _infallible =
-            writeln!(out, "::error title={}::{}", property(&sweep.label()), data(&text));
+            writeln!(out, "::{level} title={}::{}", property(&sweep.label()), data(&text));
     }
     out
 }

@@ -7,16 +7,18 @@ use plotters::prelude::{IntoDrawingArea, SVGBackend};
 use plotters::style::text_anchor::HPos;
 use plotters::style::{Color, ShapeStyle};
 
-use super::summary::{Cell, SweepSummary};
+use super::rates::FaultEffect;
+use super::summary::SweepSummary;
+use super::text::count;
 use crate::svg::backend::{Area, LARGE, SMALL, color, themed, words};
 use crate::svg::{Token, dark_style};
 
 /// The left and top edge of the first cell, the size of a cell, and the margins.
 const LEFT: i32 = 236;
 const TOP: i32 = 108;
-const CELL: (i32, i32) = (96, 30);
+const CELL: (i32, i32) = (108, 36);
 const MARGIN: i32 = 24;
-const BOTTOM: i32 = 56;
+const BOTTOM: i32 = 72;
 /// The minimum width: title and legend need it.
 const WIDTH_MIN: i32 = 720;
 
@@ -54,7 +56,8 @@ fn draw(
     area.fill(&color(Token::Bg))?;
     let seeds = sweep.seeds;
     words(area, &title(sweep), (MARGIN, 30), (LARGE, Token::Ink, HPos::Left))?;
-    let subtitle = format!("{} · {} seeds {}..{}", sweep.label(), seeds.run, seeds.from, seeds.to);
+    let subtitle =
+        format!("{} · {} {}..{}", sweep.label(), count(seeds.run, "seed"), seeds.from, seeds.to);
     words(area, &subtitle, (MARGIN, 54), (SMALL, Token::Muted, HPos::Left))?;
     for (x, column) in (0..).zip(columns) {
         let name = if *column == "none" { "no fault" } else { column };
@@ -64,17 +67,22 @@ fn draw(
     for (y, invariant) in (0..).zip(&sweep.invariants) {
         let top = TOP + y * CELL.1;
         let at = (LEFT - 12, top + CELL.1 / 2);
-        words(area, &invariant.name, at, (SMALL, Token::Ink, HPos::Right))?;
+        let (sign, ink) =
+            if invariant.violated > 0 { ("✕ ", Token::Fault) } else { ("", Token::Ink) };
+        words(area, &format!("{sign}{}", invariant.name), at, (SMALL, ink, HPos::Right))?;
         for (x, column) in (0..).zip(columns) {
-            let cell =
-                sweep.invariant_by_fault.get(&invariant.name).and_then(|row| row.get(*column));
-            draw_cell(area, (LEFT + x * CELL.0, top), cell.copied().unwrap_or_default())?;
+            let effect = FaultEffect::of(sweep, invariant, column);
+            draw_cell(area, (LEFT + x * CELL.0, top), effect, *column != "none")?;
         }
     }
     let rows = i32::try_from(sweep.invariants.len()).unwrap_or(0);
-    let legend = "Seeds in which the fault took effect and the invariant was exercised: held, or \
-                  ✕ violated";
-    words(area, legend, (MARGIN, TOP + rows * CELL.1 + 28), (SMALL, Token::Muted, HPos::Left))?;
+    let legend = [
+        "Green: seeds in which the fault took effect and the invariant held.",
+        "Rates: violations with and without this fault. Red: clearly more with it.",
+    ];
+    for (text, y) in legend.into_iter().zip([28, 46]) {
+        words(area, text, (MARGIN, TOP + rows * CELL.1 + y), (SMALL, Token::Muted, HPos::Left))?;
+    }
     Ok(())
 }
 
@@ -94,18 +102,27 @@ fn title(sweep: &SweepSummary) -> String {
 fn draw_cell(
     area: &Area<'_>,
     (x, y): (i32, i32),
-    cell: Cell,
+    effect: FaultEffect,
+    is_fault: bool,
 ) -> Result<(), Box<dyn std::error::Error>> {
-    let (fill, text, ink) = match (cell.held, cell.violated) {
-        (0, 0) => (Token::Neutral, "–".to_owned(), Token::Muted),
-        (held, 0) => (Token::Tint(2), held.to_string(), Token::Ink),
-        (held, violated) => {
-            (Token::Fault, format!("✕ {violated} of {}", held + violated), Token::Onfill)
-        }
+    let FaultEffect { with, without } = effect;
+    let rates = |sign| {
+        vec![format!("{sign}with {}", with.percent()), format!("without {}", without.percent())]
+    };
+    let (fill, lines, ink) = match (with.seeds(), with.violated + without.violated) {
+        (0, _) => (Token::Neutral, vec!["–".to_owned()], Token::Muted),
+        (held, 0) => (Token::Tint(2), vec![held.to_string()], Token::Ink),
+        _ if !is_fault => (Token::Neutral, vec![with.percent()], Token::Ink),
+        _ if effect.is_harmful() => (Token::Fault, rates("✕ "), Token::Onfill),
+        _ => (Token::Neutral, rates(""), Token::Ink),
     };
     let style = ShapeStyle { color: color(fill).to_rgba(), filled: true, stroke_width: 0 };
     area.draw(&Rectangle::new([(x + 1, y + 1), (x + CELL.0 - 1, y + CELL.1 - 1)], style))?;
-    words(area, &text, (x + CELL.0 / 2, y + CELL.1 / 2), (SMALL, ink, HPos::Center))
+    let first = y + CELL.1 / 2 - if lines.len() > 1 { 7 } else { 0 };
+    for (text, y) in lines.iter().zip([first, first + 14]) {
+        words(area, text, (x + CELL.0 / 2, y), (SMALL, ink, HPos::Center))?;
+    }
+    Ok(())
 }
 
 /// Adds what the backend lacks: title, description and the dark theme.
@@ -140,9 +157,13 @@ mod tests {
     fn each_cell_has_a_count_and_a_color() {
         let svg = chart(&sample::whole());
         assert_eq!(svg, chart(&sample::whole()), "deterministic");
-        for part in
-            ["✕ 2 of 18", "no fault", "Violated: one-leader and durability", "data-fill=\"t3\""]
-        {
+        for part in [
+            "with 11.1 %",
+            "without 0 %",
+            "no fault",
+            "Violated: one-leader and durability",
+            "data-fill=\"t3\"",
+        ] {
             assert!(svg.contains(part), "{part}: {svg}");
         }
         insta::assert_snapshot!(svg);

@@ -55,9 +55,9 @@ fn suite(sweep: &SweepSummary) -> TestSuite {
         !sweep.invariants.iter().any(|invariant| why.starts_with(&format!("`{}`", invariant.name)))
     });
     let mut rest = match others.cloned().collect::<Vec<_>>() {
-        unmet if unmet.is_empty() && sweep.expectation == "undecided" => {
+        unmet if sweep.expectation == "undecided" => {
             let mut status = TestCaseStatus::skipped();
-            status.set_message("undecided");
+            status.set_message([vec!["undecided".to_owned()], unmet].concat().join(": "));
             status
         }
         unmet if unmet.is_empty() => TestCaseStatus::success(),
@@ -69,8 +69,8 @@ fn suite(sweep: &SweepSummary) -> TestSuite {
             status
         }
     };
-    if let Some(panic) = &sweep.panicked {
-        rest.set_description(format!("{}\n{}", panic.message, panic.command));
+    if let Some(aborted) = sweep.aborted() {
+        rest.set_description(format!("{}\n{}", aborted.message, aborted.command));
     }
     let mut case = TestCase::new("expectation", rest);
     case.set_classname(name).set_time(sweep.timing.wall_s.0);

@@ -1,6 +1,6 @@
 //! Merges the summaries of two ranges of seeds.
 
-use super::summary::{Exempt, FaultTally, Panicked, SweepSummary, Timing, Violated};
+use super::summary::{Aborted, Exempt, FaultTally, SweepSummary, Timing, Violated};
 
 /// Adds the counts of `later` to `whole`. The caller checks the ranges and judges the result.
 pub fn append(whole: &mut SweepSummary, later: &SweepSummary) {
@@ -11,6 +11,8 @@ pub fn append(whole: &mut SweepSummary, later: &SweepSummary) {
         append_violated(whole, violated);
     }
     whole.panicked = earlier(whole.panicked.take(), later.panicked.clone());
+    whole.timed_out = earlier(whole.timed_out.take(), later.timed_out.clone());
+    whole.missing.extend(&later.missing);
     for (sum, more) in whole.invariants.iter_mut().zip(&later.invariants) {
         sum.held += more.held;
         sum.violated += more.violated;
@@ -98,12 +100,12 @@ fn append_fault(whole: &mut SweepSummary, later: &FaultTally) {
     }
 }
 
-fn earlier(one: Option<Panicked>, other: Option<Panicked>) -> Option<Panicked> {
+fn earlier(one: Option<Aborted>, other: Option<Aborted>) -> Option<Aborted> {
     match (one, other) {
         (Some(one), Some(other)) => {
             let seeds = one.seeds + other.seeds;
             let first = if other.first_seed < one.first_seed { other } else { one };
-            Some(Panicked { seeds, ..first })
+            Some(Aborted { seeds, ..first })
         }
         (one, other) => one.or(other),
     }

@@ -4,6 +4,7 @@ mod annotations;
 mod chart;
 mod junit;
 mod merge;
+mod rates;
 #[cfg(test)]
 mod sample;
 mod summary;
@@ -14,9 +15,10 @@ pub use annotations::{annotations, markdown};
 pub use chart::chart;
 pub use junit::{Replayed, junit};
 pub use merge::append;
+pub(crate) use rates::FaultEffect;
 pub use summary::{
-    Cell, Exempt, Expected, FORMAT, FaultTally, InvariantTally, Operations, Panicked, Seeds,
+    Aborted, Cell, Exempt, Expected, FORMAT, FaultTally, InvariantTally, Operations, Seeds,
     StepTally, SweepSummary, Timing, Violated, Whole,
 };
 pub use terminal::terminal;
-pub use text::Seconds;
+pub use text::{Seconds, count};

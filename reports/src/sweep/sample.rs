@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::summary::{
-    Cell, Expected, FORMAT, FaultTally, InvariantTally, Operations, Panicked, Seeds, SweepSummary,
+    Aborted, Cell, Expected, FORMAT, FaultTally, InvariantTally, Operations, Seeds, SweepSummary,
     Timing, Violated,
 };
 
@@ -54,6 +54,9 @@ fn part(from: u64, violations: &[(&str, u64)]) -> SweepSummary {
         unmet: vec!["`one-leader` was violated in 1 of 10 seeds".to_owned()],
         violated: violations.iter().map(violated).collect(),
         panicked: None,
+        timed_out: None,
+        missing: Vec::new(),
+        commit: None,
         invariants: ["one-leader", "durability", "liveness"].map(invariant).to_vec(),
         milestones: BTreeMap::from([("elected".to_owned(), from + 1), ("merged".to_owned(), 0)]),
         exempt: Vec::new(),
@@ -72,7 +75,7 @@ fn part(from: u64, violations: &[(&str, u64)]) -> SweepSummary {
 /// Seeds 0 to 9, 10 to 19 and 20 to 29.
 pub(crate) fn parts() -> [SweepSummary; 3] {
     let mut last = part(20, &[]);
-    last.panicked = Some(Panicked {
+    last.panicked = Some(Aborted {
         seeds: 1,
         first_seed: 25,
         message: "index out of bounds".to_owned(),

@@ -27,11 +27,17 @@ pub struct SweepSummary {
     pub changes: Vec<String>,
     /// The fingerprint of the scenario with its changes. Only equal ones can be merged.
     pub fingerprint: String,
+    /// The commit under test, if it is known. Only equal ones can be merged.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub commit: Option<String>,
     /// The range of seeds.
     pub seeds: Seeds,
     /// The seeds of all shards, if this is a shard.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub whole: Option<Whole>,
+    /// The seeds of shards that left no summary.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub missing: Vec<Whole>,
     /// `met`, `not-met` or `undecided`.
     pub expectation: String,
     /// Each reason why it was not met, as a sentence.
@@ -41,7 +47,10 @@ pub struct SweepSummary {
     pub violated: Vec<Violated>,
     /// Seeds in which the simulator panicked.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub panicked: Option<Panicked>,
+    pub panicked: Option<Aborted>,
+    /// Seeds that exceeded their time limit.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub timed_out: Option<Aborted>,
     /// All invariants, in the protocol's order.
     pub invariants: Vec<InvariantTally>,
     /// How often each fact was emitted, including zeros.
@@ -130,15 +139,15 @@ pub struct Exempt {
     pub violated: u64,
 }
 
-/// Seeds in which the simulator panicked.
+/// Seeds whose runs did not end.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Panicked {
+pub struct Aborted {
     /// The number of seeds.
     pub seeds: u64,
     /// The first of them.
     #[serde(with = "as_text")]
     pub first_seed: u64,
-    /// The panic message.
+    /// The reason.
     pub message: String,
     /// The command that runs the first seed.
     pub command: String,
@@ -251,6 +260,11 @@ impl SweepSummary {
         let changes = self.changes.join(" ");
         let command = format!("partitura sweep {scenario} --system {system} --seeds {from}..{to}");
         format!("{command} {changes}").trim_end().to_owned()
+    }
+
+    /// The seeds that panicked, or else those that timed out.
+    pub fn aborted(&self) -> Option<&Aborted> {
+        self.panicked.as_ref().or(self.timed_out.as_ref())
     }
 
     /// True if the expectation is met.

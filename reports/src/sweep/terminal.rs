@@ -3,6 +3,7 @@
 use std::fmt::Write;
 
 use super::summary::{Exempt, InvariantTally, SweepSummary, Violated};
+use super::text::count;
 
 /// The summary as text, with ANSI styles if `styled`.
 pub fn terminal(sweep: &SweepSummary, styled: bool) -> String {
@@ -18,7 +19,10 @@ pub fn terminal(sweep: &SweepSummary, styled: bool) -> String {
     for sentence in &sweep.unmet {
         line(&mut out, &format!("  {} {sentence}", paint(code, sign, styled)));
     }
-    if seeds.run < seeds.to - seeds.from {
+    if let Some(timeout) = &sweep.timed_out {
+        line(&mut out, &format!("    {}", timeout.command));
+    }
+    if seeds.run < seeds.to - seeds.from && sweep.expectation != "undecided" {
         line(
             &mut out,
             &format!("  only {} of {} seeds were run", seeds.run, seeds.to - seeds.from),
@@ -94,22 +98,23 @@ fn numbers(out: &mut String, sweep: &SweepSummary) {
     let missing = sweep.milestones.iter().filter(|(_, n)| **n == 0);
     let missing: Vec<&str> = missing.map(|(name, _)| name.as_str()).collect();
     let faults = sweep.faults.iter().map(|fault| {
-        format!("{}: {} injected, effective in {} seeds", fault.kind, fault.injected, fault.seeds)
+        let seeds = count(fault.seeds, "seed");
+        format!("{}: {} injected, effective in {seeds}", fault.kind, fault.injected)
     });
     let exempt = sweep.exempt.iter().map(|exempt| {
         let Exempt { invariant, reason, seeds, violated } = exempt;
-        format!("`{invariant}` in {seeds} seeds, violated in {violated}: {reason}")
+        format!("`{invariant}` in {}, violated in {violated}: {reason}", count(*seeds, "seed"))
     });
     let operations = sweep.operations;
     let mut time = String::new();
     let timing = &sweep.timing;
     let _infallible = write!(
         time,
-        "{} seeds in {} s, {} per second, {} threads, {} s CPU time; digest {}",
-        sweep.seeds.run,
+        "{} in {} s, {} per second, {}, {} s CPU time; digest {}",
+        count(sweep.seeds.run, "seed"),
         timing.wall_s,
         timing.seeds_per_second,
-        timing.jobs,
+        count(timing.jobs, "thread"),
         timing.cpu_s,
         sweep.digest
     );

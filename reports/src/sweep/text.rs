@@ -5,6 +5,11 @@ use std::time::Duration;
 
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de, ser};
 
+/// A number with its noun: `1 seed`, `2 seeds`.
+pub fn count(n: u64, noun: &str) -> String {
+    crate::story::words::count(n, noun)
+}
+
 /// 64-bit integers as text.
 pub(super) mod as_text {
     use super::{Deserialize, Deserializer, Serializer, de};

@@ -7,19 +7,22 @@ use clap::{Args, Parser, Subcommand, ValueEnum};
 use super::language::LanguageArguments;
 use super::manual::{CompletionsArguments, ManArguments};
 use super::names::{MutantName, ScenarioName};
-use super::ranges::{SeedRange, Shard, budget};
+use super::ranges::SeedRange;
 use crate::cli::commands::check_history::CheckHistoryArguments;
 use crate::cli::commands::explain::ExplainArguments;
 use crate::cli::commands::gallery::GalleryArguments;
+use crate::cli::commands::merge::MergeArguments;
 use crate::cli::commands::replay::ReplayArguments;
+use crate::cli::commands::sweep::SweepArguments;
 use crate::cli::commands::test::TestArguments;
 use crate::cli::commands::untranslated::UntranslatedArguments;
 use crate::cli::commands::upgrade::UpgradeArguments;
+use crate::cli::commands::why::WhyArguments;
 
 const AFTER_HELP: &str = "\
 Export kinds:
-  captions, causes-dot, facts, html, jepsen, outcome, svg, svg-dark, svg-light, text,
-  topology-dot, trace
+  captions, causes-dot, facts, html, jepsen, jepsen-txn, mermaid, outcome, perfetto, plantuml,
+  shiviz, svg, svg-dark, svg-light, text, topology-dot, trace
 
 Examples:
   partitura split-brain                             Run a scenario and draw its figure
@@ -68,6 +71,8 @@ pub(super) enum Command {
     Shrink(ShrinkArguments),
     /// Replay a failure file
     Replay(ReplayArguments),
+    /// Find the time at which a violation became inevitable
+    Why(WhyArguments),
     /// Check that each mutant violates an invariant
     Mutants(MutantsArguments),
     /// Check the consistency of a client history
@@ -217,77 +222,6 @@ pub(crate) struct BenchArguments {
     /// Output format: text or json
     #[arg(long, value_enum, hide_possible_values = true, default_value_t = Format::Text)]
     pub(super) format: Format,
-}
-
-#[derive(Debug, Args)]
-#[expect(clippy::struct_excessive_bools, reason = "independent flags")]
-pub(crate) struct SweepArguments {
-    /// Scenarios: NAME, NAME@VARIANT or a file
-    #[arg(value_name = "SCENARIO", required = true)]
-    #[arg(value_parser = ScenarioName, hide_possible_values = true)]
-    pub(super) names: Vec<String>,
-    /// Seeds from A to B-1; N means 0..N
-    #[arg(long, value_name = "A..B", allow_hyphen_values = true)]
-    pub(super) seeds: SeedRange,
-    /// Number of threads [default: number of CPUs]
-    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..=1024))]
-    pub(super) jobs: Option<u16>,
-    /// Run only part I of N parts; `merge` combines their summaries
-    #[arg(long, value_name = "I/N")]
-    pub(super) shard: Option<Shard>,
-    /// Time limit, such as 60s or 5m
-    #[arg(long, value_name = "TIME", value_parser = budget)]
-    pub(super) budget: Option<std::time::Duration>,
-    /// Stop at the first seed that does not meet the expectation
-    #[arg(long)]
-    pub(super) fail_fast: bool,
-    /// Also draw charts of the first 200 seeds [default with --vary]
-    #[arg(long, conflicts_with_all = ["no_files", "shard"])]
-    pub(super) charts: bool,
-    /// Run only this system of the scenario
-    #[arg(long, value_name = "NAME")]
-    pub(super) system: Option<String>,
-    /// Override a field of the scenario; repeatable
-    #[arg(long = "set", value_name = "PATH=VALUE")]
-    pub(super) sets: Vec<String>,
-    /// Sweep once for each value of a field; repeatable
-    #[arg(long, value_name = "PATH=A..B|A,B,C")]
-    pub(super) vary: Vec<String>,
-    /// Also draw the settings, the number of nodes and the delays from the seed
-    #[arg(long)]
-    pub(super) randomize: bool,
-    /// Run a mutant; the expectations stay unchanged
-    #[arg(long, value_name = "NAME", value_parser = MutantName, hide_possible_values = true)]
-    pub(super) mutant: Option<String>,
-    /// Write a JUnit report to FILE
-    #[arg(long, value_name = "FILE")]
-    pub(super) junit: Option<PathBuf>,
-    /// Output format: text or json
-    #[arg(long, value_enum, hide_possible_values = true, default_value_t = Format::Text)]
-    pub(super) format: Format,
-    /// Output directory; an interrupted sweep resumes there [default:
-    /// partitura-out/SCENARIO-SEEDS[+CHANGES]]
-    #[arg(long, value_name = "DIR", conflicts_with = "no_files")]
-    pub(super) out: Option<PathBuf>,
-    /// Write no files
-    #[arg(long)]
-    pub(super) no_files: bool,
-}
-
-#[derive(Debug, Args)]
-pub(crate) struct MergeArguments {
-    /// Summaries written by `sweep --shard`
-    #[arg(value_name = "FILE", required = true)]
-    pub(super) files: Vec<String>,
-    /// Write a JUnit report to FILE
-    #[arg(long, value_name = "FILE")]
-    pub(super) junit: Option<PathBuf>,
-    /// Output format: text or json
-    #[arg(long, value_enum, hide_possible_values = true, default_value_t = Format::Text)]
-    pub(super) format: Format,
-    /// Write the summary and its chart to this directory
-    #[arg(long, value_name = "DIR")]
-    pub(super) out: Option<PathBuf>,
 }
 
 #[derive(Debug, Args)]

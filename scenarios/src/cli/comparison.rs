@@ -4,7 +4,7 @@ use std::path::Path;
 
 use reports::charts::{self, Series};
 use reports::comparison::{Compared, Comparison};
-use reports::sweep::SweepSummary;
+use reports::sweep::{SweepSummary, count};
 
 use super::answer::io_problem;
 use super::files::Files;
@@ -66,8 +66,8 @@ pub(super) fn write_charts(
     folder: &Path,
 ) -> Result<String, Problem> {
     let n = summaries.iter().map(|it| it.seeds.run).min().unwrap_or(0).min(SEEDS_MAX);
-    if n == 0 || summaries.iter().any(|it| it.panicked.is_some()) {
-        return Ok("no charts: a sweep has panicked or has run no seed\n".to_owned());
+    if n == 0 || summaries.iter().any(|it| it.panicked.is_some() || it.timed_out.is_some()) {
+        return Ok("no charts: a sweep has panicked, timed out or run no seed\n".to_owned());
     }
     let mut names: Vec<String> = sweeps.iter().map(|(sweep, _)| sweep.scenario.label()).collect();
     names.dedup();
@@ -83,5 +83,5 @@ pub(super) fn write_charts(
     names.extend(first.changes.iter().filter(is_common).cloned());
     let subtitle = format!("Seeds {}..{} of {}", first.from, first.from + n, names.join(" "));
     chart_files(&series, &subtitle).write(folder).map_err(|error| io_problem(folder, &error))?;
-    Ok(format!("charts of {n} seeds: {}\n", folder.join("charts").display()))
+    Ok(format!("charts of {}: {}\n", count(n, "seed"), folder.join("charts").display()))
 }

@@ -1,7 +1,7 @@
 //! Files that are written completely or not at all.
 
 use std::fs;
-use std::io::Result;
+use std::io::{Result, Write};
 use std::path::{Path, PathBuf};
 
 /// The files of a run, in memory until all of them are complete.
@@ -26,7 +26,10 @@ impl Files {
         let parent = folder.parent().filter(|parent| !parent.as_os_str().is_empty());
         let parent = parent.unwrap_or(Path::new("."));
         fs::create_dir_all(parent)?;
-        let draft = parent.join(format!(".partitura-{}", std::process::id()));
+        // Shards on several machines can have the same process id.
+        let name = folder.file_name().unwrap_or_default().to_string_lossy();
+        let home = if folder.is_dir() { folder } else { parent };
+        let draft = home.join(format!(".partitura-{name}-{}", std::process::id()));
         let done = self.write_into(&draft).and_then(|()| self.move_all(&draft, folder));
         // The draft is removed in any case; a failure to do so is harmless.
         let _ignored = fs::remove_dir_all(&draft);
@@ -65,11 +68,16 @@ pub(super) struct Drafts {
 impl Drafts {
     /// Writes the draft of one file.
     pub(super) fn add(&mut self, path: &Path, text: &str) -> Result<()> {
+        self.create(path)?.write_all(text.as_bytes())
+    }
+
+    /// Creates the empty draft of one file.
+    pub(super) fn create(&mut self, path: &Path) -> Result<fs::File> {
         let name = path.file_name().unwrap_or_default().to_string_lossy();
         let n = self.list.len();
         let draft = path.with_file_name(format!(".{name}-{}-{n}", std::process::id()));
         self.list.push((path.to_owned(), draft.clone()));
-        fs::write(draft, text)
+        fs::File::create(draft)
     }
 
     /// Moves every file to its final path.

@@ -16,6 +16,7 @@ mod pages;
 mod panic;
 mod program;
 mod ranges;
+mod records;
 mod steps;
 mod terms;
 mod trace;
@@ -133,6 +134,7 @@ fn answer(arguments: Arguments) -> Result<Answer, Problem> {
         Some(Command::Shrink(shrink)) => commands::shrink::answer(&shrink),
         Some(Command::Mutants(mutants)) => commands::mutants::answer(&mutants),
         Some(Command::Replay(replay)) => commands::replay::answer(&replay),
+        Some(Command::Why(why)) => commands::why::answer(&why),
         Some(Command::Verify(verify)) => commands::verify::answer(&verify),
         Some(Command::Bench(bench)) => commands::bench::answer(&bench),
         Some(Command::Conform(conform)) => commands::conform::answer(&conform),

@@ -66,7 +66,8 @@ impl Shard {
     pub(super) fn part_of(self, range: SeedRange) -> Result<(u64, u64), Problem> {
         let count = range.to - range.from;
         if self.of > count {
-            let what = format!("{count} seeds cannot be divided into {} shards", self.of);
+            let seeds = reports::sweep::count(count, "seed");
+            let what = format!("{seeds} cannot be divided into {} shards", self.of);
             return Err(Problem::new(what));
         }
         let boundary = |n: u64| {

@@ -7,10 +7,12 @@ mod pinned;
 mod settings;
 mod shrink;
 mod simplify;
+mod why;
 mod without_chance;
 
 pub(crate) use mutants::{Stage, Verdict, hunt, stages};
-pub(crate) use shrink::{Small, shrink};
+pub(crate) use shrink::{Small, shrink, shrink_until};
+pub(crate) use why::curve;
 pub use without_chance::concrete;
 
 use serde::{Deserialize, Serialize};

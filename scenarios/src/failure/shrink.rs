@@ -13,7 +13,7 @@ use sim_engine::{Duration, ViolationRecord};
 
 use super::{Failure, Shrunk};
 use crate::document::Problem;
-use crate::sweep::Workers;
+use crate::sweep::{Clock, Workers};
 
 /// The largest number of rounds.
 const ROUNDS_MAX: u32 = 6;
@@ -22,6 +22,7 @@ const ROUNDS_MAX: u32 = 6;
 #[derive(Debug)]
 struct Shrinker<'c> {
     workers: &'c Workers,
+    deadline: Option<Clock>,
     best: Failure,
     violation: ViolationRecord,
     runs: u64,
@@ -36,11 +37,20 @@ pub(crate) struct Small {
 
 /// Minimizes a failure.
 pub(crate) fn shrink(failure: &Failure, workers: &Workers) -> Result<Small, Problem> {
+    shrink_until(failure, workers, None)
+}
+
+/// Returns the smallest failure that is found before the deadline.
+pub(crate) fn shrink_until(
+    failure: &Failure,
+    workers: &Workers,
+    deadline: Option<Clock>,
+) -> Result<Small, Problem> {
     let before = failure.shrunk.map_or_else(|| failure.size(), |shrunk| shrunk.before);
     let Some(violation) = failure.find_violation()? else {
         return Err(Problem::new(format!("this run does not violate `{}`", failure.invariant)));
     };
-    let mut shrinker = Shrinker { workers, best: failure.clone(), violation, runs: 1 };
+    let mut shrinker = Shrinker { workers, deadline, best: failure.clone(), violation, runs: 1 };
     shrinker.remove_parts()?;
     for _ in 0..ROUNDS_MAX {
         let last = shrinker.best.run.clone();
@@ -77,7 +87,7 @@ impl Shrinker<'_> {
             let violation = find_violation(&Failure { run: run.clone(), ..best.clone() })?;
             Some((run.clone(), violation))
         };
-        let done = self.workers.each(0..n, None, &|| Ok(()), &|(), n| {
+        let done = self.workers.each(0..n, self.deadline, &|| Ok(()), &|(), n| {
             let found = test(n);
             let is_found = found.is_some();
             (found, is_found)

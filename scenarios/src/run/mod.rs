@@ -16,7 +16,7 @@ mod workload;
 
 pub use judge::{Expectation, judge};
 pub use prepared::{Prepared, Run, prepare, run};
-pub(crate) use protocol::{Drawn, Entry, Timetable};
+pub(crate) use protocol::{Drawn, Entry, Fork, Timetable};
 pub use randomize::{Randomized, randomized};
 pub use schema::schema;
 pub(crate) use workload::READ_BACK;

@@ -3,7 +3,7 @@
 use sim_engine::{Exemption, InvariantInfo, Mutant, Outcome, Recording, Topology, Trace};
 
 use super::judge::{Expectation, judge};
-use super::protocol::{Draft, Drawn, Entry, Facts, Runner, Timetable};
+use super::protocol::{Draft, Drawn, Entry, Facts, Fork, Runner, Timetable};
 use super::registry;
 use crate::check::{Scenario, nodes_of, topology};
 use crate::document::{Complaint, Path, Problem, suggest};
@@ -99,6 +99,11 @@ impl Prepared {
     /// The steps and operations drawn for `seed`.
     pub(crate) fn drawn(&self, seed: u64) -> Drawn {
         self.runner.drawn(seed)
+    }
+
+    /// Runs `seed` with another continuation.
+    pub(crate) fn forked(&self, seed: u64, fork: Fork<'_>) -> Outcome {
+        self.runner.forked(seed, fork)
     }
 
     /// Runs with other times and records only `facts`. Invariants are not checked.

@@ -53,6 +53,19 @@ pub(crate) trait Runner: std::fmt::Debug {
     /// Runs with other times. Checks no invariant and records only `facts`.
     fn emitted(&self, seed: u64, facts: Facts, timetable: &Timetable) -> (Outcome, Trace);
     fn drawn(&self, seed: u64) -> Drawn;
+    /// Runs a scenario without random faults as `seed` does, and differently after the fork.
+    fn forked(&self, seed: u64, fork: Fork<'_>) -> Outcome;
+}
+
+/// Another continuation of a run.
+pub(crate) struct Fork<'f> {
+    /// Events up to this time are unchanged.
+    pub(crate) at: Instant,
+    /// The seed of the random streams from then on.
+    pub(crate) seed: u64,
+    /// Returns the new time of a step or an operation. `recover` keeps its time.
+    pub(crate) reschedule: &'f mut dyn FnMut(Instant) -> Instant,
+    pub(crate) until: Instant,
 }
 
 /// Names of facts.

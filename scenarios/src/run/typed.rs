@@ -1,13 +1,13 @@
 //! The generic part. It is small because it is compiled for each protocol.
 
 use sim_engine::{
-    Action, Chaos, ClientCommand, DiskSpec, Durable, Duration, Instant, Link, Mutant, Node, NodeId,
-    NodeList, NodeSpec, Outcome, PlannedOperation, Protocol, Recording, Role, SetupError,
+    Action, Chaos, ClientCommand, DiskSpec, Durable, Duration, Fault, Instant, Link, Mutant, Node,
+    NodeId, NodeList, NodeSpec, Outcome, PlannedOperation, Protocol, Recording, Role, SetupError,
     SetupPart, Simulation, Spec, Step, Topology, Trace, Trigger,
 };
 
 use super::names::Names;
-use super::protocol::{Built, Draft, Drawn, Facts, Runner, Timetable};
+use super::protocol::{Built, Draft, Drawn, Facts, Fork, Runner, Timetable};
 use super::steps::{AdminFile, Planned, plan_chaos, plan_steps};
 use super::workload::Workloads;
 use crate::check::{NodeFile, nodes_path};
@@ -114,6 +114,25 @@ impl<P: Protocol> Runner for Typed<P> {
             ..self.spec(seed, timetable.until)
         };
         Simulation::new(spec).run()
+    }
+
+    fn forked(&self, seed: u64, fork: Fork<'_>) -> Outcome {
+        let (mut steps, mut operations) = (self.steps.clone(), self.workloads.draw(seed));
+        for step in &mut steps {
+            if let Trigger::At(at) = &mut step.trigger
+                && !matches!(step.action, Action::Fault(Fault::Recover(_)))
+            {
+                *at = (fork.reschedule)(*at);
+            }
+        }
+        for operation in &mut operations {
+            operation.at = (fork.reschedule)(operation.at);
+        }
+        let invariants = P::invariants();
+        let spec = Spec { steps, operations, invariants, ..self.spec(seed, fork.until) };
+        let mut simulation = Simulation::new(spec);
+        simulation.reseed_after(fork.at, fork.seed);
+        simulation.run().0
     }
 
     fn drawn(&self, seed: u64) -> Drawn {

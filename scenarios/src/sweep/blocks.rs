@@ -2,10 +2,20 @@
 
 use std::path::{Path, PathBuf};
 
-use reports::sweep::SweepSummary;
+use reports::sweep::{Seeds, SweepSummary};
+use serde::{Deserialize, Serialize};
 use sim_engine::DigestHasher;
 
+use super::seed::FailingSeed;
 use crate::document::Problem;
+
+/// The results of consecutive seeds.
+#[derive(Debug, Serialize, Deserialize)]
+pub(crate) struct Block {
+    #[serde(flatten)]
+    pub(crate) summary: SweepSummary,
+    pub(crate) failing: Vec<FailingSeed>,
+}
 
 /// The directory of finished blocks, if they are saved.
 #[derive(Clone, Debug, Default)]
@@ -22,18 +32,20 @@ impl Kept {
     }
 
     /// The block of these seeds, if this program saved it. A file that cannot be read is ignored.
-    pub(crate) fn find(&self, sweep: &SweepSummary, from: u64, to: u64) -> Option<SweepSummary> {
+    pub(crate) fn find(&self, sweep: &SweepSummary, from: u64, to: u64) -> Option<Block> {
         let path = self.path(sweep, from, to)?;
-        let known: SweepSummary = serde_json::from_slice(&std::fs::read(path).ok()?).ok()?;
+        let block: Block = serde_json::from_slice(&std::fs::read(path).ok()?).ok()?;
+        let known = &block.summary;
         let fits = known.fingerprint == sweep.fingerprint
             && (known.seeds.from, known.seeds.to, known.seeds.run) == (from, to, to - from);
-        fits.then_some(known)
+        fits.then_some(block)
     }
 
-    /// Saves a complete block atomically.
-    pub(crate) fn keep(&self, block: &SweepSummary) -> Result<(), Problem> {
-        let (from, to) = (block.seeds.from, block.seeds.to);
-        let path = self.path(block, from, to).filter(|_| block.seeds.run == to - from);
+    /// Saves a complete block atomically. A timeout depends on the machine and is not saved.
+    pub(crate) fn keep(&self, block: &Block) -> Result<(), Problem> {
+        let Seeds { from, to, run } = block.summary.seeds;
+        let is_complete = run == to - from && block.summary.timed_out.is_none();
+        let path = self.path(&block.summary, from, to).filter(|_| is_complete);
         let Some(path) = path else { return Ok(()) };
         let text = serde_json::to_string(block).unwrap_or_default();
         write_whole(&path, &text).map_err(|error| Problem {

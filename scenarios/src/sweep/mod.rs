@@ -5,6 +5,7 @@
 //! range of the sweep, so an interrupted sweep can resume with the blocks that it saved.
 
 mod blocks;
+mod runner;
 mod seed;
 mod tally;
 mod vary;
@@ -12,11 +13,12 @@ mod verdict;
 mod workers;
 
 pub(crate) use blocks::Kept;
-pub(crate) use seed::{SeedResult, panics_are_results, run_seed};
+pub(crate) use seed::{FailingSeed, SeedResult, panics_are_results, run_seed};
 pub(crate) use vary::variations;
 pub(crate) use verdict::{Extent, judge_sweep};
 pub(crate) use workers::{Clock, Workers};
 
+use std::ops::Range;
 use std::time::Duration;
 
 use reports::sweep::{SweepSummary, append};
@@ -24,6 +26,9 @@ use reports::sweep::{SweepSummary, append};
 use crate::check::Scenario;
 use crate::document::Problem;
 use crate::run::{Prepared, Randomized, prepare, randomized};
+use blocks::Block;
+use runner::runner;
+use seed::Reason;
 
 /// The number of seeds of a block. Blocks begin at its multiples.
 const BLOCK: u64 = 1_024;
@@ -46,6 +51,8 @@ pub(crate) struct Sweep<'s> {
     pub(crate) randomizes: bool,
     /// The time at which the sweep stops.
     pub(crate) deadline: Option<Clock>,
+    /// The time limit of one seed.
+    pub(crate) timeout: Option<Duration>,
 }
 
 impl Sweep<'_> {
@@ -64,69 +71,69 @@ impl Sweep<'_> {
         Ok((scenario, prepared))
     }
 
-    fn run_one(&self, prepared: &Prepared, seed: u64) -> SeedResult {
-        if !self.randomizes {
-            return run_seed(prepared, seed);
-        }
-        let prepared = match self.of_seed(seed) {
-            Ok((_, prepared)) => prepared,
-            Err(problem) => return SeedResult { seed, end: Err(problem.to_string()) },
-        };
-        let mut result = run_seed(&prepared, seed);
-        if let Ok(ended) = &mut result.end {
-            ended.set_exempt(prepared.exemptions);
-        }
-        result
-    }
-
-    /// Runs all seeds and calls `progress` with the number of finished ones. Does not compare the
-    /// summary with the expectation.
+    /// Runs all seeds. Calls `progress` with the number of finished ones, and `record` for each that
+    /// does not pass. Does not compare the summary with the expectation.
     pub(crate) fn run(
         &self,
         workers: &Workers,
         kept: &Kept,
         progress: &(dyn Fn(u64) + Sync),
+        record: &mut dyn FnMut(&FailingSeed) -> Result<(), Problem>,
     ) -> Result<SweepSummary, Problem> {
         let prepared = self.prepare()?;
         let began = Clock::now();
         let mut whole = tally::empty(self, &prepared);
-        let mut cpu = Duration::ZERO;
+        let stops = |summary: &SweepSummary| {
+            summary.timed_out.is_some() || (self.fails_fast && verdict::has_failed(summary))
+        };
         let mut next = self.from;
         while next < self.to {
             let end = self.to.min((next / BLOCK).saturating_add(1).saturating_mul(BLOCK));
             // With `fails_fast` a block with a failure is run again, to stop at the failure.
-            let known = kept.find(&whole, next, end);
-            let known = known.filter(|known| !(self.fails_fast && verdict::has_failed(known)));
+            let known = kept.find(&whole, next, end).filter(|known| !stops(&known.summary));
             let block = if let Some(known) = known {
                 progress(end - next);
                 known
             } else {
-                let done = workers.each(
-                    next..end,
-                    self.deadline,
-                    &|| self.prepare(),
-                    &|prepared, seed| {
-                        let result = self.run_one(prepared, seed);
-                        progress(1);
-                        let is_last = self.fails_fast && result.fails(&whole.expect);
-                        (result, is_last)
-                    },
-                )?;
-                cpu += done.cpu;
-                let mut block = tally::of_seeds(self, &prepared, &done.results);
-                (block.seeds.from, block.seeds.to) = (next, end);
+                let block = self.run_block(next..end, &prepared, workers, progress)?;
                 kept.keep(&block)?;
                 block
             };
-            append(&mut whole, &block);
-            if block.seeds.run < end - next || (self.fails_fast && verdict::has_failed(&whole)) {
+            block.failing.iter().try_for_each(&mut *record)?;
+            append(&mut whole, &block.summary);
+            if block.summary.seeds.run < end - next || stops(&whole) {
                 break;
             }
             next = end;
         }
         (whole.seeds.from, whole.seeds.to) = (self.from, self.to);
-        whole.timing = workers.timing(began.elapsed(), cpu, whole.seeds.run);
+        whole.timing = workers.timing(began.elapsed(), whole.timing.cpu_s.0, whole.seeds.run);
         Ok(whole)
+    }
+
+    fn run_block(
+        &self,
+        seeds: Range<u64>,
+        prepared: &Prepared,
+        workers: &Workers,
+        progress: &(dyn Fn(u64) + Sync),
+    ) -> Result<Block, Problem> {
+        let (expect, before) = (prepared.expectation.expected(), workers::cpu_time());
+        let done = workers.each(seeds.clone(), self.deadline, &|| runner(self), &|run, seed| {
+            let began = Clock::now();
+            let result = run(seed);
+            let failing = result.failing(&expect, began.elapsed());
+            progress(1);
+            let is_last = failing.as_ref().is_some_and(|it| {
+                it.result == Reason::Timeout || (self.fails_fast && it.result != Reason::Undecided)
+            });
+            ((result, failing), is_last)
+        })?;
+        let (results, failing): (Vec<_>, Vec<_>) = done.results.into_iter().unzip();
+        let mut summary = tally::of_seeds(self, prepared, &results);
+        (summary.seeds.from, summary.seeds.to) = (seeds.start, seeds.end);
+        summary.timing.cpu_s.0 = workers::cpu_time().saturating_sub(before);
+        Ok(Block { summary, failing: failing.into_iter().flatten().collect() })
     }
 }
 
@@ -150,10 +157,12 @@ mod tests {
             fails_fast: false,
             randomizes: false,
             deadline: None,
+            timeout: None,
         };
         let run = |jobs| {
             let workers = Workers::new(Some(jobs));
-            let mut summary = sweep.run(&workers, &Kept::default(), &|_| ()).unwrap();
+            let mut summary =
+                sweep.run(&workers, &Kept::default(), &|_| (), &mut |_| Ok(())).unwrap();
             judge_sweep(&mut summary, Extent::Whole);
             summary.timing = reports::sweep::Timing::default();
             summary
@@ -167,7 +176,8 @@ mod tests {
         assert_eq!((summary.expectation.as_str(), summary.seeds.run), ("not-met", 40));
         assert_eq!(run(4), summary);
         let first = Sweep { fails_fast: true, ..sweep.clone() };
-        let cut = first.run(&Workers::new(Some(2)), &Kept::default(), &|_| ()).unwrap();
+        let cut =
+            first.run(&Workers::new(Some(2)), &Kept::default(), &|_| (), &mut |_| Ok(())).unwrap();
         assert_eq!(cut.seeds.run, panicked.first_seed + 1);
     }
     #[test]
@@ -184,9 +194,10 @@ mod tests {
             fails_fast: false,
             randomizes: false,
             deadline: None,
+            timeout: None,
         };
         let workers = Workers::new(Some(1));
-        let mut summary = sweep.run(&workers, &Kept::default(), &|_| ()).unwrap();
+        let mut summary = sweep.run(&workers, &Kept::default(), &|_| (), &mut |_| Ok(())).unwrap();
         judge_sweep(&mut summary, Extent::Whole);
         assert_eq!((summary.expectation.as_str(), summary.unmet.len()), ("met", 0));
         summary.invariants[0].undecided = 2;

@@ -5,8 +5,10 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Mutex;
 use std::thread;
 use std::thread::ThreadId;
+use std::time::Duration;
 
-use reports::sweep::{Expected, Operations};
+use reports::sweep::{Expected, Operations, Seconds};
+use serde::{Deserialize, Serialize};
 use sim_engine::{Exemption, FaultCount, Instant, Outcome, Recording, Status, Stopped};
 
 use crate::run::{Prepared, run};
@@ -15,8 +17,36 @@ use crate::run::{Prepared, run};
 #[derive(Clone, Debug)]
 pub(crate) struct SeedResult {
     pub(crate) seed: u64,
-    /// The summary of its run, or the message of a panic.
-    pub(crate) end: Result<Ended, String>,
+    pub(crate) end: Result<Ended, Abort>,
+}
+
+/// The reason why a run has no outcome.
+#[derive(Clone, Debug)]
+pub(crate) enum Abort {
+    Panic(String),
+    Timeout(Duration),
+}
+
+/// A seed that did not pass.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub(crate) struct FailingSeed {
+    pub(crate) seed: u64,
+    pub(crate) duration: Seconds,
+    pub(crate) result: Reason,
+    /// The invariants or facts that the result refers to.
+    pub(crate) names: Vec<String>,
+}
+
+/// The reason why a seed did not pass. All but `Undecided` are failures.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub(crate) enum Reason {
+    Violated,
+    ForbiddenFact,
+    EventLimit,
+    Timeout,
+    Panicked,
+    Undecided,
 }
 
 /// The summary of a run.
@@ -63,7 +93,7 @@ pub(crate) fn run_seed(prepared: &Prepared, seed: u64) -> SeedResult {
     let end = catch_unwind(AssertUnwindSafe(|| {
         Ended::from(&run(prepared, seed, Recording::Nothing).outcome)
     }));
-    SeedResult { seed, end: end.map_err(|_| take_message()) }
+    SeedResult { seed, end: end.map_err(|_| Abort::Panic(take_message())) }
 }
 
 /// Removes and returns the message of the last panic of this thread.
@@ -105,17 +135,32 @@ impl From<&Outcome> for Ended {
 }
 
 impl SeedResult {
-    /// True if the expectation of a sweep cannot be met because of this seed.
-    pub(crate) fn fails(&self, expect: &Expected) -> bool {
-        let Ok(ended) = &self.end else { return true };
-        let is_allowed = |name: &str| is_allowed(expect, name) || ended.is_exempt(name);
-        ended.is_limited
-            || ended.violation.iter().any(|find_violation| !is_allowed(find_violation.invariant))
-            || expect.never.iter().any(|fact| ended.milestones.contains_key(fact.as_str()))
+    /// The record of the seed, unless it has passed.
+    pub(crate) fn failing(&self, expect: &Expected, duration: Duration) -> Option<FailingSeed> {
+        let (result, names) = match &self.end {
+            Ok(ended) => ended.reason(expect)?,
+            Err(Abort::Panic(_)) => (Reason::Panicked, Vec::new()),
+            Err(Abort::Timeout(_)) => (Reason::Timeout, Vec::new()),
+        };
+        Some(FailingSeed { seed: self.seed, duration: Seconds(duration), result, names })
     }
 }
 
 impl Ended {
+    fn reason(&self, expect: &Expected) -> Option<(Reason, Vec<String>)> {
+        let with = |status| {
+            self.invariants.iter().filter(move |it| it.1 == status).map(|it| it.0.to_owned())
+        };
+        let violated =
+            with(Status::Violated).filter(|it| !is_allowed(expect, it) && !self.is_exempt(it));
+        let emitted = expect.never.iter().filter(|it| self.milestones.contains_key(it.as_str()));
+        let any = |reason, names: Vec<String>| (!names.is_empty()).then_some((reason, names));
+        any(Reason::Violated, violated.collect())
+            .or_else(|| any(Reason::ForbiddenFact, emitted.cloned().collect()))
+            .or_else(|| self.is_limited.then(|| (Reason::EventLimit, Vec::new())))
+            .or_else(|| any(Reason::Undecided, with(Status::Undecided).collect()))
+    }
+
     /// An invariant that may be violated does not leave the verdict undecided.
     pub(crate) fn set_exempt(&mut self, exempt: Vec<Exemption>) {
         for (name, status) in &mut self.invariants {

@@ -3,13 +3,13 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use reports::sweep::{
-    Exempt, FORMAT, FaultTally, InvariantTally, Operations, Panicked, Seeds, StepTally,
+    Aborted, Exempt, FORMAT, FaultTally, InvariantTally, Operations, Seconds, Seeds, StepTally,
     SweepSummary, Timing, Violated, append,
 };
 use sim_engine::{DigestHasher, Exemption, InvariantInfo, Status};
 
 use super::Sweep;
-use super::seed::{Breach, Ended, SeedResult, is_allowed};
+use super::seed::{Abort, Breach, Ended, SeedResult, is_allowed};
 use crate::file::RECOVERY_ACTIONS;
 use crate::run::{Prepared, registry};
 
@@ -39,6 +39,9 @@ pub(crate) fn empty(sweep: &Sweep<'_>, prepared: &Prepared) -> SweepSummary {
         unmet: Vec::new(),
         violated: Vec::new(),
         panicked: None,
+        timed_out: None,
+        missing: Vec::new(),
+        commit: None,
         invariants: prepared.invariants.iter().map(tally).collect(),
         milestones: facts.iter().map(|fact| ((*fact).to_owned(), 0)).collect(),
         exempt: Vec::new(),
@@ -80,9 +83,14 @@ fn of_seed(
     let mut one = SweepSummary { seeds, ..empty.clone() };
     let ended = match &result.end {
         Ok(ended) => ended,
-        Err(message) => {
-            let message = message.clone();
-            one.panicked = Some(Panicked { seeds: 1, first_seed: seed, message, command });
+        Err(abort) => {
+            let (field, message) = match abort {
+                Abort::Panic(message) => (&mut one.panicked, message.clone()),
+                Abort::Timeout(limit) => {
+                    (&mut one.timed_out, format!("timed out after {} s", Seconds(*limit)))
+                }
+            };
+            *field = Some(Aborted { seeds: 1, first_seed: seed, message, command });
             return one;
         }
     };

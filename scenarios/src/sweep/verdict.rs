@@ -2,7 +2,7 @@
 //! and `reaches` to at least one. Counts of operations apply to single runs only, and a step must
 //! have an effect in at least one seed.
 
-use reports::sweep::{InvariantTally, SweepSummary};
+use reports::sweep::{InvariantTally, SweepSummary, count};
 
 /// The seeds of a summary.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -35,6 +35,7 @@ pub(crate) fn judge_sweep(sweep: &mut SweepSummary, extent: Extent) {
         (true | false, _) => "not-met",
     };
     word.clone_into(&mut sweep.expectation);
+    unmet.extend(not_run(sweep, !unmet.is_empty()));
     if !is_open {
         unmet.extend(missing);
     }
@@ -42,30 +43,48 @@ pub(crate) fn judge_sweep(sweep: &mut SweepSummary, extent: Extent) {
     sweep.unmet = unmet;
 }
 
+/// The seeds that were not run. A sweep that has failed may have stopped because of that.
+fn not_run(sweep: &SweepSummary, has_failed: bool) -> Vec<String> {
+    let (mut sentences, mut all) = (Vec::new(), sweep.seeds.to - sweep.seeds.from);
+    for gap in &sweep.missing {
+        sentences
+            .push(format!("seeds {}..{} are missing: run their shard again", gap.from, gap.to));
+        all = all.saturating_sub(gap.to.saturating_sub(gap.from));
+    }
+    let run = sweep.seeds.run;
+    if run < all && !has_failed {
+        sentences.push(format!("the time limit was reached after {run} of {}", count(all, "seed")));
+    }
+    sentences
+}
+
 /// Invariants that a budget left undecided in some seeds.
 fn undecided(sweep: &SweepSummary) -> Vec<String> {
-    let run = sweep.seeds.run;
+    let run = count(sweep.seeds.run, "seed");
     let open = sweep.invariants.iter().filter(|invariant| invariant.undecided > 0);
     let describe = |invariant: &InvariantTally| {
         let InvariantTally { name, undecided, .. } = invariant;
-        format!("`{name}` is undecided in {undecided} of {run} seeds: the budget was used up")
+        format!("`{name}` is undecided in {undecided} of {run}: the budget was used up")
     };
     open.map(describe).collect()
 }
 
 /// The unmet expectations for all seeds.
 fn in_every_seed(sweep: &SweepSummary) -> Vec<String> {
-    let run = sweep.seeds.run;
+    let run = count(sweep.seeds.run, "seed");
     let mut unmet = Vec::new();
     if let Some(panic) = &sweep.panicked {
         let (n, seed) = (panic.seeds, panic.first_seed);
         unmet.push(format!(
-            "{n} of {run} seeds panicked because of a bug in Partitura, first seed {seed}"
+            "{n} of {run} panicked because of a bug in Partitura, first seed {seed}"
         ));
+    }
+    if let Some(timeout) = &sweep.timed_out {
+        unmet.push(format!("seed {} {}", timeout.first_seed, timeout.message));
     }
     for violation in sweep.violated.iter().filter(|violation| !violation.expected) {
         let (name, n, seed) = (&violation.invariant, violation.seeds, violation.first_seed);
-        unmet.push(format!("`{name}` was violated in {n} of {run} seeds, first in seed {seed}"));
+        unmet.push(format!("`{name}` was violated in {n} of {run}, first in seed {seed}"));
     }
     for fact in &sweep.expect.never {
         if sweep.milestones.get(fact).is_some_and(|n| *n > 0) {
@@ -74,7 +93,7 @@ fn in_every_seed(sweep: &SweepSummary) -> Vec<String> {
     }
     if sweep.limited > 0 {
         let n = sweep.limited;
-        unmet.push(format!("{n} of {run} seeds stopped at the limit of events"));
+        unmet.push(format!("{n} of {run} stopped at the limit of events"));
     }
     unmet
 }

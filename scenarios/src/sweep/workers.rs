@@ -25,8 +25,6 @@ pub(crate) struct Workers {
 pub(crate) struct Done<R> {
     /// One result per number, in order and without gaps.
     pub(crate) results: Vec<R>,
-    /// The CPU time of all threads.
-    pub(crate) cpu: Duration,
 }
 
 /// A result, and whether it ends the range.
@@ -53,7 +51,6 @@ impl Workers {
         let count = numbers.end.saturating_sub(numbers.start);
         let (next, last) = (AtomicU64::new(0), AtomicU64::new(u64::MAX));
         let one_thread = || {
-            let before = cpu_time();
             let prepared = prepare()?;
             let mut done = Vec::new();
             while deadline.is_none_or(|deadline| Clock::now() < deadline) {
@@ -68,22 +65,20 @@ impl Workers {
                 }
                 done.push((offset, result));
             }
-            Ok((done, cpu_time().saturating_sub(before)))
+            Ok(done)
         };
         let threads: Vec<Result<_, Problem>> = thread::scope(|scope| {
             let threads: Vec<_> = (0..self.jobs).map(|_| scope.spawn(one_thread)).collect();
             threads.into_iter().map(|thread| thread.join().unwrap_or_else(resume_panic)).collect()
         });
-        let (mut all, mut cpu) = (Vec::new(), Duration::ZERO);
+        let mut all = Vec::new();
         for thread in threads {
-            let (done, spent) = thread?;
-            all.extend(done);
-            cpu += spent;
+            all.extend(thread?);
         }
         all.sort_unstable_by_key(|(offset, _)| *offset);
         let last = last.into_inner();
         let counted = all.into_iter().filter(|(offset, _)| *offset <= last);
-        Ok(Done { results: counted.map(|(_, result)| result).collect(), cpu })
+        Ok(Done { results: counted.map(|(_, result)| result).collect() })
     }
 
     /// The timing of a number of seeds.
@@ -103,11 +98,13 @@ fn resume_panic<R>(panic: Box<dyn Any + Send>) -> R {
     std::panic::resume_unwind(panic)
 }
 
-/// The CPU time of this thread; 0 if the system does not report it.
-fn cpu_time() -> Duration {
-    let text = std::fs::read_to_string("/proc/thread-self/schedstat").unwrap_or_default();
-    let nanos = text.split_whitespace().next().and_then(|word| word.parse().ok());
-    Duration::from_nanos(nanos.unwrap_or(0))
+/// The CPU time of this process; 0 if the system does not report it.
+pub(super) fn cpu_time() -> Duration {
+    // proc(5): `utime` and `stime` are the fields 12 and 13 after the name, in units of 10 ms.
+    let text = std::fs::read_to_string("/proc/self/stat").unwrap_or_default();
+    let fields = text.rsplit(')').next().unwrap_or_default().split_whitespace();
+    let ticks: u64 = fields.skip(11).take(2).filter_map(|word| word.parse::<u64>().ok()).sum();
+    Duration::from_millis(10 * ticks)
 }
 
 #[cfg(test)]

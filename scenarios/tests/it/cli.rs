@@ -450,6 +450,7 @@ fn help_lists_commands_options_and_examples() {
       merge          Combine the summaries of sweep shards
       shrink         Minimize a run that violates an invariant
       replay         Replay a failure file
+      why            Find the time at which a violation became inevitable
       mutants        Check that each mutant violates an invariant
       check-history  Check the consistency of a client history
       conform        Compare simulated runs with recordings of a real system
@@ -485,8 +486,8 @@ fn help_lists_commands_options_and_examples() {
       -V, --version              Print version
 
     Export kinds:
-      captions, causes-dot, facts, html, jepsen, outcome, svg, svg-dark, svg-light, text,
-      topology-dot, trace
+      captions, causes-dot, facts, html, jepsen, jepsen-txn, mermaid, outcome, perfetto, plantuml,
+      shiviz, svg, svg-dark, svg-light, text, topology-dot, trace
 
     Examples:
       partitura split-brain                             Run a scenario and draw its figure

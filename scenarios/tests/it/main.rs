@@ -19,6 +19,7 @@ mod lang;
 mod mutate;
 mod pages;
 mod readme;
+mod report;
 mod schema;
 mod sweep;
 mod topology;

@@ -1,11 +1,18 @@
 //! The README and the generated pages in `docs/` are correct.
 
 use std::path::Path;
+use std::sync::LazyLock;
 
 use scenarios::{Scenario, cli, prepare, run};
 use sim_engine::Recording;
 
-const README: &str = include_str!("../../../README.md");
+static README: LazyLock<String> = LazyLock::new(|| read("README.md"));
+
+/// Reads a file of the workspace, which is not part of this package.
+fn read(path: &str) -> String {
+    std::fs::read_to_string(Path::new(env!("CARGO_MANIFEST_DIR")).join("..").join(path))
+        .unwrap_or_else(|error| panic!("{path}: {error}"))
+}
 
 #[test]
 fn the_scenario_in_the_readme_meets_its_expectation() {
@@ -52,7 +59,7 @@ fn the_readme_is_short_and_its_links_exist() {
 
 #[test]
 fn the_guide_quotes_the_example() {
-    let guide = include_str!("../../../protocols/GUIDE.md");
+    let guide = read("protocols/GUIDE.md");
     let example = include_str!("../../examples/store.rs");
     let quotes = guide.split("```rust\n").skip(1).filter_map(|rest| rest.split("```").next());
     for quote in quotes {

@@ -40,7 +40,7 @@ impl Folder {
     }
 
     /// The exit code and the summary without its timing.
-    fn summary(&self, words: &str) -> (i32, Value) {
+    pub(crate) fn summary(&self, words: &str) -> (i32, Value) {
         let (code, out, notes) = self.texts(&format!("{words} --format json"));
         let mut summary: Value =
             serde_json::from_str(&out).unwrap_or_else(|error| panic!("{error}: {out}{notes}"));
@@ -48,7 +48,7 @@ impl Folder {
         (code, summary)
     }
 
-    fn read(&self, path: &str) -> String {
+    pub(crate) fn read(&self, path: &str) -> String {
         std::fs::read_to_string(self.0.join(path)).unwrap()
     }
 }
@@ -82,6 +82,8 @@ fn shards_merge_into_the_whole() {
             folder.texts(&format!("{VIOLATING} --shard {shard}/{n} --out of-{n}"));
         }
         let files = (1..=n).rev().map(|shard| format!(" of-{n}/summary-{shard}-of-{n}.json"));
+        // Without failure files, the report minimizes nothing.
+        std::fs::remove_dir_all(folder.0.join(format!("of-{n}/failures"))).unwrap();
         let merged = folder.summary(&format!("merge{} --out all-{n}", files.collect::<String>()));
         assert_eq!(merged, whole, "{n} shards");
         let chart = "chaos-raft.svg";
@@ -243,7 +245,7 @@ fn values_are_varied_and_an_expected_violation_needs_one_seed() {
     );
     assert_ne!(list[0]["digest"], list[2]["digest"]);
     assert_eq!(list[0]["digest"], list[1]["digest"], "the seed of the scenario is not used");
-    assert_eq!(folder.names("there").len(), 7);
+    assert_eq!(folder.names("there").len(), 9);
 
     let may_violate = r#""may-violate":["election-safety","monotonicity"]"#;
     let expect = format!(r#"expect={{"violates":["vote-uniqueness"],{may_violate}}}"#);

@@ -21,9 +21,9 @@ const LAYERS: [(&str, &str); 5] = [
     ),
     (
         "reports/src",
-        "lang svg preset report sample story measure comparison charts \
+        "lang svg preset report sample story timeline measure comparison charts \
          sweep history figure/choose figure/layout figure/marks \
-         figure/tables figure/draw figure player formats",
+         figure/tables figure/draw figure why player formats",
     ),
     (
         "scenarios/src",

@@ -1,104 +1,134 @@
-//! `partitura merge`: combines the summaries of shards.
+//! `partitura merge`: combines the summaries of shards. Only one file is in memory at a time.
 
-use std::path::{Path, PathBuf};
+use std::path::{Component, Path, PathBuf};
 
-use reports::sweep::{FORMAT, SweepSummary, append};
-use serde_json::Value;
+use reports::sweep::{SweepSummary, Whole, append};
 
-use crate::check::read_at_most;
 use crate::cli::answer::{Answer, io_problem};
-use crate::cli::args::MergeArguments;
-use crate::cli::commands::summaries::{Printing, add_files, code, printed};
-use crate::cli::files;
+use crate::cli::commands::summaries::{Printing, add_files, code, printed, read_summaries};
+use crate::cli::commands::sweep_report::write_report;
+use crate::cli::files::Files;
+use crate::cli::records::Records;
 use crate::document::Problem;
-use crate::sweep::{Extent, judge_sweep};
+use crate::sweep::{Extent, Workers, judge_sweep};
 
-/// The summary of a whole suite has several megabytes.
-const BYTES_MAX: usize = 64 << 20;
+#[derive(Debug, clap::Args)]
+pub(crate) struct MergeArguments {
+    /// Summaries written by `sweep --shard`
+    #[arg(value_name = "FILE", required = true)]
+    files: Vec<String>,
+    /// Report seeds without a summary as undecided, such as those of a killed shard
+    #[arg(long)]
+    allow_missing: bool,
+    #[command(flatten)]
+    printing: Printing,
+    /// Write the summary, the report and the failures to this directory
+    #[arg(long, value_name = "DIR")]
+    out: Option<PathBuf>,
+}
+
+/// The sum of the parts of one sweep.
+struct Sum {
+    label: String,
+    summary: SweepSummary,
+    ranges: Vec<(u64, u64)>,
+}
 
 pub(crate) fn answer(arguments: &MergeArguments) -> Result<Answer, Problem> {
-    let printing = Printing::new(arguments.format, arguments.junit.as_deref())?;
-    let mut parts = Vec::new();
+    let baseline = arguments.printing.prepare(arguments.out.is_some())?;
+    let (mut sums, mut files) = (Vec::new(), Vec::new());
     for file in &arguments.files {
-        parts.extend(summaries(file)?);
+        let parts = read_summaries(file)?;
+        files.push((parts.first().map(|part| part.seeds.from), Path::new(file)));
+        parts.into_iter().try_for_each(|part| add(&mut sums, part))?;
     }
-    let wholes = merged(parts)?;
+    files.sort_unstable();
+    let wholes = sums.into_iter().map(|sum| sum.finish(arguments.allow_missing));
+    let wholes = wholes.collect::<Result<Vec<_>, _>>()?;
+    let mut folders: Vec<PathBuf> =
+        files.iter().filter_map(|(_, file)| file.parent().map(Path::to_owned)).collect();
+    let mut note = String::new();
     if let Some(folder) = &arguments.out {
-        let mut all = files::Files::default();
+        let mut records = Records::create(folder, "")?;
+        files.iter().try_for_each(|(_, file)| records.add_shard(file))?;
+        records.keep()?;
+        let mut all = failures(&wholes, &folders);
         add_files(&wholes, "", &mut all);
         all.write(folder).map_err(|error| io_problem(folder, &error))?;
+        note = write_report(folder, &wholes, &baseline, &Workers::new(None))?;
+        folders = vec![folder.clone()];
     }
-    let folder = |file: &String| Path::new(file).parent().map(Path::to_owned);
-    let folders: Vec<PathBuf> = arguments.files.iter().filter_map(folder).collect();
-    let out = printed(&wholes, &printing, &folders, 1)?;
-    Ok(Answer { code: code(&wholes, Extent::Whole), ..out })
+    let Answer { out, notes, .. } = printed(&wholes, &arguments.printing, &folders, 1)?;
+    Ok(Answer { out, notes: notes + &note, code: code(&wholes) })
 }
 
-/// The summaries in a file: one, or a list.
-fn summaries(file: &str) -> Result<Vec<SweepSummary>, Problem> {
-    let problem = |what: String| Problem { origin: Some(file.to_owned()), ..Problem::new(what) };
-    let value: Value = serde_json::from_str(&read_at_most(file, BYTES_MAX)?)
-        .map_err(|error| problem(format!("not JSON: {error}")))?;
-    let list = value.as_array().filter(|list| !list.is_empty()).cloned();
-    let list = list.unwrap_or_else(|| vec![value]);
-    let summary = |value: Value| match value["format"].as_str() {
-        Some(FORMAT) => serde_json::from_value(value).map_err(|error| problem(error.to_string())),
-        Some(other) => Err(problem(format!("unsupported format `{other}`; expected `{FORMAT}`"))),
-        None => Err(problem("not the summary of a sweep".to_owned())
-            .hint("`partitura sweep` writes it to `summary.json`".to_owned())),
+/// Adds a part to the sum of its sweep.
+fn add(sums: &mut Vec<Sum>, part: SweepSummary) -> Result<(), Problem> {
+    let (label, range) = (part.label(), (part.seeds.from, part.seeds.to));
+    // These names become paths in the output directory.
+    let names =
+        part.violated.iter().flat_map(|it| &it.failure).chain([&part.scenario, &part.system]);
+    let is_inside =
+        |name| Path::new(name).components().all(|it| matches!(it, Component::Normal(_)));
+    if let Some(name) = names.into_iter().find(|name| !is_inside(*name)) {
+        return Err(Problem::new(format!("`{name}` is outside of the directory of its summary")));
+    }
+    let Some(sum) = sums.iter_mut().find(|sum| sum.label == label) else {
+        sums.push(Sum { label, summary: part, ranges: vec![range] });
+        return Ok(());
     };
-    list.into_iter().map(summary).collect()
+    if sum.summary.fingerprint != part.fingerprint {
+        return Err(Problem::new(format!("the files contain different scenarios named {label}"))
+            .hint("run all shards with the same scenario file".to_owned()));
+    }
+    if let Some((one, other)) = sum.summary.commit.as_ref().zip(part.commit.as_ref())
+        && one != other
+    {
+        return Err(Problem::new(format!("{label} was run at the commits {one} and {other}"))
+            .hint("run all shards at the same commit".to_owned()));
+    }
+    append(&mut sum.summary, &part);
+    sum.summary.whole = sum.summary.whole.or(part.whole);
+    sum.summary.commit = sum.summary.commit.take().or(part.commit);
+    sum.ranges.push(range);
+    Ok(())
 }
 
-/// Combines the parts of each sweep, in the order of their first parts.
-fn merged(parts: Vec<SweepSummary>) -> Result<Vec<SweepSummary>, Problem> {
-    let mut sweeps: Vec<Vec<SweepSummary>> = Vec::new();
-    for part in parts {
-        let key = |one: &SweepSummary| (one.label(), one.fingerprint.clone());
-        let same = sweeps.iter_mut().find(|sweep| sweep[0].label() == part.label());
-        match same {
-            Some(sweep) if key(&sweep[0]) == key(&part) => sweep.push(part),
-            Some(_) => {
-                let what = format!("the files contain different scenarios named {}", part.label());
-                return Err(Problem::new(what)
-                    .hint("run all shards with the same scenario file".to_owned()));
+impl Sum {
+    /// Checks that each seed is contained once, and judges the whole.
+    fn finish(self, allows_missing: bool) -> Result<SweepSummary, Problem> {
+        let Self { label, mut summary, mut ranges } = self;
+        if let Some(all) = summary.whole.take() {
+            summary.seeds.from = summary.seeds.from.min(all.from);
+            summary.seeds.to = summary.seeds.to.max(all.to);
+        }
+        ranges.sort_unstable();
+        ranges.push((summary.seeds.to, summary.seeds.to));
+        let mut next = summary.seeds.from;
+        for (from, to) in ranges {
+            if from < next {
+                let what = format!("seeds {from}..{} of {label} are contained twice", next.min(to));
+                return Err(Problem::new(what));
             }
-            None => sweeps.push(vec![part]),
+            summary.missing.extend((from > next).then_some(Whole { from: next, to: from }));
+            next = to;
         }
+        if let Some(Whole { from, to }) = summary.missing.first().filter(|_| !allows_missing) {
+            return Err(Problem::new(format!("seeds {from}..{to} of {label} are missing")));
+        }
+        judge_sweep(&mut summary, Extent::Whole);
+        Ok(summary)
     }
-    sweeps.into_iter().map(whole).collect()
 }
 
-fn whole(mut parts: Vec<SweepSummary>) -> Result<SweepSummary, Problem> {
-    parts.sort_by_key(|part| part.seeds.from);
-    let label = parts[0].label();
-    let all = parts.iter().find_map(|part| part.whole);
-    let mut next = all.map_or(parts[0].seeds.from, |all| all.from);
-    let end = all.map(|all| all.to);
-    for part in &parts {
-        let seeds = part.seeds;
-        if seeds.from > next {
-            return Err(Problem::new(format!(
-                "seeds {next}..{} of {label} are missing",
-                seeds.from
-            )));
+/// The failure files and their figures, as far as the folders of the shards contain them.
+fn failures(wholes: &[SweepSummary], folders: &[PathBuf]) -> Files {
+    let names = wholes.iter().flat_map(|whole| &whole.violated).flat_map(|it| &it.failure);
+    let mut files = Files::default();
+    for path in names.flat_map(|name| [name.into(), Path::new(name).with_extension("svg")]) {
+        if let Some(bytes) = folders.iter().find_map(|it| std::fs::read(it.join(&path)).ok()) {
+            files.add(path, bytes);
         }
-        if seeds.from < next {
-            let to = next.min(seeds.to);
-            return Err(Problem::new(format!(
-                "seeds {}..{to} of {label} are contained twice",
-                seeds.from
-            )));
-        }
-        next = seeds.to;
     }
-    if let Some(end) = end.filter(|end| next < *end) {
-        return Err(Problem::new(format!("seeds {next}..{end} of {label} are missing")));
-    }
-    let mut parts = parts.into_iter();
-    let Some(mut whole) = parts.next() else { unreachable!("a sweep has a part") };
-    parts.for_each(|part| append(&mut whole, &part));
-    whole.whole = None;
-    judge_sweep(&mut whole, Extent::Whole);
-    Ok(whole)
+    files
 }

@@ -2,6 +2,7 @@
 
 use std::fmt::Write;
 
+use reports::sweep::count;
 use serde::Serialize;
 
 use crate::catalog;
@@ -87,7 +88,7 @@ fn text(verdicts: &[Verdict]) -> String {
                 one.by[0], one.seeds, one.seconds
             ),
             (Some(_) | None, _) => {
-                format!("not caught in {} seeds ({} s)", one.seeds, one.seconds)
+                format!("not caught in {} ({} s)", count(one.seeds, "seed"), one.seconds)
             }
         };
         let _infallible = writeln!(out, "{sign} {name:<30} {:<16} {result}", one.class);

@@ -90,6 +90,13 @@ pub(crate) fn answer(arguments: &ReplayArguments) -> Result<Answer, Problem> {
     Ok(Answer { out, notes, code })
 }
 
+/// The recorded run of a failure, which explains its invariant.
+pub(super) fn report_of_failure(failure: &Failure, command: String) -> Result<Report, Problem> {
+    let ready = failure.ready()?;
+    let report = report_of(&ready.prepared, ready.seed, command);
+    Ok(Report { subject: Some(failure.invariant.clone()), ..report })
+}
+
 /// The folder has the name of the failure file: a minimized failure has another one.
 fn folder(arguments: &ReplayArguments) -> PathBuf {
     let name = Path::new(&arguments.file).file_stem().unwrap_or_default().to_string_lossy();

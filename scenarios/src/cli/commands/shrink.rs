@@ -4,14 +4,13 @@ use std::collections::BTreeMap;
 use std::fmt::Write;
 use std::path::{Path, PathBuf};
 
-use reports::Report;
 use serde::Serialize;
 use sim_engine::{Recording, ViolationRecord};
 
 use crate::check::{Scenario, read};
 use crate::cli::answer::{Answer, MET, UNMET, io_problem};
 use crate::cli::args::{Format, ShrinkArguments};
-use crate::cli::commands::run::report_of;
+use crate::cli::commands::replay::report_of_failure;
 use crate::cli::program::localize;
 use crate::cli::words::{action, when};
 use crate::cli::{command, files, folder, output};
@@ -171,10 +170,8 @@ fn usual_file(failure: &Failure, arguments: &ShrinkArguments) -> PathBuf {
 
 /// The failure file and its figure beside it.
 fn write(failure: &Failure, file: &Path) -> Result<(), Problem> {
-    let ready = failure.ready()?;
     let command = format!("partitura replay {}", command::quoted(&file.display().to_string()));
-    let report = report_of(&ready.prepared, ready.seed, command);
-    let report = Report { subject: Some(failure.invariant.clone()), ..report };
+    let report = report_of_failure(failure, command)?;
     let name = file.file_name().unwrap_or_default();
     let mut all = files::Files::default();
     all.add(name, failure.text());

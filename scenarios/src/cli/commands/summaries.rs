@@ -1,33 +1,49 @@
-//! Prints and writes the summaries of sweeps.
+//! Reads, prints and writes the summaries of sweeps.
 
 use std::ffi::OsString;
 use std::io::Write;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 use reports::sweep;
-use reports::sweep::{Replayed, SweepSummary};
+use reports::sweep::{FORMAT, Replayed, SweepSummary};
+use serde_json::Value;
 
+use crate::check::read_at_most;
 use crate::cli::answer::{Answer, MET, UNDECIDED, UNMET, io_problem};
 use crate::cli::args::Format;
 use crate::cli::commands::verdict::Verdict;
 use crate::cli::program::localize;
 use crate::cli::{files, output};
 use crate::document::Problem;
-use crate::sweep::Extent;
 
 /// A bug in this program.
 const OUR_BUG: u8 = 101;
 
-/// How summaries are printed.
+/// The summary of a whole suite has several megabytes.
+const BYTES_MAX: usize = 64 << 20;
+
+// The options for the output of `sweep`, `test` and `merge`.
+#[derive(Debug, clap::Args)]
 pub(super) struct Printing {
-    format: Format,
+    /// Earlier summary.json, with which report.html compares the results
+    #[arg(long, value_name = "FILE")]
+    baseline: Option<String>,
+    /// Write a JUnit report to FILE
+    #[arg(long, value_name = "FILE")]
     junit: Option<PathBuf>,
+    /// Output format: text or json
+    #[arg(long, value_enum, hide_possible_values = true, default_value_t = Format::Text)]
+    pub(super) format: Format,
 }
 
 impl Printing {
-    /// Checks that the JUnit report can be written.
-    pub(super) fn new(format: Format, junit: Option<&Path>) -> Result<Self, Problem> {
-        if let Some(file) = junit {
+    /// Checks that the JUnit report can be written, and returns the summaries of the baseline.
+    pub(super) fn prepare(&self, has_report: bool) -> Result<Vec<SweepSummary>, Problem> {
+        if self.baseline.is_some() && !has_report {
+            let hint = "use `--out DIR`; for shards, pass `--baseline` to `merge`".to_owned();
+            return Err(Problem::new("`--baseline` needs a report, but none is written").hint(hint));
+        }
+        if let Some(file) = &self.junit {
             let folder = file.parent().filter(|folder| !folder.as_os_str().is_empty());
             if let Some(folder) = folder.filter(|folder| !folder.is_dir()) {
                 return Err(Problem::new(format!(
@@ -39,7 +55,7 @@ impl Printing {
                 return Err(Problem::new(format!("`{}` is a directory", file.display())));
             }
         }
-        Ok(Self { format, junit: junit.map(Path::to_owned) })
+        self.baseline.as_deref().map_or(Ok(Vec::new()), read_summaries)
     }
 
     /// Writes the JUnit report. On GitHub, returns the annotations of the workflow.
@@ -111,6 +127,22 @@ fn summarize(file: Option<OsString>, summaries: &[SweepSummary]) {
     let _ignored = opened.and_then(|mut file| file.write_all(table.as_bytes()));
 }
 
+/// The summaries in a file: one, or a list.
+pub(super) fn read_summaries(file: &str) -> Result<Vec<SweepSummary>, Problem> {
+    let problem = |what: String| Problem { origin: Some(file.to_owned()), ..Problem::new(what) };
+    let value: Value = serde_json::from_str(&read_at_most(file, BYTES_MAX)?)
+        .map_err(|error| problem(format!("not JSON: {error}")))?;
+    let list = value.as_array().filter(|list| !list.is_empty()).cloned();
+    let list = list.unwrap_or_else(|| vec![value]);
+    let summary = |value: Value| match value["format"].as_str() {
+        Some(FORMAT) => serde_json::from_value(value).map_err(|error| problem(error.to_string())),
+        Some(other) => Err(problem(format!("unsupported format `{other}`; expected `{FORMAT}`"))),
+        None => Err(problem("not the summary of a sweep".to_owned())
+            .hint("`partitura sweep` writes it to `summary.json`".to_owned())),
+    };
+    list.into_iter().map(summary).collect()
+}
+
 /// One object, or a list of several.
 fn json(summaries: &[SweepSummary]) -> String {
     match summaries {
@@ -123,24 +155,28 @@ fn json(summaries: &[SweepSummary]) -> String {
 pub(super) fn add_files(summaries: &[SweepSummary], part: &str, all: &mut files::Files) {
     all.add(format!("summary{part}.json"), json(summaries));
     for (index, summary) in summaries.iter().enumerate() {
-        let several = if summaries.len() > 1 { format!("-{index}") } else { String::new() };
-        let name = format!("{}-{}{several}{part}.svg", summary.scenario, summary.system);
-        all.add(name, sweep::chart(summary));
+        all.add(chart_name(summaries, index, part), sweep::chart(summary));
     }
 }
 
+/// The name of the chart of one of the summaries.
+pub(super) fn chart_name(summaries: &[SweepSummary], index: usize, part: &str) -> String {
+    let several = if summaries.len() > 1 { format!("-{index}") } else { String::new() };
+    format!("{}-{}{several}{part}.svg", summaries[index].scenario, summaries[index].system)
+}
+
 /// The exit code.
-pub(super) fn code(summaries: &[SweepSummary], extent: Extent) -> u8 {
+pub(super) fn code(summaries: &[SweepSummary]) -> u8 {
     let any = |word: &str| summaries.iter().any(|summary| summary.expectation == word);
-    let is_short = |summary: &SweepSummary| {
-        summary.expectation == "undecided"
-            && summary.seeds.run < summary.seeds.to - summary.seeds.from
+    let is_undecided = |summary: &SweepSummary| {
+        let is_short = summary.seeds.run < summary.seeds.to - summary.seeds.from;
+        summary.expectation == "undecided" && (is_short || summary.whole.is_none())
     };
     if summaries.iter().any(|summary| summary.panicked.is_some()) {
         OUR_BUG
     } else if any("not-met") {
         UNMET
-    } else if summaries.iter().any(is_short) || (any("undecided") && extent == Extent::Whole) {
+    } else if summaries.iter().any(is_undecided) {
         UNDECIDED
     } else {
         MET

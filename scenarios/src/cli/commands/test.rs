@@ -8,12 +8,12 @@ use reports::sweep::Replayed;
 
 use crate::check::{Scenario, is_path};
 use crate::cli::answer::{Answer, MET, UNDECIDED, UNMET};
-use crate::cli::args::{Format, SweepArguments};
+use crate::cli::args::Format;
 use crate::cli::commands::summaries::{Printing, code, locate_failures};
-use crate::cli::commands::sweep::{Case, run_cases};
+use crate::cli::commands::sweep::{Case, Limits, Plan};
 use crate::cli::commands::verdict::Verdict;
 use crate::cli::program::localize;
-use crate::cli::ranges::{SeedRange, Shard, budget};
+use crate::cli::ranges::SeedRange;
 use crate::cli::{command, folder, index, output};
 use crate::document::Problem;
 use crate::failure::Failure;
@@ -38,21 +38,10 @@ pub(crate) struct TestArguments {
     /// Directory with failure files, which are replayed first [default: regressions]
     #[arg(long, value_name = "DIR")]
     regressions: Option<PathBuf>,
-    /// Number of threads [default: number of CPUs]
-    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..=1024))]
-    jobs: Option<u16>,
-    /// Run only part I of N parts of the seeds
-    #[arg(long, value_name = "I/N")]
-    shard: Option<Shard>,
-    /// Time limit, such as 60s or 5m
-    #[arg(long, value_name = "TIME", value_parser = budget)]
-    budget: Option<std::time::Duration>,
-    /// Write a JUnit report to FILE
-    #[arg(long, value_name = "FILE")]
-    junit: Option<PathBuf>,
-    /// Output format: text or json
-    #[arg(long, value_enum, hide_possible_values = true, default_value_t = Format::Text)]
-    format: Format,
+    #[command(flatten)]
+    limits: Limits,
+    #[command(flatten)]
+    printing: Printing,
     /// Output directory for summaries and failure files
     #[arg(long, value_name = "DIR", default_value = "partitura-out/test")]
     out: PathBuf,
@@ -62,22 +51,24 @@ pub(crate) struct TestArguments {
 }
 
 pub(crate) fn answer(arguments: &TestArguments) -> Result<Answer, Problem> {
-    let printing = Printing::new(arguments.format, arguments.junit.as_deref())?;
+    let TestArguments { seeds, limits, ref printing, .. } = *arguments;
+    let baseline = printing.prepare(limits.is_whole() && !arguments.no_files)?;
     folder::check_path(&arguments.out)?;
     let (cases, skipped) = cases(arguments)?;
     let replayed = replay_all(arguments.regressions.as_deref())?;
     let folder = (!arguments.no_files).then(|| arguments.out.clone());
-    let (summaries, extent) = run_cases(&cases, &arguments.sweep(), folder.as_ref())?;
+    let plan = Plan { cases: &cases, seeds, limits, fails_fast: false, saves_expected: false };
+    let (summaries, note) = plan.run(folder.as_deref(), &baseline)?;
     let located = locate_failures(&summaries, folder.as_slice());
-    let mut notes = printing.report_to_ci(&located, &replayed)?;
+    let mut notes = printing.report_to_ci(&located, &replayed)? + &note;
     notes.extend((skipped > 0).then(|| format!("{skipped} skipped as slow; `--slow` runs them\n")));
     let verdict = Verdict::of(&replayed, &located);
-    let out = match arguments.format {
+    let out = match printing.format {
         Format::Json => output::pretty(&verdict),
         Format::Text => localize(&verdict.text()),
     };
     let again = replayed.iter().any(|replayed| replayed.why.is_some());
-    let code = match code(&summaries, extent) {
+    let code = match code(&summaries) {
         MET | UNDECIDED if again => UNMET,
         code => code,
     };
@@ -106,7 +97,7 @@ fn cases(arguments: &TestArguments) -> Result<(Vec<Case>, usize), Problem> {
     }
     let case = |scenario: Scenario| {
         let randomizes = arguments.randomize && scenario.file.chaos.is_some();
-        Case { scenario, sets: Vec::new(), varied: Vec::new(), randomizes }
+        Case::new(scenario, randomizes)
     };
     Ok((scenarios.into_iter().map(case).collect(), skipped.len()))
 }
@@ -143,28 +134,4 @@ fn replay(file: &str) -> Result<Replayed, Problem> {
     };
     let command = format!("partitura replay {}", command::quoted(file));
     Ok(Replayed { file: file.to_owned(), why, command })
-}
-
-impl TestArguments {
-    /// The same arguments for sweeps.
-    fn sweep(&self) -> SweepArguments {
-        SweepArguments {
-            charts: false,
-            names: Vec::new(),
-            seeds: self.seeds,
-            jobs: self.jobs,
-            shard: self.shard,
-            budget: self.budget,
-            fail_fast: false,
-            system: None,
-            sets: Vec::new(),
-            vary: Vec::new(),
-            randomize: self.randomize,
-            mutant: None,
-            junit: None,
-            format: self.format,
-            out: None,
-            no_files: self.no_files,
-        }
-    }
 }

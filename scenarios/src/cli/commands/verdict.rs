@@ -2,7 +2,7 @@
 
 use std::fmt::Write;
 
-use reports::sweep::{Replayed, SweepSummary};
+use reports::sweep::{Replayed, SweepSummary, count};
 use serde::Serialize;
 
 use crate::cli::command;
@@ -68,7 +68,7 @@ impl Verdict {
             let _infallible = writeln!(out, "{sign} {name}: {}\n    {command}", why.join("; "));
         }
         let _infallible =
-            writeln!(out, "{} runs; slowest: {}", self.seeds, self.slowest.join(", "));
+            writeln!(out, "{}; slowest: {}", count(self.seeds, "run"), self.slowest.join(", "));
         let _infallible = write!(out, "{} passed, {} failed", self.passed, self.failed);
         let others = [(self.undecided, "undecided"), (self.awaiting_merge, "decided by `merge`")];
         for (n, word) in others.into_iter().filter(|(n, _)| *n > 0) {
@@ -85,22 +85,16 @@ impl Finding {
     }
 
     fn of_sweep(summary: &SweepSummary) -> Self {
-        let seeds = summary.seeds;
         let first = summary.violated.iter().find(|violated| !violated.expected);
         let violated = first.map(|violated| match &violated.failure {
             Some(file) => format!("partitura replay {}", command::quoted(file)),
             None => violated.command.clone(),
         });
-        let panicked = summary.panicked.as_ref().map(|panicked| panicked.command.clone());
-        let mut why = summary.unmet.clone();
-        if why.is_empty() {
-            let all = seeds.to - seeds.from;
-            why.push(format!("the time limit was reached after {} of {all} seeds", seeds.run));
-        }
+        let aborted = summary.aborted().map(|aborted| aborted.command.clone());
         Self {
             name: summary.label(),
-            why,
-            command: violated.or(panicked).unwrap_or_else(|| summary.sweep_command()),
+            why: summary.unmet.clone(),
+            command: violated.or(aborted).unwrap_or_else(|| summary.sweep_command()),
             is_undecided: summary.expectation == "undecided",
         }
     }

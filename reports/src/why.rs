@@ -1,0 +1,214 @@
+//! When a violation became inevitable: its probability over time, as text, as JSON and under the
+//! figure of the run.
+
+use std::fmt::Write;
+
+use serde_json::{Value, json};
+use sim_engine::{EventKind, Instant};
+
+use crate::figure;
+use crate::preset::Options;
+use crate::report::Report;
+use crate::story::words::{count, moment};
+use crate::story::{Millis, Story};
+use crate::svg::shapes::{line, page, rect, write};
+use crate::svg::{Element, Font, Px, Rect, Svg, Token, count_px, cut, path, px};
+use crate::timeline::{Item, Kind, items};
+
+/// The number of listed events.
+const EVENTS_MAX: usize = 6;
+/// The margin of the page, and the left, top and bottom edges of the plot.
+const MARGIN: Px = 280;
+const INDENT: Px = 1_120;
+const TOP: Px = 1_040;
+const BOTTOM: Px = 2_440;
+const LEADING: Px = 190;
+
+/// The results of the reruns of a failure.
+#[derive(Clone, Debug)]
+pub struct Curve {
+    /// The violated invariant.
+    pub invariant: String,
+    /// The number of reruns from each point.
+    pub runs: u64,
+    /// At least two times, each with the number of reruns that violate the invariant. The last one
+    /// is the violation.
+    pub points: Vec<(Instant, u64)>,
+    /// The time of the first event that differs from the run without the mutant.
+    pub first_difference: Option<Instant>,
+}
+
+impl Curve {
+    fn percent(&self, n: u64) -> u64 {
+        (100 * n + self.runs / 2) / self.runs
+    }
+
+    /// The points before and after the steepest rise; `None` if all reruns violate the invariant.
+    fn jump(&self) -> Option<[(Instant, u64); 2]> {
+        let rises = self.points.windows(2).filter(|pair| pair[0].1 < pair[1].1);
+        rises.max_by_key(|pair| pair[1].1 - pair[0].1).map(|pair| [pair[0], pair[1]])
+    }
+
+    fn is_in_jump(&self, at: Instant) -> bool {
+        self.jump()
+            .is_some_and(|[(from, _), (to, _)]| (from < at || from == Instant::ZERO) && at <= to)
+    }
+
+    fn finding(&self) -> String {
+        let Some(jump) = self.jump() else {
+            return "The violation is inevitable from the start: it occurs in all reruns".into();
+        };
+        let [(from, low), (to, high)] = jump.map(|(at, n)| (moment(at), self.percent(n)));
+        format!(
+            "Between {from} and {to}, the probability of the violation rises from {low} % to \
+             {high} %"
+        )
+    }
+
+    fn method(&self) -> String {
+        format!(
+            "{} per point, with new random streams and half of the later steps and operations.",
+            count(self.runs, "rerun")
+        )
+    }
+
+    /// The most important events of the steepest rise, and the first effect of the mutant.
+    fn notes(&self, report: &Report) -> Vec<String> {
+        let nodes = &report.trace.node_list;
+        let mut items = items(&report.trace);
+        items.retain(|item| self.is_in_jump(item.event.at));
+        items.sort_by_key(|item| std::cmp::Reverse(weight(item)));
+        items.truncate(EVENTS_MAX);
+        items.sort_by_key(|item| item.event.id);
+        let events = items.iter().map(|item| {
+            let node = item.event.node.map(|node| format!("{}: ", nodes.name(node)));
+            format!("{} · {}{}", moment(item.event.at), node.unwrap_or_default(), item.words(nodes))
+        });
+        let mutant = self.first_difference.map(moment);
+        events
+            .chain(mutant.map(|at| format!("The mutant first changes the run at {at}.")))
+            .collect()
+    }
+
+    /// The report for a terminal.
+    pub fn text(&self, report: &Report) -> String {
+        let mut out =
+            format!("Probability that `{}` is violated\n{}\n\n", self.invariant, self.method());
+        for (at, n) in &self.points {
+            let bar: String = (0..30 * n / self.runs).map(|_| '█').collect();
+            let mark = if self.jump().is_some_and(|[_, to]| to == (*at, *n)) {
+                " ← steepest rise"
+            } else {
+                ""
+            };
+            let row = format!("{:>10} {:>4} % {bar}{mark}", moment(*at), self.percent(*n));
+            let _infallible = writeln!(out, "{}", row.trim_end());
+        }
+        format!("{out}\n{}.\n  {}\n", self.finding(), self.notes(report).join("\n  "))
+    }
+
+    /// The curve as `partitura-why/1`.
+    pub fn json(&self) -> Value {
+        let point = |(at, n): (Instant, u64)| json!({ "at_ms": Millis::from(at), "violated": n });
+        let difference = |at| json!({ "at_ms": Millis::from(at), "in_jump": self.is_in_jump(at) });
+        json!({
+            "format": "partitura-why/1",
+            "invariant": self.invariant,
+            "runs": self.runs,
+            "points": self.points.iter().copied().map(point).collect::<Value>(),
+            "jump": self.jump().map(|[from, to]| json!({ "from": point(from), "to": point(to) })),
+            "first_difference": self.first_difference.map(difference),
+        })
+    }
+
+    /// The figure of the run with the curve under it. The curve has an axis of its own, because the
+    /// figure may show only a part of the run.
+    pub fn svg(&self, report: &Report) -> String {
+        let layout = figure::lay_out(report, report.preset);
+        let (width, mut svg) = (layout.width, Svg::default());
+        let below = format!("translate(0 {})", px(layout.height));
+        svg.open(&Element::new("g").attr("transform", &below));
+        svg.put(&line((MARGIN, 0), (width - MARGIN, 0)).stroke(Token::Grid, 10));
+        let mut text = |text: &str, y, font, ink| {
+            write(
+                &mut svg,
+                &cut(text, font, width - 2 * MARGIN),
+                (MARGIN, y),
+                (font, ink, "start"),
+            );
+        };
+        text(&self.finding(), 320, Font::LANE, Token::Ink);
+        text(&self.method(), 520, Font::LEGEND, Token::Muted);
+        let (notes, first) = (self.notes(report), BOTTOM + 480);
+        for (note, row) in notes.iter().zip(0..) {
+            text(note, first + row * LEADING, Font::CAPTION, Token::Ink);
+        }
+        self.plot(&mut svg, width);
+        self.mark_steps(&mut svg, report, width);
+        svg.close("g");
+        let height = layout.height + first + count_px(notes.len()) * LEADING;
+        let body = figure::render(report, &Options::on(report.preset)).svg + &svg.finish();
+        page((width, height), &self.finding(), &self.method(), &body)
+    }
+
+    fn x(&self, at: Instant, width: Px) -> Px {
+        let end = self.points.last().map_or(0, |(end, _)| end.nanos());
+        INDENT + scaled(at.nanos(), end, width - INDENT - MARGIN)
+    }
+
+    fn plot(&self, svg: &mut Svg, width: Px) {
+        let (x, y) = (|at| self.x(at, width), |n, all| BOTTOM - scaled(n, all, BOTTOM - TOP));
+        if let Some([(from, _), (to, _)]) = self.jump() {
+            let band = Rect::new(x(from), TOP, x(to) - x(from), BOTTOM - TOP);
+            svg.put(&rect(band).fill(Token::Highlight));
+        }
+        for percent in [0, 50, 100] {
+            let (y, style) = (y(percent, 100), (Font::AXIS, Token::Muted, "end"));
+            svg.put(&line((INDENT, y), (width - MARGIN, y)).stroke(Token::Grid, 10));
+            write(svg, &format!("{percent} %"), (INDENT - 100, y + 40), style);
+        }
+        for (at, _) in self.points.iter().step_by(2) {
+            write(svg, &moment(*at), (x(*at), BOTTOM + 200), (Font::AXIS, Token::Muted, "middle"));
+        }
+        let points: Vec<_> = self.points.iter().map(|(at, n)| (x(*at), y(*n, self.runs))).collect();
+        let curve = Element::new("path").attr("d", &path(&points, false)).attr("fill", "none");
+        svg.put(&curve.stroke(Token::Epoch(0), 20));
+        for point in points {
+            svg.put(&circle(point, 35).fill(Token::Epoch(0)));
+        }
+    }
+
+    /// Marks the times of the captions up to the violation with their numbers.
+    fn mark_steps(&self, svg: &mut Svg, report: &Report, width: Px) {
+        let steps = Story::of(report).on(report.preset).steps;
+        let is_shown = |at| self.points.last().is_some_and(|(end, _)| at <= *end);
+        let mut center = width;
+        for step in steps.iter().rev().filter(|step| is_shown(step.at)) {
+            let (x, y) = (self.x(step.at, width), TOP - 260);
+            center = x.max(MARGIN + 210 * count_px(step.number)).min(center - 210);
+            svg.put(&line((center, y + 90), (x, TOP)).stroke(Token::Lane, 10));
+            svg.put(&circle((center, y), 90).fill(Token::Ink));
+            let style = (Font::DISC, Token::Onfill, "middle");
+            write(svg, &step.number.to_string(), (center, y + 42), style);
+        }
+    }
+}
+
+/// The importance of an event, on the scale of facts.
+fn weight(item: &Item<'_>) -> u8 {
+    match (item.kind, &item.event.what) {
+        (Kind::Sent(_) | Kind::Delivered(_), _) => 1,
+        (Kind::Lost(_), _) | (_, EventKind::StateChanged(_) | EventKind::Finished { .. }) => 20,
+        (_, EventKind::Invoked { .. }) => 50,
+        (_, EventKind::Fact(fact)) => fact.weight,
+        (Kind::Other, _) => 100,
+    }
+}
+
+fn scaled(part: u64, whole: u64, length: Px) -> Px {
+    Px::try_from(i128::from(part) * i128::from(length) / i128::from(whole.max(1))).unwrap_or(length)
+}
+
+fn circle((x, y): (Px, Px), radius: Px) -> Element {
+    Element::new("circle").px("cx", x).px("cy", y).px("r", radius)
+}

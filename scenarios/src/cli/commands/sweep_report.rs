@@ -1,0 +1,82 @@
+//! Writes `report.html` of sweeps, with a minimized run and a player for each failure.
+
+use std::fmt::Write;
+use std::path::Path;
+use std::time::Duration;
+
+use reports::player::{self, ShownFailure, SweepSection};
+use reports::sweep::SweepSummary;
+
+use crate::cli::answer::io_problem;
+use crate::cli::commands::replay::report_of_failure;
+use crate::cli::commands::summaries::chart_name;
+use crate::cli::files::Files;
+use crate::cli::{command, output};
+use crate::document::Problem;
+use crate::failure::{Failure, Shrunk, shrink_until};
+use crate::sweep::{Clock, Workers, panics_are_results};
+
+/// The time for minimizing all failures of a report.
+const SHRINK_TIME: Duration = Duration::from_secs(20);
+
+/// Adds the report to a folder with the charts and failure files. Returns a note for people.
+pub(super) fn write_report(
+    folder: &Path,
+    summaries: &[SweepSummary],
+    baseline: &[SweepSummary],
+    workers: &Workers,
+) -> Result<String, Problem> {
+    let deadline = Clock::now() + SHRINK_TIME;
+    let (mut sections, mut notes) = (Vec::new(), String::new());
+    for (index, summary) in summaries.iter().enumerate() {
+        let failures = summary.violated.iter().map(|violated| {
+            let deadline = (!violated.expected).then_some(deadline);
+            let shown = show(folder, violated.failure.as_ref()?, workers, deadline);
+            shown.map_err(|problem| writeln!(notes, "no figure in the report: {problem}")).ok()
+        });
+        let chart = chart_name(summaries, index, "");
+        sections.push(SweepSection { summary, chart, failures: failures.collect() });
+    }
+    let mut files = Files::default();
+    files.add("report.html", player::sweep_page(&sections, baseline));
+    files.write(folder).map_err(|error| io_problem(folder, &error))?;
+    Ok(format!("{notes}report: {}\n", folder.join("report.html").display()))
+}
+
+/// Writes the player of a failure. With a deadline, it is minimized first.
+fn show(
+    folder: &Path,
+    file: &str,
+    workers: &Workers,
+    deadline: Option<Clock>,
+) -> Result<ShownFailure, Problem> {
+    let mut failure = Failure::load(&folder.join(file).to_string_lossy())?;
+    let mut stem = file.trim_end_matches(".json").to_owned();
+    let is_late = || deadline.is_some_and(|deadline| Clock::now() >= deadline);
+    if deadline.is_some() && !is_late() {
+        panics_are_results();
+        failure = shrink_until(&failure, workers, deadline)?.failure;
+        stem += "-shrunk";
+    }
+    let mut note = failure.shrunk.map(sizes).unwrap_or_default();
+    if is_late() {
+        note += " The time for minimizing was used up; `partitura shrink` continues.";
+    }
+    let argument = command::quoted(&format!("{stem}.json"));
+    let report = report_of_failure(&failure, format!("partitura replay {argument}"))?;
+    let mut files = Files::default();
+    if failure.shrunk.is_some() {
+        files.add(format!("{stem}.json"), failure.text());
+        files.add(format!("{stem}.svg"), output::figure(&report));
+    }
+    files.add(format!("{stem}.html"), player::html(&report));
+    files.write(folder).map_err(|error| io_problem(folder, &error))?;
+    Ok(ShownFailure { stem, note })
+}
+
+fn sizes(Shrunk { before, after }: Shrunk) -> String {
+    format!(
+        "Minimized: steps {} → {}, operations {} → {}, nodes {} → {}.",
+        before.steps, after.steps, before.operations, after.operations, before.nodes, after.nodes
+    )
+}

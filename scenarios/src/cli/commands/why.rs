@@ -1,0 +1,63 @@
+//! `partitura why`: finds the time at which a violation became inevitable.
+
+use std::path::{Path, PathBuf};
+
+use crate::cli::answer::{Answer, MET, UNMET, io_problem};
+use crate::cli::args::Format;
+use crate::cli::commands::replay::report_of_failure;
+use crate::cli::files::Files;
+use crate::cli::{command, folder, output};
+use crate::document::Problem;
+use crate::failure::{Failure, curve};
+use crate::sweep::Workers;
+
+#[derive(Debug, clap::Args)]
+pub(crate) struct WhyArguments {
+    /// Failure file written by `sweep` or `shrink`
+    #[arg(value_name = "FAILURE")]
+    file: String,
+    /// Number of reruns from each of 20 earlier times
+    #[arg(long, value_name = "N", default_value_t = 100)]
+    #[arg(value_parser = clap::value_parser!(u64).range(1..=100_000))]
+    runs: u64,
+    /// Number of threads [default: number of CPUs]
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..=1024))]
+    jobs: Option<u16>,
+    /// Output format: text or json
+    #[arg(long, value_enum, hide_possible_values = true, default_value_t = Format::Text)]
+    format: Format,
+    /// Output directory [default: partitura-out/FAILURE]
+    #[arg(long, value_name = "DIR", conflicts_with = "no_files")]
+    out: Option<PathBuf>,
+    /// Write no files
+    #[arg(long)]
+    no_files: bool,
+}
+
+pub(crate) fn answer(arguments: &WhyArguments) -> Result<Answer, Problem> {
+    let failure = Failure::load(&arguments.file)?;
+    let name = Path::new(&arguments.file).file_stem().unwrap_or_default().to_string_lossy();
+    let folder = arguments.out.clone().unwrap_or_else(|| folder::of_run(&name, &[], None));
+    folder::check_path(&folder)?;
+    let Some(violation) = failure.find_violation()? else {
+        let notes = format!("`{}` is no longer violated: nothing to explain\n", failure.invariant);
+        return Ok(Answer { notes, code: UNMET, ..Answer::default() });
+    };
+    let command = format!("partitura why {}", command::quoted(&arguments.file));
+    let report = report_of_failure(&failure, command)?;
+    let workers = Workers::new(arguments.jobs);
+    let curve = curve(&failure, (&report.trace, violation.at), arguments.runs, &workers)?;
+    let (json, mut notes) = (output::pretty(&curve.json()), String::new());
+    if !arguments.no_files {
+        let mut files = Files::default();
+        files.add("why.svg", curve.svg(&report));
+        files.add("why.json", json.clone());
+        files.write(&folder).map_err(|error| io_problem(&folder, &error))?;
+        notes = format!("figure: {}\n", folder.join("why.svg").display());
+    }
+    let out = match arguments.format {
+        Format::Json => json,
+        Format::Text => curve.text(&report),
+    };
+    Ok(Answer { out, notes, code: MET })
+}

@@ -1,0 +1,81 @@
+//! `failing-seeds.jsonl`: one record for each seed that did not pass. Records are streamed, so their
+//! number is not limited by memory.
+
+use std::fs::File;
+use std::io::{self, BufWriter, Write};
+use std::path::{Path, PathBuf};
+use std::process::Command;
+
+use serde_json::json;
+
+use super::answer::io_problem;
+use super::files::Drafts;
+use crate::document::Problem;
+use crate::sweep::{FailingSeed, Sweep};
+
+/// A file of records that is being written.
+pub(super) struct Records {
+    path: PathBuf,
+    file: BufWriter<File>,
+    draft: Drafts,
+}
+
+/// The commit under test: `PARTITURA_COMMIT`, or that of the current directory.
+pub(super) fn commit() -> Option<String> {
+    let of_git = || {
+        let words = ["describe", "--always", "--dirty", "--abbrev=40", "--exclude=*"];
+        String::from_utf8(Command::new("git").args(words).output().ok()?.stdout).ok()
+    };
+    let given = std::env::var_os("PARTITURA_COMMIT").and_then(|text| text.into_string().ok());
+    Some(given.or_else(of_git)?.trim().to_owned()).filter(|commit| !commit.is_empty())
+}
+
+/// The name of the records of `summary{suffix}.json`.
+fn name(suffix: &str) -> String {
+    format!("failing-seeds{suffix}.jsonl")
+}
+
+impl Records {
+    pub(super) fn create(folder: &Path, suffix: &str) -> Result<Self, Problem> {
+        let (path, mut draft) = (folder.join(name(suffix)), Drafts::default());
+        let file = std::fs::create_dir_all(folder).and_then(|()| draft.create(&path));
+        let file = BufWriter::new(file.map_err(|error| io_problem(folder, &error))?);
+        Ok(Self { path, file, draft })
+    }
+
+    pub(super) fn add(
+        &mut self,
+        commit: Option<&str>,
+        sweep: &Sweep<'_>,
+        failing: &FailingSeed,
+    ) -> Result<(), Problem> {
+        let record = json!({
+            "format": "partitura-seed/1",
+            "commit": commit,
+            "scenario": sweep.scenario.label(),
+            "system": sweep.system,
+            "seed": failing.seed.to_string(),
+            "duration_s": failing.duration,
+            "result": failing.result,
+            "names": failing.names,
+            "command": format!("{} --seed {}", sweep.command, failing.seed),
+        });
+        writeln!(self.file, "{record}").map_err(|error| io_problem(&self.path, &error))
+    }
+
+    /// Copies the records that lie beside the summary of a shard, if there are any.
+    pub(super) fn add_shard(&mut self, summary: &Path) -> Result<(), Problem> {
+        let stem = summary.file_stem().unwrap_or_default().to_string_lossy();
+        let path = summary.with_file_name(name(stem.trim_start_matches("summary")));
+        match File::open(&path).and_then(|mut file| io::copy(&mut file, &mut self.file)) {
+            Err(error) if error.kind() != io::ErrorKind::NotFound => Err(io_problem(&path, &error)),
+            Ok(_) | Err(_) => Ok(()),
+        }
+    }
+
+    /// Moves the complete file to its final path.
+    pub(super) fn keep(mut self) -> Result<(), Problem> {
+        self.file.flush().map_err(|error| io_problem(&self.path, &error))?;
+        self.draft.keep().map_err(|(path, error)| io_problem(&path, &error))
+    }
+}

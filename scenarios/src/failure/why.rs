@@ -1,0 +1,74 @@
+//! Estimates how the probability of a violation grows during a run.
+//!
+//! A rerun repeats the run up to a time and continues with new random streams. A failure file
+//! lists its steps and operations, so streams alone would rarely change the result: each later one
+//! is also kept only with a probability of one half.
+
+use reports::why::Curve;
+use sim_engine::{Duration, EventKind, Instant, Recording, Rng, RngPurpose, Trace, TraceEvent};
+
+use super::{Failure, Ready};
+use crate::document::Problem;
+use crate::run::{Fork, run};
+use crate::sweep::Workers;
+
+/// The number of times from which the run is repeated.
+const POINTS: u64 = 20;
+
+/// Reruns a failure `runs` times from each point. `trace` is its run, with the violation at `end`.
+pub(crate) fn curve(
+    failure: &Failure,
+    (trace, end): (&Trace, Instant),
+    runs: u64,
+    workers: &Workers,
+) -> Result<Curve, Problem> {
+    // With other delays, the same violation can occur somewhat later.
+    let until = end + Duration::nanos(end.nanos() / 4);
+    let mut points = Vec::new();
+    for point in 0..POINTS {
+        let at = Instant::from_nanos(end.nanos() / POINTS * point);
+        let done = workers.each(0..runs, None, &|| failure.ready(), &|ready, number| {
+            (u64::from(violates_again(ready, &failure.invariant, (at, until), number)), false)
+        })?;
+        points.push((at, done.results.iter().sum()));
+    }
+    points.push((end, runs));
+    let first_difference = first_difference(failure, trace)?;
+    Ok(Curve { invariant: failure.invariant.clone(), runs, points, first_difference })
+}
+
+/// Reruns with the same number share their draws, which reduces the noise between points.
+fn violates_again(
+    ready: &Ready,
+    invariant: &str,
+    (at, until): (Instant, Instant),
+    number: u64,
+) -> bool {
+    let seed = !ready.seed ^ number;
+    let mut rng = Rng::new(seed, RngPurpose::Chaos, 0);
+    let reschedule = &mut |planned: Instant| {
+        // The first point lies before the steps of time 0.
+        let is_past = planned <= at && at > Instant::ZERO;
+        if rng.chance(500_000) || is_past { planned } else { until + Duration::secs(1) }
+    };
+    let outcome = ready.prepared.forked(ready.seed, Fork { at, seed, reschedule, until });
+    outcome.invariants.iter().any(|it| it.name == invariant && it.violation.is_some())
+}
+
+/// The time of the first event that differs without the mutant; `None` if the run has no mutant or
+/// is too long to be recorded.
+fn first_difference(failure: &Failure, trace: &Trace) -> Result<Option<Instant>, Problem> {
+    fn events(trace: &Trace) -> impl Iterator<Item = Option<&TraceEvent>> {
+        let is_event = |event: &&TraceEvent| !matches!(event.what, EventKind::Viewed(_));
+        trace.events.iter().filter(is_event).map(Some).chain([None])
+    }
+    let mut correct = failure.clone();
+    let system = correct.run["systems"][0].as_object_mut();
+    if system.and_then(|system| system.remove("mutant")).is_none() || trace.forgotten > 0 {
+        return Ok(None);
+    }
+    let Ready { prepared, seed } = correct.ready()?;
+    let correct = run(&prepared, seed, Recording::Everything).trace;
+    let pair = events(trace).zip(events(&correct)).find(|(one, other)| one != other);
+    Ok(pair.and_then(|(one, other)| one.into_iter().chain(other).map(|event| event.at).min()))
+}

@@ -1,0 +1,101 @@
+//! Reports and records of sweeps, their limits, and `why`.
+
+#![expect(clippy::unwrap_used, reason = "a test that cannot be set up must fail")]
+
+use serde_json::{Value, json};
+
+use crate::folder::Folder;
+
+const PASSING: &str = "sweep raft-vote-survives-crash --seeds 6";
+const FAILING: &str = "sweep raft-vote-survives-crash --seeds 6 --mutant vote-not-durable";
+
+/// The records in a directory, without their durations.
+fn records(folder: &Folder, out: &str) -> Vec<Value> {
+    let record = |line: &str| {
+        let mut record: Value = serde_json::from_str(line).unwrap();
+        assert!(record["duration_s"].take().is_number());
+        record
+    };
+    let text = folder.read(&format!("{out}/failing-seeds.jsonl"));
+    text.lines().map(record).collect()
+}
+
+#[test]
+fn merged_report_has_the_failures_and_records_of_all_shards() {
+    let folder = Folder::new("report");
+    let shard = |n, commit| {
+        let mut command = folder.command(&format!("{FAILING} --shard {n}/2 --out {n}"));
+        command.env("PARTITURA_COMMIT", commit).output().unwrap();
+    };
+    let merge = "merge 2/summary-2-of-2.json 1/summary-1-of-2.json --out all";
+    shard(1, "abc");
+    shard(2, "def");
+    assert!(folder.texts(merge).2.contains("at the commits def and abc"));
+    // This run takes its records from the saved block.
+    shard(2, "abc");
+    folder.run(&format!("{PASSING} --out earlier"));
+    assert_eq!(folder.texts(&format!("{merge} --baseline earlier/summary.json")).0, 1);
+
+    let records = records(&folder, "all");
+    let seeds: Value = records.iter().map(|record| record["seed"].clone()).collect();
+    assert_eq!(seeds, json!(["0", "1", "2", "3", "4", "5"]));
+    assert_eq!([&records[5]["commit"], &records[5]["result"]], ["abc", "violated"]);
+    let command = records[5]["command"].as_str().unwrap().trim_start_matches("partitura");
+    assert_eq!(folder.texts(&format!("{command} --no-files")).0, 1);
+
+    let page = folder.read("all/report.html");
+    for part in ["1 failed", "newly violated", "without this fault", "find: 1 seed ", "shrunk.html"]
+    {
+        assert!(page.contains(part), "{part}: {page}");
+    }
+    for link in page.split("=\"./").skip(1).filter_map(|rest| rest.split('"').next()) {
+        assert!(folder.0.join("all").join(link).exists(), "{link}");
+    }
+}
+
+#[test]
+fn missing_shard_is_undecided_unless_another_one_fails() {
+    for (sweep, expected) in [(PASSING, 3), (FAILING, 1)] {
+        let folder = Folder::new("missing");
+        folder.run(&format!("{sweep} --shard 2/3 --out ."));
+        let (code, summary) = folder.summary("merge summary-2-of-3.json --allow-missing");
+        let missing = json!([{ "from": "0", "to": "2" }, { "from": "4", "to": "6" }]);
+        assert_eq!((code, &summary["missing"]), (expected, &missing));
+    }
+}
+
+#[test]
+fn timeout_is_a_failure_and_an_exhausted_budget_is_not() {
+    let folder = Folder::new("limits");
+    let slow = "sweep raft-chaos --seeds 5..9 --set duration=3000s --jobs 1";
+    assert_eq!(folder.texts(&format!("{slow} --timeout 1ms --out timeout")).0, 1);
+    let found = records(&folder, "timeout");
+    assert_eq!((found.len(), &found[0]["result"]), (1, &json!("timeout")));
+    assert_eq!(folder.texts("merge timeout/summary.json").0, 1);
+
+    assert_eq!(folder.texts(&format!("{slow} --budget 0s --out budget")).0, 3);
+    assert!(records(&folder, "budget").is_empty());
+    assert!(folder.read("budget/report.html").contains("reached after 0 of 4 seeds"));
+
+    let summary = |limit| folder.summary(&format!("{FAILING} --no-files {limit}"));
+    assert_eq!(summary("--timeout 1h"), summary(""));
+}
+
+#[test]
+fn why_finds_the_step_that_makes_a_violation_inevitable() {
+    let folder = Folder::new("why");
+    folder.run("shrink raft-vote-survives-crash --seed 0 --mutant vote-not-durable --out f.json");
+    let why = |jobs| folder.texts(&format!("why f.json --runs 30 --out . --jobs {jobs}"));
+    assert_eq!(why(1), why(3));
+    let curve: Value = serde_json::from_str(&folder.read("why.json")).unwrap();
+    assert_eq!(curve["points"].as_array().unwrap().len(), 21);
+    assert!(curve["points"][0]["violated"].as_u64().unwrap() < 15, "{curve}");
+    // The mutant omits a write; only the later crash and the second election make that a violation.
+    let time = |point: &Value| point["at_ms"].as_f64().unwrap();
+    assert!(time(&curve["first_difference"]) < time(&curve["jump"]["from"]), "{curve}");
+    assert_eq!(curve["points"][19]["violated"], 30, "{curve}");
+    assert!(folder.read("why.svg").contains("the probability of the violation rises"));
+
+    folder.file("f.json", &folder.read("f.json").replace(r#", "mutant": "vote-not-durable""#, ""));
+    assert_eq!(why(1).0, 1);
+}
