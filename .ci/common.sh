@@ -1,0 +1,30 @@
+# Shared by the checks that need other tools. They run in an empty directory, with the program of
+# their first argument as `partitura`. Tools are installed once, in PARTITURA_TOOLS.
+set -euo pipefail
+root=$(realpath "$(dirname "$0")/..")
+tools=${PARTITURA_TOOLS:-$root/target/tools}
+work=$(mktemp -d)
+trap 'jobs -p | xargs -r kill 2> /dev/null; wait; rm -rf "$work"' EXIT
+mkdir -p "$tools" "$work/bin"
+test $# -eq 0 || ln -s "$(realpath "$1")" "$work/bin/partitura"
+export PATH=$work/bin:$tools/venv/bin:$PATH:/usr/sbin:$tools/conda/bin
+cd "$work"
+
+step() { printf '\n== %s, after %d s\n' "$1" "$SECONDS"; }
+
+from_debian() {
+    dpkg -s "$@" > /dev/null 2>&1 ||
+        { apt-get update -qq && apt-get install -y -qq --no-install-recommends "$@" > /dev/null; }
+}
+
+from_pypi() {
+    test -d "$tools/venv" || { python3 -m venv "$tools/venv" && hash -r; }
+    "$tools/venv/bin/pip" install --quiet --disable-pip-version-check "$@"
+}
+
+# exits CODE COMMAND...: checks the exit code, and leaves the output in the file `log`.
+exits() {
+    local code=0
+    "${@:2}" > "$work/log" 2>&1 || code=$?
+    test "$code" -eq "$1" || { cat "$work/log"; echo "${*:2} exited with $code, not $1"; exit 1; }
+}

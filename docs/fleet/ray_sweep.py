@@ -1,0 +1,68 @@
+#!/usr/bin/env python3
+"""Runs a sweep on Ray and exits with the result of `partitura merge`.
+
+RAY_ADDRESS selects the cluster; without one, Ray starts on this machine. All nodes need
+`partitura` on their PATH, and scenario files at the same path. Results return through Ray.
+"""
+
+import argparse
+import os
+import shutil
+import subprocess
+import sys
+import tempfile
+from pathlib import Path
+
+import ray
+
+INVALID_INPUT, UNDECIDED = 2, 3
+
+
+class Killed(Exception):
+    """A signal ended the shard, for example because it ran out of memory."""
+
+
+@ray.remote(num_cpus=1, max_retries=2, retry_exceptions=[Killed])
+def run_shard(sweep, shard, variables):
+    """Returns the exit code, the notes and the files of one shard."""
+    with tempfile.TemporaryDirectory() as out:
+        command = ["partitura", "sweep", *sweep, "--jobs", "1", "--shard", shard, "--out", out]
+        done = subprocess.run(command, capture_output=True, text=True, env=os.environ | variables)
+        if done.returncode < 0:
+            raise Killed(f"signal {-done.returncode}")
+        shutil.rmtree(Path(out, "blocks"), ignore_errors=True)
+        paths = filter(Path.is_file, Path(out).rglob("*"))
+        return done.returncode, done.stderr, {p.relative_to(out): p.read_bytes() for p in paths}
+
+
+def main():
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("shards", type=int, help="number of shards")
+    parser.add_argument("out", type=Path, help="output directory")
+    parser.add_argument("sweep", nargs=argparse.REMAINDER, help="arguments of `partitura sweep`")
+    args = parser.parse_args()
+    variables = {key: value for key, value in os.environ.items() if key == "PARTITURA_COMMIT"}
+    numbers = range(1, args.shards + 1)
+    pending = {run_shard.remote(args.sweep, f"{n}/{args.shards}", variables): n for n in numbers}
+    summaries = []
+    while pending:
+        [task], _ = ray.wait(list(pending))
+        folder = args.out / f"shard-{pending.pop(task)}"
+        try:
+            code, notes, files = ray.get(task)
+        except ray.exceptions.RayError as error:
+            print(f"{folder.name} has no result: {error}", file=sys.stderr)
+            continue
+        sys.stderr.write(notes)
+        if code == INVALID_INPUT:
+            return code
+        for name, content in files.items():
+            (folder / name).parent.mkdir(parents=True, exist_ok=True)
+            (folder / name).write_bytes(content)
+        summaries += [folder / name for name in files if str(name).startswith("summary-")]
+    merge = ["partitura", "merge", *summaries, "--allow-missing", "--out", args.out]
+    return subprocess.call(merge) if summaries else UNDECIDED
+
+
+if __name__ == "__main__":
+    sys.exit(main())
