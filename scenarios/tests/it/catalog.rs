@@ -4,17 +4,17 @@ use std::collections::BTreeSet;
 use std::fmt::Write;
 use std::path::Path;
 
-use scenarios::{Scenario, catalog, run};
+use scenarios::{Run, Scenario, catalog, run};
 use serde_json::Value;
 use sim_engine::{EventKind, Recording};
 
 use crate::selection::{every_system, only, systems};
 
 /// Few: `.ci/run` sweeps fifty of each with the program that users run.
-const SEEDS: std::ops::Range<u64> = 0..10;
+const SEEDS: std::ops::Range<u64> = 0..3;
 
 #[test]
-fn every_scenario_meets_its_expectation_at_its_own_seed_and_at_ten_others() {
+fn every_scenario_meets_its_expectation_at_its_own_seed_and_at_others() {
     let mut failures = String::new();
     for (scenario, prepared) in every_system() {
         let (name, seed) = (scenario.label(), scenario.seed());
@@ -79,12 +79,16 @@ fn captions_name_nodes_and_numbers_only_by_placeholders() {
     assert!(literal.is_empty(), "literal numbers or names in captions:\n{literal}");
 }
 
+/// One test, because recording the runs takes longer than the checks.
 #[test]
-fn every_caption_is_shown_at_the_seed_of_its_scenario() {
+fn recording_changes_nothing_and_shows_every_caption() {
     let mut missing = String::new();
     for (scenario, prepared) in every_system() {
         let (name, seed) = (scenario.label(), scenario.seed());
-        let trace = run(&prepared, seed, Recording::Everything).trace;
+        let Run { outcome, trace, .. } = run(&prepared, seed, Recording::Everything);
+        for recording in [Recording::Nothing, Recording::Ring(100)] {
+            assert_eq!(run(&prepared, seed, recording).outcome, outcome, "{name} {recording:?}");
+        }
         let mut shown = BTreeSet::new();
         for event in &trace.events {
             if let EventKind::Step { step, say: Some(_), .. } = &event.what {
@@ -103,17 +107,6 @@ fn every_caption_is_shown_at_the_seed_of_its_scenario() {
         }
     }
     assert!(missing.is_empty(), "captions without an event or a value:\n{missing}");
-}
-
-#[test]
-fn what_is_recorded_changes_nothing() {
-    for (scenario, prepared) in every_system() {
-        let (name, seed) = (scenario.label(), scenario.seed());
-        let quiet = run(&prepared, seed, Recording::Nothing).outcome;
-        for recording in [Recording::Ring(100), Recording::Everything] {
-            assert_eq!(run(&prepared, seed, recording).outcome, quiet, "{name} {recording:?}");
-        }
-    }
 }
 
 /// Compares the digest of every scenario with the file `golden-digests.txt`. `REWRITE=1` writes the
