@@ -24,5 +24,5 @@ pub mod why;
 pub use formats::{
     OutcomeJson, causes_dot, facts, jepsen, outcome_json, terminal, topology_dot, trace_jsonl,
 };
-pub use report::{Change, Contrast, Report};
+pub use report::{Change, Contrast, Report, Source};
 pub use story::{Story, StoryStep, why};

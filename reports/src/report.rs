@@ -52,6 +52,20 @@ pub struct Report {
     pub detail: Detail,
     /// The second run of a poster.
     pub contrast: Option<Contrast>,
+    /// Without it, the player cannot change the run.
+    pub source: Option<Source>,
+}
+
+/// What the player needs to run a scenario again with more faults.
+#[derive(Clone, Debug)]
+pub struct Source {
+    /// A scenario file with the system and the seed of the run.
+    pub scenario: String,
+    /// The simulator as WebAssembly, compressed with gzip; `None` if many pages share it.
+    pub engine: Option<&'static [u8]>,
+    /// The relative URL of the [`engine_script`](crate::player::engine_script), for a page that does
+    /// not contain it.
+    pub engine_url: &'static str,
 }
 
 /// A run with the same seed and one change.

@@ -308,6 +308,7 @@ pub(crate) fn report(title: &str, trace: Trace) -> Report {
         preset: crate::preset::Preset::Figure,
         detail: crate::preset::Detail::Lesson,
         contrast: None,
+        source: None,
     }
 }
 

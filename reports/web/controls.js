@@ -14,10 +14,11 @@ class Controls {
   steps = html("span", { id: "steps" });
   scrubber = html("input", { type: "range", min: 0, "aria-label": WORDS.scrubber });
 
-  /** @param {Player} player */
-  constructor(player) {
+  /** @param {Player} player @param {WhatIf} whatIf */
+  constructor(player, whatIf) {
     const move = (/** @type {number} */ by) => () => player.goToEvent(player.position.event + by);
     this.player = player;
+    this.whatIf = whatIf;
     this.element = html(
       "nav",
       { "aria-label": WORDS.controls },
@@ -31,6 +32,7 @@ class Controls {
       this.add("causes", "c", () => player.goToEvent(player.position.event, "causes")),
       this.add("violation", "v", () => player.goToViolation()),
       this.add("otherRun", "r", () => this.switchRun()),
+      whatIf.isAvailable ? this.add("whatIf", "w", () => this.switchWhatIf()) : "",
       this.add("predict", "p", () => this.toggle("predict")),
       this.add("whole", "f", () => this.showWhole(this.toggle("whole"))),
       this.add("link", "l", () => this.copyLink()),
@@ -40,7 +42,7 @@ class Controls {
     this.add("first", "Home", move(-Infinity));
     this.add("last", "End", move(Infinity));
     this.add("story", "Escape", () => player.goToStory());
-    for (const name of ["play", "predict", "whole"]) this.toggle(name, false);
+    for (const name of ["play", "predict", "whole", "whatIf"]) this.toggle(name, false);
     this.scrubber.addEventListener("input", () => player.goToEvent(this.scrubber.valueAsNumber));
     player.addEventListener("move", () => this.update());
     player.stages.addEventListener("pointerdown", (pointer) => this.onPointer(pointer));
@@ -89,7 +91,7 @@ class Controls {
   onKey(press) {
     const target = /** @type {Element} */ (press.target);
     const key = press.key.length === 1 ? press.key.toLowerCase() : press.key;
-    const isNative = target.closest("dialog") || (key === " " && target.matches("button"))
+    const isNative = target.closest("dialog, select") || (key === " " && target.matches("button"))
       || (target === this.scrubber && key.startsWith("Arrow"));
     if (isNative || press.ctrlKey || press.metaKey || press.altKey) return;
     const command = [...this.commands.values()].find((command) => command.key === key);
@@ -108,6 +110,7 @@ class Controls {
     if (index < 0 || pointer.buttons !== 1) return;
     const view = player.views[index];
     if (pointer.type === "pointerdown") {
+      if (this.whatIf.onClick(target, index)) return;
       const message = view.messageOf(target);
       if (message) return player.goToEvent(message.end, "causes", index);
       view.figure.setPointerCapture(pointer.pointerId);
@@ -123,6 +126,11 @@ class Controls {
     if (this.toggle("play", isOn && this.player.forward())) {
       this.timer = setTimeout(() => this.play(true), PAUSE[this.player.position.mode]);
     }
+  }
+
+  switchWhatIf() {
+    this.toggle("whatIf");
+    this.whatIf.update();
   }
 
   switchRun() {

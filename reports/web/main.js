@@ -1,23 +1,36 @@
-// Builds the page and keeps the position in its address.
+// Builds the page and keeps the position and the added faults in its address.
 
 const player = new Player();
+/** @type {WhatIf} */
+let whatIf;
 let saving = 0;
 
 /** Writes the position into the address and returns that. */
 function saveLink() {
-  history.replaceState(null, "", `#${writePosition(player.position)}`);
+  const faults = writeFaults(whatIf.faults);
+  const parts = [writePosition(player.position), faults, faults && whatIf.base && "of=1"];
+  history.replaceState(null, "", `#${parts.filter(Boolean).join("&")}`);
   return location.href;
 }
 
-function openLink() {
+/** @param {Controls} controls */
+async function openLink(controls) {
+  clearTimeout(saving);
   const query = new URLSearchParams(location.hash.slice(1));
+  const faults = whatIf.isAvailable ? readFaults(query) : [];
+  if (faults.length || whatIf.faults.length) {
+    await whatIf.load(faults, query.has("of") ? whatIf.runs.length - 1 : 0);
+    controls.toggle("whatIf", faults.length > 0);
+  }
   player.go(readPosition(query, player.views.map((view) => view.run)));
 }
 
 readRuns(document.getElementById("runs")?.textContent ?? "").then((runs) => {
+  whatIf = new WhatIf(player, runs);
+  const controls = new Controls(player, whatIf);
   document.body.append(
     html("header", {}, html("h1", {}, document.title), player.sentence, player.status,
-      new Controls(player).element, player.notice),
+      controls.element, whatIf.element, player.notice),
     html("main", {}, player.stages, player.details),
   );
   player.load(runs);
@@ -26,6 +39,7 @@ readRuns(document.getElementById("runs")?.textContent ?? "").then((runs) => {
     clearTimeout(saving);
     saving = setTimeout(saveLink, 150);
   });
-  addEventListener("hashchange", openLink);
-  openLink();
+  addEventListener("resize", () => player.views.forEach((view) => view.alignRows()));
+  addEventListener("hashchange", () => openLink(controls));
+  openLink(controls);
 });

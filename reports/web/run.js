@@ -30,7 +30,8 @@ const CHANGES = {
   role: (node, [role, roleClass, epoch]) => Object.assign(node, { role, roleClass, epoch: +epoch }),
   row: ({ rows }, [key, ...value]) => (value.length ? rows.set(key, value) : rows.delete(key)),
   cell: ({ cells }, [key, ...value]) => (value.length ? cells.set(key, value) : cells.delete(key)),
-  fault: (_, [text, id, sides], { faults }) => faults.set(id, { text, sides: sides.split(" ") }),
+  fault: (_, [text, id, sides, link = ""], { faults }) =>
+    faults.set(id, { text, sides: sides.split(" "), link: link.split(" ") }),
   faultEnded: (_, [, id], { faults }) => faults.delete(id),
 };
 
@@ -150,13 +151,16 @@ class Run {
   }
 }
 
-/** Decodes the runs of a page: JSON, compressed, in Base64.
- * @param {string} text @returns {Promise<Run[]>} */
-async function readRuns(text) {
+/** Decodes compressed bytes from Base64. @param {string} text @param {CompressionFormat} format */
+function unpack(text, format) {
   const characters = atob(text);
   const bytes = new Uint8Array(characters.length).map((_, i) => characters.charCodeAt(i));
-  const json = new Blob([bytes]).stream().pipeThrough(new DecompressionStream("deflate"));
-  return (await new Response(json).json()).map((/** @type {RunData} */ data) => new Run(data));
+  return new Response(new Blob([bytes]).stream().pipeThrough(new DecompressionStream(format)));
+}
+
+/** @param {string} text @returns {Promise<Run[]>} */
+async function readRuns(text) {
+  return (await unpack(text, "deflate").json()).map((/** @type {RunData} */ data) => new Run(data));
 }
 
 /** Reads a position from a link; values out of range become the nearest valid ones.

@@ -5,6 +5,8 @@ interface RunData {
   changes: string | null;
   lesson: string;
   command: string;
+  /** A scenario file that repeats the run, if the engine can. */
+  scenario: string | null;
   digest: string;
   /** The status of each invariant. */
   statuses: string[];
@@ -55,8 +57,9 @@ interface NodeState {
 
 interface State {
   nodes: Record<string, NodeState>;
-  /** The faults that have not ended; `sides` has the group of each node in a partition. */
-  faults: Map<string, { text: string; sides: string[] }>;
+  /** The faults that have not ended; `sides` has the group of each node in a partition, `link` the
+   * ends of a cut link. */
+  faults: Map<string, { text: string; sides: string[]; link: string[] }>;
 }
 
 /** What the arrow keys follow: the story, all events, causes, or the chain of a violation. */
@@ -67,3 +70,22 @@ interface Position { run: number; event: number; mode: Mode; index: number }
 
 /** What a view shows: an event, its changes since an earlier one, and the causes to mark. */
 interface Frame { event: number; time: number; since: number; links: number[][] }
+
+/** A fault that the reader adds. `at` is in nanoseconds; `ACTIONS` names the values. */
+interface Fault { kind: string; at: number; values: string[] }
+
+/** The simulator: WebAssembly, compressed, in Base64. */
+declare var ENGINE: string;
+
+type EngineExports = {
+  memory: WebAssembly.Memory;
+  buffer(length: number): number;
+  answer(): number;
+};
+
+type EngineRequest =
+  | { digest: { scenario: string; system: string } }
+  | { futures: { scenario: string | null; title: string; steps: object[]; lang?: string } };
+
+/** The data of both runs as JSON, and the changed scenario with the name of its file. */
+interface EngineAnswer { runs: string; scenario: string; file: string; isIdle: boolean }

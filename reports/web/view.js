@@ -30,7 +30,6 @@ class View {
     });
     this.boxes = { whole: this.figure.getAttribute("viewBox") ?? "", plots: this.plotsBox() };
     this.showWhole(false);
-    addEventListener("resize", () => this.alignRows());
   }
 
   verdict() {

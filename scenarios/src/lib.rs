@@ -31,6 +31,7 @@ mod step_tests;
 mod sweep;
 #[cfg(test)]
 mod tests;
+pub mod what_if;
 
 pub use check::Scenario;
 pub use compare::{compared, measure};

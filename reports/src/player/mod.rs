@@ -21,12 +21,16 @@ use sim_engine::{CauseGraph, Chain, EventId};
 use crate::figure;
 use crate::lang::translate;
 use crate::preset::{Options, Preset, Theme};
-use crate::report::{Report, violations};
+use crate::report::{Report, Source, violations};
 use crate::story::Story;
 use events::Events;
 
 /// Longer runs keep the events around their story and their violations.
 const EVENTS_MAX: usize = 20_000;
+/// A page contains the engine if it stays under 3 MB with its scripts and styles.
+const DATA_BYTES_MAX: usize = 2_900_000;
+/// Begins the element of a page that loads the engine when it is needed.
+const ENGINE_LINK: &str = "<script id=\"engine\" data-src=";
 /// A fast level, of 0 to 10: every run writes a player.
 const COMPRESSION_LEVEL: u8 = 2;
 
@@ -38,6 +42,9 @@ const SCRIPT: &str = concat!(
     include_str!("../../web/states.js"),
     include_str!("../../web/view.js"),
     include_str!("../../web/player.js"),
+    include_str!("../../web/engine.js"),
+    include_str!("../../web/faults.js"),
+    include_str!("../../web/what-if.js"),
     include_str!("../../web/controls.js"),
     include_str!("../../web/main.js"),
 );
@@ -56,18 +63,45 @@ pub fn html(report: &Report) -> String {
     if let Some(contrast) = &report.contrast {
         reports.insert(usize::from(!contrast.comes_first), &contrast.report);
     }
-    let is_narrow = reports.len() > 1 || report.preset == Preset::Readme;
-    let preset = if is_narrow { Preset::Readme } else { Preset::Figure };
-    let runs = reports.iter().zip(["first", "second"]).map(|(run, id)| run_data(run, preset, id));
-    let runs = serde_json::to_vec(&runs.collect::<Vec<_>>()).unwrap_or_default();
-    let runs = BASE64_STANDARD.encode(compress_to_vec_zlib(&runs, COMPRESSION_LEVEL));
     let (words, notice) = (page::words(), page::translated("The player needs JavaScript."));
+    let runs = compress_to_vec_zlib(runs_json(&reports).as_bytes(), COMPRESSION_LEVEL);
+    let runs = BASE64_STANDARD.encode(runs);
+    let engine = report.source.as_ref().map(|source| engine_element(source, runs.len()));
+    let engine = engine.unwrap_or_default();
     let body = format!(
         "<noscript>{notice}</noscript>\n\
          <script id=\"runs\" type=\"application/zlib\">{runs}</script>\n\
-         <script>\n\"use strict\";\n{words}{SCRIPT}</script>\n"
+         {engine}<script>\n\"use strict\";\n{words}{SCRIPT}</script>\n"
     );
     page::page(&report.headline(), include_str!("../../web/player.css"), &body)
+}
+
+fn engine_element(source: &Source, other_bytes: usize) -> String {
+    match source.engine.map(engine_script) {
+        Some(script) if script.len() + other_bytes <= DATA_BYTES_MAX => {
+            format!("<script>{script}</script>\n")
+        }
+        Some(_) | None => format!("{ENGINE_LINK}\"{}\"></script>\n", source.engine_url),
+    }
+}
+
+/// True if this page loads the engine from [`Source::engine_url`].
+pub fn links_engine(page: &str) -> bool {
+    page.contains(ENGINE_LINK)
+}
+
+/// The script that provides the engine to a page.
+pub fn engine_script(engine: &[u8]) -> String {
+    format!("var ENGINE = \"{}\";", BASE64_STANDARD.encode(engine))
+}
+
+/// What the player shows of one or two runs.
+pub fn runs_json(reports: &[&Report]) -> String {
+    let runs = reports.iter().zip(["first", "second"]).map(|(run, id)| {
+        let is_narrow = reports.len() > 1 || run.preset == Preset::Readme;
+        run_data(run, if is_narrow { Preset::Readme } else { Preset::Figure }, id)
+    });
+    serde_json::to_string(&runs.collect::<Vec<_>>()).unwrap_or_default()
 }
 
 /// What the player shows of one run. The ids in its figure begin with `id_prefix`.
@@ -92,6 +126,7 @@ fn run_data(report: &Report, preset: Preset, id_prefix: &str) -> RunData {
         "changes": report.changes_text().as_deref().map(translate),
         "lesson": translate(if report.is_met() { &report.lesson } else { "" }),
         "command": report.command,
+        "scenario": report.source.as_ref().map(|source| &source.scenario),
         "digest": report.outcome.digest.to_string(),
         "statuses": statuses.collect::<Vec<_>>(),
         "nodes": trace.node_list.iter().map(|(_, node)| &node.name).collect::<Vec<_>>(),

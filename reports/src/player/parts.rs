@@ -51,7 +51,7 @@ pub(super) fn describe(record: &TraceEvent, nodes: &NodeList<()>, label: &str) -
         EventKind::StateChanged(now) => part!("role", now.role, now.class, now.epoch),
         EventKind::FaultBegan(view) => {
             let sentence = fault_words::began(view, nodes, None).sentence();
-            part!("fault", sentence, record.id.0, sides(view, nodes))
+            part!("fault", sentence, record.id.0, sides(view, nodes), cut_link(view, nodes))
         }
         EventKind::FaultEnded { began, fault } => {
             part!("faultEnded", fault_words::ended(fault, nodes).sentence(), began.0)
@@ -91,6 +91,15 @@ fn sides(view: &FaultView, nodes: &NodeList<()>) -> String {
     let side = |id| groups.iter().position(|group| group.contains(&id));
     let sides = nodes.ids().map(|id| side(id).map(|side| side.to_string()).unwrap_or_default());
     sides.collect::<Vec<_>>().join(" ")
+}
+
+/// The ends of a single link that is cut in both directions: `n1 n2`. Empty for other faults.
+fn cut_link(view: &FaultView, nodes: &NodeList<()>) -> String {
+    let FaultView::Cut { from: Some(from), to: Some(to), both: true } = view else {
+        return String::new();
+    };
+    let ([from], [to]) = (from.as_slice(), to.as_slice()) else { return String::new() };
+    format!("{} {}", words::name(nodes, *from), words::name(nodes, *to))
 }
 
 /// The differences between two states of a node. A key without a value is removed.

@@ -18,7 +18,7 @@ const page = await browser.newPage({ viewport: WINDOW, reducedMotion: "reduce" }
 const errors = [];
 page.on("pageerror", (error) => errors.push(error.stack));
 page.on("console", (message) => message.type() === "error" && errors.push(message.text()));
-page.on("request", (request) => /^(file|data):/.test(request.url()) || errors.push(request.url()));
+page.on("request", (request) => /^(file|data|blob):/.test(request.url()) || errors.push(request.url()));
 afterEach(() => assert.deepEqual(errors.splice(0), []));
 after(() => browser.close());
 
@@ -134,13 +134,59 @@ test("the player moves through a figure with a lens", async () => {
   await assertStory();
 });
 
+const waitForFaults = (count) =>
+  page.waitForFunction((count) => whatIf.faults.length === count, count);
+const digests = () => page.evaluate(() => player.views.map(({ run }) => run.data.digest));
+
+test("clicks add faults; a link and the saved scenario repeat the changed run", async () => {
+  await openPlayer("split-brain");
+  const [original] = await digests();
+  await press("2");
+  await press("w");
+  const targets = [".token.in-charge", ".wire", ".token.down", ".msg[data-state=delivered] line"];
+  for (const [index, target] of targets.entries()) {
+    await page.locator(`.active ${target}`).last().dispatchEvent("pointerdown", { buttons: 1 });
+    await waitForFaults(index + 1);
+  }
+  await page.waitForURL(/if=crash.*if=cut.*if=restart.*if=drop/);
+  const [first, changed] = await digests();
+  assert.equal(first, original);
+  assert.notEqual(changed, original);
+  await assertNone(textDefects);
+  await assertAccessible();
+  await page.reload();
+  await waitForFaults(targets.length);
+  assert.deepEqual(await digests(), [original, changed]);
+  const [download] = await Promise.all([page.waitForEvent("download"), page.click("#added a")]);
+  await download.saveAs(`${folder}/what-if.json`);
+  assert.match(partitura("what-if.json", "--no-files"), new RegExp(changed));
+});
+
+test("the keyboard adds and removes a fault; both futures have the same past", async () => {
+  await openPlayer("raft-chaos", "--randomize", "--seed", "3");
+  await press("2");
+  await press("w");
+  await page.press("#crash", "Enter");
+  await waitForFaults(1);
+  const pasts = await page.evaluate(() =>
+    player.views.map(({ run }) => run.times.filter((time) => time < whatIf.faults[0].at)));
+  assert.deepEqual(pasts[0], pasts[1]);
+  await page.press("#added button", "Enter");
+  await waitForFaults(0);
+  assert.equal((await digests()).length, 1);
+  await page.evaluate(() => (location.hash = "if=crash+5+nobody"));
+  await page.waitForSelector("#notice:has-text('nobody')");
+});
+
 test("the gallery shows figures and links their players", async () => {
   await page.goto(`file://${folder}/${partitura("gallery", "gallery", "deadlock").trim()}`);
   await page.$eval("img", (image) => image.decode());
   await assertNone(textDefects);
   await assertAccessible();
   await page.click("article img");
-  await page.waitForSelector("#sentence");
+  await page.click("#whatIf");
+  await page.click("#crash");
+  await waitForFaults(1);
 });
 
 const CHINESE = ["--lang", "zh"];
@@ -171,6 +217,16 @@ test("the Chinese player tells the story, in wide and narrow windows", async () 
   await page.setViewportSize({ width: 420, height: 800 });
   await assertNone(textDefects);
   await page.setViewportSize(WINDOW);
+});
+
+test("a changed run is told in Chinese", async () => {
+  await openPlayer("split-brain", ...CHINESE);
+  await press("4");
+  await press("w");
+  await page.click("#crash");
+  await waitForFaults(1);
+  for (const { text } of await page.evaluate(() => player.run.data.story)) assert.match(text, HAN);
+  await assertNone(textDefects);
 });
 
 test("the Chinese gallery fits its text", async () => {

@@ -7,10 +7,7 @@ use serde_json::{Map, Value, json};
 use crate::check::{NodeFile, Scenario, nodes_of};
 use crate::document::Problem;
 use crate::file::StepFile;
-use crate::run::{Drawn, Prepared};
-
-/// Fields that a concrete scenario does not have.
-const REMOVED: [&str; 5] = ["$schema", "variants", "chaos", "workload", "expect"];
+use crate::run::{Drawn, Prepared, without};
 
 /// The run of `seed` as a scenario of its own, with the same events and the same digest. It expects
 /// that all invariants hold.
@@ -28,25 +25,9 @@ const REMOVED: [&str; 5] = ["$schema", "variants", "chaos", "workload", "expect"
 /// ```
 pub fn concrete(scenario: &Scenario, system: &Prepared, seed: u64) -> Result<Value, Problem> {
     let Drawn { steps, operations } = system.drawn(seed);
-    let mut concrete = scenario.value().clone();
-    for field in REMOVED {
-        if let Some(fields) = concrete.as_object_mut() {
-            fields.remove(field);
-        }
-    }
-    let index = scenario.system(&system.system)?;
-    let mut own = concrete["systems"][index].clone();
-    if let Some(fields) = own.as_object_mut() {
-        fields.remove("expect");
-        fields.remove("mutant");
-        fields.remove("nodes");
-        fields.extend(system.mutant.map(|mutant| ("mutant".to_owned(), json!(mutant.0))));
-    }
-    concrete["title"] = json!(scenario.title());
-    concrete["lesson"] = json!(scenario.lesson());
-    concrete["seed"] = json!(seed);
-    concrete["systems"] = json!([own]);
-    concrete["nodes"] = node_list(scenario, index)?;
+    let mut concrete = without(&system.standalone(seed), &["chaos", "workload"]);
+    concrete["systems"][0] = without(&concrete["systems"][0], &["nodes"]);
+    concrete["nodes"] = node_list(scenario, scenario.system(&system.system)?)?;
     let all = own_steps(scenario, &system.system).chain(steps);
     concrete["steps"] = all.map(|step| value(&step)).collect();
     concrete["operations"] = operations.iter().map(value).collect();

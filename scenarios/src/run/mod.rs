@@ -6,7 +6,9 @@ mod prepared;
 mod protocol;
 mod randomize;
 pub mod registry;
+mod report;
 mod schema;
+mod standalone;
 mod steps;
 mod targets;
 #[cfg(test)]
@@ -18,5 +20,7 @@ pub use judge::{Expectation, judge};
 pub use prepared::{Prepared, Run, prepare, run};
 pub(crate) use protocol::{Drawn, Entry, Fork, Timetable};
 pub use randomize::{Randomized, randomized};
+pub(crate) use report::recorded;
 pub use schema::schema;
+pub(crate) use standalone::without;
 pub(crate) use workload::READ_BACK;

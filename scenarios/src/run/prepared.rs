@@ -1,5 +1,6 @@
 //! Prepares a system of a scenario: types and checks it once, for any number of runs.
 
+use serde_json::Value;
 use sim_engine::{Exemption, InvariantInfo, Mutant, Outcome, Recording, Topology, Trace};
 
 use super::judge::{Expectation, judge};
@@ -36,6 +37,8 @@ pub struct Prepared {
     pub topology: Option<Topology>,
     /// What random settings may violate.
     pub(crate) exemptions: Vec<Exemption>,
+    /// The file, with the variant and the changes applied.
+    pub(super) value: Value,
     runner: Box<dyn Runner>,
 }
 
@@ -91,6 +94,7 @@ pub fn prepare(
         refusals: entry.refusals,
         topology,
         exemptions,
+        value: scenario.value().clone(),
         runner,
     })
 }

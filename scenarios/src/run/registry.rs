@@ -69,7 +69,14 @@ where
     <P::Node as Node>::Admin: JsonSchema,
     <<P::Node as Node>::Durable as Durable>::Initial: JsonSchema,
 {
-    Entry { words: Some(Words::of::<P>()), ..Entry::of::<P>() }
+    // The schema would only enlarge the engine of the player.
+    let words = if cfg!(target_family = "wasm") { None } else { Some(Words::of::<P>()) };
+    Entry { words, ..Entry::of::<P>() }
+}
+
+/// True if the engine of the player has this protocol.
+pub(crate) fn runs_in_browser(name: &str) -> bool {
+    INCLUDED.iter().any(|entry| entry.name == name)
 }
 
 /// The protocol called `name`.

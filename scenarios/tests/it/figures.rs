@@ -37,6 +37,7 @@ pub(crate) fn report_of(prepared: &Prepared, run: scenarios::Run) -> Report {
         preset: Preset::Figure,
         detail: Detail::Lesson,
         contrast: None,
+        source: None,
     }
 }
 

@@ -28,7 +28,7 @@ const LAYERS: [(&str, &str); 5] = [
     (
         "scenarios/src",
         "document file catalog check fake run/protocol run/registry run lang sweep failure \
-         compare client_history conform cli main tests step_tests",
+         what_if compare client_history conform cli main tests step_tests",
     ),
 ];
 

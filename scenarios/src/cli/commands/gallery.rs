@@ -9,7 +9,7 @@ use reports::player::{self, Exhibit};
 
 use crate::check::Scenario;
 use crate::cli::answer::{Answer, io_problem};
-use crate::cli::commands::run::report_of;
+use crate::cli::commands::run::{ENGINE, ENGINE_FILE, report_of};
 use crate::cli::files::Files;
 use crate::cli::language::LanguageArguments;
 use crate::cli::{command, index, output};
@@ -43,8 +43,11 @@ pub(crate) fn answer(arguments: &GalleryArguments) -> Result<Answer, Problem> {
             exhibits.push(write_run(&scenario, system, folder)?);
         }
     }
+    let mut files = Files::default();
+    files.add(ENGINE_FILE, player::engine_script(ENGINE));
+    files.add("index.html", player::gallery(&exhibits));
+    files.write(folder).map_err(|error| io_problem(folder, &error))?;
     let page = folder.join("index.html");
-    std::fs::write(&page, player::gallery(&exhibits)).map_err(|error| io_problem(&page, &error))?;
     Ok(Answer { out: format!("{}\n", page.display()), ..Answer::default() })
 }
 
@@ -52,7 +55,10 @@ pub(crate) fn answer(arguments: &GalleryArguments) -> Result<Answer, Problem> {
 fn write_run(scenario: &Scenario, system: &str, gallery: &Path) -> Result<Exhibit, Problem> {
     let prepared = prepare(scenario, system, None)?;
     let options = command::changes((scenario.systems().len() > 1).then_some(system), &[], None);
-    let report = report_of(&prepared, scenario.seed(), command::command(scenario, &options));
+    let mut report = report_of(&prepared, scenario.seed(), command::command(scenario, &options));
+    if let Some(source) = &mut report.source {
+        (source.engine, source.engine_url) = (None, "../../engine.js");
+    }
     let mut files = Files::default();
     files.add("figure.svg", output::figure(&report));
     files.add("report.html", player::html(&report));

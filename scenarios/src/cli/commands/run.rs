@@ -3,11 +3,10 @@
 use std::fmt::Write;
 use std::path::{Path, PathBuf};
 
-use reports::Report;
 use reports::comparison::{Compared, Comparison};
 use reports::formats::Format;
 use reports::lang::translate;
-use sim_engine::Recording;
+use reports::{Report, Source, player};
 
 use crate::check::Scenario;
 use crate::cli::answer::{Answer, MET, UNDECIDED, UNMET, io_problem};
@@ -17,10 +16,11 @@ use crate::cli::program::localize;
 use crate::cli::{command, comparison, files, folder, output, panic, steps, trace};
 use crate::compare::{compared, read_back};
 use crate::document::Problem;
-use crate::run::{Prepared, Randomized, Run, prepare, randomized, run};
+use crate::run::{Prepared, Randomized, prepare, randomized, recorded, registry};
 
-/// Of longer runs only the last events are recorded, without their labels.
-const RECORDED_MAX: u64 = 1_000_000;
+/// This library as WebAssembly, for the player. `.ci/engine` builds it.
+pub(super) const ENGINE: &[u8] = include_bytes!("../../../engine.wasm.gz");
+pub(super) const ENGINE_FILE: &str = "engine.js";
 
 pub(crate) fn answer(arguments: &RunArguments) -> Result<Answer, Problem> {
     let Some(argument) = arguments.argument() else {
@@ -173,28 +173,10 @@ fn command_of(scenario: &Scenario, seed: u64, arguments: &RunArguments) -> Strin
 /// Runs one seed and records it. `command` repeats the run.
 pub(super) fn report_of(prepared: &Prepared, seed: u64, command: String) -> Report {
     panic::now_running(&command);
-    let run = record(prepared, seed);
-    Report {
-        scenario: prepared.scenario.clone(),
-        system: prepared.system.clone(),
-        title: prepared.title.clone(),
-        lesson: prepared.lesson.clone(),
-        subtitle: prepared.subtitle.clone(),
-        mutant: prepared.mutant.map(|mutant| mutant.0.to_owned()),
-        changes: Vec::new(),
-        command,
-        outcome: run.outcome,
-        trace: run.trace,
-        invariants: prepared.invariants.to_vec(),
-        refusals: prepared.refusals,
-        topology: prepared.topology.clone(),
-        unmet: run.unmet,
-        subject: None,
-        files: Vec::new(),
-        preset: reports::figure::Preset::Figure,
-        detail: reports::figure::Detail::Lesson,
-        contrast: None,
-    }
+    let scenario = prepared.standalone(seed).to_string();
+    let source = Source { scenario, engine: Some(ENGINE), engine_url: ENGINE_FILE };
+    let source = registry::runs_in_browser(prepared.protocol).then_some(source);
+    Report { source, ..recorded(prepared, seed, command) }
 }
 
 const fn page(preset: Preset) -> reports::figure::Preset {
@@ -205,19 +187,6 @@ const fn page(preset: Preset) -> reports::figure::Preset {
         Preset::Steps => reports::figure::Preset::Steps,
         Preset::Poster => reports::figure::Preset::Poster,
     }
-}
-
-/// Runs twice: the first run determines how much can be recorded, and its outcome must recur.
-fn record(prepared: &Prepared, seed: u64) -> Run {
-    let first = run(prepared, seed, Recording::Nothing);
-    let recording = if first.outcome.events <= RECORDED_MAX {
-        Recording::Everything
-    } else {
-        Recording::Ring(usize::try_from(RECORDED_MAX).unwrap_or(usize::MAX))
-    };
-    let run = run(prepared, seed, recording);
-    assert_eq!(first.outcome, run.outcome, "recording must not change a run");
-    run
 }
 
 fn folder(arguments: &RunArguments, scenario: &Scenario, seed: u64) -> PathBuf {
@@ -259,6 +228,9 @@ pub(super) fn write_files(
             } else {
                 (format.render)(report)
             };
+            if format.name == "html" && player::links_engine(&text) {
+                all.add(system.join(ENGINE_FILE), player::engine_script(ENGINE));
+            }
             all.add(system.join(format.file), text);
         }
         if report.preset == page(Preset::Steps) {

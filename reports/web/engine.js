@@ -1,0 +1,65 @@
+// The simulator as WebAssembly. `scenarios/src/what_if` answers the requests.
+
+/** Each request gets a new instance, so a failure leaves nothing behind. Runs in a worker.
+ * @param {WebAssembly.Module} module @param {EngineRequest} request @returns {EngineAnswer} */
+function askEngine(module, request) {
+  /** Those of a library for charts; the engine calls none. @type {WebAssembly.Imports} */
+  const imports = {};
+  for (const { module: from, name } of WebAssembly.Module.imports(module)) {
+    (imports[from] ??= {})[name] = () => {};
+  }
+  const engine = /** @type {EngineExports} */ (new WebAssembly.Instance(module, imports).exports);
+  const buffer = (/** @type {number} */ length) => {
+    const address = engine.buffer(length) >>> 0;
+    return new Uint8Array(engine.memory.buffer, address, length);
+  };
+  const bytes = new TextEncoder().encode(JSON.stringify(request));
+  buffer(bytes.length).set(bytes);
+  return JSON.parse(new TextDecoder().decode(buffer(engine.answer())));
+}
+
+/** The engine of a long run or of a gallery is a file of its own. */
+async function compileEngine() {
+  const src = document.getElementById("engine")?.dataset.src;
+  if (src) {
+    await new Promise((onload, reject) => {
+      const onerror = () => reject(Error(fill(WORDS.whatIf.noFile, src)));
+      document.head.append(Object.assign(html("script", { src }), { onload, onerror }));
+    });
+  }
+  return WebAssembly.compile(await unpack(ENGINE, "gzip").arrayBuffer());
+}
+
+class Engine {
+  /** @type {Promise<WebAssembly.Module> | undefined} */
+  module;
+  /** @type {Worker | undefined} */
+  worker;
+  requests = 0;
+  script = URL.createObjectURL(new Blob(
+    [`onmessage = ({ data }) => postMessage((${askEngine})(...data));`],
+    { type: "text/javascript" },
+  ));
+
+  /** The current request is never answered. */
+  cancel() {
+    this.worker?.terminate();
+    return ++this.requests;
+  }
+
+  /** Cancels an earlier request.
+   * @param {EngineRequest} request @returns {Promise<EngineAnswer>} */
+  async ask(request) {
+    const number = this.cancel();
+    this.module ??= compileEngine();
+    const module = await this.module;
+    return new Promise((resolve, reject) => {
+      if (number !== this.requests) return;
+      this.worker = new Worker(this.script);
+      this.worker.onmessage = ({ data }) =>
+        data.error ? reject(Error(data.error)) : resolve(data);
+      this.worker.onerror = ({ message }) => reject(Error(message));
+      this.worker.postMessage([module, request]);
+    });
+  }
+}
