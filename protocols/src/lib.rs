@@ -12,6 +12,7 @@ pub mod dynamo;
 pub mod echo;
 pub mod kit;
 pub mod multi_raft;
+pub mod paxos;
 pub mod quorum;
 pub mod quorum_primary;
 pub mod raft;

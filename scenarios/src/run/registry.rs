@@ -25,6 +25,8 @@ pub(crate) fn add(protocols: &[Entry]) {
 const INCLUDED: &[Entry] = &[
     described::<protocols::raft::Raft>(),
     described::<protocols::multi_raft::MultiRaft>(),
+    described::<protocols::paxos::Paxos>(),
+    described::<protocols::paxos::MultiPaxos>(),
     described::<protocols::atomic_commit::TwoPhaseCommit>(),
     described::<protocols::atomic_commit::ThreePhaseCommit>(),
     described::<protocols::quorum::Quorum>(),

@@ -48,7 +48,9 @@ fn sides(run: &Measured, state: WriteState) -> [u64; 2] {
 
 #[test]
 fn consensus_loses_nothing_and_has_a_gap_without_leader() {
-    for run in ["raft", "zab"].into_iter().flat_map(partitioned) {
+    let paxos = Scenario::load(&format!("{PARTITION}@multi-paxos")).unwrap();
+    let paxos = runs(&paxos, "multi-paxos", 0..3);
+    for run in ["raft", "zab"].into_iter().flat_map(partitioned).chain(paxos) {
         let [old, majority] = sides(&run, WriteState::Unavailable);
         assert_eq!(run.lost, Some(0), "seed {}", run.seed);
         assert!(old >= 8_950 && (1_900..9_000).contains(&majority), "{old} and {majority} ms");

@@ -17,7 +17,7 @@ const LAYERS: [(&str, &str); 5] = [
     ),
     (
         "protocols/src",
-        "kit echo raft atomic_commit multi_raft quorum quorum_primary dynamo zab redis",
+        "kit echo raft atomic_commit multi_raft paxos quorum quorum_primary dynamo zab redis",
     ),
     (
         "reports/src",

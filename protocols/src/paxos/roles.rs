@@ -1,0 +1,95 @@
+//! The roles in scenario files.
+
+use schemars::JsonSchema;
+use serde::Deserialize;
+use sim_engine::{Duration, NodeId, NodeList, Role, SetupError, SetupPart};
+
+use crate::kit::{ClientSettings, quorum, servers};
+
+/// The role of a node.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Deserialize, JsonSchema)]
+#[serde(rename_all = "kebab-case", deny_unknown_fields)]
+pub enum PaxosRole {
+    /// Begins ballots, and learns their results.
+    Proposer {},
+    /// Promises ballots and accepts proposals.
+    Acceptor {},
+    /// Learns from the acceptors what is chosen.
+    Learner {},
+    /// Proposer, acceptor and learner in one process.
+    Server {},
+    /// A client of Multi-Paxos.
+    Client(ClientSettings),
+}
+
+impl Role for PaxosRole {
+    fn kind(&self) -> &'static str {
+        match self {
+            Self::Proposer {} => "proposer",
+            Self::Acceptor {} => "acceptor",
+            Self::Learner {} => "learner",
+            Self::Server {} => "server",
+            Self::Client(_) => "client",
+        }
+    }
+
+    fn is_client(&self) -> bool {
+        matches!(self, Self::Client(_))
+    }
+}
+
+impl PaxosRole {
+    pub(super) const fn proposes(&self) -> bool {
+        matches!(self, Self::Proposer {} | Self::Server {})
+    }
+
+    pub(super) const fn accepts(&self) -> bool {
+        matches!(self, Self::Acceptor {} | Self::Server {})
+    }
+
+    pub(super) const fn only_learns(&self) -> bool {
+        matches!(self, Self::Learner {})
+    }
+
+    pub(super) const fn learns(&self) -> bool {
+        self.proposes() || self.only_learns()
+    }
+}
+
+/// Returns the nodes whose role has a property.
+pub(super) fn nodes(
+    node_list: &NodeList<PaxosRole>,
+    property: fn(&PaxosRole) -> bool,
+) -> impl Iterator<Item = NodeId> {
+    node_list.iter().filter(move |(_, node)| property(&node.role)).map(|(id, _)| id)
+}
+
+/// Returns the size of a majority of the acceptors.
+pub(super) fn majority(node_list: &NodeList<PaxosRole>) -> usize {
+    quorum::majority(nodes(node_list, PaxosRole::accepts).count())
+}
+
+pub(super) fn check(node_list: &NodeList<PaxosRole>, is_multi: bool) -> Result<(), SetupError> {
+    let has = |property| nodes(node_list, property).next().is_some();
+    if !has(PaxosRole::proposes) || !has(PaxosRole::accepts) {
+        let what = "Paxos requires a `server`, or a `proposer` and an `acceptor`";
+        return Err(SetupError::new(SetupPart::NodeList, what));
+    }
+    let names: Vec<_> = servers(node_list).map(|id| node_list.name(id).to_owned()).collect();
+    for (id, node) in node_list.iter() {
+        let PaxosRole::Client(settings) = &node.role else { continue };
+        let at = SetupPart::Role(id);
+        if !is_multi {
+            let what = "clients require `multi-paxos`; `paxos` has the admin command `propose`";
+            return Err(SetupError::new(at, what));
+        }
+        if [settings.retry, settings.give_up].contains(&Some(Duration::ZERO)) {
+            return Err(SetupError::new(at, "`retry` and `give_up` must be greater than 0"));
+        }
+        if let Some(contact) = settings.contact.clone().filter(|name| !names.contains(name)) {
+            let what = format!("`contact` must name a server; found `{contact}`");
+            return Err(SetupError { at, what, unknown: Some((contact, names)) });
+        }
+    }
+    Ok(())
+}
