@@ -5,7 +5,7 @@ use super::panel::{BREAKS_MAX, Panel};
 use crate::figure::choose::{self, Chosen, Ranking, lens};
 use crate::figure::layout::{Axis, Lens, Plot};
 use crate::preset::{Density, Preset};
-use crate::story::{Window, words};
+use crate::story::{Window, episode, words};
 use crate::svg::{Px, Rect};
 
 /// A figure gets a lens if its usual message is narrower than this.
@@ -20,12 +20,15 @@ pub(super) fn divide<'a>(
     density: Density,
 ) -> (Panel<'a>, Option<Panel<'a>>) {
     let is_short = |width: Px| whole.run.pace.usual().filter(|it| whole.axis.width(*it) < width);
+    // The causes of a violation need room for their labels.
+    let least = MESSAGE_MIN * if episode::is_about_causes(&whole.run.scene) { 2 } else { 1 };
     let lens = match preset {
-        Preset::Figure | Preset::Readme => of_detection(&whole)
-            .or_else(|| enlarged(&whole, ranking, density, is_short(MESSAGE_MIN)?)),
+        Preset::Figure | Preset::Readme => {
+            of_detection(&whole).or_else(|| enlarged(&whole, ranking, density, is_short(least)?))
+        }
         Preset::Slide | Preset::Steps | Preset::Poster => None,
     };
-    let is_long_slide = preset == Preset::Slide && is_short(MESSAGE_MIN / 10).is_some();
+    let is_long_slide = preset == Preset::Slide && is_short(MESSAGE_MIN / 4).is_some();
     if lens.is_none() && !is_long_slide {
         return (whole, None);
     }

@@ -5,6 +5,8 @@ use sim_engine::{Instant, NodeId};
 use super::facts::{self, Fact};
 use super::scene::{Message, Scene};
 
+/// The fact with which a node counts the suspicion of a master.
+const REPORT: &str = "fail-report";
 /// The maximum number of masters on a ballot.
 const MASTERS_MAX: usize = 5;
 
@@ -44,9 +46,8 @@ impl<'a> Detection<'a> {
             let all = facts::named(scene, name);
             all.filter(|it| it.node("peer") == Some(suspect) && it.at <= end).collect()
         };
-        let counted = about("fail-report")
-            .into_iter()
-            .filter(|it| it.of == verdict.of && it.at <= verdict.at);
+        let counted =
+            about(REPORT).into_iter().filter(|it| it.of == verdict.of && it.at <= verdict.at);
         let reports: Vec<_> =
             counted.filter_map(|it| scene.received(it.event.id).cloned()).collect();
         let others = verdict.nodes("reporters").iter().filter(|id| **id != verdict.of);
@@ -71,6 +72,11 @@ impl<'a> Detection<'a> {
     pub(crate) fn involves(&self, node: NodeId) -> bool {
         let is_winner = self.election.as_ref().is_some_and(|it| it.won.of == node);
         is_winner || node == self.verdict.of || self.masters.contains(&node)
+    }
+
+    /// True if a fact is the count of another node than the one with the first FAIL.
+    pub(super) fn is_other_count(&self, fact: &str, node: Option<NodeId>) -> bool {
+        fact == REPORT && node != Some(self.verdict.of)
     }
 
     /// The times of the decisive events, in order.

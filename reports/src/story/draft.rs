@@ -138,7 +138,8 @@ impl<'a> Drafts<'_, 'a> {
             && let (Some(caption), Some(node)) = (&fact.caption, event.node)
         {
             let sentence = words::fill(caption, node, &self.scene.trace.node_list);
-            let score = i32::from(fact.weight) + self.bonus(event.at);
+            let is_joint = self.scene.joint.is_some_and(|joint| joint.begin == event.id);
+            let score = i32::from(fact.weight) + if is_joint { 10 } else { self.bonus(event.at) };
             // Repeated commits matter more than repeated timeouts.
             let repeat_cost = if fact.weight >= 70 { 12 } else { 16 };
             self.push(event, sentence, score, (fact.name, repeat_cost));

@@ -1,6 +1,6 @@
 //! A joint configuration: decisions need a majority of the old voters and one of the new ones.
 
-use sim_engine::{Instant, NodeId};
+use sim_engine::{EventId, Instant, NodeId};
 
 use super::facts;
 use super::scene::Scene;
@@ -11,16 +11,19 @@ const CHANGE: &str = "members-changed";
 /// The only joint configuration of a run.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Joint<'a> {
+    /// The first event in which a node uses it.
+    pub(super) begin: EventId,
     pub(crate) old: &'a [NodeId],
     pub(crate) new: &'a [NodeId],
 }
 
 impl<'a> Joint<'a> {
     pub(super) fn of(scene: &Scene<'a>) -> Option<Self> {
-        let changes = facts::named(scene, CHANGE).map(|it| (it.nodes("old"), it.nodes("new")));
-        let mut joint = changes.filter(|(old, _)| !old.is_empty());
-        let (old, new) = joint.next()?;
-        joint.all(|other| other == (old, new)).then_some(Self { old, new })
+        let mut joint = facts::named(scene, CHANGE).filter(|it| !it.nodes("old").is_empty());
+        let first = joint.next()?;
+        let (old, new) = (first.nodes("old"), first.nodes("new"));
+        let is_only = joint.all(|it| (it.nodes("old"), it.nodes("new")) == (old, new));
+        is_only.then_some(Self { begin: first.event.id, old, new })
     }
 
     /// The configurations to which a node belongs.

@@ -87,6 +87,9 @@ impl Story {
         if episode::is_about_causes(scene) {
             keep_causes(scene, &mut drafts);
         }
+        if let Some(detection) = &scene.detection {
+            drafts.retain(|draft| !detection.is_other_count(draft.kind, draft.node));
+        }
         let outside = total - drafts.len();
         prefer_scenario(scene, &mut drafts);
         merge_violations(scene, &mut drafts);

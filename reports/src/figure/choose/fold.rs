@@ -162,10 +162,12 @@ impl<'s, 'a> Ranking<'s, 'a> {
         if self.base.detail == Detail::Lesson && !self.chain.is_empty() {
             density.arrows = density.arrows.min(ARROWS_WITH_CHAIN);
         }
-        // A lesson shows routine messages as the normal case before a fault.
+        // A lesson shows routine messages as the normal case before a fault, unless it has
+        // a violation to explain.
         let is_normal = |fold: &&Fold| {
             self.base.detail == Detail::Full
-                || self.scene.first_fault().is_some_and(|at| fold.at < at)
+                || (self.chain.is_empty()
+                    && self.scene.first_fault().is_some_and(|at| fold.at < at))
         };
         let routine =
             self.base.folds.first().filter(is_normal).map(|fold| fold.messages.as_slice());

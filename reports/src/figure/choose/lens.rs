@@ -57,10 +57,9 @@ pub(crate) fn around_detection(scene: &Scene<'_>, story: &Story, whole: &Chosen)
     let times = detection.times();
     let part = Window { from: before(*times.first()?, MARGIN), to: *times.last()? + MARGIN };
     let steps = story.steps.iter().filter(|step| part.holds(step.at));
-    let is_plain = |step: &StoryStep| step.sign.is_none() && step.node != Some(detection.suspect);
     let is_subject = steps.clone().any(|step| step.event == detection.verdict.event.id)
         && steps.clone().count() >= STEPS_MIN
-        && steps.clone().all(is_plain)
+        && steps.clone().all(|step| step.sign.is_none())
         && scene.violation.is_none_or(|event| !part.holds(event.at));
     (is_subject && whole.shows(part.from) && whole.shows(part.to)).then_some(part)
 }

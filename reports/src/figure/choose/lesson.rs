@@ -14,6 +14,13 @@ pub(super) fn hide(scene: &Scene<'_>, story: &Story, rounds: &mut [Round]) {
     hide_first_election(scene, rounds);
     thin_replies(scene, story, rounds);
     hide_echoes(scene, story, rounds);
+    if scene.violation.is_some() {
+        // What has not arrived did not cause the violation.
+        let is_in_flight = |i: &usize| scene.messages[*i].fate == Fate::InFlight;
+        for round in rounds.iter_mut().filter(|round| round.messages.iter().all(is_in_flight)) {
+            round.score = 0;
+        }
+    }
     if is_crowded(scene) {
         hide_all_but_causes(scene, story, rounds);
     }

@@ -143,7 +143,7 @@ pub(crate) fn along((from, to): (Px, Px), y: Px, width: Px) -> impl Iterator<Ite
     steps.map(move |n| (from + room * (STEPS + n) / (2 * STEPS), y, i64::from(n.abs())))
 }
 
-/// The spots of a tag on both sides of an arrow.
+/// The spots of a tag on both sides of an arrow, and on it.
 pub(crate) fn beside(line: Segment, tag: &Tag) -> Vec<Spot> {
     /// Positions along the arrow in thousandths.
     const FRACTIONS: [i64; 11] = [500, 420, 580, 340, 660, 260, 740, 180, 820, 120, 880];
@@ -156,5 +156,8 @@ pub(crate) fn beside(line: Segment, tag: &Tag) -> Vec<Spot> {
     };
     // A larger distance is better than covering two arrows.
     let far = FRACTIONS.into_iter().chain([1_000]).flat_map(|at| sides(at, gap + 160, 185));
-    FRACTIONS.into_iter().flat_map(|at| sides(at, gap, 0)).chain(far).collect()
+    // Covering its own arrow is better than covering another one.
+    let on = FRACTIONS.map(|at| line.at(at)).map(|(x, y)| (x - tag.rect.w / 2, y, 0));
+    let on = on.into_iter().take(if (line.y2 - line.y1).abs() > 450 { 5 } else { 0 });
+    FRACTIONS.into_iter().flat_map(|at| sides(at, gap, 1)).chain(on).chain(far).collect()
 }

@@ -11,7 +11,7 @@ use crate::svg::{Px, Rect, Segment, Token};
 const NOTE_COST: i64 = 500;
 /// The cost of a step number to the left of an earlier one in the same row.
 const DISORDER_COST: i64 = 300;
-/// The cost of text on the edge of a partition or on the line of a snapshot.
+/// The cost of text on a lane, on the edge of a partition or on the line of a snapshot.
 const GUIDE_COST: i64 = 40;
 
 /// Adds marks to a plot, and places the labels among them.
@@ -47,7 +47,10 @@ impl Placer {
         let edges = plot.walls.iter().map(|wall| wall.span).flat_map(|span| {
             [span.x, span.right()].map(|x| Segment::new((x, span.y), (x, span.bottom())))
         });
-        let guides = edges.chain(plot.snapshot_lines.iter().map(|it| it.line)).collect();
+        let lanes = plot.lanes.iter().filter(|lane| !lane.is_client);
+        let lanes = lanes.map(|lane| Segment::new((axis.left, lane.y), (axis.right, lane.y)));
+        let guides =
+            edges.chain(lanes).chain(plot.snapshot_lines.iter().map(|it| it.line)).collect();
         Self { obstacles: Obstacles::of(&plot, bounds), plot, guides, fans: Vec::new() }
     }
 

@@ -18,17 +18,16 @@ pub(super) fn marks(frame: &Frame<'_>) -> Vec<Mark> {
     });
     for state in elections {
         let Some(y) = frame.lanes.y(state.node) else { continue };
-        let (x, votes) = (frame.axis.x(state.to), votes(frame, state));
+        let (x, votes) = (frame.axis.x(state.from), votes(frame, state));
         for (name, voters, side) in [("old", joint.old, -1), ("new", joint.new, 1)] {
             let ballot =
                 majorities::ballot(frame, voters, &votes, |id| scene.is_down(id, state.to));
             let token = frame.hue(state.node, state.from);
             let ballot = Ballot { token, words: format!("{} {name}", ballot.words), ..ballot };
-            let left = x - ballot.rect().w / 2;
+            let left = x - ballot.rect().w;
             let spots = (-20..=20).flat_map(|n: Px| {
-                [220, 420].map(|dy| {
-                    (left + 100 * n, y + side * dy, i64::from((3 * n).max(-12 * n) + dy / 20))
-                })
+                [220, 420]
+                    .map(|dy| (left + 100 * n, y + side * dy, i64::from(4 * n.abs() + dy / 20)))
             });
             marks.push(
                 Label::new(Rank::Ballot)

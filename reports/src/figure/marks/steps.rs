@@ -6,15 +6,15 @@ use crate::story::StoryStep;
 use crate::svg::{Font, Px, Token};
 
 /// Horizontal distances of a number from its event, and their costs.
-const SHIFTS: [(Px, i64); 6] = [(0, 0), (130, 12), (180, 16), (260, 24), (350, 600), (480, 700)];
+const SHIFTS: [(Px, i64); 6] = [(0, 0), (130, 12), (180, 16), (260, 48), (350, 600), (480, 700)];
 const RADIUS: Px = 105;
 
 /// The numbers of the steps that this panel explains.
 pub(super) fn marks(frame: &Frame<'_>) -> Vec<Mark> {
-    let chosen = frame.chosen;
+    let (chosen, suspect) = (frame.chosen, frame.scene.detection.as_ref().map(|it| it.suspect));
     let steps = frame.story.steps.iter().filter(|step| {
-        // The steps of clients stay in the overview, which has all their operations.
-        if step.node.is_some_and(|node| frame.scene.is_client(node)) {
+        // The steps of clients and of a suspect stay in the overview, which has their lanes.
+        if step.node.is_some_and(|node| frame.scene.is_client(node) || Some(node) == suspect) {
             chosen.shows(step.at) && !chosen.is_lens()
         } else {
             chosen.explains(step.at)
@@ -33,7 +33,7 @@ fn number(frame: &Frame<'_>, step: &StoryStep) -> Label {
     let near =
         shifts.flat_map(|(x, cost)| [(x, y, cost), (x, y - 225, cost + 40), (x, below, cost + 45)]);
     let grid = (-10..=10).flat_map(|dx: Px| {
-        (-8..=8).map(move |dy: Px| (x + 110 * dx, y + 70 * dy, 10 * i64::from(dx * dx + dy * dy)))
+        (-12..=12).map(move |dy: Px| (x + 110 * dx, y + 70 * dy, 10 * i64::from(dx * dx + dy * dy)))
     });
     let disc = Movable::Disc(Disc { number: step.number, x, y, title: step.sentence.clone() });
     let sign = step.sign.filter(|sign| !matches!(*sign, "" | "fault" | "clear"));
@@ -63,7 +63,7 @@ fn network_height(frame: &Frame<'_>, step: &StoryStep) -> Px {
     let x = frame.axis.x(step.at);
     let mut brackets = network_faults::brackets(frame).into_iter().map(|(it, _)| it.rect);
     match brackets.find(|rect| rect.x == x || rect.right() == x) {
-        Some(rect) if !matches!(step.sign, Some("split" | "heal")) => rect.mid_y(),
+        Some(rect) if matches!(step.sign, Some("fault" | "clear")) => rect.mid_y(),
         Some(_) | None => frame.lanes.node_span().map_or(0, |(top, _)| top - 310),
     }
 }

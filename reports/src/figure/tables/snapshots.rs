@@ -353,10 +353,10 @@ pub(super) fn first_difference(logs: &[&Vec<Cell>]) -> Option<u64> {
     }
     // By last index, not by length: a compacted log lacks its first entries.
     let longest = logs.iter().max_by_key(|log| log.last().map(|cell| cell.index))?;
-    let missing = longest.iter().filter(|cell| !logs.iter().all(|log| has(log, &entry(cell))));
-    // An entry that is not committed yet says more than one that a majority has.
-    let is_committed = |cell: &&Cell| cells().any(|it| it.index == cell.index && it.committed);
-    missing.min_by_key(is_committed).map(|cell| cell.index)
+    longest
+        .iter()
+        .find(|cell| !logs.iter().all(|log| has(log, &entry(cell))))
+        .map(|cell| cell.index)
 }
 
 /// True if a log has this entry, or a view omits it.
