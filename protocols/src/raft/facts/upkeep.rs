@@ -78,8 +78,8 @@ impl TransferPhase {
 fn members_caption(members: &Membership) -> Caption {
     let voters = members.voters().to_vec();
     if members.is_joint() {
-        let template = "{node} uses the joint configuration: it needs a majority of {old} and one \
-                        of {new}.";
+        let template = "{node} uses the joint configuration: it needs a majority of {old} and a \
+                        majority of {new}.";
         return caption!(template, old = members.outgoing().to_vec(), new = voters);
     }
     if members.learners().is_empty() {
