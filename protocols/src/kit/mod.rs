@@ -5,7 +5,7 @@
 //! - [`Client`] executes client operations: one at a time, with retries and a timeout. A [`Router`]
 //!   selects the servers; [`Servers`] tries them in turn and follows redirects. [`Round`] counts
 //!   the replies of several servers to one request.
-//! - [`Connection`] keeps a link to a peer.
+//! - [`Connection`] keeps a link to a peer. [`LeaseTerm`] computes when a lease ends.
 //! - [`Fact`], [`Message`] and [`Timer`] derive names, tables, labels and captions.
 //! - [`Store`] and [`Sessions`] are the state machine of a replicated log, [`Log`] is that log, and
 //!   [`quorum`] counts votes and copies.
@@ -19,6 +19,7 @@ mod connection;
 mod detail;
 mod durable;
 mod invariants;
+mod lease;
 mod log;
 pub mod prelude;
 pub mod quorum;
@@ -28,6 +29,7 @@ mod round;
 mod router;
 mod script;
 mod service;
+mod setup;
 mod store;
 
 pub use client::{Client, Pending};
@@ -42,6 +44,7 @@ pub use invariants::{
     client_history, connection_fault, each_fact, each_recovery, impairment, liveness, node_fault,
     reply_limit, round_trip, safety, slow_operations, too_slow, with_clients,
 };
+pub use lease::LeaseTerm;
 pub use log::{Entry, Log, LogStart};
 pub use protocols_derive::{Fact, Message, Timer};
 pub use request::{
@@ -53,4 +56,5 @@ pub use round::Round;
 pub use router::{Next, Router, Servers};
 pub use script::{script_node, script_nodes, script_nodes_with};
 pub use service::{Cx, EventOf, Out, Service, ServiceNode};
+pub use setup::{check_clients, of_kind, only_node};
 pub use store::{Machine, REFUSALS, Record, Sessions, StateDigest, Store};

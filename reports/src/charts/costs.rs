@@ -1,10 +1,12 @@
 //! The latency and the messages of an operation, before and after the first fault.
 
+use sim_engine::Duration;
+
 use super::plot::{Chart, HUES, Mark, Row};
 use super::scale::{Log, bin, linear_ticks, percentile, share, sorted, time};
 use super::{Series, finding, millis};
 use crate::comparison::{round_up, tenths};
-use crate::measure::count;
+use crate::measure::{Cost, count};
 
 /// The parts of a run, in relation to its first fault.
 const PARTS: [&str; 2] = ["before", "after"];
@@ -16,16 +18,34 @@ fn medians(samples: &[[Vec<u64>; 2]]) -> Vec<u64> {
 
 /// Histograms of the latency of writes.
 pub(super) fn commit_latency(all: &[Series]) -> Chart {
-    let latencies = |series: &Series, part: usize| {
-        sorted(series.runs.iter().flat_map(|run| run.costs[part].latencies.iter().copied()))
+    let axis = "time from sending a write until it is acknowledged (log scale)";
+    histograms(all, "Without faults, the median commit latency", axis, |cost| &cost.latencies)
+}
+
+/// Histograms of the time until a backup has a write.
+pub(super) fn replication_lag(all: &[Series]) -> Chart {
+    let axis = "time from appending a write until a backup has confirmed it (log scale)";
+    let mut chart = histograms(all, "Without faults, the median lag", axis, |cost| &cost.lags);
+    chart.rows.retain(|row| !row.marks.is_empty());
+    chart
+}
+
+fn histograms(
+    all: &[Series],
+    what: &str,
+    axis: &str,
+    times: fn(&Cost) -> &[Option<Duration>],
+) -> Chart {
+    let sample = |series: &Series, part: usize| {
+        sorted(series.runs.iter().flat_map(|run| times(&run.costs[part]).iter().copied()))
     };
-    let samples: Vec<_> = all.iter().map(|it| [0, 1].map(|part| latencies(it, part))).collect();
+    let samples: Vec<_> = all.iter().map(|it| [0, 1].map(|part| sample(it, part))).collect();
     let scale = Log::new(samples.iter().flatten().flatten());
     let mut chart = Chart {
-        title: finding("Without faults, the median commit latency", &medians(&samples), time),
+        title: finding(what, &medians(&samples), time),
         key: "Share of writes; solid: before the first fault; outline: after its start. Numbers: \
               p50, p95, p99",
-        axis: "time from sending a write until it is acknowledged (log scale)".to_owned(),
+        axis: axis.to_owned(),
         ticks: scale.ticks(),
         row_height: 60,
         columns: "first_fault,from_ms,to_ms,writes",

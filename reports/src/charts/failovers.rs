@@ -63,7 +63,7 @@ pub(super) fn election_time(all: &[Series]) -> Chart {
 /// Failover time and false failovers against the first varied value.
 pub(super) fn tradeoff(all: &[Series]) -> Chart {
     let mut chart = Chart {
-        key: "A failover is false if the old leader had neither crashed nor been cut off",
+        key: "A failover is false if the old leader had not crashed and still reached a majority",
         row_height: 120,
         columns: "runs,median_failover_ms,false_failovers",
         ..Chart::default()

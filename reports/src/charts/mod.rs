@@ -30,6 +30,7 @@ pub fn files(series: &[Series], subtitle: &str) -> Vec<(String, String)> {
         ("availability", outages::availability(series)),
         ("recovery-time", outages::recovery_time(series)),
         ("commit-latency", costs::commit_latency(series)),
+        ("replication-lag", costs::replication_lag(series)),
         ("messages-per-operation", costs::messages(series)),
     ];
     let charts = charts.into_iter().filter(|(_, chart)| !chart.data.is_empty());

@@ -14,8 +14,8 @@ use std::collections::BTreeSet;
 use std::ops::Range;
 
 use sim_engine::{
-    Duration, Ending, EventKind, FaultView, Instant, NodePart, Operation, OperationRecord, Outcome,
-    Trace,
+    Detail, Duration, Ending, EventKind, FaultView, Instant, NodePart, Operation, OperationRecord,
+    Outcome, Trace,
 };
 
 /// The measurements of one run. They cover the workload, without the reads that check it.
@@ -67,6 +67,8 @@ pub struct Cost {
     pub forced_writes: u64,
     /// The latency of each write; `None` if it was not acknowledged.
     pub latencies: Vec<Option<Duration>>,
+    /// The details `replication_lag` of facts.
+    pub lags: Vec<Option<Duration>>,
 }
 
 impl Cost {
@@ -167,6 +169,11 @@ fn cost(part: &Range<Instant>, workload: &[OperationRecord], trace: &Trace) -> C
             cost.bytes += u64::from(bytes);
         } else if let EventKind::Written { forced: true, .. } = event.what {
             cost.forced_writes += 1;
+        } else if let EventKind::Fact(fact) = &event.what {
+            cost.lags.extend(fact.details.iter().filter_map(|detail| match detail {
+                ("replication_lag", Detail::Time(lag)) => Some(Some(*lag)),
+                _ => None,
+            }));
         }
     }
     cost

@@ -32,6 +32,8 @@ const INCLUDED: &[Entry] = &[
     described::<protocols::quorum::Quorum>(),
     described::<protocols::quorum_primary::QuorumPrimary>(),
     described::<protocols::dynamo::Dynamo>(),
+    described::<protocols::primary_backup::PrimaryBackup>(),
+    described::<protocols::lease::Lease>(),
     described::<protocols::zab::Zab>(),
     described::<protocols::redis::RedisReplication>(),
     described::<protocols::redis::RedisSentinel>(),

@@ -17,7 +17,8 @@ const LAYERS: [(&str, &str); 5] = [
     ),
     (
         "protocols/src",
-        "kit echo raft atomic_commit multi_raft paxos quorum quorum_primary dynamo zab redis",
+        "kit echo raft atomic_commit multi_raft paxos quorum quorum_primary dynamo zab redis \
+         primary_backup lease",
     ),
     (
         "reports/src",

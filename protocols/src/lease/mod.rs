@@ -1,0 +1,99 @@
+//! Leases on cached data (Gray and Cheriton 1989). The lease of a primary is part of
+//! [`primary_backup`](super::primary_backup).
+//!
+//! # Protocol
+//!
+//! The server returns a value together with a lease: until it ends, the value does not change, and
+//! the cache serves reads alone. A write waits until each holder has released its lease, or the
+//! lease has expired. Meanwhile the server returns the value without new leases, so that reads
+//! cannot starve the write. Leases are not stored: a restarted server delays writes for one term
+//! and its margin.
+//!
+//! # What is left out
+//!
+//! Renewal before the expiry, and caches that buffer writes.
+
+mod config;
+mod invariants;
+mod message;
+mod server;
+
+pub use config::{LeaseConfig, LeaseRole};
+pub use message::{Alarm, Fact, Item, Message, Miss};
+pub use server::{Cache, Issuer, Server};
+
+use sim_engine::{
+    Exemption, Invariant, InvariantInfo, Lexicon, Mutant, MutantInfo, NodeList, Protocol, Setting,
+    SetupError, SetupPart,
+};
+
+use crate::kit::{LeaseTerm, Machine, ServiceNode, bug, check_clients, only_node};
+
+const GRANT_AFTER_RECALL: Mutant = Mutant("lease-grant-after-recall");
+const GRANT_DURING_WRITE: Mutant = Mutant("lease-grant-during-write");
+
+/// The invariants that a stale read violates.
+const STALE: &[&str] = &["cache-consistency", "linearizability"];
+
+/// The server, a cache or a client.
+pub type LeaseNode = ServiceNode<Server>;
+
+/// The protocol.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Lease;
+
+impl Protocol for Lease {
+    type Node = LeaseNode;
+
+    const NAME: &'static str = "lease";
+    const ABOUT: &'static str = "caches serve reads under leases, and writes wait for them";
+    const LEXICON: Lexicon = Lexicon { epoch: "state", epoch_sign: "", cells: "Values" };
+    const INVARIANTS: &'static [InvariantInfo] = invariants::INFO;
+    const MUTANTS: &'static [MutantInfo] = &[
+        bug(LeaseTerm::FROM_RECEIPT, "a cache counts its lease from the grant's arrival", STALE),
+        bug(LeaseTerm::NO_MARGIN, "the server waits for the term without a margin", STALE),
+        bug(LeaseTerm::RESTART_FORGET, "a restarted server executes writes at once", STALE),
+        bug(GRANT_AFTER_RECALL, "a cache accepts a lease that arrives after its recall", STALE),
+        bug(
+            GRANT_DURING_WRITE,
+            "the server grants new leases while a write waits",
+            &["requests-answered"],
+        ),
+    ];
+    const FACTS: &'static [&'static str] = Fact::NAMES;
+    const MESSAGES: &'static [&'static str] = Message::KINDS;
+    const TIMERS: &'static [&'static str] = Alarm::NAMES;
+    const ROLES: &'static [&'static str] = &["server", "delaying", "cache", "holder", "client"];
+    const SETTINGS: &'static [Setting] = &[
+        Setting::one_of("lease_term", &["50ms", "1s"]),
+        Setting::one_of("drift_bound", &["0%", "25%"]),
+        Setting::one_of("recalls", &["true", "false"]),
+        Setting::one_of("client_retry", &["40ms", "300ms"]),
+        Setting::one_of("client_give_up", &["400ms", "5s"]),
+    ];
+
+    fn invariants() -> Vec<Box<dyn Invariant<LeaseNode>>> {
+        invariants::all()
+    }
+
+    fn check(config: &LeaseConfig) -> Result<(), String> {
+        config.term().check().and_then(|()| config.client_times().check())
+    }
+
+    fn check_nodes(node_list: &NodeList<LeaseRole>, disks: &[Machine]) -> Result<(), SetupError> {
+        if let Some(id) = node_list.ids().find(|id| disks[id.index()] != Machine::default()) {
+            let what = "`durable` is not supported; let a client write the initial values";
+            return Err(SetupError::new(SetupPart::Disk(id), what));
+        }
+        only_node(node_list, "server").and_then(|_| check_clients(node_list, LeaseRole::client))
+    }
+
+    fn exemptions(config: &LeaseConfig, faults: &[&str]) -> Vec<Exemption> {
+        let Some(reason) = config.term().exemption(faults) else { return Vec::new() };
+        STALE.iter().map(|invariant| Exemption { invariant, reason }).collect()
+    }
+
+    fn subtitle(config: &LeaseConfig) -> Vec<String> {
+        vec![format!("lease {}", config.lease_term), format!("drift bound {}", config.drift_bound)]
+    }
+}

@@ -1,0 +1,176 @@
+//! The settings and the roles.
+
+use schemars::JsonSchema;
+use serde::Deserialize;
+use sim_engine::{Duration, PerMillion};
+
+use crate::kit::{ClientSettings, ClientTimes, LeaseTerm};
+
+/// The settings of a run.
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields, default)]
+pub struct BackupConfig {
+    /// The backups that must have a write before the primary acknowledges it.
+    pub acknowledgment: Acknowledgment,
+    /// With `semi-sync`, the number of these backups.
+    pub wait_count: u16,
+    /// Whether reads return a write while it waits for backups.
+    pub wait_point: WaitPoint,
+    /// Time until the primary stops waiting: `semi-sync` falls back to `async`; with `full-sync`,
+    /// the manager removes the late backups from the in-sync set. Unlimited if absent.
+    pub ack_timeout: Option<Duration>,
+    /// With `semi-sync`, the servers whose logs the manager compares in a failover.
+    pub promotion: Promotion,
+    /// How entries reach the backups.
+    pub shipping: Shipping,
+    /// Time between two batches, polls or retransmissions, and between checks of `ack_timeout`.
+    pub shipping_interval: Duration,
+    /// Whether the primary needs a lease. Otherwise it serves until it learns of a later epoch.
+    pub leases: bool,
+    /// The term of a lease; without leases, the time without a heartbeat until a failover. Servers
+    /// send three heartbeats per term.
+    pub lease_term: Duration,
+    /// The largest assumed deviation of a clock from the true rate.
+    pub drift_bound: PerMillion,
+    /// Time until a client repeats its request at another node.
+    pub client_retry: Duration,
+    /// Time until a client gives up; the outcome of its operation is then unknown.
+    pub client_give_up: Duration,
+}
+
+/// The backups that must have a write before the primary acknowledges it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+pub enum Acknowledgment {
+    /// None.
+    Async,
+    /// Any `wait_count` of them.
+    SemiSync,
+    /// All in the in-sync set.
+    FullSync,
+}
+
+/// When the primary waits for backups, as in `rpl_semi_sync_source_wait_point`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+pub enum WaitPoint {
+    /// Before reads return the write.
+    AfterSync,
+    /// While reads already return it.
+    AfterCommit,
+}
+
+/// The servers whose logs the manager compares.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+pub enum Promotion {
+    /// At least all but `wait_count`, so that one of them has every acknowledged write.
+    Quorum,
+    /// Those that reply.
+    Reachable,
+}
+
+/// How entries reach the backups.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+pub enum Shipping {
+    /// The primary sends each entry at once.
+    Push,
+    /// The primary sends new entries at an interval.
+    Batch,
+    /// Each backup requests new entries at an interval.
+    Pull,
+}
+
+impl Default for BackupConfig {
+    fn default() -> Self {
+        let (term, times) = (LeaseTerm::default(), ClientTimes::default());
+        Self {
+            acknowledgment: Acknowledgment::SemiSync,
+            wait_count: 1,
+            wait_point: WaitPoint::AfterSync,
+            ack_timeout: None,
+            promotion: Promotion::Quorum,
+            shipping: Shipping::Push,
+            shipping_interval: Duration::millis(100),
+            leases: true,
+            lease_term: term.length,
+            drift_bound: term.drift_bound,
+            client_retry: times.client_retry,
+            client_give_up: times.client_give_up,
+        }
+    }
+}
+
+impl BackupConfig {
+    pub(super) const fn client_times(&self) -> ClientTimes {
+        ClientTimes { client_retry: self.client_retry, client_give_up: self.client_give_up }
+    }
+
+    pub(super) const fn term(&self) -> LeaseTerm {
+        LeaseTerm { length: self.lease_term, drift_bound: self.drift_bound }
+    }
+
+    pub(super) const fn heartbeat_interval(&self) -> Duration {
+        Duration::nanos(self.lease_term.as_nanos() / 3)
+    }
+
+    /// Returns the reason why a failover can lose acknowledged writes, if it can.
+    pub(super) fn loss(&self) -> Option<&'static str> {
+        match self.acknowledgment {
+            Acknowledgment::Async => Some("`async` acknowledges writes that no backup has"),
+            Acknowledgment::SemiSync if self.ack_timeout.is_some() => {
+                Some("`semi-sync` falls back to `async` (MySQL: `rpl_semi_sync_source_timeout`)")
+            }
+            Acknowledgment::SemiSync if self.promotion == Promotion::Reachable => {
+                Some("the reachable servers need not include one that has the write")
+            }
+            Acknowledgment::SemiSync | Acknowledgment::FullSync => None,
+        }
+    }
+
+    pub(super) fn check(&self) -> Result<(), String> {
+        if self.wait_count == 0 {
+            return Err("`wait_count` must be at least 1".to_owned());
+        }
+        if self.shipping_interval == Duration::ZERO {
+            return Err("`shipping_interval` must be greater than 0".to_owned());
+        }
+        if self.ack_timeout == Some(Duration::ZERO) {
+            return Err("`ack_timeout` must be greater than 0".to_owned());
+        }
+        self.term().check().and_then(|()| self.client_times().check())
+    }
+}
+
+/// The role of a node.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Deserialize, JsonSchema)]
+#[serde(rename_all = "kebab-case", deny_unknown_fields)]
+pub enum BackupRole {
+    /// A primary or backup. The first server is the first primary.
+    Server {},
+    /// The configuration manager, which selects the primary and issues its lease.
+    Manager {},
+    /// A client.
+    Client(ClientSettings),
+}
+
+impl BackupRole {
+    pub(super) const fn client(&self) -> Option<&ClientSettings> {
+        if let Self::Client(settings) = self { Some(settings) } else { None }
+    }
+}
+
+impl sim_engine::Role for BackupRole {
+    fn kind(&self) -> &'static str {
+        match self {
+            Self::Server {} => "server",
+            Self::Manager {} => "manager",
+            Self::Client(_) => "client",
+        }
+    }
+
+    fn is_client(&self) -> bool {
+        self.client().is_some()
+    }
+}

@@ -1,0 +1,126 @@
+//! Primary-backup replication with a configuration manager, which issues the lease of the primary.
+//!
+//! # Protocol
+//!
+//! ```text
+//! primary                        manager                          backups
+//!   renew, three times a term --> 1. grant the lease
+//!   stop when the term ends       2. wait for term and margin
+//!                                 3. NewEpoch ------------------> reject the old primary
+//!                                 4. grant the lease to the <---- the ends of their logs
+//!                                    most advanced server
+//! ```
+//!
+//! The lease makes local reads safe; epochs protect the logs. `semi-sync` follows `MySQL`, and
+//! `full-sync` with its in-sync set follows `PacificA` (Lin et al. 2008) and Elasticsearch.
+//!
+//! # What is left out
+//!
+//! A replicated manager, reads from backups, and log compaction with full copies.
+
+mod config;
+mod facts;
+mod invariants;
+mod message;
+mod mutants;
+mod server;
+mod state;
+
+pub use config::{Acknowledgment, BackupConfig, BackupRole, Promotion, Shipping, WaitPoint};
+pub use facts::Fact;
+pub use message::{Alarm, Batch, Message, Status};
+pub use server::{Manager, Replica, Server};
+pub use state::{Change, Disk, Position, View};
+
+use sim_engine::{
+    Exemption, Invariant, InvariantInfo, Lexicon, MutantInfo, NodeList, Protocol, Setting,
+    SetupError, SetupPart,
+};
+
+use crate::kit::{LINEARIZABILITY, ServiceNode, check_clients, of_kind, only_node};
+
+/// A server, the manager or a client.
+pub type BackupNode = ServiceNode<Server>;
+
+/// The protocol.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct PrimaryBackup;
+
+impl Protocol for PrimaryBackup {
+    type Node = BackupNode;
+
+    const NAME: &'static str = "primary-backup";
+    const ABOUT: &'static str = "a primary with a lease ships its log to backups";
+    const LEXICON: Lexicon = Lexicon { epoch: "epoch", epoch_sign: "E", cells: "Logs" };
+    const INVARIANTS: &'static [InvariantInfo] = invariants::INFO;
+    const MUTANTS: &'static [MutantInfo] = mutants::ALL;
+    const FACTS: &'static [&'static str] = Fact::NAMES;
+    const MESSAGES: &'static [&'static str] = Message::KINDS;
+    const TIMERS: &'static [&'static str] = Alarm::NAMES;
+    const ROLES: &'static [&'static str] = &["backup", "primary", "expired", "manager", "client"];
+    const SETTINGS: &'static [Setting] = &[
+        Setting::one_of("acknowledgment", &["async", "semi-sync", "full-sync"]),
+        Setting::one_of("wait_count", &["1", "2", "3"]),
+        Setting::one_of("wait_point", &["after-sync", "after-commit"]),
+        Setting::one_of("ack_timeout", &["20ms", "400ms"]),
+        Setting::one_of("promotion", &["quorum", "reachable"]),
+        Setting::one_of("shipping", &["push", "batch", "pull"]),
+        Setting::one_of("shipping_interval", &["15ms", "200ms"]),
+        Setting::one_of("leases", &["true", "false"]),
+        Setting::one_of("lease_term", &["90ms", "1s"]),
+        Setting::one_of("drift_bound", &["0%", "25%"]),
+        Setting::one_of("client_retry", &["20ms", "300ms"]),
+        Setting::one_of("client_give_up", &["400ms", "5s"]),
+    ];
+
+    fn invariants() -> Vec<Box<dyn Invariant<BackupNode>>> {
+        invariants::all()
+    }
+
+    fn check(config: &BackupConfig) -> Result<(), String> {
+        config.check()
+    }
+
+    fn check_together(
+        config: &BackupConfig,
+        node_list: &NodeList<BackupRole>,
+        _: &[Disk],
+    ) -> Result<(), SetupError> {
+        only_node(node_list, "manager")?;
+        let Some(backups) = of_kind(node_list, "server").count().checked_sub(1) else {
+            let what = "at least one node must have the role `server`";
+            return Err(SetupError::new(SetupPart::NodeList, what));
+        };
+        let n = usize::from(config.wait_count);
+        if config.acknowledgment == Acknowledgment::SemiSync && n > backups {
+            let what =
+                format!("`wait_count` must be at most {backups}, the number of backups; found {n}");
+            return Err(SetupError::new(SetupPart::Config, what));
+        }
+        check_clients(node_list, BackupRole::client)
+    }
+
+    fn exemptions(config: &BackupConfig, faults: &[&str]) -> Vec<Exemption> {
+        let unlimited = "without a lease, a primary serves until it learns of its successor";
+        let overlap = if config.leases { config.term().exemption(faults) } else { Some(unlimited) };
+        let phantom = (config.wait_point == WaitPoint::AfterCommit)
+            .then_some("reads return writes that a failover can lose (MySQL: `AFTER_COMMIT`)");
+        let reasons = [
+            (invariants::SINGLE_PRIMARY.name, overlap),
+            (invariants::WRITES_SURVIVE.name, config.loss()),
+            (LINEARIZABILITY.name, overlap.or(config.loss()).or(phantom)),
+        ];
+        let exempt = |(invariant, why): (_, Option<_>)| Some(Exemption { invariant, reason: why? });
+        reasons.into_iter().filter_map(exempt).collect()
+    }
+
+    fn subtitle(config: &BackupConfig) -> Vec<String> {
+        let mode = match config.acknowledgment {
+            Acknowledgment::Async => "asynchronous".to_owned(),
+            Acknowledgment::SemiSync => format!("semi-synchronous ({} ack)", config.wait_count),
+            Acknowledgment::FullSync => "fully synchronous".to_owned(),
+        };
+        let detector = if config.leases { "lease" } else { "no lease, timeout" };
+        vec![mode, format!("{detector} {}", config.lease_term)]
+    }
+}

@@ -1,0 +1,33 @@
+//! The mutants.
+
+use sim_engine::{Mutant, MutantInfo};
+
+use crate::kit::{LeaseTerm, bug};
+
+pub(super) const TIMER_ONLY: Mutant = Mutant("lease-timer-only");
+pub(super) const ANY_PROMOTE: Mutant = Mutant("semi-sync-any-promote");
+pub(super) const SELF_SHRINK: Mutant = Mutant("full-sync-self-shrink");
+pub(super) const ACCEPT_OLD_TERM: Mutant = Mutant("replica-accept-old-term");
+pub(super) const NO_TRUNCATION: Mutant = Mutant("backup-keeps-divergent-log");
+
+const OVERLAP: &[&str] = &["single-primary", "linearizability"];
+const LOSS: &[&str] = &["acknowledged-writes-survive", "linearizability"];
+
+pub(super) const ALL: &[MutantInfo] = &[
+    bug(LeaseTerm::FROM_RECEIPT, "the primary counts its lease from the grant's arrival", OVERLAP),
+    bug(LeaseTerm::NO_MARGIN, "the manager waits for the term without a margin for drift", OVERLAP),
+    bug(LeaseTerm::RESTART_FORGET, "a restarted manager selects a primary at once", OVERLAP),
+    bug(TIMER_ONLY, "the primary relies on a timer instead of checking its clock", OVERLAP),
+    bug(ANY_PROMOTE, "the manager promotes a server without comparing logs", LOSS),
+    bug(SELF_SHRINK, "the primary removes late backups without the manager", LOSS),
+    bug(
+        ACCEPT_OLD_TERM,
+        "a backup accepts entries from the primary of an earlier epoch",
+        &["epoch-fencing", "acknowledged-writes-survive", "linearizability"],
+    ),
+    bug(
+        NO_TRUNCATION,
+        "a backup keeps entries that the new primary does not have",
+        &["backups-catch-up", "requests-answered"],
+    ),
+];
