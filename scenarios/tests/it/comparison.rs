@@ -83,6 +83,18 @@ fn asynchronous_replication_loses_the_writes_of_a_known_window() {
     }
 }
 
+/// The lease of 2 s was renewed at most a third of its term before the partition.
+#[test]
+fn a_lease_limits_the_loss_of_an_asynchronous_primary() {
+    let scenario = Scenario::load(&format!("{PARTITION}@primary-backup")).unwrap();
+    for (system, lost) in [("primary-backup", 0..=0), ("primary-backup+async", 26..=41)] {
+        for run in runs(&scenario, system, 0..2) {
+            assert!(lost.contains(&run.lost.unwrap()), "{system}: {:?}", run.lost);
+            assert!(run.leadership.overlaps.is_empty(), "{system} {}", run.seed);
+        }
+    }
+}
+
 /// A read is stale only while a write is on one replica, so delays must vary widely.
 #[test]
 fn quorum_reads_are_stale_only_without_write_back() {
