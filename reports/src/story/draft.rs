@@ -6,6 +6,7 @@ use sim_engine::{
     CrashCause, Duration, Ending, EventId, EventKind, FaultView, Instant, NodeId, TraceEvent,
 };
 
+use super::facts::Fact;
 use super::scene::{Op, Scene, StateSpan};
 use super::{fault_words, recovery, words};
 use crate::report::Report;
@@ -138,8 +139,7 @@ impl<'a> Drafts<'_, 'a> {
             && let (Some(caption), Some(node)) = (&fact.caption, event.node)
         {
             let sentence = words::fill(caption, node, &self.scene.trace.node_list);
-            let is_joint = self.scene.joint.is_some_and(|joint| joint.begin == event.id);
-            let score = i32::from(fact.weight) + if is_joint { 10 } else { self.bonus(event.at) };
+            let score = i32::from(fact.weight) + self.fact_bonus(event);
             // Repeated commits matter more than repeated timeouts.
             let repeat_cost = if fact.weight >= 70 { 12 } else { 16 };
             self.push(event, sentence, score, (fact.name, repeat_cost));
@@ -151,6 +151,20 @@ impl<'a> Drafts<'_, 'a> {
             let is_explained = self.scene.violation.is_some_and(|it| it.id == event.id);
             self.push(event, sentence, 100 + i32::from(is_explained), (VIOLATION, 14));
         }
+    }
+
+    /// The begin of a joint configuration matters more, a vote for the loser of an election less.
+    fn fact_bonus(&self, event: &TraceEvent) -> i32 {
+        if self.scene.joint.is_some_and(|joint| joint.begin == event.id) {
+            return 10;
+        }
+        let vote = Fact::new(event).filter(|fact| fact.view.name == "vote-changed");
+        let is_for_loser = vote.is_some_and(|vote| {
+            let winner =
+                self.scene.states.iter().find(|it| it.standing.leads && it.from >= vote.at);
+            winner.map(|state| state.node) != vote.node("to")
+        });
+        self.bonus(event.at) - if is_for_loser { 16 } else { 0 }
     }
 
     /// Events during a fault matter more, those before the first fault less.

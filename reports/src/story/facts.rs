@@ -15,7 +15,7 @@ pub(crate) struct Fact<'a> {
 }
 
 impl<'a> Fact<'a> {
-    fn new(event: &'a TraceEvent) -> Option<Self> {
+    pub(super) fn new(event: &'a TraceEvent) -> Option<Self> {
         let EventKind::Fact(view) = &event.what else { return None };
         Some(Self { event, view, at: event.at, of: event.node? })
     }
