@@ -99,6 +99,9 @@ pub enum Fact {
     #[fact(weight = 84, caption = "{node} has no record of leases and delays writes for {wait}.")]
     GraceBegan { wait: Duration },
     /// The server executed a write.
-    #[fact(weight = if *waited > Duration::ZERO { 86 } else { 10 }, caption = "{node} writes {item} after a wait of {waited}.")]
+    #[fact(
+        weight = if *waited > Duration::ZERO { 86 } else { 10 },
+        caption = "{node} writes {item} after a wait of {waited}."
+    )]
     Written { item: Item, waited: Duration },
 }
