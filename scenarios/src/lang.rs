@@ -99,7 +99,7 @@ fn names(value: &Value) -> BTreeSet<String> {
         Value::Array(values) => values.iter().flat_map(names).collect(),
         Value::Object(fields) => {
             let fields = fields.iter().filter(|(key, _)| !PROSE.contains(&key.as_str()));
-            fields.flat_map(|(key, value)| names(value).into_iter().chain([key.clone()])).collect()
+            fields.flat_map(|(_, value)| names(value)).collect()
         }
         Value::Null | Value::Bool(_) | Value::Number(_) => BTreeSet::new(),
     }

@@ -115,7 +115,8 @@ impl Translator {
             let items = || value.split(", ").flat_map(|item| item.split(" and "));
             let is_list = items().all(|item| !item.contains([' ', '[', '(', '{']));
             let is_clause = is_list || !joints.iter().any(|(joint, _)| value.contains(joint));
-            if !is_clause || (name.starts_with('#') && !self.is_notation(value)) {
+            let is_torn = value.ends_with([',', ';', ':']) || value.matches('`').count() % 2 == 1;
+            if is_torn || !is_clause || (name.starts_with('#') && !self.is_notation(value)) {
                 return None;
             }
             let value = self.phrase(value)?;
@@ -133,9 +134,10 @@ impl Translator {
 
     /// True if a text has only names, numbers and signs: `AppendEntries x=2`, `150 ms`.
     fn is_notation(&self, text: &str) -> bool {
-        let is_name = |word| self.names.contains(word) && self.look_up(word).is_none();
-        let mut words = text.split(' ').map(bare).filter(|word| is_word(word));
-        words.all(|word| UNITS.contains(&word) || is_name(word))
+        text.split(' ').map(bare).all(|word| {
+            let is_name = !is_word(word) || UNITS.contains(&word) || self.names.contains(word);
+            is_name && !(word.starts_with(char::is_lowercase) && self.look_up(word).is_some())
+        })
     }
 
     /// The missing templates, and a template for each other text that was not translated.
