@@ -27,6 +27,12 @@ const CHINESE: &[(&str, &str)] = embed!["zh":
     "dynamo",
     "zab",
     "redis",
+    "paxos",
+    "lease",
+    "primary-backup",
+    "locks",
+    "sharding",
+    "gossip",
     "comparison",
 ];
 
