@@ -33,8 +33,8 @@ pub enum Fact {
     /// The proposer of a single decree began phase 2 with a reported value.
     #[fact(
         weight = 88,
-        caption = "The promises of {quorum} report {reported}. {node} adopts {value} for ballot \
-                   {ballot}.",
+        caption = "{node} finds {reported} among the promises of {quorum} and adopts {value} for \
+                   ballot {ballot}.",
         mark = Mark::Majority
     )]
     Adopted { ballot: u64, value: Value, own: Value, reported: Proposals, quorum: Vec<NodeId> },
