@@ -20,6 +20,8 @@ pub mod client_history;
 mod compare;
 mod conform;
 mod document;
+#[cfg(all(feature = "cli", unix))]
+mod external;
 mod failure;
 #[cfg(test)]
 mod fake;

@@ -67,6 +67,7 @@ impl Request {
             | Operation::Acquire { lock: key }
             | Operation::Release { lock: key }
             | Operation::Transfer { from: key, .. } => key,
+            Operation::Custom(_) => panic!("no command has a custom operation"),
         }
     }
 
@@ -160,6 +161,7 @@ impl<const KINDS: u8> ClientCommand for Only<KINDS> {
             Operation::Increment { .. } => INCREMENT,
             Operation::Acquire { .. } | Operation::Release { .. } => LOCKS,
             Operation::Transfer { .. } => TRANSFER,
+            Operation::Custom(_) => return None,
         };
         (KINDS & kind != 0).then_some(Self(*operation))
     }

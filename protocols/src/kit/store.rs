@@ -98,6 +98,7 @@ impl Store {
                 }
                 self.set_owner(lock, None);
             }
+            Operation::Custom(_) => unreachable!("no command has a custom operation"),
             Operation::Transfer { from, to, amount } => {
                 let funds = self.register(from);
                 if amount < 0 || funds < amount {

@@ -157,7 +157,7 @@ pub(super) fn key_of(operation: &Operation) -> Option<Key> {
         | Operation::Append { key, .. }
         | Operation::Increment { key } => Some(key),
         Operation::Acquire { lock } | Operation::Release { lock } => Some(lock),
-        Operation::Transfer { .. } => None,
+        Operation::Transfer { .. } | Operation::Custom(_) => None,
     }
 }
 

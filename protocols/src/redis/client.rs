@@ -206,6 +206,8 @@ pub(super) fn command(operation: &Operation, token: i64, value_bytes: u32) -> Co
         },
         Operation::Release { lock } => Command::CompareAndDelete(lock, value(token)),
         // The protocol does not offer these.
-        Operation::Append { .. } | Operation::Transfer { .. } => Command::Ping,
+        Operation::Append { .. } | Operation::Transfer { .. } | Operation::Custom(_) => {
+            Command::Ping
+        }
     }
 }

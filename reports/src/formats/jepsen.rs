@@ -122,6 +122,7 @@ fn request(operation: &Operation) -> String {
         }
         Operation::Cas { key: of, old, new } => format!("[{} [{old} {new}]]", key(of)),
         Operation::Acquire { lock } | Operation::Release { lock } => format!("[{} nil]", key(lock)),
+        Operation::Custom(words) => quoted(words.as_str()),
         Operation::Transfer { from, to, amount } => {
             format!("{{:from {}, :to {}, :amount {amount}}}", key(from), key(to))
         }

@@ -61,7 +61,10 @@ pub(super) fn stale(workload: &[OperationRecord]) -> u64 {
             }
             Operation::Append { key, .. } | Operation::Increment { key } => ambiguous.extend([key]),
             Operation::Transfer { from, to, .. } => ambiguous.extend([from, to]),
-            Operation::Read { .. } | Operation::Acquire { .. } | Operation::Release { .. } => {}
+            Operation::Read { .. }
+            | Operation::Acquire { .. }
+            | Operation::Release { .. }
+            | Operation::Custom(_) => {}
         }
     }
     keys.retain(|key, _| !ambiguous.contains(key));

@@ -6,7 +6,7 @@ use serde_json::Value;
 
 use super::rules::plain_name;
 use crate::document::{Complaint, Path};
-use crate::file::{NODES_MAX, NodeListFile, ScenarioFile};
+use crate::file::{EXTERNAL, NODES_MAX, NodeListFile, ScenarioFile};
 
 /// A node before its role is typed.
 #[derive(Clone, Debug)]
@@ -31,11 +31,14 @@ pub(crate) fn nodes_path(file: &ScenarioFile, system: usize) -> Path {
 pub(crate) fn nodes_of(file: &ScenarioFile, system: usize) -> Result<Vec<NodeFile<'_>>, Complaint> {
     let root = nodes_path(file, system);
     let own = file.systems.get(system).and_then(|system| system.nodes.as_ref());
+    let is_external = file.systems.get(system).is_some_and(|system| system.protocol == EXTERNAL);
     let mut nodes: Vec<NodeFile<'_>> = Vec::new();
     let mut seen = BTreeSet::new();
     for (index, group) in own.unwrap_or(&file.nodes).iter().enumerate() {
         let path = root.index(index);
-        for (name, at) in names(group, &path)? {
+        // Maelstrom's servers begin at `n0`.
+        let first = u32::from(!is_external || group.role.get("server").is_none());
+        for (name, at) in names(group, first, &path)? {
             plain_name(&name, "node", &at)?;
             if !seen.insert(name.clone()) {
                 return Err(Complaint::new(&at, format!("duplicate node `{name}`")));
@@ -58,7 +61,7 @@ pub(crate) fn nodes_of(file: &ScenarioFile, system: usize) -> Result<Vec<NodeFil
 }
 
 /// The names of a group, each with the path that defines it.
-fn names(group: &NodeListFile, path: &Path) -> Result<Vec<(String, Path)>, Complaint> {
+fn names(group: &NodeListFile, first: u32, path: &Path) -> Result<Vec<(String, Path)>, Complaint> {
     if group.prefix.is_some() && group.count.is_none() {
         return Err(Complaint::new(&path.key("prefix"), "`prefix` requires `count`"));
     }
@@ -75,7 +78,7 @@ fn names(group: &NodeListFile, path: &Path) -> Result<Vec<(String, Path)>, Compl
                 return Err(Complaint::new(&at, what));
             }
             let prefix = group.prefix.as_deref().unwrap_or("n");
-            Ok((1..=count).map(|n| (format!("{prefix}{n}"), at.clone())).collect())
+            Ok((first..first + count).map(|n| (format!("{prefix}{n}"), at.clone())).collect())
         }
         (Some(_), ..) | (None, Some(_), Some(_)) | (None, None, None) => {
             let what = "a group of nodes must have exactly one of `name`, `names` and `count`";

@@ -61,6 +61,9 @@ pub(super) enum Command {
     Explain(ExplainArguments),
     /// Write a web page with the figure and the player of every scenario
     Gallery(GalleryArguments),
+    /// Test a program in any language that speaks Maelstrom's protocol
+    #[cfg(unix)]
+    Node(Box<super::commands::node::NodeArguments>),
     /// Run all scenarios with many seeds, with one result
     Test(Box<TestArguments>),
     /// Run a scenario with many seeds

@@ -16,6 +16,13 @@ impl Files {
         self.list.push((path.into(), content.into()));
     }
 
+    /// Adds what external programs wrote to stderr in the latest run.
+    pub(super) fn add_logs(&mut self, prepared: &crate::run::Prepared) {
+        for (node, log) in prepared.logs() {
+            self.add(Path::new(&prepared.system).join(format!("{node}.log")), log);
+        }
+    }
+
     pub(super) fn contains(&self, path: &Path) -> bool {
         self.list.iter().any(|(own, _)| own == path)
     }

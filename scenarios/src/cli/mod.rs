@@ -51,6 +51,8 @@ pub fn main_with<A: Into<OsString> + Clone>(
     protocols: &[Entry],
 ) -> u8 {
     registry::add(protocols);
+    #[cfg(unix)]
+    crate::external::allow_programs();
     let arguments: Vec<OsString> = arguments.into_iter().map(Into::into).collect();
     let called = program::set_called(arguments.first().cloned());
     let arguments = match parse(arguments, called) {
@@ -100,6 +102,7 @@ fn unexpected_word(first: Option<&str>, error: &clap::Error) -> Option<clap::Err
     }
     let meant = nearest(first, known.iter().map(String::as_str));
     let text = match (meant, error.get(ContextKind::InvalidSubcommand)) {
+        _ if first == "node" => "`node` requires Linux or macOS; on Windows, use WSL\n".to_owned(),
         (Some(meant), _) if catalog::find(first).is_none() => {
             format!("unknown command `{first}`\nhint: did you mean `{meant}`?\n")
         }
@@ -128,6 +131,8 @@ fn answer(arguments: Arguments) -> Result<Answer, Problem> {
         Some(Command::Schema) => Ok(Answer { out: crate::run::schema(), ..Answer::default() }),
         Some(Command::Upgrade(upgrade)) => commands::upgrade::answer(&upgrade),
         Some(Command::Untranslated(texts)) => commands::untranslated::answer(&texts),
+        #[cfg(unix)]
+        Some(Command::Node(node)) => commands::node::answer(&node),
         Some(Command::Test(test)) => commands::test::answer(&test),
         Some(Command::Sweep(sweep)) => commands::sweep::answer(&sweep),
         Some(Command::Merge(merge)) => commands::merge::answer(&merge),

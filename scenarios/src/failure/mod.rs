@@ -94,8 +94,12 @@ impl Failure {
             shrunk: None,
             run,
         };
-        let violation = failure
-            .find_violation()?
+        let violation = failure.find_violation()?;
+        if violation.is_none() && prepared.is_external() {
+            let why = "the violation did not recur in a second run of the program".to_owned();
+            return Ok(Self { why, ..failure });
+        }
+        let violation = violation
             .ok_or_else(|| Problem::new(format!("seed {seed} does not violate `{invariant}`")))?;
         Ok(failure.pinned()?.unwrap_or_else(|| failure.seen(&violation)))
     }

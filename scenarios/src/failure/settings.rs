@@ -35,5 +35,8 @@ pub(super) fn without_each(run: &Value) -> Vec<Value> {
         }
         Some(run)
     };
-    stated(run).filter_map(|((pointer, _), name, _)| without(pointer, name)).collect()
+    // The settings of an external program state what it is and what it guarantees.
+    let is_external = run["systems"][0]["protocol"] == crate::file::EXTERNAL;
+    let removable = stated(run).filter(|((_, group), ..)| !(is_external && *group == "config"));
+    removable.filter_map(|((pointer, _), name, _)| without(pointer, name)).collect()
 }

@@ -33,3 +33,6 @@ pub use translations::Lang;
 pub(crate) use translations::table;
 pub(crate) use upgrade::{check_format, outdated, upgrade};
 pub(crate) use values::Holds;
+
+/// The protocol whose servers are external programs.
+pub(crate) const EXTERNAL: &str = "external";

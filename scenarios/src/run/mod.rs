@@ -1,8 +1,11 @@
 //! A scenario and a protocol become a judged run.
 
+mod custom;
 mod judge;
 mod names;
 mod prepared;
+#[cfg(all(feature = "cli", unix))]
+mod programs;
 mod protocol;
 mod randomize;
 pub mod registry;

@@ -105,6 +105,10 @@ impl<'n> Names<'n> {
         Err(Complaint::new(path, what))
     }
 
+    pub(crate) fn is_external(&self) -> bool {
+        self.entry.name == crate::file::EXTERNAL
+    }
+
     pub(crate) fn fact(&self, name: &str, path: &Path) -> Result<(), Complaint> {
         known(name, "fact", self.entry.facts, path)
     }
@@ -114,6 +118,10 @@ impl<'n> Names<'n> {
     }
 
     pub(crate) fn message(&self, name: &str, path: &Path) -> Result<(), Complaint> {
+        // The message types of a program are unknown.
+        if self.is_external() {
+            return Ok(());
+        }
         known(name, "message", self.entry.messages, path)
     }
 
@@ -122,7 +130,8 @@ impl<'n> Names<'n> {
         let (messages, timers) = (self.entry.messages, self.entry.timers);
         let table: Vec<&'static str> =
             [messages, timers, &CRASH_STEPS].into_iter().flatten().copied().collect();
-        known(name, "message, timer or occasion", &table, path)
+        self.message(name, path)
+            .or_else(|_| known(name, "message, timer or occasion", &table, path))
     }
 
     pub(crate) fn timer(&self, name: &str, path: &Path) -> Result<(), Complaint> {

@@ -4,7 +4,7 @@ use serde_json::Value;
 use sim_engine::{Exemption, InvariantInfo, Mutant, Outcome, Recording, Topology, Trace};
 
 use super::judge::{Expectation, judge};
-use super::protocol::{Draft, Drawn, Entry, Facts, Fork, Runner, Timetable};
+use super::protocol::{Draft, Drawn, Entry, Facts, Fork, Logs, Runner, Timetable};
 use super::registry;
 use crate::check::{Scenario, nodes_of, topology};
 use crate::document::{Complaint, Path, Problem, suggest};
@@ -39,6 +39,7 @@ pub struct Prepared {
     pub(crate) exemptions: Vec<Exemption>,
     /// The file, with the variant and the changes applied.
     pub(super) value: Value,
+    logs: Option<Logs>,
     runner: Box<dyn Runner>,
 }
 
@@ -77,9 +78,9 @@ pub fn prepare(
         let is_override = mutant.is_some_and(|(_, is_override)| is_override);
         let (expect, path) = expected(scenario, index, is_override);
         let expectation = Expectation::new(expect, &path, entry, built.lines)?;
-        Ok((built.runner, built.subtitle, expectation, topology, built.exemptions))
+        Ok((built.runner, built.subtitle, expectation, topology, built.exemptions, built.logs))
     };
-    let (runner, subtitle, expectation, topology, exemptions) =
+    let (runner, subtitle, expectation, topology, exemptions, logs) =
         complete().map_err(|complaint: Complaint| scenario.document.problem(complaint))?;
     Ok(Prepared {
         scenario: scenario.label(),
@@ -95,11 +96,22 @@ pub fn prepare(
         topology,
         exemptions,
         value: scenario.value().clone(),
+        logs,
         runner,
     })
 }
 
 impl Prepared {
+    /// True if the servers are external programs: a run then depends on more than its seed.
+    pub(crate) const fn is_external(&self) -> bool {
+        self.logs.is_some()
+    }
+
+    /// What external programs wrote to stderr in the latest run, with the names of their nodes.
+    pub(crate) fn logs(&self) -> Vec<(String, Vec<u8>)> {
+        self.logs.as_ref().and_then(|logs| Some(logs.lock().ok()?.clone())).unwrap_or_default()
+    }
+
     /// The steps and operations drawn for `seed`.
     pub(crate) fn drawn(&self, seed: u64) -> Drawn {
         self.runner.drawn(seed)

@@ -1,5 +1,7 @@
 //! A protocol without its types.
 
+use std::sync::{Arc, Mutex};
+
 use schemars::{JsonSchema, Schema, SchemaGenerator};
 use sim_engine::{
     Durable, Exemption, Instant, InvariantInfo, Mutant, MutantInfo, Node, Outcome,
@@ -67,6 +69,9 @@ pub(crate) struct Fork<'f> {
     pub(crate) reschedule: &'f mut dyn FnMut(Instant) -> Instant,
     pub(crate) until: Instant,
 }
+
+/// What external programs wrote to stderr in the latest run, with the names of their nodes.
+pub(crate) type Logs = Arc<Mutex<Vec<(String, Vec<u8>)>>>;
 
 /// Names of facts.
 pub(crate) type Facts = &'static [&'static str];
@@ -142,4 +147,6 @@ pub(crate) struct Built {
     pub(crate) subtitle: Vec<String>,
     pub(crate) lines: Vec<Line>,
     pub(crate) exemptions: Vec<Exemption>,
+    /// Present if the servers are external programs.
+    pub(crate) logs: Option<Logs>,
 }

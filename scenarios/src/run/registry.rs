@@ -38,6 +38,8 @@ const INCLUDED: &[Entry] = &[
     described::<protocols::redis::RedisReplication>(),
     described::<protocols::redis::RedisSentinel>(),
     described::<protocols::redis::RedisCluster>(),
+    #[cfg(all(feature = "cli", unix))]
+    Entry { build: super::programs::build, ..described::<crate::external::External>() },
     #[cfg(test)]
     Entry::of::<crate::fake::Fake>(),
 ];

@@ -16,6 +16,17 @@ use crate::file::{OperationAtFile, step_of_fault};
 
 /// Types the parts that belong to the protocol, and checks all names.
 pub(crate) fn build<P: Protocol + 'static>(draft: &Draft<'_>) -> Result<Built, Complaint> {
+    build_with::<P>(draft, Box::new(|spec| Simulation::new(spec).run()))
+}
+
+/// Executes a run.
+type Execute<N> = Box<dyn Fn(Spec<N>) -> (Outcome, Trace)>;
+
+/// Like [`build`], with another way to execute runs.
+pub(super) fn build_with<P: Protocol + 'static>(
+    draft: &Draft<'_>,
+    execute: Execute<P::Node>,
+) -> Result<Built, Complaint> {
     let file = draft.file;
     let at = Path::root().key("systems").index(draft.system).key("config");
     let config: <P::Node as Node>::Config = typed(&file.systems[draft.system].config, &at)?;
@@ -39,6 +50,7 @@ pub(crate) fn build<P: Protocol + 'static>(draft: &Draft<'_>) -> Result<Built, C
     let exemptions = P::exemptions(&config, &faults.collect::<Vec<_>>());
     let late = node_list.ids().zip(&draft.node_specs).filter(|(_, node_spec)| node_spec.is_late);
     let runner = Typed::<P> {
+        execute,
         durables,
         late: late.map(|(id, _)| id).collect(),
         steps,
@@ -57,11 +69,12 @@ pub(crate) fn build<P: Protocol + 'static>(draft: &Draft<'_>) -> Result<Built, C
         config,
         node_list,
     };
-    Ok(Built { runner: Box::new(runner), subtitle, lines, exemptions })
+    Ok(Built { runner: Box::new(runner), subtitle, lines, exemptions, logs: None })
 }
 
 /// A run without its seed.
 struct Typed<P: Protocol> {
+    execute: Execute<P::Node>,
     config: <P::Node as Node>::Config,
     node_list: NodeList<<P::Node as Node>::Role>,
     durables: Vec<<P::Node as Node>::Durable>,
@@ -94,7 +107,7 @@ impl<P: Protocol> Runner for Typed<P> {
             recording,
             ..self.spec(seed, self.until)
         };
-        Simulation::new(spec).run()
+        (self.execute)(spec)
     }
 
     fn emitted(&self, seed: u64, facts: Facts, timetable: &Timetable) -> (Outcome, Trace) {
@@ -113,7 +126,7 @@ impl<P: Protocol> Runner for Typed<P> {
             recording: Recording::Facts(facts),
             ..self.spec(seed, timetable.until)
         };
-        Simulation::new(spec).run()
+        (self.execute)(spec)
     }
 
     fn forked(&self, seed: u64, fork: Fork<'_>) -> Outcome {

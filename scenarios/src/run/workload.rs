@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use sim_engine::{Delay, Instant, Key, NodeId, Operation, PlannedOperation, Rng, RngPurpose};
 
+use super::custom;
 use super::names::Names;
 use crate::document::{Complaint, Path};
 use crate::file::{ActionFile, OPERATIONS_MAX, OperationAtFile, ScenarioFile, WorkloadFile};
@@ -48,6 +49,8 @@ enum Kind {
     Insert,
     ReadLatest,
     ReadBack,
+    /// One of [`custom::NAMES`].
+    Custom(&'static str),
 }
 
 impl Kind {
@@ -71,6 +74,7 @@ impl Kind {
             Self::Insert => "insert",
             Self::ReadLatest => "read-latest",
             Self::ReadBack => READ_BACK,
+            Self::Custom(name) => name,
             _ => self.operation(keys, 1, 0).name(),
         }
     }
@@ -78,6 +82,7 @@ impl Kind {
     /// The operation of this kind on these keys; `value` is unique.
     fn operation(self, (key, other): (Key, Key), value: i64, seen: i64) -> Operation {
         match self {
+            Self::Custom(_) => unreachable!("custom operations are drawn"),
             Self::Read | Self::ReadLatest | Self::ReadBack => Operation::Read { key },
             Self::Write | Self::Insert => Operation::Write { key, value },
             Self::Cas => Operation::Cas { key, old: seen, new: value },
@@ -115,8 +120,8 @@ impl Workloads {
             return Err(Complaint::new(&path, what));
         }
         let listed = listed(&file.operations, names)?;
-        let steps = file.steps.iter().filter_map(|step| written(&step.action));
-        let taken = steps.chain(listed.iter().filter_map(|planned| value_of(&planned.operation)));
+        let steps = file.steps.iter().flat_map(|step| written(&step.action));
+        let taken = steps.chain(listed.iter().flat_map(|planned| values_of(&planned.operation)));
         let taken = taken.collect();
         Ok(Self { loads, listed, taken })
     }
@@ -135,12 +140,13 @@ impl Workloads {
         }
         drafts.sort_by_key(|draft| draft.at);
         let mut planned = self.listed.clone();
-        planned.extend(self.with_values(&drafts));
+        planned.extend(self.with_values(&drafts, seed));
         planned
     }
 
     /// Adds the values, which increase with time: in a figure the larger one is newer.
-    fn with_values(&self, drafts: &[Draft]) -> Vec<PlannedOperation> {
+    fn with_values(&self, drafts: &[Draft], seed: u64) -> Vec<PlannedOperation> {
+        let mut rng = None;
         let mut value = 0;
         let mut newest: BTreeMap<Key, i64> = BTreeMap::new();
         let mut inserted: Vec<Key> = Vec::new();
@@ -148,13 +154,9 @@ impl Workloads {
         let mut latest: BTreeMap<NodeId, (i64, Key)> = BTreeMap::new();
         let planned = drafts.iter().filter_map(|draft| {
             let mut key = draft.keys.0;
-            let seen = newest.get(&key).copied().unwrap_or(0);
+            let old = newest.get(&key).copied().unwrap_or(0);
             if matches!(draft.kind, Kind::Write | Kind::Cas | Kind::Append | Kind::Insert) {
-                value += 1;
-                while self.taken.contains(&value) {
-                    value += 1;
-                }
-                newest.insert(key, value);
+                newest.insert(key, self.next_value(&mut value));
             }
             if draft.kind == Kind::Insert {
                 key = format!("{key}{value}").parse().ok()?;
@@ -168,10 +170,23 @@ impl Workloads {
                 key = *inserted.get(read_back)?;
                 read_back += 1;
             }
-            let operation = draft.kind.operation((key, draft.keys.1), value, seen);
+            let operation = if let Kind::Custom(name) = draft.kind {
+                let rng = rng.get_or_insert_with(|| Rng::new(seed, RngPurpose::Workload, u16::MAX));
+                custom::draw(name, draft.keys, rng, || self.next_value(&mut value))?
+            } else {
+                draft.kind.operation((key, draft.keys.1), value, old)
+            };
             Some(PlannedOperation { at: draft.at, client: draft.client, operation })
         });
         planned.collect()
+    }
+
+    fn next_value(&self, value: &mut i64) -> i64 {
+        *value += 1;
+        while self.taken.contains(value) {
+            *value += 1;
+        }
+        *value
     }
 }
 
@@ -193,10 +208,15 @@ impl Workload {
             ));
         }
         let keys = (file.keys[0], file.keys[file.keys.len() - 1]);
+        let custom: &[&str] = if names.is_external() { &custom::NAMES } else { &[] };
         let mut mix = Vec::new();
         for (name, weight) in &file.mix {
             let path = path.key("mix").key(name);
-            let known = Kind::ALL.map(|kind| kind.name(keys));
+            if let Some(name) = custom.iter().find(|known| *known == name) {
+                mix.push((Kind::Custom(name), u64::from(*weight)));
+                continue;
+            }
+            let known = Kind::ALL.iter().map(|kind| kind.name(keys)).chain(custom.iter().copied());
             let Some(kind) = Kind::ALL.into_iter().find(|kind| kind.name(keys) == name) else {
                 return Err(Complaint::unknown(&path, "operation", name, known));
             };
@@ -275,21 +295,22 @@ fn listed(list: &[OperationAtFile], names: &Names<'_>) -> Result<Vec<PlannedOper
     Ok(planned)
 }
 
-/// The value that an action writes.
-fn written(action: &ActionFile) -> Option<i64> {
-    let ActionFile::Client { operation, .. } = action else { return None };
-    value_of(operation)
+/// The values that an action writes.
+fn written(action: &ActionFile) -> Vec<i64> {
+    let ActionFile::Client { operation, .. } = action else { return Vec::new() };
+    values_of(operation)
 }
 
-/// The value that an operation writes.
-fn value_of(operation: &Operation) -> Option<i64> {
+/// The values that an operation writes.
+fn values_of(operation: &Operation) -> Vec<i64> {
     match operation {
-        Operation::Write { value, .. } | Operation::Append { value, .. } => Some(*value),
-        Operation::Cas { new, .. } => Some(*new),
+        Operation::Write { value, .. } | Operation::Append { value, .. } => vec![*value],
+        Operation::Cas { new, .. } => vec![*new],
+        Operation::Custom(words) => custom::values(words.as_str()),
         Operation::Read { .. }
         | Operation::Increment { .. }
         | Operation::Acquire { .. }
         | Operation::Release { .. }
-        | Operation::Transfer { .. } => None,
+        | Operation::Transfer { .. } => Vec::new(),
     }
 }

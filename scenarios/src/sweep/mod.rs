@@ -91,6 +91,8 @@ impl Sweep<'_> {
             let end = self.to.min((next / BLOCK).saturating_add(1).saturating_mul(BLOCK));
             // With `fails_fast` a block with a failure is run again, to stop at the failure.
             let known = kept.find(&whole, next, end).filter(|known| !stops(&known.summary));
+            // An external program may have changed since the block was saved.
+            let known = known.filter(|_| !prepared.is_external());
             let block = if let Some(known) = known {
                 progress(end - next);
                 known

@@ -445,6 +445,7 @@ fn help_lists_commands_options_and_examples() {
       show           Show the lesson, the nodes and the steps of a scenario
       explain        Explain an invariant, a mutant, a fault or a term
       gallery        Write a web page with the figure and the player of every scenario
+      node           Test a program in any language that speaks Maelstrom's protocol
       test           Run all scenarios with many seeds, with one result
       sweep          Run a scenario with many seeds
       merge          Combine the summaries of sweep shards

@@ -17,6 +17,7 @@ mod fuzz;
 mod gallery;
 mod lang;
 mod mutate;
+mod node;
 mod pages;
 mod readme;
 mod report;

@@ -18,7 +18,10 @@ fn is_selected(name: &str) -> bool {
 
 /// The selected protocols.
 pub(crate) fn protocols() -> impl Iterator<Item = &'static Entry> {
-    registry::ALL.iter().filter(|protocol| is_selected(protocol.name))
+    // The catalog starts no programs; `node.rs` tests the protocol that does.
+    registry::ALL
+        .iter()
+        .filter(|protocol| protocol.name != "external" && is_selected(protocol.name))
 }
 
 /// The selected scenarios and variants. Those with the tag `slow` are checked but not returned.

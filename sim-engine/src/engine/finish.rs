@@ -47,7 +47,7 @@ impl<N: Node> Simulation<N> {
     }
 
     /// Runs the final checks and returns the outcome.
-    pub(super) fn finish(mut self) -> (Outcome, Trace) {
+    pub fn finish(mut self) -> (Outcome, Trace) {
         let last = EventId(self.last_id);
         let end = End {
             at: self.now,

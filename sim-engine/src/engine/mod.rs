@@ -9,6 +9,7 @@ mod in_flight;
 mod invariants;
 mod measure;
 mod nodes;
+mod paced;
 mod queue;
 mod schedule;
 mod step;

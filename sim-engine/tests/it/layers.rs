@@ -28,8 +28,8 @@ const LAYERS: [(&str, &str); 5] = [
     ),
     (
         "scenarios/src",
-        "document file catalog check fake run/protocol run/registry run lang sweep failure \
-         what_if compare client_history conform cli main tests step_tests",
+        "document file catalog check fake external run/protocol run/registry run lang sweep \
+         failure what_if compare client_history conform cli main tests step_tests",
     ),
 ];
 

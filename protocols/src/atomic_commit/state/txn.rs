@@ -197,8 +197,9 @@ fn actions(operation: &Operation) -> [Option<(Key, Action)>; 2] {
         Operation::Transfer { from, to, amount } => {
             [Some((from, Action::Add(amount.wrapping_neg()))), Some((to, Action::Add(amount)))]
         }
-        Operation::Append { .. } | Operation::Acquire { .. } | Operation::Release { .. } => {
-            [None, None]
-        }
+        Operation::Append { .. }
+        | Operation::Acquire { .. }
+        | Operation::Release { .. }
+        | Operation::Custom(_) => [None, None],
     }
 }

@@ -157,6 +157,7 @@ fn call(history: &mut ClientHistory, operation: &Operation) -> (KeyId, Call) {
         Operation::Increment { key } => (key, Call::Add(1)),
         Operation::Acquire { lock } => (lock, Call::Acquire),
         Operation::Release { lock } => (lock, Call::Release),
+        Operation::Custom(_) => unreachable!("no command has a custom operation"),
         Operation::Transfer { from, to, amount } => {
             (from, Call::Transfer { to: history.key(to.as_str()), amount })
         }

@@ -106,9 +106,10 @@ impl Tree {
                 _ => Change::Error(NO_NODE),
             },
             // `Command` accepts no other operation, and reads are local.
-            Operation::Read { .. } | Operation::Increment { .. } | Operation::Transfer { .. } => {
-                Change::Error(NO_NODE)
-            }
+            Operation::Read { .. }
+            | Operation::Increment { .. }
+            | Operation::Transfer { .. }
+            | Operation::Custom(_) => Change::Error(NO_NODE),
         }
     }
 

@@ -9,6 +9,8 @@ pub(crate) mod gallery;
 pub(crate) mod list;
 pub(crate) mod merge;
 pub(crate) mod mutants;
+#[cfg(unix)]
+pub(crate) mod node;
 pub(crate) mod replay;
 pub(crate) mod run;
 pub(crate) mod show;

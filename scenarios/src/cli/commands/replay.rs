@@ -61,7 +61,9 @@ pub(crate) fn answer(arguments: &ReplayArguments) -> Result<Answer, Problem> {
     }
     let (exported, drafts) = draft_exports(&exports, &reports)?;
     if let Some(folder) = &folder {
-        write_files(&mut reports, Files::default(), folder)?;
+        let mut logs = Files::default();
+        logs.add_logs(&ready.prepared);
+        write_files(&mut reports, logs, folder)?;
     }
     drafts.keep().map_err(|(path, error)| io_problem(&path, &error))?;
     let [report] = &reports;

@@ -27,25 +27,30 @@ pub(crate) fn answer(arguments: &RunArguments) -> Result<Answer, Problem> {
         let hint = "`partitura list` lists scenarios; `partitura split-brain` runs one";
         return Err(Problem::new("no scenario is given").hint(hint.to_owned()));
     };
-    let exports = exports(&arguments.exports, arguments.format)?;
     let scenario = Scenario::load(argument)
         .map_err(|problem| suggest_command(argument, problem))?
         .with_sets(&arguments.sets)?;
-    let _language = arguments.language.load()?.enter(Some(&scenario));
+    answer_for(&scenario, arguments)
+}
+
+/// Runs a scenario that has its changes.
+pub(super) fn answer_for(scenario: &Scenario, arguments: &RunArguments) -> Result<Answer, Problem> {
+    let exports = exports(&arguments.exports, arguments.format)?;
+    let _language = arguments.language.load()?.enter(Some(scenario));
     let seed = arguments.seed.unwrap_or(scenario.seed());
-    let systems = prepared(&scenario, seed, arguments)?;
+    let systems = prepared(scenario, seed, arguments)?;
     if systems.len() > 1 && !exports.is_empty() {
         return Err(Problem::new("`--export` writes one system, and this scenario has several")
             .hint(Some(format!("choose one with `--system {}`", systems[0].prepared.system))));
     }
-    let folder = (!arguments.no_files).then(|| folder(arguments, &scenario, seed));
+    let folder = (!arguments.no_files).then(|| folder(arguments, scenario, seed));
     if let Some(folder) = &folder {
-        folder::check_run(folder, &command_of(&scenario, seed, arguments))?;
+        folder::check_run(folder, &command_of(scenario, seed, arguments))?;
     }
     let mut reports = Vec::new();
     for system in &systems {
         let contrast = (arguments.preset == Preset::Poster)
-            .then(|| contrast(&scenario, &system.prepared, seed, arguments))
+            .then(|| contrast(scenario, &system.prepared, seed, arguments))
             .transpose()?;
         let report = report(&system.scenario, &system.prepared, seed, arguments);
         reports.push(Report { contrast, ..report });
@@ -54,7 +59,7 @@ pub(crate) fn answer(arguments: &RunArguments) -> Result<Answer, Problem> {
         name_files(&mut reports, folder);
     }
     let is_measured = arguments.charts || reports.len() > 1;
-    let measured = compared(&scenario, if is_measured { &reports } else { &[] });
+    let measured = compared(scenario, if is_measured { &reports } else { &[] });
     let too_long = if measured.is_none() { comparison::TOO_LONG } else { "" };
     let measured = measured.unwrap_or_default();
     // The exports are drafted first: no file is left behind if one of them fails.
@@ -70,10 +75,13 @@ pub(crate) fn answer(arguments: &RunArguments) -> Result<Answer, Problem> {
         (Some(exported), _) => exported,
         (None, Printed::Json) if measured.is_empty() => output::outcomes(&reports),
         (None, Printed::Json) => comparison::json(&measured),
-        (None, Printed::Text) => localize(&text(&scenario, &reports, &measured, folder.as_deref())),
+        (None, Printed::Text) => localize(&text(scenario, &reports, &measured, folder.as_deref())),
     };
     if let Some(folder) = &folder {
-        let others = comparison::files(&measured);
+        let mut others = comparison::files(&measured);
+        for system in &systems {
+            others.add_logs(&system.prepared);
+        }
         write_files(&mut reports, others, folder)?;
     }
     drafts.keep().map_err(|(path, error)| io_problem(&path, &error))?;

@@ -1,6 +1,7 @@
 //! The trait [`Node`], which a protocol implements, and the traits of its associated types.
 
 mod clock;
+mod custom;
 mod effects;
 mod history;
 mod links;
@@ -11,6 +12,7 @@ mod topics;
 mod view;
 
 pub(crate) use clock::Clock;
+pub use custom::CustomOperation;
 pub(crate) use effects::Observable;
 pub use effects::{Effect, Effects, Force, Released};
 pub use history::{Ended, History, OperationCounts, OperationRecord};

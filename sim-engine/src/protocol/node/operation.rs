@@ -8,6 +8,8 @@ use std::hash::{Hash, Hasher};
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
+use super::custom::CustomOperation;
+
 /// The maximum length of a key in bytes.
 const KEY_BYTES: usize = 15;
 
@@ -167,6 +169,8 @@ pub enum Operation {
         /// The amount.
         amount: i64,
     },
+    /// An operation that only one protocol defines.
+    Custom(CustomOperation),
 }
 
 impl Operation {
@@ -181,6 +185,7 @@ impl Operation {
             Self::Acquire { .. } => "acquire",
             Self::Release { .. } => "release",
             Self::Transfer { .. } => "transfer",
+            Self::Custom(_) => "custom",
         }
     }
 }
@@ -197,6 +202,7 @@ impl fmt::Display for Operation {
             Self::Acquire { lock } => write!(f, "acquire {lock}"),
             Self::Release { lock } => write!(f, "release {lock}"),
             Self::Transfer { from, to, amount } => write!(f, "move {amount} {from}→{to}"),
+            Self::Custom(words) => f.write_str(words.as_str()),
         }
     }
 }
@@ -244,7 +250,7 @@ pub trait ClientCommand: super::Data {
 
 impl ClientCommand for Operation {
     fn from_operation(operation: &Operation) -> Option<Self> {
-        Some(*operation)
+        (!matches!(operation, Self::Custom(_))).then_some(*operation)
     }
 }
 

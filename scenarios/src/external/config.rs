@@ -1,0 +1,161 @@
+//! The settings and the roles in scenario files.
+
+use std::fmt;
+
+use clap::ValueEnum;
+use history_checkers::Isolation;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use sim_engine::{Duration, NodeId, NodeList};
+
+use super::node::SharedSession;
+use crate::document::quoted;
+
+/// The settings of an external program.
+#[derive(Clone, Debug, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+#[schemars(rename = "ExternalConfig")]
+pub(crate) struct Config {
+    /// The program that each server executes: a path from the working directory, or a command.
+    pub(super) bin: String,
+    /// The arguments of the program.
+    #[serde(default)]
+    pub(super) args: Vec<String>,
+    /// The requests that the program serves.
+    pub(crate) workload: Workload,
+    /// The isolation level that transactions must have.
+    #[serde(default = "strictest")]
+    pub(super) isolation: String,
+    /// When simulated time waits for the wall clock.
+    #[serde(default)]
+    pub(super) clock: Clock,
+    /// The time without faults after which updates must be visible and requests must succeed.
+    #[serde(default = "seconds::<10>")]
+    pub(super) convergence: Duration,
+    /// The time until a client gives up; the outcome of its operation is then unknown.
+    #[serde(default = "seconds::<1>")]
+    pub(super) client_give_up: Duration,
+    /// The age of the oldest state that `seq-kv` and `lww-kv` return.
+    #[serde(default = "seconds::<1>")]
+    pub(super) staleness: Duration,
+    /// The time for a program to start and to answer `init`.
+    #[serde(default = "seconds::<10>")]
+    pub(super) init_timeout: Duration,
+    #[serde(skip)]
+    pub(super) session: SharedSession,
+}
+
+const fn seconds<const N: u64>() -> Duration {
+    Duration::secs(N)
+}
+
+fn strictest() -> String {
+    "strict-serializable".to_owned()
+}
+
+impl Config {
+    pub(super) fn check(&self) -> Result<(), String> {
+        let times = [
+            ("convergence", self.convergence),
+            ("client_give_up", self.client_give_up),
+            ("init_timeout", self.init_timeout),
+        ];
+        if let Some((name, _)) = times.iter().find(|(_, time)| *time == Duration::ZERO) {
+            return Err(format!("`{name}` must be greater than 0"));
+        }
+        self.level().map(drop).ok_or_else(|| {
+            let names = quoted(&Isolation::ALL.map(|(name, _)| name));
+            format!("`isolation` must be one of {names}; found `{}`", self.isolation)
+        })
+    }
+
+    pub(super) fn level(&self) -> Option<Isolation> {
+        Isolation::ALL.iter().find(|(name, _)| *name == self.isolation).map(|(_, level)| *level)
+    }
+}
+
+/// A workload of Maelstrom.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema, ValueEnum)]
+#[serde(rename_all = "kebab-case")]
+pub(crate) enum Workload {
+    Echo,
+    UniqueIds,
+    Broadcast,
+    GSet,
+    GCounter,
+    PnCounter,
+    LinKv,
+    TxnRwRegister,
+    TxnListAppend,
+    Kafka,
+}
+
+impl Workload {
+    pub(super) const fn has_transactions(self) -> bool {
+        matches!(self, Self::TxnRwRegister | Self::TxnListAppend)
+    }
+
+    pub(super) const fn is_set(self) -> bool {
+        matches!(self, Self::Broadcast | Self::GSet)
+    }
+
+    pub(super) const fn is_counter(self) -> bool {
+        matches!(self, Self::GCounter | Self::PnCounter)
+    }
+
+    /// Returns `true` if updates become visible only eventually.
+    pub(crate) const fn converges(self) -> bool {
+        self.is_set() || self.is_counter() || matches!(self, Self::Kafka)
+    }
+}
+
+impl fmt::Display for Workload {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.to_possible_value().map_or(Ok(()), |value| f.write_str(value.get_name()))
+    }
+}
+
+/// When simulated time waits for the wall clock.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema, ValueEnum)]
+#[serde(rename_all = "kebab-case")]
+pub(crate) enum Clock {
+    /// While a program may have a timer of its own.
+    #[default]
+    Auto,
+    /// Always.
+    Wall,
+    /// Never: the program has no timers, or uses `sim-clock`.
+    Simulated,
+}
+
+/// The role of a node.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Deserialize, JsonSchema)]
+#[serde(rename_all = "kebab-case", deny_unknown_fields)]
+#[schemars(rename = "ExternalRole")]
+pub(crate) enum Role {
+    /// A process of the program.
+    Server {},
+    /// The service with the name of the node. Unless it is a node, no fault affects a service.
+    Service {},
+    /// A client: `c1` sends its requests to `n0`, `c2` to `n1`, and so on.
+    Client {},
+}
+
+impl sim_engine::Role for Role {
+    fn kind(&self) -> &'static str {
+        match self {
+            Self::Server {} => "server",
+            Self::Service {} => "service",
+            Self::Client {} => "client",
+        }
+    }
+
+    fn is_client(&self) -> bool {
+        *self == Self::Client {}
+    }
+}
+
+/// Returns the nodes that execute the program.
+pub(super) fn servers(nodes: &NodeList<Role>) -> Vec<NodeId> {
+    nodes.iter().filter(|(_, node)| node.role == Role::Server {}).map(|(id, _)| id).collect()
+}

@@ -1,0 +1,74 @@
+//! Runs a simulation in slices of a millisecond. Between them, crashes and pauses become signals,
+//! simulated time waits for the wall clock, and the output of timers enters the network.
+#![expect(clippy::disallowed_types, clippy::disallowed_methods, reason = "programs use real time")]
+
+use std::time;
+
+use sim_engine::{Duration, Instant, NodeId, Outcome, Simulation, Spec, Trace};
+
+use super::config::servers;
+use super::node::{Proxy, Session, SharedSession, Timer};
+
+const SLICE: Duration = Duration::millis(1);
+const WALL_SLICE: time::Duration = time::Duration::from_millis(1);
+/// A run that is late catches up by at most this much: to a program it is a jump in time.
+const LAG_MAX: time::Duration = time::Duration::from_millis(100);
+
+/// Executes a run. Also returns what each server wrote to stderr.
+pub(crate) fn drive(mut spec: Spec<Proxy>) -> (Outcome, Trace, Vec<(String, Vec<u8>)>) {
+    let shared = SharedSession::default();
+    spec.config.session = shared.clone();
+    let (until, clock, servers) = (spec.until, spec.config.clock, servers(&spec.node_list));
+    let mut simulation = Simulation::new(spec);
+    let mut now = Instant::ZERO;
+    let mut due = time::Instant::now();
+    while simulation.run_until(now) && now < until && !shared.lock().has_failed {
+        let mut session = shared.lock();
+        session.services.now = now;
+        apply_faults(&mut session, &simulation, &servers);
+        let is_paced = session.servers.values().any(|server| server.needs_wall_clock(clock));
+        let (wall, lag) = (time::Instant::now(), due.elapsed());
+        if is_paced {
+            due += WALL_SLICE + lag.saturating_sub(LAG_MAX);
+            std::thread::sleep(due.saturating_duration_since(wall));
+        } else if lag >= WALL_SLICE {
+            due = wall;
+        }
+        let is_polled = is_paced || lag >= WALL_SLICE;
+        let active =
+            if is_polled { poll(&mut session, is_paced && lag > LAG_MAX / 2) } else { vec![] };
+        drop(session);
+        for id in active {
+            simulation.interrupt(id, Timer::Own);
+        }
+        now = until.min(now + SLICE);
+    }
+    for id in servers {
+        shared.lock().kill(id);
+    }
+    let (outcome, trace) = simulation.finish();
+    let logs = std::mem::take(&mut shared.lock().logs).into_iter();
+    let logs = logs.map(|(id, log)| (trace.node_list.name(id).to_owned(), log)).collect();
+    (outcome, trace, logs)
+}
+
+fn apply_faults(session: &mut Session, simulation: &Simulation<Proxy>, servers: &[NodeId]) {
+    for &id in servers {
+        if !simulation.is_node_up(id) {
+            session.kill(id);
+        } else if let Some(server) = session.servers.get_mut(&id) {
+            server.process.set_paused(simulation.is_node_paused(id));
+        }
+    }
+}
+
+/// Returns the servers with new output.
+fn poll(session: &mut Session, is_late: bool) -> Vec<NodeId> {
+    let mut active = Vec::new();
+    for (id, server) in &mut session.servers {
+        // Real timers do not wait for a late run, and their messages would make it later still.
+        server.process.is_hurried = is_late && server.has_own_timer;
+        active.extend(server.process.poll().then_some(*id));
+    }
+    active
+}

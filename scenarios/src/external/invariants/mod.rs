@@ -1,0 +1,186 @@
+//! What the protocol and the workloads guarantee. Except for the protocol itself, all is judged by
+//! the client history at the end of a run.
+
+mod liveness;
+mod observed;
+mod safety;
+
+use history_checkers::Model;
+use protocols::kit::{
+    self, Checked, FactInvariant, LINEARIZABILITY, LinearizableHistory, each_fact, impairment,
+    round_trip, too_slow,
+};
+use sim_engine::{
+    End, EventId, Invariant, InvariantInfo, InvariantKind, Look, Phase, Reads, Recovery, Violation,
+    Window,
+};
+
+use super::call::REFUSALS;
+use super::config::{Config, Workload};
+use super::facts::Fact;
+use super::node::Proxy;
+use observed::Observed;
+
+const ECHO: InvariantInfo = kit::safety(
+    "echo-matches",
+    "an echo equals its request",
+    "`echo_ok` has the payload of `echo`",
+);
+const UNIQUE_IDS: InvariantInfo =
+    kit::safety("unique-ids", "no id is generated twice", "all replies to `generate` differ");
+const NO_CREATION: InvariantInfo = kit::safety(
+    "no-creation",
+    "reads return only added values",
+    "a read of a set returns only values that a client has broadcast or added",
+);
+const ISOLATION: InvariantInfo = kit::safety(
+    "isolation",
+    "transactions show no anomaly",
+    "the history of transactions has no anomaly that the claimed isolation level forbids",
+);
+const LOG_OFFSETS: InvariantInfo = kit::safety(
+    "log-offsets",
+    "offsets grow and skip no message",
+    "each offset of a log has one message, and polls return the messages in order without gaps",
+);
+const VISIBILITY: InvariantInfo = kit::liveness(
+    "eventual-visibility",
+    "acknowledged updates reach all reads",
+    "after the time `convergence` without faults, reads reflect every acknowledged update",
+);
+const PROGRESS: InvariantInfo = kit::liveness(
+    "requests-succeed",
+    "requests succeed after recovery",
+    "after the time `convergence` without faults, requests succeed",
+);
+
+pub(super) const ALL: &[InvariantInfo] = &[
+    NodeProtocol::INFO,
+    ECHO,
+    UNIQUE_IDS,
+    NO_CREATION,
+    LINEARIZABILITY,
+    ISOLATION,
+    LOG_OFFSETS,
+    VISIBILITY,
+    PROGRESS,
+];
+
+/// Returns the invariants that apply to the history of a workload.
+pub(crate) fn of_workload(workload: Workload) -> &'static [InvariantInfo] {
+    match workload {
+        Workload::Echo => &[ECHO, PROGRESS],
+        Workload::UniqueIds => &[UNIQUE_IDS, PROGRESS],
+        Workload::Broadcast | Workload::GSet => &[NO_CREATION, VISIBILITY, PROGRESS],
+        Workload::GCounter | Workload::PnCounter => &[VISIBILITY, PROGRESS],
+        Workload::LinKv => &[LINEARIZABILITY, PROGRESS],
+        Workload::TxnRwRegister | Workload::TxnListAppend => &[ISOLATION, PROGRESS],
+        Workload::Kafka => &[LOG_OFFSETS, VISIBILITY, PROGRESS],
+    }
+}
+
+pub(super) fn all() -> Vec<Box<dyn Invariant<Proxy>>> {
+    let at_end = |info, check| {
+        Box::new(AtEnd { info, check, window: None, suspension: None, exercised: Some(0) })
+    };
+    vec![
+        each_fact::<_, NodeProtocol>(),
+        at_end(ECHO, safety::echoes),
+        at_end(UNIQUE_IDS, safety::unique_ids),
+        at_end(NO_CREATION, safety::no_creation),
+        at_end(LINEARIZABILITY, linearizability),
+        at_end(ISOLATION, safety::isolation),
+        at_end(LOG_OFFSETS, safety::log_offsets),
+        at_end(VISIBILITY, liveness::visibility),
+        at_end(PROGRESS, liveness::progress),
+    ]
+}
+
+/// The number of operations that a check has judged; `None` if it is undecided.
+type Judged = Result<Option<usize>, Violation>;
+
+fn linearizability(run: &Observed<'_>) -> Judged {
+    let check: &mut dyn Invariant<Proxy> = &mut LinearizableHistory::new(Model::Store, REFUSALS);
+    check.at_end(run.end)?;
+    Ok(usize::try_from(check.exercised()).ok().filter(|_| !check.is_undecided()))
+}
+
+#[derive(Debug, Default)]
+struct NodeProtocol;
+
+impl FactInvariant<Proxy> for NodeProtocol {
+    const INFO: InvariantInfo = kit::safety(
+        "node-protocol",
+        "the program follows the protocol",
+        "a program answers `init`, writes only well-formed messages, and does not exit",
+    );
+
+    fn check(&mut self, fact: &Fact, event: EventId, look: &Look<'_, Proxy>) -> Checked {
+        let Fact::Failed { what } = fact else { return Ok(true) };
+        Err(Violation::new(format!("{} {what}", look.node_list().name(look.node)), [event]))
+    }
+}
+
+/// A check of the client history.
+#[derive(Debug)]
+struct AtEnd {
+    info: InvariantInfo,
+    check: fn(&Observed<'_>) -> Judged,
+    /// The last recovery.
+    window: Option<Window>,
+    suspension: Option<String>,
+    exercised: Option<usize>,
+}
+
+impl Invariant<Proxy> for AtEnd {
+    fn name(&self) -> &'static str {
+        self.info.name
+    }
+
+    fn reads(&self, _: &Config) -> Reads {
+        Reads::NOTHING
+    }
+
+    fn look(&mut self, _: &Look<'_, Proxy>) -> Result<(), Violation> {
+        Ok(())
+    }
+
+    fn recovery(&mut self, recovery: &Recovery<'_, Proxy>) -> Result<(), Violation> {
+        let applies = of_workload(recovery.config().workload).contains(&self.info);
+        if applies && self.info.kind == InvariantKind::Liveness {
+            self.window = Some(recovery.window.clone());
+            let earlier = self.suspension.take().filter(|_| recovery.phase != Phase::Begins);
+            self.suspension = earlier.or_else(|| suspension(recovery));
+        }
+        Ok(())
+    }
+
+    fn at_end(&mut self, end: &End<'_, Proxy>) -> Result<(), Violation> {
+        if self.suspension.is_none() && of_workload(end.config().workload).contains(&self.info) {
+            let session = end.config().session.lock();
+            let judged = (self.check)(&Observed::new(end, &session, self.window.as_ref()));
+            self.exercised = judged.clone().unwrap_or(Some(1));
+            judged?;
+        }
+        Ok(())
+    }
+
+    fn suspension_reason(&self) -> Option<&str> {
+        self.suspension.as_deref()
+    }
+
+    fn is_undecided(&self) -> bool {
+        self.exercised.is_none()
+    }
+
+    fn exercised(&self) -> u64 {
+        self.exercised.and_then(|count| count.try_into().ok()).unwrap_or(1)
+    }
+}
+
+fn suspension(recovery: &Recovery<'_, Proxy>) -> Option<String> {
+    let (need, limit) = (round_trip(recovery).times(4), recovery.config().client_give_up);
+    impairment(recovery, &recovery.node_list().ids().collect::<Vec<_>>())
+        .or_else(|| (recovery.usual_link().loss > 0).then(|| "messages are lost".to_owned()))
+        .or_else(|| too_slow("an operation", need, limit))
+}

@@ -1,0 +1,101 @@
+//! The client history, together with the requests and results of the workload.
+
+use history_checkers::Completion;
+use sim_engine::{End, Ending, Instant, OperationRecord, Reply, Violation, Window};
+
+use crate::external::call::Call;
+use crate::external::client::contact;
+use crate::external::node::{Proxy, Session};
+
+/// What the clients of a run have observed.
+pub(super) struct Observed<'r> {
+    pub(super) end: &'r End<'r, Proxy>,
+    pub(super) operations: Vec<Exchange<'r>>,
+    recovery: Option<&'r Window>,
+}
+
+/// An operation with its request.
+#[derive(Clone, Copy)]
+pub(super) struct Exchange<'r> {
+    pub(super) record: &'r OperationRecord,
+    pub(super) call: &'r Call,
+}
+
+impl<'r> Exchange<'r> {
+    pub(super) fn ending(self) -> Option<&'r Ending> {
+        self.record.ended.as_ref().map(|ended| &ended.ending)
+    }
+
+    pub(super) fn reply(self) -> Option<&'r Reply> {
+        if let Ending::Ok(reply) = self.ending()? { Some(reply) } else { None }
+    }
+
+    pub(super) fn ended_at(self) -> Instant {
+        self.record.ended.as_ref().map_or(Instant::NEVER, |ended| ended.at)
+    }
+
+    pub(super) fn completion(self) -> Completion {
+        match self.record.ended.as_ref().map(|ended| (&ended.ending, ended.event)) {
+            Some((Ending::Ok(_), event)) => Completion::Ok(event.0),
+            Some((Ending::Failed(_), _)) => Completion::Failed,
+            _ => Completion::Unknown,
+        }
+    }
+
+    /// Returns `true` if `read` may reflect this update.
+    pub(super) fn may_precede(self, read: Self) -> bool {
+        self.completion() != Completion::Failed && self.record.invoked_at <= read.ended_at()
+    }
+
+    /// Returns the value that it adds to a set.
+    pub(super) fn element(self) -> Option<i64> {
+        let (Call::Broadcast(value) | Call::AddElement(value)) = self.call else { return None };
+        Some(*value)
+    }
+}
+
+impl<'r> Observed<'r> {
+    pub(super) fn new(
+        end: &'r End<'r, Proxy>,
+        session: &'r Session,
+        recovery: Option<&'r Window>,
+    ) -> Self {
+        let operations = end.history.operations.iter().filter_map(|record| {
+            let call = session.clients.get(&record.client)?.calls.get(&record.op)?;
+            Some(Exchange { record, call })
+        });
+        Self { end, operations: operations.collect(), recovery }
+    }
+
+    pub(super) fn acknowledged(&self) -> impl Iterator<Item = Exchange<'r>> {
+        self.operations.iter().copied().filter(|it| it.reply().is_some())
+    }
+
+    /// Returns the operations that ran without faults, after the time for convergence.
+    pub(super) fn recovered(&self) -> impl Iterator<Item = Exchange<'r>> {
+        self.operations.iter().copied().filter(|it| {
+            let fits =
+                |window: &Window| self.is_due(window.since, *it) && it.ended_at() <= window.until;
+            self.recovery.is_some_and(fits)
+        })
+    }
+
+    /// Returns `true` if the time for convergence has passed between `since` and an operation.
+    pub(super) fn is_due(&self, since: Instant, operation: Exchange<'_>) -> bool {
+        since + self.end.config().convergence <= operation.record.invoked_at
+    }
+
+    /// Returns the name of the server that received an operation.
+    pub(super) fn server(&self, operation: Exchange<'_>) -> &'r str {
+        let nodes = self.end.node_list();
+        nodes.name(contact(nodes, operation.record.client))
+    }
+}
+
+/// Returns a violation that these operations show.
+pub(super) fn violation(why: String, operations: &[Exchange<'_>]) -> Violation {
+    let events = operations.iter().flat_map(|Exchange { record, .. }| {
+        record.ended.iter().map(|ended| ended.event).chain([record.invoked])
+    });
+    Violation::new(why, events)
+}

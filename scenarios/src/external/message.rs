@@ -1,0 +1,156 @@
+//! Messages: their lines, their labels, and what the digest contains of them.
+
+use std::collections::BTreeSet;
+use std::fmt;
+use std::hash::{Hash, Hasher};
+use std::sync::{Mutex, PoisonError};
+
+use serde_json::{Value, json};
+use sim_engine::{DigestHasher, Payload};
+
+/// Concurrent threads number their messages in any order, so labels and digests omit these fields.
+const NUMBERS: [&str; 2] = ["msg_id", "in_reply_to"];
+/// The largest number of message types that traces distinguish.
+const KINDS_MAX: usize = 1_000;
+
+/// A message.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Message {
+    /// The sender according to the message. A server may forward that of a client unchanged.
+    pub(super) src: String,
+    pub(super) dest: String,
+    pub(super) body: Value,
+    /// Identifies the message and its duplicates in the network.
+    pub(super) nonce: u64,
+    /// The text, which keeps the order of fields and the digits of large numbers.
+    line: String,
+    has_id: bool,
+}
+
+impl Message {
+    pub(super) fn new(src: &str, dest: &str, body: Value) -> Self {
+        let line = format!(r#"{{"src":{},"dest":{},"body":{body}}}"#, json!(src), json!(dest));
+        Self { src: src.to_owned(), dest: dest.to_owned(), body, nonce: 0, line, has_id: false }
+    }
+
+    /// Parses a line of a program. An error continues a sentence about the node.
+    pub(super) fn parse(line: &str) -> Result<Self, String> {
+        let Ok(Value::Object(mut fields)) = serde_json::from_str(line) else {
+            let line = excerpt(line, 120);
+            return Err(format!("wrote `{line}` to stdout, not a JSON object; logs go to stderr"));
+        };
+        let missing = |what| format!("wrote a message without {what}: `{}`", excerpt(line, 200));
+        let mut name = |field| match fields.remove(field) {
+            Some(Value::String(name)) => Ok(name),
+            _ => Err(missing(format!("a string `{field}`"))),
+        };
+        let (src, dest) = (name("src")?, name("dest")?);
+        let body = fields.remove("body").ok_or_else(|| missing("`body`".to_owned()))?;
+        let (line, has_id) = (line.trim().to_owned(), fields.contains_key("id"));
+        Ok(Self { src, dest, body, nonce: 0, line, has_id })
+    }
+
+    /// Returns the line for the receiver. Some parsers require the `id` that Maelstrom adds.
+    pub(super) fn line(&self, id: u64) -> String {
+        match self.line.strip_prefix('{').filter(|_| !self.has_id) {
+            Some(rest) => format!("{{\"id\":{id},{rest}\n"),
+            None => format!("{}\n", self.line),
+        }
+    }
+
+    pub(super) fn reply(&self, mut body: Value) -> Self {
+        if let Some(id) = self.body.get("msg_id") {
+            body["in_reply_to"] = id.clone();
+        }
+        Self::new(&self.dest, &self.src, body)
+    }
+
+    pub(super) fn type_name(&self) -> &str {
+        self.body["type"].as_str().unwrap_or("message")
+    }
+
+    /// Returns a field of the body as text, with all digits of an integer beyond 64 bits.
+    pub(super) fn exact(&self, field: &str) -> Option<String> {
+        let value = self.body.get(field)?;
+        let mut numbers = self.line.split(|c: char| !c.is_ascii_digit());
+        let long = numbers.find(|digits| value.is_f64() && digits.len() >= 19);
+        Some(long.map_or_else(|| value.to_string(), str::to_owned))
+    }
+
+    /// Returns a hash of the body.
+    pub(super) fn fingerprint(&self) -> u64 {
+        fingerprint(&self.body)
+    }
+}
+
+/// Returns the body of an error.
+pub(super) fn error(code: u32, text: &str) -> Value {
+    json!({ "type": "error", "code": code, "text": text })
+}
+
+/// Returns at most `length` characters of a text, without control characters.
+pub(super) fn excerpt(text: &str, length: usize) -> String {
+    let mut chars = text.trim().chars().map(|c| if c.is_control() { ' ' } else { c });
+    let start: String = chars.by_ref().take(length).collect();
+    if chars.next().is_some() { start + "…" } else { start }
+}
+
+/// The order within arrays is ignored: many programs list the elements of a hash set.
+fn fingerprint(value: &Value) -> u64 {
+    let mut hasher = DigestHasher::default();
+    match value {
+        Value::Array(items) => {
+            hasher.word(items.iter().map(fingerprint).fold(1, u64::wrapping_add));
+        }
+        Value::Object(_) => fields(value).for_each(|(name, value)| {
+            (name, fingerprint(value)).hash(&mut hasher);
+        }),
+        plain => plain.hash(&mut hasher),
+    }
+    hasher.digest().0
+}
+
+fn fields(body: &Value) -> impl Iterator<Item = (&str, &Value)> {
+    let all = body.as_object().into_iter().flatten().map(|(name, value)| (name.as_str(), value));
+    all.filter(|(name, _)| !NUMBERS.contains(name))
+}
+
+impl Hash for Message {
+    fn hash<H: Hasher>(&self, state: &mut H) {
+        state.write_u64(self.fingerprint());
+    }
+}
+
+impl fmt::Display for Message {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let shown = fields(&self.body).filter(|(name, _)| !["type", "text"].contains(name));
+        let words = shown.filter_map(|(name, value)| match value {
+            Value::Array(items) => Some(format!(" {name}[{}]", items.len())),
+            Value::Object(_) | Value::Null => None,
+            Value::String(text) => Some(format!(" {name}={text}")),
+            plain => Some(format!(" {name}={plain}")),
+        });
+        f.write_str(&excerpt(&(self.type_name().to_owned() + &words.collect::<String>()), 60))
+    }
+}
+
+impl Payload for Message {
+    fn kind(&self) -> &'static str {
+        static KINDS: Mutex<BTreeSet<&'static str>> = Mutex::new(BTreeSet::new());
+        let mut kinds = KINDS.lock().unwrap_or_else(PoisonError::into_inner);
+        let name = excerpt(self.type_name(), 60);
+        if !kinds.contains(name.as_str()) && kinds.len() < KINDS_MAX {
+            kinds.insert(name.clone().leak());
+        }
+        kinds.get(name.as_str()).copied().unwrap_or("message")
+    }
+
+    fn bytes(&self) -> u32 {
+        let digits = NUMBERS.iter().filter_map(|name| self.body[name].as_u64()?.checked_ilog10());
+        u32::try_from(self.line.len()).unwrap_or(u32::MAX) - digits.sum::<u32>()
+    }
+
+    fn epoch(&self) -> Option<u64> {
+        self.body["term"].as_u64()
+    }
+}

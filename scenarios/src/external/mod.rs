@@ -1,0 +1,91 @@
+//! The protocol `external`: each server is a process that speaks Maelstrom's protocol, one JSON
+//! object a line on stdin and stdout. See `docs/your-node.md`.
+//!
+//! Processes cannot be cloned or compared, so the state of all nodes is in one `Session`. The node
+//! type of the engine only passes events to it.
+
+mod call;
+mod client;
+mod config;
+mod driver;
+mod facts;
+mod invariants;
+mod message;
+mod node;
+mod process;
+mod server;
+mod services;
+
+pub(crate) use call::Call;
+pub(crate) use config::{Clock, Config, Workload};
+pub(crate) use driver::drive;
+pub(crate) use invariants::of_workload;
+pub(crate) use process::allow_programs;
+pub(crate) use services::SERVICES;
+
+use sim_engine::{
+    Invariant, InvariantInfo, Lexicon, MutantInfo, NodeList, Protocol, SetupError, SetupPart,
+};
+
+use config::Role;
+use node::Proxy;
+
+/// The protocol.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct External;
+
+impl Protocol for External {
+    type Node = Proxy;
+
+    const NAME: &'static str = crate::file::EXTERNAL;
+    const ABOUT: &'static str = "a program in any language that speaks Maelstrom's protocol";
+    const LEXICON: Lexicon = Lexicon { epoch: "term", epoch_sign: "", cells: "Log" };
+    const INVARIANTS: &'static [InvariantInfo] = invariants::ALL;
+    const REFUSALS: &'static [&'static str] = call::REFUSALS;
+    const MUTANTS: &'static [MutantInfo] = &[];
+    const FACTS: &'static [&'static str] = facts::Fact::NAMES;
+    const MESSAGES: &'static [&'static str] = &[];
+    const TIMERS: &'static [&'static str] = node::Timer::NAMES;
+    const ROLES: &'static [&'static str] = &["server", "service", "client"];
+    // Only the scenario can state which faults its program survives.
+    const SURVIVES: &'static [&'static str] = &[];
+
+    fn invariants() -> Vec<Box<dyn Invariant<Proxy>>> {
+        invariants::all()
+    }
+
+    fn check(config: &Config) -> Result<(), String> {
+        config.check()?;
+        process::check_program(&config.bin)
+    }
+
+    fn check_nodes(nodes: &NodeList<Role>, _: &[()]) -> Result<(), SetupError> {
+        let servers = config::servers(nodes);
+        if servers.is_empty() {
+            return Err(SetupError::new(SetupPart::NodeList, "there must be at least one server"));
+        }
+        for (id, node) in nodes.iter() {
+            let name = &node.name;
+            let number = servers.partition_point(|server| *server < id);
+            let rule = match node.role {
+                Role::Server {} if *name != format!("n{number}") => {
+                    "`n0`, `n1` and so on, in order"
+                }
+                Role::Client {} if client::number(name).is_none() => "`c1`, `c2` and so on",
+                Role::Service {} if !SERVICES.contains(&name.as_str()) => {
+                    "`lin-kv`, `seq-kv`, `lww-kv` or `lin-tso`"
+                }
+                _ => continue,
+            };
+            let what = format!("{}s must be called {rule}; found `{name}`", node.kind);
+            return Err(SetupError::new(SetupPart::Role(id), what));
+        }
+        Ok(())
+    }
+
+    fn subtitle(config: &Config) -> Vec<String> {
+        let mut words = vec![format!("workload {}", config.workload)];
+        words.extend(config.workload.has_transactions().then(|| config.isolation.clone()));
+        words
+    }
+}

@@ -1,0 +1,246 @@
+//! A running program: its pipes, and the wait until it is idle.
+#![expect(clippy::disallowed_types, reason = "programs use real time")]
+
+mod launcher;
+mod threads;
+
+pub(crate) use launcher::allow_programs;
+pub(super) use launcher::{Launcher, check_program};
+
+use std::io::{self, ErrorKind, Read, Write};
+use std::os::fd::AsFd;
+use std::os::unix::process::ExitStatusExt;
+use std::process::{Child, ChildStderr, ChildStdin, ChildStdout};
+use std::time::{Duration, Instant};
+
+use rustix::event::{PollFd, PollFlags, Timespec};
+use rustix::process::{Pid, Signal, kill_process, kill_process_group};
+
+use super::message::excerpt;
+use threads::{Activity, PROCESSES_MAX, Threads};
+
+/// The largest output in one step.
+const OUTPUT_MAX: usize = 16 << 20;
+/// The number of bytes that are kept of stderr.
+const LOG_MAX: usize = 1 << 20;
+/// The time after which a busy program is left to run beside the simulation.
+const BUSY_MAX: Duration = Duration::from_secs(2);
+/// The wait for a program that polls its input, and for any program on a system without `/proc`.
+const GRACE: Duration = Duration::from_millis(3);
+
+/// A process with its descendants.
+#[derive(Debug)]
+#[expect(clippy::struct_excessive_bools, reason = "independent conditions")]
+pub(super) struct Process {
+    child: Child,
+    pipes: (ChildStdin, ChildStdout, ChildStderr),
+    threads: Threads,
+    activity: Activity,
+    /// The input that does not fit into the pipe yet.
+    input: Vec<u8>,
+    output: Vec<u8>,
+    log: Vec<u8>,
+    is_closed: bool,
+    is_paused: bool,
+    /// Its output has been reported, but not yet collected.
+    is_reported: bool,
+    /// Collect its output without waiting.
+    pub(super) is_hurried: bool,
+}
+
+impl Process {
+    fn new(mut child: Child) -> io::Result<Self> {
+        let (Some(stdin), Some(stdout), Some(stderr)) =
+            (child.stdin.take(), child.stdout.take(), child.stderr.take())
+        else {
+            unreachable!("all three are pipes")
+        };
+        for pipe in [stdin.as_fd(), stdout.as_fd(), stderr.as_fd()] {
+            rustix::io::ioctl_fionbio(pipe, true)?;
+        }
+        Ok(Self {
+            threads: Threads::of(child.id()),
+            child,
+            pipes: (stdin, stdout, stderr),
+            activity: Activity::Unknown,
+            input: Vec::new(),
+            output: Vec::new(),
+            log: Vec::new(),
+            is_closed: false,
+            is_paused: false,
+            is_reported: false,
+            is_hurried: false,
+        })
+    }
+
+    pub(super) fn write(&mut self, line: &str) {
+        self.input.extend(line.as_bytes());
+    }
+
+    /// Moves bytes through the three pipes without blocking. Returns `true` if there were any.
+    fn transfer(&mut self) -> bool {
+        let (stdin, stdout, stderr) = &mut self.pipes;
+        let before = self.output.len() + self.log.len();
+        let written = if self.input.is_empty() { 0 } else { stdin.write(&self.input).unwrap_or(0) };
+        self.input.drain(..written);
+        if self.output.len() <= OUTPUT_MAX {
+            self.is_closed |= !read(stdout, &mut self.output);
+        }
+        read(stderr, &mut self.log);
+        let has_moved = written + self.output.len() + self.log.len() > before;
+        if self.log.len() > 2 * LOG_MAX {
+            self.log.drain(..self.log.len() - LOG_MAX);
+        }
+        has_moved
+    }
+
+    /// Waits for output, for a fraction of the time that has passed since `began`.
+    fn wait(&self, began: Instant) {
+        let time = (began.elapsed() / 4).clamp(Duration::from_micros(10), Duration::from_millis(1));
+        let mut pipes = [PollFd::new(&self.pipes.1, PollFlags::IN)];
+        let open = &mut pipes[..usize::from(!self.is_closed)];
+        // An interrupted wait is only a shorter one.
+        let _ignored = rustix::event::poll(open, Timespec::try_from(time).ok().as_ref());
+    }
+
+    fn has_output(&self) -> bool {
+        self.is_closed || self.output.len() > OUTPUT_MAX || self.output.contains(&b'\n')
+    }
+
+    /// Returns `true` once when there is something to collect.
+    pub(super) fn poll(&mut self) -> bool {
+        self.transfer();
+        self.has_output() && !std::mem::replace(&mut self.is_reported, true)
+    }
+
+    /// Waits for a line, unless none can come. Returns `false` at the time limit.
+    pub(super) fn await_output(&mut self, limit: Duration) -> bool {
+        let began = Instant::now();
+        while began.elapsed() < limit {
+            let is_blocked = self.threads.activity() == Activity::Blocked;
+            if !self.transfer() && is_blocked || self.has_output() || self.check().is_err() {
+                return true;
+            }
+            self.wait(began);
+        }
+        false
+    }
+
+    /// Returns the complete lines that the program has written until it is idle.
+    pub(super) fn collect(&mut self) -> String {
+        self.set_paused(false);
+        self.transfer();
+        if !self.is_hurried {
+            self.await_idle();
+        }
+        self.is_reported = false;
+        let end = self.output.iter().rposition(|byte| *byte == b'\n').map_or(0, |at| at + 1);
+        let lines = String::from_utf8_lossy(&self.output[..end]).into_owned();
+        if self.output.len() <= OUTPUT_MAX {
+            self.output.drain(..end);
+        }
+        lines
+    }
+
+    /// Waits until the pipes are empty and all threads sleep.
+    fn await_idle(&mut self) {
+        let began = Instant::now();
+        let limit = if self.is_busy() { GRACE } else { BUSY_MAX };
+        while began.elapsed() < limit && self.output.len() <= OUTPUT_MAX {
+            let is_read = rustix::io::ioctl_fionread(&self.pipes.0).unwrap_or(0) == 0;
+            self.activity = self.threads.activity();
+            if self.transfer() {
+                continue;
+            }
+            match self.activity {
+                Activity::Running => self.wait(began),
+                Activity::Blocked | Activity::Asleep if is_read => return,
+                _ if began.elapsed() < GRACE => self.wait(began),
+                _ => return,
+            }
+        }
+        self.activity = Activity::Running;
+    }
+
+    /// Returns `true` if the program was not idle when its output was last collected.
+    pub(super) fn is_busy(&self) -> bool {
+        self.activity == Activity::Running
+    }
+
+    /// Returns `true` unless only input can wake the program.
+    pub(super) fn may_wake(&self) -> bool {
+        self.activity != Activity::Blocked
+    }
+
+    pub(super) fn has_children(&self) -> bool {
+        self.threads.processes().len() > 1
+    }
+
+    /// Checks that the program is alive and within its limits.
+    pub(super) fn check(&mut self) -> Result<(), String> {
+        let what = if self.output.len() > OUTPUT_MAX {
+            format!("wrote more than {} MiB to stdout at once", OUTPUT_MAX >> 20)
+        } else if self.threads.processes().len() > PROCESSES_MAX {
+            format!("forked more than {PROCESSES_MAX} processes")
+        } else if let Ok(Some(status)) = self.child.try_wait() {
+            self.transfer();
+            let end = match status.code() {
+                Some(code) => format!("exited with code {code}"),
+                None => format!("was ended by signal {}", status.signal().unwrap_or(0)),
+            };
+            if self.is_closed { end } else { format!("forked into the background and {end}") }
+        } else if self.is_closed {
+            "closed its stdout".to_owned()
+        } else {
+            return Ok(());
+        };
+        Err(what + &self.log_end())
+    }
+
+    /// Returns a clause with the last lines of stderr, if there are any.
+    pub(super) fn log_end(&self) -> String {
+        let log = String::from_utf8_lossy(&self.log);
+        let lines = log.lines().rev().filter(|line| !line.trim().is_empty());
+        // The cause of a crash often precedes a stack trace.
+        let is_cause = |line: &&str| {
+            ["panic: ", "fatal error: ", "Error: ", "Exception"].iter().any(|it| line.contains(it))
+        };
+        if let Some(cause) = lines.clone().take(100).find(is_cause) {
+            return format!("; its stderr has `{}`", excerpt(cause, 200));
+        }
+        let last = lines.take(2).map(|line| format!("`{}`", excerpt(line, 160)));
+        let last = last.reduce(|later, earlier| format!("{earlier}, {later}"));
+        last.map(|lines| format!("; its stderr ends with {lines}")).unwrap_or_default()
+    }
+
+    pub(super) fn set_paused(&mut self, is_paused: bool) {
+        if std::mem::replace(&mut self.is_paused, is_paused) != is_paused {
+            self.signal(if is_paused { Signal::STOP } else { Signal::CONT });
+        }
+    }
+
+    /// Signals the process group, and the descendants that have left it. Some may have exited.
+    fn signal(&self, signal: Signal) {
+        let threads = Threads::of(self.child.id());
+        let _ignored = kill_process_group(Pid::from_child(&self.child), signal);
+        for pid in threads.processes().iter().filter_map(|id| Pid::from_raw(id.cast_signed())) {
+            let _ignored = kill_process(pid, signal);
+        }
+    }
+}
+
+impl Drop for Process {
+    fn drop(&mut self) {
+        self.signal(Signal::KILL);
+        let _ignored = self.child.wait();
+    }
+}
+
+/// Appends up to one full pipe. Returns `false` if it is closed.
+fn read(pipe: &mut impl Read, bytes: &mut Vec<u8>) -> bool {
+    let mut pipe = pipe.take(1 << 16);
+    match pipe.read_to_end(bytes) {
+        Ok(_) => pipe.limit() == 0,
+        Err(error) => error.kind() == ErrorKind::WouldBlock,
+    }
+}

@@ -1,0 +1,221 @@
+//! A server: delivers one message at a time to its process and routes what the process writes.
+
+use std::collections::{BTreeMap, VecDeque};
+
+use serde_json::{Value, json};
+use sim_engine::{Duration, Event};
+
+use super::config::{Clock, Workload, servers};
+use super::facts::Fact;
+use super::message::{Message, error, excerpt};
+use super::node::{Proxy, Step, Timer};
+use super::process::{Launcher, Process};
+use super::services::{SERVICES, Services};
+
+/// The sender of `init` and `topology`.
+const SETUP_CLIENT: &str = "c0";
+const SIM_CLOCK: &str = "sim-clock";
+const DELAY_MIN: Duration = Duration::micros(200);
+/// The longest sleep, about a month.
+const SLEEP_MS_MAX: u64 = 1 << 31;
+
+/// One incarnation of a server.
+#[derive(Debug)]
+pub(super) struct Server {
+    pub(super) process: Process,
+    /// The requests `init` and `topology` until they are answered. No fault affects them.
+    setup: VecDeque<Message>,
+    /// The requests of clients that arrived during the setup.
+    held: Vec<Message>,
+    /// The inputs that wait for a timer.
+    due: BTreeMap<u64, Message>,
+    delivered: u64,
+    uses_sim_clock: bool,
+    pub(super) has_own_timer: bool,
+    has_forked: bool,
+}
+
+impl Server {
+    pub(super) fn start(step: &mut Step<'_, '_>, launcher: &mut Launcher) -> Result<Self, String> {
+        let (config, nodes, name) = (step.cx.config(), step.cx.node_list(), step.name());
+        let process = launcher.start(&config.bin, &config.args, name, step.cx.choose(1 << 31));
+        let names: Vec<&str> = servers(nodes).into_iter().map(|id| nodes.name(id)).collect();
+        let init = json!({ "type": "init", "msg_id": 1, "node_id": name, "node_ids": names });
+        let topology = (config.workload == Workload::Broadcast)
+            .then(|| json!({ "type": "topology", "msg_id": 2, "topology": grid(&names) }));
+        let setup = std::iter::once(init).chain(topology);
+        Ok(Self {
+            process: process.map_err(|error| format!("cannot start `{}`: {error}", config.bin))?,
+            setup: setup.map(|body| Message::new(SETUP_CLIENT, name, body)).collect(),
+            held: Vec::new(),
+            due: BTreeMap::new(),
+            delivered: 0,
+            uses_sim_clock: false,
+            has_own_timer: false,
+            has_forked: false,
+        })
+    }
+
+    /// Returns `true` if simulated time must not run ahead of the wall clock.
+    pub(super) fn needs_wall_clock(&self, clock: Clock) -> bool {
+        match clock {
+            _ if self.process.is_busy() => true,
+            Clock::Auto => self.has_own_timer || !self.uses_sim_clock && self.process.may_wake(),
+            Clock::Wall => true,
+            Clock::Simulated => false,
+        }
+    }
+
+    /// Processes an event. An error continues a sentence about the node.
+    pub(super) fn step(
+        &mut self,
+        step: &mut Step<'_, '_>,
+        services: &mut Services,
+        event: Event<Proxy>,
+    ) -> Result<(), String> {
+        let mut inputs = VecDeque::new();
+        match event {
+            Event::Started => {
+                inputs.extend(self.setup.front().cloned());
+                // After a restart, faults can delay a setup that depends on other nodes.
+                if step.cx.incarnation() == 0 {
+                    step.out.set_timer(Timer::Timeout, step.cx.config().init_timeout);
+                }
+            }
+            Event::Message { from, message } => {
+                if !self.setup.is_empty() && step.cx.node_list().node_spec(from).is_client {
+                    self.held.push(message);
+                } else {
+                    inputs.push_back(message);
+                }
+            }
+            Event::Timer(Timer::Sleep(key) | Timer::Local(key)) => {
+                inputs.extend(self.due.remove(&key));
+            }
+            Event::Timer(Timer::Timeout) => return Err(self.silence(step)),
+            Event::Timer(Timer::Own) => {
+                inputs.extend(self.collect(step, services)?);
+                if !std::mem::replace(&mut self.has_own_timer, true) {
+                    step.out.emit(Fact::OwnTimer);
+                }
+            }
+            _ => {}
+        }
+        while let Some(message) = inputs.pop_front() {
+            self.delivered += 1;
+            self.process.write(&message.line(self.delivered));
+            let limit = std::time::Duration::from_nanos(step.cx.config().init_timeout.as_nanos());
+            if self.setup.front() == Some(&message) && !self.process.await_output(limit) {
+                return Err(self.silence(step));
+            }
+            inputs.extend(self.collect(step, services)?);
+        }
+        Ok(())
+    }
+
+    fn silence(&self, step: &Step<'_, '_>) -> String {
+        let request = self.setup.front().map_or("init", Message::type_name);
+        format!(
+            "did not answer `{request}` within {}; a reply must have `in_reply_to`, end with a \
+             newline and be flushed{}",
+            step.cx.config().init_timeout,
+            self.process.log_end()
+        )
+    }
+
+    /// Routes the output of the process once it is idle. Returns the inputs that follow at once.
+    fn collect(
+        &mut self,
+        step: &mut Step<'_, '_>,
+        services: &mut Services,
+    ) -> Result<Vec<Message>, String> {
+        let output = self.process.collect();
+        let lines = output.lines().filter(|line| !line.trim().is_empty());
+        let mut messages = lines.map(Message::parse).collect::<Result<Vec<_>, _>>()?;
+        self.process.check()?;
+        if self.process.has_children() && !std::mem::replace(&mut self.has_forked, true) {
+            step.out.emit(Fact::Forked);
+        }
+        messages.sort_by_cached_key(|message| (message.dest.clone(), message.fingerprint()));
+        let mut inputs = Vec::new();
+        for message in messages {
+            if message.dest == SETUP_CLIENT {
+                inputs.extend(self.continue_setup(step, &message)?);
+            } else {
+                self.route(step, services, message);
+            }
+        }
+        Ok(inputs)
+    }
+
+    fn continue_setup(
+        &mut self,
+        step: &mut Step<'_, '_>,
+        reply: &Message,
+    ) -> Result<Vec<Message>, String> {
+        let is_answered = |request: &&Message| request.body["msg_id"] == reply.body["in_reply_to"];
+        let Some(request) = self.setup.front().filter(is_answered) else { return Ok(Vec::new()) };
+        let name = request.type_name();
+        if reply.type_name().strip_suffix("_ok") != Some(name) {
+            let body = excerpt(&reply.body.to_string(), 200);
+            return Err(format!("answered `{name}` with `{body}` instead of `{name}_ok`"));
+        }
+        self.setup.pop_front();
+        if let Some(next) = self.setup.front() {
+            return Ok(vec![next.clone()]);
+        }
+        step.out.cancel_timer(Timer::Timeout);
+        Ok(std::mem::take(&mut self.held))
+    }
+
+    fn route(&mut self, step: &mut Step<'_, '_>, services: &mut Services, message: Message) {
+        if step.cx.node_list().find(&message.dest).is_some() {
+            self.send(step, message);
+        } else if message.dest == SIM_CLOCK {
+            self.serve_clock(step, &message);
+        } else if SERVICES.contains(&message.dest.as_str()) {
+            let reply = services.execute(step.cx, &message);
+            let (request, service) = (message.to_string(), message.dest);
+            step.out.emit(Fact::Served { service, request, reply: reply.to_string() });
+            self.send(step, reply);
+        } else {
+            step.out.emit(Fact::NodeNotFound { dest: excerpt(&message.dest, 40) });
+            if !message.body["msg_id"].is_null() && message.type_name() != "error" {
+                self.send(step, message.reply(error(1, "node not found")));
+            }
+        }
+    }
+
+    /// A message to the server itself also takes time: an endless series would stop the clock.
+    fn send(&mut self, step: &mut Step<'_, '_>, message: Message) {
+        if let Some(to) = step.cx.node_list().find(&message.dest).filter(|to| *to != step.cx.id()) {
+            return step.send(to, message);
+        }
+        let key = step.cx.nonce();
+        self.due.insert(key, message);
+        step.out.set_timer_between(Timer::Local(key), DELAY_MIN, Duration::millis(3));
+    }
+
+    fn serve_clock(&mut self, step: &mut Step<'_, '_>, request: &Message) {
+        self.uses_sim_clock = true;
+        let (ms, body) = match (request.type_name(), request.body["ms"].as_u64()) {
+            ("now", _) => {
+                (0, json!({ "type": "now_ok", "ms": step.cx.local_now().nanos() / 1_000_000 }))
+            }
+            ("sleep", Some(ms)) => (ms.min(SLEEP_MS_MAX), json!({ "type": "sleep_ok" })),
+            _ => (0, error(12, "the requests are `now`, and `sleep` with an integer `ms`")),
+        };
+        let key = step.cx.nonce();
+        self.due.insert(key, request.reply(body));
+        step.out.set_timer(Timer::Sleep(key), Duration::millis(ms).max(DELAY_MIN));
+    }
+}
+
+/// Maelstrom's default topology: the neighbors of each node in a square grid.
+fn grid(names: &[&str]) -> Value {
+    let side = (names.len() - 1).isqrt() + 1;
+    let distance =
+        |a: usize, b: usize| (a / side).abs_diff(b / side) + (a % side).abs_diff(b % side);
+    let neighbors = |a| (0..names.len()).filter(move |b| distance(a, *b) == 1).map(|b| names[b]);
+    names.iter().enumerate().map(|(a, name)| (*name, neighbors(a).collect::<Value>())).collect()
+}

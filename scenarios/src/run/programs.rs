@@ -1,0 +1,41 @@
+//! Builds a system whose servers are external programs.
+
+use std::collections::BTreeMap;
+
+use super::protocol::{Built, Draft, Logs};
+use super::typed::build_with;
+use crate::document::{Complaint, Path, typed};
+use crate::external::{Call, Config, External, drive};
+use crate::file::ActionFile;
+
+pub(super) fn build(draft: &Draft<'_>) -> Result<Built, Complaint> {
+    let logs = Logs::default();
+    let kept = logs.clone();
+    let execute = move |spec| {
+        let (outcome, trace, logs) = drive(spec);
+        if let Ok(mut kept) = kept.lock() {
+            *kept = logs;
+        }
+        (outcome, trace)
+    };
+    let built = build_with::<External>(draft, Box::new(execute))?;
+    check_operations(draft, &built)?;
+    Ok(Built { logs: Some(logs), ..built })
+}
+
+/// Checks that the workload has the listed operations, and those of the scenario's own seed.
+fn check_operations(draft: &Draft<'_>, built: &Built) -> Result<(), Complaint> {
+    let (file, system) = (draft.file, draft.system);
+    let path = Path::root().key("systems").index(system).key("config");
+    let workload = typed::<Config>(&file.systems[system].config, &path)?.workload;
+    let steps = file.steps.iter().filter_map(|step| match step.action {
+        ActionFile::Client { operation, .. } => Some(operation),
+        _ => None,
+    });
+    let drawn = built.runner.drawn(file.seed).operations;
+    let mut all = steps.chain(drawn.iter().map(|drawn| drawn.operation));
+    all.find(|it| Call::new(workload, *it, &BTreeMap::new()).is_none()).map_or(Ok(()), |it| {
+        let what = format!("the workload `{workload}` has no operation `{it}`");
+        Err(Complaint::new(&path.key("workload"), what))
+    })
+}

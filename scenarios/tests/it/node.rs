@@ -1,0 +1,140 @@
+//! `partitura node`: the example programs, their mutants, and programs that misbehave.
+
+#![cfg(target_os = "linux")]
+#![expect(clippy::unwrap_used, reason = "a test that cannot be set up must fail")]
+
+use std::fs;
+
+use scenarios::{Scenario, prepare};
+
+use crate::folder::Folder;
+
+const SHORT: &str = "node --duration 1s --convergence 1s";
+
+/// A folder in which `nodes` has the examples.
+fn folder() -> Folder {
+    let folder = Folder::new("node");
+    let examples = concat!(env!("CARGO_MANIFEST_DIR"), "/examples/nodes");
+    std::os::unix::fs::symlink(examples, folder.0.join("nodes")).unwrap();
+    folder
+}
+
+/// Checks the exit code and a part of the output, wherever its lines break.
+#[track_caller]
+fn expect(folder: &Folder, words: &str, code: i32, part: &str) {
+    let output = folder.run(words);
+    let text = String::from_utf8([output.stdout, output.stderr].concat()).unwrap();
+    let line = text.split_whitespace().collect::<Vec<_>>().join(" ");
+    assert!(output.status.code() == Some(code) && line.contains(part), "{words}\n{text}");
+}
+
+/// Runs each line `ARGUMENTS => STATUS INVARIANT`.
+fn expect_each(cases: &str) {
+    let folder = folder();
+    for (words, result) in cases.lines().filter_map(|line| line.trim().split_once(" => ")) {
+        let code = i32::from(!result.starts_with("held"));
+        expect(&folder, &format!("{SHORT} --no-files --bin nodes/{words}"), code, result);
+    }
+}
+
+#[test]
+fn examples_satisfy_every_workload() {
+    expect_each(
+        "echo.sh -w echo --chaos => held echo-matches
+        echo.sh -w unique-ids --nodes 1 => held unique-ids
+        gossip.py -w broadcast --nodes 2 --chaos loss => held eventual-visibility
+        gossip.py -w g-set --nodes 1 => held no-creation
+        gossip.py -w pn-counter --nodes 2 --chaos loss -- counter => held eventual-visibility
+        database.py -w txn-rw-register --nodes 1 => held isolation
+        database.py -w txn-list-append --nodes 1 --set network.duplication=50% => held isolation
+        database.py -w kafka --nodes 1 --service lin-kv --chaos crash => held log-offsets
+        raft.py -w lin-kv --chaos crash => held linearizability",
+    );
+}
+
+#[test]
+fn mutants_violate_invariants() {
+    expect_each(
+        "echo.sh -w unique-ids --chaos crash => violated unique-ids
+        echo.sh -w lin-kv --nodes 1 => violated requests-succeed
+        gossip.py -w g-set --nodes 1 --chaos crash => violated eventual-visibility
+        gossip.py -w g-counter --nodes 1 --chaos crash -- counter => violated eventual-visibility
+        database.py -w txn-list-append --nodes 2 --rate 200 -- seq-kv => violated isolation
+        database.py -w kafka --nodes 1 -- lww-kv => violated log-offsets
+        raft.py -w lin-kv --nodes 1 --chaos crash -- no-disk => violated linearizability",
+    );
+}
+
+#[test]
+fn misbehavior_is_reported() {
+    let answer_all = |kind: &str| {
+        let ok = r#"'\''"${value%?}"'\''_ok""#;
+        format!(r#"sed 's/"error","code":10/{ok},{kind}/' nodes/echo.sh >e; sh e"#)
+    };
+    let cases = [
+        ("echo hello; cat", "echo", "n0 wrote `hello` to stdout"),
+        ("echo {}; cat", "echo", "without a string `src`"),
+        ("cat", "echo", "did not answer `init`"),
+        ("echo oops >&2; exit 3", "echo", "exited with code 3; its stderr ends with `oops`"),
+        ("sleep 100 &", "echo", "forked into the background"),
+        ("nodes/echo.sh | sed -u s/echo_ok/ok/", "echo", "`type` must be `echo_ok`"),
+        ("nodes/echo.sh | sed -u s/Please//", "echo", "violated echo-matches"),
+        (&answer_all(r#""value":[-1]"#), "g-set", "violated no-creation"),
+        (&answer_all(r#""offset":9223372036854775807"#), "kafka", "violated eventual-visibility"),
+    ];
+    let folder = folder();
+    for (script, workload, part) in cases {
+        let words = "--no-files --nodes 1 --set config.init_timeout=3s --bin sh -- script";
+        expect(folder.file("script", script), &format!("{SHORT} -w {workload} {words}"), 1, part);
+    }
+    expect(&folder, "node -w echo --bin ./absent", 2, "`bin` must name a file");
+    expect(&folder, "node -w echo --bin ./script", 2, "not executable");
+    expect(
+        &folder,
+        "node -w echo --bin sh --set config.workload=kafka",
+        2,
+        "no operation `echo 1`",
+    );
+}
+
+#[test]
+fn saved_scenario_works_with_other_commands_but_not_in_the_library() {
+    let folder = folder();
+    let words = "--bin nodes/echo.sh -w unique-ids --nodes 1 --rate 10 --chaos crash --save a.json";
+    expect(&folder, &format!("{SHORT} {words} --out run"), 1, "violated unique-ids");
+    assert!(folder.names("run/external").contains(&"n0.log".to_owned()));
+    expect(&folder, "verify a.json --seeds 2", 0, "equal: 2 of 2");
+    expect(&folder, "sweep a.json --seeds 42..44", 1, "unique-ids");
+    expect(&folder, "shrink a.json --seed 42 --out b.json", 0, "1 `crash`");
+    expect(&folder, "replay b.json --no-files", 1, "violated again");
+    let scenario = Scenario::load(folder.0.join("a.json").to_str().unwrap()).unwrap();
+    let problem = prepare(&scenario, "external", None).unwrap_err();
+    assert!(problem.what.contains("only the command line"), "{problem}");
+}
+
+#[test]
+fn run_with_real_timer_may_not_repeat() {
+    let tick = r#"echo '{"src":"n0","dest":"lin-tso","body":{"type":"ts","msg_id":1}}'"#;
+    let serve = "grep --line-buffered -v ts_ok | nodes/echo.sh";
+    let script = format!("while sleep 0.2; do {tick}; done &\n{serve}");
+    let words = format!("{SHORT} -w echo --nodes 1 --no-files --bin sh -- script");
+    expect(folder().file("script", &script), &words, 0, "the run may not repeat");
+}
+
+#[test]
+#[expect(clippy::disallowed_methods, reason = "processes start and end in real time")]
+fn no_process_survives_sigkill() {
+    let eventually = |holds: &dyn Fn() -> bool| {
+        let pause = std::time::Duration::from_millis(20);
+        assert!((0..3_000).inspect(|_| std::thread::sleep(pause)).any(|_| holds()));
+    };
+    let folder = folder();
+    folder.file("script", "(setsid sleep 999 & echo $$ $! >pids); exec sleep 999");
+    let mut run = folder.command("node -w echo --nodes 1 --bin sh -- script").spawn().unwrap();
+    let pids = || fs::read_to_string(folder.0.join("pids")).unwrap_or_default();
+    let runs = |pid: &str| fs::read_link(format!("/proc/{pid}/exe")).is_ok();
+    eventually(&|| pids().split_whitespace().filter(|pid| runs(pid)).count() == 2);
+    run.kill().unwrap();
+    run.wait().unwrap();
+    eventually(&|| !pids().split_whitespace().any(runs));
+}
