@@ -27,7 +27,7 @@ fn scenarios(all: &[Indexed]) -> String {
          `partitura NAME@VARIANT`.\n\
          `partitura show NAME` prints the lesson, the nodes and the steps.\n"
     );
-    for protocol in registry::ALL.iter() {
+    for protocol in registry::ALL.iter().filter(|protocol| protocol.name != crate::file::EXTERNAL) {
         let row = |one: &Indexed| {
             let variants = all.iter().filter_map(|other| {
                 let variant = other.name.strip_prefix(&one.name)?.strip_prefix('@')?;

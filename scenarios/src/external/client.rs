@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use history_checkers::KafkaCall;
-use sim_engine::{Ending, NodeId, NodeList, OpId, Operation};
+use sim_engine::{Action, Ending, Fault, Never, NodeId, NodeList, OpId, Operation, Selector};
 
 use super::call::{Call, Positions};
 use super::config::{Role, servers};
@@ -29,6 +29,16 @@ pub(super) fn number(name: &str) -> Option<usize> {
 pub(super) fn contact(nodes: &NodeList<Role>, client: NodeId) -> NodeId {
     let servers = servers(nodes);
     servers[number(nodes.name(client)).unwrap_or(0) % servers.len()]
+}
+
+/// Moves each client to its server's side of a partition. On the other side it would test nothing.
+pub(crate) fn keep_clients_connected(action: &mut Action<Never>, nodes: &NodeList<Role>) {
+    let Action::Fault(Fault::Partition(partition)) = action else { return };
+    let anchor = |id| if nodes.node_spec(id).is_client { contact(nodes, id) } else { id };
+    for group in &mut partition.groups {
+        let members = nodes.ids().filter(|id| group.contains(&Selector::Node(anchor(*id))));
+        *group = members.map(Selector::Node).collect();
+    }
 }
 
 impl Client {

@@ -17,6 +17,7 @@ mod server;
 mod services;
 
 pub(crate) use call::Call;
+pub(crate) use client::keep_clients_connected;
 pub(crate) use config::{Clock, Config, Workload};
 pub(crate) use driver::drive;
 pub(crate) use invariants::of_workload;

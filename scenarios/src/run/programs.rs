@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use super::protocol::{Built, Draft, Logs};
 use super::typed::build_with;
 use crate::document::{Complaint, Path, typed};
-use crate::external::{Call, Config, External, drive};
+use crate::external::{Call, Config, External, drive, keep_clients_connected};
 use crate::file::ActionFile;
 
 pub(super) fn build(draft: &Draft<'_>) -> Result<Built, Complaint> {
@@ -18,7 +18,7 @@ pub(super) fn build(draft: &Draft<'_>) -> Result<Built, Complaint> {
         }
         (outcome, trace)
     };
-    let built = build_with::<External>(draft, Box::new(execute))?;
+    let built = build_with::<External>(draft, Box::new(execute), keep_clients_connected)?;
     check_operations(draft, &built)?;
     Ok(Built { logs: Some(logs), ..built })
 }

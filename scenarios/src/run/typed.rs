@@ -16,16 +16,20 @@ use crate::file::{OperationAtFile, step_of_fault};
 
 /// Types the parts that belong to the protocol, and checks all names.
 pub(crate) fn build<P: Protocol + 'static>(draft: &Draft<'_>) -> Result<Built, Complaint> {
-    build_with::<P>(draft, Box::new(|spec| Simulation::new(spec).run()))
+    build_with::<P>(draft, Box::new(|spec| Simulation::new(spec).run()), |_, _| {})
 }
 
 /// Executes a run.
 type Execute<N> = Box<dyn Fn(Spec<N>) -> (Outcome, Trace)>;
 
-/// Like [`build`], with another way to execute runs.
+/// Changes a random fault.
+type Adjust<N> = fn(&mut Action<<N as Node>::Admin>, &NodeList<<N as Node>::Role>);
+
+/// Like [`build`], with other ways to execute runs and to draw faults.
 pub(super) fn build_with<P: Protocol + 'static>(
     draft: &Draft<'_>,
     execute: Execute<P::Node>,
+    adjust: Adjust<P::Node>,
 ) -> Result<Built, Complaint> {
     let file = draft.file;
     let at = Path::root().key("systems").index(draft.system).key("config");
@@ -51,6 +55,7 @@ pub(super) fn build_with<P: Protocol + 'static>(
     let late = node_list.ids().zip(&draft.node_specs).filter(|(_, node_spec)| node_spec.is_late);
     let runner = Typed::<P> {
         execute,
+        adjust,
         durables,
         late: late.map(|(id, _)| id).collect(),
         steps,
@@ -75,6 +80,7 @@ pub(super) fn build_with<P: Protocol + 'static>(
 /// A run without its seed.
 struct Typed<P: Protocol> {
     execute: Execute<P::Node>,
+    adjust: Adjust<P::Node>,
     config: <P::Node as Node>::Config,
     node_list: NodeList<<P::Node as Node>::Role>,
     durables: Vec<<P::Node as Node>::Durable>,
@@ -187,7 +193,12 @@ impl<P: Protocol> Typed<P> {
 
     /// The random faults of one seed.
     fn chaos(&self, seed: u64) -> Vec<Step<<P::Node as Node>::Admin>> {
-        self.chaos.as_ref().map_or_else(Vec::new, |chaos| chaos.draw(seed, &self.node_list))
+        let mut steps =
+            self.chaos.as_ref().map_or_else(Vec::new, |chaos| chaos.draw(seed, &self.node_list));
+        for step in &mut steps {
+            (self.adjust)(&mut step.action, &self.node_list);
+        }
+        steps
     }
 }
 

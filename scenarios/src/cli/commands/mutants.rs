@@ -69,7 +69,9 @@ fn selection(arguments: &MutantsArguments) -> Result<Vec<(&'static Entry, Vec<St
 }
 
 fn entries(name: Option<&str>) -> Result<Vec<&'static Entry>, Problem> {
-    let Some(name) = name else { return Ok(registry::ALL.iter().collect()) };
+    let Some(name) = name else {
+        return Ok(registry::ALL.iter().filter(|entry| !entry.mutants.is_empty()).collect());
+    };
     let known = registry::ALL.iter().map(|entry| entry.name);
     match registry::find(name) {
         Some(entry) => Ok(vec![entry]),

@@ -38,7 +38,7 @@ pub(crate) struct NodeArguments {
     #[arg(long, alias = "node-count", value_name = "N", default_value_t = 3)]
     #[arg(value_parser = value_parser!(u64).range(1..=100))]
     nodes: u64,
-    /// Number of clients [default: one for each server, at least 2]
+    /// Number of clients [default: one for each server, for lin-kv two; at least 2]
     #[arg(long, value_name = "N", value_parser = value_parser!(u64).range(1..=400))]
     clients: Option<u64>,
     /// Requests per second, of all clients together
@@ -126,7 +126,8 @@ impl NodeArguments {
     }
 
     fn clients(&self) -> u64 {
-        self.clients.unwrap_or(self.nodes.max(2))
+        let each = if self.workload == Workload::LinKv { 2 } else { 1 };
+        self.clients.unwrap_or((self.nodes * each).max(2))
     }
 
     /// Requests and faults, then the time for convergence, then the final requests.
@@ -163,7 +164,7 @@ impl NodeArguments {
                 "until": calm,
                 "kinds": self.chaos,
                 "every": { "min": "100ms", "max": "800ms" },
-                "lasts": { "min": "100ms", "max": "1500ms" },
+                "lasts": { "min": "100ms", "max": Duration::millis(calm.as_millis() / 2 + 500) },
                 "down_max": ((self.nodes - 1) / 2).max(1),
                 "within": within,
             });
@@ -200,7 +201,7 @@ impl NodeArguments {
             Workload::PnCounter => {
                 (&["counter"], json!({ "increase": 1, "decrease": 1, "read": 1 }))
             }
-            Workload::LinKv => (&["0", "1", "2"], json!({ "read": 2, "write": 1, "cas": 1 })),
+            Workload::LinKv => (&["0", "1", "2"], json!({ "read": 1, "write": 2, "cas": 1 })),
             Workload::TxnRwRegister => (&["1", "2", "3", "4"], json!({ "txn-write": 1 })),
             Workload::TxnListAppend => (&["1", "2", "3", "4"], json!({ "txn-append": 1 })),
             Workload::Kafka => (
@@ -221,9 +222,19 @@ impl NodeArguments {
                 "keys": keys, "mix": mix,
             })
         };
-        json!([
-            load(Duration::ZERO, self.duration, 1_000_000 * self.clients() / self.rate, mix),
+        let interval = 1_000_000 * self.clients() / self.rate;
+        let mut loads = vec![
+            load(Duration::ZERO, self.duration, interval, mix),
             load(finals, finals + Duration::millis(400), 80_000, final_mix),
-        ])
+        ];
+        if self.workload == Workload::LinKv && self.clients() >= 2 * self.nodes {
+            // An isolated leader blocks the clients that write. Only others see its stale reads.
+            let names = |from, to| (from..=to).map(|number| format!("c{number}")).collect();
+            let writers = self.clients() - self.nodes;
+            loads.push(load(Duration::ZERO, self.duration, interval, json!({ "read": 1 })));
+            loads[0]["clients"] = names(1, writers);
+            loads[2]["clients"] = names(writers + 1, self.clients());
+        }
+        loads.into()
     }
 }
