@@ -15,7 +15,10 @@ const WALL_SLICE: time::Duration = time::Duration::from_millis(1);
 const LAG_MAX: time::Duration = time::Duration::from_millis(100);
 
 /// Executes a run. Also returns what each server wrote to stderr.
-pub(crate) fn drive(mut spec: Spec<Proxy>) -> (Outcome, Trace, Vec<(String, Vec<u8>)>) {
+pub(crate) fn drive(
+    mut spec: Spec<Proxy>,
+    mut reseed: Option<(Instant, u64)>,
+) -> (Outcome, Trace, Vec<(String, Vec<u8>)>) {
     let shared = SharedSession::default();
     spec.config.session = shared.clone();
     let (until, clock, servers) = (spec.until, spec.config.clock, servers(&spec.node_list));
@@ -42,6 +45,10 @@ pub(crate) fn drive(mut spec: Spec<Proxy>) -> (Outcome, Trace, Vec<(String, Vec<
             simulation.interrupt(id, Timer::Own);
         }
         now = until.min(now + SLICE);
+        if let Some((at, seed)) = reseed.take_if(|(at, _)| *at <= now) {
+            simulation.run_until(at);
+            simulation.reseed_after(at, seed);
+        }
     }
     for id in servers {
         shared.lock().kill(id);

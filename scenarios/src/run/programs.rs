@@ -11,8 +11,8 @@ use crate::file::ActionFile;
 pub(super) fn build(draft: &Draft<'_>) -> Result<Built, Complaint> {
     let logs = Logs::default();
     let kept = logs.clone();
-    let execute = move |spec| {
-        let (outcome, trace, logs) = drive(spec);
+    let execute = move |spec, reseed| {
+        let (outcome, trace, logs) = drive(spec, reseed);
         if let Ok(mut kept) = kept.lock() {
             *kept = logs;
         }

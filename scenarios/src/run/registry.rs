@@ -82,7 +82,7 @@ where
 
 /// True if the engine of the player has this protocol.
 pub(crate) fn runs_in_browser(name: &str) -> bool {
-    INCLUDED.iter().any(|entry| entry.name == name)
+    name != crate::file::EXTERNAL && INCLUDED.iter().any(|entry| entry.name == name)
 }
 
 /// The protocol called `name`.

@@ -11,12 +11,16 @@ const RECORDED_MAX: u64 = 1_000_000;
 /// Runs one seed and records it. `command` repeats the run.
 pub(crate) fn recorded(prepared: &Prepared, seed: u64, command: String) -> Report {
     let run = record(prepared, seed);
+    let mut subtitle = prepared.subtitle.clone();
+    if run.outcome.milestones.contains_key("own-timer") {
+        subtitle.push("timers on the wall clock: the run may not repeat".to_owned());
+    }
     Report {
         scenario: prepared.scenario.clone(),
         system: prepared.system.clone(),
         title: prepared.title.clone(),
         lesson: prepared.lesson.clone(),
-        subtitle: prepared.subtitle.clone(),
+        subtitle,
         mutant: prepared.mutant.map(|mutant| mutant.0.to_owned()),
         changes: Vec::new(),
         command,
@@ -37,6 +41,10 @@ pub(crate) fn recorded(prepared: &Prepared, seed: u64, command: String) -> Repor
 
 /// Runs twice: the first run determines how much can be recorded, and its outcome must recur.
 fn record(prepared: &Prepared, seed: u64) -> Run {
+    // A program may not repeat.
+    if prepared.is_external() {
+        return run(prepared, seed, Recording::Everything);
+    }
     let first = run(prepared, seed, Recording::Nothing);
     let recording = if first.outcome.events <= RECORDED_MAX {
         Recording::Everything

@@ -16,11 +16,19 @@ use crate::file::{OperationAtFile, step_of_fault};
 
 /// Types the parts that belong to the protocol, and checks all names.
 pub(crate) fn build<P: Protocol + 'static>(draft: &Draft<'_>) -> Result<Built, Complaint> {
-    build_with::<P>(draft, Box::new(|spec| Simulation::new(spec).run()), |_, _| {})
+    build_with::<P>(draft, Box::new(simulate), |_, _| {})
 }
 
-/// Executes a run.
-type Execute<N> = Box<dyn Fn(Spec<N>) -> (Outcome, Trace)>;
+fn simulate<N: Node>(spec: Spec<N>, reseed: Option<(Instant, u64)>) -> (Outcome, Trace) {
+    let mut simulation = Simulation::new(spec);
+    if let Some((at, seed)) = reseed {
+        simulation.reseed_after(at, seed);
+    }
+    simulation.run()
+}
+
+/// Executes a run, which may continue with another seed after some time.
+type Execute<N> = Box<dyn Fn(Spec<N>, Option<(Instant, u64)>) -> (Outcome, Trace)>;
 
 /// Changes a random fault.
 type Adjust<N> = fn(&mut Action<<N as Node>::Admin>, &NodeList<<N as Node>::Role>);
@@ -113,7 +121,7 @@ impl<P: Protocol> Runner for Typed<P> {
             recording,
             ..self.spec(seed, self.until)
         };
-        (self.execute)(spec)
+        (self.execute)(spec, None)
     }
 
     fn emitted(&self, seed: u64, facts: Facts, timetable: &Timetable) -> (Outcome, Trace) {
@@ -132,7 +140,7 @@ impl<P: Protocol> Runner for Typed<P> {
             recording: Recording::Facts(facts),
             ..self.spec(seed, timetable.until)
         };
-        (self.execute)(spec)
+        (self.execute)(spec, None)
     }
 
     fn forked(&self, seed: u64, fork: Fork<'_>) -> Outcome {
@@ -149,9 +157,7 @@ impl<P: Protocol> Runner for Typed<P> {
         }
         let invariants = P::invariants();
         let spec = Spec { steps, operations, invariants, ..self.spec(seed, fork.until) };
-        let mut simulation = Simulation::new(spec);
-        simulation.reseed_after(fork.at, fork.seed);
-        simulation.run().0
+        (self.execute)(spec, Some((fork.at, fork.seed))).0
     }
 
     fn drawn(&self, seed: u64) -> Drawn {

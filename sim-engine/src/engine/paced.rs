@@ -10,7 +10,7 @@ impl<N: Node> Simulation<N> {
     /// Runs until `until`, even if no events are left. Returns `false` if a limit is reached.
     pub fn run_until(&mut self, until: Instant) -> bool {
         self.until = until;
-        while self.advance() {}
+        self.process_events();
         let is_reached = matches!(self.stopped, Stopped::Time | Stopped::Quiet);
         if is_reached {
             (self.now, self.stopped) = (until, Stopped::Time);
