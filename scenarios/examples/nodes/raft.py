@@ -9,7 +9,6 @@ Mutants, given as the argument:
   commit-alone   a leader commits an entry without a majority
   no-log-check   a server votes for a candidate whose log is behind its own
   no-disk        a server restarts with an empty log
-  one-election   a candidate that loses an election never starts another one
 """
 
 import json
@@ -17,7 +16,7 @@ import os
 
 from simclock import Node, error, mutant
 
-MUTANT = mutant("local-reads", "commit-alone", "no-log-check", "no-disk", "one-election")
+MUTANT = mutant("local-reads", "commit-alone", "no-log-check", "no-disk")
 TICK_MS = 50
 ELECTION_TICKS = (4, 8)
 ENTRIES_MAX = 50
@@ -106,8 +105,6 @@ class Raft(Node):
         self.ticks_left = self.random.randint(*ELECTION_TICKS)
 
     def start_election(self):
-        if MUTANT == "one-election" and self.state == "candidate":
-            return
         self.disk.set_term(self.disk.term + 1, self.name)
         self.state, self.leader, self.votes = "candidate", None, set()
         self.reset_election_timer()

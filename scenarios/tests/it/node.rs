@@ -59,7 +59,7 @@ fn mutants_violate_invariants() {
         echo.sh -w lin-kv --nodes 1 => violated requests-succeed
         gossip.py -w g-set --nodes 1 --chaos crash => violated eventual-visibility
         gossip.py -w g-counter --nodes 1 --chaos crash -- counter => violated eventual-visibility
-        database.py -w txn-list-append --nodes 2 --rate 200 -- seq-kv => violated isolation
+        database.py -w txn-list-append --nodes 1 --rate 200 -- blind-write => violated isolation
         database.py -w kafka --nodes 1 -- lww-kv => violated log-offsets
         raft.py -w lin-kv --nodes 1 --chaos crash -- no-disk => violated linearizability",
     );
