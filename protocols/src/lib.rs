@@ -8,8 +8,10 @@
 extern crate self as protocols;
 
 pub mod atomic_commit;
+pub mod chord;
 pub mod dynamo;
 pub mod echo;
+pub mod gossip;
 pub mod kit;
 pub mod lease;
 pub mod multi_raft;
@@ -19,4 +21,5 @@ pub mod quorum;
 pub mod quorum_primary;
 pub mod raft;
 pub mod redis;
+pub mod sharding;
 pub mod zab;

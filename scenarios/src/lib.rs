@@ -36,7 +36,7 @@ mod tests;
 pub mod what_if;
 
 pub use check::Scenario;
-pub use compare::{compared, measure};
+pub use compare::{Sampled, charts, compared, measure, sample};
 pub use document::{Part, Path, Position, Problem};
 pub use failure::concrete;
 pub use file::Lang;

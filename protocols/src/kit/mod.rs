@@ -21,6 +21,7 @@ mod durable;
 mod invariants;
 mod lease;
 mod log;
+mod numbers;
 pub mod prelude;
 pub mod quorum;
 mod request;
@@ -38,14 +39,16 @@ pub use detail::{ToDetail, count, joined, without};
 pub(crate) use detail::{caption, details, text_details};
 pub use durable::Saved;
 pub use invariants::{
-    Checked, Durability, ElectionSafety, FactInvariant, LINEARIZABILITY, LeaderCompleteness,
-    LinearizableHistory, Milestone, REGULARITY, REQUESTS_ANSWERED, Recovers, RecoveryInvariant,
-    RecoveryWatch, RegularHistory, Replicated, RequestsAnswered, StateMachineSafety, boxed, bug,
-    client_history, connection_fault, each_fact, each_recovery, impairment, liveness, node_fault,
-    reply_limit, round_trip, safety, slow_operations, too_slow, with_clients,
+    Checked, DISKLESS_FAULTS, Durability, ElectionSafety, FactInvariant, LINEARIZABILITY,
+    LeaderCompleteness, LinearizableHistory, Milestone, REGULARITY, REQUESTS_ANSWERED, Recovers,
+    RecoveryInvariant, RecoveryWatch, RegularHistory, Replicated, RequestsAnswered,
+    StateMachineSafety, boxed, bug, client_history, connection_fault, each_fact, each_recovery,
+    impairment, liveness, node_fault, reply_limit, round_trip, safety, slow_operations, too_slow,
+    unsettled, with_clients,
 };
 pub use lease::LeaseTerm;
 pub use log::{Entry, Log, LogStart};
+pub use numbers::{check_count, check_interval, sample, to_u64, uniform_hash, wrapped};
 pub use protocols_derive::{Fact, Message, Timer};
 pub use request::{
     APPEND, Answer, CAS, ClientMessage, ClientTimer, ClientTimers, INCREMENT, LOCKS, Only, READ,

@@ -1,10 +1,13 @@
 //! Charts of measured runs, each with its data as CSV.
 
 mod costs;
+mod declared;
 mod failovers;
 mod outages;
 mod plot;
 mod scale;
+
+pub use declared::{Declared, Points, Shape};
 
 use sim_engine::Duration;
 
@@ -13,13 +16,13 @@ use crate::story::Millis;
 
 /// The runs of one system with one combination of varied values.
 #[derive(Clone, Debug)]
-pub struct Series {
+pub struct Series<Run = Measured> {
     /// The name of the system.
     pub system: String,
     /// The varied values, each `PATH=VALUE`.
     pub varied: Vec<String>,
     /// One run for each seed.
-    pub runs: Vec<Measured>,
+    pub runs: Vec<Run>,
 }
 
 /// The names and contents of the files of all charts that have data.
@@ -34,14 +37,10 @@ pub fn files(series: &[Series], subtitle: &str) -> Vec<(String, String)> {
         ("messages-per-operation", costs::messages(series)),
     ];
     let charts = charts.into_iter().filter(|(_, chart)| !chart.data.is_empty());
-    let files = charts.flat_map(|(name, chart)| {
-        let csv = format!("system,varied,{}\n{}\n", chart.columns, chart.data.join("\n"));
-        [(format!("{name}.svg"), chart.svg(subtitle)), (format!("{name}.csv"), csv)]
-    });
-    files.collect()
+    charts.flat_map(|(name, chart)| chart.files(name, subtitle)).collect()
 }
 
-impl Series {
+impl<Run> Series<Run> {
     /// The system with an addition, and the varied values with the last parts of their paths.
     fn labels(&self, addition: &str) -> Vec<String> {
         let varied: Vec<&str> = self.varied.iter().map(|change| shortened(change)).collect();

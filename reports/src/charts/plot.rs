@@ -65,6 +65,12 @@ pub(super) enum Mark {
 }
 
 impl Chart {
+    /// The names and contents of the picture and of its data.
+    pub(super) fn files(&self, name: &str, subtitle: &str) -> [(String, String); 2] {
+        let csv = format!("system,varied,{}\n{}\n", self.columns, self.data.join("\n"));
+        [(format!("{name}.svg"), self.svg(subtitle)), (format!("{name}.csv"), csv)]
+    }
+
     pub(super) fn svg(&self, subtitle: &str) -> String {
         let bottom = TOP + count_px(self.rows.len()) * (self.row_height + GAP);
         let (height, mut svg) = (bottom + 40, String::new());

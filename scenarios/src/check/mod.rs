@@ -1,5 +1,6 @@
 //! Loads scenarios from the catalog or from files, with variants and changes.
 
+mod charts;
 mod nodes;
 mod rules;
 mod set;

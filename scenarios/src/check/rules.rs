@@ -59,6 +59,7 @@ pub(crate) fn check(file: &ScenarioFile) -> Checked {
     for (lang, entries) in &file.translations {
         crate::file::table(entries, &root.key("translations").key(lang.code()))?;
     }
+    super::charts::check(&file.charts, &systems)?;
     check_variants(file)
 }
 
@@ -362,7 +363,7 @@ pub(crate) fn plain_name(name: &str, thing: &str, path: &Path) -> Checked {
     Ok(())
 }
 
-fn kebab(name: &str, path: &Path) -> Checked {
+pub(super) fn kebab(name: &str, path: &Path) -> Checked {
     let fits = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '-';
     if name.is_empty() || !name.chars().all(fits) || name.starts_with('-') || name.ends_with('-') {
         let what = format!("invalid name `{name}`");

@@ -14,7 +14,7 @@ use crate::document::Problem;
 use crate::sweep::{Sweep, Workers};
 
 /// Charts show at most this number of seeds: each one is run again and recorded.
-const SEEDS_MAX: u64 = 200;
+pub(super) const SEEDS_MAX: u64 = 200;
 /// The note for runs that cannot be measured.
 pub(super) const TOO_LONG: &str = "no comparison and no charts: a run is too long to be recorded\n";
 

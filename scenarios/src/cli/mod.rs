@@ -2,6 +2,7 @@
 
 mod answer;
 mod args;
+mod charts;
 mod command;
 pub(crate) mod commands;
 mod comparison;

@@ -1,5 +1,9 @@
 //! Measures the runs of a scenario, for comparisons and charts.
 
+mod charts;
+
+pub use charts::{Sampled, charts, sample};
+
 use reports::Report;
 use reports::comparison::Compared;
 use reports::measure::Measured;

@@ -2,6 +2,7 @@
 
 mod bounds;
 mod chaos;
+mod chart;
 mod concrete;
 mod formats;
 mod scenario;
@@ -17,6 +18,7 @@ pub(crate) use bounds::{
     STEPS_MAX, SYSTEMS_MAX, VARIANTS_MAX,
 };
 pub(crate) use chaos::{ChaosFile, KnobsFile, SpanFile};
+pub(crate) use chart::{ChartFile, Plot, Take};
 pub(crate) use concrete::step_of_fault;
 pub(crate) use formats::{
     FAILURE_FORMAT, FORMAT, check_newer_failure, is_failure, is_failure_file,

@@ -11,6 +11,7 @@ use sim_engine::{Delay, Duration, Operation, PerMillion};
 
 use super::bounds::{EVENTS_MAX, NODES_MAX, OPERATIONS_MAX, STEPS_MAX, SYSTEMS_MAX, VARIANTS_MAX};
 use super::chaos::ChaosFile;
+use super::chart::ChartFile;
 use super::schema;
 use super::step::StepFile;
 use super::topology::TopologyFile;
@@ -67,6 +68,8 @@ pub(crate) struct ScenarioFile {
     #[serde(default)]
     pub(crate) expect: ExpectFile,
     #[serde(default)]
+    pub(crate) charts: Vec<ChartFile>,
+    #[serde(default)]
     #[schemars(length(max = VARIANTS_MAX))]
     pub(crate) variants: Vec<VariantFile>,
     /// For each language: titles, lessons and captions of this file with their translations.
@@ -75,7 +78,7 @@ pub(crate) struct ScenarioFile {
 }
 
 /// The top-level fields of a file, for hints. A test compares them with [`ScenarioFile`].
-pub(crate) const FIELDS: [&str; 21] = [
+pub(crate) const FIELDS: [&str; 22] = [
     "format",
     "name",
     "family",
@@ -95,6 +98,7 @@ pub(crate) const FIELDS: [&str; 21] = [
     "chaos",
     "steps",
     "expect",
+    "charts",
     "variants",
     "translations",
 ];

@@ -74,6 +74,7 @@ pub fn prepare(
             node_specs,
             topology: topology.as_ref(),
         };
+        check_charts(scenario)?;
         let built = (entry.build)(&draft)?;
         let is_override = mutant.is_some_and(|(_, is_override)| is_override);
         let (expect, path) = expected(scenario, index, is_override);
@@ -99,6 +100,19 @@ pub fn prepare(
         logs,
         runner,
     })
+}
+
+/// Checks that the fact of each chart belongs to one of the systems.
+fn check_charts(scenario: &Scenario) -> Result<(), Complaint> {
+    let protocols = scenario.file.systems.iter().filter_map(|it| registry::find(&it.protocol));
+    let known = protocols.flat_map(|entry| entry.facts).copied();
+    for (index, chart) in scenario.file.charts.iter().enumerate() {
+        if let Some(fact) = chart.fact.as_ref().filter(|it| known.clone().all(|name| name != *it)) {
+            let path = Path::root().key("charts").index(index).key("fact");
+            return Err(Complaint::unknown(&path, "fact", fact, known));
+        }
+    }
+    Ok(())
 }
 
 impl Prepared {

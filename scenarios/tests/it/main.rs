@@ -9,6 +9,7 @@ mod bad_input;
 mod catalog;
 mod check_history;
 mod cli;
+mod closed_forms;
 mod comparison;
 mod concrete;
 mod conform;

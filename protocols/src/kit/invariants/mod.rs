@@ -7,6 +7,7 @@ mod progress;
 mod recovery;
 mod regular;
 mod replicated;
+mod survivors;
 
 pub use facts::{Checked, FactInvariant, each_fact};
 pub use info::{boxed, bug, liveness, safety};
@@ -20,3 +21,4 @@ pub use regular::{REGULARITY, RegularHistory};
 pub use replicated::{
     Durability, ElectionSafety, LeaderCompleteness, Milestone, Replicated, StateMachineSafety,
 };
+pub use survivors::{DISKLESS_FAULTS, unsettled};

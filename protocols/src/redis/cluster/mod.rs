@@ -29,7 +29,7 @@ mod protocol;
 mod recorded;
 mod reshard;
 
-pub use crate::redis::state::cluster::key_slot;
+pub use crate::redis::state::cluster::{SLOTS, key_slot};
 pub use client::ClusterConnections;
 pub use config::{ClusterConfig, MemberSettings};
 pub use facts::ClusterFact;

@@ -13,7 +13,7 @@ use crate::cli::answer::{Answer, MET, UNDECIDED, UNMET, io_problem};
 use crate::cli::args::{Detail, Format as Printed, Preset, RunArguments};
 use crate::cli::commands::contrast::contrast;
 use crate::cli::program::localize;
-use crate::cli::{command, comparison, files, folder, output, panic, steps, trace};
+use crate::cli::{charts, command, comparison, files, folder, output, panic, steps, trace};
 use crate::compare::{compared, read_back};
 use crate::document::Problem;
 use crate::run::{Prepared, Randomized, prepare, randomized, recorded, registry};
@@ -58,7 +58,9 @@ pub(super) fn answer_for(scenario: &Scenario, arguments: &RunArguments) -> Resul
     if let Some(folder) = &folder {
         name_files(&mut reports, folder);
     }
-    let is_measured = arguments.charts || reports.len() > 1;
+    let is_changed = !arguments.sets.is_empty() || arguments.randomize;
+    let declared = charts::of_run(&systems, seed, is_changed)?;
+    let is_measured = arguments.charts || (reports.len() > 1 && declared.is_empty());
     let measured = compared(scenario, if is_measured { &reports } else { &[] });
     let too_long = if measured.is_none() { comparison::TOO_LONG } else { "" };
     let measured = measured.unwrap_or_default();
@@ -75,6 +77,9 @@ pub(super) fn answer_for(scenario: &Scenario, arguments: &RunArguments) -> Resul
         (Some(exported), _) => exported,
         (None, Printed::Json) if measured.is_empty() => output::outcomes(&reports),
         (None, Printed::Json) => comparison::json(&measured),
+        (None, Printed::Text) if !declared.is_empty() => {
+            localize(&charts::text(&declared, &reports, folder.as_deref()))
+        }
         (None, Printed::Text) => localize(&text(scenario, &reports, &measured, folder.as_deref())),
     };
     if let Some(folder) = &folder {
@@ -82,6 +87,8 @@ pub(super) fn answer_for(scenario: &Scenario, arguments: &RunArguments) -> Resul
         for system in &systems {
             others.add_logs(&system.prepared);
         }
+        let subtitle = format!("One run: {}", reports[0].command);
+        charts::add_files(&declared, &subtitle, Path::new(charts::FOLDER), &mut others);
         write_files(&mut reports, others, folder)?;
     }
     drafts.keep().map_err(|(path, error)| io_problem(&path, &error))?;

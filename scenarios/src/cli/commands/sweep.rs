@@ -16,7 +16,7 @@ use crate::cli::commands::sweep_report::write_report;
 use crate::cli::names::{MutantName, ScenarioName};
 use crate::cli::ranges::{SeedRange, Shard, budget};
 use crate::cli::records::{self, Records};
-use crate::cli::{command, comparison, files, folder};
+use crate::cli::{charts, command, comparison, files, folder};
 use crate::document::Problem;
 use crate::failure::Failure;
 use crate::run::Prepared;
@@ -135,10 +135,14 @@ pub(crate) fn answer(arguments: &SweepArguments) -> Result<Answer, Problem> {
     out.notes += &note;
     let runs_all = limits.is_whole() && limits.budget.is_none();
     if let Some(folder) = &folder
-        && (arguments.charts || (runs_all && !arguments.vary.is_empty()))
+        && (arguments.charts || runs_all)
     {
-        let workers = Workers::new(limits.jobs);
-        out.notes += &comparison::write_charts(&sweeps(&plan)?, &summaries, &workers, folder)?;
+        let (sweeps, workers) = (sweeps(&plan)?, Workers::new(limits.jobs));
+        let declared = charts::write_sweeps(&sweeps, &summaries, &workers, folder)?;
+        if arguments.charts || (declared.is_empty() && !arguments.vary.is_empty()) {
+            out.notes += &comparison::write_charts(&sweeps, &summaries, &workers, folder)?;
+        }
+        out.notes += &declared;
     }
     Ok(Answer { code: code(&summaries), ..out })
 }

@@ -1,0 +1,86 @@
+//! Chord: nodes on a ring find the owner of a key in a logarithmic number of hops, without a map.
+//!
+//! Source: Stoica et al., "Chord: A Scalable Peer-to-peer Lookup Protocol for Internet
+//! Applications" (2003), section IV.
+//!
+//! Lookups are recursive, and the owner replies to the origin. One message is both `notify` and the
+//! request of `stabilize`. Beyond the paper, each node repeats its join in every round: otherwise
+//! the rings of a partition never merge. Values are left out; `sharding` moves them.
+
+mod config;
+mod invariants;
+mod message;
+mod mutants;
+mod server;
+mod state;
+
+pub use config::{Admin, ChordConfig, Role};
+pub use message::{Alarm, Fact, Lookup, Message, Purpose};
+pub use server::Server;
+pub use state::Peer;
+
+use sim_engine::{
+    Invariant, InvariantInfo, Lexicon, MutantInfo, NodeList, Protocol, Setting, SetupError,
+    SetupPart,
+};
+
+use crate::kit::{check_count, check_interval};
+
+/// The protocol.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Chord;
+
+impl Protocol for Chord {
+    type Node = Server;
+
+    const NAME: &'static str = "chord";
+    const ABOUT: &'static str = "lookups on a ring with finger tables";
+    const LEXICON: Lexicon = Lexicon { epoch: "epoch", epoch_sign: "", cells: "Log" };
+    const INVARIANTS: &'static [InvariantInfo] = invariants::INFO;
+    const MUTANTS: &'static [MutantInfo] = mutants::ALL;
+    const FACTS: &'static [&'static str] = Fact::NAMES;
+    const MESSAGES: &'static [&'static str] = Message::KINDS;
+    const TIMERS: &'static [&'static str] = Alarm::NAMES;
+    const ROLES: &'static [&'static str] = &["server", "joining"];
+    const SETTINGS: &'static [Setting] = &[
+        Setting::one_of("bits", &["6", "32"]),
+        Setting::one_of("fingers", &["true", "false"]),
+        Setting::one_of("successors", &["1", "2", "8"]),
+        Setting::one_of("stabilize_interval", &["50ms", "300ms"]),
+        Setting::one_of("timeout", &["40ms", "1s"]),
+    ];
+    const SURVIVES: &'static [&'static str] = crate::kit::DISKLESS_FAULTS;
+    const COMMANDS: &'static [&'static str] = &[r#"{"lookup": {}}"#];
+
+    fn invariants() -> Vec<Box<dyn Invariant<Server>>> {
+        invariants::all()
+    }
+
+    fn check(config: &ChordConfig) -> Result<(), String> {
+        check_count("bits", config.bits, 62)?;
+        check_count("successors", config.successors, 64)?;
+        check_interval("stabilize_interval", config.stabilize_interval)?;
+        check_interval("timeout", config.timeout)
+    }
+
+    fn check_together(
+        config: &ChordConfig,
+        nodes: &NodeList<Role>,
+        _: &[()],
+    ) -> Result<(), SetupError> {
+        let (mut previous, size) = (None, config.size());
+        for Peer { id, node } in state::Ring::of(config, nodes, |_| true).0 {
+            if id >= size || previous.replace(id) == Some(id) {
+                let name = nodes.name(node);
+                let what = format!("`id` of {name} must be unique and below {size}; found {id}");
+                return Err(SetupError::new(SetupPart::Role(node), what));
+            }
+        }
+        Ok(())
+    }
+
+    fn subtitle(config: &ChordConfig) -> Vec<String> {
+        let routing = if config.fingers { "finger tables" } else { "successors only" };
+        vec![format!("identifiers of {} bits", config.bits), routing.to_owned()]
+    }
+}

@@ -1,0 +1,17 @@
+//! The mutants.
+
+use sim_engine::{Mutant, MutantInfo};
+
+use crate::kit::bug;
+
+pub(super) const JUMP_BEYOND: Mutant = Mutant("jump-beyond");
+pub(super) const NO_REJOIN: Mutant = Mutant("no-rejoin");
+
+pub(super) const ALL: &[MutantInfo] = &[
+    bug(JUMP_BEYOND, "a lookup ends at the first finger beyond the key", &["lookup-ends-at-owner"]),
+    bug(
+        NO_REJOIN,
+        "a node with a successor never joins again, so the rings of a partition stay apart",
+        &["ring-convergence"],
+    ),
+];

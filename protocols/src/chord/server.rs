@@ -1,0 +1,239 @@
+//! A node of the ring: lookups (Figure 5 of the paper) and stabilization (Figure 6).
+
+use std::collections::BTreeSet;
+
+use sim_engine::{Effects, Event, Never, Node, NodeView, RoleClass, Row, Standing, StepContext};
+
+use super::config::{Admin, ChordConfig, Role};
+use super::message::{Alarm, Fact, Lookup, Message, Purpose};
+use super::mutants::{JUMP_BEYOND, NO_REJOIN};
+use super::state::{CONTACT, Peer, Ring};
+use crate::kit::to_u64;
+
+type Cx<'a> = StepContext<'a, Server>;
+type Out = Effects<Server>;
+
+/// A node. It has no disk: after a restart it joins again.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub struct Server {
+    own: Peer,
+    predecessor: Option<Peer>,
+    successors: Vec<Peer>,
+    /// Finger `i` is the owner of `id + 2^i`; the node itself if that is unknown.
+    fingers: Vec<Peer>,
+    next_finger: u16,
+    awaits_successor: bool,
+    /// The keys of commands without a reply.
+    open: BTreeSet<u64>,
+}
+
+impl Node for Server {
+    type Config = ChordConfig;
+    type Role = Role;
+    type Message = Message;
+    type Port = Never;
+    type Timer = Alarm;
+    type Durable = ();
+    type Command = Never;
+    type Admin = Admin;
+    type Fact = Fact;
+
+    fn boot(cx: &Cx<'_>, (): &()) -> Self {
+        let (config, nodes) = (cx.config(), cx.node_list());
+        let is_initial = |id| matches!(nodes.node_spec(id).role, Role::Server { joins: false, .. });
+        let has_tables = is_initial(cx.id()) && cx.incarnation() == 0;
+        let ring = Ring::of(config, nodes, |id| has_tables && is_initial(*id));
+        let own = Peer::of(cx.id(), config, nodes);
+        let finger = |i| ring.clockwise(finger_start(cx, own, i)).next().unwrap_or(own);
+        Self {
+            own,
+            predecessor: ring.clockwise(own.id).next_back(),
+            successors: ring.clockwise(own.id).skip(1).take(config.successors.into()).collect(),
+            fingers: (0..config.bits).filter(|_| config.fingers).map(finger).collect(),
+            next_finger: 0,
+            awaits_successor: false,
+            open: BTreeSet::new(),
+        }
+    }
+
+    fn step(&mut self, cx: &mut Cx<'_>, event: Event<Self>, out: &mut Out) {
+        let config = cx.config();
+        match event {
+            Event::Started if !self.successors.is_empty() => {
+                out.set_timer(Alarm::Stabilize, config.stabilize_interval);
+                out.set_timer(Alarm::Predecessor, config.stabilize_interval + config.timeout);
+            }
+            Event::Started | Event::Timer(Alarm::Stabilize) => self.stabilize(cx, out),
+            Event::Timer(Alarm::Predecessor) => self.predecessor = None,
+            Event::Timer(Alarm::Successor) => self.drop_successor(cx, out),
+            Event::Timer(Alarm::Lookup(key)) => self.look_up(cx, key, out),
+            Event::Admin(Admin::Lookup { key }) => {
+                let key = key.unwrap_or_else(|| cx.choose(config.size()));
+                self.look_up(cx, key % config.size(), out);
+            }
+            Event::Message { from, message } => {
+                self.receive(cx, Peer::of(from, config, cx.node_list()), message, out);
+            }
+            _ => {}
+        }
+    }
+
+    fn standing(&self) -> Standing {
+        let (role, class) = match self.successors.first() {
+            Some(_) => ("server", RoleClass::Follower),
+            None => ("joining", RoleClass::Candidate),
+        };
+        Standing { role, class, leads: false, epoch: 0 }
+    }
+
+    fn view(&self) -> NodeView {
+        let mut rows = vec![Row::of_node("successor", self.successor().node, "")];
+        if (1..=8).contains(&self.fingers.len()) {
+            let ids: Vec<_> = self.fingers.iter().map(|peer| peer.id.to_string()).collect();
+            rows.push(Row::plain("fingers", ids.join(", ")));
+        }
+        NodeView { cells: Vec::new(), rows }
+    }
+}
+
+fn finger_start(cx: &Cx<'_>, peer: Peer, finger: u16) -> u64 {
+    (peer.id + (1 << finger)) % cx.config().size()
+}
+
+impl Server {
+    pub(super) fn successor(&self) -> Peer {
+        self.successors.first().copied().unwrap_or(self.own)
+    }
+
+    fn receive(&mut self, cx: &Cx<'_>, from: Peer, message: Message, out: &mut Out) {
+        let (own, config) = (self.own, cx.config());
+        match message {
+            Message::FindSuccessor { lookup, is_last: false } => self.route(cx, lookup, out),
+            Message::FindSuccessor { mut lookup, is_last: true } => {
+                lookup.path.push(own.node);
+                if lookup.path[0] == own.node {
+                    self.complete(cx, own, lookup, out);
+                } else {
+                    out.send(lookup.path[0], Message::Found { lookup });
+                }
+            }
+            Message::Found { lookup } => self.complete(cx, from, lookup, out),
+            Message::Notify => {
+                if self.predecessor.is_none_or(|it| own.order(from.id) >= own.order(it.id)) {
+                    self.predecessor = Some(from);
+                    out.set_timer(Alarm::Predecessor, config.stabilize_interval + config.timeout);
+                }
+                let (predecessor, successors) = (self.predecessor, self.successors.clone());
+                out.send(from.node, Message::Neighbors { predecessor, successors });
+                self.consider(cx, from, out);
+            }
+            Message::Neighbors { predecessor, successors } if from == self.successor() => {
+                self.awaits_successor = false;
+                out.cancel_timer(Alarm::Successor);
+                let all = [from].into_iter().chain(successors).take_while(|peer| *peer != own);
+                self.successors = all.take(config.successors.into()).collect();
+                self.consider(cx, predecessor.unwrap_or(from), out);
+            }
+            Message::Neighbors { .. } => {}
+        }
+    }
+
+    fn look_up(&mut self, cx: &Cx<'_>, key: u64, out: &mut Out) {
+        self.open.insert(key);
+        out.set_timer(Alarm::Lookup(key), cx.config().timeout);
+        self.route(cx, Lookup { key, purpose: Purpose::Command, path: Vec::new() }, out);
+    }
+
+    /// Forwards a lookup to the closest preceding finger. Without one, the successor is the owner.
+    fn route(&mut self, cx: &Cx<'_>, mut lookup: Lookup, out: &mut Out) {
+        let (own, key, successor) = (self.own, lookup.key, self.successor());
+        if successor == own && own.node != CONTACT {
+            return;
+        }
+        lookup.path.push(own.node);
+        let known = || self.fingers.iter().copied().chain([successor]).filter(|peer| *peer != own);
+        let precedes = |peer: &Peer| own.order(peer.id) < own.order(key);
+        let before = known().filter(precedes).max_by_key(|peer| own.order(peer.id));
+        let beyond = cx.mutant(JUMP_BEYOND).then(|| known().find(|peer| !precedes(peer))).flatten();
+        let (to, is_last) = match before.filter(|_| precedes(&successor) && beyond.is_none()) {
+            Some(finger) => (finger.node, false),
+            None => (beyond.unwrap_or(successor).node, true),
+        };
+        match lookup.purpose {
+            Purpose::Command if is_last => out.emit(Fact::LookupResolved { key, owner: to }),
+            Purpose::Command => out.emit(Fact::LookupForwarded { key, to }),
+            Purpose::Join | Purpose::Finger(_) => {}
+        }
+        if to == own.node {
+            lookup.path.pop();
+            self.receive(cx, own, Message::FindSuccessor { lookup, is_last }, out);
+        } else {
+            out.send(to, Message::FindSuccessor { lookup, is_last });
+        }
+    }
+
+    fn complete(&mut self, cx: &Cx<'_>, owner: Peer, lookup: Lookup, out: &mut Out) {
+        let Lookup { key, purpose, path } = lookup;
+        match purpose {
+            Purpose::Command if self.open.remove(&key) => {
+                out.cancel_timer(Alarm::Lookup(key));
+                out.emit(Fact::LookupCompleted { key, hops: to_u64(path.len() - 1), path });
+            }
+            Purpose::Command => {}
+            Purpose::Join => self.consider(cx, owner, out),
+            Purpose::Finger(finger) => self.fingers[usize::from(finger)] = owner,
+        }
+    }
+
+    fn stabilize(&mut self, cx: &Cx<'_>, out: &mut Out) {
+        let own = self.own;
+        out.set_timer(Alarm::Stabilize, cx.config().stabilize_interval);
+        self.notify(cx, out);
+        self.fix_fingers(cx, out);
+        if own.node != CONTACT && (self.successors.is_empty() || !cx.mutant(NO_REJOIN)) {
+            let lookup = Lookup { key: own.id, purpose: Purpose::Join, path: vec![own.node] };
+            out.send(CONTACT, Message::FindSuccessor { lookup, is_last: false });
+        }
+    }
+
+    /// Refreshes the next fingers, up to the first one that needs a lookup.
+    fn fix_fingers(&mut self, cx: &Cx<'_>, out: &mut Out) {
+        let (own, successor) = (self.own, self.successor());
+        for _ in 0..self.fingers.len() {
+            let (finger, key) = (self.next_finger, finger_start(cx, own, self.next_finger));
+            self.next_finger = (finger + 1) % cx.config().bits;
+            if own.order(key) > own.order(successor.id) {
+                let lookup = Lookup { key, purpose: Purpose::Finger(finger), path: Vec::new() };
+                return self.route(cx, lookup, out);
+            }
+            self.fingers[usize::from(finger)] = successor;
+        }
+    }
+
+    fn notify(&mut self, cx: &Cx<'_>, out: &mut Out) {
+        let Some(successor) = self.successors.first() else { return };
+        out.send(successor.node, Message::Notify);
+        if !std::mem::replace(&mut self.awaits_successor, true) {
+            out.set_timer(Alarm::Successor, cx.config().timeout);
+        }
+    }
+
+    /// Adopts a node that is closer than the successor.
+    fn consider(&mut self, cx: &Cx<'_>, peer: Peer, out: &mut Out) {
+        if self.own.order(peer.id) < self.own.order(self.successor().id) {
+            self.successors.insert(0, peer);
+            self.awaits_successor = false;
+            out.emit(Fact::SuccessorAdopted { successor: peer.node });
+            self.notify(cx, out);
+        }
+    }
+
+    fn drop_successor(&mut self, cx: &Cx<'_>, out: &mut Out) {
+        let (own, failed) = (self.own, self.successor());
+        self.successors.retain(|peer| *peer != failed);
+        self.fingers.iter_mut().filter(|peer| **peer == failed).for_each(|peer| *peer = own);
+        self.awaits_successor = false;
+        out.emit(Fact::SuccessorFailed { failed: failed.node, successor: self.successor().node });
+        self.notify(cx, out);
+    }
+}

@@ -1,0 +1,88 @@
+//! The invariants of SWIM that concern all nodes together.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use sim_engine::{EventId, InvariantInfo, Look, NodeId, Recovery, Violation};
+
+use crate::gossip::facts::Fact;
+use crate::gossip::message::Health;
+use crate::gossip::node::Member;
+use crate::kit::{
+    Checked, FactInvariant, RecoveryInvariant, liveness, safety, to_u64, too_slow, unsettled,
+};
+
+/// `incarnation-order` excludes a death in an incarnation before a received refutation; this
+/// invariant excludes one in the incarnation of the refutation.
+#[derive(Debug, Default)]
+pub(super) struct RefutedStaysAlive {
+    /// Members with incarnations.
+    refutations: BTreeMap<(NodeId, u64), EventId>,
+    suspicions: BTreeSet<(NodeId, u64)>,
+}
+
+impl FactInvariant<Member> for RefutedStaysAlive {
+    const INFO: InvariantInfo = safety(
+        "refuted-stays-alive",
+        "a refuted node is not declared dead",
+        "a node that has received a refutation declares the member dead only after a new suspicion",
+    );
+
+    fn check(&mut self, fact: &Fact, event: EventId, look: &Look<'_, Member>) -> Checked {
+        match *fact {
+            Fact::Refuted { incarnation } => {
+                self.refutations.insert((look.node, incarnation), event);
+            }
+            Fact::MemberSuspected { member, incarnation } => {
+                self.suspicions.insert((member, incarnation));
+            }
+            Fact::MemberDead { member, incarnation: n }
+                if !self.suspicions.contains(&(member, n)) =>
+            {
+                let refutation = self.refutations.get(&(member, n)).copied();
+                let [node, member] = [look.node, member].map(|id| look.node_list().name(id));
+                let why =
+                    format!("{node} declares {member} dead in the unsuspected incarnation {n}");
+                return Err(Violation::new(why, refutation.into_iter().chain([event])));
+            }
+            _ => {}
+        }
+        Ok(matches!(fact, Fact::MemberAlive { .. }))
+    }
+}
+
+pub(super) const INFO: InvariantInfo = liveness(
+    "membership-convergence",
+    "member lists become accurate",
+    "after faults end, each node lists the running members as alive and all others as dead",
+);
+
+#[derive(Debug, Default)]
+pub(super) struct MembershipConvergence;
+
+impl RecoveryInvariant<Member> for MembershipConvergence {
+    const NAME: &'static str = INFO.name;
+
+    /// A node probes each member within 2n rounds (SWIM 4.3): once to deliver a suspicion, and once
+    /// more for the refutation.
+    fn suspension(recovery: &Recovery<'_, Member>) -> Option<String> {
+        let config = Some(recovery.config()).filter(|config| config.swim)?;
+        let rounds = 4 * to_u64(recovery.node_list().len()) + u64::from(config.suspicion_rounds);
+        too_slow("a ping", recovery.usual_link().delay.longest().times(2), config.round)
+            .or_else(|| unsettled(recovery, "failure detection", config.round.times(rounds)))
+    }
+
+    fn check(&self, recovery: &Recovery<'_, Member>) -> Result<u64, Violation> {
+        let nodes = recovery.node_list();
+        let truth =
+            |id| if recovery.is_up(id) { (Health::Alive, "alive") } else { (Health::Dead, "dead") };
+        for node in nodes.ids() {
+            let Some(Member { swim: Some(swim), .. }) = recovery.memory(node) else { continue };
+            if let Some(id) = nodes.ids().find(|id| swim.status(*id).health != truth(*id).0) {
+                let (node, member) = (nodes.name(node), nodes.name(id));
+                let why = format!("{node} does not list {member} as {}", truth(id).1);
+                return Err(Violation::new(why, [recovery.event]));
+            }
+        }
+        Ok(recovery.config().swim.into())
+    }
+}

@@ -1,0 +1,62 @@
+//! The liveness property of updates.
+
+use sim_engine::{InvariantInfo, NodeId, Recovery, Violation};
+
+use crate::gossip::message::Versions;
+use crate::gossip::node::Member;
+use crate::kit::{RecoveryInvariant, liveness, to_u64, unsettled};
+
+pub(super) const INFO: InvariantInfo = liveness(
+    "dissemination",
+    "updates reach all nodes",
+    "each update that a running node has when faults end reaches all running nodes",
+);
+
+/// Rounds beyond twice log2 n. Push misses a node in all of them with probability e^-20.
+const SPARE_ROUNDS: u64 = 20;
+
+#[derive(Debug, Default)]
+pub(super) struct Dissemination {
+    due: Versions,
+}
+
+fn running<'a>(recovery: &Recovery<'a, Member>) -> impl Iterator<Item = &'a Versions> {
+    let versions = |id: &NodeId| Some(&recovery.memory(*id)?.epidemic.versions);
+    recovery.window.core.iter().filter_map(versions)
+}
+
+impl RecoveryInvariant<Member> for Dissemination {
+    const NAME: &'static str = INFO.name;
+
+    fn suspension(recovery: &Recovery<'_, Member>) -> Option<String> {
+        running(recovery).find(|versions| !versions.is_empty())?;
+        let (config, n) = (recovery.config(), to_u64(recovery.node_list().len()));
+        let hops = 2 * u64::from(n.ilog2());
+        // Contacts with nodes that are down are wasted.
+        let peers = to_u64(recovery.window.core.len()).max(2) - 1;
+        let rounds = (hops + SPARE_ROUNDS) * (n - 1) / peers * u64::from(config.anti_entropy_every);
+        let need =
+            config.round.times(rounds) + recovery.usual_link().delay.longest().times(2 * hops);
+        unsettled(recovery, "dissemination", need)
+    }
+
+    fn begin(&mut self, recovery: &Recovery<'_, Member>) {
+        self.due.clear();
+        for (origin, version) in running(recovery).flatten() {
+            let due = self.due.entry(*origin).or_default();
+            *due = (*due).max(*version);
+        }
+    }
+
+    fn check(&self, recovery: &Recovery<'_, Member>) -> Result<u64, Violation> {
+        for (origin, version) in &self.due {
+            let missed = running(recovery).filter(|it| it.get(origin) < Some(version)).count();
+            if missed > 0 {
+                let (origin, n) = (recovery.node_list().name(*origin), recovery.window.core.len());
+                let why = format!("the update of {origin} has missed {missed} of {n} nodes");
+                return Err(Violation::new(why, [recovery.event]));
+            }
+        }
+        Ok(to_u64(self.due.len()))
+    }
+}

@@ -1,0 +1,77 @@
+//! Gossip: nodes spread updates and detect failures by contacting random peers in rounds.
+//!
+//! Sources: Demers et al., "Epidemic Algorithms for Replicated Database Maintenance" (1987); Das,
+//! Gupta and Motivala, "SWIM" (2002).
+//!
+//! Each node owns one entry and gives it increasing versions. Anti-entropy compares all entries
+//! forever; a rumor is one update, which a node spreads until it meets peers that have it.
+//!
+//! SWIM differs from the paper as `memberlist` does: a dead member rejoins with a higher
+//! incarnation, and a message to a suspected member contains the suspicion.
+//!
+//! Left out: deletions with death certificates, and members with unknown addresses.
+
+mod config;
+mod facts;
+mod invariants;
+mod message;
+mod mutants;
+mod node;
+
+pub use config::{Admin, AntiEntropy, GossipConfig, Role};
+pub use facts::Fact;
+pub use message::{Alarm, Message, Probe, Status};
+pub use node::Member;
+
+use sim_engine::{Exemption, Invariant, InvariantInfo, Lexicon, MutantInfo, Protocol, Setting};
+
+/// The protocol.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Gossip;
+
+impl Protocol for Gossip {
+    type Node = Member;
+
+    const NAME: &'static str = "gossip";
+    const ABOUT: &'static str = "anti-entropy, rumor mongering and the failure detector SWIM";
+    const LEXICON: Lexicon = Lexicon { epoch: "state", epoch_sign: "", cells: "Log" };
+    const INVARIANTS: &'static [InvariantInfo] = invariants::INFO;
+    const MUTANTS: &'static [MutantInfo] = mutants::ALL;
+    const FACTS: &'static [&'static str] = Fact::NAMES;
+    const MESSAGES: &'static [&'static str] = Message::KINDS;
+    const TIMERS: &'static [&'static str] = Alarm::NAMES;
+    const ROLES: &'static [&'static str] =
+        &["server", "suspecting", "uninformed", "spreading", "informed"];
+    const SETTINGS: &'static [Setting] = &[
+        Setting::one_of("round", &["50ms", "200ms"]),
+        Setting::one_of("fanout", &["1", "3"]),
+        Setting::one_of("anti_entropy", &["off", "push", "pull", "push-pull"]),
+        Setting::one_of("anti_entropy_every", &["1", "3"]),
+        Setting::one_of("rumor_stop", &["1", "4"]),
+        Setting::one_of("swim", &["true", "false"]),
+        Setting::one_of("ping_timeout", &["5ms", "45ms"]),
+        Setting::one_of("indirect_probes", &["0", "1", "5"]),
+        Setting::one_of("suspicion_rounds", &["1", "10"]),
+        Setting::one_of("retransmit_factor", &["1", "5"]),
+    ];
+    const SURVIVES: &'static [&'static str] = crate::kit::DISKLESS_FAULTS;
+    const COMMANDS: &'static [&'static str] = &[r#"{"update": {}}"#];
+
+    fn invariants() -> Vec<Box<dyn Invariant<Member>>> {
+        invariants::all()
+    }
+
+    fn check(config: &GossipConfig) -> Result<(), String> {
+        config.check()
+    }
+
+    fn exemptions(config: &GossipConfig, _: &[&str]) -> Vec<Exemption> {
+        let reason = "without anti-entropy, a rumor can miss nodes (Demers et al. 1.4)";
+        let exemption = Exemption { invariant: "dissemination", reason };
+        Vec::from_iter((config.anti_entropy == AntiEntropy::Off).then_some(exemption))
+    }
+
+    fn subtitle(config: &GossipConfig) -> Vec<String> {
+        config.subtitle()
+    }
+}

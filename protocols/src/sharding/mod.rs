@@ -1,0 +1,131 @@
+//! A sharded store: a map assigns keys to servers, and keys move when the map changes.
+//!
+//! Sources: Karger et al., "Consistent Hashing and Random Trees" (1997); Dynamo 4.2; the Redis
+//! Cluster specification; Bigtable 5.2; "The Google File System" 4.3.
+//!
+//! # Protocol
+//!
+//! ```text
+//! coordinator          old owner                  new owner
+//!   | map 2 ------------>| stops serving the key    |
+//!   |                    | Transfer --------------->| stores it
+//!   |<------------- Done |<----------------- Stored |
+//!   | commit 2 --------->| deletes it               |
+//!   | commit 2 ------------------------------------>| serves it
+//! ```
+//!
+//! All schemes share this protocol and differ in the map.
+//!
+//! # What is left out
+//!
+//! Failure detection: an administrator writes a server off. Writes to replicated keys, deletions
+//! and merges of ranges, racks. `redis-cluster` serves keys while they move.
+
+mod admin;
+mod client;
+mod config;
+mod coordinator;
+mod facts;
+mod invariants;
+mod message;
+mod mutants;
+mod node;
+mod roles;
+mod server;
+mod state;
+
+pub use admin::Admin;
+pub use client::CachedMap;
+pub use config::{Scheme, ShardingConfig};
+pub use coordinator::Coordinator;
+pub use facts::Fact;
+pub use message::{Alarm, Message};
+pub use node::Host;
+pub use roles::Role;
+pub use server::Server;
+pub use state::{Change, Disk, Plan, Record, Stage};
+
+use sim_engine::{
+    Exemption, Invariant, InvariantInfo, Lexicon, MutantInfo, NodeList, Protocol, SURVIVED,
+    Setting, SetupError, SetupPart,
+};
+
+use crate::kit::{ServiceNode, without};
+
+/// The coordinator, a server or a client.
+pub type ShardingNode = ServiceNode<Host>;
+
+/// The protocol.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Sharding;
+
+impl Protocol for Sharding {
+    type Node = ShardingNode;
+
+    const NAME: &'static str = "sharding";
+    const ABOUT: &'static str = "a store that places keys by hash, ring, range or chunk";
+    const LEXICON: Lexicon = Lexicon { epoch: "map", epoch_sign: "M", cells: "Log" };
+    const INVARIANTS: &'static [InvariantInfo] = invariants::INFO;
+    const MUTANTS: &'static [MutantInfo] = mutants::ALL;
+    const FACTS: &'static [&'static str] = Fact::NAMES;
+    const MESSAGES: &'static [&'static str] = Message::KINDS;
+    const TIMERS: &'static [&'static str] = Alarm::NAMES;
+    const ROLES: &'static [&'static str] = &["coordinator", "server", "sending", "client"];
+    const SETTINGS: &'static [Setting] = &[
+        Setting::one_of(
+            "scheme",
+            &["modulo", "buckets", "slots", "ring", "ring-predecessor", "ranges", "chunks"],
+        ),
+        Setting::one_of("keys", &["0", "60"]),
+        Setting::one_of("identity_hash", &["true", "false"]),
+        Setting::one_of("replicas", &["1", "2", "3"]),
+        Setting::one_of("buckets", &["1", "7", "256"]),
+        Setting::one_of("virtual_nodes", &["1", "20"]),
+        Setting::one_of("split_size", &["1", "8"]),
+        Setting::one_of("copy_time", &["1ms", "20ms"]),
+        Setting::one_of("resend_after", &["20ms", "300ms"]),
+        Setting::one_of("client_retry", &["20ms", "300ms"]),
+        Setting::one_of("client_give_up", &["400ms", "5s"]),
+    ];
+    // The omitted faults would have no effect.
+    const SURVIVES: &'static [&'static str] =
+        &without::<18>(SURVIVED, &["torn-write", "clock-offset", "clock-step"]);
+    const COMMANDS: &'static [&'static str] =
+        &[r#"{"add": ["{server}", "{server}"]}"#, r#"{"remove": ["{server}"]}"#];
+
+    fn invariants() -> Vec<Box<dyn Invariant<ShardingNode>>> {
+        invariants::all()
+    }
+
+    fn check(config: &ShardingConfig) -> Result<(), String> {
+        config.check()
+    }
+
+    fn check_together(
+        config: &ShardingConfig,
+        nodes: &NodeList<Role>,
+        _: &[Disk],
+    ) -> Result<(), SetupError> {
+        let (n, members) = (roles::coordinators(nodes).count(), roles::first_members(nodes).len());
+        if n != 1 {
+            let what = format!("`nodes` must contain one coordinator; found {n}");
+            return Err(SetupError::new(SetupPart::NodeList, what));
+        }
+        if members < config.replicas.into() {
+            let what =
+                format!("`replicas` exceeds {members}, the number of servers without spares");
+            return Err(SetupError::new(SetupPart::Config, what));
+        }
+        Ok(())
+    }
+
+    fn exemptions(config: &ShardingConfig, _: &[&str]) -> Vec<Exemption> {
+        let reason = "the hash modulo the number of servers is not monotone (Karger et al. 1997)";
+        let exemption = Exemption { invariant: "minimal-movement", reason };
+        Vec::from_iter((config.scheme == Scheme::Modulo).then_some(exemption))
+    }
+
+    fn subtitle(config: &ShardingConfig) -> Vec<String> {
+        config.subtitle()
+    }
+}

@@ -1,0 +1,93 @@
+//! The charts that a scenario declares, in the output of a run or a sweep.
+
+use std::fmt::Write;
+use std::path::Path;
+
+use reports::Report;
+use reports::charts::{Declared, Series};
+use reports::sweep::{SweepSummary, count};
+
+use super::answer::io_problem;
+use super::comparison::SEEDS_MAX;
+use super::files::Files;
+use super::{folder, output};
+use crate::compare::{charts, sample};
+use crate::document::Problem;
+use crate::run::Randomized;
+use crate::sweep::{Sweep, Workers};
+
+/// The folder of charts in the output.
+pub(super) const FOLDER: &str = "charts";
+
+/// The charts of one seed.
+pub(super) fn of_run(
+    systems: &[Randomized],
+    seed: u64,
+    is_changed: bool,
+) -> Result<Vec<Declared>, Problem> {
+    let mut series = Vec::new();
+    for it in systems.iter().filter(|it| !it.scenario.file.charts.is_empty()) {
+        let runs = vec![sample(&it.scenario, &it.prepared, seed)?];
+        series.push(Series { system: it.prepared.system.clone(), varied: Vec::new(), runs });
+    }
+    Ok(charts(&systems[0].scenario, &series, is_changed))
+}
+
+/// The first report, those with an unmet expectation, and the numbers of all systems.
+pub(super) fn text(charts: &[Declared], reports: &[Report], folder: Option<&Path>) -> String {
+    let shown = reports.iter().enumerate().filter(|(at, report)| *at == 0 || !report.is_met());
+    let parts =
+        shown.map(|(_, it)| output::text(it)).chain(charts.iter().filter_map(Declared::text));
+    let mut text = parts.collect::<Vec<_>>().join("\n") + "\n";
+    let (met, n) = (reports.iter().filter(|report| report.is_met()).count(), reports.len());
+    if n > 1 {
+        let _infallible = writeln!(text, "Expectation met by {met} of {n} systems");
+    }
+    if let Some(folder) = folder {
+        let _infallible = writeln!(text, "Wrote {}", folder.join(FOLDER).display());
+    }
+    text
+}
+
+pub(super) fn add_files(charts: &[Declared], subtitle: &str, folder: &Path, files: &mut Files) {
+    for (name, text) in charts.iter().flat_map(|chart| chart.files(subtitle)) {
+        files.add(folder.join(name), text);
+    }
+}
+
+/// Writes the charts of finished sweeps. Returns their numbers for people.
+pub(super) fn write_sweeps(
+    sweeps: &[(Sweep<'_>, &[String])],
+    summaries: &[SweepSummary],
+    workers: &Workers,
+    folder: &Path,
+) -> Result<String, Problem> {
+    let is_aborted = |it: &SweepSummary| it.panicked.is_some() || it.timed_out.is_some();
+    let seeds = summaries.iter().map(|it| if is_aborted(it) { 0 } else { it.seeds.run });
+    let (n, mut notes) = (seeds.min().unwrap_or(0).min(SEEDS_MAX), String::new());
+    let groups = sweeps.chunk_by(|one, next| one.0.scenario.label() == next.0.scenario.label());
+    for group in groups.filter(|group| n > 0 && !group[0].0.scenario.file.charts.is_empty()) {
+        let (first, varied) = &group[0];
+        let (seeds, mut series) = (first.from..first.from + n, Vec::new());
+        for (sweep, varied) in group {
+            let one = |(): &(), seed| {
+                (sweep.of_seed(seed).and_then(|(it, system)| sample(&it, &system, seed)), false)
+            };
+            let runs = workers.each(seeds.clone(), None, &|| Ok(()), &one)?.results;
+            let runs = runs.into_iter().collect::<Result<_, _>>()?;
+            series.push(Series { system: sweep.system.to_owned(), varied: varied.to_vec(), runs });
+        }
+        let charts = charts(first.scenario, &series, !first.changes.is_empty());
+        let mut words = vec![format!("Seeds {seeds:?} of {}", first.scenario.label())];
+        let is_common = |change: &&String| varied.iter().all(|it| !change.contains(it));
+        words.extend(first.changes.iter().filter(is_common).cloned());
+        let (mut files, mut path) = (Files::default(), Path::new(FOLDER).to_owned());
+        path.extend((group.len() < sweeps.len()).then(|| folder::scenario_name(first.scenario)));
+        add_files(&charts, &words.join(" "), &path, &mut files);
+        files.write(folder).map_err(|error| io_problem(folder, &error))?;
+        notes.extend(charts.iter().filter_map(Declared::text));
+        let (seeds, path) = (count(n, "seed"), folder.join(path));
+        let _infallible = writeln!(notes, "charts of {seeds}: {}", path.display());
+    }
+    Ok(notes)
+}
