@@ -204,7 +204,7 @@ impl Pen<'_> {
             self.write(line, (rect.x + 290, y), (Font::FOOTER, ink), "start");
             y += 180;
         }
-        let y = if footer.command_below { y } else { y - 180 };
+        let y = if footer.command_below || footer.lines.is_empty() { y } else { y - 180 };
         let (x, anchor) = if footer.command_below {
             (rect.x + 290, "start")
         } else {
