@@ -29,7 +29,7 @@
 //! | snapshots for replicas, with or without a file; buffer limit | `full_sync`, `replicas` |
 //! | backlog with its blocks, time to live | `backlog`, `cron` |
 //! | `REPLICAOF`, `FAILOVER`, `CONFIG REWRITE`, `SHUTDOWN SAVE` | `role_change`, `failover` |
-//! | strings with `NX`, `PX` and expiry, transactions, two scripts, `WAIT` | `commands` |
+//! | strings with `NX`, `PX` and expiry, transactions, three scripts, `WAIT` | `commands` |
 //! | `min-replicas-to-write`, `repl-timeout`, acknowledgements | `cron` |
 //!
 //! A random delay of up to 4 ms stands for the other work of a process when it connects again, and

@@ -122,12 +122,9 @@ impl Server {
                 self.write(cx, Entry::Incr(*key), out);
                 Reply::Number(self.keyspace.get(*key).map_or(0, |item| item.value.number))
             }
-            Command::Expire(key, after) => {
-                let exists = self.read(cx, *key, out).is_some();
-                if exists {
-                    self.write(cx, Entry::ExpireAt(*key, deadline(cx, *after)), out);
-                }
-                Reply::Number(i64::from(exists))
+            Command::Expire(key, after) => self.expire(cx, (*key, None), *after, out),
+            Command::CompareAndExpire(key, value, after) => {
+                self.expire(cx, (*key, Some(*value)), *after, out)
             }
             Command::CompareAndSet(key, old, new) => {
                 self.replace(cx, (*key, *old), Some(*new), out)
@@ -201,6 +198,22 @@ impl Server {
             self.append(cx, Entry::Select, out);
         }
         self.append(cx, entry, out);
+    }
+
+    /// Lets a key expire, unless it lacks the expected value. Returns whether it did.
+    fn expire(
+        &mut self,
+        cx: &Cx<'_>,
+        (key, expected): (Key, Option<Value>),
+        after: Duration,
+        out: &mut Out,
+    ) -> Reply {
+        let item = self.read(cx, key, out);
+        let applies = item.is_some_and(|item| expected.is_none_or(|it| it == item.value));
+        if applies {
+            self.write(cx, Entry::ExpireAt(key, deadline(cx, after)), out);
+        }
+        Reply::Number(i64::from(applies))
     }
 
     /// Replaces or deletes a value if it is the expected one. Returns whether it was.

@@ -62,6 +62,8 @@ pub enum Command {
     Sentinel(Query),
     /// A command that only nodes of a cluster execute.
     Cluster(Box<ClusterCommand>),
+    /// A script: lets the key expire after this time if it has this value.
+    CompareAndExpire(Key, Value, Duration),
 }
 
 impl Command {
@@ -73,6 +75,7 @@ impl Command {
             | Self::Incr(_)
             | Self::Expire(..)
             | Self::CompareAndSet(..)
+            | Self::CompareAndExpire(..)
             | Self::CompareAndDelete(..) => true,
             Self::Transaction(commands) => commands.iter().any(Self::is_write),
             Self::Cluster(command) => command.is_write(),
@@ -99,6 +102,7 @@ impl Command {
             | Self::Incr(key)
             | Self::Expire(key, _)
             | Self::CompareAndSet(key, ..)
+            | Self::CompareAndExpire(key, ..)
             | Self::CompareAndDelete(key, _) => Some(*key),
             Self::Transaction(commands) => commands.iter().find_map(Self::key),
             Self::Ping
@@ -173,6 +177,9 @@ impl fmt::Display for Command {
                 write!(f, "EVAL {key} {}→{}", old.number, new.number)
             }
             Self::CompareAndDelete(key, value) => write!(f, "EVAL {key} {}→", value.number),
+            Self::CompareAndExpire(key, value, after) => {
+                write!(f, "EVAL {key} {value} PX {}", after.as_millis())
+            }
             // A Sentinel sends REPLICAOF with commands that make it last.
             Self::Transaction(commands) => match commands.first() {
                 Some(first @ Self::ReplicaOf(_)) => first.fmt(f),
