@@ -1,5 +1,6 @@
 //! Several systems under the same clients and faults: one table and one picture.
 
+mod holders;
 mod picture;
 mod reactions;
 mod strips;

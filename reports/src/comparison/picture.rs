@@ -8,8 +8,8 @@ use crate::story::words::count;
 use crate::svg::shapes::{page, rect, write};
 use crate::svg::{Font, Px, Rect, Svg, Token, count_px, cut, wrap};
 
-const MARGIN: Px = 280;
-const WIDTH: Px = 11_200;
+pub(super) const MARGIN: Px = 280;
+pub(super) const WIDTH: Px = 11_200;
 const SMALL_WIDTH: Px = 8_380;
 /// The distance between the strips of a system.
 const PITCH: Px = 420;
@@ -32,15 +32,11 @@ const NOTES: [&str; 3] = [
 impl Comparison<'_> {
     /// The picture with a strip for each client, and the table.
     pub fn svg(&self) -> String {
-        let (mut svg, axis) = (Svg::default(), Axis::new(&self.systems, 2_700..7_550));
-        let ((title, lesson), room) = (self.headline(), WIDTH - 2 * MARGIN);
-        let mut y = 360;
-        left(&mut svg, &cut(&title, Font::TITLE, room), y, Font::TITLE);
-        y += 50;
-        for line in wrap(lesson, TEXT, room, 4) {
-            y += 190;
-            left(&mut svg, &line, y, TEXT);
+        if self.has_holders() {
+            return self.holders_svg();
         }
+        let (mut svg, axis) = (Svg::default(), Axis::new(&self.systems, 2_700..7_550));
+        let mut y = self.draw_headline(&mut svg);
         for (index, group) in self.groups().enumerate() {
             left(&mut svg, &heading(group), y + 380, Font::new(160, 700));
             y += 520;
@@ -52,16 +48,36 @@ impl Comparison<'_> {
                 y += draw_system(&mut svg, &axis, system, y, index + row == 0);
             }
         }
-        for note in NOTES {
+        let height = self.draw_footer(&mut svg, &NOTES, y);
+        self.finish(svg, (WIDTH, height))
+    }
+
+    /// Draws title and lesson. Returns the last baseline.
+    pub(super) fn draw_headline(&self, svg: &mut Svg) -> Px {
+        let ((title, lesson), room) = (self.headline(), WIDTH - 2 * MARGIN);
+        let mut y = 360;
+        left(svg, &cut(&title, Font::TITLE, room), y, Font::TITLE);
+        y += 50;
+        for line in wrap(lesson, TEXT, room, 4) {
             y += 190;
-            left(&mut svg, note, y + 60, TEXT);
+            left(svg, &line, y, TEXT);
+        }
+        y
+    }
+
+    /// Draws notes, verdict and command. Returns the height of the page.
+    pub(super) fn draw_footer(&self, svg: &mut Svg, notes: &[&str], mut y: Px) -> Px {
+        let room = WIDTH - 2 * MARGIN;
+        for note in notes {
+            y += 190;
+            left(svg, note, y + 60, TEXT);
         }
         let footer = Rect::new(MARGIN - 100, y + 200, room + 200, 320);
         svg.put(&rect(footer).attr("rx", "4").fill(Token::Surf));
-        left(&mut svg, &cut(&self.verdict(), TEXT, room / 2), y + 405, TEXT);
+        left(svg, &cut(&self.verdict(), TEXT, room / 2), y + 405, TEXT);
         let command = cut(&self.systems[0].report.command, TEXT, room / 2);
-        write(&mut svg, &command, (WIDTH - MARGIN, y + 405), (TEXT, Token::Muted, "end"));
-        self.finish(svg, (WIDTH, footer.bottom() + 160))
+        write(svg, &command, (WIDTH - MARGIN, y + 405), (TEXT, Token::Muted, "end"));
+        footer.bottom() + 160
     }
 
     /// The picture of the first client, as wide as a README.
@@ -191,7 +207,7 @@ fn draw_loss(svg: &mut Svg, system: &Compared<'_>, at: (Px, Px), size: Px) {
 }
 
 /// Writes at the left margin; plain text is muted.
-fn left(svg: &mut Svg, text: &str, y: Px, font: Font) {
+pub(super) fn left(svg: &mut Svg, text: &str, y: Px, font: Font) {
     let ink = if font == TEXT { Token::Muted } else { Token::Ink };
     write(svg, text, (MARGIN, y), (font, ink, "start"));
 }

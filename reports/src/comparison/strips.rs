@@ -37,14 +37,19 @@ impl Axis {
         Self { x, before, after: longest(|it| (it.origin(), it.window.end)).max(1) }
     }
 
-    fn at(&self, origin: Instant, at: Instant) -> Px {
+    /// An axis from the start of the runs.
+    pub(super) fn until(end: Instant, x: Range<Px>) -> Self {
+        Self { x, before: 0, after: end.nanos().max(1) }
+    }
+
+    pub(super) fn at(&self, origin: Instant, at: Instant) -> Px {
         let whole = self.before + self.after;
         let nanos = at.nanos().saturating_add(self.before).saturating_sub(origin.nanos());
         let x = i128::from(nanos.min(whole)) * i128::from(self.x.end - self.x.start);
         self.x.start + clamp_px(i64::try_from(x / i128::from(whole)).unwrap_or(0))
     }
 
-    fn area(&self, origin: Instant, time: &Range<Instant>, y: Px, h: Px) -> Rect {
+    pub(super) fn area(&self, origin: Instant, time: &Range<Instant>, y: Px, h: Px) -> Rect {
         let x = self.at(origin, time.start);
         Rect::new(x, y, self.at(origin, time.end) - x, h)
     }

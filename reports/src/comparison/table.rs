@@ -6,6 +6,7 @@ use std::fmt::Write;
 use serde::Serialize;
 use sim_engine::Status;
 
+use super::holders::HoldersJson;
 use super::reactions::REACTIONS;
 use super::{Compared, Comparison, grouped, length, or_dash, tenths};
 use crate::lang::{self, translate};
@@ -78,6 +79,9 @@ impl Comparison<'_> {
     }
 
     fn blocks(&self) -> String {
+        if self.has_holders() {
+            return self.holders_text();
+        }
         if !self.has_operations() {
             let note = "Times and messages, with heartbeats, are counted from the first fault.";
             return format!("{}\n{}", self.block(&REACTIONS), translate(note));
@@ -87,7 +91,7 @@ impl Comparison<'_> {
         format!("{}\n{}\n{}", self.block(&EFFECTS), self.block(&COSTS), translate(note))
     }
 
-    fn block(&self, columns: &[Column]) -> String {
+    pub(super) fn block(&self, columns: &[Column]) -> String {
         let cells = |(above, below, cell): &Column| {
             let heading = heading([above, below]).into_iter();
             let cells: Vec<_> = heading.chain(self.systems.iter().map(|it| cell(it))).collect();
@@ -115,6 +119,8 @@ pub(crate) struct MeasurementsJson {
     messages_per_operation: Option<f64>,
     bytes_per_operation: Option<f64>,
     forced_writes_per_operation: Option<f64>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    lock: Option<HoldersJson>,
 }
 
 impl From<&Measured> for MeasurementsJson {
@@ -129,6 +135,7 @@ impl From<&Measured> for MeasurementsJson {
             messages_per_operation: number(|cost| cost.messages),
             bytes_per_operation: number(|cost| cost.bytes),
             forced_writes_per_operation: number(|cost| cost.forced_writes),
+            lock: measured.holders.as_ref().map(HoldersJson::from),
         }
     }
 }

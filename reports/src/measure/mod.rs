@@ -1,11 +1,13 @@
 //! What a run cost its clients, from its client history and its trace alone.
 
+mod holders;
 mod leaders;
 mod reads;
 #[cfg(test)]
 mod tests;
 mod writes;
 
+pub(crate) use holders::Holders;
 pub use leaders::{Failover, Leadership};
 pub(crate) use leaders::{is_cut_off, separates};
 pub use writes::{ClientWrites, Period, WriteState};
@@ -39,6 +41,8 @@ pub struct Measured {
     pub leadership: Leadership,
     /// Before the first fault, and from then on.
     pub costs: [Cost; 2],
+    /// The holders, if the clients compete for a lock.
+    pub(crate) holders: Option<Holders>,
 }
 
 /// The first fault of a run.
@@ -108,6 +112,7 @@ impl Measured {
             clients: writers.into_iter().map(client).collect(),
             leadership: Leadership::of(trace),
             costs: [start..split, split..window.end].map(|part| cost(&part, workload, trace)),
+            holders: Holders::of(trace),
             window,
             fault,
         })

@@ -44,7 +44,9 @@ pub(super) fn files(systems: &[Compared<'_>]) -> Files {
     }
     if let Some(comparison) = Comparison::new(systems) {
         files.add("comparison.svg", comparison.svg());
-        files.add("comparison-small.svg", comparison.small_svg());
+        if !comparison.has_holders() {
+            files.add("comparison-small.svg", comparison.small_svg());
+        }
         files.add("comparison.json", output::pretty(&outcomes));
     }
     files

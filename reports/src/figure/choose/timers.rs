@@ -19,6 +19,8 @@ pub(super) fn timers_of(scene: &Scene<'_>, story: &Story) -> Vec<usize> {
     let (direct, indirect) = (causes(1), causes(usize::MAX));
     let clocks = clocks_of(scene);
     let fired = scene.fired.iter().enumerate().filter(|(i, _)| !clocks.contains(i));
+    // The time until a client's next job belongs to the workload.
+    let fired = fired.filter(|(_, fired)| fired.timer != "job");
     // A timer that the scenario fires immediately has no length.
     let has_length = |fired: &Fired| fired.waited >= Duration::millis(1);
     let on_chain = |fired: &Fired| {

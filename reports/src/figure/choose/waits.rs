@@ -81,6 +81,8 @@ fn after_faults(scene: &Scene<'_>) -> Vec<Wait> {
         let Some(from) = edges.range(..=state.from).next_back().copied() else { continue };
         let rank = match (old.leads, state.standing.leads, state.standing.class) {
             _ if old.role == state.standing.role => continue,
+            // The work of a client begins and ends independently of faults.
+            _ if [old.class, state.standing.class].contains(&RoleClass::Client) => continue,
             (false, true, _) => 0,
             (true, false, _) => 1,
             (.., RoleClass::Candidate | RoleClass::Decided) => 2,

@@ -96,15 +96,17 @@ pub(super) fn answer_for(scenario: &Scenario, arguments: &RunArguments) -> Resul
     Ok(Answer { out, notes, code })
 }
 
-/// The reports and their comparison. A scenario that counts lost writes prints only the latter.
+/// The reports and their comparison. Of lost writes and of holders, only the latter is printed.
 fn text(
     scenario: &Scenario,
     reports: &[Report],
     measured: &[Compared<'_>],
     folder: Option<&Path>,
 ) -> String {
-    let table = Comparison::new(measured).map(|comparison| comparison.text());
-    let has_reports = table.is_none() || read_back(scenario).is_none();
+    let comparison = Comparison::new(measured);
+    let table = comparison.as_ref().map(Comparison::text);
+    let has_reports =
+        comparison.is_none_or(|it| !it.has_holders() && read_back(scenario).is_none());
     let mut files = String::new();
     for (name, systems) in [("comparison.svg", 2), ("charts", 1)] {
         if let Some(folder) = folder.filter(|_| measured.len() >= systems) {

@@ -1,0 +1,113 @@
+//! The holders of a lock, from the facts of its clients and of the store that it guards.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Range;
+
+use sim_engine::{Duration, EventKind, FactView, FaultView, Instant, NodeId, Trace, TraceEvent};
+
+use super::{Cost, cost, count, total};
+
+/// What a lock did for its clients.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Holders {
+    /// The periods in which a client believed that it held the lock, by their begin.
+    pub(crate) holds: Vec<(NodeId, Range<Instant>)>,
+    /// The periods in which a client waited and none held the lock.
+    pub(crate) stalls: Vec<Range<Instant>>,
+    /// The begin and the description of each fault.
+    pub(crate) faults: Vec<(Instant, String)>,
+    /// The times at which jobs were finished.
+    pub(crate) finished: Vec<Instant>,
+    /// Accepted writes of a job that another job has interrupted.
+    pub(crate) stale_writes: u64,
+    /// The shortest time from a request to the acquisition.
+    pub(crate) latency: Option<Duration>,
+    /// From the first request to the first fault; its operations are jobs.
+    pub(crate) cost: Cost,
+}
+
+fn facts<'t>(trace: &'t Trace, name: &str) -> impl Iterator<Item = (Instant, &'t FactView)> {
+    trace.events.iter().filter_map(move |event| match &event.what {
+        EventKind::Fact(fact) if fact.name == name => Some((event.at, fact)),
+        _ => None,
+    })
+}
+
+impl Holders {
+    /// Returns `None` if no client requests a lock.
+    pub(super) fn of(trace: &Trace) -> Option<Self> {
+        let (start, _) = facts(trace, "lock-requested").next()?;
+        let mut all = Self {
+            faults: trace.events.iter().filter_map(|it| Some((it.at, fault(trace, it)?))).collect(),
+            finished: facts(trace, "lock-released").map(|(at, _)| at).collect(),
+            stale_writes: stale_writes(trace),
+            ..Self::default()
+        };
+        let end = all.faults.first().map_or(trace.end, |(at, _)| *at);
+        let operations = count(all.finished.iter().filter(|at| **at < end));
+        all.cost = Cost { operations, ..cost(&(start..end), &[], trace) };
+        all.add_periods(trace);
+        Some(all)
+    }
+
+    fn add_periods(&mut self, trace: &Trace) {
+        let (mut waiting, mut holding, mut stalled) = (BTreeMap::new(), BTreeMap::new(), None);
+        for event in &trace.events {
+            let (node, role) = match (event.node, &event.what) {
+                (Some(node), EventKind::StateChanged(standing)) => (node, standing.role),
+                (Some(node), EventKind::Crashed { .. }) => (node, ""),
+                _ => continue,
+            };
+            let waited = waiting.remove(&node).map(|since| event.at - since);
+            self.holds.extend(holding.remove(&node).map(|since| (node, since..event.at)));
+            if role == "waiting" {
+                waiting.insert(node, event.at);
+            } else if role == "holder" {
+                holding.insert(node, event.at);
+                self.latency = self.latency.into_iter().chain(waited).min();
+            }
+            if holding.is_empty() && !waiting.is_empty() {
+                stalled.get_or_insert(event.at);
+            } else {
+                self.stalls.extend(stalled.take().map(|since| since..event.at));
+            }
+        }
+        self.stalls.extend(stalled.map(|since| since..trace.end));
+        self.holds.extend(holding.into_iter().map(|(node, since)| (node, since..trace.end)));
+        self.holds.sort_by_key(|(_, time)| time.start);
+    }
+
+    /// Each period in which two clients held the lock, the earlier holder first.
+    pub(crate) fn overlaps(&self) -> impl Iterator<Item = ([NodeId; 2], Range<Instant>)> {
+        self.holds.iter().enumerate().flat_map(|(index, (one, first))| {
+            let later = self.holds[index + 1..].iter().take_while(|(_, it)| it.start < first.end);
+            later.map(|(two, second)| ([*one, *two], second.start..second.end.min(first.end)))
+        })
+    }
+
+    /// The time in which a client waited and none held the lock.
+    pub(crate) fn stalled(&self) -> Duration {
+        total(self.stalls.iter())
+    }
+}
+
+fn fault(trace: &Trace, event: &TraceEvent) -> Option<String> {
+    let name = |node| trace.node_list.name(node);
+    Some(match &event.what {
+        EventKind::Crashed { .. } => format!("{} crashes", name(event.node?)),
+        EventKind::FaultBegan(FaultView::Node { node, words, .. }) => {
+            format!("{} {words}", name(*node))
+        }
+        EventKind::FaultBegan(FaultView::Network { words }) => words.clone(),
+        EventKind::FaultBegan(_) => "partition".to_owned(),
+        _ => return None,
+    })
+}
+
+fn stale_writes(trace: &Trace) -> u64 {
+    let details = facts(trace, "write-accepted").flat_map(|(_, fact)| &fact.details);
+    let jobs = details.filter(|(name, _)| *name == "job");
+    let mut jobs: Vec<_> = jobs.map(|(_, job)| job.text(&trace.node_list)).collect();
+    jobs.dedup();
+    count(jobs.iter()) - count(jobs.iter().collect::<BTreeSet<_>>().into_iter())
+}
