@@ -14,6 +14,7 @@ pub mod echo;
 pub mod gossip;
 pub mod kit;
 pub mod lease;
+pub mod locks;
 pub mod multi_raft;
 pub mod paxos;
 pub mod primary_backup;

@@ -41,6 +41,7 @@ const INCLUDED: &[Entry] = &[
     described::<protocols::redis::RedisReplication>(),
     described::<protocols::redis::RedisSentinel>(),
     described::<protocols::redis::RedisCluster>(),
+    described::<protocols::locks::Locks>(),
     #[cfg(all(feature = "cli", unix))]
     Entry { build: super::programs::build, ..described::<crate::external::External>() },
     #[cfg(test)]

@@ -162,3 +162,34 @@ fn a_short_timeout_makes_failovers_fast_and_some_of_them_false() {
     assert!(rows[0][0] < 1_000.0 && rows[1][0] > 3_500.0, "{csv}");
     assert!(rows[0][1] > 3.0 && rows[1][1] < 1.0, "{csv}");
 }
+
+#[test]
+fn each_lock_has_two_holders_after_the_faults_that_it_does_not_tolerate() {
+    let scenario = Scenario::load("lock-same-faults").unwrap();
+    let report = |prepared| {
+        let run = scenarios::run(&prepared, scenario.seed(), sim_engine::Recording::Everything);
+        crate::figures::report_of(&prepared, run)
+    };
+    let reports: Vec<_> = crate::selection::systems(&scenario).into_iter().map(report).collect();
+    let compared = scenarios::compared(&scenario, &reports).unwrap();
+    let text = reports::comparison::Comparison::new(&compared).unwrap().text();
+    let faults = ["c1 paused", "n1 clock jumps", "n1 crashes", "partition"];
+    for (system, n) in [
+        ("row", 0),
+        ("zookeeper", 1),
+        ("redlock", 1),
+        ("row+expiry", 2),
+        ("setnx", 3),
+        ("set-nx-ex", 3),
+        ("watchdog", 3),
+        ("replicated", 4),
+    ] {
+        let own =
+            || text.lines().filter(|line| line.starts_with(&format!("  {system}: c1 and c2")));
+        assert_eq!(own().count(), n, "{system}: {text}");
+        assert!(
+            faults[..n].iter().all(|it| own().any(|line| line.contains(it))),
+            "{system}: {text}"
+        );
+    }
+}

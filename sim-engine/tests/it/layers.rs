@@ -18,7 +18,7 @@ const LAYERS: [(&str, &str); 5] = [
     (
         "protocols/src",
         "kit echo raft atomic_commit multi_raft paxos quorum quorum_primary dynamo zab redis \
-         primary_backup lease sharding chord gossip",
+         primary_backup lease locks sharding chord gossip",
     ),
     (
         "reports/src",

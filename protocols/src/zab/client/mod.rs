@@ -58,7 +58,11 @@ impl Connector {
         self.watches.iter().filter(|(kind, _)| *kind == WatchKind::Data).map(|(_, path)| *path)
     }
 
-    pub(in crate::zab) fn session(&self) -> Option<Session> {
+    pub(crate) fn is_connected(&self) -> bool {
+        self.state == State::Connected
+    }
+
+    pub(crate) fn session(&self) -> Option<Session> {
         self.session
     }
 

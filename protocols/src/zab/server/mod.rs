@@ -229,6 +229,11 @@ impl Server {
         if cx.mutant(RETAINED_DATABASE) { self.applied_zxid() } else { self.last_zxid() }
     }
 
+    /// The tree, while the server serves clients.
+    pub(crate) fn served_tree(&self) -> Option<&Tree> {
+        self.is_serving().then_some(&self.tree)
+    }
+
     /// The last transaction in the tree.
     fn applied_txn(&self) -> Zxid {
         let applied = self.durable.log.entry(self.applied).map(|entry| entry.payload().zxid);

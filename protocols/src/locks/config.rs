@@ -1,0 +1,182 @@
+//! The settings of a lock.
+
+use schemars::JsonSchema;
+use serde::Deserialize;
+use sim_engine::Duration;
+
+use crate::redis::RedisConfig;
+use crate::zab::ZabConfig;
+
+/// Where the lock is stored, and how a client acquires it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+pub enum Design {
+    /// A row with a unique key in one database.
+    Database,
+    /// `SETNX`, then `EXPIRE`, at one Redis server.
+    SetnxExpire,
+    /// `SET NX EX` at one Redis server.
+    SetNxEx,
+    /// `SET NX EX` at a master that Sentinels replace by a replica.
+    Replicated,
+    /// `SET NX EX` at a majority of independent masters.
+    Redlock,
+    /// The lowest ephemeral sequential node in ZooKeeper.
+    Zookeeper,
+}
+
+/// How a client deletes a key or a row.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+pub enum Release {
+    /// One command compares the owner and deletes.
+    CompareAndDelete,
+    /// One command reads the owner, and a second one deletes.
+    GetThenDelete,
+    /// The owner is not compared.
+    Delete,
+}
+
+/// What identifies the owner in a key or a row.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+pub enum OwnerId {
+    /// A value that no other job has.
+    Unique,
+    /// The id of the thread, which is the same on all clients.
+    Thread,
+}
+
+/// When a holder extends a key or a row.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
+#[serde(rename_all = "kebab-case", deny_unknown_fields)]
+pub enum Watchdog {
+    /// Never.
+    Off,
+    /// After each third of `ttl`, to the whole `ttl`, as Redisson does.
+    Third,
+    /// At these times.
+    #[serde(untagged)]
+    Timed(Renewals),
+}
+
+/// The times of a watchdog.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct Renewals {
+    /// Time from the acquisition to the first renewal.
+    pub first: Duration,
+    /// Time between renewals.
+    pub every: Duration,
+    /// The time to live after a renewal.
+    pub ttl: Duration,
+}
+
+/// The settings of a lock.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields, default)]
+pub struct LockConfig {
+    /// Where the lock is stored, and how a client acquires it.
+    pub design: Design,
+    /// The time to live of a key or a row. With 0, a row never expires.
+    pub ttl: Duration,
+    /// How a client deletes a key or a row.
+    pub release: Release,
+    /// What identifies the owner in a key or a row.
+    pub owner_id: OwnerId,
+    /// When a holder extends a key or a row.
+    pub watchdog: Watchdog,
+    /// A holder abandons its job when the validity ends by its own clock, a renewal is refused, or
+    /// its connection to ZooKeeper is lost.
+    pub stops_when_lost: bool,
+    /// After a lost reply, a client recognizes its own row or znode.
+    pub recognizes_own: bool,
+    /// Each holder gets a fencing token, and the store refuses earlier ones.
+    pub fencing: bool,
+    /// Time after a restart in which a Redis server refuses the commands of clients.
+    pub restart_delay: Duration,
+    /// The mean time between two attempts.
+    pub retry: Duration,
+    /// Time for which a client waits for a reply.
+    pub timeout: Duration,
+    /// The settings of Redis servers and Sentinels.
+    pub redis: RedisConfig,
+    /// The settings of ZooKeeper.
+    pub zookeeper: ZabConfig,
+}
+
+impl Default for LockConfig {
+    fn default() -> Self {
+        Self {
+            design: Design::SetNxEx,
+            ttl: Duration::secs(30),
+            release: Release::CompareAndDelete,
+            owner_id: OwnerId::Unique,
+            watchdog: Watchdog::Off,
+            stops_when_lost: true,
+            recognizes_own: true,
+            fencing: false,
+            restart_delay: Duration::ZERO,
+            retry: Duration::millis(200),
+            timeout: Duration::millis(500),
+            redis: RedisConfig::default(),
+            zookeeper: ZabConfig::default(),
+        }
+    }
+}
+
+/// The shortest time to live, and the shortest interval of a client.
+pub(super) const TIME_MIN: Duration = Duration::millis(10);
+
+impl LockConfig {
+    pub(super) fn expires(&self) -> bool {
+        self.ttl > Duration::ZERO
+    }
+
+    pub(super) fn renewals(&self) -> Option<Renewals> {
+        let third = Duration::nanos(self.ttl.as_nanos() / 3);
+        match self.watchdog {
+            Watchdog::Off => None,
+            Watchdog::Third => Some(Renewals { first: third, every: third, ttl: self.ttl }),
+            Watchdog::Timed(renewals) => Some(renewals),
+        }
+    }
+
+    /// The longest time to live of a key or a row.
+    pub(super) fn longest_ttl(&self) -> Duration {
+        self.renewals().map_or(self.ttl, |it| it.ttl.max(self.ttl))
+    }
+
+    pub(super) fn session_timeout(&self) -> Duration {
+        self.zookeeper.granted(self.zookeeper.session_timeout)
+    }
+
+    pub(super) fn check(&self) -> Result<(), String> {
+        let mut times = vec![("retry", self.retry), ("timeout", self.timeout)];
+        if self.expires() || self.design != Design::Database || self.watchdog != Watchdog::Off {
+            times.push(("ttl", self.ttl));
+        }
+        if let Watchdog::Timed(Renewals { first, every, ttl }) = self.watchdog {
+            times.extend([("watchdog.every", every), ("watchdog.ttl", ttl)]);
+            if first + ttl < self.ttl {
+                return Err("`watchdog.first` plus `watchdog.ttl` must be at least `ttl`".into());
+            }
+        }
+        if let Some((name, _)) = times.iter().find(|(_, time)| *time < TIME_MIN) {
+            return Err(format!("`{name}` must be at least {}", TIME_MIN.exact()));
+        }
+        if self.redis.cluster.enabled {
+            return Err("`redis.cluster.enabled` must be false".to_owned());
+        }
+        self.redis.check().and(self.redis.sentinel.check()).and(self.zookeeper.check())
+    }
+
+    pub(super) fn subtitle(&self) -> Vec<String> {
+        let expiry = match self.design {
+            Design::Zookeeper => format!("session timeout {}", self.session_timeout().exact()),
+            _ if self.expires() => format!("TTL {}", self.ttl.exact()),
+            _ => "no expiry".to_owned(),
+        };
+        [expiry].into_iter().chain(self.fencing.then(|| "fencing tokens".to_owned())).collect()
+    }
+}

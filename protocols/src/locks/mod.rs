@@ -1,0 +1,152 @@
+//! Distributed locks on a database, on Redis and on ZooKeeper, and a store that they guard.
+//!
+//! ```text
+//! client            servers of the lock       store
+//!   |-- acquire ----------->|                   |
+//!   |<-- granted, token ----|                   |
+//!   |-- write, token -------------------------->|   refuses a token below the highest one
+//!   |   works; a watchdog renews                |
+//!   |-- write, token -------------------------->|
+//!   |-- release ----------->|                   |
+//! ```
+//!
+//! A client *holds* the lock while it believes that it may act, whatever the servers have stored.
+//! Redis servers, Sentinels, and the servers and sessions of ZooKeeper are the nodes of
+//! [`redis`](crate::redis) and [`zab`](crate::zab), embedded.
+//!
+//! # What is left out
+//!
+//! Several locks, shared locks, reentrancy with a counter, notifications of Redis instead of
+//! polling, and `WAIT`.
+
+mod client;
+mod config;
+mod durable;
+mod facts;
+mod invariants;
+mod message;
+mod mutants;
+mod nodes;
+mod random;
+mod roles;
+mod server;
+mod state;
+
+pub use client::Client;
+pub use config::{Design, LockConfig, OwnerId, Release, Renewals, Watchdog};
+pub use durable::{Delta, Disk, LastWrite, LockRow};
+pub use facts::Fact;
+pub use message::Message;
+pub use roles::{Alarm, Jobs, LockRole, Port, Timer};
+pub use server::Server;
+pub use state::{Owner, Request};
+
+use sim_engine::{
+    Effects, Event, Exemption, Invariant, InvariantInfo, Lexicon, MutantInfo, Never, Node,
+    NodeList, NodeView, Protocol, Setting, SetupError, Standing, StepContext,
+};
+
+use self::server::store;
+
+type Cx<'a> = StepContext<'a, LockNode>;
+type Out = Effects<LockNode>;
+
+/// A node of a system with a lock.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub enum LockNode {
+    /// A client.
+    Client(Box<Client>),
+    /// A node of the system that stores the lock.
+    Server(Box<Server>),
+    /// The store that the lock guards.
+    Store(Box<Disk>),
+}
+
+impl Node for LockNode {
+    type Config = LockConfig;
+    type Role = LockRole;
+    type Message = Message;
+    type Port = Port;
+    type Timer = Timer;
+    type Durable = Disk;
+    type Command = Never;
+    type Admin = Never;
+    type Fact = Fact;
+
+    fn boot(cx: &Cx<'_>, disk: &Disk) -> Self {
+        match cx.node_spec().role {
+            LockRole::Client(jobs) => Self::Client(Box::new(Client::boot(cx, jobs, disk))),
+            LockRole::Store {} => Self::Store(Box::new(disk.clone())),
+            _ => Self::Server(Box::new(Server::boot(cx, disk))),
+        }
+    }
+
+    fn step(&mut self, cx: &mut Cx<'_>, event: Event<Self>, out: &mut Out) {
+        match self {
+            Self::Client(client) => client.step(cx, event, out),
+            Self::Server(server) => server.step(cx, event, out),
+            Self::Store(disk) => store::step(disk, cx, &event, out),
+        }
+    }
+
+    fn standing(&self) -> Standing {
+        match self {
+            Self::Client(client) => client.standing(),
+            Self::Server(server) => server.standing(),
+            Self::Store(_) => store::STANDING,
+        }
+    }
+
+    fn view(&self) -> NodeView {
+        let rows = match self {
+            Self::Client(client) => client.rows(),
+            Self::Server(server) => server.rows(),
+            Self::Store(disk) => store::rows(disk),
+        };
+        NodeView { cells: Vec::new(), rows }
+    }
+}
+
+/// The protocol.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Locks;
+
+impl Protocol for Locks {
+    type Node = LockNode;
+
+    const NAME: &'static str = "distributed-lock";
+    const ABOUT: &'static str = "a lock in a database, in Redis or in ZooKeeper guards a store";
+    const LEXICON: Lexicon = Lexicon { epoch: "holder", epoch_sign: "", cells: "Locks" };
+    const INVARIANTS: &'static [InvariantInfo] = invariants::INFO;
+    const MUTANTS: &'static [MutantInfo] = mutants::ALL;
+    const FACTS: &'static [&'static str] = Fact::NAMES;
+    const MESSAGES: &'static [&'static str] = Message::KINDS;
+    const TIMERS: &'static [&'static str] = Alarm::NAMES;
+    const ROLES: &'static [&'static str] =
+        &["idle", "waiting", "holder", "free", "locked", "sentinel", "store"];
+    const SETTINGS: &'static [Setting] = random::SETTINGS;
+
+    fn invariants() -> Vec<Box<dyn Invariant<LockNode>>> {
+        invariants::all()
+    }
+
+    fn check(config: &LockConfig) -> Result<(), String> {
+        config.check()
+    }
+
+    fn check_together(
+        config: &LockConfig,
+        node_list: &NodeList<LockRole>,
+        _: &[Disk],
+    ) -> Result<(), SetupError> {
+        nodes::check(config.design, node_list)
+    }
+
+    fn exemptions(config: &LockConfig, faults: &[&str]) -> Vec<Exemption> {
+        random::exemptions(config, faults)
+    }
+
+    fn subtitle(config: &LockConfig) -> Vec<String> {
+        config.subtitle()
+    }
+}

@@ -1,0 +1,39 @@
+//! The mutants.
+
+use sim_engine::{Mutant, MutantInfo};
+
+use crate::kit::bug;
+
+pub(super) const BLIND_DEL: Mutant = Mutant("lock-blind-del");
+pub(super) const TWO_STEP: Mutant = Mutant("lock-setnx-two-step");
+pub(super) const RENEW_UNCHECKED: Mutant = Mutant("lock-renew-unchecked");
+pub(super) const NO_ELAPSED: Mutant = Mutant("redlock-no-elapsed");
+pub(super) const NO_UNLOCK: Mutant = Mutant("redlock-partial-no-unlock");
+pub(super) const WATCH_ALL: Mutant = Mutant("zklock-watch-all");
+pub(super) const EVENT_MEANS_HELD: Mutant = Mutant("zklock-event-means-held");
+pub(super) const TOKEN_NOT_TRACKED: Mutant = Mutant("fence-geq-not-tracked");
+
+const OF_OWNER: &[&str] = &["owner-release", "mutual-exclusion"];
+
+pub(super) const ALL: &[MutantInfo] = &[
+    bug(BLIND_DEL, "a client deletes the lock without comparing the owner", OF_OWNER),
+    bug(
+        TWO_STEP,
+        "a client sets the key and its expiry in two commands",
+        &["lock-liveness", "owner-release"],
+    ),
+    bug(RENEW_UNCHECKED, "a watchdog extends the lock without comparing the owner", OF_OWNER),
+    bug(NO_ELAPSED, "the validity begins with the reply, not the request", &["mutual-exclusion"]),
+    bug(NO_UNLOCK, "a failed attempt leaves its keys on the masters", &["lock-liveness"]),
+    bug(WATCH_ALL, "each waiting client watches the lowest znode", &["no-herd-effect"]),
+    bug(
+        EVENT_MEANS_HELD,
+        "a client holds the lock as soon as the znode before its own is deleted",
+        &["mutual-exclusion", "queue-order"],
+    ),
+    bug(
+        TOKEN_NOT_TRACKED,
+        "the store does not record the highest fencing token",
+        &["fencing-order", "no-interleaved-writes"],
+    ),
+];

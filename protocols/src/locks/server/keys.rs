@@ -1,0 +1,86 @@
+//! A Redis server or a Sentinel. Its host reports what each step does to the key of the lock.
+
+use sim_engine::{Duration, Event, Instant, NodeId};
+
+use super::Embedded;
+use crate::locks::durable::Disk;
+use crate::locks::facts::Fact;
+use crate::locks::message::Message;
+use crate::locks::state::{LOCK, Owner, key};
+use crate::locks::{Cx, LockNode, Out};
+use crate::redis::state::{Item, Refusal, Reply};
+use crate::redis::{self, Instance, RedisNode};
+
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub(super) struct RedisHost {
+    redis: Embedded<RedisNode>,
+    /// The key after the last step, and the client that created it.
+    known: Option<(NodeId, Item)>,
+    /// The end of `restart_delay`.
+    ready_at: Instant,
+}
+
+fn expiry(item: Item) -> Option<Instant> {
+    item.expires_at.map(|ms| Instant::ZERO + Duration::millis(ms))
+}
+
+impl RedisHost {
+    pub(super) fn boot(cx: &Cx<'_>, disk: &Disk) -> Self {
+        let delay = if cx.incarnation() == 0 { Duration::ZERO } else { cx.config().restart_delay };
+        let redis = Embedded::<RedisNode>::boot(cx, disk);
+        Self { redis, known: None, ready_at: cx.monotonic() + delay }
+    }
+
+    pub(super) fn instance(&self) -> Option<&Instance> {
+        self.redis.node.server()
+    }
+
+    pub(super) fn lock(&self) -> Option<(NodeId, Option<Instant>)> {
+        self.known.map(|(owner, item)| (owner, expiry(item)))
+    }
+
+    pub(super) fn step(&mut self, cx: &mut Cx<'_>, event: Event<LockNode>, out: &mut Out) {
+        let mut caller = None;
+        if let Event::Received { link, message: Message::Redis(message) } = &event
+            && let redis::Message::Command { number, ref command } = *message
+            && command.key().is_some()
+        {
+            if cx.monotonic() < self.ready_at {
+                let reply = Reply::Error(Refusal::Loading);
+                return out
+                    .transmit(*link, Message::Redis(redis::Message::Reply { number, reply }));
+            }
+            caller = Some(link.peer);
+        }
+        if let Some(event) = Embedded::<RedisNode>::event(event) {
+            self.redis.step(cx, event, out);
+            self.report_change(cx, caller, out);
+        }
+    }
+
+    /// `caller` is the client whose command the step has executed.
+    fn report_change(&mut self, cx: &Cx<'_>, caller: Option<NodeId>, out: &mut Out) {
+        let Some(Instance::Server(server)) = self.instance() else { return };
+        let current = server.keyspace().get(key(LOCK)).copied();
+        if current == self.known.map(|(_, item)| item) {
+            return;
+        }
+        match (self.known.take(), current, caller) {
+            (Some((owner, old)), ..) if expiry(old).is_some_and(|at| at <= cx.local_now()) => {
+                out.emit_now(Fact::LockExpired { owner });
+            }
+            (Some((owner, _)), None, Some(by)) => out.emit_now(Fact::LockDeleted { owner, by }),
+            (Some((owner, _)), Some(item), Some(by)) => {
+                self.known = Some((owner, item));
+                return out.emit_now(Fact::LockExtended { owner, by });
+            }
+            _ => {}
+        }
+        if let Some(item) = current
+            && let Some(owner) = Owner::of(item.value).client().or(caller)
+        {
+            self.known = Some((owner, item));
+            out.emit_now(Fact::LockStored { owner });
+        }
+    }
+}

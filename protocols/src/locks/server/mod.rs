@@ -1,0 +1,105 @@
+//! The servers of the lock, and the store that it guards.
+
+mod database;
+mod embedded;
+mod keys;
+pub(super) mod store;
+
+pub(super) use embedded::Embedded;
+
+use sim_engine::{Event, Instant, NodeId, RoleClass, Row, Standing, Tone};
+
+use self::keys::RedisHost;
+use super::durable::Disk;
+use super::message::znode;
+use super::roles::{LockRole, hue};
+use super::{Cx, LockNode, Out};
+use crate::redis::Instance;
+use crate::zab::{Path, Tree, ZabNode};
+
+/// A node of the system that stores the lock.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub struct Server {
+    system: System,
+    /// The color of the owner; 0 if the lock is free.
+    hue: u64,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+enum System {
+    Database(Box<Disk>),
+    Redis(RedisHost),
+    Zookeeper(Embedded<ZabNode>),
+}
+
+impl Server {
+    pub(super) fn boot(cx: &Cx<'_>, disk: &Disk) -> Self {
+        let system = match cx.node_spec().role {
+            LockRole::Database {} => System::Database(Box::new(disk.clone())),
+            LockRole::Zookeeper {} => System::Zookeeper(Embedded::<ZabNode>::boot(cx, disk)),
+            _ => System::Redis(RedisHost::boot(cx, disk)),
+        };
+        Self { system, hue: 0 }
+    }
+
+    pub(super) fn step(&mut self, cx: &mut Cx<'_>, event: Event<LockNode>, out: &mut Out) {
+        match &mut self.system {
+            System::Database(disk) => database::step(disk, cx, &event, out),
+            System::Redis(host) => host.step(cx, event, out),
+            System::Zookeeper(server) => {
+                if let Some(event) = Embedded::<ZabNode>::event(event) {
+                    server.step(cx, event, out);
+                }
+            }
+        }
+        self.hue = self.lock().map_or(0, |(owner, _)| hue(cx.node_list(), owner));
+    }
+
+    /// The owner of the lock at this server, and the time of day at which it expires.
+    pub(super) fn lock(&self) -> Option<(NodeId, Option<Instant>)> {
+        match &self.system {
+            System::Database(disk) => disk.row.map(|row| (row.client, row.expires)),
+            System::Redis(host) => host.lock(),
+            System::Zookeeper(_) => self.queue().next().map(|(_, owner)| (owner, None)),
+        }
+    }
+
+    /// The embedded Redis server or Sentinel.
+    pub(super) fn redis(&self) -> Option<&Instance> {
+        if let System::Redis(host) = &self.system { host.instance() } else { None }
+    }
+
+    /// The tree of a ZooKeeper server that serves clients.
+    pub(super) fn tree(&self) -> Option<&Tree> {
+        let System::Zookeeper(server) = &self.system else { return None };
+        server.node.server()?.served_tree()
+    }
+
+    /// The znodes of the lock with their clients, the lowest first.
+    pub(super) fn queue(&self) -> impl Iterator<Item = (Path, NodeId)> {
+        let znodes = self.tree().into_iter().flat_map(Tree::ephemerals);
+        znodes.map(|(path, session)| (*path, session.client))
+    }
+
+    /// Only a client leads, so that `leader` selects the holder. Only a lock is drawn as a bar.
+    pub(super) fn standing(&self) -> Standing {
+        let (role, class) = match self.redis() {
+            Some(Instance::Sentinel(_)) => ("sentinel", RoleClass::Client),
+            _ if self.hue == 0 => ("free", RoleClass::Client),
+            _ => ("locked", RoleClass::Follower),
+        };
+        Standing { role, class, leads: false, epoch: self.hue }
+    }
+
+    pub(super) fn rows(&self) -> Vec<Row> {
+        let Some((owner, expires)) = self.lock() else { return vec![Row::plain("owner", "–")] };
+        let detail = if self.tree().is_some() {
+            let znodes: Vec<_> = self.queue().map(|(path, _)| znode(&path)).collect();
+            Row::plain("znodes", znodes.join(" "))
+        } else {
+            let time = expires.map(|at| format!("at {} ms", at.since(Instant::ZERO).as_millis()));
+            Row::plain("expires", time.as_deref().unwrap_or("never"))
+        };
+        vec![Row { tone: Tone::Settled(self.hue), ..Row::of_node("owner", owner, "") }, detail]
+    }
+}
