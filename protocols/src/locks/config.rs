@@ -50,6 +50,7 @@ pub enum OwnerId {
 /// When a holder extends a key or a row.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case", deny_unknown_fields)]
+#[serde(expecting = "expected `off`, `third`, or an object with `first`, `every` and `ttl`")]
 pub enum Watchdog {
     /// Never.
     Off,

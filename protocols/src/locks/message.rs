@@ -25,7 +25,7 @@ pub enum Message {
     WriteReply { job: u64, is_last: bool, is_accepted: bool },
     /// A message of Redis.
     #[message(
-        kind = redis_kind(it), kinds = &["Replication"], label = redis_label(it),
+        kind = redis_kind(it), kinds = &["Replication", "Control"], label = redis_label(it),
         bytes = it.bytes(), routine = !is_about_lock(it)
     )]
     Redis(redis::Message),
@@ -40,7 +40,8 @@ pub enum Message {
 fn redis_kind(message: &redis::Message) -> &'static str {
     match message {
         redis::Message::Command { .. } | redis::Message::Reply { .. } => message.kind(),
-        _ => "Replication",
+        redis::Message::Stream(entry) if entry.is_write() => "Replication",
+        _ => "Control",
     }
 }
 

@@ -17,7 +17,8 @@
 //! # What is left out
 //!
 //! Several locks, shared locks, reentrancy with a counter, notifications of Redis instead of
-//! polling, and `WAIT`.
+//! polling, and `WAIT`. A client requests the master from a Sentinel after an error or a timeout;
+//! it does not subscribe to `+switch-master`.
 
 mod client;
 mod config;

@@ -11,7 +11,9 @@ use crate::comparison::{or_dash, round_up};
 use crate::measure::{Failover, count};
 
 fn failovers(series: &Series) -> impl Iterator<Item = Failover> {
-    series.runs.iter().flat_map(|run| run.leadership.failovers.iter().copied())
+    // The holder of a lock is not elected.
+    let runs = series.runs.iter().filter(|run| run.holders.is_none());
+    runs.flat_map(|run| run.leadership.failovers.iter().copied())
 }
 
 /// The times until a failed leader has a successor.

@@ -173,7 +173,7 @@ fn each_lock_has_two_holders_after_the_faults_that_it_does_not_tolerate() {
     let reports: Vec<_> = crate::selection::systems(&scenario).into_iter().map(report).collect();
     let compared = scenarios::compared(&scenario, &reports).unwrap();
     let text = reports::comparison::Comparison::new(&compared).unwrap().text();
-    let faults = ["c1 paused", "n1 clock jumps", "n1 crashes", "partition"];
+    let faults = ["c1 paused", "n1 clock jumps", "n1 crashes", "partition", "c1 crashes", "none"];
     for (system, n) in [
         ("row", 0),
         ("zookeeper", 1),
@@ -184,12 +184,8 @@ fn each_lock_has_two_holders_after_the_faults_that_it_does_not_tolerate() {
         ("watchdog", 3),
         ("replicated", 4),
     ] {
-        let own =
-            || text.lines().filter(|line| line.starts_with(&format!("  {system}: c1 and c2")));
-        assert_eq!(own().count(), n, "{system}: {text}");
-        assert!(
-            faults[..n].iter().all(|it| own().any(|line| line.contains(it))),
-            "{system}: {text}"
-        );
+        let own = || text.lines().filter(|line| line.starts_with(&format!("  {system}: c")));
+        let causes = faults.into_iter().filter(|fault| own().any(|line| line.contains(fault)));
+        assert_eq!(causes.collect::<Vec<_>>(), faults[..n], "{system}: {text}");
     }
 }
