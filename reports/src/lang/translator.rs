@@ -114,8 +114,9 @@ impl Translator {
         let mut convert = |name: &str, value: &str| {
             let items = || value.split(", ").flat_map(|item| item.split(" and "));
             let is_list = items().all(|item| !item.contains([' ', '[', '(', '{']));
-            let is_clause = is_list || !joints.iter().any(|(joint, _)| value.contains(joint));
-            let is_torn = value.ends_with([',', ';', ':']) || value.matches('`').count() % 2 == 1;
+            let mut inner = halves(value).map(|(_, joint, _)| joint);
+            let is_clause = is_list || !inner.any(|joint| joints.iter().any(|it| it.1 == joint));
+            let is_torn = value.ends_with([',', ';', ':']) || !is_balanced(value);
             if is_torn || !is_clause || (name.starts_with('#') && !self.is_notation(value)) {
                 return None;
             }
@@ -188,12 +189,18 @@ fn candidates<'t>(tables: &'t [Arc<Table>], text: &str, wordless: bool) -> Vec<&
     found
 }
 
-/// Each way to divide a text, with the translation of the joint.
+/// Each way to divide a text outside its brackets, with the translation of the joint.
 fn halves(text: &str) -> impl Iterator<Item = (&str, &'static str, &str)> {
     JOINTS.into_iter().flat_map(move |(joint, translated)| {
-        let found = text.match_indices(joint);
+        let found = text.match_indices(joint).filter(|(at, _)| is_balanced(&text[..*at]));
         found.map(move |(at, _)| (&text[..at], translated, &text[at + joint.len()..]))
     })
+}
+
+/// True if a text closes all its brackets and backticks.
+fn is_balanced(text: &str) -> bool {
+    let count = |signs: &[u8]| text.bytes().filter(|sign| signs.contains(sign)).count();
+    count(b"([{") == count(b")]}") && count(b"`").is_multiple_of(2)
 }
 
 /// A word without the punctuation around it.

@@ -72,6 +72,7 @@ fn a_sentence_is_translated_completely_or_not_at_all() {
     let scope = Translator::new(Language::CHINESE, vec![Arc::new(table)], names).enter();
     assert_eq!(translate("east sends votes to n2, n3."), "east 向 n2、n3 发送选票。");
     assert_eq!(translate("Votes: n1 sends x=2 to n2"), "选票：n1 向 n2 发送 x=2");
+    assert_eq!(translate("n1 sends votes to (1, x)"), "n1 向 (1, x) 发送选票");
     assert_eq!(translate("Votes. n1 sends old votes to n2."), "选票。n1 sends old votes to n2.");
     assert_eq!(lang::untranslated(), ["{0} sends old votes to {1}"]);
     drop(scope);
