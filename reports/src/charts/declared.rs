@@ -7,6 +7,7 @@ use super::Series;
 use super::plot::{Chart, HUES, Mark, Row};
 use super::scale::{FULL, linear_ticks, percentile, share};
 use crate::comparison::{or_dash, round_up, tenths};
+use crate::lang::{columns, padded, translate};
 use crate::measure::count;
 use crate::svg::Token;
 
@@ -79,12 +80,16 @@ impl Declared {
     /// The numbers of a bar chart, for the terminal.
     pub fn text(&self) -> Option<String> {
         let label = |series: &Series<Points>| series.labels("").join(" ");
-        let width = self.rows.iter().map(|(series, _)| label(series).chars().count()).max()?;
-        let mut text = format!("{} ({})\n", self.title, self.axis);
+        let width =
+            self.rows.iter().map(|(series, _)| columns(&translate(&label(series)))).max()?;
+        let mut text = format!("{} ({})\n", translate(&self.title), translate(&self.axis));
         for (series, theory) in &self.rows {
             let mean = or_dash(series.mean().map(decimal));
-            let theory = theory.map(|it| format!("  theory {}", decimal(it))).unwrap_or_default();
-            let _infallible = writeln!(text, "  {:width$} {mean:>8}{theory}", label(series));
+            let theory = theory
+                .map(|it| format!("  {} {}", translate("theory"), decimal(it)))
+                .unwrap_or_default();
+            let _infallible =
+                writeln!(text, "  {} {mean:>8}{theory}", padded(&label(series), width));
         }
         (self.shape == Shape::Bar).then_some(text)
     }

@@ -8,8 +8,9 @@ use sim_engine::{Duration, Instant};
 
 use super::picture::{MARGIN, WIDTH, left};
 use super::strips::{Axis, BOLD, TEXT};
-use super::table::Column;
+use super::table::{Column, heading};
 use super::{Compared, Comparison, length, or_dash, tenths};
+use crate::lang::translate;
 use crate::measure::Holders;
 use crate::story::Millis;
 use crate::svg::shapes::{line, page, rect, write};
@@ -84,17 +85,16 @@ impl Comparison<'_> {
     }
 
     pub(super) fn holders_text(&self) -> String {
-        let mut out = format!("{}\n{}\n", self.block(&COLUMNS), NOTES.join("\n"));
+        let mut out = format!("{}\n{}\n", self.block(&COLUMNS), NOTES.map(translate).join("\n"));
         for (Compared { report, .. }, holders) in self.holders() {
             for (clients, time) in holders.overlaps().take(LISTED_MAX) {
                 let [one, two] = clients.map(|id| report.trace.node_list.name(id));
                 let [at, lasts] = [time.start - Instant::ZERO, time.end - time.start].map(length);
                 let fault = holders.faults.iter().rfind(|(at, _)| *at <= time.start);
                 let (system, fault) = (&report.system, fault.map_or("none", |(_, words)| words));
-                let _infallible = write!(
-                    out,
-                    "\n  {system}: {one} and {two} hold it for {lasts} at {at}; last fault: {fault}"
-                );
+                let text =
+                    format!("{one} and {two} hold it for {lasts} at {at}; last fault: {fault}");
+                let _infallible = write!(out, "\n  {system}: {}", translate(&text));
             }
         }
         out + "\n"
@@ -105,6 +105,7 @@ impl Comparison<'_> {
         let (mut svg, axis) = (Svg::default(), Axis::until(end, 2_250..7_850));
         let mut y = self.draw_headline(&mut svg) + 360;
         for ((above, below, _), x) in COLUMNS.iter().zip(EDGES) {
+            let [above, below] = &heading([above, below]);
             write(&mut svg, above, (x, y), (TEXT, Token::Muted, "end"));
             write(&mut svg, below, (x, y + 170), (TEXT, Token::Muted, "end"));
         }
