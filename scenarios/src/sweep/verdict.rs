@@ -25,7 +25,8 @@ pub(crate) fn judge_sweep(sweep: &mut SweepSummary, extent: Extent) {
         sweep.expect.reaches.iter().filter(|name| !reached(name)).cloned().collect();
     let mut unmet = in_every_seed(sweep);
     let missing = in_some_seed(sweep);
-    let is_complete = sweep.seeds.run == sweep.seeds.to - sweep.seeds.from;
+    let is_complete =
+        sweep.timed_out.is_none() && sweep.seeds.run == sweep.seeds.to - sweep.seeds.from;
     let is_open = !is_complete || (extent == Extent::Shard && !missing.is_empty());
     let undecided = undecided(sweep);
     let word = match (unmet.is_empty(), is_open) {

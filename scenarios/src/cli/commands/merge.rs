@@ -8,6 +8,7 @@ use crate::cli::answer::{Answer, io_problem};
 use crate::cli::commands::summaries::{Printing, add_files, code, printed, read_summaries};
 use crate::cli::commands::sweep_report::write_report;
 use crate::cli::files::Files;
+use crate::cli::folder::check_path;
 use crate::cli::records::Records;
 use crate::document::Problem;
 use crate::sweep::{Extent, Workers, judge_sweep};
@@ -36,6 +37,7 @@ struct Sum {
 
 pub(crate) fn answer(arguments: &MergeArguments) -> Result<Answer, Problem> {
     let baseline = arguments.printing.prepare(arguments.out.is_some())?;
+    arguments.out.as_deref().map_or(Ok(()), check_path)?;
     let (mut sums, mut files) = (Vec::new(), Vec::new());
     for file in &arguments.files {
         let parts = read_summaries(file)?;
