@@ -1,5 +1,5 @@
-//! A run in the Trace Event Format, for Perfetto. Each node is a process with tracks for its events,
-//! its state and its operations; each delivered message is a flow.
+//! A run in the Trace Event Format, for Perfetto. Each node is a process with tracks for its
+//! events, its state and its operations; each delivered message is a flow.
 
 use std::collections::BTreeMap;
 
@@ -109,7 +109,7 @@ impl Writer {
             let slice = json!({ "ph": "X", "name": name, "dur": micros(1), "args": args });
             self.add(track(node), start, slice);
             if let Some(message) = message {
-                let flow = |phase| json!({ "ph": phase, "bp": "e", "id": id, "name": "message", "cat": "message" });
+                let flow = |phase| json!({ "ph": phase, "bp": "e", "id": id, "name": "msg", "cat": "msg" });
                 self.add(track(Some(message.from)), starts[message.sent], flow("s"));
                 self.add(track(node), start, flow("f"));
             }

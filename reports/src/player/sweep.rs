@@ -81,7 +81,8 @@ fn section(section: &SweepSection<'_>, baseline: &[SweepSummary], is_alone: bool
     parts.extend(failures.map(|(violated, shown)| failure(sweep, violated, shown.as_ref())));
     parts.push(format!(
         "<h3>Seeds by invariant</h3>\n{}\n<h3>Seeds by invariant and fault</h3>\n\
-         <a href=\"./{chart}\"><img src=\"./{chart}\" alt=\"Chart: {label}\" loading=\"lazy\"></a>\n\
+         <a href=\"./{chart}\">\
+         <img src=\"./{chart}\" alt=\"Chart: {label}\" loading=\"lazy\"></a>\n\
          </details>\n",
         invariants(sweep)
     ));

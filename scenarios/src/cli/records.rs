@@ -1,5 +1,5 @@
-//! `failing-seeds.jsonl`: one record for each seed that did not pass. Records are streamed, so their
-//! number is not limited by memory.
+//! `failing-seeds.jsonl`: one record for each seed that did not pass. Records are streamed, so
+//! their number is not limited by memory.
 
 use std::fs::File;
 use std::io::{self, BufWriter, Write};

@@ -71,8 +71,8 @@ impl Sweep<'_> {
         Ok((scenario, prepared))
     }
 
-    /// Runs all seeds. Calls `progress` with the number of finished ones, and `record` for each that
-    /// does not pass. Does not compare the summary with the expectation.
+    /// Runs all seeds. Calls `progress` with the number of finished ones, and `record` for each
+    /// that does not pass. Does not compare the summary with the expectation.
     pub(crate) fn run(
         &self,
         workers: &Workers,

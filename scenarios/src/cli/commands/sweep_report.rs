@@ -9,6 +9,7 @@ use reports::sweep::SweepSummary;
 
 use crate::cli::answer::io_problem;
 use crate::cli::commands::replay::report_of_failure;
+use crate::cli::commands::run::{ENGINE, ENGINE_FILE};
 use crate::cli::commands::summaries::chart_name;
 use crate::cli::files::Files;
 use crate::cli::{command, output};
@@ -38,6 +39,9 @@ pub(super) fn write_report(
         sections.push(SweepSection { summary, chart, failures: failures.collect() });
     }
     let mut files = Files::default();
+    if sections.iter().any(|section| section.failures.iter().any(Option::is_some)) {
+        files.add(ENGINE_FILE, player::engine_script(ENGINE));
+    }
     files.add("report.html", player::sweep_page(&sections, baseline));
     files.write(folder).map_err(|error| io_problem(folder, &error))?;
     Ok(format!("{notes}report: {}\n", folder.join("report.html").display()))
@@ -63,7 +67,10 @@ fn show(
         note += " The time for minimizing was used up; `partitura shrink` continues.";
     }
     let argument = command::quoted(&format!("{stem}.json"));
-    let report = report_of_failure(&failure, format!("partitura replay {argument}"))?;
+    let mut report = report_of_failure(&failure, format!("partitura replay {argument}"))?;
+    if let Some(source) = &mut report.source {
+        (source.engine, source.engine_url) = (None, "../engine.js");
+    }
     let mut files = Files::default();
     if failure.shrunk.is_some() {
         files.add(format!("{stem}.json"), failure.text());
