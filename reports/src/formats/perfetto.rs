@@ -109,7 +109,8 @@ impl Writer {
             let slice = json!({ "ph": "X", "name": name, "dur": micros(1), "args": args });
             self.add(track(node), start, slice);
             if let Some(message) = message {
-                let flow = |phase| json!({ "ph": phase, "bp": "e", "id": id, "name": "msg", "cat": "msg" });
+                let name = "message";
+                let flow = |ph| json!({ "ph": ph, "bp": "e", "id": id, "name": name, "cat": name });
                 self.add(track(Some(message.from)), starts[message.sent], flow("s"));
                 self.add(track(node), start, flow("f"));
             }
