@@ -112,9 +112,10 @@ fn names(value: &Value) -> BTreeSet<String> {
 }
 
 impl Scenario {
-    /// The texts of its file that people read: title, lesson and captions.
+    /// The texts of its file that people read: title, lesson, captions and the titles of charts.
     pub fn texts(&self) -> impl Iterator<Item = &str> {
         let captions = self.file.steps.iter().filter_map(|step| step.say.as_deref());
-        [self.title(), self.lesson()].into_iter().chain(captions)
+        let charts = self.file.charts.iter().map(|chart| chart.title.as_str());
+        [self.title(), self.lesson()].into_iter().chain(captions).chain(charts)
     }
 }

@@ -5,6 +5,7 @@ use std::path::Path;
 
 use reports::Report;
 use reports::charts::{Declared, Series};
+use reports::lang::translate;
 use reports::sweep::{SweepSummary, count};
 
 use super::answer::io_problem;
@@ -41,10 +42,12 @@ pub(super) fn text(charts: &[Declared], reports: &[Report], folder: Option<&Path
     let mut text = parts.collect::<Vec<_>>().join("\n") + "\n";
     let (met, n) = (reports.iter().filter(|report| report.is_met()).count(), reports.len());
     if n > 1 {
-        let _infallible = writeln!(text, "Expectation met by {met} of {n} systems");
+        let verdict = format!("Expectation met by {met} of {n} systems");
+        let _infallible = writeln!(text, "{}", translate(&verdict));
     }
     if let Some(folder) = folder {
-        let _infallible = writeln!(text, "Wrote {}", folder.join(FOLDER).display());
+        let _infallible =
+            writeln!(text, "{} {}", translate("Wrote"), folder.join(FOLDER).display());
     }
     text
 }
