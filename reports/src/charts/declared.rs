@@ -62,6 +62,15 @@ fn decimal(hundredths: u64) -> String {
     tenths(hundredths.saturating_add(5) / 10).trim_end_matches(".0").to_owned()
 }
 
+/// Keeps a count constant until just before its next increase. A direct line would show growth
+/// where there was none, as during a partition.
+fn with_plateaus(points: &[(u64, u64)]) -> impl Iterator<Item = (u64, u64)> {
+    points.iter().enumerate().flat_map(|(at, &(x, y))| {
+        let next = points.get(at + 1).filter(|next| next.0 > x + 1);
+        [(x, y)].into_iter().chain(next.map(|next| (next.0 - 1, y)))
+    })
+}
+
 impl Series<Points> {
     fn values(&self) -> Vec<u64> {
         let mut all: Vec<_> = self.runs.iter().flat_map(|run| &run.points).map(|it| it.1).collect();
@@ -74,6 +83,13 @@ impl Series<Points> {
         let values = self.values();
         values.iter().copied().fold(0, u64::saturating_add).checked_div(count(values.iter()))
     }
+
+    /// The mean, and the number of runs that it covers if some have no value.
+    fn mean_text(&self) -> String {
+        let mean = or_dash(self.mean().map(decimal));
+        let (n, runs) = (self.values().len(), self.runs.len());
+        if (1..runs).contains(&n) { format!("{mean} in {n} of {runs} runs") } else { mean }
+    }
 }
 
 impl Declared {
@@ -84,7 +100,8 @@ impl Declared {
             self.rows.iter().map(|(series, _)| columns(&translate(&label(series)))).max()?;
         let mut text = format!("{} ({})\n", translate(&self.title), translate(&self.axis));
         for (series, theory) in &self.rows {
-            let mean = or_dash(series.mean().map(decimal));
+            let mean = series.mean_text();
+            let mean = translate(&mean);
             let theory = theory
                 .map(|it| format!("  {} {}", translate("theory"), decimal(it)))
                 .unwrap_or_default();
@@ -152,16 +169,17 @@ impl Declared {
             let bar = Mark::Bar(0..at(mean.unwrap_or(0)).0, FULL);
             let mut marks = vec![(bar, HUES[0]), (Mark::Line(range.collect()), Token::Ink)];
             marks.extend(theory.map(|it| (Mark::Dot(at(it)), HUES[1])));
-            let mut notes = vec![or_dash(mean.map(decimal))];
-            if values.len() < series.runs.len() {
-                notes[0] =
-                    format!("{} in {} of {} runs", notes[0], values.len(), series.runs.len());
-            }
+            let mut notes = vec![series.mean_text()];
             notes.extend(theory.map(|it| format!("theory {}", decimal(it))));
             Row { labels: series.labels(""), notes, marks, ..Row::default() }
         };
+        let key = if self.rows.iter().any(|(series, _)| series.runs.len() > 1) {
+            "Bar: mean of the runs; line: p5 to p95; dot: theory, where stated"
+        } else {
+            "Bar: this run; dot: theoretical mean of many runs, where stated"
+        };
         Chart {
-            key: "Bar: mean of the runs; line: p5 to p95; dot: theory, where stated",
+            key,
             ticks: linear_ticks(end, decimal),
             row_height: 22,
             rows: self.rows.iter().map(row).collect(),
@@ -202,7 +220,7 @@ impl Declared {
         let (end, top) = self.extent(CURVES_MAX);
         let rows = self.panels(CURVES_MAX, |points, row| {
             let line: Vec<_> =
-                points.iter().map(|(x, y)| (share(*x, end), share(*y, top))).collect();
+                with_plateaus(points).map(|(x, y)| (share(x, end), share(y, top))).collect();
             let last = line.last().map(|it| (Mark::Dot(*it), HUES[1]));
             row.marks.insert(0, (Mark::Line(line), HUES[0]));
             row.marks.extend(last);

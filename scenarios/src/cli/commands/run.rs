@@ -58,7 +58,8 @@ pub(super) fn answer_for(scenario: &Scenario, arguments: &RunArguments) -> Resul
     if let Some(folder) = &folder {
         name_files(&mut reports, folder);
     }
-    let is_changed = !arguments.sets.is_empty() || arguments.randomize;
+    let is_changed =
+        !arguments.sets.is_empty() || arguments.randomize || arguments.mutant.is_some();
     let declared = charts::of_run(&systems, seed, is_changed)?;
     let is_measured = arguments.charts || (reports.len() > 1 && declared.is_empty());
     let measured = compared(scenario, if is_measured { &reports } else { &[] });
