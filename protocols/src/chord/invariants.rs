@@ -31,7 +31,7 @@ struct LookupEndsAtOwner {
 impl FactInvariant<Server> for LookupEndsAtOwner {
     const INFO: InvariantInfo = safety(
         "lookup-ends-at-owner",
-        "every lookup ends at the owner",
+        "correct successors give correct lookups",
         "a lookup ends at the first running node at or after its key, with any fingers, if the \
          node before the last hop has the right successor",
     );

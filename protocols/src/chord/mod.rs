@@ -72,7 +72,10 @@ impl Protocol for Chord {
         for Peer { id, node } in state::Ring::of(config, nodes, |_| true).0 {
             if id >= size || previous.replace(id) == Some(id) {
                 let name = nodes.name(node);
-                let what = format!("`id` of {name} must be unique and below {size}; found {id}");
+                let what = format!(
+                    "`id` of {name} must be unique and below {size}; found {id}; \
+                     set another `id` or increase `bits`"
+                );
                 return Err(SetupError::new(SetupPart::Role(node), what));
             }
         }

@@ -89,7 +89,8 @@ impl Node for Server {
     fn view(&self) -> NodeView {
         let mut rows = vec![Row::of_node("successor", self.successor().node, "")];
         if (1..=8).contains(&self.fingers.len()) {
-            let ids: Vec<_> = self.fingers.iter().map(|peer| peer.id.to_string()).collect();
+            let id = |it: &Peer| if *it == self.own { "–".to_owned() } else { it.id.to_string() };
+            let ids: Vec<_> = self.fingers.iter().map(id).collect();
             rows.push(Row::plain("fingers", ids.join(", ")));
         }
         NodeView { cells: Vec::new(), rows }

@@ -38,7 +38,7 @@ fn means_are_close_to_the_theory() {
         ("shard-chunk-and-replica-groups", 2, 5),
         ("gossip-push-pull-rounds", 8, 12),
         ("gossip-rumor-residue", 10, 4),
-        ("gossip-swim-detection", 40, 20),
+        ("gossip-swim-detection", 200, 5),
     ] {
         let mut compared = 0;
         for chart in charts_of(name, &[], seeds).unwrap() {
@@ -52,6 +52,14 @@ fn means_are_close_to_the_theory() {
             assert!(svg.contains(&chart.title) && csv.lines().count() > chart.rows.len());
         }
         assert!(compared > 0, "{name}");
+    }
+}
+
+#[test]
+fn replica_groups_are_restored_slower_than_single_chunks() {
+    let rows = &charts_of("shard-chunk-and-replica-groups", &[], 20).unwrap()[0].rows;
+    for (groups, chunks) in rows[0].0.runs.iter().zip(&rows[1].0.runs) {
+        assert!(groups.points > chunks.points, "seed {}", groups.seed);
     }
 }
 
@@ -79,10 +87,11 @@ fn ring_conventions_have_different_donors() {
 }
 
 #[test]
-fn wrong_names_in_charts_are_rejected() {
+fn invalid_charts_are_rejected() {
     for (set, words) in [
         ("charts.0.fact=rebalance", "did you mean `rebalanced`?"),
         ("charts.0.value=percnt", "did you mean `percent`?"),
+        ("charts.0.plot=nodes", "`theory` requires the plot `bar`"),
         ("charts.0.name=../x", "`charts[0].name`"),
     ] {
         let problem = charts_of("shard-virtual-bucket-and-slot", &[set], 1).unwrap_err();
