@@ -38,8 +38,11 @@ pub(crate) fn drive(
             due = wall;
         }
         let is_polled = is_paced || lag >= WALL_SLICE;
-        let active =
-            if is_polled { poll(&mut session, is_paced && lag > LAG_MAX / 2) } else { vec![] };
+        let active = if is_polled {
+            poll(&mut session, is_paced.then(|| due + LAG_MAX / 2))
+        } else {
+            vec![]
+        };
         drop(session);
         for id in active {
             simulation.interrupt(id, Timer::Own);
@@ -70,11 +73,12 @@ fn apply_faults(session: &mut Session, simulation: &Simulation<Proxy>, servers: 
 }
 
 /// Returns the servers with new output.
-fn poll(session: &mut Session, is_late: bool) -> Vec<NodeId> {
+fn poll(session: &mut Session, deadline: Option<time::Instant>) -> Vec<NodeId> {
+    // Real timers do not wait for a late run, and their retries would make it later still.
+    let deadline = deadline.filter(|_| session.servers.values().any(|it| it.has_own_timer));
     let mut active = Vec::new();
     for (id, server) in &mut session.servers {
-        // Real timers do not wait for a late run, and their messages would make it later still.
-        server.process.is_hurried = is_late && server.has_own_timer;
+        server.process.deadline = deadline;
         active.extend(server.process.poll().then_some(*id));
     }
     active

@@ -30,7 +30,6 @@ const GRACE: Duration = Duration::from_millis(3);
 
 /// A process with its descendants.
 #[derive(Debug)]
-#[expect(clippy::struct_excessive_bools, reason = "independent conditions")]
 pub(super) struct Process {
     child: Child,
     pipes: (ChildStdin, ChildStdout, ChildStderr),
@@ -44,8 +43,8 @@ pub(super) struct Process {
     is_paused: bool,
     /// Its output has been reported, but not yet collected.
     is_reported: bool,
-    /// Collect its output without waiting.
-    pub(super) is_hurried: bool,
+    /// The time after which its output is collected without waiting.
+    pub(super) deadline: Option<Instant>,
 }
 
 impl Process {
@@ -69,7 +68,7 @@ impl Process {
             is_closed: false,
             is_paused: false,
             is_reported: false,
-            is_hurried: false,
+            deadline: None,
         })
     }
 
@@ -130,9 +129,7 @@ impl Process {
     pub(super) fn collect(&mut self) -> String {
         self.set_paused(false);
         self.transfer();
-        if !self.is_hurried {
-            self.await_idle();
-        }
+        self.await_idle();
         self.is_reported = false;
         let end = self.output.iter().rposition(|byte| *byte == b'\n').map_or(0, |at| at + 1);
         let lines = String::from_utf8_lossy(&self.output[..end]).into_owned();
@@ -146,6 +143,8 @@ impl Process {
     fn await_idle(&mut self) {
         let began = Instant::now();
         let limit = if self.is_busy() { GRACE } else { BUSY_MAX };
+        let limit =
+            self.deadline.map_or(limit, |at| limit.min(at.saturating_duration_since(began)));
         while began.elapsed() < limit && self.output.len() <= OUTPUT_MAX {
             let is_read = rustix::io::ioctl_fionread(&self.pipes.0).unwrap_or(0) == 0;
             self.activity = self.threads.activity();
