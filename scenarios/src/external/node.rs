@@ -17,7 +17,7 @@ use super::server::Server;
 use super::services::Services;
 
 /// A timer.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, protocols::kit::Timer)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, protocols::kit::Timer)]
 pub(crate) enum Timer {
     /// A request of a client, or `init`, has no reply.
     Timeout,

@@ -28,7 +28,7 @@ pub(super) struct Server {
     /// The requests of clients that arrived during the setup.
     held: Vec<Message>,
     /// The inputs that wait for a timer.
-    due: BTreeMap<u64, Message>,
+    due: BTreeMap<Timer, Vec<Message>>,
     delivered: u64,
     uses_sim_clock: bool,
     pub(super) has_own_timer: bool,
@@ -89,8 +89,11 @@ impl Server {
                     inputs.push_back(message);
                 }
             }
-            Event::Timer(Timer::Sleep(key) | Timer::Local(key)) => {
-                inputs.extend(self.due.remove(&key));
+            Event::Timer(timer @ (Timer::Sleep(_) | Timer::Local(_))) => {
+                for message in self.due.remove(&timer).unwrap_or_default() {
+                    self.write(&message);
+                }
+                inputs.extend(self.collect(step, services)?);
             }
             Event::Timer(Timer::Timeout) => return Err(self.silence(step)),
             Event::Timer(Timer::Own) => {
@@ -102,8 +105,7 @@ impl Server {
             _ => {}
         }
         while let Some(message) = inputs.pop_front() {
-            self.delivered += 1;
-            self.process.write(&message.line(self.delivered));
+            self.write(&message);
             let limit = std::time::Duration::from_nanos(step.cx.config().init_timeout.as_nanos());
             if self.setup.front() == Some(&message) && !self.process.await_output(limit) {
                 return Err(self.silence(step));
@@ -111,6 +113,11 @@ impl Server {
             inputs.extend(self.collect(step, services)?);
         }
         Ok(())
+    }
+
+    fn write(&mut self, message: &Message) {
+        self.delivered += 1;
+        self.process.write(&message.line(self.delivered));
     }
 
     fn silence(&self, step: &Step<'_, '_>) -> String {
@@ -192,7 +199,7 @@ impl Server {
             return step.send(to, message);
         }
         let key = step.cx.nonce();
-        self.due.insert(key, message);
+        self.due.insert(Timer::Local(key), vec![message]);
         step.out.set_timer_between(Timer::Local(key), DELAY_MIN, Duration::millis(3));
     }
 
@@ -205,9 +212,11 @@ impl Server {
             ("sleep", Some(ms)) => (ms.min(SLEEP_MS_MAX), json!({ "type": "sleep_ok" })),
             _ => (0, error(12, "the requests are `now`, and `sleep` with an integer `ms`")),
         };
-        let key = step.cx.nonce();
-        self.due.insert(key, request.reply(body));
-        step.out.set_timer(Timer::Sleep(key), Duration::millis(ms).max(DELAY_MIN));
+        // Sleeps with the same end share a step: racing threads request them in any order.
+        let length = Duration::millis(ms).max(DELAY_MIN);
+        let timer = Timer::Sleep((step.cx.monotonic() + length).nanos());
+        self.due.entry(timer).or_default().push(request.reply(body));
+        step.out.set_timer(timer, length);
     }
 }
 
