@@ -3,6 +3,7 @@
 
 use std::time::Duration;
 
+use reports::sweep::count;
 use serde::Serialize;
 use sim_engine::Recording;
 
@@ -101,14 +102,14 @@ fn text(bench: &Bench) -> String {
     let memory = bench.peak_rss_kb.map_or("unknown".to_owned(), |kb| format!("{kb} kB"));
     format!(
         "{} · {}\n  {:>12} messages per CPU second\n  {:>12} events per CPU second\n  \
-         {:>12} seeds per CPU second ({} seeds in {} ms)\n  {:>12} invariants checked \
+         {:>12} seeds per CPU second ({} in {} ms)\n  {:>12} invariants checked \
          after every step\n  {memory:>12} peak memory\n",
         bench.scenario,
         bench.system,
         bench.messages_per_cpu_s,
         bench.events_per_cpu_s,
         bench.seeds_per_cpu_s,
-        bench.seeds,
+        count(bench.seeds, "seed"),
         bench.cpu_ms,
         bench.invariants,
     )

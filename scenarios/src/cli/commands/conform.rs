@@ -55,6 +55,8 @@ fn headline(one: &Conformity) -> String {
     let same = one.runs_with_the_same_orders;
     let extent = match one.seeds.run {
         0 => format!("{} results without a run", one.results.len()),
+        1 if same == 1 => "1 seed, with the same order of events".to_owned(),
+        1 => "1 seed, with another order of events".to_owned(),
         seeds => format!("{seeds} seeds, {same} of them with the same order of events"),
     };
     format!("{sign} {} ({}): {verdict}, {extent}\n", one.recording, one.system)

@@ -5,6 +5,7 @@ use std::fmt::Write;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Output, Stdio};
 
+use reports::sweep::count;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
@@ -270,14 +271,14 @@ fn text(verified: &Verified) -> String {
         seeds.from, seeds.to
     );
     let Some(first) = &verified.first else {
-        let _infallible = writeln!(out, "equal: {} of {0} seeds", seeds.run);
+        let _infallible = writeln!(out, "equal: {} of {}", seeds.run, count(seeds.run, "seed"));
         return out;
     };
     let _infallible = writeln!(
         out,
-        "different: {} of {} seeds; the first is seed {}, system {}",
+        "different: {} of {}; the first is seed {}, system {}",
         differing.len(),
-        seeds.run,
+        count(seeds.run, "seed"),
         first.seed,
         first.system
     );
