@@ -174,6 +174,13 @@ impl Failure {
         Ok(self.ready()?.find_violation(&self.invariant))
     }
 
+    /// The same run without the mutant; `None` if it has none.
+    fn without_mutant(&self) -> Option<Self> {
+        let mut correct = self.clone();
+        correct.run.pointer_mut("/systems/0")?.as_object_mut()?.remove("mutant")?;
+        Some(correct)
+    }
+
     /// The settings that its run states, as for `--set`.
     pub(crate) fn settings(&self) -> Vec<String> {
         settings::in_words(&self.run)

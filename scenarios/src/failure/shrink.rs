@@ -5,6 +5,9 @@
 //! node there is no violation. Between these rounds the rest is simplified: round times, shorter
 //! faults, fixed delays. Candidates run in parallel, and the first one with the violation is taken,
 //! so the result does not depend on the number of threads.
+//!
+//! If the violation needs a mutant, a candidate counts only if it needs the mutant too. Otherwise
+//! the result could show another cause, such as a default setting with a weaker guarantee.
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
@@ -25,6 +28,7 @@ struct Shrinker<'c> {
     deadline: Option<Clock>,
     best: Failure,
     violation: ViolationRecord,
+    needs_mutant: bool,
     runs: u64,
 }
 
@@ -50,7 +54,8 @@ pub(crate) fn shrink_until(
     let Some(violation) = failure.find_violation()? else {
         return Err(Problem::new(format!("this run does not violate `{}`", failure.invariant)));
     };
-    let mut shrinker = Shrinker { workers, deadline, best: failure.clone(), violation, runs: 1 };
+    let (best, needs_mutant) = (failure.clone(), needs_mutant(failure));
+    let mut shrinker = Shrinker { workers, deadline, best, violation, needs_mutant, runs: 1 };
     shrinker.remove_parts()?;
     for _ in 0..ROUNDS_MAX {
         let last = shrinker.best.run.clone();
@@ -84,8 +89,10 @@ impl Shrinker<'_> {
         let best = &self.best;
         let test = |n: u64| {
             let run = candidates.get(usize::try_from(n).ok()?)?;
-            let violation = find_violation(&Failure { run: run.clone(), ..best.clone() })?;
-            Some((run.clone(), violation))
+            let candidate = Failure { run: run.clone(), ..best.clone() };
+            let violation = find_violation(&candidate)?;
+            let has_same_cause = !self.needs_mutant || needs_mutant(&candidate);
+            has_same_cause.then_some((candidate.run, violation))
         };
         let done = self.workers.each(0..n, self.deadline, &|| Ok(()), &|(), n| {
             let found = test(n);
@@ -192,6 +199,11 @@ fn find_violation(failure: &Failure) -> Option<ViolationRecord> {
     catch_unwind(AssertUnwindSafe(|| failure.find_violation().ok().flatten())).ok().flatten()
 }
 
+/// Returns true if the run has a mutant, and no violation without it.
+fn needs_mutant(failure: &Failure) -> bool {
+    failure.without_mutant().is_some_and(|correct| find_violation(&correct).is_none())
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -248,6 +260,16 @@ mod tests {
         let mut settings = shrink(&failure, &Workers::new(Some(1))).unwrap().failure.settings();
         settings.retain(|setting| setting.starts_with("config."));
         assert_eq!(settings, ["config.reads=local"]);
+    }
+
+    #[test]
+    fn minimized_failure_still_needs_its_mutant() {
+        let scenario = Scenario::load("quorum-new-old-inversion@write-back").unwrap();
+        let prepared = prepare(&scenario, "quorum", Some("no-write-back")).unwrap();
+        let failure = Failure::of(&scenario, &prepared, 0, "linearizability", String::new());
+        let small = shrink(&failure.unwrap(), &Workers::new(Some(1))).unwrap().failure;
+        let correct = small.without_mutant().unwrap();
+        assert!(correct.find_violation().unwrap().is_none(), "{}", small.text());
     }
 
     #[test]

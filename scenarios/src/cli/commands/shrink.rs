@@ -191,6 +191,8 @@ fn needs(failure: &Failure, scenario: &Scenario) -> String {
     if parts.is_empty() {
         parts.push("default settings".to_owned());
     }
+    let mutants = scenario.file.systems.iter().filter_map(|system| system.mutant.as_deref());
+    parts.extend(mutants.map(|name| format!("the mutant `{name}`")));
     parts.extend(kinds.iter().map(|(kind, n)| format!("{n} `{kind}`")));
     let last = if kinds.is_empty() { None } else { parts.pop() };
     format!("{} and {}", parts.join(", "), last.as_deref().unwrap_or("no fault"))
