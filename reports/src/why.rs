@@ -54,15 +54,20 @@ impl Curve {
             .is_some_and(|[(from, _), (to, _)]| (from < at || from == Instant::ZERO) && at <= to)
     }
 
-    fn finding(&self) -> String {
+    fn finding(&self, report: &Report) -> String {
         let Some(jump) = self.jump() else {
             return "The violation is inevitable from the start: it occurs in all reruns".into();
         };
-        let [(from, low), (to, high)] = jump.map(|(at, n)| (moment(at), self.percent(n)));
-        format!(
-            "Between {from} and {to}, the probability of the violation rises from {low} % to \
-             {high} %"
-        )
+        let [(from, low), (to, high)] = jump.map(|(at, n)| (at, self.percent(n)));
+        let times = report.trace.events.iter().map(|event| event.at);
+        let mut times = times.filter(|at| self.is_in_jump(*at));
+        let when = match times.next() {
+            Some(first) if report.trace.forgotten == 0 && times.all(|at| at == first) => {
+                format!("At {first}")
+            }
+            _ => format!("Between {from} and {to}"),
+        };
+        format!("{when}, the probability of the violation rises from {low} % to {high} %")
     }
 
     fn method(&self) -> String {
@@ -101,10 +106,10 @@ impl Curve {
             } else {
                 ""
             };
-            let row = format!("{:>10} {:>4} % {bar}{mark}", moment(*at), self.percent(*n));
+            let row = format!("{:>13} {:>4} % {bar}{mark}", at.to_string(), self.percent(*n));
             let _infallible = writeln!(out, "{}", row.trim_end());
         }
-        format!("{out}\n{}.\n  {}\n", self.finding(), self.notes(report).join("\n  "))
+        format!("{out}\n{}.\n  {}\n", self.finding(report), self.notes(report).join("\n  "))
     }
 
     /// The curve as `partitura-why/1`.
@@ -137,8 +142,8 @@ impl Curve {
                 (font, ink, "start"),
             );
         };
-        text(&self.finding(), 320, Font::LANE, Token::Ink);
-        text(&self.method(), 520, Font::LEGEND, Token::Muted);
+        text(&self.finding(report), 320, Font::LANE, Token::Ink);
+        text(&format!("{} Time is not to scale.", self.method()), 520, Font::LEGEND, Token::Muted);
         let (notes, first) = (self.notes(report), BOTTOM + 480);
         for (note, row) in notes.iter().zip(0..) {
             text(note, first + row * LEADING, Font::CAPTION, Token::Ink);
@@ -148,12 +153,17 @@ impl Curve {
         svg.close("g");
         let height = layout.height + first + count_px(notes.len()) * LEADING;
         let body = figure::render(report, &Options::on(report.preset)).svg + &svg.finish();
-        page((width, height), &self.finding(), &self.method(), &body)
+        page((width, height), &self.finding(report), &self.method(), &body)
     }
 
+    /// The points are evenly spaced, because their times crowd around the rises.
     fn x(&self, at: Instant, width: Px) -> Px {
-        let end = self.points.last().map_or(0, |(end, _)| end.nanos());
-        INDENT + scaled(at.nanos(), end, width - INDENT - MARGIN)
+        let gap = (width - INDENT - MARGIN) / count_px(self.points.len() - 1);
+        let parts = self.points.windows(2).map(|pair| {
+            let (from, to) = (pair[0].0.nanos(), pair[1].0.nanos());
+            scaled(at.nanos().clamp(from, to) - from, to - from, gap)
+        });
+        INDENT + parts.sum::<Px>()
     }
 
     fn plot(&self, svg: &mut Svg, width: Px) {

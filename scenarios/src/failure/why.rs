@@ -4,6 +4,8 @@
 //! lists its steps and operations, so streams alone would rarely change the result: each later one
 //! is also kept only with a probability of one half.
 
+use std::collections::BTreeSet;
+
 use reports::why::Curve;
 use sim_engine::{Duration, EventKind, Instant, Recording, Rng, RngPurpose, Trace, TraceEvent};
 
@@ -12,8 +14,8 @@ use crate::document::Problem;
 use crate::run::{Fork, run};
 use crate::sweep::Workers;
 
-/// The number of times from which the run is repeated.
-const POINTS: u64 = 20;
+/// The largest number of times from which the run is repeated.
+const POINTS_MAX: usize = 20;
 
 /// Reruns a failure `runs` times from each point. `trace` is its run, with the violation at `end`.
 pub(crate) fn curve(
@@ -24,17 +26,36 @@ pub(crate) fn curve(
 ) -> Result<Curve, Problem> {
     // With other delays, the same violation can occur somewhat later.
     let until = end + Duration::nanos(end.nanos() / 4);
-    let mut points = Vec::new();
-    for point in 0..POINTS {
-        let at = Instant::from_nanos(end.nanos() / POINTS * point);
+    let measure = |at| {
         let done = workers.each(0..runs, None, &|| failure.ready(), &|ready, number| {
             (u64::from(violates_again(ready, &failure.invariant, (at, until), number)), false)
         })?;
-        points.push((at, done.results.iter().sum()));
+        Ok::<_, Problem>((at, done.results.iter().sum()))
+    };
+    // The first point lies before the events of time 0, so they need another one.
+    let times = trace.events.iter().map(|event| event.at.max(Instant::from_nanos(1)));
+    let times: BTreeSet<Instant> = times.collect();
+    let mut points = vec![measure(Instant::ZERO)?, (end, runs)];
+    while points.len() <= POINTS_MAX
+        && let Some(at) = next_time(&points, &times)
+    {
+        points.push(measure(at)?);
+        points.sort_unstable();
     }
-    points.push((end, runs));
     let first_difference = first_difference(failure, trace)?;
     Ok(Curve { invariant: failure.invariant.clone(), runs, points, first_difference })
+}
+
+/// Bisects the largest change between two points that have events between them. Evenly spaced
+/// points would be wasted: most of a minimized run is idle.
+fn next_time(points: &[(Instant, u64)], times: &BTreeSet<Instant>) -> Option<Instant> {
+    let middles = points.windows(2).filter_map(|pair| {
+        let ((from, before), (to, after)) = (pair[0], pair[1]);
+        let mut between = times.range(from..to).filter(|at| **at != from);
+        let n = between.clone().count();
+        Some((before.abs_diff(after), n, *between.nth(n / 2)?))
+    });
+    middles.max().map(|(.., at)| at)
 }
 
 /// Reruns with the same number share their draws, which reduces the noise between points.
@@ -62,11 +83,9 @@ fn first_difference(failure: &Failure, trace: &Trace) -> Result<Option<Instant>,
         let is_event = |event: &&TraceEvent| !matches!(event.what, EventKind::Viewed(_));
         trace.events.iter().filter(is_event).map(Some).chain([None])
     }
-    let mut correct = failure.clone();
-    let system = correct.run["systems"][0].as_object_mut();
-    if system.and_then(|system| system.remove("mutant")).is_none() || trace.forgotten > 0 {
+    let Some(correct) = failure.without_mutant().filter(|_| trace.forgotten == 0) else {
         return Ok(None);
-    }
+    };
     let Ready { prepared, seed } = correct.ready()?;
     let correct = run(&prepared, seed, Recording::Everything).trace;
     let pair = events(trace).zip(events(&correct)).find(|(one, other)| one != other);

@@ -88,13 +88,12 @@ fn why_finds_the_step_that_makes_a_violation_inevitable() {
     let why = |jobs| folder.texts(&format!("why f.json --runs 30 --out . --jobs {jobs}"));
     assert_eq!(why(1), why(3));
     let curve: Value = serde_json::from_str(&folder.read("why.json")).unwrap();
-    assert_eq!(curve["points"].as_array().unwrap().len(), 21);
     assert!(curve["points"][0]["violated"].as_u64().unwrap() < 15, "{curve}");
     // The mutant omits a write; only the later crash and the second election make that a violation.
     let time = |point: &Value| point["at_ms"].as_f64().unwrap();
     assert!(time(&curve["first_difference"]) < time(&curve["jump"]["from"]), "{curve}");
-    assert_eq!(curve["points"][19]["violated"], 30, "{curve}");
-    assert!(folder.read("why.svg").contains("the probability of the violation rises"));
+    assert_eq!(curve["jump"]["to"]["violated"], 30, "{curve}");
+    assert!(folder.read("why.svg").contains("At 80 ms, the probability of the violation rises"));
 
     folder.file("f.json", &folder.read("f.json").replace(r#", "mutant": "vote-not-durable""#, ""));
     assert_eq!(why(1).0, 1);

@@ -16,7 +16,7 @@ pub(crate) struct WhyArguments {
     /// Failure file written by `sweep` or `shrink`
     #[arg(value_name = "FAILURE")]
     file: String,
-    /// Number of reruns from each of 20 earlier times
+    /// Number of reruns from each of up to 20 earlier times
     #[arg(long, value_name = "N", default_value_t = 100)]
     #[arg(value_parser = clap::value_parser!(u64).range(1..=100_000))]
     runs: u64,
