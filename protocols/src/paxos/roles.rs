@@ -2,9 +2,9 @@
 
 use schemars::JsonSchema;
 use serde::Deserialize;
-use sim_engine::{Duration, NodeId, NodeList, Role, SetupError, SetupPart};
+use sim_engine::{NodeId, NodeList, Role, SetupError, SetupPart};
 
-use crate::kit::{ClientSettings, quorum, servers};
+use crate::kit::{ClientSettings, check_clients, quorum};
 
 /// The role of a node.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Deserialize, JsonSchema)]
@@ -39,6 +39,10 @@ impl Role for PaxosRole {
 }
 
 impl PaxosRole {
+    const fn client(&self) -> Option<&ClientSettings> {
+        if let Self::Client(settings) = self { Some(settings) } else { None }
+    }
+
     pub(super) const fn proposes(&self) -> bool {
         matches!(self, Self::Proposer {} | Self::Server {})
     }
@@ -75,21 +79,9 @@ pub(super) fn check(node_list: &NodeList<PaxosRole>, is_multi: bool) -> Result<(
         let what = "Paxos requires a `server`, or a `proposer` and an `acceptor`";
         return Err(SetupError::new(SetupPart::NodeList, what));
     }
-    let names: Vec<_> = servers(node_list).map(|id| node_list.name(id).to_owned()).collect();
-    for (id, node) in node_list.iter() {
-        let PaxosRole::Client(settings) = &node.role else { continue };
-        let at = SetupPart::Role(id);
-        if !is_multi {
-            let what = "clients require `multi-paxos`; `paxos` has the admin command `propose`";
-            return Err(SetupError::new(at, what));
-        }
-        if [settings.retry, settings.give_up].contains(&Some(Duration::ZERO)) {
-            return Err(SetupError::new(at, "`retry` and `give_up` must be greater than 0"));
-        }
-        if let Some(contact) = settings.contact.clone().filter(|name| !names.contains(name)) {
-            let what = format!("`contact` must name a server; found `{contact}`");
-            return Err(SetupError { at, what, unknown: Some((contact, names)) });
-        }
+    if !is_multi && let Some(id) = nodes(node_list, PaxosRole::is_client).next() {
+        let what = "clients require `multi-paxos`; `paxos` has the admin command `propose`";
+        return Err(SetupError::new(SetupPart::Role(id), what));
     }
-    Ok(())
+    check_clients(node_list, PaxosRole::client)
 }
