@@ -23,8 +23,8 @@ pub use message::{Alarm, Fact, Item, Message, Miss};
 pub use server::{Cache, Issuer, Server};
 
 use sim_engine::{
-    Exemption, Invariant, InvariantInfo, Lexicon, Mutant, MutantInfo, NodeList, Protocol, Setting,
-    SetupError, SetupPart,
+    Exemption, Invariant, InvariantInfo, Lexicon, Mutant, MutantInfo, NodeId, NodeList, Protocol,
+    Setting, SetupError, SetupPart,
 };
 
 use crate::kit::{LeaseTerm, Machine, ServiceNode, bug, check_clients, only_node};
@@ -81,11 +81,12 @@ impl Protocol for Lease {
     }
 
     fn check_nodes(node_list: &NodeList<LeaseRole>, disks: &[Machine]) -> Result<(), SetupError> {
-        if let Some(id) = node_list.ids().find(|id| disks[id.index()] != Machine::default()) {
-            let what = "`durable` is not supported; let a client write the initial values";
-            return Err(SetupError::new(SetupPart::Disk(id), what));
+        let server = only_node(node_list, "server")?;
+        let has_values = |id: &NodeId| *id != server && disks[id.index()] != Machine::default();
+        if let Some(id) = node_list.ids().find(has_values) {
+            return Err(SetupError::new(SetupPart::Disk(id), "only the server can have `durable`"));
         }
-        only_node(node_list, "server").and_then(|_| check_clients(node_list, LeaseRole::client))
+        check_clients(node_list, LeaseRole::client)
     }
 
     fn exemptions(config: &LeaseConfig, faults: &[&str]) -> Vec<Exemption> {

@@ -1,12 +1,16 @@
 //! Linearizability as an invariant: checks the client history at the end of a run.
 
+use std::any::{Any, TypeId};
+
 use history_checkers::{
     Answer, Call, ClientHistory, Finding, KeyId, Linearizability, Model, Value, ValueId, Verdict,
 };
 use sim_engine::{
-    End, Ending, EventId, History, Invariant, InvariantInfo, InvariantKind, Look, Node, Operation,
-    OperationRecord, Reads, Reply, Violation,
+    End, Ending, EventId, History, Invariant, InvariantInfo, InvariantKind, Look, Node, NodeId,
+    Operation, OperationRecord, Reads, Reply, Violation,
 };
+
+use crate::kit::Machine;
 
 /// The default step limit for the history of a run: at most about a second, usually a few
 /// milliseconds.
@@ -22,11 +26,14 @@ pub const LINEARIZABILITY: InvariantInfo = InvariantInfo {
 };
 
 /// The invariant that the client history is linearizable. Each operation with a response exercises
-/// it. A violation names the operations that contradict each other.
+/// it. A violation names the operations that contradict each other. If the disks are of the
+/// type [`Machine`], their initial values count as writes before the run.
 #[derive(Clone, Debug)]
 pub struct LinearizableHistory {
     model: Model,
     refusals: &'static [&'static str],
+    /// The writes that lead to the initial disks; `None` until the first node starts.
+    initial: Option<Vec<(NodeId, Operation)>>,
     answered: u64,
     is_undecided: bool,
 }
@@ -34,7 +41,7 @@ pub struct LinearizableHistory {
 impl LinearizableHistory {
     /// `refusals` are the failure reasons that depend on the state of the system.
     pub const fn new(model: Model, refusals: &'static [&'static str]) -> Self {
-        Self { model, refusals, answered: 0, is_undecided: false }
+        Self { model, refusals, initial: None, answered: 0, is_undecided: false }
     }
 
     /// Checks the history of a run. `guess` is that history with outcomes in place of unknown ones:
@@ -51,6 +58,7 @@ impl LinearizableHistory {
         let answered = |answer| matches!(answer, Answer::Ok(_) | Answer::Refused);
         let answers = history.operations.iter().map(|operation| operation.answer);
         self.answered = u64::try_from(answers.filter(|a| answered(*a)).count()).unwrap_or(0);
+        self.add_initial(&mut history);
         if guess.is_some_and(|guess| self.is_legal(guess)) {
             return Ok(());
         }
@@ -73,8 +81,16 @@ impl LinearizableHistory {
         }
     }
 
+    fn add_initial(&self, history: &mut ClientHistory) {
+        for (node, write) in self.initial.iter().flatten() {
+            let (key, call) = call(history, write);
+            history.push(u64::from(node.number()), key, call, (0, 0, Answer::Ok(ValueId::NIL)));
+        }
+    }
+
     fn is_legal(&self, history: &History) -> bool {
-        let history = client_history(history, self.refusals);
+        let mut history = client_history(history, self.refusals);
+        self.add_initial(&mut history);
         Linearizability::new(self.model, &history)
             .is_ok_and(|mut check| matches!(check.advance(STEPS), Verdict::Legal))
     }
@@ -86,10 +102,18 @@ impl<N: Node> Invariant<N> for LinearizableHistory {
     }
 
     fn reads(&self, _: &N::Config) -> Reads {
-        Reads::NOTHING
+        let is_machine = TypeId::of::<N::Durable>() == TypeId::of::<Machine>();
+        if is_machine { Reads::DISKS } else { Reads::NOTHING }
     }
 
-    fn look(&mut self, _look: &Look<'_, N>) -> Result<(), Violation> {
+    fn look(&mut self, look: &Look<'_, N>) -> Result<(), Violation> {
+        let writes = |id| {
+            let disk: &dyn Any = look.durable(id);
+            let machine = disk.downcast_ref::<Machine>();
+            let values = machine.into_iter().flat_map(|it| it.store.registers());
+            values.map(move |(&key, &value)| (id, Operation::Write { key, value }))
+        };
+        self.initial.get_or_insert_with(|| look.node_list().ids().flat_map(writes).collect());
         Ok(())
     }
 
@@ -123,7 +147,8 @@ fn violation(history: &ClientHistory, run: &History, finding: &Finding) -> Viola
         history.describe(finding.refused),
         client(finding.refused),
     );
-    Violation::new(why, finding.minimal.iter().flat_map(|at| events(&run.operations[*at])))
+    let records = finding.minimal.iter().filter_map(|at| run.operations.get(*at));
+    Violation::new(why, records.flat_map(events))
 }
 
 fn events(record: &OperationRecord) -> impl Iterator<Item = EventId> + use<> {
