@@ -30,6 +30,9 @@ pub struct BackupConfig {
     /// The term of a lease; without leases, the time without a heartbeat until a failover. Servers
     /// send three heartbeats per term.
     pub lease_term: Duration,
+    /// Time until the primary repeats a renewal without a grant. If absent, it waits for its next
+    /// heartbeat.
+    pub renewal_retry: Option<Duration>,
     /// The largest assumed deviation of a clock from the true rate.
     pub drift_bound: PerMillion,
     /// Time until a client repeats its request at another node.
@@ -95,6 +98,7 @@ impl Default for BackupConfig {
             shipping_interval: Duration::millis(100),
             leases: true,
             lease_term: term.length,
+            renewal_retry: None,
             drift_bound: term.drift_bound,
             client_retry: times.client_retry,
             client_give_up: times.client_give_up,
@@ -138,6 +142,9 @@ impl BackupConfig {
         }
         if self.ack_timeout == Some(Duration::ZERO) {
             return Err("`ack_timeout` must be greater than 0".to_owned());
+        }
+        if self.renewal_retry == Some(Duration::ZERO) {
+            return Err("`renewal_retry` must be greater than 0".to_owned());
         }
         self.term().check().and_then(|()| self.client_times().check())
     }

@@ -86,6 +86,8 @@ pub enum Alarm {
     GiveUp,
     /// A server sends a heartbeat.
     Heartbeat,
+    /// The primary repeats a renewal.
+    Renew,
     /// The lease of the primary ends.
     Lease,
     /// The primary sends entries, or a backup polls.

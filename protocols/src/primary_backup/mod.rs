@@ -68,6 +68,7 @@ impl Protocol for PrimaryBackup {
         Setting::one_of("shipping_interval", &["15ms", "200ms"]),
         Setting::one_of("leases", &["true", "false"]),
         Setting::one_of("lease_term", &["90ms", "1s"]),
+        Setting::one_of("renewal_retry", &["25ms", "80ms"]),
         Setting::one_of("drift_bound", &["0%", "25%"]),
         Setting::one_of("client_retry", &["20ms", "300ms"]),
         Setting::one_of("client_give_up", &["400ms", "5s"]),

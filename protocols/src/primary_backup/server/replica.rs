@@ -52,6 +52,7 @@ impl Replica {
                 self.send_heartbeat(cx, out);
             }
             Event::Timer(Alarm::Heartbeat) => self.send_heartbeat(cx, out),
+            Event::Timer(Alarm::Renew) => self.send_status(cx, out),
             Event::Timer(Alarm::Shipping) => self.on_interval(cx, out),
             Event::Message { from, message } => self.on_message(cx, from, message, out),
             _ => {}
@@ -88,6 +89,7 @@ impl Replica {
                 self.on_view(cx, view, UNLIMITED, out);
             }
             (Message::Grant { view, requested }, _) => {
+                out.cancel_timer(Alarm::Renew);
                 self.on_view(cx, view, cx.config().term().expiry(cx, requested), out);
             }
             (Message::Ack { index, .. }, Some(primary)) => primary.confirm(cx, from, index, out),
@@ -123,10 +125,17 @@ impl Replica {
     }
 
     fn send_heartbeat(&self, cx: &Cx<'_>, out: &mut Out) {
+        self.send_status(cx, out);
+        out.set_timer(Alarm::Heartbeat, cx.config().heartbeat_interval());
+    }
+
+    fn send_status(&self, cx: &Cx<'_>, out: &mut Out) {
         let renews = self.primary.is_some() && cx.config().leases;
         let message = if renews { Message::Renew } else { Message::Heartbeat };
         out.send(self.manager, message(self.status()));
-        out.set_timer(Alarm::Heartbeat, cx.config().heartbeat_interval());
+        if let Some(retry) = cx.config().renewal_retry.filter(|_| renews) {
+            out.set_timer(Alarm::Renew, retry);
+        }
     }
 
     /// If the view names this server, it may serve `until` that time.
