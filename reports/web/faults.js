@@ -35,8 +35,8 @@ function readFaults(query) {
   return query.getAll("if").flatMap((text) => {
     const [kind, at, ...values] = text.split(" ");
     const isWhole = Object.hasOwn(ACTIONS, kind) && values.length === ACTIONS[kind].length;
-    return isWhole ? [{ kind, at: Number(at), values }] : [];
-  });
+    return isWhole && /^\d+$/.test(at) ? [{ kind, at: Number(at), values }] : [];
+  }).sort((a, b) => a.at - b.at);
 }
 
 /** @param {State} state @param {string[]} ends */

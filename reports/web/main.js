@@ -22,6 +22,7 @@ async function openLink(controls) {
     await whatIf.load(faults, query.has("of") ? whatIf.runs.length - 1 : 0);
     controls.toggle("whatIf", faults.length > 0);
   }
+  if (faults.length < query.getAll("if").length) player.notice.textContent = WORDS.whatIf.damaged;
   player.go(readPosition(query, player.views.map((view) => view.run)));
 }
 

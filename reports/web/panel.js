@@ -20,6 +20,10 @@ class Panel {
     this.top = Number(top);
     this.bottom = Number(bottom);
     this.arrows = [...group.querySelectorAll("g")].filter((mark) => mark.matches(".msg"));
+    for (const line of group.querySelectorAll(".msg line")) {
+      const [x1, y1, x2, y2] = ["x1", "y1", "x2", "y2"].map((name) => line.getAttribute(name));
+      line.before(svg("path", { class: "grip", d: `M${x1} ${y1}L${x2} ${y2}` }));
+    }
     this.ticks = [...group.querySelectorAll("text")]
       .filter((text) => text.closest("[id$=-axis]"))
       .map((text) => ({ text, box: text.getBBox() }));
@@ -132,14 +136,18 @@ class Panel {
   }
 
   /** Walls between adjacent lanes that a partition separates. @param {State} state */
-  walls({ faults }) {
+  walls(state) {
     const lanes = [...this.lanes];
     return lanes.slice(1).flatMap(([name, y], i) => {
-      const [a, b] = [name, lanes[i][0]].map((node) => this.run.data.nodes.indexOf(node));
-      const isCut = [...faults.values()].some(({ sides: s }) => s[a] && s[b] && s[a] !== s[b]);
       const d = `M-16 ${(y + lanes[i][1]) / 2 - 3}h32m0 6h-32`;
-      return isCut ? [svg("path", { class: "wall", d })] : [];
+      return this.isParted(state, [name, lanes[i][0]]) ? [svg("path", { class: "wall", d })] : [];
     });
+  }
+
+  /** True if a partition separates two nodes. @param {State} state @param {string[]} ends */
+  isParted({ faults }, ends) {
+    const [a, b] = ends.map((node) => this.run.data.nodes.indexOf(node));
+    return [...faults.values()].some(({ sides }) => sides[a] && sides[b] && sides[a] !== sides[b]);
   }
 
   /** @param {Message} message @param {number} time */

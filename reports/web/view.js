@@ -14,6 +14,7 @@ class View {
     this.faults = html("p", { class: "faults" });
     const body = html("tbody");
     const heading = html("h2", {}, changes ? fill(WORDS.withChanges, changes, title) : title);
+    heading.append(html("small", {}, this.verdict()));
     const table = html("table", {}, this.caption, body);
     const states = html("div", { class: "states" }, table, this.faults);
     const about = ` · ${fill(WORDS.digest, digest)} · ${this.verdict()}`;
@@ -87,6 +88,13 @@ class View {
     const [state, inFlight] = [this.run.stateAfter(frame.event), this.run.inFlight(frame.event)];
     for (const panel of this.panels) panel.show(frame, state, inFlight);
     return state;
+  }
+
+  /** The node of a circle or of a lane's name. @param {Element} target */
+  nodeOf(target) {
+    const lane = target.closest("text")?.closest(".lane");
+    const named = this.run.data.nodes.find((name) => lane?.id.endsWith(`-lane-${name}`));
+    return named ?? target.closest(".token")?.getAttribute("data-name");
   }
 
   /** The message of an arrow or a dot. @param {Element} target */

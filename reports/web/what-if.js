@@ -74,7 +74,7 @@ class WhatIf {
   onClick(target, index) {
     const { player } = this;
     const view = player.views[index];
-    const name = target.closest(".token")?.getAttribute("data-name");
+    const name = view.nodeOf(target);
     const ends = target.closest(".wire")?.getAttribute("data-ends")?.split(" ");
     const message = view.messageOf(target);
     if (!this.isOn || !(name || ends || message)) return false;
@@ -152,9 +152,12 @@ class WhatIf {
   update() {
     if (!this.isOn) return;
     const { run, views, position } = this.player;
+    const { nodes } = this.state;
+    const rank = (/** @type {string} */ name) => Number(nodes[name].roleClass === "client");
+    const names = [...run.data.nodes].sort((a, b) => rank(a) - rank(b));
     [this.node, this.peer].forEach((select, index) => {
-      const selected = run.data.nodes.indexOf(select.value);
-      select.replaceChildren(...run.data.nodes.map((name) => new Option(name)));
+      const selected = names.indexOf(select.value);
+      select.replaceChildren(...names.map((name) => new Option(name)));
       select.selectedIndex = selected < 0 ? index % select.length : selected;
     });
     const messages = run.inFlight(position.event).slice(0, DOTS_MAX);
@@ -173,13 +176,14 @@ class WhatIf {
     this.buttons.link.disabled = ends[0] === ends[1];
   }
 
-  /** Draws an arc between each two servers. @param {View} view */
+  /** Draws an arc between each two servers that no partition separates. @param {View} view */
   drawLinks({ run, panels: [panel] }) {
     const state = run.stateAfter(run.eventAt(this.now - 1));
     const lanes = [...panel.lanes].filter(([name]) => state.nodes[name].roleClass !== "client");
     const side = panel.x(this.now) < panel.x(Infinity) - 140 ? 1 : -1;
     const arcs = lanes.length > LINKED_MAX ? [] : lanes.flatMap(([from, top], i) =>
-      lanes.slice(i + 1).map(([to, bottom], between) => {
+      lanes.slice(i + 1).flatMap(([to, bottom], between) => {
+        if (panel.isParted(state, [from, to])) return [];
         const x = side * (36 + 28 * between);
         const d = `M0 ${top}C${x} ${top} ${x} ${bottom} 0 ${bottom}`;
         const look = isCut(state, [from, to]) ? "wire cut" : "wire";

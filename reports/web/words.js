@@ -92,6 +92,7 @@ const WORDS = {
     otherVersion: "the engine of this page is older than the program that wrote it",
     noFile: "this page needs the file {0}",
     noEffect: "One of your faults had no effect.",
+    damaged: "A fault in this link is invalid and was left out.",
     tooMany: "The link has no room for more faults. Save the scenario and add them there.",
     remove: "Remove: {0}",
     save: "Save {0}",
