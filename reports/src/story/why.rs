@@ -155,7 +155,8 @@ impl Narrator<'_> {
             words::fill(caption, node, node_list).trim_end_matches('.').to_owned()
         } else {
             let details = fact.details_text(node_list);
-            format!("{}: {} {details}", self.name(Some(node)), fact.name.replace('-', " "))
+            let (node, name) = (self.name(Some(node)), fact.name.replace('-', " "));
+            format!("{node}: {name} {details}").trim_end().to_owned()
         };
         Some(Reason { at: event.at, words })
     }

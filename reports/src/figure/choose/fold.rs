@@ -97,8 +97,8 @@ pub(crate) struct Fold {
     pub(crate) at: Instant,
     pub(crate) kind: &'static str,
     pub(crate) word: String,
-    /// The number of rounds, including the first.
-    pub(crate) rounds: usize,
+    /// The time of each round, including the first.
+    pub(crate) rounds: Vec<Instant>,
     /// The messages of the first round.
     pub(crate) messages: Vec<usize>,
 }
@@ -309,7 +309,7 @@ fn fold_routine(scene: &Scene<'_>, rounds: &[Round]) -> Vec<Fold> {
         let arrived =
             round.messages.iter().all(|i| matches!(scene.messages[*i].fate, Fate::Arrived { .. }));
         if let Some((_, fold)) = known {
-            fold.rounds += 1;
+            fold.rounds.push(round.at);
         } else if arrived {
             let label = scene.messages[round.messages[0]].label;
             let word = if label.is_empty() { round.kind } else { label };
@@ -318,13 +318,13 @@ fn fold_routine(scene: &Scene<'_>, rounds: &[Round]) -> Vec<Fold> {
                 at: round.at,
                 kind: round.kind,
                 word: word.to_owned(),
-                rounds: 1,
+                rounds: vec![round.at],
                 messages: round.messages.clone(),
             };
             folds.push((round.epoch, fold));
         }
     }
-    folds.into_iter().map(|(_, fold)| fold).filter(|fold| fold.rounds >= 2).collect()
+    folds.into_iter().map(|(_, fold)| fold).filter(|fold| fold.rounds.len() >= 2).collect()
 }
 
 /// Sets the time range: from the start to shortly after the last drawn event.

@@ -128,12 +128,16 @@ fn is_overtaken(frame: &Frame<'_>, message: &Message<'_>) -> bool {
     message.copy_of.is_none() && overtaking.next().is_some()
 }
 
-/// The number of routine rounds that a drawn one stands for.
+/// The number of routine rounds within the figure that a drawn one stands for.
 pub(super) fn repetitions(frame: &Frame<'_>, fold: &Fold) -> Option<Label> {
     let is_drawn = fold.messages.iter().any(|i| frame.chosen.messages.contains(i));
     let (x, y) = (frame.axis.x(fold.at), frame.lanes.y(fold.sender).filter(|_| is_drawn)?);
     let plural = if fold.word.contains(' ') || fold.word.ends_with('s') { "" } else { "s" };
-    let text = cut(&format!("{}{plural} ×{}", fold.word, fold.rounds), Font::SMALL, 1_600);
+    let text = match fold.rounds.iter().filter(|at| frame.chosen.shows(**at)).count() {
+        0 | 1 => fold.word.clone(),
+        rounds => format!("{}{plural} ×{rounds}", fold.word),
+    };
+    let text = cut(&text, Font::SMALL, 1_600);
     let shifts = [-350, 20, -600, 150, 300, -900, 500, 700, -1_200, 900, 1_200, 1_600, 2_000];
     let spots = shifts.into_iter().zip((0_i64..).step_by(25)).flat_map(|(dx, far)| {
         [(-250, 0), (-200, 2), (200, 40), (-400, 42)].map(|(dy, cost)| (x + dx, y + dy, far + cost))

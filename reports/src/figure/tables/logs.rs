@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use sim_engine::{Cell, NodeId};
 
-use super::snapshots::{Entry, Shot, entry, first_difference, is_tangled, replaced};
+use super::snapshots::{Entry, Shot, entry, is_tangled, replaced};
 use crate::figure::layout::{Snapshot, SnapshotCell, SnapshotRow, epoch_sign};
 use crate::story::{Scene, words};
 use crate::svg::{Font, Px, cut};
@@ -48,12 +48,11 @@ pub(super) fn fill(
     size: Size,
 ) {
     let shot = &shots[which];
-    let logs = shot.logs();
     let first_replaced = |(id, _): &(NodeId, _)| Some(replaced(shots, which, *id).first()?.0);
     let indices =
-        indices(&logs, &shot.nodes.iter().filter_map(first_replaced).collect(), size.entries);
-    let simple = shots.iter().map(Shot::logs).filter(|logs| !is_tangled(logs));
-    let mentioned: Vec<u64> = simple.filter_map(|logs| first_difference(&logs)).collect();
+        indices(shot, &shot.nodes.iter().filter_map(first_replaced).collect(), size.entries);
+    let simple = shots.iter().filter(|shot| !is_tangled(&shot.logs()));
+    let mentioned: Vec<u64> = simple.filter_map(|shot| shot.difference).collect();
     let shown = |cell: &Cell| {
         // A value such as `2.1` contains its epoch.
         let has_epoch = cell.value.starts_with(&format!("{}.", cell.epoch));
@@ -101,11 +100,11 @@ fn cell_width(cell: &SnapshotCell) -> Px {
     Font::CELL.width(value) + between + SIGN.width(sign) + 115
 }
 
-/// The indices to show: all, or the first one, those that a note mentions, and those from the first
+/// The indices to show: all, or the first one, those that a note mentions, and those from the
 /// difference on.
-fn indices(logs: &[&Vec<Cell>], replaced: &BTreeSet<u64>, fit: usize) -> Vec<Option<u64>> {
+fn indices(shot: &Shot, replaced: &BTreeSet<u64>, fit: usize) -> Vec<Option<u64>> {
     let all: BTreeSet<u64> =
-        logs.iter().flat_map(|log| log.iter().map(|cell| cell.index)).collect();
+        shot.logs().iter().flat_map(|log| log.iter().map(|cell| cell.index)).collect();
     let all: Vec<u64> = all.into_iter().collect();
     if all.len() <= fit {
         return all.into_iter().map(Some).collect();
@@ -115,7 +114,7 @@ fn indices(logs: &[&Vec<Cell>], replaced: &BTreeSet<u64>, fit: usize) -> Vec<Opt
     let keep = fit.saturating_sub(if with_first { 2 } else { 1 }).clamp(1, 4);
     let position = |index: u64| all.iter().position(|other| *other == index);
     let replaced: Vec<usize> = replaced.iter().filter_map(|index| position(*index)).collect();
-    let differs = first_difference(logs).and_then(position);
+    let differs = shot.difference.and_then(position);
     let last = all.len() - keep;
     let from = differs.or(replaced.first().copied()).map_or(last, |place| place.min(last)).max(1);
     let mut places: BTreeSet<usize> = replaced.into_iter().chain(differs).collect();
@@ -159,7 +158,7 @@ fn row(
 /// Whether the entry that differs is committed, beside the first of the rows that end with it.
 fn commit_note(shot: &Shot, row: usize, committed: &BTreeSet<Entry>) -> &'static str {
     let logs = shot.logs();
-    let index = first_difference(&logs).filter(|_| !is_tangled(&logs));
+    let index = shot.difference.filter(|_| !is_tangled(&logs));
     let last = |row: usize| shot.nodes[row].1.as_ref()?.last().map(entry);
     let is_new = row.checked_sub(1).and_then(last) != last(row);
     match last(row).filter(|last| is_new && Some(last.0) == index) {

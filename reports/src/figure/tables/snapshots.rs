@@ -19,6 +19,8 @@ pub(crate) struct Shot {
     pub(in crate::figure) at: Instant,
     pub(super) title: String,
     pub(super) nodes: Vec<(NodeId, Option<Vec<Cell>>)>,
+    /// The log index that the text describes.
+    pub(super) difference: Option<u64>,
     /// Named values, if the nodes have no log.
     pub(super) rows: Vec<(NodeId, Option<Vec<Row>>)>,
     /// True if it shows the owners of slots instead.
@@ -96,7 +98,8 @@ fn shot(scene: &Scene<'_>, at: Instant, when: &str) -> Shot {
     let nodes = scene.trace.node_list.ids().filter(|id| holds_cells(scene, *id));
     let nodes = nodes.map(|id| (id, cells(scene, id, at)));
     let title = format!("{} {when}", scene.trace.lexicon.cells);
-    Shot { at, title, nodes: nodes.collect(), ..Shot::default() }
+    let shot = Shot { at, title, nodes: nodes.collect(), ..Shot::default() };
+    Shot { difference: difference(scene, &shot.logs()), ..shot }
 }
 
 /// The log of a node. While it is down, that on its disk, if the protocol shows it.
@@ -293,7 +296,7 @@ pub(super) fn sentence(
         let names = words::and_list(&words::names(&scene.trace.node_list, &holders));
         return format!("{} was committed and is lost on {names}.", lost.1);
     }
-    let Some(index) = first_difference(&logs) else {
+    let Some(index) = shot.difference else {
         return match (gone.as_slice(), logs.len()) {
             ([], 1) => format!("Only one of the {word} is available."),
             ([], 2) => format!("Both {word} agree."),
@@ -341,8 +344,8 @@ pub(super) fn is_tangled(logs: &[&Vec<Cell>]) -> bool {
     entries.len() > cells().map(|cell| cell.index).collect::<BTreeSet<_>>().len() + 3
 }
 
-/// The first index at which the logs differ.
-pub(super) fn first_difference(logs: &[&Vec<Cell>]) -> Option<u64> {
+/// The most relevant index at which the logs differ.
+fn difference(scene: &Scene<'_>, logs: &[&Vec<Cell>]) -> Option<u64> {
     let cells = || logs.iter().flat_map(|log| log.iter());
     // Conflicting entries take precedence over missing ones.
     let differs = |cell: &&Cell| {
@@ -353,10 +356,11 @@ pub(super) fn first_difference(logs: &[&Vec<Cell>]) -> Option<u64> {
     }
     // By last index, not by length: a compacted log lacks its first entries.
     let longest = logs.iter().max_by_key(|log| log.last().map(|cell| cell.index))?;
-    longest
-        .iter()
-        .find(|cell| !logs.iter().all(|log| has(log, &entry(cell))))
-        .map(|cell| cell.index)
+    let mut missing = longest.iter().filter(|cell| !logs.iter().all(|log| has(log, &entry(cell))));
+    let first = missing.next()?;
+    // A short lesson is about its latest write, a violation about the first entry that is missing.
+    let is_lesson = scene.violation.is_none() && longest.last()?.index <= 4;
+    Some(missing.rfind(|cell| is_lesson && cell.epoch == first.epoch).unwrap_or(first).index)
 }
 
 /// True if a log has this entry, or a view omits it.
