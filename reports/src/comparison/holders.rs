@@ -19,7 +19,12 @@ use crate::svg::{Font, Px, Rect, Svg, Token, count_px, cut};
 const COLUMNS: [Column; 7] = [
     ("two", "holders", |it| length(two_holders(it))),
     ("stale", "writes", |it| cell(it, |it| Some(it.stale_writes.to_string()))),
-    ("time", "stalled", |it| cell(it, |it| Some(length(it.stalled())))),
+    ("time", "stalled", |it| {
+        cell(it, |it| {
+            let sign = if it.ends_stalled { ">" } else { "" };
+            Some(format!("{sign}{}", length(it.stalled())))
+        })
+    }),
     ("time to", "acquire", |it| cell(it, |it| it.latency.map(length))),
     ("messages", "per job", |it| cell(it, |it| it.cost.tenths_each(it.cost.messages).map(tenths))),
     ("forced writes", "per job", |it| {
@@ -29,9 +34,10 @@ const COLUMNS: [Column; 7] = [
 ];
 /// The right edges of the columns that the picture has.
 const EDGES: [Px; 5] = [8_500, 9_020, 9_600, 10_200, 10_920];
-const NOTES: [&str; 3] = [
+const NOTES: [&str; 4] = [
     "Stale: the store accepts a write of a job after another job has written in between.",
     "Stalled: a client waits, and none holds the lock. Time to acquire: the shortest one.",
+    "A time with > is a lower bound: the lock is still stalled at the end of the run.",
     "Costs per job are those before the first fault, with polling and heartbeats.",
 ];
 const LEGEND: &str =

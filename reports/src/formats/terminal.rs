@@ -5,7 +5,7 @@ use std::fmt::Write;
 use sim_engine::{CauseGraph, Chain, InvariantResult, Status};
 
 use crate::lang::{fragment, padded, translate, wrap_columns};
-use crate::measure::two_leaders;
+use crate::measure::{Holders, two_leaders};
 use crate::report::Report;
 use crate::story::{Story, reasons, words};
 
@@ -218,15 +218,16 @@ impl Writer {
 
     fn times(&mut self, report: &Report) {
         let measured = &report.outcome.measurements;
-        let times = [
-            (two_leaders(&report.outcome, &report.trace).unwrap_or_default(), "two leaders"),
-            (measured.leaderless, "no leader"),
-            (measured.unavailable, "unavailable"),
-        ];
+        let two = two_leaders(&report.outcome, &report.trace).unwrap_or_default();
+        let times = match Holders::of(&report.trace) {
+            Some(holders) => [(two, "two holders"), (holders.stalled(), "stalled")],
+            None => [(two, "two leaders"), (measured.leaderless, "no leader")],
+        };
         let spans = measured.spans.iter();
         let spans = spans.map(|(name, sum)| (*sum, name.strip_suffix("_ms").unwrap_or(name)));
         let times: Vec<String> = times
             .into_iter()
+            .chain([(measured.unavailable, "unavailable")])
             .chain(spans)
             .filter(|(length, _)| length.as_nanos() > 0)
             .map(|(length, words)| format!("{words} {}", words::short_ms(length.as_nanos())))

@@ -14,6 +14,8 @@ pub(crate) struct Holders {
     pub(crate) holds: Vec<(NodeId, Range<Instant>)>,
     /// The periods in which a client waited and none held the lock.
     pub(crate) stalls: Vec<Range<Instant>>,
+    /// Whether the last of them lasts until the end of the run.
+    pub(crate) ends_stalled: bool,
     /// The begin and the description of each fault.
     pub(crate) faults: Vec<(Instant, String)>,
     /// The times at which jobs were finished.
@@ -35,7 +37,7 @@ fn facts<'t>(trace: &'t Trace, name: &str) -> impl Iterator<Item = (Instant, &'t
 
 impl Holders {
     /// Returns `None` if no client requests a lock.
-    pub(super) fn of(trace: &Trace) -> Option<Self> {
+    pub(crate) fn of(trace: &Trace) -> Option<Self> {
         let (start, _) = facts(trace, "lock-requested").next()?;
         let mut all = Self {
             faults: trace.events.iter().filter_map(|it| Some((it.at, fault(trace, it)?))).collect(),
@@ -72,6 +74,7 @@ impl Holders {
                 self.stalls.extend(stalled.take().map(|since| since..event.at));
             }
         }
+        self.ends_stalled = stalled.is_some();
         self.stalls.extend(stalled.map(|since| since..trace.end));
         self.holds.extend(holding.into_iter().map(|(node, since)| (node, since..trace.end)));
         self.holds.sort_by_key(|(_, time)| time.start);
