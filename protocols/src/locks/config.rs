@@ -128,6 +128,8 @@ impl Default for LockConfig {
 
 /// The shortest time to live, and the shortest interval of a client.
 pub(super) const TIME_MIN: Duration = Duration::millis(10);
+/// The longest one: a day.
+const TIME_MAX: Duration = Duration::secs(86_400);
 
 impl LockConfig {
     pub(super) fn expires(&self) -> bool {
@@ -159,12 +161,17 @@ impl LockConfig {
         }
         if let Watchdog::Timed(Renewals { first, every, ttl }) = self.watchdog {
             times.extend([("watchdog.every", every), ("watchdog.ttl", ttl)]);
-            if first + ttl < self.ttl {
+            if first.as_nanos().saturating_add(ttl.as_nanos()) < self.ttl.as_nanos() {
                 return Err("`watchdog.first` plus `watchdog.ttl` must be at least `ttl`".into());
             }
         }
         if let Some((name, _)) = times.iter().find(|(_, time)| *time < TIME_MIN) {
             return Err(format!("`{name}` must be at least {}", TIME_MIN.exact()));
+        }
+        times.push(("restart_delay", self.restart_delay));
+        times.extend(self.renewals().map(|it| ("watchdog.first", it.first)));
+        if let Some((name, _)) = times.iter().find(|(_, time)| *time > TIME_MAX) {
+            return Err(format!("`{name}` must be at most {}", TIME_MAX.exact()));
         }
         if self.redis.cluster.enabled {
             return Err("`redis.cluster.enabled` must be false".to_owned());
