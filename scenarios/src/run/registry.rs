@@ -12,7 +12,7 @@ use super::typed::build;
 
 /// Every protocol, in the order of lists. Those of examples come last.
 pub static ALL: LazyLock<Vec<Entry>> =
-    LazyLock::new(|| INCLUDED.iter().chain(ADDED.get().into_iter().flatten()).copied().collect());
+    LazyLock::new(|| PROTOCOLS.iter().chain(ADDED.get().into_iter().flatten()).copied().collect());
 
 static ADDED: OnceLock<Vec<Entry>> = OnceLock::new();
 
@@ -44,9 +44,16 @@ const INCLUDED: &[Entry] = &[
     described::<protocols::locks::Locks>(),
     #[cfg(all(feature = "cli", unix))]
     Entry { build: super::programs::build, ..described::<crate::external::External>() },
+];
+
+/// Each protocol compiles the engine once more, and unit tests need only these.
+const OF_UNIT_TESTS: &[Entry] = &[
+    described::<protocols::raft::Raft>(),
     #[cfg(test)]
     Entry::of::<crate::fake::Fake>(),
 ];
+
+const PROTOCOLS: &[Entry] = if cfg!(test) { OF_UNIT_TESTS } else { INCLUDED };
 
 impl Entry {
     /// The entry of a protocol.
@@ -86,7 +93,7 @@ where
 
 /// True if the engine of the player has this protocol.
 pub(crate) fn runs_in_browser(name: &str) -> bool {
-    name != crate::file::EXTERNAL && INCLUDED.iter().any(|entry| entry.name == name)
+    name != crate::file::EXTERNAL && PROTOCOLS.iter().any(|entry| entry.name == name)
 }
 
 /// The protocol called `name`.

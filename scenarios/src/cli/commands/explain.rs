@@ -221,12 +221,19 @@ fn known() -> Vec<String> {
 
 #[cfg(test)]
 mod tests {
+    use protocols::atomic_commit::{ThreePhaseCommit, TwoPhaseCommit};
+    use protocols::raft::Raft;
+    use sim_engine::Protocol;
+
     use super::*;
 
     #[test]
     fn rare_mutants_and_their_scenarios_exist() {
         for (mutant, scenario) in RARE {
-            assert!(crate::cli::names::mutants().contains(&mutant), "{mutant}");
+            let mut all = [Raft::MUTANTS, TwoPhaseCommit::MUTANTS, ThreePhaseCommit::MUTANTS]
+                .into_iter()
+                .flatten();
+            assert!(all.any(|info| info.mutant.0 == mutant), "{mutant}");
             assert!(crate::check::Scenario::load(scenario).is_ok(), "{scenario}");
         }
     }
