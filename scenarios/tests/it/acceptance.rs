@@ -54,14 +54,18 @@ fn stages(protocol: &Entry) -> Vec<Stage> {
 /// The invariants that at least a tenth of the seeds exercise. All seeds meet the expectation.
 fn often_exercised(stage: &Stage, seeds: u64) -> Vec<&'static str> {
     let mut counts = BTreeMap::<_, u64>::new();
+    let is_often = |count: &u64| count * 10 >= seeds;
     for seed in 0..seeds {
+        if counts.values().filter(|it| is_often(it)).count() == stage.prepared.invariants.len() {
+            break;
+        }
         let run = run(&stage.prepared, seed, Recording::Nothing);
         assert_eq!(run.unmet, [""; 0], "{}, seed {seed}", stage.prepared.scenario);
         for invariant in run.outcome.invariants.iter().filter(|it| it.exercised > 0) {
             *counts.entry(invariant.name).or_default() += 1;
         }
     }
-    counts.into_iter().filter(|(_, n)| n * 10 >= seeds).map(|(name, _)| name).collect()
+    counts.into_iter().filter(|(_, n)| is_often(n)).map(|(name, _)| name).collect()
 }
 
 #[test]
@@ -70,9 +74,17 @@ fn invariants_hold_and_are_exercised_under_random_faults() {
     for protocol in protocols() {
         let stages = random_stages(protocol);
         let seeds = SEEDS.div_ceil(u64::try_from(stages.len()).unwrap());
-        let often: Vec<_> = stages.iter().flat_map(|stage| often_exercised(stage, seeds)).collect();
         let own = protocol.invariants.iter().filter(|info| !is_inherited(protocol, info));
-        rare.extend(own.filter(|it| !often.contains(&it.name)).map(|it| (protocol.name, it.name)));
+        let mut missing: Vec<&str> = own.map(|info| info.name).collect();
+        // `.ci/run` sweeps all scenarios; here, the first ones are often enough.
+        for stage in &stages {
+            let often = often_exercised(stage, seeds);
+            missing.retain(|name| !often.contains(name));
+            if missing.is_empty() {
+                break;
+            }
+        }
+        rare.extend(missing.into_iter().map(|name| (protocol.name, name)));
     }
     assert!(rare.is_empty(), "no random scenario exercises these in 10 % of its seeds: {rare:?}");
 }
