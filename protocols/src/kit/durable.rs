@@ -3,6 +3,8 @@
 use std::collections::BTreeMap;
 use std::fmt::Display;
 
+use schemars::JsonSchema;
+use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use sim_engine::{Data, Durable, Key, NodeId, Operation};
 
@@ -10,7 +12,7 @@ use super::request::Request;
 use super::store::Machine;
 
 /// One value on disk, such as a counter. Each write replaces it. The initial value is the same in a
-/// scenario file: `{"disk": 7}`.
+/// scenario file: `{"durable": 7}`.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Saved<T>(pub T);
 
@@ -31,11 +33,18 @@ impl<T: Data + Default + Display + DeserializeOwned> Durable for Saved<T> {
     }
 }
 
-/// A store on disk: each write is a command. In a scenario file it begins with registers:
-/// `{"disk": {"x": 5}}`.
+/// The initial content of a disk in a scenario file: `{"store": {"x": 1}}`.
+#[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct InitialStore {
+    /// The values of keys.
+    pub store: BTreeMap<Key, i64>,
+}
+
+/// A store on disk: each write is a command.
 impl Durable for Machine {
     type Delta = Request;
-    type Initial = BTreeMap<Key, i64>;
+    type Initial = InitialStore;
 
     fn apply(&mut self, delta: &Request) {
         self.execute(delta);
@@ -45,12 +54,9 @@ impl Durable for Machine {
         64
     }
 
-    fn initial(
-        initial: &BTreeMap<Key, i64>,
-        _: &dyn Fn(&str) -> Option<NodeId>,
-    ) -> Result<Self, String> {
+    fn initial(initial: &InitialStore, _: &dyn Fn(&str) -> Option<NodeId>) -> Result<Self, String> {
         let mut machine = Self::default();
-        for (key, value) in initial {
+        for (key, value) in &initial.store {
             machine.store.execute(0, &Operation::Write { key: *key, value: *value });
         }
         Ok(machine)

@@ -37,7 +37,7 @@ pub use client::{Client, Pending};
 pub use connection::Connection;
 pub use detail::{ToDetail, count, joined, without};
 pub(crate) use detail::{caption, details, text_details};
-pub use durable::Saved;
+pub use durable::{InitialStore, Saved};
 pub use invariants::{
     Checked, DISKLESS_FAULTS, Durability, ElectionSafety, FactInvariant, LINEARIZABILITY,
     LeaderCompleteness, LinearizableHistory, Milestone, REGULARITY, REQUESTS_ANSWERED, Recovers,

@@ -44,7 +44,7 @@ pub use invariants::{Convergence, Durability, VersionUniqueness};
 pub use message::Message;
 pub use roles::{ClientSettings, QuorumRole};
 pub use server::Replica;
-pub use state::{Initial, Record, Register, Registers, Version};
+pub use state::{Record, Register, Registers, Version};
 
 use sim_engine::{
     Invariant, InvariantInfo, Lexicon, MutantInfo, NodeList, Protocol, Setting, SetupError,

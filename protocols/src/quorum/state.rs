@@ -3,11 +3,9 @@
 use std::collections::BTreeMap;
 use std::fmt;
 
-use schemars::JsonSchema;
-use serde::Deserialize;
 use sim_engine::{Durable, Key, NodeId, Row, Tone};
 
-use crate::kit::text_details;
+use crate::kit::{InitialStore, text_details};
 
 /// The version of a write. Two writes never have the same one.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -77,18 +75,10 @@ impl fmt::Display for Register {
 
 text_details!(Register, Version);
 
-/// The initial content of a disk in a scenario file: `{"store": {"x": 1}}`.
-#[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
-pub struct Initial {
-    /// The values of keys.
-    pub store: BTreeMap<Key, i64>,
-}
-
 /// Registers that exist from the beginning, with their values: `{"x": 1}`. They have version V1.
 impl Durable for Registers {
     type Delta = Register;
-    type Initial = Initial;
+    type Initial = InitialStore;
 
     fn apply(&mut self, register: &Register) {
         self.0.insert(register.key, register.record);
@@ -98,7 +88,7 @@ impl Durable for Registers {
         32
     }
 
-    fn initial(initial: &Initial, _: &dyn Fn(&str) -> Option<NodeId>) -> Result<Self, String> {
+    fn initial(initial: &InitialStore, _: &dyn Fn(&str) -> Option<NodeId>) -> Result<Self, String> {
         let version = Version { counter: 1, writer: 0 };
         let record = |value: &i64| Record { version, value: Some(*value) };
         Ok(Self(initial.store.iter().map(|(key, value)| (*key, record(value))).collect()))

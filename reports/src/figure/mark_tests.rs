@@ -154,7 +154,7 @@ fn operation_shows_the_lock_it_waits_for() {
     };
     let n2 = s.id("n2");
     s.push(ms(15), Some(n2), Some(got), EventKind::Fact(fact));
-    let freed = s.timer(ms(300), "n2", "lease", 280);
+    let freed = s.timer(ms(300), "n2", "expiry", 280);
     let done = s.send(ms(300), ("n2", "c1"), ("Reply", "ok", 0), Some(freed));
     let got = s.deliver(ms(306), done);
     s.finish(ms(306), "c1", op, Ending::Ok(Reply::Done), Some(got));

@@ -27,7 +27,7 @@ fn every_scenario_meets_its_expectation_at_its_own_seed_and_at_others() {
     assert!(failures.is_empty(), "{failures}");
 }
 
-/// Files that once violated an invariant of a correct protocol.
+/// Files that once had a wrong result.
 #[test]
 fn every_regression_file_meets_its_expectation() {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/testdata/regressions");
