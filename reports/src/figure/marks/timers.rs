@@ -1,5 +1,7 @@
 //! Timers and waits: labeled intervals beside a lane.
 
+use sim_engine::{FaultView, NodePart};
+
 use crate::figure::choose::waits::{self, Wait};
 use crate::figure::layout::{Frame, Home, Label, Mark, Movable, Rank, Tag, TimerLine, along};
 use crate::story::{Fired, Scene, before, words};
@@ -26,7 +28,7 @@ pub(super) fn marks(frame: &Frame<'_>) -> Vec<Mark> {
         let title = format!("{text}: fires at {}", words::moment(fired.at));
         let (id, is_cut) = (timer_id(frame, fired), set < frame.chosen.from);
         lines.push(TimerLine { id, from, to, y, is_cut, title });
-        let texts = [text, words::length(fired.waited.as_nanos())];
+        let texts = [text, length_words(frame.scene, fired)];
         labels.push(timer_label(texts, (from, to), y).needed_by([fired.event]));
     }
     let mut waits = waits::find(frame.scene, frame.chosen);
@@ -71,5 +73,15 @@ pub(crate) fn timer_words(scene: &Scene<'_>, fired: &Fired) -> String {
     let name = words::name(&scene.trace.node_list, fired.node);
     let what = fired.timer.replace('-', " ");
     let noun = if what.contains("time") { "" } else { " timer" };
-    format!("{name} {what}{noun}, {}", words::length(fired.waited.as_nanos()))
+    format!("{name} {what}{noun}, {}", length_words(scene, fired))
+}
+
+/// The wait of a timer, unless a pause has made it longer than the timer was set for.
+fn length_words(scene: &Scene<'_>, fired: &Fired) -> String {
+    let mut ended = scene.conditions.iter().filter(|it| it.to == Some(fired.at));
+    let is_overdue = ended.any(|it| {
+        let FaultView::Node { node, part, .. } = it.view else { return false };
+        (*node, *part) == (fired.node, NodePart::Pause)
+    });
+    if is_overdue { "overdue".to_owned() } else { words::length(fired.waited.as_nanos()) }
 }
