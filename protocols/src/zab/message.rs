@@ -18,6 +18,14 @@ pub struct Vote {
     pub epoch: u64,
 }
 
+impl Vote {
+    /// Names the epoch only if it is not that of the zxid.
+    fn label(self) -> String {
+        let Self { zxid, epoch, .. } = self;
+        if epoch == zxid.epoch { format!("vote {zxid}") } else { format!("vote E{epoch} {zxid}") }
+    }
+}
+
 /// The state of a server, as its notifications name it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum PeerState {
@@ -59,7 +67,7 @@ pub struct Sync {
 #[expect(missing_docs, reason = "the sentence of a variant says what its fields are")]
 pub enum Message {
     /// A server sends its vote.
-    #[message(label = format!("vote {}", it.vote.zxid))]
+    #[message(label = it.vote.label())]
     Notification(Notification),
     /// A learner names its accepted epoch.
     #[message(label = "accepted {accepted}")]
