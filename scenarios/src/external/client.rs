@@ -35,9 +35,19 @@ pub(super) fn contact(nodes: &NodeList<Role>, client: NodeId) -> NodeId {
 pub(crate) fn keep_clients_connected(action: &mut Action<Never>, nodes: &NodeList<Role>) {
     let Action::Fault(Fault::Partition(partition)) = action else { return };
     let anchor = |id| if nodes.node_spec(id).is_client { contact(nodes, id) } else { id };
-    for group in &mut partition.groups {
-        let members = nodes.ids().filter(|id| group.contains(&Selector::Node(anchor(*id))));
-        *group = members.map(Selector::Node).collect();
+    let is_in = |group: &[Selector], id| group.contains(&Selector::Node(id));
+    let side = |has: &dyn Fn(NodeId) -> bool| -> Vec<_> {
+        nodes.ids().filter(|id| has(anchor(*id))).map(Selector::Node).collect()
+    };
+    let mut groups: Vec<_> = partition.groups.iter().map(|it| side(&|id| is_in(it, id))).collect();
+    // A group that had only clients isolates the server of its first one instead.
+    if let Some(empty) = groups.iter().position(Vec::is_empty) {
+        let server = nodes.ids().find(|id| is_in(&partition.groups[empty], *id)).map(anchor);
+        groups = vec![side(&|id| Some(id) == server), side(&|id| Some(id) != server)];
+    }
+    // A single server can only be separated from its clients.
+    if !groups.iter().any(Vec::is_empty) {
+        partition.groups = groups;
     }
 }
 
