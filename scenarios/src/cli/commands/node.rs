@@ -222,16 +222,18 @@ impl NodeArguments {
                 "keys": keys, "mix": mix,
             })
         };
+        // Programs rely on all servers having finished `init`, which can involve services.
+        let start = Duration::millis(50);
         let interval = 1_000_000 * self.clients() / self.rate;
         let mut loads = vec![
-            load(Duration::ZERO, self.duration, interval, mix),
+            load(start, self.duration, interval, mix),
             load(finals, finals + Duration::millis(400), 80_000, final_mix),
         ];
         if self.workload == Workload::LinKv && self.clients() >= 2 * self.nodes {
             // An isolated leader blocks the clients that write. Only others see its stale reads.
             let names = |from, to| (from..=to).map(|number| format!("c{number}")).collect();
             let writers = self.clients() - self.nodes;
-            loads.push(load(Duration::ZERO, self.duration, interval, json!({ "read": 1 })));
+            loads.push(load(start, self.duration, interval, json!({ "read": 1 })));
             loads[0]["clients"] = names(1, writers);
             loads[2]["clients"] = names(writers + 1, self.clients());
         }
