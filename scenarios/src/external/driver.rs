@@ -11,6 +11,8 @@ use super::node::{Proxy, Session, SharedSession, Timer};
 
 const SLICE: Duration = Duration::millis(1);
 const WALL_SLICE: time::Duration = time::Duration::from_millis(1);
+/// How often a run that waits for the wall clock checks whether it still has to.
+const EXAMINATION_INTERVAL: Duration = Duration::millis(5);
 /// A run that is late catches up by at most this much: to a program it is a jump in time.
 const LAG_MAX: time::Duration = time::Duration::from_millis(100);
 
@@ -36,6 +38,9 @@ pub(crate) fn drive(
             std::thread::sleep(due.saturating_duration_since(wall));
         } else if lag >= WALL_SLICE {
             due = wall;
+        }
+        if is_paced && now.nanos().is_multiple_of(EXAMINATION_INTERVAL.as_nanos()) {
+            reexamine(&mut session);
         }
         let is_polled = is_paced || lag >= WALL_SLICE;
         let active = if is_polled {
@@ -68,6 +73,16 @@ fn apply_faults(session: &mut Session, simulation: &Simulation<Proxy>, servers: 
             session.kill(id);
         } else if let Some(server) = session.servers.get_mut(&id) {
             server.process.set_paused(simulation.is_node_paused(id));
+        }
+    }
+}
+
+/// Stops at the first server that still needs the wall clock.
+fn reexamine(session: &mut Session) {
+    for server in session.servers.values_mut().take_while(|server| !server.has_own_timer) {
+        server.process.reexamine();
+        if server.process.may_wake() {
+            break;
         }
     }
 }

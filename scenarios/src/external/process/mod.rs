@@ -153,7 +153,7 @@ impl Process {
             }
             match self.activity {
                 Activity::Running => self.wait(began),
-                Activity::Blocked | Activity::Asleep if is_read => return,
+                Activity::Blocked | Activity::Listening | Activity::Asleep if is_read => return,
                 _ if began.elapsed() < GRACE => self.wait(began),
                 _ => return,
             }
@@ -169,6 +169,14 @@ impl Process {
     /// Returns `true` unless only input can wake the program.
     pub(super) fn may_wake(&self) -> bool {
         self.activity != Activity::Blocked
+    }
+
+    /// Examines a sleeping program again: the timers of a runtime end soon after its last input.
+    pub(super) fn reexamine(&mut self) {
+        let is_asleep = matches!(self.activity, Activity::Listening | Activity::Asleep);
+        if is_asleep && !self.is_paused && self.input.is_empty() && self.threads.need_input() {
+            self.activity = Activity::Blocked;
+        }
     }
 
     pub(super) fn has_children(&self) -> bool {

@@ -9,12 +9,19 @@ pub(super) const PROCESSES_MAX: usize = 200;
 const SLEEP_MIN: u64 = 10_000;
 /// The bit of `SIGALRM` in a set of signals.
 const ALARM: u64 = 1 << 13;
+/// The bit of `SIGSTKFLT`. Linux never sends it: only a runtime like Go's, which catches every
+/// signal, has a handler.
+const UNUSED_SIGNAL: u64 = 1 << 15;
+/// The time for which the monitor thread of Go sleeps if the program has no timer.
+const GO_MONITOR_SLEEP: [u64; 2] = [60, 0];
 
 /// What a thread does. That of several threads is the greatest.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Activity {
     /// It waits for stdin, a lock or a child, without a timeout.
     Blocked,
+    /// It waits for several files, without a timeout. One of them may be a timer.
+    Listening,
     /// It sleeps, and a timer may wake it.
     Asleep,
     /// The system has no `/proc`.
@@ -97,6 +104,16 @@ impl Threads {
         if before == self.schedules() { greatest } else { Activity::Running }
     }
 
+    /// Returns `true` if only input can wake the threads.
+    pub(super) fn need_input(&mut self) -> bool {
+        let has_timer = |process: &u32| {
+            let Ok(files) = fs::read_dir(format!("/proc/{process}/fd")) else { return true };
+            let mut targets = files.flatten().filter_map(|file| fs::read_link(file.path()).ok());
+            targets.any(|target| target.as_os_str() == "anon_inode:[timerfd]")
+        };
+        self.activity() <= Activity::Listening && !self.processes.iter().any(has_timer)
+    }
+
     fn schedules(&self) -> String {
         self.all.iter().map(|thread| thread.schedstat.text()).collect()
     }
@@ -115,7 +132,7 @@ impl Thread {
         Some(match state {
             "R" | "D" => Activity::Running,
             "Z" => Activity::Blocked,
-            _ if caught & ALARM == 0 => self.system_call(),
+            _ if caught & (ALARM | UNUSED_SIGNAL) != ALARM => self.system_call(),
             _ => self.system_call().max(Activity::Asleep),
         })
     }
@@ -128,6 +145,20 @@ impl Thread {
             // `read` of stdin, `wait4`, and `futex` without a timeout.
             ("x86_64", ["0", "0x0", ..] | ["61", ..] | ["202", _, _, _, "0x0", ..])
             | ("aarch64", ["63", "0x0", ..] | ["260", ..] | ["98", _, _, _, "0x0", ..]) => {
+                Activity::Blocked
+            }
+            // `epoll_wait` and `epoll_pwait` with the timeout -1.
+            ("x86_64", ["232" | "281", _, _, _, time, ..])
+            | ("aarch64", ["22", _, _, _, time, ..])
+                if time.ends_with("ffffffff") =>
+            {
+                Activity::Listening
+            }
+            // `futex` with a relative timeout.
+            ("x86_64", ["202", _, "0x80", _, time, ..])
+            | ("aarch64", ["98", _, "0x80", _, time, ..])
+                if self.timespec(time) == Some(GO_MONITOR_SLEEP) =>
+            {
                 Activity::Blocked
             }
             // `nanosleep`.
