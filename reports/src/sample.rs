@@ -237,8 +237,7 @@ fn history(trace: &Trace) -> History {
     history
 }
 
-/// Wraps a trace in a report.
-pub(crate) fn report(title: &str, trace: Trace) -> Report {
+fn outcome(trace: &Trace) -> Outcome {
     let invariant = |name, exercised, violation| InvariantResult {
         name,
         exercised,
@@ -252,7 +251,7 @@ pub(crate) fn report(title: &str, trace: Trace) -> Report {
         Some(ViolationRecord { at: event.at, event: event.id, why, witness })
     };
     let violated = trace.events.iter().find_map(violation);
-    let outcome = Outcome {
+    Outcome {
         seed: 42,
         digest: Digest(0x5f1c_0000_1234_abcd),
         events: 1834,
@@ -269,7 +268,7 @@ pub(crate) fn report(title: &str, trace: Trace) -> Report {
         faults: vec![FaultCount { kind: "partition", injected: 1, effective: 57 }],
         steps_not_executed: vec![],
         steps_without_effect: vec![],
-        history: history(&trace),
+        history: history(trace),
         measurements: Measurements {
             two_leaders: Duration::millis(180),
             leaderless: Duration::ZERO,
@@ -278,7 +277,11 @@ pub(crate) fn report(title: &str, trace: Trace) -> Report {
             spans: [("blocked_ms", Duration::micros(31_500))].into(),
             counts: [("lost_writes", 2)].into(),
         },
-    };
+    }
+}
+
+/// Wraps a trace in a report.
+pub(crate) fn report(title: &str, trace: Trace) -> Report {
     let info =
         |name, short| InvariantInfo { name, kind: InvariantKind::Safety, statement: short, short };
     Report {
@@ -292,7 +295,7 @@ pub(crate) fn report(title: &str, trace: Trace) -> Report {
         mutant: None,
         changes: vec![],
         command: "cargo run -- --scenario split-brain --seed 42".to_owned(),
-        outcome,
+        outcome: outcome(&trace),
         trace,
         invariants: vec![
             info("election-safety", "at most one leader per term"),

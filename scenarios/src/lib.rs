@@ -42,5 +42,6 @@ pub use failure::concrete;
 pub use file::Lang;
 pub use lang::Translations;
 pub use run::{
-    Expectation, Prepared, Randomized, Run, judge, prepare, randomized, registry, run, schema,
+    Expectation, Prepared, Randomized, Run, judge, prepare, randomized, registry, report, run,
+    schema,
 };

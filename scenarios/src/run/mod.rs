@@ -24,6 +24,7 @@ pub use prepared::{Prepared, Run, prepare, run};
 pub(crate) use protocol::{Drawn, Entry, Fork, Timetable};
 pub use randomize::{Randomized, randomized};
 pub(crate) use report::recorded;
+pub use report::report;
 pub use schema::schema;
 pub(crate) use standalone::without;
 pub(crate) use workload::READ_BACK;

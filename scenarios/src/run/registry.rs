@@ -49,6 +49,7 @@ const INCLUDED: &[Entry] = &[
 /// Each protocol compiles the engine once more, and unit tests need only these.
 const OF_UNIT_TESTS: &[Entry] = &[
     described::<protocols::raft::Raft>(),
+    described::<protocols::quorum::Quorum>(),
     #[cfg(test)]
     Entry::of::<crate::fake::Fake>(),
 ];

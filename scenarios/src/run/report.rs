@@ -10,7 +10,11 @@ const RECORDED_MAX: u64 = 1_000_000;
 
 /// Runs one seed and records it. `command` repeats the run.
 pub(crate) fn recorded(prepared: &Prepared, seed: u64, command: String) -> Report {
-    let run = record(prepared, seed);
+    report(prepared, record(prepared, seed), command)
+}
+
+/// The input of all formats. Figures need a run with [`Recording::Everything`].
+pub fn report(prepared: &Prepared, run: Run, command: String) -> Report {
     let mut subtitle = prepared.subtitle.clone();
     if run.outcome.milestones.contains_key("own-timer") {
         subtitle.push("timers on the wall clock: the run may not repeat".to_owned());

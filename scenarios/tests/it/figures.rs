@@ -16,29 +16,8 @@ fn report(prepared: &Prepared, seed: u64) -> Report {
 }
 
 pub(crate) fn report_of(prepared: &Prepared, run: scenarios::Run) -> Report {
-    let seed = run.outcome.seed;
-    Report {
-        scenario: prepared.scenario.clone(),
-        system: prepared.system.clone(),
-        title: prepared.title.clone(),
-        lesson: prepared.lesson.clone(),
-        subtitle: prepared.subtitle.clone(),
-        mutant: prepared.mutant.map(|mutant| mutant.0.to_owned()),
-        changes: Vec::new(),
-        command: format!("partitura {} --seed {seed}", prepared.scenario),
-        outcome: run.outcome,
-        trace: run.trace,
-        invariants: prepared.invariants.to_vec(),
-        refusals: prepared.refusals,
-        topology: prepared.topology.clone(),
-        unmet: run.unmet,
-        subject: None,
-        files: Vec::new(),
-        preset: Preset::Figure,
-        detail: Detail::Lesson,
-        contrast: None,
-        source: None,
-    }
+    let command = format!("partitura {} --seed {}", prepared.scenario, run.outcome.seed);
+    scenarios::report(prepared, run, command)
 }
 
 /// One test, because recording the runs takes longer than all checks.
