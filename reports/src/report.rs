@@ -63,8 +63,8 @@ pub struct Source {
     pub scenario: String,
     /// The simulator as WebAssembly, compressed with gzip; `None` if many pages share it.
     pub engine: Option<&'static [u8]>,
-    /// The relative URL of the [`engine_script`](crate::player::engine_script), for a page that does
-    /// not contain it.
+    /// The relative URL of the [`engine_script`](crate::player::engine_script), for a page that
+    /// does not contain it.
     pub engine_url: &'static str,
 }
 

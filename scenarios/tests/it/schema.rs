@@ -73,7 +73,8 @@ fn objects(value: &Value, here: &str, found: &mut Vec<String>) {
 }
 
 /// Objects whose keys are names.
-const NO_FIELDS: [&str; 6] = ["/bind", "/mix", "/tune", "/accounts", "/store", "/durable/keys"];
+const NO_FIELDS: [&str; 7] =
+    ["/theory", "/bind", "/mix", "/tune", "/accounts", "/store", "/durable/keys"];
 
 /// True if the parser and the protocols accept the file.
 fn is_accepted(file: &Value) -> bool {

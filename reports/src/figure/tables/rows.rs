@@ -157,13 +157,17 @@ fn has_value(shot: &Shot, head: &str) -> bool {
     rows.filter(|row| row.name == head).any(|row| !row.value.is_empty() && row.value != NOTHING)
 }
 
-/// Summarizes the states of the nodes.
+/// Summarizes the states of the nodes. A state that only repeats the kind of its node is omitted.
 pub(super) fn sentence(scene: &Scene<'_>, shot: &Shot) -> String {
     let mut groups: Vec<(&str, Vec<String>)> = Vec::new();
     for (node, rows) in shot.rows.iter().filter(|(node, _)| !scene.is_client(*node)) {
         let is_up = rows.is_some() && !scene.is_down(*node, shot.at);
         let standing = scene.standing(*node, shot.at).filter(|_| is_up);
         let role = standing.map_or("down", |standing| standing.role);
+        let leads = standing.is_some_and(|standing| standing.leads);
+        if !leads && scene.trace.node_list.node_spec(*node).kind == role {
+            continue;
+        }
         let name = words::name(&scene.trace.node_list, *node);
         match groups.iter_mut().find(|(known, _)| *known == role) {
             Some((_, names)) => names.push(name),
@@ -172,5 +176,5 @@ pub(super) fn sentence(scene: &Scene<'_>, shot: &Shot) -> String {
     }
     let parts: Vec<String> =
         groups.iter().map(|(role, names)| format!("{}: {role}", words::and_list(names))).collect();
-    format!("{}.", parts.join("; "))
+    if parts.is_empty() { String::new() } else { format!("{}.", parts.join("; ")) }
 }
