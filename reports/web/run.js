@@ -30,7 +30,7 @@ const CHANGES = {
   role: (node, [role, roleClass, epoch]) => Object.assign(node, { role, roleClass, epoch: +epoch }),
   row: ({ rows }, [key, ...value]) => (value.length ? rows.set(key, value) : rows.delete(key)),
   cell: ({ cells }, [key, ...value]) => (value.length ? cells.set(key, value) : cells.delete(key)),
-  fault: (_, [text, id, sides, link = ""], { faults }) =>
+  fault: (_, [text, id, sides, link], { faults }) =>
     faults.set(id, { text, sides: sides.split(" "), link: link.split(" ") }),
   faultEnded: (_, [, id], { faults }) => faults.delete(id),
 };
