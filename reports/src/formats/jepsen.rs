@@ -23,11 +23,10 @@ struct Line {
 pub fn jepsen(report: &Report) -> String {
     let node_list = &report.trace.node_list;
     let mut lines = Vec::new();
-    for record in &report.outcome.history.operations {
+    for (record, process) in report.outcome.history.operations.iter().zip(processes(report)) {
         let entry = |kind: &str, value: String| {
             format!(
-                ":process {}, :type :{kind}, :f :{}, :value {value}, :client {}",
-                record.client.number(),
+                ":process {process}, :type :{kind}, :f :{}, :value {value}, :client {}",
                 record.operation.name(),
                 quoted(&words::name(node_list, record.client))
             )
@@ -50,6 +49,46 @@ pub fn jepsen(report: &Report) -> String {
     with_faults(report, lines)
 }
 
+/// The process of each operation. In Jepsen, a process invokes nothing after an unknown outcome, so
+/// its client continues as a new one.
+fn processes(report: &Report) -> impl Iterator<Item = usize> {
+    let mut current = BTreeMap::new();
+    report.outcome.history.operations.iter().map(move |record| {
+        let next = current.entry(record.client).or_insert(record.client.index());
+        let process = *next;
+        if record.ended.as_ref().is_none_or(|it| matches!(it.ending, Ending::Unknown(_))) {
+            *next += report.trace.node_list.len();
+        }
+        process
+    })
+}
+
+/// Checks what Elle requires of a workload: lists change only by appends of unique values.
+pub(super) fn check_transactions(report: &Report) -> Result<(), String> {
+    let operations = || report.outcome.history.operations.iter().map(|record| &record.operation);
+    let mut lists = BTreeMap::<_, BTreeSet<_>>::new();
+    for operation in operations() {
+        if let Operation::Append { key, value } = operation
+            && !lists.entry(key).or_default().insert(value)
+        {
+            return Err(format!("needs unique values, but `{operation}` occurs twice"));
+        }
+    }
+    if lists.is_empty() {
+        return Err("needs `append` operations, but this run has none".to_owned());
+    }
+    for operation in operations() {
+        if let Operation::Write { key, .. }
+        | Operation::Cas { key, .. }
+        | Operation::Increment { key } = operation
+            && lists.contains_key(key)
+        {
+            return Err(format!("needs lists that only `append` changes; found `{operation}`"));
+        }
+    }
+    Ok(())
+}
+
 /// The appends and reads of lists as transactions of Elle's `list-append` workload, each with one
 /// operation. A comment counts the operations that are omitted.
 pub(super) fn transactions(report: &Report) -> String {
@@ -59,8 +98,8 @@ pub(super) fn transactions(report: &Report) -> String {
         _ => None,
     });
     let lists: BTreeSet<_> = lists.collect();
-    let (mut lines, mut processes, mut omitted) = (Vec::new(), BTreeMap::new(), 0);
-    for record in records {
+    let (mut lines, mut omitted) = (Vec::new(), 0);
+    for (record, process) in records.iter().zip(processes(report)) {
         let function = match record.operation {
             Operation::Append { .. } => "append",
             Operation::Read { key } if lists.contains(&key) => "r",
@@ -69,7 +108,6 @@ pub(super) fn transactions(report: &Report) -> String {
                 continue;
             }
         };
-        let process = processes.entry(record.client).or_insert(record.client.index());
         let line = |at, kind: &str, pair: &str| {
             let value = pair.replacen('[', &format!("[:{function} "), 1);
             let text = format!(":process {process}, :type :{kind}, :f :txn, :value [{value}]");
@@ -85,10 +123,6 @@ pub(super) fn transactions(report: &Report) -> String {
         let end = (EventId(u64::MAX), report.trace.end);
         let (event, at) = record.ended.as_ref().map_or(end, |ended| (ended.event, ended.at));
         lines.push((event, line(at, kind, &value)));
-        // In Jepsen, a process invokes nothing after an unknown outcome.
-        if kind == "info" {
-            *process += report.trace.node_list.len();
-        }
     }
     let history = with_faults(report, lines);
     if omitted == 0 {

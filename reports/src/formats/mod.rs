@@ -36,6 +36,17 @@ pub struct Format {
     pub render: fn(&Report) -> String,
 }
 
+impl Format {
+    /// Checks that the format can express a run. The error is a reason and a hint.
+    pub fn check(&self, report: &Report) -> Result<(), (String, &'static str)> {
+        if self.name != "jepsen-txn" {
+            return Ok(());
+        }
+        let hint = r#"use a workload with "mix": {"append": 1, "read": 1}, or export `jepsen`"#;
+        jepsen::check_transactions(report).map_err(|why| (format!("`{}` {why}", self.name), hint))
+    }
+}
+
 /// All formats.
 pub const ALL: &[Format] = &[
     Format { name: "svg", file: "figure.svg", render: svg },

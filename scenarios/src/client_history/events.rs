@@ -25,11 +25,34 @@ pub(super) struct Event {
     pub(super) written: Written,
 }
 
+/// Joins the processes of a named client: after `:info` it continues as a new process, but its
+/// session guarantees still apply.
+#[derive(Default)]
+struct Sessions<'e> {
+    /// The first process of the session of each process.
+    first: BTreeMap<u64, u64>,
+    /// The sessions whose latest event is `:info`, by client.
+    interrupted: BTreeMap<&'e str, u64>,
+}
+
+impl<'e> Sessions<'e> {
+    fn of(&mut self, process: u64, event: &'e Event) -> u64 {
+        let Some(client) = event.client.as_deref() else { return process };
+        let earlier = self.interrupted.remove(client);
+        let session = *self.first.entry(process).or_insert(earlier.unwrap_or(process));
+        if event.kind == "info" {
+            self.interrupted.insert(client, session);
+        }
+        session
+    }
+}
+
 /// Converts events to operations, in the same order.
 pub(super) fn operations(events: &[Event], model: Model) -> Result<Recorded, Fault> {
     let is_keyed = is_keyed(events);
     let mut recorded = Recorded::default();
     let mut open: BTreeMap<u64, (usize, &Event)> = BTreeMap::new();
+    let mut sessions = Sessions::default();
     for (now, event) in (0..).zip(events) {
         let Some(process) = process(event)? else {
             let text = format!("{} {}", event.f, event.value.value()).replace(" nil", "");
@@ -37,9 +60,9 @@ pub(super) fn operations(events: &[Event], model: Model) -> Result<Recorded, Fau
             recorded.annotations.push(Annotation { at: now, text });
             continue;
         };
-        let history = &mut recorded.history;
+        let (history, session) = (&mut recorded.history, sessions.of(process, event));
         if let Some(name) = &event.client {
-            history.name_process(process, name.as_str());
+            history.name_process(session, name.as_str());
         }
         if event.kind == "invoke" {
             recorded.events.push(Written {
@@ -55,7 +78,7 @@ pub(super) fn operations(events: &[Event], model: Model) -> Result<Recorded, Fau
                     "operations of one process are sequential; after `:info`, use a new process",
                 ));
             }
-            history.push(process, key, call, (now, 0, Answer::Unknown));
+            history.push(session, key, call, (now, 0, Answer::Unknown));
             continue;
         }
         let Some((index, invoked)) = open.remove(&process) else {

@@ -308,6 +308,7 @@ pub(super) fn draft_exports(
     for ((format, file), report) in
         exports.iter().flat_map(|export| reports.iter().map(move |r| (export, r)))
     {
+        format.check(report).map_err(|(what, hint)| Problem::new(what).hint(hint.to_owned()))?;
         let text = (format.render)(report);
         if file == "-" {
             printed = Some(text);
