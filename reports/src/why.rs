@@ -4,12 +4,12 @@
 use std::fmt::Write;
 
 use serde_json::{Value, json};
-use sim_engine::{EventKind, Instant};
+use sim_engine::{EventKind, Instant, TraceEvent};
 
 use crate::figure;
 use crate::preset::Options;
 use crate::report::Report;
-use crate::story::words::{count, moment};
+use crate::story::words::count;
 use crate::story::{Millis, Story};
 use crate::svg::shapes::{line, page, rect, write};
 use crate::svg::{Element, Font, Px, Rect, Svg, Token, count_px, cut, path, px};
@@ -17,6 +17,8 @@ use crate::timeline::{Item, Kind, items};
 
 /// The number of listed events.
 const EVENTS_MAX: usize = 6;
+/// The importance of a message that is neither lost nor a heartbeat.
+const MESSAGE: u8 = 1;
 /// The margin of the page, and the left, top and bottom edges of the plot.
 const MARGIN: Px = 280;
 const INDENT: Px = 1_120;
@@ -82,15 +84,25 @@ impl Curve {
         let nodes = &report.trace.node_list;
         let mut items = items(&report.trace);
         items.retain(|item| self.is_in_jump(item.event.at));
+        let events = report.trace.events.iter().filter(|event| self.is_in_jump(event.at));
+        items.extend(events.filter_map(trigger));
+        // Messages that arrive are listed only if nothing else happens.
+        if items.iter().any(|item| weight(item) > MESSAGE) {
+            items.retain(|item| weight(item) > MESSAGE);
+        }
         items.sort_by_key(|item| std::cmp::Reverse(weight(item)));
         items.truncate(EVENTS_MAX);
         items.sort_by_key(|item| item.event.id);
         let events = items.iter().map(|item| {
             let node = item.event.node.map(|node| format!("{}: ", nodes.name(node)));
-            format!("{} · {}{}", moment(item.event.at), node.unwrap_or_default(), item.words(nodes))
+            format!("{} · {}{}", item.event.at, node.unwrap_or_default(), item.words(nodes))
         });
-        let mutant = self.first_difference.map(moment);
+        let mutant = self.first_difference;
+        let certain = self.points.iter().rev().take_while(|(_, n)| *n == self.runs).skip(1).last();
         events
+            .chain(
+                certain.map(|(at, _)| format!("From {at} on, all reruns violate the invariant.")),
+            )
             .chain(mutant.map(|at| format!("The mutant first changes the run at {at}.")))
             .collect()
     }
@@ -144,7 +156,7 @@ impl Curve {
         };
         text(&self.finding(report), 320, Font::LANE, Token::Ink);
         text(&format!("{} Time is not to scale.", self.method()), 520, Font::LEGEND, Token::Muted);
-        let (notes, first) = (self.notes(report), BOTTOM + 480);
+        let (notes, first) = (self.notes(report), BOTTOM + 620);
         for (note, row) in notes.iter().zip(0..) {
             text(note, first + row * LEADING, Font::CAPTION, Token::Ink);
         }
@@ -171,14 +183,23 @@ impl Curve {
         if let Some([(from, _), (to, _)]) = self.jump() {
             let band = Rect::new(x(from), TOP, x(to) - x(from), BOTTOM - TOP);
             svg.put(&rect(band).fill(Token::Highlight));
+            let at = (x(from).midpoint(x(to)), BOTTOM + 370);
+            write(svg, "steepest rise", at, (Font::AXIS, Token::Ink, "middle"));
         }
         for percent in [0, 50, 100] {
             let (y, style) = (y(percent, 100), (Font::AXIS, Token::Muted, "end"));
             svg.put(&line((INDENT, y), (width - MARGIN, y)).stroke(Token::Grid, 10));
             write(svg, &format!("{percent} %"), (INDENT - 100, y + 40), style);
         }
-        for (at, _) in self.points.iter().step_by(2) {
-            write(svg, &moment(*at), (x(*at), BOTTOM + 200), (Font::AXIS, Token::Muted, "middle"));
+        // Rounded times would repeat. The last point has no room for its label.
+        for (at, _) in self.points[..self.points.len() - 1].iter().step_by(2) {
+            svg.put(&line((x(*at), BOTTOM), (x(*at), BOTTOM + 50)).stroke(Token::Lane, 10));
+            write(
+                svg,
+                &at.to_string(),
+                (x(*at), BOTTOM + 200),
+                (Font::AXIS, Token::Muted, "middle"),
+            );
         }
         let points: Vec<_> = self.points.iter().map(|(at, n)| (x(*at), y(*n, self.runs))).collect();
         let curve = Element::new("path").attr("d", &path(&points, false)).attr("fill", "none");
@@ -204,11 +225,23 @@ impl Curve {
     }
 }
 
+/// A step or a timer, whose effect may come only after the rise.
+fn trigger(event: &TraceEvent) -> Option<Item<'_>> {
+    let text = match &event.what {
+        EventKind::Step { did, .. } if !did.is_empty() => format!("step of the scenario: {did}"),
+        EventKind::TimerFired { timer, .. } => format!("{timer} timer fires"),
+        _ => return None,
+    };
+    Some(Item { event, kind: Kind::Other, text })
+}
+
 /// The importance of an event, on the scale of facts.
 fn weight(item: &Item<'_>) -> u8 {
     match (item.kind, &item.event.what) {
-        (Kind::Sent(_) | Kind::Delivered(_), _) => 1,
+        (Kind::Sent(it) | Kind::Delivered(it) | Kind::Lost(it), _) if it.is_routine => 0,
+        (Kind::Sent(_) | Kind::Delivered(_), _) => MESSAGE,
         (Kind::Lost(_), _) | (_, EventKind::StateChanged(_) | EventKind::Finished { .. }) => 20,
+        (_, EventKind::TimerFired { .. }) => MESSAGE,
         (_, EventKind::Invoked { .. }) => 50,
         (_, EventKind::Fact(fact)) => fact.weight,
         (Kind::Other, _) => 100,

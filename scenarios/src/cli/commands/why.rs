@@ -55,6 +55,10 @@ pub(crate) fn answer(arguments: &WhyArguments) -> Result<Answer, Problem> {
         files.write(&folder).map_err(|error| io_problem(&folder, &error))?;
         notes = format!("figure: {}\n", folder.join("why.svg").display());
     }
+    if failure.shrunk.is_none() {
+        let shrink = format!("partitura shrink {}", command::quoted(&arguments.file));
+        notes = format!("{notes}hint: the curve of a minimized run is clearer: `{shrink}`\n");
+    }
     let out = match arguments.format {
         Format::Json => json,
         Format::Text => curve.text(&report),
