@@ -8,7 +8,7 @@ mod parts;
 mod sweep;
 
 pub use gallery::{Exhibit, gallery};
-pub use sweep::{ShownFailure, SweepSection, sweep_page};
+pub use sweep::{ShownFailure, SweepPictures, sweep_page};
 
 use std::collections::BTreeSet;
 

@@ -2,49 +2,54 @@
 
 use std::fmt::Write;
 
-use super::summary::SweepSummary;
+use super::summary::{Judgment, SweepSummary, replayed};
 
 /// The maximum number of annotations.
 const SHOWN_MAX: usize = 10;
 
 /// Workflow commands: one error per unmet expectation; warnings if a sweep is undecided.
 pub fn annotations(sweeps: &[SweepSummary]) -> String {
+    let replays = replayed(sweeps).filter(|it| it.expectation != Judgment::Met);
+    let mut all: Vec<_> = replays
+        .map(|it| (it.expectation, it.file.clone(), format!("{}\n{}", it.why, it.command)))
+        .collect();
+    for sweep in sweeps {
+        all.extend(
+            sweep.unmet.iter().map(|why| (sweep.expectation, sweep.label(), text(sweep, why))),
+        );
+    }
+    all.sort_by_key(|(judgment, ..)| *judgment);
     let mut out = String::new();
-    let mut sweeps: Vec<&SweepSummary> = sweeps.iter().collect();
-    sweeps.sort_by_key(|sweep| sweep.expectation == "undecided");
-    let all = sweeps.iter().flat_map(|sweep| sweep.unmet.iter().map(move |why| (sweep, why)));
-    for (sweep, why) in all.take(SHOWN_MAX) {
-        let violation = sweep
-            .violated
-            .iter()
-            .find(|violation| why.starts_with(&format!("`{}`", violation.invariant)))
-            .map(|violation| format!("\n{}\n{}", violation.why, violation.command));
-        let text = format!("{why}{}", violation.unwrap_or_default());
-        let level = if sweep.expectation == "undecided" { "warning" } else { "error" };
-        let _infallible =
-            writeln!(out, "::{level} title={}::{}", property(&sweep.label()), data(&text));
+    for (judgment, title, text) in all.iter().take(SHOWN_MAX) {
+        let level = if *judgment == Judgment::Undecided { "warning" } else { "error" };
+        let _infallible = writeln!(out, "::{level} title={}::{}", property(title), data(text));
     }
     out
 }
 
+/// An unmet expectation with the command of its seed, if it has one.
+fn text(sweep: &SweepSummary, why: &str) -> String {
+    let violation =
+        sweep.violated.iter().find(|it| why.starts_with(&format!("`{}`", it.invariant)));
+    match (violation, sweep.timed_out.as_ref().filter(|it| why.ends_with(&it.message))) {
+        (Some(violation), _) => format!("{why}\n{}\n{}", violation.why, violation.command),
+        (None, Some(timeout)) => format!("{why}\n{}", timeout.command),
+        (None, None) => why.to_owned(),
+    }
+}
+
 /// The table of the job summary.
 pub fn markdown(sweeps: &[SweepSummary]) -> String {
-    let mut out = String::from("| sweep | seeds | | violated |\n|---|---|---|---|\n");
-    for sweep in sweeps {
-        let violated = sweep.violated.iter().map(|violation| {
-            format!(
-                "`{}` in {}, first seed {}",
-                violation.invariant, violation.seeds, violation.first_seed
-            )
-        });
-        let violated = violated.collect::<Vec<_>>().join("; ");
-        let _infallible = writeln!(
-            out,
-            "| {} | {} | {} | {violated} |",
-            sweep.label().replace('|', "\\|"),
-            sweep.seeds.run,
-            sweep.expectation
-        );
+    let mut out = String::from("| test | runs | result | reason |\n|---|---|---|---|\n");
+    let replays = replayed(sweeps).map(|it| (it.expectation, it.file.clone(), 1, it.why.clone()));
+    let rows =
+        sweeps.iter().map(|it| (it.expectation, it.label(), it.seeds.run, it.unmet.join("; ")));
+    let mut rows: Vec<_> = replays.chain(rows).collect();
+    rows.sort_by_key(|(judgment, ..)| *judgment);
+    for (judgment, name, runs, why) in rows {
+        let [name, why] = [name, why].map(|text| text.replace('|', "\\|"));
+        let (sign, word) = judgment.words();
+        let _infallible = writeln!(out, "| {name} | {runs} | {sign} {word} | {why} |");
     }
     out
 }

@@ -88,10 +88,11 @@ fn draw(
 
 /// The result in one sentence.
 fn title(sweep: &SweepSummary) -> String {
-    let names: Vec<String> = sweep.violated.iter().map(|v| v.invariant.clone()).collect();
+    let mut names: Vec<String> = sweep.violated.iter().map(|v| v.invariant.clone()).collect();
+    names.dedup();
     match names.len() {
         0 if sweep.invariants.iter().all(|invariant| invariant.held > 0) => {
-            "All invariants held in all seeds".to_owned()
+            format!("No violation in {}", count(sweep.seeds.run, "seed"))
         }
         0 => "No violation; some invariants were not exercised".to_owned(),
         1..=3 => format!("Violated: {}", crate::story::and_list(&names)),
@@ -175,6 +176,6 @@ mod tests {
         sweep.violated.clear();
         assert_eq!(title(&sweep), "No violation; some invariants were not exercised");
         sweep.invariants.pop();
-        assert_eq!(title(&sweep), "All invariants held in all seeds");
+        assert_eq!(title(&sweep), "No violation in 30 seeds");
     }
 }

@@ -2,14 +2,14 @@
 
 use quick_junit::{NonSuccessKind, Report, TestCase, TestCaseStatus, TestSuite};
 
-use super::summary::{InvariantTally, SweepSummary};
+use super::summary::{InvariantTally, Judgment, Replayed, SweepSummary, replayed};
 
 /// The JUnit report.
-pub fn junit(sweeps: &[SweepSummary], replayed: &[Replayed]) -> String {
+pub fn junit(sweeps: &[SweepSummary]) -> String {
     let mut report = Report::new("partitura");
-    if !replayed.is_empty() {
+    if replayed(sweeps).next().is_some() {
         let mut suite = TestSuite::new("regressions");
-        suite.add_test_cases(replayed.iter().map(replay));
+        suite.add_test_cases(replayed(sweeps).map(replay));
         report.add_test_suite(suite);
     }
     for sweep in sweeps {
@@ -19,26 +19,13 @@ pub fn junit(sweeps: &[SweepSummary], replayed: &[Replayed]) -> String {
     report.to_string().unwrap_or_default()
 }
 
-/// A failure file that was replayed.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Replayed {
-    /// The path.
-    pub file: String,
-    /// The reason if it failed.
-    pub why: Option<String>,
-    /// The command that replays it.
-    pub command: String,
-}
-
 fn replay(replayed: &Replayed) -> TestCase {
-    let status = match &replayed.why {
-        None => TestCaseStatus::success(),
-        Some(why) => {
-            let mut status = TestCaseStatus::non_success(NonSuccessKind::Failure);
-            status.set_message(why.clone()).set_description(replayed.command.clone());
-            status
-        }
+    let mut status = match replayed.expectation {
+        Judgment::Met => TestCaseStatus::success(),
+        Judgment::Undecided => TestCaseStatus::skipped(),
+        Judgment::NotMet => TestCaseStatus::non_success(NonSuccessKind::Failure),
     };
+    status.set_message(replayed.why.clone()).set_description(replayed.command.clone());
     TestCase::new(replayed.file.clone(), status)
 }
 
@@ -55,7 +42,7 @@ fn suite(sweep: &SweepSummary) -> TestSuite {
         !sweep.invariants.iter().any(|invariant| why.starts_with(&format!("`{}`", invariant.name)))
     });
     let mut rest = match others.cloned().collect::<Vec<_>>() {
-        unmet if sweep.expectation == "undecided" => {
+        unmet if sweep.is_undecided() => {
             let mut status = TestCaseStatus::skipped();
             status.set_message([vec!["undecided".to_owned()], unmet].concat().join(": "));
             status
@@ -82,6 +69,11 @@ fn status(sweep: &SweepSummary, invariant: &InvariantTally) -> TestCaseStatus {
     let subject = format!("`{}`", invariant.name);
     let violation = sweep.violated.iter().find(|violation| violation.invariant == invariant.name);
     if let Some(why) = sweep.unmet.iter().find(|why| why.starts_with(&subject)) {
+        if sweep.is_undecided() {
+            let mut status = TestCaseStatus::skipped();
+            status.set_message(why.clone());
+            return status;
+        }
         let mut status = TestCaseStatus::non_success(NonSuccessKind::Failure);
         let Some(violation) = violation else {
             status.set_message(why.clone()).set_description(sweep.sweep_command());
@@ -115,6 +107,6 @@ mod tests {
             "`durability` was violated in 2 of 30 seeds, first in seed 12".to_owned(),
             "1 of 30 seeds panicked, first seed 25".to_owned(),
         ];
-        insta::assert_snapshot!(junit(&[sweep, sample::parts()[2].clone()], &[]));
+        insta::assert_snapshot!(junit(&[sweep, sample::parts()[2].clone()]));
     }
 }

@@ -13,6 +13,10 @@ pub fn append(whole: &mut SweepSummary, later: &SweepSummary) {
     whole.panicked = earlier(whole.panicked.take(), later.panicked.clone());
     whole.timed_out = earlier(whole.timed_out.take(), later.timed_out.clone());
     whole.missing.extend(&later.missing);
+    // Each shard replays all failure files. The worst result of a file counts.
+    whole.replayed.extend_from_slice(&later.replayed);
+    whole.replayed.sort_unstable();
+    whole.replayed.dedup_by(|one, other| one.file == other.file);
     for (sum, more) in whole.invariants.iter_mut().zip(&later.invariants) {
         sum.held += more.held;
         sum.violated += more.violated;

@@ -13,12 +13,12 @@ mod text;
 
 pub use annotations::{annotations, markdown};
 pub use chart::chart;
-pub use junit::{Replayed, junit};
+pub use junit::junit;
 pub use merge::append;
 pub(crate) use rates::FaultEffect;
 pub use summary::{
-    Aborted, Cell, Exempt, Expected, FORMAT, FaultTally, InvariantTally, Operations, Seeds,
-    StepTally, SweepSummary, Timing, Violated, Whole,
+    Aborted, Cell, Exempt, Expected, FORMAT, FaultTally, InvariantTally, Judgment, Operations,
+    Replayed, Seeds, StepTally, SweepSummary, Timing, Violated, Whole, replayed,
 };
 pub use terminal::terminal;
 pub use text::{Seconds, count};

@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 
 use super::summary::{
-    Aborted, Cell, Expected, FORMAT, FaultTally, InvariantTally, Operations, Seeds, SweepSummary,
-    Timing, Violated,
+    Aborted, Cell, Expected, FORMAT, FaultTally, InvariantTally, Judgment, Operations, Seeds,
+    SweepSummary, Timing, Violated,
 };
 
 /// Ten seeds starting at `from`; each violated invariant with its first seed.
@@ -50,7 +50,9 @@ fn part(from: u64, violations: &[(&str, u64)]) -> SweepSummary {
         fingerprint: "00000000000000aa".to_owned(),
         seeds: Seeds { from, to: from + 10, run: 10 },
         whole: None,
-        expectation: "not-met".to_owned(),
+        expectation: Judgment::NotMet,
+        file: None,
+        replayed: Vec::new(),
         unmet: vec!["`one-leader` was violated in 1 of 10 seeds".to_owned()],
         violated: violations.iter().map(violated).collect(),
         panicked: None,

@@ -20,6 +20,9 @@ pub struct SweepSummary {
     pub format: String,
     /// The scenario, with its variant.
     pub scenario: String,
+    /// The file of the scenario, as on the command line; `None` for one of the catalog.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub file: Option<String>,
     /// The system.
     pub system: String,
     /// The changes, as on the command line: `--set config.pre_vote=true`.
@@ -38,8 +41,12 @@ pub struct SweepSummary {
     /// The seeds of shards that left no summary.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub missing: Vec<Whole>,
-    /// `met`, `not-met` or `undecided`.
-    pub expectation: String,
+    /// The failure files that `test` replayed before its first sweep. They have results of their
+    /// own.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub replayed: Vec<Replayed>,
+    /// The result of the seeds.
+    pub expectation: Judgment,
     /// Each reason why it was not met, as a sentence.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub unmet: Vec<String>,
@@ -78,6 +85,47 @@ pub struct SweepSummary {
     pub digest: String,
     /// Time measurements: the only nondeterministic part.
     pub timing: Timing,
+}
+
+/// Whether an expectation is met, from the worst to the best.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Judgment {
+    /// It is not met.
+    NotMet,
+    /// A budget was used up, or seeds are missing.
+    Undecided,
+    /// It is met.
+    Met,
+}
+
+impl Judgment {
+    /// The sign and the word of a test with this result.
+    pub const fn words(self) -> (char, &'static str) {
+        match self {
+            Self::NotMet => ('✕', "failed"),
+            Self::Undecided => ('?', "undecided"),
+            Self::Met => ('✓', "passed"),
+        }
+    }
+}
+
+/// A failure file that was replayed.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub struct Replayed {
+    /// The path.
+    pub file: String,
+    /// The result.
+    pub expectation: Judgment,
+    /// The reason for the result.
+    pub why: String,
+    /// The command that replays it.
+    pub command: String,
+}
+
+/// The replayed failure files of all sweeps.
+pub fn replayed(sweeps: &[SweepSummary]) -> impl Iterator<Item = &Replayed> {
+    sweeps.iter().flat_map(|sweep| &sweep.replayed)
 }
 
 /// A half-open range of seeds, and how many of them were run.
@@ -257,9 +305,15 @@ impl SweepSummary {
     /// The command that repeats the sweep.
     pub fn sweep_command(&self) -> String {
         let Self { scenario, system, seeds: Seeds { from, to, .. }, .. } = self;
+        let scenario = self.file.as_ref().unwrap_or(scenario);
         let changes = self.changes.join(" ");
         let command = format!("partitura sweep {scenario} --system {system} --seeds {from}..{to}");
         format!("{command} {changes}").trim_end().to_owned()
+    }
+
+    /// The results of the invariant with this name.
+    pub fn tally(&self, invariant: &str) -> Option<&InvariantTally> {
+        self.invariants.iter().find(|tally| tally.name == invariant)
     }
 
     /// The seeds that panicked, or else those that timed out.
@@ -269,7 +323,17 @@ impl SweepSummary {
 
     /// True if the expectation is met.
     pub fn is_met(&self) -> bool {
-        self.expectation == "met"
+        self.expectation == Judgment::Met
+    }
+
+    /// True if the expectation is neither met nor refuted.
+    pub fn is_undecided(&self) -> bool {
+        self.expectation == Judgment::Undecided
+    }
+
+    /// True if this is a complete shard whose result depends only on the other shards.
+    pub fn awaits_merge(&self) -> bool {
+        self.is_undecided() && self.whole.is_some() && self.unmet.is_empty()
     }
 
     /// The scenario and its system, with the changes.

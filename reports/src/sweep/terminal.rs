@@ -2,27 +2,28 @@
 
 use std::fmt::Write;
 
-use super::summary::{Exempt, InvariantTally, SweepSummary, Violated};
+use super::summary::{Exempt, InvariantTally, Judgment, SweepSummary, Violated};
 use super::text::count;
 
 /// The summary as text, with ANSI styles if `styled`.
 pub fn terminal(sweep: &SweepSummary, styled: bool) -> String {
     let mut out = String::new();
     let seeds = sweep.seeds;
-    let word = match sweep.expectation.as_str() {
-        "met" => paint("32", "✓ as expected", styled),
-        "not-met" => paint("1;31", "✕ not as expected", styled),
-        _ => paint("33", "– undecided", styled),
+    let word = match sweep.expectation {
+        Judgment::Met => paint("32", "✓ as expected", styled),
+        Judgment::NotMet => paint("1;31", "✕ not as expected", styled),
+        Judgment::Undecided if sweep.awaits_merge() => paint("33", "– decided by `merge`", styled),
+        Judgment::Undecided => paint("33", "– undecided", styled),
     };
     line(&mut out, &format!("{} · seeds {}..{} · {word}", sweep.label(), seeds.from, seeds.to));
-    let (code, sign) = if sweep.expectation == "undecided" { ("33", "?") } else { ("1;31", "✕") };
+    let (code, sign) = if sweep.is_undecided() { ("33", "?") } else { ("1;31", "✕") };
     for sentence in &sweep.unmet {
         line(&mut out, &format!("  {} {sentence}", paint(code, sign, styled)));
     }
     if let Some(timeout) = &sweep.timed_out {
         line(&mut out, &format!("    {}", timeout.command));
     }
-    if seeds.run < seeds.to - seeds.from && sweep.expectation != "undecided" {
+    if seeds.run < seeds.to - seeds.from && !sweep.is_undecided() {
         line(
             &mut out,
             &format!("  only {} of {} seeds were run", seeds.run, seeds.to - seeds.from),

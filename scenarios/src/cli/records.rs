@@ -2,7 +2,7 @@
 //! their number is not limited by memory.
 
 use std::fs::File;
-use std::io::{self, BufWriter, Write};
+use std::io::{self, BufRead, BufReader, BufWriter, Write};
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
@@ -31,7 +31,7 @@ pub(super) fn commit() -> Option<String> {
 }
 
 /// The name of the records of `summary{suffix}.json`.
-fn name(suffix: &str) -> String {
+pub(super) fn name(suffix: &str) -> String {
     format!("failing-seeds{suffix}.jsonl")
 }
 
@@ -63,14 +63,26 @@ impl Records {
         writeln!(self.file, "{record}").map_err(|error| io_problem(&self.path, &error))
     }
 
-    /// Copies the records that lie beside the summary of a shard, if there are any.
-    pub(super) fn add_shard(&mut self, summary: &Path) -> Result<(), Problem> {
+    /// Copies the records that lie beside the summary of a shard, if there are any. Returns their
+    /// number.
+    pub(super) fn add_shard(&mut self, summary: &Path) -> Result<u64, Problem> {
         let stem = summary.file_stem().unwrap_or_default().to_string_lossy();
         let path = summary.with_file_name(name(stem.trim_start_matches("summary")));
-        match File::open(&path).and_then(|mut file| io::copy(&mut file, &mut self.file)) {
-            Err(error) if error.kind() != io::ErrorKind::NotFound => Err(io_problem(&path, &error)),
-            Ok(_) | Err(_) => Ok(()),
+        match self.copy(&path) {
+            Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(0),
+            result => result.map_err(|error| io_problem(&path, &error)),
         }
+    }
+
+    /// Omits a truncated last line, which would also corrupt the next record.
+    fn copy(&mut self, path: &Path) -> io::Result<u64> {
+        let (mut file, mut line, mut n) = (BufReader::new(File::open(path)?), Vec::new(), 0);
+        while file.read_until(b'\n', &mut line)? > 0 && line.ends_with(b"\n") {
+            self.file.write_all(&line)?;
+            line.clear();
+            n += 1;
+        }
+        Ok(n)
     }
 
     /// Moves the complete file to its final path.

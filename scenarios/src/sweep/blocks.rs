@@ -14,6 +14,8 @@ use crate::document::Problem;
 pub(crate) struct Block {
     #[serde(flatten)]
     pub(crate) summary: SweepSummary,
+    /// The command of the sweep, which those of its violations begin with.
+    pub(crate) command: String,
     pub(crate) failing: Vec<FailingSeed>,
 }
 
@@ -28,15 +30,22 @@ pub(crate) struct Kept {
 impl Kept {
     /// Saves blocks in a directory, which is created with the first one.
     pub(crate) fn in_folder(folder: PathBuf) -> Self {
-        Self { folder: Some(folder), program: program() }
+        program().map(|program| Self { folder: Some(folder), program }).unwrap_or_default()
     }
 
     /// The block of these seeds, if this program saved it. A file that cannot be read is ignored.
-    pub(crate) fn find(&self, sweep: &SweepSummary, from: u64, to: u64) -> Option<Block> {
+    pub(crate) fn find(
+        &self,
+        sweep: &SweepSummary,
+        command: &str,
+        from: u64,
+        to: u64,
+    ) -> Option<Block> {
         let path = self.path(sweep, from, to)?;
         let block: Block = serde_json::from_slice(&std::fs::read(path).ok()?).ok()?;
         let known = &block.summary;
         let fits = known.fingerprint == sweep.fingerprint
+            && block.command == command
             && (known.seeds.from, known.seeds.to, known.seeds.run) == (from, to, to - from);
         fits.then_some(block)
     }
@@ -67,10 +76,10 @@ fn write_whole(path: &Path, text: &str) -> std::io::Result<()> {
     std::fs::rename(draft, path)
 }
 
-/// The fingerprint of the program file; that of an empty one if it cannot be read.
-fn program() -> String {
-    let bytes = std::env::current_exe().and_then(std::fs::read).unwrap_or_default();
+/// The fingerprint of the program file. Without it, no block can be trusted.
+fn program() -> Option<String> {
+    let bytes = std::env::current_exe().and_then(std::fs::read).ok()?;
     let mut digest = DigestHasher::default();
     std::hash::Hasher::write(&mut digest, &bytes);
-    digest.digest().to_string()
+    Some(digest.digest().to_string())
 }

@@ -5,6 +5,7 @@
 //! range of the sweep, so an interrupted sweep can resume with the blocks that it saved.
 
 mod blocks;
+mod budget;
 mod runner;
 mod seed;
 mod tally;
@@ -13,6 +14,7 @@ mod verdict;
 mod workers;
 
 pub(crate) use blocks::Kept;
+pub(crate) use budget::run_all;
 pub(crate) use seed::{FailingSeed, SeedResult, panics_are_results, run_seed};
 pub(crate) use vary::variations;
 pub(crate) use verdict::{Extent, judge_sweep};
@@ -83,14 +85,13 @@ impl Sweep<'_> {
         let prepared = self.prepare()?;
         let began = Clock::now();
         let mut whole = tally::empty(self, &prepared);
-        let stops = |summary: &SweepSummary| {
-            summary.timed_out.is_some() || (self.fails_fast && verdict::has_failed(summary))
-        };
         let mut next = self.from;
         while next < self.to {
             let end = self.to.min((next / BLOCK).saturating_add(1).saturating_mul(BLOCK));
             // With `fails_fast` a block with a failure is run again, to stop at the failure.
-            let known = kept.find(&whole, next, end).filter(|known| !stops(&known.summary));
+            let known = kept
+                .find(&whole, &self.command, next, end)
+                .filter(|known| !self.stops(&known.summary));
             // An external program may have changed since the block was saved.
             let known = known.filter(|_| !prepared.is_external());
             let block = if let Some(known) = known {
@@ -103,7 +104,7 @@ impl Sweep<'_> {
             };
             block.failing.iter().try_for_each(&mut *record)?;
             append(&mut whole, &block.summary);
-            if block.summary.seeds.run < end - next || stops(&whole) {
+            if block.summary.seeds.run < end - next || self.stops(&whole) {
                 break;
             }
             next = end;
@@ -111,6 +112,11 @@ impl Sweep<'_> {
         (whole.seeds.from, whole.seeds.to) = (self.from, self.to);
         whole.timing = workers.timing(began.elapsed(), whole.timing.cpu_s.0, whole.seeds.run);
         Ok(whole)
+    }
+
+    /// True if no further seeds are run after these results.
+    fn stops(&self, summary: &SweepSummary) -> bool {
+        summary.timed_out.is_some() || (self.fails_fast && verdict::has_failed(summary))
     }
 
     fn run_block(
@@ -135,12 +141,18 @@ impl Sweep<'_> {
         let mut summary = tally::of_seeds(self, prepared, &results);
         (summary.seeds.from, summary.seeds.to) = (seeds.start, seeds.end);
         summary.timing.cpu_s.0 = workers::cpu_time().saturating_sub(before);
-        Ok(Block { summary, failing: failing.into_iter().flatten().collect() })
+        Ok(Block {
+            summary,
+            command: self.command.clone(),
+            failing: failing.into_iter().flatten().collect(),
+        })
     }
 }
 
 #[cfg(test)]
 mod tests {
+    use reports::sweep::Judgment;
+
     use super::*;
     use crate::fake::SCENARIO;
 
@@ -175,7 +187,7 @@ mod tests {
         assert!(panicked.message.contains("a blunder"), "{panicked:?}");
         assert!(panicked.message.contains("fake.rs"), "{panicked:?}");
         assert_eq!(panicked.command, format!("run it --seed {}", panicked.first_seed));
-        assert_eq!((summary.expectation.as_str(), summary.seeds.run), ("not-met", 40));
+        assert_eq!((summary.expectation, summary.seeds.run), (Judgment::NotMet, 40));
         assert_eq!(run(4), summary);
         let first = Sweep { fails_fast: true, ..sweep.clone() };
         let cut =
@@ -201,10 +213,10 @@ mod tests {
         let workers = Workers::new(Some(1));
         let mut summary = sweep.run(&workers, &Kept::default(), &|_| (), &mut |_| Ok(())).unwrap();
         judge_sweep(&mut summary, Extent::Whole);
-        assert_eq!((summary.expectation.as_str(), summary.unmet.len()), ("met", 0));
+        assert_eq!((summary.expectation, summary.unmet.len()), (Judgment::Met, 0));
         summary.invariants[0].undecided = 2;
         judge_sweep(&mut summary, Extent::Whole);
-        assert_eq!(summary.expectation, "undecided");
+        assert_eq!(summary.expectation, Judgment::Undecided);
         assert!(summary.unmet[0].contains("undecided in 2 of 10 seeds"), "{:?}", summary.unmet);
     }
 }

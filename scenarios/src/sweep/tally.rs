@@ -3,8 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use reports::sweep::{
-    Aborted, Exempt, FORMAT, FaultTally, InvariantTally, Operations, Seconds, Seeds, StepTally,
-    SweepSummary, Timing, Violated, append,
+    Aborted, Exempt, FORMAT, FaultTally, InvariantTally, Judgment, Operations, Seconds, Seeds,
+    StepTally, SweepSummary, Timing, Violated, append,
 };
 use sim_engine::{DigestHasher, Exemption, InvariantInfo, Status};
 
@@ -35,7 +35,9 @@ pub(crate) fn empty(sweep: &Sweep<'_>, prepared: &Prepared) -> SweepSummary {
         fingerprint: fingerprint(sweep, prepared),
         seeds: Seeds { from: sweep.from, to: sweep.from, run: 0 },
         whole: None,
-        expectation: String::new(),
+        file: None,
+        replayed: Vec::new(),
+        expectation: Judgment::Undecided,
         unmet: Vec::new(),
         violated: Vec::new(),
         panicked: None,
@@ -142,14 +144,14 @@ fn exempt(ended: &Ended) -> Vec<Exempt> {
     exempt
 }
 
-fn violated(find_violation: &Breach, seed: u64, command: &str) -> Violated {
+fn violated(breach: &Breach, seed: u64, command: &str) -> Violated {
     Violated {
-        invariant: find_violation.invariant.to_owned(),
+        invariant: breach.invariant.to_owned(),
         seeds: 1,
         first_seed: seed,
         expected: false,
-        at: find_violation.at.to_string(),
-        why: find_violation.why.clone(),
+        at: breach.at.to_string(),
+        why: breach.why.clone(),
         failure: None,
         command: command.to_owned(),
     }

@@ -2,7 +2,7 @@
 //! and `reaches` to at least one. Counts of operations apply to single runs only, and a step must
 //! have an effect in at least one seed.
 
-use reports::sweep::{InvariantTally, SweepSummary, count};
+use reports::sweep::{InvariantTally, Judgment, SweepSummary, count};
 
 /// The seeds of a summary.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -29,13 +29,12 @@ pub(crate) fn judge_sweep(sweep: &mut SweepSummary, extent: Extent) {
         sweep.timed_out.is_none() && sweep.seeds.run == sweep.seeds.to - sweep.seeds.from;
     let is_open = !is_complete || (extent == Extent::Shard && !missing.is_empty());
     let undecided = undecided(sweep);
-    let word = match (unmet.is_empty(), is_open) {
-        (true, true) => "undecided",
-        (true, false) if missing.is_empty() && !undecided.is_empty() => "undecided",
-        (true, false) if missing.is_empty() => "met",
-        (true | false, _) => "not-met",
+    sweep.expectation = match (unmet.is_empty(), is_open) {
+        (true, true) => Judgment::Undecided,
+        (true, false) if missing.is_empty() && !undecided.is_empty() => Judgment::Undecided,
+        (true, false) if missing.is_empty() => Judgment::Met,
+        (true | false, _) => Judgment::NotMet,
     };
-    word.clone_into(&mut sweep.expectation);
     unmet.extend(not_run(sweep, !unmet.is_empty()));
     if !is_open {
         unmet.extend(missing);

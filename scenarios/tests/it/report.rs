@@ -48,6 +48,9 @@ fn merged_report_has_the_failures_and_records_of_all_shards() {
     {
         assert!(page.contains(part), "{part}: {page}");
     }
+    let file = "all/failures/raft-vote-survives-crash-raft-0-vote-uniqueness-shrunk.json";
+    let shrunk: Value = serde_json::from_str(&folder.read(file)).unwrap();
+    assert!(page.contains(&format!("minimized run, at {}", shrunk["at"].as_str().unwrap())));
     for link in page.split("=\"./").skip(1).filter_map(|rest| rest.split('"').next()) {
         assert!(folder.0.join("all").join(link).exists(), "{link}");
     }
@@ -62,6 +65,102 @@ fn missing_shard_is_undecided_unless_another_one_fails() {
         let missing = json!([{ "from": "0", "to": "2" }, { "from": "4", "to": "6" }]);
         assert_eq!((code, &summary["missing"]), (expected, &missing));
     }
+}
+
+#[test]
+fn merge_without_any_shard_is_undecided_and_leaves_no_earlier_results() {
+    let folder = Folder::new("no-shard");
+    assert_eq!(folder.texts(&format!("{PASSING} --out all --junit all/junit.xml")).0, 0);
+    assert_eq!(folder.texts("merge --allow-missing --out all --junit all/junit.xml").0, 3);
+    assert_eq!(folder.names("all"), ["blocks", "raft-vote-survives-crash-raft.svg"]);
+}
+
+#[test]
+fn failed_regression_reaches_all_results_of_merge() {
+    let folder = Folder::new("regression");
+    folder.run(&format!("{FAILING} --shard 1/6 --out found"));
+    let text = folder.read("found/failures/raft-vote-survives-crash-raft-0-vote-uniqueness.json");
+    let mut failure: Value = serde_json::from_str(&text).unwrap();
+    failure["run"]["systems"][0]["mutant"] = json!("no-dedupe");
+    folder.file("bug.json", &failure.to_string());
+    // A run that stops early violates nothing.
+    failure["run"]["systems"][0].as_object_mut().unwrap().remove("mutant");
+    failure["run"]["events_max"] = json!(5);
+    folder.file("short.json", &failure.to_string());
+    assert_eq!(folder.texts("replay short.json --no-files").0, 3);
+    for n in 1..=2 {
+        folder.run(&format!("test raft-vote-survives-crash --regressions . --shard {n}/2 --out s"));
+    }
+    let mut merge =
+        folder.command("merge s/summary-1-of-2.json s/summary-2-of-2.json --out all --junit j.xml");
+    let output =
+        merge.env("GITHUB_ACTIONS", "true").env_remove("GITHUB_STEP_SUMMARY").output().unwrap();
+    assert_eq!(output.status.code(), Some(1));
+    assert!(output.stdout.ends_with(b"passed, 2 failed\n"), "{output:?}");
+    assert!(output.stderr.starts_with(b"::error title=./bug.json"), "{output:?}");
+    assert!(folder.read("all/report.html").contains("Sweep report: 2 failed"));
+    assert!(folder.read("j.xml").contains(r#"failures="2""#));
+}
+
+#[test]
+fn merge_detects_damaged_and_mismatched_shards() {
+    let folder = Folder::new("damaged");
+    for n in 1..=2 {
+        folder.run(&format!("{FAILING} --shard {n}/2 --out ."));
+    }
+    std::fs::remove_dir_all(folder.0.join("failures")).unwrap();
+    let merge = || folder.texts("merge summary-1-of-2.json summary-2-of-2.json --out all");
+    let text = folder.read("failing-seeds-1-of-2.jsonl");
+    folder.file("failing-seeds-1-of-2.jsonl", &text[..text.len() - 9]);
+    assert!(merge().2.contains("of `summary-1-of-2.json` are missing"));
+    assert_eq!(records(&folder, "all").len(), 5);
+
+    let text = folder.read("summary-2-of-2.json");
+    for (path, value, expected) in [
+        ("/seeds/run", json!(4), "invalid `seeds`"),
+        ("/seeds/to", json!("1"), "invalid `seeds`"),
+        ("/whole/to", json!("9"), "seeds 6..9"),
+        ("/invariants/0/name", json!("other"), "different invariants"),
+    ] {
+        let mut summary: Value = serde_json::from_str(&text).unwrap();
+        *summary.pointer_mut(path).unwrap() = value;
+        folder.file("summary-2-of-2.json", &summary.to_string());
+        let (code, _, notes) = merge();
+        assert_eq!((code, notes.contains(expected)), (2, true), "{path}: {notes}");
+    }
+}
+
+#[test]
+fn printed_commands_name_the_file_of_the_scenario() {
+    let folder = Folder::new("commands");
+    let source = folder.texts("show raft-vote-survives-crash --source").1;
+    // The second sweep must not reuse the commands in the block of the first.
+    for file in ["a.json", "b.json"] {
+        let sweep = format!("sweep {file} --seeds 1 --mutant vote-not-durable --shard 1/1 --out .");
+        let (_, out, _) = folder.file(file, &source).texts(&sweep);
+        assert!(out.contains(&format!("partitura {file} ")), "{out}");
+    }
+    let (_, out, _) = folder.texts("test a.json --budget 0s --no-files");
+    assert!(out.contains("sweep a.json --system") && out.contains("sweep a.json@"), "{out}");
+}
+
+#[test]
+fn histories_meet_the_requirements_of_jepsen() {
+    let folder = Folder::new("jepsen");
+    let run = |words: &str| folder.texts(&format!("raft-chaos --no-files {words}"));
+    for (mix, expected) in
+        [(r#"{"write":1}"#, "has none"), (r#"{"write":1,"append":1}"#, "found `write")]
+    {
+        let (code, _, notes) =
+            run(&format!("--set workload.0.mix={mix} --export jepsen-txn=h.edn"));
+        assert_eq!((code, notes.contains(expected)), (2, true), "{notes}");
+    }
+    assert!(folder.names(".").is_empty());
+    let (_, history, _) = run("--export jepsen=-");
+    let unknown =
+        history.lines().find(|it| it.contains(":info") && it.contains(":client")).unwrap();
+    let process = format!("{},", unknown.split(", ").nth(2).unwrap());
+    assert!(!history.split_once(unknown).unwrap().1.contains(&process), "{unknown}");
 }
 
 #[test]
@@ -94,6 +193,7 @@ fn why_finds_the_step_that_makes_a_violation_inevitable() {
     assert!(time(&curve["first_difference"]) < time(&curve["jump"]["from"]), "{curve}");
     assert_eq!(curve["jump"]["to"]["violated"], 30, "{curve}");
     assert!(folder.read("why.svg").contains("At 80 ms, the probability of the violation rises"));
+    assert!(folder.read("why.svg").contains("80 ms · step of the scenario: "));
 
     folder.file("f.json", &folder.read("f.json").replace(r#", "mutant": "vote-not-durable""#, ""));
     assert_eq!(why(1).0, 1);

@@ -94,7 +94,8 @@ fn shards_merge_into_the_whole() {
     }
     let answer = |files: &str| folder.texts(&format!("merge {files}"));
     let (code, _, notes) = answer("of-3/summary-1-of-3.json of-3/summary-3-of-3.json");
-    let why = "error: seeds 1020..1040 of chaos · raft --mutant no-log-check are missing\n";
+    let why = "error: seeds 1020..1040 of chaos · raft --mutant no-log-check are missing\n\
+               hint: `--allow-missing` reports them as undecided\n";
     assert_eq!((code, notes.as_str()), (2, why));
     let (code, _, notes) = answer("of-3/summary-1-of-3.json of-3/summary-2-of-3.json");
     assert_eq!((code, notes.contains("1040..1060")), (2, true), "{notes}");
@@ -128,6 +129,8 @@ fn tests_and_their_shards_end_with_one_verdict() {
 #[test]
 fn an_interrupted_sweep_resumes() {
     let folder = with_chaos("resume");
+    folder.run("sweep chaos.json --seeds 1 --out there");
+    std::fs::remove_dir_all(folder.0.join("there/blocks")).unwrap();
     let mut child = folder.command("sweep chaos.json --seeds 900000 --out there").spawn().unwrap();
     let blocks = folder.0.join("there/blocks");
     let is_begun = || {
@@ -147,6 +150,7 @@ fn an_interrupted_sweep_resumes() {
     child.kill().unwrap();
     child.wait().unwrap();
     assert!(!folder.0.join("there/summary.json").exists(), "an interrupted sweep has no summary");
+    assert!(!folder.0.join("there/report.html").exists());
     let fresh = folder.summary("sweep chaos.json --seeds 1100 --no-files");
     assert_eq!(folder.summary("sweep chaos.json --seeds 1100 --out there"), fresh);
     // The finished block is not run again: its modified content is in the summary.
@@ -282,7 +286,7 @@ fn violations_are_annotated_on_github() {
     let notes = String::from_utf8(output.stderr).unwrap();
     assert!(notes.starts_with("::error title=chaos"), "{notes}");
     assert!(serde_json::from_slice::<Value>(&output.stdout).is_ok(), "stdout contains only JSON");
-    assert!(folder.read("page.md").contains("| not-met |"));
+    assert!(folder.read("page.md").contains("| ✕ failed |"));
 }
 
 #[test]
@@ -305,6 +309,7 @@ fn invalid_input_is_refused_and_writes_no_files() {
         ("sweep chaos.json none --seeds 3", "no scenario"),
         ("sweep chaos.json --seeds 3 --junit no/such/folder.xml", "does not exist"),
         ("sweep chaos.json --seeds 3 --no-files --out x", "cannot be used with"),
+        ("test chaos.json ./chaos.json", "are both named chaos"),
         ("merge", "FILE"),
         ("merge nowhere.json", "no such file"),
         ("replay nowhere.json", "no such file"),

@@ -1,11 +1,14 @@
 //! `partitura merge`: combines the summaries of shards. Only one file is in memory at a time.
 
+use std::fmt::Write;
 use std::path::{Component, Path, PathBuf};
 
 use reports::sweep::{SweepSummary, Whole, append};
 
-use crate::cli::answer::{Answer, io_problem};
-use crate::cli::commands::summaries::{Printing, add_files, code, printed, read_summaries};
+use crate::cli::answer::{Answer, UNDECIDED, io_problem};
+use crate::cli::commands::summaries::{
+    Printing, add_files, printed, read_summaries, remove_results,
+};
 use crate::cli::commands::sweep_report::write_report;
 use crate::cli::files::Files;
 use crate::cli::folder::check_path;
@@ -16,7 +19,7 @@ use crate::sweep::{Extent, Workers, judge_sweep};
 #[derive(Debug, clap::Args)]
 pub(crate) struct MergeArguments {
     /// Summaries written by `sweep --shard`
-    #[arg(value_name = "FILE", required = true)]
+    #[arg(value_name = "FILE", required_unless_present = "allow_missing")]
     files: Vec<String>,
     /// Report seeds without a summary as undecided, such as those of a killed shard
     #[arg(long)]
@@ -36,37 +39,58 @@ struct Sum {
 }
 
 pub(crate) fn answer(arguments: &MergeArguments) -> Result<Answer, Problem> {
-    let baseline = arguments.printing.prepare(arguments.out.is_some())?;
+    let baseline = arguments.printing.prepare(arguments.out.as_deref(), true)?;
     arguments.out.as_deref().map_or(Ok(()), check_path)?;
+    if arguments.files.is_empty() {
+        arguments.out.as_deref().map_or(Ok(()), |folder| remove_results(folder, ""))?;
+        let notes = "undecided: no shard has left a summary\n".to_owned();
+        return Ok(Answer { notes, code: UNDECIDED, ..Answer::default() });
+    }
     let (mut sums, mut files) = (Vec::new(), Vec::new());
     for file in &arguments.files {
         let parts = read_summaries(file)?;
-        files.push((parts.first().map(|part| part.seeds.from), Path::new(file)));
+        let failing: u64 = parts.iter().map(failing_min).sum();
+        files.push((parts.first().map(|part| part.seeds.from), Path::new(file), failing));
         parts.into_iter().try_for_each(|part| add(&mut sums, part))?;
     }
     files.sort_unstable();
     let wholes = sums.into_iter().map(|sum| sum.finish(arguments.allow_missing));
     let wholes = wholes.collect::<Result<Vec<_>, _>>()?;
     let mut folders: Vec<PathBuf> =
-        files.iter().filter_map(|(_, file)| file.parent().map(Path::to_owned)).collect();
+        files.iter().filter_map(|(_, file, _)| file.parent().map(Path::to_owned)).collect();
     let mut note = String::new();
     if let Some(folder) = &arguments.out {
         let mut records = Records::create(folder, "")?;
-        files.iter().try_for_each(|(_, file)| records.add_shard(file))?;
+        for (_, file, failing) in files {
+            if records.add_shard(file)? < failing {
+                let file = file.display();
+                let _infallible =
+                    writeln!(note, "warning: records of the failing seeds of `{file}` are missing");
+            }
+        }
         records.keep()?;
         let mut all = failures(&wholes, &folders);
         add_files(&wholes, "", &mut all);
         all.write(folder).map_err(|error| io_problem(folder, &error))?;
-        note = write_report(folder, &wholes, &baseline, &Workers::new(None))?;
+        note += &write_report(folder, &wholes, &baseline, &Workers::new(None))?;
         folders = vec![folder.clone()];
     }
-    let Answer { out, notes, .. } = printed(&wholes, &arguments.printing, &folders, 1)?;
-    Ok(Answer { out, notes: notes + &note, code: code(&wholes) })
+    let Answer { out, notes, code } = printed(&wholes, &arguments.printing, &folders, 1)?;
+    Ok(Answer { out, notes: notes + &note, code })
+}
+
+/// A lower bound of the number of failing seeds: one seed can violate several invariants.
+fn failing_min(part: &SweepSummary) -> u64 {
+    let violated = part.violated.iter().filter(|it| !it.expected).map(|it| it.seeds);
+    violated.chain(part.aborted().map(|it| it.seeds)).fold(part.limited, u64::max)
 }
 
 /// Adds a part to the sum of its sweep.
-fn add(sums: &mut Vec<Sum>, part: SweepSummary) -> Result<(), Problem> {
+fn add(sums: &mut Vec<Sum>, mut part: SweepSummary) -> Result<(), Problem> {
     let (label, range) = (part.label(), (part.seeds.from, part.seeds.to));
+    if let Some(all) = part.whole.take() {
+        (part.seeds.from, part.seeds.to) = (range.0.min(all.from), range.1.max(all.to));
+    }
     // These names become paths in the output directory.
     let names =
         part.violated.iter().flat_map(|it| &it.failure).chain([&part.scenario, &part.system]);
@@ -89,8 +113,12 @@ fn add(sums: &mut Vec<Sum>, part: SweepSummary) -> Result<(), Problem> {
         return Err(Problem::new(format!("{label} was run at the commits {one} and {other}"))
             .hint("run all shards at the same commit".to_owned()));
     }
+    let [known, new] = [&sum.summary, &part].map(|it| it.invariants.iter().map(|it| &it.name));
+    if known.ne(new) {
+        return Err(Problem::new(format!("the shards of {label} have different invariants"))
+            .hint("run all shards with the same version of the program".to_owned()));
+    }
     append(&mut sum.summary, &part);
-    sum.summary.whole = sum.summary.whole.or(part.whole);
     sum.summary.commit = sum.summary.commit.take().or(part.commit);
     sum.ranges.push(range);
     Ok(())
@@ -100,10 +128,6 @@ impl Sum {
     /// Checks that each seed is contained once, and judges the whole.
     fn finish(self, allows_missing: bool) -> Result<SweepSummary, Problem> {
         let Self { label, mut summary, mut ranges } = self;
-        if let Some(all) = summary.whole.take() {
-            summary.seeds.from = summary.seeds.from.min(all.from);
-            summary.seeds.to = summary.seeds.to.max(all.to);
-        }
         ranges.sort_unstable();
         ranges.push((summary.seeds.to, summary.seeds.to));
         let mut next = summary.seeds.from;
@@ -116,7 +140,8 @@ impl Sum {
             next = to;
         }
         if let Some(Whole { from, to }) = summary.missing.first().filter(|_| !allows_missing) {
-            return Err(Problem::new(format!("seeds {from}..{to} of {label} are missing")));
+            return Err(Problem::new(format!("seeds {from}..{to} of {label} are missing"))
+                .hint("`--allow-missing` reports them as undecided".to_owned()));
         }
         judge_sweep(&mut summary, Extent::Whole);
         Ok(summary)

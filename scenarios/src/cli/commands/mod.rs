@@ -11,6 +11,7 @@ pub(crate) mod merge;
 pub(crate) mod mutants;
 #[cfg(unix)]
 pub(crate) mod node;
+mod plan;
 pub(crate) mod replay;
 pub(crate) mod run;
 pub(crate) mod show;

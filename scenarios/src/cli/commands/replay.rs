@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use reports::Report;
-use sim_engine::Status;
+use sim_engine::{Status, Stopped};
 
 use crate::check::Scenario;
 use crate::cli::answer::{Answer, MET, UNDECIDED, UNMET, io_problem};
@@ -40,13 +40,7 @@ pub(crate) struct ReplayArguments {
 pub(crate) fn answer(arguments: &ReplayArguments) -> Result<Answer, Problem> {
     let exports = exports(&arguments.exports, arguments.format)?;
     let failure = Failure::load(&arguments.file)?;
-    let ready = failure.ready().map_err(|problem| Problem {
-        origin: Some(match &problem.origin {
-            None => arguments.file.clone(),
-            Some(_) => format!("{}, in `run`", arguments.file),
-        }),
-        ..problem
-    })?;
+    let ready = failure.ready().map_err(|problem| in_file(problem, &arguments.file))?;
     let scenario = Scenario::parse(&arguments.file, &failure.run.to_string()).ok();
     let _language = arguments.language.load()?.enter(scenario.as_ref());
     let command = format!("partitura replay {}", command::quoted(&arguments.file));
@@ -70,13 +64,14 @@ pub(crate) fn answer(arguments: &ReplayArguments) -> Result<Answer, Problem> {
     let found =
         report.outcome.invariants.iter().find(|invariant| invariant.name == failure.invariant);
     let is_undecided = found.is_some_and(|found| found.status() == Status::Undecided);
+    let is_limited = matches!(report.outcome.stopped, Stopped::EventLimit | Stopped::MailLimit);
     let invariant = &failure.invariant;
     let (sentence, code) = match found.and_then(|found| found.violation.as_ref()) {
         Some(violation) => {
             let why = &violation.why;
             (format!("`{invariant}` is violated again at {}: {why}", violation.at), UNMET)
         }
-        None if is_undecided => {
+        None if is_undecided || is_limited => {
             (format!("`{invariant}` is undecided: the budget was used up"), UNDECIDED)
         }
         None => (format!("`{invariant}` is no longer violated"), MET),
@@ -90,6 +85,12 @@ pub(crate) fn answer(arguments: &ReplayArguments) -> Result<Answer, Problem> {
         }
     };
     Ok(Answer { out, notes, code })
+}
+
+/// Adds the name of its file to a problem of a failure.
+pub(super) fn in_file(problem: Problem, file: &str) -> Problem {
+    let field = if problem.origin.is_some() { ", in `run`" } else { "" };
+    Problem { origin: Some(format!("{file}{field}")), ..problem }
 }
 
 /// The recorded run of a failure, which explains its invariant.

@@ -2,10 +2,10 @@
 
 use std::ffi::OsString;
 use std::io::Write;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use reports::sweep;
-use reports::sweep::{FORMAT, Replayed, SweepSummary};
+use reports::sweep::{FORMAT, Judgment, Seeds, SweepSummary, replayed};
 use serde_json::Value;
 
 use crate::check::read_at_most;
@@ -13,7 +13,7 @@ use crate::cli::answer::{Answer, MET, UNDECIDED, UNMET, io_problem};
 use crate::cli::args::Format;
 use crate::cli::commands::verdict::Verdict;
 use crate::cli::program::localize;
-use crate::cli::{files, output};
+use crate::cli::{files, output, records};
 use crate::document::Problem;
 
 /// A bug in this program.
@@ -38,14 +38,19 @@ pub(super) struct Printing {
 
 impl Printing {
     /// Checks that the JUnit report can be written, and returns the summaries of the baseline.
-    pub(super) fn prepare(&self, has_report: bool) -> Result<Vec<SweepSummary>, Problem> {
-        if self.baseline.is_some() && !has_report {
+    /// `out` is the output directory, which may not exist yet.
+    pub(super) fn prepare(
+        &self,
+        out: Option<&Path>,
+        is_whole: bool,
+    ) -> Result<Vec<SweepSummary>, Problem> {
+        if self.baseline.is_some() && (out.is_none() || !is_whole) {
             let hint = "use `--out DIR`; for shards, pass `--baseline` to `merge`".to_owned();
             return Err(Problem::new("`--baseline` needs a report, but none is written").hint(hint));
         }
         if let Some(file) = &self.junit {
             let folder = file.parent().filter(|folder| !folder.as_os_str().is_empty());
-            if let Some(folder) = folder.filter(|folder| !folder.is_dir()) {
+            if let Some(folder) = folder.filter(|folder| !folder.is_dir() && out != Some(*folder)) {
                 return Err(Problem::new(format!(
                     "directory `{}` does not exist",
                     folder.display()
@@ -54,19 +59,16 @@ impl Printing {
             if file.is_dir() {
                 return Err(Problem::new(format!("`{}` is a directory", file.display())));
             }
+            remove(file)?;
         }
         self.baseline.as_deref().map_or(Ok(Vec::new()), read_summaries)
     }
 
     /// Writes the JUnit report. On GitHub, returns the annotations of the workflow.
-    pub(super) fn report_to_ci(
-        &self,
-        summaries: &[SweepSummary],
-        replayed: &[Replayed],
-    ) -> Result<String, Problem> {
+    pub(super) fn report_to_ci(&self, summaries: &[SweepSummary]) -> Result<String, Problem> {
         if let Some(file) = &self.junit {
             let mut draft = files::Drafts::default();
-            let text = sweep::junit(summaries, replayed);
+            let text = sweep::junit(summaries);
             draft.add(file, &text).map_err(|error| io_problem(file, &error))?;
             draft.keep().map_err(|(path, error)| io_problem(&path, &error))?;
         }
@@ -78,6 +80,19 @@ impl Printing {
     }
 }
 
+/// Removes the results of an earlier sweep: they must not stand in for one that is killed.
+pub(super) fn remove_results(folder: &Path, part: &str) -> Result<(), Problem> {
+    let names = [format!("summary{part}.json"), records::name(part), format!("report{part}.html")];
+    names.iter().try_for_each(|name| remove(&folder.join(name)))
+}
+
+fn remove(file: &Path) -> Result<(), Problem> {
+    if !file.is_file() || file.is_symlink() {
+        return Ok(());
+    }
+    std::fs::remove_file(file).map_err(|error| io_problem(file, &error))
+}
+
 /// Prints summaries, writes the JUnit report, and annotates a workflow on GitHub. `folders` may
 /// contain the failure files. More than `printed_max` summaries are printed as one verdict.
 pub(super) fn printed(
@@ -87,13 +102,15 @@ pub(super) fn printed(
     printed_max: usize,
 ) -> Result<Answer, Problem> {
     let located = &locate_failures(summaries, folders);
-    let notes = printing.report_to_ci(located, &[])?;
+    let notes = printing.report_to_ci(located)?;
     let out = match printing.format {
         Format::Json => json(summaries),
-        Format::Text if located.len() > printed_max => localize(&Verdict::of(&[], located).text()),
+        Format::Text if located.len() > printed_max || replayed(located).next().is_some() => {
+            localize(&Verdict::of(located).text())
+        }
         Format::Text => localize(&located.iter().map(output::sweep).collect::<Vec<_>>().join("\n")),
     };
-    Ok(Answer { out, notes, code: MET })
+    Ok(Answer { out, notes, code: code(summaries) })
 }
 
 /// The same summaries with paths of failure files from the current directory.
@@ -135,12 +152,21 @@ pub(super) fn read_summaries(file: &str) -> Result<Vec<SweepSummary>, Problem> {
     let list = value.as_array().filter(|list| !list.is_empty()).cloned();
     let list = list.unwrap_or_else(|| vec![value]);
     let summary = |value: Value| match value["format"].as_str() {
-        Some(FORMAT) => serde_json::from_value(value).map_err(|error| problem(error.to_string())),
+        Some(FORMAT) => parse(value).map_err(problem),
         Some(other) => Err(problem(format!("unsupported format `{other}`; expected `{FORMAT}`"))),
         None => Err(problem("not the summary of a sweep".to_owned())
             .hint("`partitura sweep` writes it to `summary.json`".to_owned())),
     };
     list.into_iter().map(summary).collect()
+}
+
+fn parse(value: Value) -> Result<SweepSummary, String> {
+    let summary: SweepSummary = serde_json::from_value(value).map_err(|error| error.to_string())?;
+    let Seeds { from, to, run } = summary.seeds;
+    if from >= to || run > to - from {
+        return Err(format!("invalid `seeds`: {run} run of the range {from}..{to}"));
+    }
+    Ok(summary)
 }
 
 /// One object, or a list of several.
@@ -167,18 +193,13 @@ pub(super) fn chart_name(summaries: &[SweepSummary], index: usize, part: &str) -
 
 /// The exit code.
 pub(super) fn code(summaries: &[SweepSummary]) -> u8 {
-    let any = |word: &str| summaries.iter().any(|summary| summary.expectation == word);
-    let is_undecided = |summary: &SweepSummary| {
-        let is_short = summary.seeds.run < summary.seeds.to - summary.seeds.from;
-        summary.expectation == "undecided" && (is_short || summary.whole.is_none())
-    };
     if summaries.iter().any(|summary| summary.panicked.is_some()) {
-        OUR_BUG
-    } else if any("not-met") {
-        UNMET
-    } else if summaries.iter().any(is_undecided) {
-        UNDECIDED
-    } else {
-        MET
+        return OUR_BUG;
+    }
+    let sweeps = summaries.iter().filter(|it| !it.awaits_merge()).map(|it| it.expectation);
+    match sweeps.chain(replayed(summaries).map(|it| it.expectation)).min() {
+        Some(Judgment::NotMet) => UNMET,
+        Some(Judgment::Undecided) => UNDECIDED,
+        Some(Judgment::Met) | None => MET,
     }
 }

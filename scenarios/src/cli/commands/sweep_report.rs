@@ -4,7 +4,7 @@ use std::fmt::Write;
 use std::path::Path;
 use std::time::Duration;
 
-use reports::player::{self, ShownFailure, SweepSection};
+use reports::player::{self, ShownFailure, SweepPictures};
 use reports::sweep::SweepSummary;
 
 use crate::cli::answer::io_problem;
@@ -28,7 +28,7 @@ pub(super) fn write_report(
     workers: &Workers,
 ) -> Result<String, Problem> {
     let deadline = Clock::now() + SHRINK_TIME;
-    let (mut sections, mut notes) = (Vec::new(), String::new());
+    let (mut pictures, mut notes) = (Vec::new(), String::new());
     for (index, summary) in summaries.iter().enumerate() {
         let failures = summary.violated.iter().map(|violated| {
             let deadline = (!violated.expected).then_some(deadline);
@@ -36,13 +36,13 @@ pub(super) fn write_report(
             shown.map_err(|problem| writeln!(notes, "no figure in the report: {problem}")).ok()
         });
         let chart = chart_name(summaries, index, "");
-        sections.push(SweepSection { summary, chart, failures: failures.collect() });
+        pictures.push(SweepPictures { chart, failures: failures.collect() });
     }
     let mut files = Files::default();
-    if sections.iter().any(|section| section.failures.iter().any(Option::is_some)) {
+    if pictures.iter().any(|it| it.failures.iter().any(Option::is_some)) {
         files.add(ENGINE_FILE, player::engine_script(ENGINE));
     }
-    files.add("report.html", player::sweep_page(&sections, baseline));
+    files.add("report.html", player::sweep_page(summaries, &pictures, baseline));
     files.write(folder).map_err(|error| io_problem(folder, &error))?;
     Ok(format!("{notes}report: {}\n", folder.join("report.html").display()))
 }
@@ -78,7 +78,8 @@ fn show(
     }
     files.add(format!("{stem}.html"), player::html(&report));
     files.write(folder).map_err(|error| io_problem(folder, &error))?;
-    Ok(ShownFailure { stem, note })
+    let run = if failure.shrunk.is_some() { "In the minimized run, at" } else { "At" };
+    Ok(ShownFailure { stem, violation: format!("{run} {}: {}", failure.at, failure.why), note })
 }
 
 fn sizes(Shrunk { before, after }: Shrunk) -> String {

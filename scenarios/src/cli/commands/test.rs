@@ -1,22 +1,26 @@
 //! `partitura test`: replays known failures and runs every scenario with many seeds, with one
 //! result for all.
 
+use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 
 use clap::Args;
-use reports::sweep::Replayed;
+use reports::sweep::{Judgment, Replayed};
+use sim_engine::{Recording, Status, Stopped};
 
 use crate::check::{Scenario, is_path};
-use crate::cli::answer::{Answer, MET, UNDECIDED, UNMET};
+use crate::cli::answer::Answer;
 use crate::cli::args::Format;
+use crate::cli::commands::plan::{Case, Limits, Plan};
+use crate::cli::commands::replay::in_file;
 use crate::cli::commands::summaries::{Printing, code, locate_failures};
-use crate::cli::commands::sweep::{Case, Limits, Plan};
 use crate::cli::commands::verdict::Verdict;
 use crate::cli::program::localize;
 use crate::cli::ranges::SeedRange;
 use crate::cli::{command, folder, index, output};
 use crate::document::Problem;
-use crate::failure::Failure;
+use crate::failure::{Failure, Ready};
+use crate::run::run;
 
 #[derive(Debug, Args)]
 pub(crate) struct TestArguments {
@@ -52,27 +56,23 @@ pub(crate) struct TestArguments {
 
 pub(crate) fn answer(arguments: &TestArguments) -> Result<Answer, Problem> {
     let TestArguments { seeds, limits, ref printing, .. } = *arguments;
-    let baseline = printing.prepare(limits.is_whole() && !arguments.no_files)?;
+    let folder = (!arguments.no_files).then(|| arguments.out.clone());
+    let baseline = printing.prepare(folder.as_deref(), limits.is_whole())?;
     folder::check_path(&arguments.out)?;
     let (cases, skipped) = cases(arguments)?;
-    let replayed = replay_all(arguments.regressions.as_deref())?;
-    let folder = (!arguments.no_files).then(|| arguments.out.clone());
-    let plan = Plan { cases: &cases, seeds, limits, fails_fast: false, saves_expected: false };
+    let replayed = &replay_all(arguments.regressions.as_deref())?;
+    let plan =
+        Plan { cases: &cases, seeds, limits, fails_fast: false, saves_expected: false, replayed };
     let (summaries, note) = plan.run(folder.as_deref(), &baseline)?;
     let located = locate_failures(&summaries, folder.as_slice());
-    let mut notes = printing.report_to_ci(&located, &replayed)? + &note;
+    let mut notes = printing.report_to_ci(&located)? + &note;
     notes.extend((skipped > 0).then(|| format!("{skipped} skipped as slow; `--slow` runs them\n")));
-    let verdict = Verdict::of(&replayed, &located);
+    let verdict = Verdict::of(&located);
     let out = match printing.format {
         Format::Json => output::pretty(&verdict),
         Format::Text => localize(&verdict.text()),
     };
-    let again = replayed.iter().any(|replayed| replayed.why.is_some());
-    let code = match code(&summaries) {
-        MET | UNDECIDED if again => UNMET,
-        code => code,
-    };
-    Ok(Answer { out, notes, code })
+    Ok(Answer { out, notes, code: code(&summaries) })
 }
 
 /// The scenarios that match, or those of the given files, with their variants. Also returns
@@ -104,11 +104,14 @@ fn cases(arguments: &TestArguments) -> Result<(Vec<Case>, usize), Problem> {
 
 /// Replays the failure files in a folder. One with a mutant must violate its invariant again, one
 /// without must not.
-fn replay_all(folder: Option<&Path>) -> Result<Vec<Replayed>, Problem> {
-    let entries = match (std::fs::read_dir(folder.unwrap_or(Path::new("regressions"))), folder) {
-        (Ok(entries), _) => entries,
-        (Err(_), None) => return Ok(Vec::new()),
-        (Err(error), Some(folder)) => {
+fn replay_all(given: Option<&Path>) -> Result<Vec<Replayed>, Problem> {
+    let folder = given.unwrap_or(Path::new("regressions"));
+    let entries = match std::fs::read_dir(folder) {
+        Ok(entries) => entries,
+        Err(error) if given.is_none() && error.kind() == ErrorKind::NotFound => {
+            return Ok(Vec::new());
+        }
+        Err(error) => {
             return Err(Problem::new(format!("cannot read `{}`: {error}", folder.display())));
         }
     };
@@ -120,18 +123,25 @@ fn replay_all(folder: Option<&Path>) -> Result<Vec<Replayed>, Problem> {
 
 fn replay(file: &str) -> Result<Replayed, Problem> {
     let failure = Failure::load(file)?;
-    let ready = failure.ready()?;
-    let violation = ready.find_violation(&failure.invariant);
-    let invariant = &failure.invariant;
-    let why = match (violation, ready.prepared.mutant) {
-        (Some(violation), None) => {
-            Some(format!("`{invariant}` is violated at {}: {}", violation.at, violation.why))
+    let Ready { prepared, seed } = failure.ready().map_err(|it| in_file(it, file))?;
+    let (outcome, name) = (run(&prepared, seed, Recording::Nothing).outcome, &failure.invariant);
+    let result = outcome.invariants.iter().find(|it| it.name == name);
+    let (expectation, why) = match (result.and_then(|it| it.violation.as_ref()), prepared.mutant) {
+        (Some(it), None) => {
+            (Judgment::NotMet, format!("`{name}` is violated at {}: {}", it.at, it.why))
         }
-        (None, Some(mutant)) => {
-            Some(format!("the mutant `{}` no longer violates `{invariant}`", mutant.0))
+        (Some(_), Some(it)) => (Judgment::Met, format!("the mutant `{}` violates `{name}`", it.0)),
+        _ if matches!(outcome.stopped, Stopped::EventLimit | Stopped::MailLimit) => {
+            (Judgment::NotMet, "the run stopped at the limit of events".to_owned())
         }
-        (Some(_), Some(_)) | (None, None) => None,
+        _ if result.is_some_and(|it| it.status() == Status::Undecided) => {
+            (Judgment::Undecided, format!("`{name}` is undecided: the budget was used up"))
+        }
+        (None, Some(it)) => {
+            (Judgment::NotMet, format!("the mutant `{}` no longer violates `{name}`", it.0))
+        }
+        (None, None) => (Judgment::Met, format!("`{name}` is no longer violated")),
     };
     let command = format!("partitura replay {}", command::quoted(file));
-    Ok(Replayed { file: file.to_owned(), why, command })
+    Ok(Replayed { file: file.to_owned(), expectation, why, command })
 }

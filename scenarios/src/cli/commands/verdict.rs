@@ -2,7 +2,7 @@
 
 use std::fmt::Write;
 
-use reports::sweep::{Replayed, SweepSummary, count};
+use reports::sweep::{Judgment, Replayed, SweepSummary, count, replayed};
 use serde::Serialize;
 
 use crate::cli::command;
@@ -37,13 +37,11 @@ struct Finding {
 
 impl Verdict {
     /// The paths of failure files in the summaries start at the current directory.
-    pub(super) fn of(replayed: &[Replayed], summaries: &[SweepSummary]) -> Self {
-        let awaits_merge = |it: &&SweepSummary| {
-            it.whole.is_some() && it.unmet.is_empty() && it.seeds.run == it.seeds.to - it.seeds.from
-        };
+    pub(super) fn of(summaries: &[SweepSummary]) -> Self {
         let (awaiting, open): (Vec<_>, Vec<_>) =
-            summaries.iter().filter(|summary| !summary.is_met()).partition(awaits_merge);
-        let mut problems: Vec<Finding> = replayed.iter().filter_map(Finding::of_replay).collect();
+            summaries.iter().filter(|summary| !summary.is_met()).partition(|it| it.awaits_merge());
+        let mut problems: Vec<Finding> =
+            replayed(summaries).filter_map(Finding::of_replay).collect();
         problems.extend(open.into_iter().map(Finding::of_sweep));
         let undecided = problems.iter().filter(|problem| problem.is_undecided).count();
         let mut slowest: Vec<&SweepSummary> = summaries.iter().collect();
@@ -51,7 +49,7 @@ impl Verdict {
         let slowest = slowest.iter().take(SLOWEST);
         Self {
             format: "partitura-test/1",
-            passed: replayed.len() + summaries.len() - problems.len() - awaiting.len(),
+            passed: replayed(summaries).count() + summaries.len() - problems.len() - awaiting.len(),
             failed: problems.len() - undecided,
             undecided,
             awaiting_merge: awaiting.len(),
@@ -80,8 +78,14 @@ impl Verdict {
 
 impl Finding {
     fn of_replay(replayed: &Replayed) -> Option<Self> {
-        let Replayed { file, why, command } = replayed.clone();
-        Some(Self { name: file, why: vec![why?], command, is_undecided: false })
+        let Replayed { file, expectation, why, command } = replayed.clone();
+        let is_undecided = expectation == Judgment::Undecided;
+        (expectation != Judgment::Met).then(|| Self {
+            name: file,
+            why: vec![why],
+            command,
+            is_undecided,
+        })
     }
 
     fn of_sweep(summary: &SweepSummary) -> Self {
@@ -95,7 +99,7 @@ impl Finding {
             name: summary.label(),
             why: summary.unmet.clone(),
             command: violated.or(aborted).unwrap_or_else(|| summary.sweep_command()),
-            is_undecided: summary.expectation == "undecided",
+            is_undecided: summary.is_undecided(),
         }
     }
 }

@@ -1,0 +1,43 @@
+//! The elements of the report.
+
+use crate::player::page::escaped;
+use crate::sweep::{Cell, SweepSummary};
+
+pub(super) fn rate(cell: Cell) -> String {
+    format!("{} ({} of {})", cell.percent(), cell.violated, cell.seeds())
+}
+
+/// A table of rows that may be marked; nothing without rows.
+pub(super) fn table(head: &[&str], rows: impl Iterator<Item = (bool, Vec<String>)>) -> String {
+    let rows = rows.map(|(is_marked, cells)| {
+        let cells: Vec<String> = cells.iter().map(|cell| escaped(cell)).collect();
+        let class = if is_marked { " class=\"failed\"" } else { "" };
+        format!("<tr{class}><td>{}\n", cells.join("<td>"))
+    });
+    match rows.collect::<Vec<_>>().concat() {
+        rows if rows.is_empty() => rows,
+        rows => format!("<table>\n<tr><th>{}\n{rows}</table>", head.join("<th>")),
+    }
+}
+
+pub(super) fn paragraph(text: &str) -> String {
+    format!("<p>{}</p>", prose(text))
+}
+
+/// Escapes a text. Parts between backticks become code.
+pub(super) fn prose(text: &str) -> String {
+    let parts = text.split('`').map(escaped).zip([false, true].into_iter().cycle());
+    parts
+        .map(|(part, is_code)| if is_code { format!("<code>{part}</code>") } else { part })
+        .collect()
+}
+
+pub(super) fn commit(sweep: &SweepSummary) -> String {
+    sweep.commit.as_ref().map(|it| prose(&format!(" at commit `{it}`"))).unwrap_or_default()
+}
+
+/// A part that the reader can open and close. Heading and body are HTML.
+pub(super) fn details(heading: &str, is_open: bool, body: &[String]) -> String {
+    let open = if is_open { " open" } else { "" };
+    format!("<details{open}>\n<summary>{heading}</summary>\n{}\n</details>\n", body.join("\n"))
+}

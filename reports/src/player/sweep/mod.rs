@@ -1,0 +1,129 @@
+//! The report of sweeps: one page with their results, their failures and the changes since a
+//! baseline.
+
+mod baseline;
+mod html;
+mod violation;
+
+pub use violation::ShownFailure;
+
+use super::page::{escaped, page};
+use crate::sweep::{Exempt, Judgment, Replayed, SweepSummary, count, replayed};
+use html::{commit, details, paragraph, prose, table};
+
+/// The pictures of one sweep. Paths are relative to the page.
+#[derive(Clone, Debug)]
+pub struct SweepPictures {
+    /// The path of its chart.
+    pub chart: String,
+    /// One entry for each of its violated invariants.
+    pub failures: Vec<Option<ShownFailure>>,
+}
+
+/// The page. Failed tests come first.
+pub fn sweep_page(
+    sweeps: &[SweepSummary],
+    pictures: &[SweepPictures],
+    baseline: &[SweepSummary],
+) -> String {
+    let sections = sweeps.iter().zip(pictures).map(|(sweep, pictures)| {
+        (sweep.expectation, section(sweep, pictures, baseline, sweeps.len() == 1))
+    });
+    let replays = replayed(sweeps).map(|it| (it.expectation, replay(it)));
+    let mut sections: Vec<_> = replays.chain(sections).collect();
+    sections.sort_by_key(|(judgment, _)| *judgment);
+    let groups = sections.chunk_by(|one, next| one.0 == next.0);
+    let counts: Vec<_> =
+        groups.map(|all| format!("{} {}", all.len(), all[0].0.words().1)).collect();
+    let title = format!("Sweep report: {}", counts.join(", "));
+    let runs = count(sweeps.iter().map(|it| it.seeds.run).sum(), "run");
+    let commit = sweeps.first().map(commit).unwrap_or_default();
+    let mut all = baseline::removed(sweeps, baseline);
+    all.extend(sections.into_iter().map(|(_, html)| html));
+    let body = format!(
+        "<header>\n<h1>{title}</h1>\n<p>{runs}{commit} · <a href=\"summary.json\">Summary</a> · \
+         <a href=\"failing-seeds.jsonl\">Failing seeds</a></p>\n</header>\n<main>\n{all}</main>\n"
+    );
+    page(&title, include_str!("../../../web/sweep.css"), &body)
+}
+
+fn heading(judgment: Judgment, name: &str) -> String {
+    let (sign, class) = judgment.words();
+    format!("<h2 class=\"{class}\">{sign} {}</h2>", escaped(name))
+}
+
+fn replay(Replayed { file, expectation, why, command }: &Replayed) -> String {
+    let body = [paragraph(why), paragraph(&format!("`{command}`"))];
+    details(&heading(*expectation, file), *expectation != Judgment::Met, &body)
+}
+
+fn section(
+    sweep: &SweepSummary,
+    pictures: &SweepPictures,
+    baseline: &[SweepSummary],
+    is_alone: bool,
+) -> String {
+    let (timing, (_, class)) = (sweep.timing, sweep.expectation.words());
+    let mut heading = heading(sweep.expectation, &sweep.label());
+    let mut parts = vec![paragraph(&format!(
+        "{} in {} s, with {} and {} s of CPU time: `{}`",
+        count(sweep.seeds.run, "seed"),
+        timing.wall_s,
+        count(timing.jobs, "thread"),
+        timing.cpu_s,
+        sweep.sweep_command()
+    ))];
+    parts.extend(sweep.unmet.iter().map(|why| format!("<p class=\"{class}\">{}</p>", prose(why))));
+    parts.extend(sweep.aborted().map(|it| paragraph(&format!("`{}`: {}", it.command, it.message))));
+    if !baseline.is_empty() {
+        let (comparison, is_worse) = baseline::comparison(sweep, baseline);
+        heading.extend(is_worse.then_some(" <b class=\"undecided\">worse than the baseline</b>"));
+        parts.push(comparison);
+    }
+    // One bug often violates many invariants, so only the first card is open.
+    let mut failures: Vec<_> = sweep.violated.iter().zip(&pictures.failures).collect();
+    failures.sort_by_key(|(violated, _)| violated.expected);
+    for (index, (violated, shown)) in failures.into_iter().enumerate() {
+        parts.push(violation::card(sweep, violated, shown.as_ref(), index == 0));
+    }
+    parts.push(format!(
+        "<h3>Seeds by invariant</h3>\n{}\n<h3>Seeds by invariant and fault</h3>\n\
+         <a class=\"chart\" href=\"./{chart}\">\
+         <img src=\"./{chart}\" alt=\"Seeds by invariant and fault\" loading=\"lazy\"></a>",
+        invariants(sweep),
+        chart = escaped(&pictures.chart)
+    ));
+    parts.extend(gaps(sweep));
+    details(&heading, is_alone || !sweep.is_met(), &parts)
+}
+
+/// What the sweep does not check: exempt invariants, and facts that no node emitted.
+fn gaps(sweep: &SweepSummary) -> Vec<String> {
+    let mut parts = Vec::new();
+    if !sweep.exempt.is_empty() {
+        parts.push("<h3>Violations that random settings allow</h3>".to_owned());
+    }
+    for Exempt { invariant, reason, seeds, violated } in &sweep.exempt {
+        let seeds = count(*seeds, "seed");
+        parts.push(paragraph(&format!(
+            "`{invariant}`, violated in {violated} of {seeds}: {reason}"
+        )));
+    }
+    let facts = sweep.milestones.iter().filter(|(_, n)| **n == 0);
+    let facts: Vec<String> = facts.map(|(name, _)| format!("`{name}`")).collect();
+    if !facts.is_empty() {
+        parts
+            .push(format!("<h3>Facts that no seed reached</h3>\n{}", paragraph(&facts.join(", "))));
+    }
+    parts
+}
+
+fn invariants(sweep: &SweepSummary) -> String {
+    let rows = sweep.invariants.iter().map(|it| {
+        let counts = [it.held, it.violated, it.not_exercised, it.undecided, it.suspended];
+        let cells = [it.name.clone()].into_iter().chain(counts.map(|n| n.to_string()));
+        let fails = sweep.violated.iter().any(|own| own.invariant == it.name && !own.expected);
+        (fails, cells.collect())
+    });
+    table(&["invariant", "held", "violated", "not exercised", "undecided", "suspended"], rows)
+}

@@ -1,0 +1,94 @@
+//! A violated invariant: its rates, and one run that violates it.
+
+use std::time::Duration;
+
+use super::html::{details, paragraph, prose, rate, table};
+use crate::player::page::escaped;
+use crate::sweep::{FaultEffect, InvariantTally, Seconds, SweepSummary, Violated, count};
+
+/// The run whose figure is shown.
+#[derive(Clone, Debug)]
+pub struct ShownFailure {
+    /// The path of the failure file, its figure and its player, without the extension.
+    pub stem: String,
+    /// The time and the message of its violation, which minimizing changes.
+    pub violation: String,
+    /// How far it was minimized.
+    pub note: String,
+}
+
+pub(super) fn card(
+    sweep: &SweepSummary,
+    violated: &Violated,
+    shown: Option<&ShownFailure>,
+    is_open: bool,
+) -> String {
+    let Violated { invariant, first_seed, at, why, command, .. } = violated;
+    let (name, seeds) = (escaped(invariant), count(violated.seeds, "seed"));
+    let expected = match (violated.expected, sweep.expect.violates.contains(invariant)) {
+        (false, _) => "",
+        (true, true) => ", as expected",
+        (true, false) => ", which is allowed",
+    };
+    let mut parts = vec![
+        paragraph(&format!("First in seed {first_seed}: `{command}`")),
+        paragraph(&time_to_find(sweep, violated)),
+    ];
+    parts.extend(sweep.tally(invariant).map(|invariant| faults(sweep, invariant)));
+    parts.push(shown.map_or_else(|| paragraph(&format!("At {at}: {why}")), |it| figure(it, &name)));
+    details(&format!("<h3>{name} is violated in {seeds}{expected}</h3>"), is_open, &parts)
+}
+
+fn figure(shown: &ShownFailure, invariant: &str) -> String {
+    let (stem, note, violation) =
+        (escaped(&shown.stem), prose(&shown.note), prose(&shown.violation));
+    format!(
+        "<p>{note}</p>\n<p>{violation}</p>\n\
+         <p><a href=\"./{stem}.html\">Player</a> · <a href=\"./{stem}.json\">Failure file</a> \
+         for <code>partitura replay</code> and <code>partitura why</code></p>\n\
+         <a class=\"figure\" href=\"./{stem}.html\">\
+         <img src=\"./{stem}.svg\" alt=\"Figure: {invariant} is violated\" loading=\"lazy\"></a>"
+    )
+}
+
+/// Times are estimated from the mean CPU time of a seed, so they do not depend on the shards.
+fn time_to_find(sweep: &SweepSummary, violated: &Violated) -> String {
+    let cost = |seeds: u64| {
+        let all = sweep.timing.cpu_s.0.as_millis() * u128::from(seeds);
+        let text = count(seeds, "seed");
+        match u64::try_from(all.div_ceil(sweep.seeds.run.max(1).into())) {
+            Ok(0) | Err(_) => text,
+            Ok(ms) => format!("{text} (about {} CPU s)", Seconds(Duration::from_millis(ms))),
+        }
+    };
+    let first = violated.first_seed.saturating_sub(sweep.seeds.from) + 1;
+    let mean = cost((sweep.seeds.run + violated.seeds / 2) / violated.seeds.max(1));
+    if first > sweep.seeds.run || !sweep.missing.is_empty() {
+        return format!("Time to find: {mean} on average.");
+    }
+    format!("Time to find: {} in this sweep, {mean} on average.", cost(first))
+}
+
+fn faults(sweep: &SweepSummary, invariant: &InvariantTally) -> String {
+    let kinds = sweep.invariant_by_fault.get(&invariant.name).into_iter().flatten();
+    let rows = kinds.filter(|(kind, _)| *kind != "none").map(|(kind, _)| {
+        let effect = FaultEffect::of(sweep, invariant, kind);
+        let FaultEffect { with, without } = effect;
+        let finding = match (effect.is_harmful(), without.violated) {
+            (true, 0) => "✕ only with this fault",
+            (true, _) => "✕ more often with this fault",
+            _ if without.seeds() == 0 => "no seed without this fault",
+            _ if without.exceeds(with) => "less often with this fault",
+            _ => "no clear difference",
+        };
+        (effect.is_harmful(), vec![kind.clone(), rate(with), rate(without), finding.to_owned()])
+    });
+    let table =
+        table(&["fault", "violated with this fault", "without this fault", "finding"], rows);
+    if table.is_empty() {
+        return table;
+    }
+    let all = count(invariant.violated, "violation");
+    let seeds = count(invariant.held + invariant.violated, "seed");
+    paragraph(&format!("The invariant was exercised in {seeds}, with {all} in all:")) + &table
+}

@@ -1,0 +1,234 @@
+//! The sweeps of `sweep` and `test`: checks them, runs them and writes their files.
+
+use std::collections::BTreeMap;
+use std::path::Path;
+use std::time::Duration;
+
+use clap::Args;
+use indicatif::{ProgressBar, ProgressDrawTarget, ProgressStyle};
+use reports::Report;
+use reports::sweep::{Replayed, SweepSummary};
+
+use crate::check::Scenario;
+use crate::cli::answer::io_problem;
+use crate::cli::commands::replay::report_of_failure;
+use crate::cli::commands::summaries::{add_files, remove_results};
+use crate::cli::commands::sweep_report::write_report;
+use crate::cli::ranges::{SeedRange, Shard, budget};
+use crate::cli::records::{self, Records};
+use crate::cli::{command, files, folder};
+use crate::document::Problem;
+use crate::failure::Failure;
+use crate::run::Prepared;
+use crate::sweep::{Clock, Extent, Kept, Sweep, Workers, judge_sweep, panics_are_results, run_all};
+
+// The options that `sweep` and `test` share.
+#[derive(Clone, Copy, Debug, Args)]
+pub(super) struct Limits {
+    /// Number of threads [default: number of CPUs]
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..=1024))]
+    pub(super) jobs: Option<u16>,
+    /// Run only part I of N parts; `merge` combines their summaries
+    #[arg(long, value_name = "I/N")]
+    shard: Option<Shard>,
+    /// Time limit, such as 60s or 5m; seeds that are left make the result undecided
+    #[arg(long, value_name = "TIME", value_parser = budget)]
+    pub(super) budget: Option<Duration>,
+    /// Time limit of one seed; a seed that exceeds it fails and ends its sweep
+    #[arg(long, value_name = "TIME", value_parser = budget)]
+    timeout: Option<Duration>,
+}
+
+/// The sweeps of one command.
+pub(super) struct Plan<'a> {
+    pub(super) cases: &'a [Case],
+    pub(super) seeds: SeedRange,
+    pub(super) limits: Limits,
+    pub(super) fails_fast: bool,
+    /// True if expected violations get failure files, too.
+    pub(super) saves_expected: bool,
+    /// The results of the failure files, which become part of the summary.
+    pub(super) replayed: &'a [Replayed],
+}
+
+/// One scenario with one combination of varied values.
+pub(super) struct Case {
+    pub(super) scenario: Scenario,
+    /// All systems if `None`.
+    pub(super) system: Option<String>,
+    pub(super) mutant: Option<String>,
+    /// All changes.
+    pub(super) sets: Vec<String>,
+    /// The changes by `--vary`.
+    pub(super) varied: Vec<String>,
+    /// True if each seed draws its settings.
+    pub(super) randomizes: bool,
+}
+
+impl Case {
+    /// All systems of a scenario, without changes.
+    pub(super) fn new(scenario: Scenario, randomizes: bool) -> Self {
+        let (sets, varied) = (Vec::new(), Vec::new());
+        Self { scenario, system: None, mutant: None, sets, varied, randomizes }
+    }
+}
+
+impl Limits {
+    pub(super) fn is_whole(&self) -> bool {
+        self.shard.is_none()
+    }
+
+    /// What the names of the files of a shard end with: `-1-of-4`.
+    pub(super) fn suffix(&self) -> String {
+        self.shard.map(|shard| format!("-{}-of-{}", shard.number, shard.of)).unwrap_or_default()
+    }
+}
+
+impl Plan<'_> {
+    /// Runs all cases and writes their files. Returns the summaries and a note for people.
+    pub(super) fn run(
+        &self,
+        folder: Option<&Path>,
+        baseline: &[SweepSummary],
+    ) -> Result<(Vec<SweepSummary>, String), Problem> {
+        let (sweeps, suffix, is_whole) =
+            (sweeps(self)?, self.limits.suffix(), self.limits.is_whole());
+        let (workers, bar) = (Workers::new(self.limits.jobs), progress(&sweeps));
+        folder.map_or(Ok(()), |folder| remove_results(folder, &suffix))?;
+        let kept = folder.map(|folder| Kept::in_folder(folder.join("blocks"))).unwrap_or_default();
+        let mut records = folder.map(|folder| Records::create(folder, &suffix)).transpose()?;
+        let commit = records::commit();
+        panics_are_results();
+        let list: Vec<_> = sweeps.iter().map(|(sweep, _)| sweep).collect();
+        let mut summaries = run_all(&list, &workers, &mut |sweep| {
+            sweep.run(&workers, &kept, &|n| bar.inc(n), &mut |seed| {
+                records.as_mut().map_or(Ok(()), |it| it.add(commit.as_deref(), sweep, seed))
+            })
+        })?;
+        let (mut all, mut replayed) = (files::Files::default(), self.replayed.to_vec());
+        for ((sweep, varied), summary) in sweeps.iter().zip(&mut summaries) {
+            judge_sweep(summary, if is_whole { Extent::Whole } else { Extent::Shard });
+            summary.file = Some(sweep.scenario.argument())
+                .filter(|it| *it != summary.scenario)
+                .map(command::quoted);
+            summary.replayed = std::mem::take(&mut replayed);
+            summary.whole = (!is_whole).then(|| self.seeds.into());
+            summary.commit.clone_from(&commit);
+            if folder.is_some() {
+                add_failures(sweep, varied, self.saves_expected, summary, &mut all)?;
+            }
+        }
+        bar.finish_and_clear();
+        let mut note = String::new();
+        if let Some((folder, records)) = folder.zip(records) {
+            records.keep()?;
+            add_files(&summaries, &suffix, &mut all);
+            all.write(folder).map_err(|error| io_problem(folder, &error))?;
+            if is_whole {
+                note = write_report(folder, &summaries, baseline, &workers)?;
+            }
+        }
+        Ok((summaries, note))
+    }
+}
+
+/// Checks all sweeps. Returns each with its varied values.
+pub(super) fn sweeps<'c>(plan: &Plan<'c>) -> Result<Vec<(Sweep<'c>, &'c [String])>, Problem> {
+    let began = Clock::now();
+    let (from, to) = match plan.limits.shard {
+        Some(shard) => shard.part_of(plan.seeds)?,
+        None => (plan.seeds.from, plan.seeds.to),
+    };
+    let (mut sweeps, mut labels) = (Vec::new(), BTreeMap::new());
+    for case in plan.cases {
+        let (system, mutant) = (case.system.as_deref(), case.mutant.as_deref());
+        let systems = system.map_or_else(|| case.scenario.systems(), |system| vec![system]);
+        for system in systems {
+            let randomize = case.randomizes.then(|| "--randomize".to_owned());
+            let with = |system| {
+                let changes = command::changes(system, &case.sets, mutant);
+                changes.into_iter().chain(randomize.clone()).collect::<Vec<_>>()
+            };
+            let (changes, typed) = (with(None), with(Some(system)));
+            let sweep = Sweep {
+                scenario: &case.scenario,
+                system,
+                mutant,
+                changes,
+                command: command::command(&case.scenario, &typed),
+                from,
+                to,
+                fails_fast: plan.fails_fast,
+                randomizes: case.randomizes,
+                timeout: plan.limits.timeout,
+                deadline: plan.limits.budget.and_then(|budget| began.checked_add(budget)),
+            };
+            // Summaries and failure files are identified by this name.
+            let (label, own) = (label(&sweep), case.scenario.argument());
+            if let Some(other) = labels.insert(label.clone(), own) {
+                return Err(Problem::new(format!("`{other}` and `{own}` are both named {label}"))
+                    .hint("each scenario needs a `name` of its own".to_owned()));
+            }
+            sweep.prepare()?;
+            sweep.of_seed(sweep.from)?;
+            sweeps.push((sweep, case.varied.as_slice()));
+        }
+    }
+    Ok(sweeps)
+}
+
+/// As in [`SweepSummary::label`].
+pub(super) fn label(sweep: &Sweep<'_>) -> String {
+    let name = format!("{} · {}", sweep.scenario.label(), sweep.system);
+    std::iter::once(&name).chain(&sweep.changes).cloned().collect::<Vec<_>>().join(" ")
+}
+
+/// A progress bar on stderr, if that is a terminal.
+fn progress(sweeps: &[(Sweep<'_>, &[String])]) -> ProgressBar {
+    let n = sweeps.iter().map(|(sweep, _)| sweep.to - sweep.from).fold(0, u64::saturating_add);
+    let bar = ProgressBar::with_draw_target(Some(n), ProgressDrawTarget::stderr());
+    let style =
+        ProgressStyle::with_template("{bar:32} {pos} of {len} seeds, {per_sec}, {eta} left");
+    if let Ok(style) = style {
+        bar.set_style(style);
+    }
+    bar
+}
+
+/// Adds a failure file with its figure for the first violation of each invariant.
+fn add_failures(
+    sweep: &Sweep<'_>,
+    varied: &[String],
+    saves_expected: bool,
+    summary: &mut SweepSummary,
+    all: &mut files::Files,
+) -> Result<(), Problem> {
+    for violation in summary.violated.iter_mut().filter(|it| saves_expected || !it.expected) {
+        let seed = violation.first_seed;
+        let (scenario, prepared) = sweep.of_seed(seed)?;
+        let command = violation.command.clone();
+        let failure = Failure::of(&scenario, &prepared, seed, &violation.invariant, command)?;
+        let name = folder::with_changes(&failure.name(), varied.iter().map(String::as_str));
+        let named = |ending: &str| format!("failures/{name}.{ending}");
+        add_failure(&failure, &prepared, (&named("json"), &named("svg")), all)?;
+        violation.failure = Some(named("json"));
+    }
+    Ok(())
+}
+
+/// Adds a failure file and its figure.
+fn add_failure(
+    failure: &Failure,
+    prepared: &Prepared,
+    (json, svg): (&str, &str),
+    all: &mut files::Files,
+) -> Result<(), Problem> {
+    let report = Report {
+        scenario: prepared.scenario.clone(),
+        subtitle: prepared.subtitle.clone(),
+        ..report_of_failure(failure, failure.command.clone())?
+    };
+    all.add(svg, crate::cli::output::figure(&report));
+    all.add(json, failure.text());
+    Ok(())
+}
