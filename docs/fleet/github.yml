@@ -1,5 +1,5 @@
 # Tests the scenarios of your repository on four machines; see docs/your-repository.md.
-# Checked against the schema of workflows; not run on GitHub.
+# Checked with the schema of workflows and actionlint; not run on GitHub.
 name: partitura
 on: [push, pull_request]
 permissions:
@@ -12,7 +12,15 @@ jobs:
     steps:
       - uses: actions/checkout@v4
         with: { submodules: true }
-      - run: cargo install --locked --path partitura/scenarios --root .
+      - id: source
+        run: echo "commit=$(git rev-parse HEAD:partitura)" >> "$GITHUB_OUTPUT"
+      - id: cache
+        uses: actions/cache@v4
+        with:
+          path: bin/partitura
+          key: partitura-ubuntu-24.04-${{ steps.source.outputs.commit }}
+      - if: ${{ steps.cache.outputs.cache-hit != 'true' }}
+        run: cargo install --locked --path partitura/scenarios --root .
       - uses: actions/upload-artifact@v4
         with: { name: bin, path: bin/partitura }
   shard:
@@ -26,15 +34,16 @@ jobs:
       - uses: actions/checkout@v4
       - uses: actions/download-artifact@v4
         with: { name: bin, path: bin }
-      # `merge` reports an exhausted budget (3) and a process that ran out of memory (137).
+      # `merge` reports an exhausted budget (3).
       - run: |
           chmod +x bin/partitura
-          bin/partitura test simulations/*.json --seeds "$SEEDS" --shard "$SHARD" \
-            --budget 20m --timeout 60s --out shards || [[ $? =~ ^(3|137)$ ]]
+          bin/partitura test simulations/*.json --slow --seeds "$SEEDS" --shard "$SHARD" \
+            --budget 20m --timeout 60s --out shards || exit $(($? == 3 ? 0 : $?))
       - uses: actions/upload-artifact@v4
         if: ${{ !cancelled() }}
         with:
           name: shard-${{ matrix.shard }}
+          overwrite: true
           path: |
             shards
             !shards/blocks
@@ -47,12 +56,15 @@ jobs:
         with: { name: bin, path: bin }
       - uses: actions/download-artifact@v4
         with: { pattern: shard-*, merge-multiple: true, path: shards }
-      # An undecided result (3) is a warning. Without the last condition it fails the job.
+      # Undecided (3) is only a warning if no shard is missing and each scenario has run a seed.
       - run: |
           chmod +x bin/partitura
-          mkdir -p report
+          shopt -s nullglob
+          code=0
           bin/partitura merge shards/summary-*.json --allow-missing \
-            --out report --junit report/junit.xml || [[ $? == 3 ]]
+            --out report --junit report/junit.xml || code=$?
+          ran='[.] | flatten | all(.seeds.run > 0 and .missing == null)'
+          [[ $code == 3 ]] && jq -e "$ran" report/summary.json &> /dev/null || exit "$code"
       - uses: actions/upload-artifact@v4
         if: ${{ !cancelled() }}
-        with: { name: report, path: report }
+        with: { name: report, path: report, overwrite: true }

@@ -35,6 +35,7 @@ spec:
           args:
             - |
               shard=$((JOB_COMPLETION_INDEX + 1))
+              rm -f shard-$shard/summary-*.json
               partitura sweep raft-chaos --seeds 0..1000000 --budget 1h --timeout 60s \
                 --shard $shard/16 --out shard-$shard
               code=$?
@@ -55,4 +56,5 @@ spec:
           image: $IMAGE
           volumeMounts: [{ name: results, mountPath: /results, subPath: "$COMMIT" }]
           workingDir: /results
-          command: [sh, -c, "partitura merge shard-*/summary-*.json --allow-missing --out ."]
+          command: [sh, -c]
+          args: ["partitura merge $(find . -name 'summary-*-of-16.json') --allow-missing --out ."]

@@ -15,8 +15,6 @@ from pathlib import Path
 
 import ray
 
-INVALID_INPUT, UNDECIDED = 2, 3
-
 
 class Killed(Exception):
     """A signal ended the shard, for example because it ran out of memory."""
@@ -41,6 +39,10 @@ def main():
     parser.add_argument("out", type=Path, help="output directory")
     parser.add_argument("sweep", nargs=argparse.REMAINDER, help="arguments of `partitura sweep`")
     args = parser.parse_args()
+    if args.shards < 1:
+        parser.error("the number of shards must be at least 1")
+    for earlier in ("summary.json", "report.html"):
+        (args.out / earlier).unlink(missing_ok=True)
     variables = {key: value for key, value in os.environ.items() if key == "PARTITURA_COMMIT"}
     numbers = range(1, args.shards + 1)
     pending = {run_shard.remote(args.sweep, f"{n}/{args.shards}", variables): n for n in numbers}
@@ -54,14 +56,15 @@ def main():
             print(f"{folder.name} has no result: {error}", file=sys.stderr)
             continue
         sys.stderr.write(notes)
-        if code == INVALID_INPUT:
-            return code
+        summary = [folder / name for name in files if str(name).startswith("summary-")]
+        if not summary:  # Invalid input or a crash.
+            return code or 2
         for name, content in files.items():
             (folder / name).parent.mkdir(parents=True, exist_ok=True)
             (folder / name).write_bytes(content)
-        summaries += [folder / name for name in files if str(name).startswith("summary-")]
+        summaries += summary
     merge = ["partitura", "merge", *summaries, "--allow-missing", "--out", args.out]
-    return subprocess.call(merge) if summaries else UNDECIDED
+    return subprocess.call(merge)
 
 
 if __name__ == "__main__":
