@@ -4,13 +4,17 @@ use std::fmt::Write;
 
 use super::page::{escaped, page, translated};
 
-/// A run in the gallery.
+/// A scenario or a variant in the gallery.
 #[derive(Clone, Debug)]
 pub struct Exhibit {
     /// The heading under which it is listed.
     pub group: String,
-    /// The directory of its `figure.svg` and `report.html`, relative to the gallery.
-    pub folder: String,
+    /// Its name, which is also its directory.
+    pub name: String,
+    /// The picture within that directory.
+    pub picture: String,
+    /// Its systems; each has a directory with a `report.html`.
+    pub systems: Vec<String>,
     /// The title of the run.
     pub title: String,
     /// The lesson.
@@ -29,8 +33,10 @@ pub fn gallery(exhibits: &[Exhibit]) -> String {
     }
     let (mut links, mut sections) = (String::new(), String::new());
     for group in groups {
-        let cards: Vec<String> =
-            exhibits.iter().filter(|one| one.group == group).map(card).collect();
+        let members: Vec<_> = exhibits.iter().filter(|one| one.group == group).collect();
+        let scenarios =
+            members.chunk_by(|a, b| a.name.split('@').next() == b.name.split('@').next());
+        let cards: Vec<String> = scenarios.map(|all| card(all[0], &all[1..])).collect();
         let (group, count, cards) = (escaped(group), cards.len(), cards.concat());
         let _ = writeln!(links, "<a href=\"#{group}\">{group} ({count})</a>");
         let _ = writeln!(sections, "<h2 id=\"{group}\">{group}</h2>\n<div>\n{cards}</div>");
@@ -45,17 +51,29 @@ pub fn gallery(exhibits: &[Exhibit]) -> String {
     page(title, include_str!("../../web/gallery.css"), &body)
 }
 
-fn card(exhibit: &Exhibit) -> String {
-    let Exhibit { folder, title, lesson, command, .. } = exhibit;
-    let [folder, title, lesson, command] =
-        [folder, title, lesson, command].map(|text| escaped(text));
+/// The picture of a scenario, and a folded one for each of its variants.
+fn card(scenario: &Exhibit, variants: &[&Exhibit]) -> String {
+    let mut card = format!("<article>\n<h3>{}</h3>\n{}", escaped(&scenario.title), body(scenario));
+    for variant in variants {
+        let (title, body) = (escaped(&variant.title), body(variant));
+        let _ = writeln!(card, "<details><summary>{title}</summary>\n{body}</details>");
+    }
+    card + "</article>\n"
+}
+
+fn body(exhibit: &Exhibit) -> String {
+    let Exhibit { name, picture, title, lesson, command, systems, .. } = exhibit;
+    let [name, picture, title, lesson, command] =
+        [name, picture, title, lesson, command].map(|text| escaped(text));
     let [player, figure] = ["Player", "Figure"].map(translated);
+    let page = |system: &String| format!("{name}/{}/report.html", escaped(system));
+    let link = |system| format!("<a href=\"{}\">{}</a>", page(system), escaped(system));
+    let players = systems.iter().map(link).collect::<Vec<_>>().join(" · ");
+    let picture = format!("{name}/{picture}");
+    let target = if let [system] = &systems[..] { page(system) } else { picture.clone() };
     format!(
-        "<article>\n<h3>{title}</h3>\n<p>{lesson}</p>\n<code>{command}</code>\n\
-         <p><a href=\"{folder}/report.html\">{player}</a> · \
-         <a href=\"{folder}/figure.svg\">SVG</a></p>\n\
-         <a href=\"{folder}/report.html\">\
-         <img src=\"{folder}/figure.svg\" alt=\"{figure}: {title}\" loading=\"lazy\"></a>\n\
-         </article>\n"
+        "<p>{lesson}</p>\n<code>{command}</code>\n\
+         <p><a href=\"{picture}\">SVG</a> · {player}: {players}</p>\n<a href=\"{target}\">\
+         <img src=\"{picture}\" alt=\"{figure}: {title}\" loading=\"lazy\"></a>\n"
     )
 }

@@ -23,6 +23,12 @@ impl Files {
         }
     }
 
+    /// The first path with this extension.
+    pub(super) fn first(&self, extension: &str) -> Option<&PathBuf> {
+        let mut paths = self.list.iter().map(|(path, _)| path);
+        paths.find(|path| path.extension().is_some_and(|it| it == extension))
+    }
+
     pub(super) fn contains(&self, path: &Path) -> bool {
         self.list.iter().any(|(own, _)| own == path)
     }

@@ -1,9 +1,12 @@
 //! `partitura gallery`: the figures and players of the catalog, with one page that shows them all.
 
+use std::fmt::Write;
 use std::path::{Path, PathBuf};
 
 use clap::Args;
 use indicatif::ProgressIterator;
+use reports::Report;
+use reports::comparison::Comparison;
 use reports::lang::translate;
 use reports::player::{self, Exhibit};
 
@@ -12,9 +15,13 @@ use crate::cli::answer::{Answer, io_problem};
 use crate::cli::commands::run::{ENGINE, ENGINE_FILE, report_of};
 use crate::cli::files::Files;
 use crate::cli::language::LanguageArguments;
-use crate::cli::{command, index, output};
+use crate::cli::{charts, command, index, output};
+use crate::compare::compared;
 use crate::document::Problem;
-use crate::run::prepare;
+use crate::run::{Prepared, Randomized, prepare};
+
+/// A scenario that allows this many events is included only by its name.
+const EVENTS_MAX: u64 = 100_000_000;
 
 #[derive(Debug, Args)]
 pub(crate) struct GalleryArguments {
@@ -34,13 +41,17 @@ pub(crate) struct GalleryArguments {
 pub(crate) fn answer(arguments: &GalleryArguments) -> Result<Answer, Problem> {
     let folder = &arguments.folder;
     let translations = arguments.language.load()?;
-    let mut exhibits = Vec::new();
+    let (mut exhibits, mut notes) = (Vec::new(), String::new());
     let _language = translations.enter(None);
     for found in index::matching(&arguments.words, arguments.family.as_deref())?.iter().progress() {
         let scenario = Scenario::load(&found.name)?;
         let _language = translations.enter(Some(&scenario));
-        for system in scenario.systems() {
-            exhibits.push(write_run(&scenario, system, folder)?);
+        let name = &found.name;
+        if scenario.file.events_max < EVENTS_MAX || arguments.words.contains(name) {
+            let group = if let [protocol] = &found.protocols[..] { protocol } else { "comparison" };
+            exhibits.push(write_exhibit(&scenario, group, folder)?);
+        } else {
+            let _infallible = writeln!(notes, "{name} takes minutes; name it to include it");
         }
     }
     let mut files = Files::default();
@@ -48,27 +59,49 @@ pub(crate) fn answer(arguments: &GalleryArguments) -> Result<Answer, Problem> {
     files.add("index.html", player::gallery(&exhibits));
     files.write(folder).map_err(|error| io_problem(folder, &error))?;
     let page = folder.join("index.html");
-    Ok(Answer { out: format!("{}\n", page.display()), ..Answer::default() })
+    Ok(Answer { out: format!("{}\n", page.display()), notes, ..Answer::default() })
 }
 
-/// Runs one system and writes its figure and its player.
-fn write_run(scenario: &Scenario, system: &str, gallery: &Path) -> Result<Exhibit, Problem> {
-    let prepared = prepare(scenario, system, None)?;
-    let options = command::changes((scenario.systems().len() > 1).then_some(system), &[], None);
-    let mut report = report_of(&prepared, scenario.seed(), command::command(scenario, &options));
+/// Writes the figure and the player of each system. Several systems are shown by their first
+/// chart, or else by their comparison.
+fn write_exhibit(scenario: &Scenario, group: &str, gallery: &Path) -> Result<Exhibit, Problem> {
+    let (name, command) = (scenario.label(), command::command(scenario, &[]));
+    let (mut files, mut systems, mut reports) = (Files::default(), Vec::new(), Vec::new());
+    for system in scenario.systems() {
+        let prepared = prepare(scenario, system, None)?;
+        reports.push(report(&prepared, scenario.seed(), command.clone()));
+        systems.push(Randomized { scenario: scenario.clone(), prepared, changes: Vec::new() });
+    }
+    if systems.len() > 1 {
+        let declared = charts::of_run(&systems, scenario.seed(), false)?;
+        let subtitle = format!("One run: {command}");
+        charts::add_files(&declared, &subtitle, Path::new(""), &mut files);
+        let measured = compared(scenario, &reports).filter(|_| declared.is_empty());
+        if let Some(comparison) = measured.as_deref().and_then(Comparison::new) {
+            files.add("comparison.svg", comparison.svg());
+        }
+    }
+    for report in &reports {
+        files.add(format!("{}/figure.svg", report.system), output::figure(report));
+        files.add(format!("{}/report.html", report.system), player::html(report));
+    }
+    files.write(&gallery.join(&name)).map_err(|error| io_problem(gallery, &error))?;
+    Ok(Exhibit {
+        group: group.to_owned(),
+        name,
+        picture: files.first("svg").map(|path| path.display().to_string()).unwrap_or_default(),
+        systems: reports.into_iter().map(|report| report.system).collect(),
+        title: translate(scenario.title()).into_owned(),
+        lesson: translate(scenario.lesson()).into_owned(),
+        command,
+    })
+}
+
+/// Runs one system, for a player that loads the engine of the gallery.
+fn report(prepared: &Prepared, seed: u64, command: String) -> Report {
+    let mut report = report_of(prepared, seed, command);
     if let Some(source) = &mut report.source {
         (source.engine, source.engine_url) = (None, "../../engine.js");
     }
-    let mut files = Files::default();
-    files.add("figure.svg", output::figure(&report));
-    files.add("report.html", player::html(&report));
-    let folder = format!("{}/{system}", scenario.label());
-    files.write(&gallery.join(&folder)).map_err(|error| io_problem(gallery, &error))?;
-    Ok(Exhibit {
-        group: prepared.protocol.to_owned(),
-        folder,
-        title: translate(&report.headline()).into_owned(),
-        lesson: translate(&report.lesson).into_owned(),
-        command: report.command,
-    })
+    report
 }
