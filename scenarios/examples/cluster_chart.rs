@@ -5,8 +5,8 @@ use std::error::Error;
 
 use plotters::coord::Shift;
 use plotters::prelude::{
-    ChartBuilder, Color, DrawingArea, IntoDrawingArea, IntoLogRange, LineSeries, PathElement,
-    RGBColor, SVGBackend, SeriesLabelPosition, WHITE,
+    BindKeyPoints, ChartBuilder, Color, DrawingArea, IntoDrawingArea, IntoLogRange, LineSeries,
+    PathElement, RGBColor, SVGBackend, SeriesLabelPosition, WHITE,
 };
 use scenarios::{Scenario, prepare, run};
 use sim_engine::Recording;
@@ -55,11 +55,12 @@ fn draw(
 ) -> Result<()> {
     let points = lines.iter().flatten();
     let (right, top) = points.fold((0, 0), |(x, y), it| (it.0.max(x), it.1[index].max(y)));
+    let sizes = lines[0].iter().map(|(size, _)| *size).collect();
     let mut chart = ChartBuilder::on(area)
         .caption(CAPTIONS[index], ("sans-serif", 18))
         .margin(20)
         .set_left_and_bottom_label_area_size(48)
-        .build_cartesian_2d((6..right).log_scale(), 0..top * 4 / 3)?;
+        .build_cartesian_2d((6..right).log_scale().with_key_points(sizes), 0..top * 4 / 3)?;
     chart.configure_mesh().light_line_style(WHITE).x_desc("nodes").draw()?;
     for (line, (timeout, color)) in lines.iter().zip(TIMEOUTS) {
         let style = color.filled().stroke_width(2);
