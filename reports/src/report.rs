@@ -8,8 +8,6 @@ use crate::preset::{Detail, Preset};
 
 /// The maximum length of a headline.
 const TITLE_MAX: usize = 90;
-/// The message of a violation can end before these.
-const CLAUSE_STARTS: [&str; 5] = [", ", "; ", ": ", " without ", " although "];
 
 /// A finished run of one system.
 #[derive(Clone, Debug)]
@@ -115,14 +113,14 @@ impl Report {
             return format!("{} with {changes}", self.scenario);
         };
         let rule = format!("Violated: {}", self.short(name));
-        // If the whole message is too long, its first clauses say what happened.
-        let why = &violation.why;
-        let clauses = CLAUSE_STARTS.iter().flat_map(|start| why.match_indices(start));
-        let ends = clauses.map(|(end, _)| end).chain([why.len()]);
-        let ends = ends.filter(|end| crate::lang::can_shorten(why, &why[..*end]));
-        let titles = ends.map(|end| format!("{rule}; {}", why[..end].trim_end_matches(',')));
-        let titles = titles.filter(|title| title.chars().count() <= TITLE_MAX);
-        titles.max_by_key(String::len).unwrap_or(rule)
+        let title = format!("{rule}; {}", violation.why);
+        if title.chars().count() <= TITLE_MAX { title } else { rule }
+    }
+
+    /// The message of an unexpected violation, if the headline has no room for it.
+    pub(crate) fn finding(&self) -> Option<&str> {
+        let why = self.unexpected_violation()?.1.why.as_str();
+        (!self.headline().ends_with(why)).then_some(why)
     }
 
     /// The command with the options that select the page and the content of the figure.
@@ -211,7 +209,8 @@ mod tests {
         assert_eq!(report.headline(), title, "an earlier violation is not the subject");
         let long = "n3 and n1 both became leader in term 2, without an entry that was committed";
         report.outcome.invariants[0].violation.as_mut().unwrap().why = long.to_owned();
-        assert_eq!(report.headline(), title, "only the first clause fits");
+        assert_eq!(report.headline(), "Violated: at most one leader per term");
+        assert_eq!(report.finding(), Some(long));
     }
 
     #[test]

@@ -6,6 +6,7 @@ use sim_engine::Instant;
 
 use super::{Compared, grouped, length, round_up, tick};
 use crate::measure::{ClientWrites, FirstFault, Measured, Period, WriteState};
+use crate::story::words::two;
 use crate::svg::shapes::{line, rect, write};
 use crate::svg::{Element, Font, Px, Rect, Svg, Token, clamp_px};
 
@@ -124,7 +125,7 @@ impl Axis {
         let areas: Vec<_> =
             overlaps.map(|it| self.area(measured.origin(), it, y - 40, 80)).collect();
         let Some(longest) = areas.iter().max_by_key(|area| area.w) else { return };
-        let label = format!("two {}s", measured.leadership.role.unwrap_or_default());
+        let label = two(measured.leadership.role.unwrap_or_default());
         let w = TEXT.width(&label) + PADDING;
         let x = if w + 300 <= longest.w {
             longest.x + 150

@@ -159,7 +159,7 @@ fn marks(frame: &Frame<'_>, layout: &Layout) -> Vec<(LegendMark, String)> {
 
 /// The hues with their epochs. There are eight hues: the ninth epoch has that of the first.
 pub(super) fn hues(epochs: &BTreeSet<u64>, word: &str) -> (LegendMark, String) {
-    const NAMED_MAX: usize = 3;
+    const NAMED_MAX: usize = 12;
     let mut by_hue: Vec<(Token, Vec<u64>)> = Vec::new();
     for epoch in epochs.iter().copied() {
         let hue = Token::of_epoch(epoch);
@@ -169,12 +169,16 @@ pub(super) fn hues(epochs: &BTreeSet<u64>, word: &str) -> (LegendMark, String) {
         }
     }
     let shown = by_hue.iter().map(|(_, same)| same[0]).collect();
+    if let Some((first, last)) = epochs.first().zip(epochs.last())
+        && epochs.len() > NAMED_MAX
+    {
+        return (LegendMark::Hues(shown), format!("{word} {first}–{last}"));
+    }
     let is_shared = by_hue.iter().any(|(_, same)| same.len() > 1);
     let names = by_hue.iter().enumerate().map(|(i, (_, same))| {
-        let named: Vec<String> = same.iter().take(NAMED_MAX).map(ToString::to_string).collect();
-        let more = if same.len() > NAMED_MAX { " …" } else { "" };
+        let named: Vec<String> = same.iter().map(ToString::to_string).collect();
         let word = if i > 0 && is_shared { String::new() } else { format!("{word} ") };
-        format!("{word}{}{more}", named.join(" or "))
+        format!("{word}{}", named.join(" or "))
     });
     (LegendMark::Hues(shown), names.collect::<Vec<_>>().join(", "))
 }

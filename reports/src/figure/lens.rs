@@ -20,8 +20,10 @@ pub(super) fn divide<'a>(
     density: Density,
 ) -> (Panel<'a>, Option<Panel<'a>>) {
     let is_short = |width: Px| whole.run.pace.usual().filter(|it| whole.axis.width(*it) < width);
-    // The causes of a violation need room for their labels.
-    let least = MESSAGE_MIN * if episode::is_about_causes(&whole.run.scene) { 2 } else { 1 };
+    // The causes of a violation and the steps of an episode need room for their labels.
+    let scene = &whole.run.scene;
+    let least = MESSAGE_MIN
+        * if episode::is_about_causes(scene) || episode::is_needed(scene) { 2 } else { 1 };
     let lens = match preset {
         Preset::Figure | Preset::Readme => {
             of_detection(&whole).or_else(|| enlarged(&whole, ranking, density, is_short(least)?))

@@ -67,6 +67,12 @@ pub fn steps(report: &Report) -> Vec<String> {
     pages.iter().map(|page| crate::svg::without_rules(&draw::draw(&[(page, 0)], &prefix))).collect()
 }
 
+/// Renders one or two runs for the player, in the light theme and with the same axis and lanes.
+pub(crate) fn side_by_side(reports: &[&Report], preset: Preset) -> Vec<String> {
+    let pages = plan::best(reports, preset).into_iter().zip(["first", "second"]);
+    pages.map(|(page, id)| crate::svg::without_rules(&draw::draw(&[(&page, 0)], id))).collect()
+}
+
 fn drawn(report: &Report, options: &Options) -> Figure {
     if let Some(contrast) = report.contrast.as_ref().filter(|_| options.preset == Preset::Poster) {
         return poster::render(report, contrast, options);

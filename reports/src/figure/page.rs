@@ -7,6 +7,7 @@ use crate::figure::layout::{Frame, Layout};
 use crate::figure::marks::losses;
 use crate::figure::tables::{self, Shot, snapshots};
 use crate::preset::Preset;
+use crate::story::words::first_clauses;
 use crate::svg::{Font, count_px, wrap};
 
 /// The page of a panel and its lens.
@@ -19,12 +20,15 @@ pub(super) fn page(
     let (width, shots) = (preset.width(), shots(panel, preset));
     let title = wrap(title, Font::TITLE, width - 2 * MARGIN, 2);
     let subtitle_lines = captions::subtitle_lines(panel.run.report, width);
-    let top = 470 + 260 * count_px(title.len().max(1)) + 170 * count_px(subtitle_lines);
+    let finding = panel.run.report.finding().map(first_clauses).unwrap_or_default();
+    let finding = wrap(&finding, Font::FINDING, width - 2 * MARGIN, 2);
+    let top =
+        470 + 260 * count_px(title.len().max(1) + finding.len()) + 170 * count_px(subtitle_lines);
     let plot = panel.plot(top, &shots);
     let lens = lens.map(|lens| lens::below(&plot, &panel.axis, lens));
     let frame = panel.frame(top);
     let desc = captions::description(&frame);
-    let mut layout = Layout { width, title, desc, plot, lens, ..Layout::default() };
+    let mut layout = Layout { width, title, finding, desc, plot, lens, ..Layout::default() };
     layout.losses_hidden = losses::hidden(frame.scene, &layout);
     layout.subtitle = captions::subtitle(&frame, &layout);
     match preset {

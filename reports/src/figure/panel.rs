@@ -116,12 +116,13 @@ impl Panel<'_> {
     /// The frame with the axis at height `top` and the lanes below it.
     pub(super) fn frame(&self, top: Px) -> Frame<'_> {
         let (Run { report, scene, story, pace }, chosen) = (self.run, &self.chosen);
-        let mut lanes = lanes::arrange(scene, story, chosen, self.air);
-        let shift = top + 200 + if marks::has_brackets(scene) { 260 } else { 0 };
-        for lane in &mut lanes.list {
+        let lanes = lanes::arrange(scene, story, chosen, self.air);
+        let mut frame = Frame { report, scene, story, pace, chosen, axis: &self.axis, top, lanes };
+        let shift = 200 + marks::last_bracket(&frame).unwrap_or(top);
+        for lane in &mut frame.lanes.list {
             lane.y += shift;
         }
-        lanes.bottom += shift;
-        Frame { report, scene, story, pace, chosen, axis: &self.axis, top, lanes }
+        frame.lanes.bottom += shift;
+        frame
     }
 }

@@ -2,7 +2,7 @@
 
 use super::lens;
 use super::page::page;
-use super::panel::{Run, panels};
+use super::panel::{Panel, Run, panels};
 use crate::figure::choose::Ranking;
 use crate::figure::layout::Layout;
 use crate::preset::Preset;
@@ -25,9 +25,14 @@ pub(super) fn best(reports: &[&Report], preset: Preset) -> Vec<Layout> {
     for density in preset.densities().iter().copied() {
         let (mut layouts, mut total) = (Vec::new(), 0);
         let selections = rankings.iter().map(|ranking| ranking.choose(density)).collect();
-        for (i, whole) in panels(&runs, selections, preset, density).into_iter().enumerate() {
-            let (mut panel, mut lens) = lens::divide(whole, &rankings[i], preset, density);
-            let layout = page(&titles[i], &mut panel, lens.as_mut(), preset);
+        let wholes = panels(&runs, selections, preset, density).into_iter().zip(&rankings);
+        let mut divided: Vec<_> =
+            wholes.map(|(whole, ranking)| lens::divide(whole, ranking, preset, density)).collect();
+        if preset != Preset::Poster {
+            align(&mut divided);
+        }
+        for ((mut panel, mut lens), title) in divided.into_iter().zip(&titles) {
+            let layout = page(title, &mut panel, lens.as_mut(), preset);
             let removed = panel.removed + lens.map_or(0, |lens| lens.removed);
             total += penalty(&layout, preset) + usize::from(removed > REMOVED_MAX);
             layouts.push(layout);
@@ -40,6 +45,19 @@ pub(super) fn best(reports: &[&Report], preset: Preset) -> Vec<Layout> {
         }
     }
     best.map(|(_, layouts)| layouts).unwrap_or_default()
+}
+
+/// Gives two runs that stand side by side the same axis and the same order of lanes.
+fn align<'a>(divided: &mut [(Panel<'a>, Option<Panel<'a>>)]) {
+    let [(first, lens), (second, _)] = divided else { return };
+    // The axis above a lens has no gaps.
+    let axis = if lens.is_some() { first.axis.clone() } else { second.axis.clone() };
+    (first.axis, second.axis) = (axis.clone(), axis);
+    if first.run.scene.trace.node_list.len() == second.run.scene.trace.node_list.len() {
+        let order = |it: &Panel<'_>| it.frame(0).lanes.list.iter().map(|lane| lane.node).collect();
+        second.chosen.order = order(first);
+        first.chosen.order = order(second);
+    }
 }
 
 /// The titles. Equal ones are told apart by the changes of their runs.

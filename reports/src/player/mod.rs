@@ -20,7 +20,7 @@ use sim_engine::{CauseGraph, Chain, EventId};
 
 use crate::figure;
 use crate::lang::translate;
-use crate::preset::{Options, Preset, Theme};
+use crate::preset::Preset;
 use crate::report::{Report, Source, violations};
 use crate::story::Story;
 use events::Events;
@@ -97,15 +97,15 @@ pub fn engine_script(engine: &[u8]) -> String {
 
 /// What the player shows of one or two runs.
 pub fn runs_json(reports: &[&Report]) -> String {
-    let runs = reports.iter().zip(["first", "second"]).map(|(run, id)| {
-        let is_narrow = reports.len() > 1 || run.preset == Preset::Readme;
-        run_data(run, if is_narrow { Preset::Readme } else { Preset::Figure }, id)
-    });
+    let is_narrow = reports.len() > 1 || reports.iter().any(|run| run.preset == Preset::Readme);
+    let preset = if is_narrow { Preset::Readme } else { Preset::Figure };
+    let figures = figure::side_by_side(reports, preset);
+    let runs = reports.iter().zip(&figures).map(|(run, figure)| run_data(run, figure));
     serde_json::to_string(&runs.collect::<Vec<_>>()).unwrap_or_default()
 }
 
-/// What the player shows of one run. The ids in its figure begin with `id_prefix`.
-fn run_data(report: &Report, preset: Preset, id_prefix: &str) -> RunData {
+/// What the player shows of one run.
+fn run_data(report: &Report, figure: &str) -> RunData {
     let (trace, story) = (&report.trace, Story::of(report));
     let graph = CauseGraph::of(trace);
     let chains = chains(report, &graph);
@@ -119,7 +119,6 @@ fn run_data(report: &Report, preset: Preset, id_prefix: &str) -> RunData {
     let chains = chains.iter().map(|chain| {
         chain.iter().filter_map(|record| events.containing(*record)).collect::<BTreeSet<_>>()
     });
-    let options = Options { id_prefix: id_prefix.to_owned(), ..Options::on(preset) };
     let statuses = report.outcome.invariants.iter().map(|result| result.status().word());
     let about = json!({
         "title": translate(&report.headline()),
@@ -135,7 +134,7 @@ fn run_data(report: &Report, preset: Preset, id_prefix: &str) -> RunData {
         "forgotten": trace.forgotten,
         "story": story.collect::<Vec<_>>(),
         "chains": chains.collect::<Vec<_>>(),
-        "figure": figure::render(report, &options.in_theme(Theme::Light)).svg,
+        "figure": figure,
     });
     RunData { about, events }
 }

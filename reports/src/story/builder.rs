@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use sim_engine::{EventId, EventKind, Instant, NodeId, RoleClass, TraceEvent};
 
 use super::scene::{Condition, Down, Fate, Fired, Message, Op, Scene, StateSpan};
+use super::sides::blocks;
 
 /// Adds all events of its trace to an empty scene.
 pub(super) fn fill(scene: &mut Scene<'_>) {
@@ -14,6 +15,26 @@ pub(super) fn fill(scene: &mut Scene<'_>) {
         builder.add(event);
     }
     builder.close();
+    end_at_cuts(scene);
+}
+
+/// A link repeats a message that meets a cut. If it never arrives, it is lost there.
+fn end_at_cuts(scene: &mut Scene<'_>) {
+    for message in &mut scene.messages {
+        let at = message.sent_at;
+        let has_waited = match message.fate {
+            Fate::Arrived { .. } => false,
+            Fate::Lost { at: dropped, .. } => at < dropped,
+            Fate::InFlight => true,
+        };
+        let began = scene.conditions.iter().filter(|it| it.event < message.id);
+        let mut active = began.filter(|it| it.to.is_none_or(|to| at < to));
+        if has_waited
+            && let Some(why) = active.find_map(|it| blocks(it.view, message.from, message.to))
+        {
+            message.fate = Fate::Lost { at, why };
+        }
+    }
 }
 
 struct Builder<'s, 'a> {

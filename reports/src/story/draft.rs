@@ -3,12 +3,12 @@
 use std::collections::BTreeSet;
 
 use sim_engine::{
-    CrashCause, Duration, Ending, EventId, EventKind, FaultView, Instant, NodeId, TraceEvent,
+    CrashCause, Duration, EventId, EventKind, FaultView, Instant, NodeId, TraceEvent,
 };
 
 use super::facts::Fact;
-use super::scene::{Op, Scene, StateSpan};
-use super::{fault_words, recovery, words};
+use super::scene::{Scene, StateSpan};
+use super::{fault_words, outcomes, recovery, words};
 use crate::report::Report;
 
 /// The kind of a scenario's caption for its own step.
@@ -17,6 +17,8 @@ const SCENARIO_STEP: &str = "step";
 pub(super) const SCENARIO_FACT: &str = "step-fact";
 /// The kind of a fault's end.
 const FAULT_END: &str = "fault-end";
+/// The kind of a lost message.
+pub(super) const LOSS: &str = "loss";
 /// The kind of a violation.
 pub(super) const VIOLATION: &str = "violation";
 
@@ -46,9 +48,9 @@ impl Draft {
         [SCENARIO_STEP, SCENARIO_FACT].contains(&self.kind)
     }
 
-    /// The order of the story. A violation follows the events that caused it.
-    pub(super) fn order(&self) -> (Instant, bool, EventId) {
-        (self.at, self.kind == VIOLATION, self.event)
+    /// The order of the story. Losses and violations follow the events that caused them.
+    pub(super) fn order(&self) -> (Instant, [bool; 2], EventId) {
+        (self.at, [VIOLATION, LOSS].map(|kind| self.kind == kind), self.event)
     }
 
     /// True if `caption` is simultaneous or slightly later.
@@ -77,6 +79,12 @@ impl Draft {
         nodes_in(&self.sentence, scene).any(|other| other == node)
     }
 
+    /// True for the begin or the end of a fault that stops no node and separates none.
+    pub(super) fn is_side_fault(&self, scene: &Scene<'_>) -> bool {
+        // The node is the subject of a pause only.
+        matches!(self.sign, Some("fault" | "clear")) && self.predicate(scene).is_none()
+    }
+
     /// The caption without its subject, if that is the node of the event.
     pub(super) fn predicate(&self, scene: &Scene<'_>) -> Option<&str> {
         let name = words::name(&scene.trace.node_list, self.node?);
@@ -91,9 +99,8 @@ pub(super) fn all(report: &Report, scene: &Scene<'_>, valid_until: Instant) -> V
     for event in scene.events() {
         drafts.add_event(event);
     }
-    for op in &scene.ops {
-        drafts.add_operation(op);
-    }
+    drafts.list.extend(scene.ops.iter().filter_map(|op| outcomes::of_operation(report, scene, op)));
+    drafts.list.extend(outcomes::of_lost_causes(scene));
     for (event, node) in recovery::catch_ups(scene) {
         let name = words::name(&scene.trace.node_list, node);
         let sentence = format!("{name} has caught up: it has the entries that it missed.");
@@ -314,36 +321,6 @@ impl<'a> Drafts<'_, 'a> {
         let name = words::name(&self.scene.trace.node_list, node);
         let sentence = format!("{name} restarts with the state on its disk.");
         self.push(event, sentence, 84, ("restart", 6));
-    }
-
-    fn add_operation(&mut self, op: &Op<'_>) {
-        let name = words::name(&self.scene.trace.node_list, op.client);
-        let operation = op.operation;
-        let (at, event, sentence, score) = match op.end {
-            Some((_, _, Ending::Ok(_))) => return,
-            Some((at, event, Ending::Failed(_))) => {
-                (at, event, format!("{name} is told that {operation} has failed."), 68)
-            }
-            Some((at, event, Ending::Unknown(_))) => {
-                let sentence = format!("{name} gives up: the outcome of {operation} is unknown.");
-                (at, event, sentence, 78)
-            }
-            None => {
-                let sentence = format!("{name} has received no reply to {operation}.");
-                (self.scene.trace.end, op.invoked, sentence, 45)
-            }
-        };
-        self.list.push(Draft {
-            at,
-            event,
-            node: Some(op.client),
-            sentence,
-            sign: None,
-            score,
-            kind: "operation",
-            repeat_cost: 12,
-            is_merged: false,
-        });
     }
 }
 

@@ -31,13 +31,13 @@ fn faults(scene: &Scene<'_>) -> Vec<Window> {
 pub(crate) fn is_needed(scene: &Scene<'_>) -> bool {
     let mut begins: Vec<Instant> = faults(scene).iter().map(|fault| fault.from).collect();
     begins.dedup();
-    begins.len() > 2 * FAULTS_MAX
-        && !scene.events().any(|event| matches!(event.what, EventKind::Step { say: Some(_), .. }))
+    begins.len() > 2 * FAULTS_MAX && !scene.has_captions()
 }
 
-/// True if the episode is that of a violation which was found when it happened.
+/// True if a failure was found when it happened, among many faults or operations.
 pub(crate) fn is_about_causes(scene: &Scene<'_>) -> bool {
-    scene.violation.is_some_and(|event| event.at < scene.trace.end) && is_needed(scene)
+    scene.failure.is_some_and(|event| event.at < scene.trace.end)
+        && (is_needed(scene) || scene.has_workload())
 }
 
 /// The episode with the most kinds of important events and the fewest faults.

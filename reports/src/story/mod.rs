@@ -5,8 +5,10 @@ pub(crate) mod detection;
 mod draft;
 pub(crate) mod episode;
 pub(crate) mod facts;
+mod failure;
 pub(crate) mod fault_words;
 mod joint;
+mod outcomes;
 pub(crate) mod recovery;
 mod scene;
 mod shorten;
@@ -26,7 +28,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use sim_engine::{EventId, EventKind, Instant, NodeId};
 
-use crate::report::{Report, violations};
+use crate::report::Report;
 use draft::{Draft, SCENARIO_FACT, VIOLATION};
 
 /// The maximum number of steps.
@@ -76,6 +78,9 @@ impl Story {
         let window = Window::of(scene);
         let mut drafts = draft::all(report, scene, captions_valid_until(report, scene));
         let total = drafts.len();
+        if let Some(event) = scene.failure {
+            failure::focus(scene, event, &mut drafts);
+        }
         drafts.retain(|draft| window.holds(draft.at));
         if scene.violation.is_none() && episode::is_needed(scene) {
             // The story of an episode begins with its fault.
@@ -83,9 +88,9 @@ impl Story {
                 .iter()
                 .position(|draft| matches!(draft.sign, Some("split" | "crash" | "fault")));
             drafts.drain(..fault.unwrap_or(0));
-        }
-        if episode::is_about_causes(scene) {
-            keep_causes(scene, &mut drafts);
+            // The labels of further side faults are enough.
+            let first = drafts.first().map(|draft| draft.event);
+            drafts.retain(|draft| Some(draft.event) == first || !draft.is_side_fault(scene));
         }
         if let Some(detection) = &scene.detection {
             drafts.retain(|draft| !detection.is_other_count(draft.kind, draft.node));
@@ -96,7 +101,7 @@ impl Story {
         merge_simultaneous(scene, &mut drafts);
         devalue_repeats(scene, &mut drafts);
         drafts.retain(|draft| draft.score >= SCORE_MIN);
-        drafts.sort_by_key(|draft| (-draft.score, draft.at, draft.event));
+        rank(scene, &mut drafts);
         let untold = outside + drafts.len().saturating_sub(STEPS_MAX);
         drafts.truncate(STEPS_MAX);
         drafts.sort_by_key(Draft::order);
@@ -126,20 +131,11 @@ fn captions_valid_until(report: &Report, scene: &Scene<'_>) -> Instant {
     violation.map_or(Instant::NEVER, |event| event.at)
 }
 
-/// Keeps the faults, the explained violation, its causes, and what happens at later violations.
-fn keep_causes(scene: &Scene<'_>, drafts: &mut Vec<Draft>) {
-    let ids = scene.chain.events.iter().chain(&scene.chain.witness);
-    let causes = ids.filter_map(|id| scene.causes.get(id).copied());
-    let events = causes.chain(violations(scene.trace).map(|(event, _)| event));
-    let places: BTreeSet<_> = events.map(|event| (event.at, event.node)).collect();
-    drafts.retain_mut(|draft| {
-        if draft.kind == VIOLATION {
-            return scene.violation.is_some_and(|event| event.id == draft.event);
-        }
-        if scene.chain.witness.contains(&draft.event) {
-            draft.score = draft.score.max(99);
-        }
-        draft.sign.is_some() || places.contains(&(draft.at, draft.node))
+/// Sorts by score. Of equal captions the first comes first, or the one nearest to a failure.
+fn rank(scene: &Scene<'_>, drafts: &mut [Draft]) {
+    drafts.sort_by_key(|draft| {
+        let distance = scene.failure.map(|failure| failure.at.since(draft.at));
+        (-draft.score, distance, draft.at, draft.event)
     });
 }
 
@@ -207,7 +203,11 @@ fn merge_simultaneous(scene: &Scene<'_>, drafts: &mut Vec<Draft>) {
                     && is_mergeable(last)
                     && is_mergeable(&draft) =>
             {
-                let rest = draft.predicate(scene).map(|predicate| format!("It {predicate}"));
+                // After "The disk of n1 …", "It" would be the disk.
+                let rest = draft
+                    .predicate(scene)
+                    .filter(|_| !last.is_side_fault(scene))
+                    .map(|predicate| format!("It {predicate}"));
                 let rest = rest.unwrap_or_else(|| draft.sentence.clone());
                 // Two facts that repeat each other, or are too long together: one is enough.
                 let verb = rest.strip_prefix("It ").and_then(|rest| rest.split(' ').next());
@@ -236,7 +236,7 @@ fn devalue_repeats(scene: &Scene<'_>, drafts: &mut Vec<Draft>) {
     let mut kinds: BTreeMap<&'static str, i32> = BTreeMap::new();
     let mut sentences: BTreeSet<String> = BTreeSet::new();
     let mut predicates: BTreeSet<String> = BTreeSet::new();
-    drafts.sort_by_key(|draft| (-draft.score, draft.at, draft.event));
+    rank(scene, drafts);
     drafts.retain_mut(|draft| {
         let repeats = kinds.entry(draft.kind).or_default();
         draft.score -= *repeats * draft.repeat_cost;

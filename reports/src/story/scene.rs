@@ -108,6 +108,8 @@ pub(crate) struct Scene<'a> {
     pub(crate) causes: BTreeMap<EventId, &'a TraceEvent>,
     /// The violation that is explained.
     pub(crate) violation: Option<&'a TraceEvent>,
+    /// The event at which it shows, if no caption of the scenario explains it.
+    pub(crate) failure: Option<&'a TraceEvent>,
     /// Its causal chain.
     pub(crate) chain: Chain,
     /// The greatest epoch at the start, if shards begin with leaders of different epochs.
@@ -131,6 +133,7 @@ impl<'a> Scene<'a> {
             views: Vec::new(),
             causes: BTreeMap::new(),
             violation: report.explained_violation().map(|(event, _)| event),
+            failure: None,
             chain: Chain::default(),
             first_epochs: None,
             detection: None,
@@ -140,6 +143,7 @@ impl<'a> Scene<'a> {
             scene.chain = Chain::of(trace, &CauseGraph::of(trace), violation.id);
         }
         super::builder::fill(&mut scene);
+        scene.failure = super::failure::find(report, &scene);
         Self { detection: Detection::of(&scene), joint: Joint::of(&scene), ..scene }
     }
 
@@ -147,6 +151,16 @@ impl<'a> Scene<'a> {
     pub(crate) fn events(&self) -> impl Iterator<Item = &'a TraceEvent> + use<'a> {
         let n = self.trace.node_list.len();
         self.trace.events.iter().filter(move |event| event.node.is_none_or(|id| id.index() < n))
+    }
+
+    /// True if a step of the scenario has a caption.
+    pub(crate) fn has_captions(&self) -> bool {
+        self.events().any(|event| matches!(event.what, EventKind::Step { say: Some(_), .. }))
+    }
+
+    /// True if clients send more operations than a script would.
+    pub(crate) const fn has_workload(&self) -> bool {
+        self.ops.len() > 20
     }
 
     /// The time of the first fault or crash.

@@ -4,7 +4,7 @@ use super::{Story, StoryStep};
 use crate::preset::Preset;
 
 /// The maximum number of steps on a slide.
-const SLIDE_STEPS: usize = 5;
+const SLIDE_STEPS: usize = 6;
 
 impl Story {
     /// The steps that a page of this format has room for.

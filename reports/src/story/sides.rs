@@ -1,6 +1,6 @@
 //! The sides of partitions, and of cuts that separate all nodes.
 
-use sim_engine::{FaultView, NodeId};
+use sim_engine::{DropCause, FaultView, NodeId};
 
 use super::scene::Scene;
 use super::words;
@@ -33,6 +33,23 @@ pub(crate) fn sides(scene: &Scene<'_>, view: &FaultView) -> Option<Sides> {
                 nodes.iter().all(|node| from_side.contains(node) || to_side.contains(node));
             let is_parted = is_apart && is_whole && !from_side.is_empty() && !to_side.is_empty();
             is_parted.then(|| Sides { groups: vec![from_side, to_side], is_one_way: !both })
+        }
+        FaultView::Network { .. } | FaultView::Node { .. } => None,
+    }
+}
+
+/// The cause with which a fault stops all messages from one node to another, if it does.
+pub(super) fn blocks(view: &FaultView, sender: NodeId, receiver: NodeId) -> Option<DropCause> {
+    match view {
+        FaultView::Partition { groups } => {
+            let group = |node| groups.iter().position(|group| group.contains(&node));
+            (group(sender)? != group(receiver)?).then_some(DropCause::Partition)
+        }
+        FaultView::Cut { from, to, both } => {
+            let has =
+                |side: &Option<Vec<_>>, node| side.as_ref().is_none_or(|it| it.contains(&node));
+            let cuts = |a, b| has(from, a) && has(to, b);
+            (cuts(sender, receiver) || (*both && cuts(receiver, sender))).then_some(DropCause::Cut)
         }
         FaultView::Network { .. } | FaultView::Node { .. } => None,
     }

@@ -6,6 +6,7 @@ use sim_engine::{Duration, EventKind, Instant, RoleClass};
 
 use super::scene::Scene;
 use super::{episode, recovery};
+use crate::report::violations;
 
 /// The maximum number of state changes and of faults in a figure.
 const CHANGES_MAX: usize = 26;
@@ -120,16 +121,16 @@ fn prelude(scene: &Scene<'_>, fault: Instant) -> Instant {
 
 /// The part around the explained violation.
 fn around_violation(scene: &Scene<'_>, start: Instant, end: Instant) -> Option<(Instant, Instant)> {
-    let first = scene.violation?.at;
-    let violations =
-        scene.events().filter(|event| matches!(event.what, EventKind::Violated { .. }));
-    let violations = violations.map(|event| event.at);
+    let first = scene.failure.or(scene.violation)?.at;
+    let times = || violations(scene.trace).map(|(event, _)| event.at);
     let all = marks(scene);
     // Violations soon after the first one are consequences of it.
     let is_near = |at: &Instant| {
-        all.iter().filter(|(mark, _)| first < *mark && *mark <= *at).count() <= CHANGES_MAX / 2
+        scene.failure.is_none()
+            && all.iter().filter(|(mark, _)| first < *mark && *mark <= *at).count()
+                <= CHANGES_MAX / 2
     };
-    let last = violations.filter(is_near).max().unwrap_or(first).max(first);
+    let last = times().filter(is_near).max().unwrap_or(first).max(first);
     let to = end.min(last + Duration::millis(30));
     let marks: Vec<_> = all.into_iter().filter(|(at, _)| *at <= last).collect();
     let mut from = start;
@@ -150,13 +151,18 @@ fn around_violation(scene: &Scene<'_>, start: Instant, end: Instant) -> Option<(
         let needed = prelude(scene, fault).min(before(first_cause, PRELUDE)).max(start);
         let is_start_long = needed.since(start) >= Duration::millis(1_000);
         from = if is_start_long { needed } else { from.min(needed) };
+    } else if scene.failure.is_some() && first_cause < first {
+        // An earlier violation is a likely cause.
+        let begin = times().fold(first_cause, Instant::min);
+        from = from.max(before(begin, Duration::nanos((first - begin).as_nanos() / 8)));
     }
     // A violation that is found late still needs its last cause.
     let links = scene.chain.links.iter().filter_map(|link| scene.causes.get(&link.to));
     if let Some(cause) = links.map(|event| event.at).max().filter(|at| *at < from) {
         from = before(cause, PRELUDE).max(start);
     }
-    let to = until_recovery(scene, (from, last), end).unwrap_or(to);
+    let to =
+        until_recovery(scene, (from, last), end).filter(|_| scene.failure.is_none()).unwrap_or(to);
     Some((from, to.max(from)))
 }
 

@@ -104,6 +104,11 @@ pub(crate) fn number(n: usize) -> String {
     WORDS.get(n).map_or_else(|| n.to_string(), |word| (*word).to_owned())
 }
 
+/// `two leaders`, `two primaries`.
+pub(crate) fn two(role: &str) -> String {
+    role.strip_suffix('y').map_or_else(|| format!("two {role}s"), |stem| format!("two {stem}ies"))
+}
+
 /// `1 message`, `2 messages`.
 pub(crate) fn count(n: u64, noun: &str) -> String {
     if n == 1 { format!("1 {noun}") } else { format!("{n} {noun}s") }

@@ -27,6 +27,7 @@ pub(crate) struct Font {
 
 impl Font {
     pub(crate) const TITLE: Self = Self::new(200, 700);
+    pub(crate) const FINDING: Self = Self::new(160, 600);
     pub(crate) const SUBTITLE: Self = Self::new(130, 400);
     pub(crate) const LANE: Self = Self::new(150, 700);
     pub(crate) const LANE_LEAST: Self = Self::new(110, 700);
@@ -120,6 +121,7 @@ fn belong_together(first: &str, second: &str) -> bool {
     let is_unit = matches!(second.trim_end_matches(['.', ',', ':', ';']), "ms" | "s" | "%");
     let is_chinese = |word: &str| word.chars().all(|c| is_wide(c) && c.is_alphabetic());
     (is_number(first) && is_unit)
+        || (first.starts_with('(') && first.ends_with(','))
         || (first.parse::<u64>().is_ok() && second.starts_with(is_wide))
         || (is_chinese(first) && is_number(second))
         || (matches!(first, "term" | "epoch" | "index" | "offset") && is_number(second))

@@ -122,6 +122,9 @@ test("two runs share the time, and the causes of a violation are marked", async 
   assert((await page.locator(".causes line").count()) > 2);
   const [first, second] = await page.locator("caption").allTextContents();
   assert.equal(first, second);
+  const frames = await page.evaluate(() =>
+    player.views.map(({ panels: [{ times, xs, lanes }] }) => [times, xs, [...lanes.keys()]]));
+  assert.deepEqual(frames[0], frames[1]);
   await assertAccessible();
   await press("ArrowLeft");
   assert.doesNotMatch(await sentence(), /^Violated/);
@@ -160,6 +163,24 @@ test("clicks add faults; a link and the saved scenario repeat the changed run", 
   const [download] = await Promise.all([page.waitForEvent("download"), page.click("#added a")]);
   await download.saveAs(`${folder}/what-if.json`);
   assert.match(partitura("what-if.json", "--no-files"), new RegExp(changed));
+});
+
+test("a click on a cut link heals it", async () => {
+  await openPlayer("split-brain");
+  await press("2");
+  await press("w");
+  for (const [index, cuts] of [1, 0].entries()) {
+    const middle = await page.$eval(".active .wire[data-ends='n3 n5'] .grip", (arc) => {
+      const point = arc.getPointAtLength(arc.getTotalLength() / 2);
+      const { x, y } = point.matrixTransform(arc.getScreenCTM());
+      return [x, y];
+    });
+    await page.mouse.click(...middle);
+    await waitForFaults(index + 1);
+    assert.equal(await page.locator(".active .wire.cut").count(), cuts);
+    await press("ArrowRight");
+  }
+  await page.waitForURL(/if=cut.*if=heal/);
 });
 
 test("the keyboard adds and removes a fault; both futures have the same past", async () => {

@@ -160,7 +160,7 @@ pub(super) enum Preset {
     Figure,
     /// 900 pixels wide
     Readme,
-    /// 1280 by 720 pixels, with at most five steps
+    /// 1280 by 720 pixels, with at most six steps
     Slide,
     /// One slide for each step, and a PDF of them all
     Steps,

@@ -186,6 +186,23 @@ fn majorities_show_their_voters() {
 }
 
 #[test]
+fn a_message_that_a_link_never_delivers_is_lost_at_the_cut() {
+    assert!(svg_of("sen-sdown-to-odown", Detail::Lesson).contains("lost: link cut"));
+}
+
+#[test]
+fn the_story_of_a_failure_ends_where_the_violation_shows() {
+    let scenario = Scenario::load("raft-chaos").unwrap();
+    let mut report = report(&prepare(&scenario, "raft", Some("no-dedupe")).unwrap(), 0);
+    for invariant in ["exactly-once", "linearizability"] {
+        report.subject = Some(invariant.to_owned());
+        let last = reports::Story::of(&report).steps.pop().unwrap();
+        assert!(last.sentence.starts_with(&report.headline()), "{last:?}");
+        assert!(last.at < report.trace.end, "{last:?}");
+    }
+}
+
+#[test]
 fn only_full_detail_lists_the_invariants() {
     let [lesson, full] = [Detail::Lesson, Detail::Full].map(|it| svg_of("split-brain", it));
     let invariant = "at most one leader per term";

@@ -81,7 +81,7 @@ fn each_step_has_a_picture_and_a_page() {
 }
 
 #[test]
-fn a_slide_has_five_steps_with_their_text() {
+fn a_slide_has_six_steps_with_their_text() {
     let folder = std::env::temp_dir().join(format!("partitura-slide-{}", std::process::id()));
     let out = folder.display();
     assert!(run(&format!("split-brain --preset slide --out {out}")).status.success());
@@ -89,10 +89,11 @@ fn a_slide_has_five_steps_with_their_text() {
     let words = std::fs::read_to_string(folder.join("raft/captions.txt")).unwrap();
     std::fs::remove_dir_all(folder).unwrap();
     assert!(svg.contains("width=\"1280\" height=\"720\""));
-    assert_eq!(svg.matches("class=\"step\"").count(), 5);
+    assert_eq!(svg.matches("class=\"step\"").count(), 6);
     let numbered = words.lines().filter(|line| line.starts_with(char::is_numeric));
     let shown = text(&svg);
-    assert_eq!(numbered.filter(|line| shown.contains(&line.replacen('.', "", 1))).count(), 5);
+    assert_eq!(numbered.filter(|line| shown.contains(&line.replacen('.', "", 1))).count(), 6);
+    assert!(shown.contains("A commit needs 3."));
     assert!(words.contains("\n-  "), "the notes have the other steps, too: {words}");
 }
 

@@ -16,6 +16,7 @@ use crate::story::{Fate, Scene, Story, Window, episode, recovery};
 const OPS_MAX: usize = 6;
 /// The maximum number of arrows in a lesson with a violation, whose causes must stand out.
 const ARROWS_WITH_CHAIN: usize = 31;
+const ARROWS_OF_FAILURE: usize = 24;
 /// The minimum score of a drawn message.
 pub(super) const SCORE_MIN: i32 = 35;
 
@@ -36,6 +37,8 @@ pub(crate) struct Chosen {
     pub(crate) rounds: Vec<Vec<usize>>,
     /// Operations that are too many for a box each.
     pub(crate) streams: Vec<Stream>,
+    /// The lanes of a run beside this one, whose order is kept.
+    pub(crate) order: Vec<NodeId>,
     pub(crate) detail: Detail,
     pub(crate) panel: Panel,
     /// The time range of the figure.
@@ -113,6 +116,8 @@ pub(super) struct Round {
     pub(super) is_routine: bool,
     pub(super) messages: Vec<usize>,
     pub(super) score: i32,
+    /// True if it shows the loss of messages that a step describes.
+    pub(super) is_told_loss: bool,
 }
 
 /// Everything that a figure could draw, in the order of relevance. Computed once for a run.
@@ -138,8 +143,12 @@ impl<'s, 'a> Ranking<'s, 'a> {
             base.bursts.extend(bursts::retries(scene, story, window));
         }
         if base.streams.is_empty() {
-            let is_brief = detail == Detail::Lesson && episode::is_needed(scene);
+            let is_brief = detail == Detail::Lesson
+                && episode::is_needed(scene)
+                && !episode::is_about_causes(scene);
             base.ops = pick_ops(scene, story, window, if is_brief { OPS_MAX / 2 } else { OPS_MAX });
+            let last = story.steps.last().filter(|_| is_brief);
+            base.ops.retain(|i| last.is_none_or(|step| scene.ops[*i].from <= step.at));
         }
         if detail == Detail::Lesson && episode::is_about_causes(scene) {
             base.ops.retain(|i| pick::is_cause(scene, &scene.ops[*i]));
@@ -160,7 +169,11 @@ impl<'s, 'a> Ranking<'s, 'a> {
     /// Selects the content of a figure with one panel.
     pub(crate) fn choose(&self, mut density: Density) -> Chosen {
         if self.base.detail == Detail::Lesson && !self.chain.is_empty() {
-            density.arrows = density.arrows.min(ARROWS_WITH_CHAIN);
+            density.arrows = density.arrows.min(if self.scene.failure.is_some() {
+                ARROWS_OF_FAILURE
+            } else {
+                ARROWS_WITH_CHAIN
+            });
         }
         // A lesson shows routine messages as the normal case before a fault, unless it has
         // a violation to explain.
@@ -204,8 +217,9 @@ impl<'s, 'a> Ranking<'s, 'a> {
             self.ranked()
                 .find(|round| step.sign.is_none() && self.moments(round).any(|at| at == step.at))
         });
-        let causes = if episode::is_about_causes(self.scene) { usize::MAX } else { 1 };
-        let rounds = self.chain.chunks(1).take(causes).chain(rounds);
+        let causes = if self.scene.failure.is_some() { usize::MAX } else { 1 };
+        let losses = self.rounds.iter().filter(|it| it.is_told_loss).map(|it| &it.messages[..]);
+        let rounds = self.chain.chunks(1).take(causes).chain(rounds).chain(losses);
         let is_outside = |at| lens.is_none_or(|lens| !lens.holds(at));
         let rounds = rounds.filter(|round| self.moments(round).all(is_outside));
         let Chosen { messages, rounds, mut timers, .. } = self.take(density, rounds);
@@ -293,6 +307,7 @@ fn rounds_of(scene: &Scene<'_>, window: Window, bursts: &BTreeMap<EventId, usize
             is_routine: message.routine,
             messages: Vec::new(),
             score: 0,
+            is_told_loss: false,
         });
         round.messages.push(i);
     }
@@ -347,12 +362,13 @@ fn set_window(ranking: &Ranking<'_, '_>, chosen: &mut Chosen) {
     last = last.min(window.to.max(start));
     // The margin of a long run has room for the label of the last state.
     let length = (last - start).as_nanos();
-    let air = length / if length > 2_000_000_000 { 8 } else { 30 };
+    let air = length / if length > 2_000_000_000 { 8 } else { 22 };
     let end = window.to.max(last);
     chosen.from = start;
     chosen.to = end.min(last + Duration::nanos(air.max(2_000_000)));
     if chosen.to <= chosen.from {
         chosen.to = chosen.from + Duration::millis(1);
     }
-    chosen.end_shot = last.max(start) + Duration::nanos((chosen.to - last).as_nanos() / 3);
+    let after = last.max(start) + Duration::nanos((chosen.to - last).as_nanos() / 3);
+    chosen.end_shot = scene.failure.map_or(after, |failure| failure.at);
 }

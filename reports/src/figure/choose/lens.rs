@@ -16,7 +16,8 @@ const FACTOR_MIN: u64 = 4;
 pub(crate) fn find(scene: &Scene<'_>, story: &Story, whole: &Chosen, delay: u64) -> Option<Window> {
     // A lens that includes the violation may enlarge less.
     let longest = |part: Window| {
-        let has_violation = scene.violation.is_some_and(|event| part.holds(event.at));
+        let has_violation =
+            scene.failure.or(scene.violation).is_some_and(|event| part.holds(event.at));
         (whole.to - whole.from).as_nanos() / (FACTOR_MIN - u64::from(has_violation))
     };
     let steps: Vec<_> = story

@@ -21,14 +21,15 @@ pub(super) fn hide(scene: &Scene<'_>, story: &Story, rounds: &mut [Round]) {
             round.score = 0;
         }
     }
-    if is_crowded(scene) {
+    if is_crowded(scene) || episode::is_needed(scene) {
         hide_all_but_causes(scene, story, rounds);
     }
 }
 
 /// True if a violation would not stand out among its consequences, or among random faults.
 pub(super) fn is_crowded(scene: &Scene<'_>) -> bool {
-    violations(scene.trace).count() >= 3 || episode::is_about_causes(scene)
+    (scene.failure.is_none() && violations(scene.trace).count() >= 3)
+        || episode::is_about_causes(scene)
 }
 
 /// Keeps the exchanges that cause a step directly, and the messages of clients.
@@ -75,9 +76,14 @@ fn hide_acknowledgments(scene: &Scene<'_>, story: &Story, rounds: &mut [Round]) 
         causes.filter_map(|(id, _)| Some(scene.exchange_of(scene.message(id)?))).collect();
     for round in rounds {
         let message = &scene.messages[round.messages[0]];
-        let is_ack = message.label.get(..3).is_some_and(|word| word.eq_ignore_ascii_case("ack"));
+        let is_ack = message.label == "done"
+            || message.label.get(..3).is_some_and(|word| word.eq_ignore_ascii_case("ack"));
         let Fate::Arrived { at, .. } = message.fate else { continue };
-        let is_at_step = story.steps.iter().any(|step| step.at == at || step.at == round.at);
+        // Nothing follows from an acknowledgment that the last step only sends.
+        let is_at_step = story.steps.iter().any(|step| {
+            let is_relevant = step.number < story.steps.len() || step.sentence.contains(" ack");
+            step.at == at || (step.at == round.at && is_relevant)
+        });
         if is_ack
             && !is_at_step
             && !is_mentioned(scene, story, round)

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use sim_engine::{Ending, EventId, EventKind, Instant, NodeId, RoleClass};
+use sim_engine::{DropCause, Ending, EventId, EventKind, Instant, NodeId, RoleClass};
 
 use super::fold::{Chosen, Round, SCORE_MIN};
 use super::lens::becomes;
@@ -48,8 +48,14 @@ pub(super) fn pick_ops(
             steps.contains(&op.invoked) || ended.is_some_and(|event| steps.contains(&event));
         let is_usual = !clear_seen && fault.is_none_or(|fault| op.from < fault);
         clear_seen |= is_usual;
-        let score = if is_in_story || scene.chain.events.contains(&op.invoked) { 100 } else { 0 }
-            + if way.contains(&op.invoked) { 55 } else { 0 }
+        let is_witness = ended.is_some_and(|event| scene.chain.witness.contains(&event));
+        let score = if is_witness {
+            200
+        } else if is_in_story || scene.chain.events.contains(&op.invoked) {
+            100
+        } else {
+            0
+        } + if way.contains(&op.invoked) { 55 } else { 0 }
             + ending_score(op)
             + if is_usual { 15 } else { 0 }
             + if is_during(scene, op) { 30 } else { 0 };
@@ -183,7 +189,7 @@ pub(super) fn score(scene: &Scene<'_>, story: &Story, chosen: &Chosen, rounds: &
         lesson::hide(scene, story, rounds);
     }
     if chosen.detail == Detail::Full || !lesson::is_crowded(scene) {
-        show_a_loss(scene, rounds);
+        show_a_loss(scene, story, rounds);
     }
 }
 
@@ -211,22 +217,32 @@ fn show_first_votes(scene: &Scene<'_>, story: &Story, rounds: &mut [Round]) {
 }
 
 /// Each fault has at least one lost message that is drawn: the one with the highest score.
-fn show_a_loss(scene: &Scene<'_>, rounds: &mut [Round]) {
+fn show_a_loss(scene: &Scene<'_>, story: &Story, rounds: &mut [Round]) {
     let mut best: BTreeMap<Instant, (i32, usize)> = BTreeMap::new();
     for (i, round) in rounds.iter().enumerate() {
-        let with_client = [round.sender, scene.messages[round.messages[0]].to];
-        if let Some(fault) = lost_in(scene, round)
-            && !with_client.into_iter().any(|id| scene.is_client(id))
-        {
+        let ends = [round.sender, scene.messages[round.messages[0]].to];
+        let fault = lost_in(scene, round).filter(|_| !ends.iter().any(|id| scene.is_client(*id)));
+        if let Some(fault) = dropped_by(scene, round).or(fault) {
             let (score, _) = best.entry(fault).or_insert((round.score, i));
             if round.score > *score {
                 best.insert(fault, (round.score, i));
             }
         }
     }
-    for (score, i) in best.into_values() {
-        rounds[i].score = score.max(SCORE_MIN);
+    for (fault, (score, i)) in best {
+        let is_told = story.steps.iter().any(|it| it.at == fault && it.sign != Some("crash"));
+        rounds[i].is_told_loss = is_told;
+        rounds[i].score = score.max(if is_told { 2 * SCORE_MIN } else { SCORE_MIN });
     }
+}
+
+/// The time of the scenario's step that drops a message of a round.
+fn dropped_by(scene: &Scene<'_>, round: &Round) -> Option<Instant> {
+    let mut fates = round.messages.iter().map(|i| scene.messages[*i].fate);
+    fates.find(|fate| matches!(fate, Fate::Lost { why: DropCause::Directed, .. }))?;
+    let is_drop = |what: &EventKind| matches!(what, EventKind::Step { did, .. } if did == "drop");
+    let earlier = scene.events().take_while(|event| event.at <= round.at);
+    earlier.filter(|event| is_drop(&event.what)).last().map(|event| event.at)
 }
 
 impl Weights {

@@ -66,7 +66,7 @@ fn two_leaders(scene: &Scene<'_>) -> Option<Wait> {
             let old = others.next().filter(|old| old.standing.role == new.standing.role)?;
             let span = Window { from: new.from, to: old.to };
             (others.next().is_none() && old.to < new.to)
-                .then(|| wait(new, span, &format!("with two {}s", new.standing.role), None))
+                .then(|| wait(new, span, &format!("with {}", words::two(new.standing.role)), None))
         })
 }
 

@@ -139,6 +139,10 @@ impl Pen<'_> {
             self.write(line, (280, y), (Font::TITLE, Token::Ink), "start");
             y += 260;
         }
+        for line in &layout.finding {
+            self.write(line, (280, y - 20), (Font::FINDING, Token::Fault), "start");
+            y += 260;
+        }
         y -= 40;
         for line in &layout.subtitle {
             self.write(line, (280, y), (Font::SUBTITLE, Token::Muted), "start");

@@ -53,7 +53,7 @@ pub(crate) fn arrange(scene: &Scene<'_>, story: &Story, chosen: &Chosen, air: Px
     let main = longest_partition(scene, chosen);
     let main = main.as_ref();
     let (nodes, folded) = select(scene, story, chosen, main);
-    let (above, below) = client_order(scene, chosen, &nodes);
+    let (above, below) = client_order(scene, story, chosen, &nodes);
     let usual = if matches!(chosen.panel, Panel::Overview(_)) { 560 } else { pitch(nodes.len()) };
     let pitch = (usual + air).max(PITCH_MIN);
     let has_above = !above.is_empty();
@@ -116,6 +116,9 @@ fn select(
     let most = most.max(nodes.iter().filter(has_step).count());
     if nodes.len() > most {
         keep_most_active(scene, story, chosen, &mut nodes, most);
+    }
+    if nodes.iter().all(|node| chosen.order.contains(node)) {
+        nodes.sort_by_key(|node| chosen.order.iter().position(|other| other == node));
     }
     let others = all - nodes.len();
     (nodes, others)
@@ -279,6 +282,7 @@ fn node_order(scene: &Scene<'_>, main: Option<&Vec<Vec<NodeId>>>) -> Vec<NodeId>
 /// The clients to show: those above talk to the upper nodes, those below to the lower ones.
 fn client_order(
     scene: &Scene<'_>,
+    story: &Story,
     chosen: &Chosen,
     nodes: &[NodeId],
 ) -> (Vec<NodeId>, Vec<NodeId>) {
@@ -297,13 +301,16 @@ fn client_order(
             };
             partners.extend(nodes.iter().position(|node| *node == partner));
         }
-        if !has_op && partners.is_empty() {
+        let has_step = !chosen.is_lens() && story.steps.iter().any(|it| it.node == Some(client));
+        let given = chosen.order.iter().position(|node| *node == client);
+        if !has_op && !has_step && given.is_none() && partners.is_empty() {
             continue;
         }
         // Without messages the first client is above.
         let sum: usize = partners.iter().sum();
         let is_high = 2 * sum < partners.len() * nodes.len().saturating_sub(1).max(1);
-        if is_high || (partners.is_empty() && above.is_empty()) {
+        let given = given.map(|n| chosen.order[..n].iter().all(|node| scene.is_client(*node)));
+        if given.unwrap_or(is_high || (partners.is_empty() && above.is_empty())) {
             above.push(client);
         } else {
             below.push(client);

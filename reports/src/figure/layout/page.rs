@@ -15,6 +15,8 @@ pub(crate) struct Layout {
     /// True if the size is that of a slide.
     pub(crate) is_slide: bool,
     pub(crate) title: Vec<String>,
+    /// The message of the violation that the title names.
+    pub(crate) finding: Vec<String>,
     pub(crate) subtitle: Vec<String>,
     pub(crate) desc: String,
     pub(crate) plot: Plot,

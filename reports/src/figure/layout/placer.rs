@@ -13,6 +13,8 @@ const NOTE_COST: i64 = 500;
 const DISORDER_COST: i64 = 300;
 /// The cost of text on a lane, on the edge of a partition or on the line of a snapshot.
 const GUIDE_COST: i64 = 40;
+/// The minimum distance of equal labels of a fan.
+const REPEAT_APART: Px = 600;
 
 /// Adds marks to a plot, and places the labels among them.
 pub(crate) fn place(mut plot: Plot, marks: Vec<Mark>) -> Plot {
@@ -31,8 +33,8 @@ struct Placer {
     plot: Plot,
     obstacles: Obstacles,
     guides: Vec<Segment>,
-    /// The text of the placed labels that belong to a fan.
-    fans: Vec<(Fan, String)>,
+    /// The text and the area of the placed labels that belong to a fan.
+    fans: Vec<((Fan, String), Rect)>,
 }
 
 impl Placer {
@@ -56,14 +58,18 @@ impl Placer {
 
     fn place(&mut self, label: Label) {
         let fan = label.fan.map(|fan| (fan, label.text()));
-        let is_repeated = fan.as_ref().is_some_and(|fan| self.fans.contains(fan));
+        let equal = self.fans.iter().filter(|(other, _)| Some(other) == fan.as_ref());
+        let equal: Vec<Rect> =
+            equal.map(|(_, rect)| rect.grown(REPEAT_APART, REPEAT_APART)).collect();
+        let is_repeated = !equal.is_empty();
         let found = label.forms.iter().find_map(|form| {
             let (spot, cost) = self.cheapest(form, label.note.as_ref())?;
-            (!is_repeated || cost < LINE_COST).then_some((form, spot))
+            let is_far = !equal.iter().any(|near| near.overlaps(form.mark.area(spot).0));
+            (!is_repeated || (is_far && cost < LINE_COST)).then_some((form, spot))
         });
         if let Some((form, spot)) = found {
             let rect = self.put(form.mark.clone(), spot);
-            self.fans.extend(fan);
+            self.fans.extend(fan.zip(Some(rect)));
             if let Some(note) = label.note.map(|note| note_beside(rect, note))
                 && let Some((spot, _)) = self.cheapest(&note, None)
             {

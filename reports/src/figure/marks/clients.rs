@@ -1,6 +1,6 @@
 //! Client operations: a box from invocation to completion, with the outcome.
 
-use sim_engine::{Ending, EventKind, Instant, NodeId, Reply, TraceEvent};
+use sim_engine::{Ending, EventKind, Instant, NodeId, Operation, Reply, TraceEvent};
 
 use crate::figure::layout::{Frame, Home, Label, Mark, OP_HALF, OpBox, OpEnd, Rank, Tag, along};
 use crate::story::{Op, Scene};
@@ -67,7 +67,11 @@ fn labels(
     let name = tag(&op.operation.to_string(), Token::Ink);
     let (left, right) = (rect.x + 70, rect.right() - if end == OpEnd::Unknown { 90 } else { 60 });
     let glyph: String = short.chars().take(1).collect();
-    for outcome in [long, short, &glyph].map(|text| tag(text, end.token())) {
+    // The value that a read returns is never left out.
+    let is_read = end == OpEnd::Ok && matches!(op.operation, Operation::Read { .. });
+    let value = short.strip_prefix("✓ ").filter(|_| is_read);
+    let least = if value.is_some() { short } else { &glyph };
+    for outcome in [long, short, least].map(|text| tag(text, end.token())) {
         let (from, to) = (left + name.rect.w, right - outcome.rect.w);
         if from + 50 <= to {
             let labels = [inside(name, [left, left + 100]), inside(outcome, [to, to - 100])];
@@ -76,13 +80,14 @@ fn labels(
     }
     let glyph = Some(tag(&glyph, end.token())).filter(|tag| tag.rect.w <= rect.w + 20);
     let glyph = glyph.and_then(|tag| inside(tag.clone(), [rect.mid_x() - tag.rect.w / 2; 2]));
-    (glyph.into_iter().chain([outside(op, rect)]).collect(), None)
+    (glyph.into_iter().chain([outside(op, value, rect)]).collect(), None)
 }
 
 /// The operation above, below or beside its box.
-fn outside(op: &Op<'_>, rect: Rect) -> Label {
+fn outside(op: &Op<'_>, value: Option<&str>, rect: Rect) -> Label {
     let font = Font::new(115, 600);
-    let tag = Tag::new(cut(&op.operation.to_string(), font, 1_200), font, Token::Ink);
+    let value = value.map(|value| format!(": {value}")).unwrap_or_default();
+    let tag = Tag::new(cut(&format!("{}{value}", op.operation), font, 1_200), font, Token::Ink);
     let w = tag.rect.w;
     let rows = [(rect.y - 85, 0), (rect.bottom() + 95, 30), (rect.y - 240, 40)];
     let columns = [(rect.x - 20, 0), (rect.right() - w + 20, 2), (rect.mid_x() - w / 2, 14)];

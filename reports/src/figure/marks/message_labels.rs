@@ -29,6 +29,10 @@ pub(super) fn contents(frame: &Frame<'_>, lines: &[(&Message<'_>, Segment)]) -> 
         let spots = lines.iter().zip(0_i64..).flat_map(|((_, line), rank)| {
             beside(*line, &tag).into_iter().map(move |(x, y, cost)| (x, y, cost + 15 * rank))
         });
+        if is_optional(frame, lines[0].0) {
+            labels.push(Label::new(Rank::Remark).form(tag.clone(), spots, 100));
+            continue;
+        }
         let label = Label::new(Rank::Message).form(tag.clone(), spots, 500);
         let messages = lines.iter().map(|(message, _)| message.id);
         labels.push(label.in_fan(fan_of(frame, lines[0].0)).needed_by(messages));
@@ -62,9 +66,16 @@ fn text_of(frame: &Frame<'_>, message: &Message<'_>) -> String {
     cut(if is_short { message.label } else { message.kind }, Font::LABEL, LABEL_MAX)
 }
 
+/// True if the arrow of a message is drawn even if its label has no room.
+fn is_optional(frame: &Frame<'_>, message: &Message<'_>) -> bool {
+    message.routine && frame.chosen.panel == Panel::Single
+}
+
 /// False if the box of an operation shows the same.
 fn is_labeled(frame: &Frame<'_>, message: &Message<'_>) -> bool {
-    if (message.routine && frame.chosen.panel == Panel::Single) || message.copy_of.is_some() {
+    let matters =
+        matches!(message.fate, Fate::Lost { .. }) || frame.scene.chain.events.contains(&message.id);
+    if (is_optional(frame, message) && !matters) || message.copy_of.is_some() {
         return false;
     }
     if frame.scene.is_client(message.from) {

@@ -23,7 +23,7 @@ mod violations;
 mod walls;
 
 pub(crate) use losses::sentence;
-pub(crate) use network_faults::has_brackets;
+pub(crate) use network_faults::last_bracket;
 
 use crate::figure::choose::Panel;
 use crate::figure::layout::{self, Frame, Mark, Plot, SnapshotLine};

@@ -4,7 +4,7 @@ use sim_engine::FaultView;
 
 use crate::figure::layout::{Bracket, Frame, Home, Label, Mark, Rank, Tag, along};
 use crate::story::{Condition, Scene, sides, words};
-use crate::svg::{Font, Rect, Token};
+use crate::svg::{Font, Px, Rect, Token};
 
 /// The brackets, each with its description on it or beside it.
 pub(super) fn marks(frame: &Frame<'_>) -> Vec<Mark> {
@@ -37,9 +37,9 @@ pub(super) fn brackets(frame: &Frame<'_>) -> Vec<(Bracket, String)> {
     brackets
 }
 
-/// True if the trace has a network fault that is drawn below the axis.
-pub(crate) fn has_brackets(scene: &Scene<'_>) -> bool {
-    scene.conditions.iter().any(|condition| words_of(scene, condition).is_some())
+/// The height of the lowest bracket.
+pub(crate) fn last_bracket(frame: &Frame<'_>) -> Option<Px> {
+    brackets(frame).iter().map(|(bracket, _)| bracket.rect.y).max()
 }
 
 /// The description of a fault that is not drawn between lanes.
@@ -48,7 +48,8 @@ fn words_of(scene: &Scene<'_>, condition: &Condition<'_>) -> Option<String> {
         FaultView::Network { words } => Some(words::rounded(words)),
         FaultView::Cut { from, to, both } if sides(scene, condition.view).is_none() => {
             let node_list = &scene.trace.node_list;
-            Some(words::cut(node_list, from.as_deref(), to.as_deref(), *both))
+            let links = words::cut(node_list, from.as_deref(), to.as_deref(), *both);
+            Some(format!("link cut: {links}"))
         }
         FaultView::Cut { .. } | FaultView::Partition { .. } | FaultView::Node { .. } => None,
     }

@@ -21,17 +21,18 @@ pub(super) fn marks(frame: &Frame<'_>) -> Vec<Mark> {
     let (mut marks, mut taken) = (Vec::new(), Vec::<Px>::new());
     for event in explained.into_iter().chain(frame.scene.events()) {
         let EventKind::Violated { invariant, why, .. } = &event.what else { continue };
-        let x = frame.axis.x(event.at);
-        let has_line =
-            frame.chosen.detail == Detail::Full || explained.is_some_and(|it| it.id == event.id);
+        let is_explained = explained.is_some_and(|it| it.id == event.id);
+        let shown = frame.scene.failure.filter(|_| is_explained).unwrap_or(event);
+        let (x, has_line) =
+            (frame.axis.x(shown.at), is_explained || frame.chosen.detail == Detail::Full);
         let is_step = frame.story.steps.iter().any(|step| step.event == event.id);
         let has_room =
             taken.len() < VIOLATIONS_MAX && taken.iter().all(|it| (it - x).abs() >= APART);
-        if !(frame.shows(event.at) && has_room && (has_line || is_step)) {
+        if !(frame.shows(shown.at) && has_room && (has_line || is_step)) {
             continue;
         }
         taken.push(x);
-        let culprit = event.node.and_then(|node| frame.lanes.y(node)).unwrap_or(top + 300);
+        let culprit = shown.node.and_then(|node| frame.lanes.y(node)).unwrap_or(top + 300);
         let id = format!("violation-{}", taken.len());
         let title = format!("{invariant} is violated at {}: {why}", words::moment(event.at));
         let line = ViolationLine { id, x, top, bottom, culprit, has_line, title };

@@ -4,7 +4,8 @@ use std::collections::BTreeSet;
 
 use sim_engine::{Cell, NodeId};
 
-use super::snapshots::{Entry, Shot, entry, is_tangled, replaced};
+use super::replaced::{first_lost, replaced};
+use super::snapshots::{Entry, Shot, entry, is_tangled};
 use crate::figure::layout::{Snapshot, SnapshotCell, SnapshotRow, epoch_sign};
 use crate::story::{Scene, words};
 use crate::svg::{Font, Px, cut};
@@ -67,7 +68,7 @@ pub(super) fn fill(
     };
     let rows = shot.nodes.iter().enumerate().map(|(line, (id, log))| {
         let gone = replaced(shots, which, *id);
-        let lost = gone.iter().find(|entry| committed.contains(entry));
+        let lost = first_lost(&gone, committed);
         let note = match (lost, gone.as_slice()) {
             (Some(lost), _) => format!("lost {}", lost.1),
             _ if scene.is_down(*id, shot.at) => "down".to_owned(),

@@ -4,6 +4,7 @@ mod counts;
 mod logs;
 mod owners;
 mod place;
+mod replaced;
 mod rows;
 pub(crate) mod snapshots;
 

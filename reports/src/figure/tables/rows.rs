@@ -128,6 +128,9 @@ fn values(scene: &Scene<'_>, shots: &[Shot], which: usize) -> (Vec<String>, Vec<
             heads.push(row.name);
         }
     }
+    if heads.is_empty() {
+        heads.extend(shot.rows.iter().find_map(|(_, rows)| Some(rows.as_ref()?.first()?.name)));
+    }
     let font = Font::CELL;
     let cell = |node: NodeId, rows: &[Row], head: &str| {
         if heads == [KEYS]
@@ -135,7 +138,7 @@ fn values(scene: &Scene<'_>, shots: &[Shot], which: usize) -> (Vec<String>, Vec<
         {
             return cell;
         }
-        let row = rows.iter().find(|row| row.name == head);
+        let row = rows.iter().find(|row| row.name == head && !row.value.is_empty());
         let value = row.map_or(NOTHING, |row| row.value.as_str());
         let text = cut(value, font, VALUE_MAX);
         RowCell { text, tone: row.map_or(Tone::Plain, |row| scene.tone(row.tone)), bar: None }
@@ -165,7 +168,8 @@ pub(super) fn sentence(scene: &Scene<'_>, shot: &Shot) -> String {
         let standing = scene.standing(*node, shot.at).filter(|_| is_up);
         let role = standing.map_or("down", |standing| standing.role);
         let leads = standing.is_some_and(|standing| standing.leads);
-        if !leads && scene.trace.node_list.node_spec(*node).kind == role {
+        let keeps_role = || scene.states.iter().all(|it| it.standing.leads == (it.node == *node));
+        if (!leads || keeps_role()) && scene.trace.node_list.node_spec(*node).kind == role {
             continue;
         }
         let name = words::name(&scene.trace.node_list, *node);

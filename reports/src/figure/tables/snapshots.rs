@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use sim_engine::{Cell, Duration, Instant, NodeId, NodeView, Row};
 
+use super::replaced::{first_lost, replaced, replaced_before};
 use super::{owners, rows};
 use crate::figure::choose::Chosen;
 use crate::figure::layout::epoch_sign;
@@ -48,7 +49,7 @@ pub(crate) fn take(scene: &Scene<'_>, chosen: &Chosen) -> Vec<Shot> {
         shots.push(shot(scene, at, &format!("before the {}", first_fault_word(scene))));
     }
     let divergence = greatest_divergence(scene, chosen);
-    if let Some(event) = scene.violation.filter(|_| episode::is_about_causes(scene)) {
+    if let Some(event) = scene.failure.filter(|_| episode::is_about_causes(scene)) {
         let at = Instant::from_nanos(event.at.nanos().saturating_sub(1));
         shots = vec![shot(scene, at, "just before the violation")];
     } else if let Some(at) = divergence
@@ -84,7 +85,8 @@ fn drop_what_shows_nothing(scene: &Scene<'_>, shots: &mut Vec<Shot>) {
                 let alone = std::slice::from_ref(shot);
                 sentence(scene, alone, 0, &committed(scene, shot.at))
             });
-            next.nodes == shot.nodes || (said[0] == said[1] && next.title == shot.title)
+            let is_alike = next.title == shot.title || scene.failure.is_some();
+            next.nodes == shot.nodes || (said[0] == said[1] && is_alike)
         });
         if kept.is_empty() || !(is_same || is_empty(&shot)) {
             kept.push(shot);
@@ -150,6 +152,9 @@ pub(super) fn during(scene: &Scene<'_>, at: Instant) -> String {
 }
 
 pub(super) fn end_words(scene: &Scene<'_>, chosen: &Chosen) -> String {
+    if scene.failure.is_some() {
+        return "at the violation".to_owned();
+    }
     let partitions =
         scene.conditions.iter().filter(|condition| sides(scene, condition.view).is_some());
     let healed = partitions.filter_map(|t| t.to).filter(|to| *to <= chosen.to).max();
@@ -289,7 +294,7 @@ pub(super) fn sentence(
     let logs = shot.logs();
     let word = scene.trace.lexicon.cells.to_lowercase();
     let gone = replaced_before(shots, which);
-    if let Some(lost) = gone.iter().find(|entry| committed.contains(entry)) {
+    if let Some(lost) = first_lost(&gone, committed) {
         let holders =
             shot.nodes.iter().filter(|(id, _)| replaced(shots, which, *id).contains(lost));
         let holders: Vec<NodeId> = holders.map(|(id, _)| *id).collect();
@@ -364,34 +369,9 @@ fn difference(scene: &Scene<'_>, logs: &[&Vec<Cell>]) -> Option<u64> {
 }
 
 /// True if a log has this entry, or a view omits it.
-fn has(log: &[Cell], wanted: &Entry) -> bool {
+pub(super) fn has(log: &[Cell], wanted: &Entry) -> bool {
     match log.iter().find(|cell| cell.index == wanted.0) {
         Some(cell) => entry(cell) == *wanted,
         None => log.last().is_some_and(|last| last.index > wanted.0),
     }
-}
-
-/// Entries of the previous snapshot that were replaced.
-fn replaced_before(shots: &[Shot], which: usize) -> Vec<Entry> {
-    let mut gone = Vec::new();
-    for (node, _) in &shots[which].nodes {
-        for entry in replaced(shots, which, *node) {
-            if !gone.contains(&entry) {
-                gone.push(entry);
-            }
-        }
-    }
-    gone
-}
-
-/// Entries of one node in the previous snapshot that it has lost or replaced.
-pub(super) fn replaced(shots: &[Shot], which: usize, node: NodeId) -> Vec<Entry> {
-    let cells_in = |shot: &Shot| {
-        shot.nodes.iter().find(|(id, _)| *id == node).and_then(|(_, cells)| cells.clone())
-    };
-    let Some(before) = which.checked_sub(1).and_then(|i| cells_in(&shots[i])) else {
-        return Vec::new();
-    };
-    let Some(now) = cells_in(&shots[which]) else { return Vec::new() };
-    before.iter().map(entry).filter(|entry| !has(&now, entry)).collect()
 }

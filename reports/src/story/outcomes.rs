@@ -1,0 +1,51 @@
+//! Captions of operations that do not succeed, and of messages that do not arrive.
+
+use sim_engine::{Ending, EventId, How, Instant, NodeId};
+
+use super::draft::{Draft, LOSS};
+use super::scene::{Op, Scene};
+use super::words;
+use crate::report::Report;
+
+/// In a workload, a refusal such as that of a `cas` is an ordinary result and has no caption.
+pub(super) fn of_operation(report: &Report, scene: &Scene<'_>, op: &Op<'_>) -> Option<Draft> {
+    let (name, operation) = (words::name(&scene.trace.node_list, op.client), op.operation);
+    let is_ordinary = |why| scene.has_workload() && report.refusals.contains(why);
+    let (at, event, sentence, score) = match op.end {
+        Some((_, _, Ending::Ok(_))) => return None,
+        Some((_, _, Ending::Failed(why))) if is_ordinary(why) => return None,
+        Some((at, event, Ending::Failed(_))) => {
+            (at, event, format!("{name} is told that {operation} has failed."), 68)
+        }
+        Some((at, event, Ending::Unknown(_))) => {
+            (at, event, format!("{name} gives up: the outcome of {operation} is unknown."), 78)
+        }
+        None => {
+            let sentence = format!("{name} has received no reply to {operation}.");
+            (scene.trace.end, op.invoked, sentence, 45)
+        }
+    };
+    Some(draft((at, event, op.client), sentence, score, "operation"))
+}
+
+/// The lost messages among the causes of a failure.
+pub(super) fn of_lost_causes(scene: &Scene<'_>) -> impl Iterator<Item = Draft> {
+    let links =
+        scene.chain.links.iter().filter(|it| it.how == How::Lost && scene.failure.is_some());
+    let messages = links.filter_map(|link| scene.message(scene.message_of(link)?));
+    messages.filter(|it| !it.routine && !it.label.is_empty()).map(|it| {
+        let [from, to] = [it.from, it.to].map(|id| words::name(&scene.trace.node_list, id));
+        let sentence = format!("The message “{}” from {from} to {to} is lost.", it.label);
+        draft((it.sent_at, it.id, it.from), sentence, 85, LOSS)
+    })
+}
+
+const fn draft(
+    (at, event, node): (Instant, EventId, NodeId),
+    sentence: String,
+    score: i32,
+    kind: &'static str,
+) -> Draft {
+    let node = Some(node);
+    Draft { at, event, node, sentence, sign: None, score, kind, repeat_cost: 12, is_merged: false }
+}
