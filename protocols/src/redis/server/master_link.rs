@@ -161,7 +161,10 @@ impl Server {
             LinkState::Connect
             | LinkState::Connecting
             | LinkState::Handshake
-            | LinkState::Transfer(_) => out.emit(Fact::HandshakeFailed { master: node }),
+            | LinkState::Transfer(_) => {
+                master.unread.clear();
+                out.emit(Fact::HandshakeFailed { master: node });
+            }
         }
         out.set_timer(Timer::Reconnect, about(Duration::ZERO));
     }

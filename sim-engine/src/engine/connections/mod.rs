@@ -243,6 +243,10 @@ impl<N: Node> Simulation<N> {
         }
         let Some(connections) = &mut self.connections else { return };
         connections.bind_link(index, end);
+        if end == ACCEPTOR {
+            // A node can reply on a link while its own `Close` of that link waits for the disk.
+            self.hosts[id.index()].disk.forget_link(link);
+        }
         let event = self.next_id();
         self.count(id, code::LINK_UP);
         link.hash(&mut self.digest);

@@ -27,6 +27,8 @@ pub(crate) struct Disk<N: Node> {
     reported: u64,
     /// Set by a refused write or a failed sync, until the node is notified.
     refuses: bool,
+    /// Whether a forced write is among the lost ones, so that later effects are lost, too.
+    discards: bool,
     /// Observable effects that wait for their barrier, oldest first, with the event that caused
     /// them.
     waiting: VecDeque<Waiting<N>>,
@@ -77,6 +79,7 @@ impl<N: Node> Disk<N> {
             syncing: None,
             waiting: VecDeque::new(),
             refuses: false,
+            discards: false,
         }
     }
 
@@ -88,12 +91,12 @@ impl<N: Node> Disk<N> {
     /// Returns `true` if observable effects can be released at once.
     #[inline]
     pub(crate) fn is_clear(&self) -> bool {
-        self.barrier <= self.reported && self.waiting.is_empty() && !self.refuses
+        self.barrier <= self.reported && self.waiting.is_empty() && !self.discards
     }
 
     /// Delays an observable effect until the writes before it are on disk.
     pub(crate) fn wait(&mut self, cause: EventId, effect: Effect<N>) {
-        let barrier = if self.refuses { NEVER } else { self.barrier };
+        let barrier = if self.discards { NEVER } else { self.barrier };
         self.waiting.push_back(Waiting { barrier, cause, effect });
     }
 
@@ -203,7 +206,7 @@ impl<N: Node> Disk<N> {
         self.waiting.clear();
         self.syncing = None;
         self.barrier = self.reported;
-        self.refuses = false;
+        (self.refuses, self.discards) = (false, false);
         for write in &mut self.unsynced {
             write.ticket = None;
         }
@@ -250,14 +253,15 @@ impl<N: Node> Disk<N> {
         self.unsynced.truncate(reported);
         self.waiting.clear();
         self.syncing = None;
-        self.refuses = true;
+        (self.refuses, self.discards) = (true, true);
         (self.written, self.barrier) = (self.reported, self.reported);
         lost
     }
 
-    /// Refuses a write because the disk is full. Later effects are never released until the node is
-    /// notified.
-    pub(crate) fn refuse(&mut self) {
+    /// Refuses a write because the disk is full. After a forced one, the effects until the node is
+    /// notified are never released. No effect waits for a lazy one.
+    pub(crate) fn refuse(&mut self, force: Force) {
+        self.discards |= force == Force::Sync;
         self.refuses = true;
     }
 
@@ -271,7 +275,7 @@ impl<N: Node> Disk<N> {
     /// Called when the node is notified of the failure. Effects before the failure still wait for
     /// their sync.
     pub(crate) fn end_refusal(&mut self) {
-        self.refuses = false;
+        (self.refuses, self.discards) = (false, false);
         self.waiting.retain(|waiting| waiting.barrier != NEVER);
     }
 

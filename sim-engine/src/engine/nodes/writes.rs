@@ -35,7 +35,7 @@ impl<N: Node> Simulation<N> {
             self.record(event, id, Some(cause), |_| EventKind::Written { label, forced });
         }
         let is_refusing = self.hosts[id.index()].disk.is_refusing();
-        if (is_refusing || self.is_faulty(id)) && self.refuse_write(id) {
+        if (is_refusing || self.is_faulty(id)) && self.refuse_write(id, force) {
             return;
         }
         let host = &mut self.hosts[id.index()];

@@ -70,3 +70,25 @@ fn dial_waiting_for_disk_separates_old_and_new_link() {
         trace.events.iter().filter(|event| matches!(event.what, EventKind::LinkClosed { .. }));
     assert_eq!(closed.count(), 2);
 }
+
+#[test]
+fn reply_behind_a_waiting_close_does_not_use_later_link() {
+    let mut spec = caller::spec(2);
+    spec.disk.sync = Delay::Fixed(Duration::millis(100));
+    spec.steps = vec![
+        dial(10),
+        tell(50, "n1", [Act::Write(1), Act::Close(from(0))]),
+        tell(60, "n1", [Act::Write(2)]),
+        // The link closes at 150 ms, and the reply waits until 250 ms.
+        tell(70, "n0", [Act::Request(to(1), 1)]),
+        dial(160),
+    ];
+    let (_, trace) = Simulation::new(spec).run();
+    let expected = [
+        "75 n1 gets 1?",
+        "155 n0 down to n1 red: closed",
+        "170 n0 up to n1 red",
+        "175 n1 up from n0 red",
+    ];
+    assert_eq!(lines(&trace)[2..], expected);
+}
