@@ -1,12 +1,14 @@
 //! A node of the ring: lookups (Figure 5 of the paper) and stabilization (Figure 6).
 
-use std::collections::BTreeSet;
+use std::collections::BTreeMap;
 
-use sim_engine::{Effects, Event, Never, Node, NodeView, RoleClass, Row, Standing, StepContext};
+use sim_engine::{
+    Effects, Event, Instant, Never, Node, NodeView, RoleClass, Row, Standing, StepContext,
+};
 
 use super::config::{Admin, ChordConfig, Role};
 use super::message::{Alarm, Fact, Lookup, Message, Purpose};
-use super::mutants::{JUMP_BEYOND, NO_REJOIN};
+use super::mutants::{JUMP_BEYOND, NO_REJOIN, NO_RETRY};
 use super::state::{CONTACT, Peer, Ring};
 use crate::kit::to_u64;
 
@@ -23,8 +25,8 @@ pub struct Server {
     fingers: Vec<Peer>,
     next_finger: u16,
     awaits_successor: bool,
-    /// The keys of commands without a reply.
-    open: BTreeSet<u64>,
+    /// The keys of commands without a reply, each with the time of its command.
+    pub(super) open: BTreeMap<u64, Instant>,
 }
 
 impl Node for Server {
@@ -52,7 +54,7 @@ impl Node for Server {
             fingers: (0..config.bits).filter(|_| config.fingers).map(finger).collect(),
             next_finger: 0,
             awaits_successor: false,
-            open: BTreeSet::new(),
+            open: BTreeMap::new(),
         }
     }
 
@@ -140,8 +142,10 @@ impl Server {
     }
 
     fn look_up(&mut self, cx: &Cx<'_>, key: u64, out: &mut Out) {
-        self.open.insert(key);
-        out.set_timer(Alarm::Lookup(key), cx.config().timeout);
+        self.open.entry(key).or_insert_with(|| cx.monotonic());
+        if !cx.mutant(NO_RETRY) {
+            out.set_timer(Alarm::Lookup(key), cx.config().timeout);
+        }
         self.route(cx, Lookup { key, purpose: Purpose::Command, path: Vec::new() }, out);
     }
 
@@ -176,7 +180,7 @@ impl Server {
     fn complete(&mut self, cx: &Cx<'_>, owner: Peer, lookup: Lookup, out: &mut Out) {
         let Lookup { key, purpose, path } = lookup;
         match purpose {
-            Purpose::Command if self.open.remove(&key) => {
+            Purpose::Command if self.open.remove(&key).is_some() => {
                 out.cancel_timer(Alarm::Lookup(key));
                 out.emit(Fact::LookupCompleted { key, hops: to_u64(path.len() - 1), path });
             }
