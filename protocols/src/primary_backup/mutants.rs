@@ -5,6 +5,7 @@ use sim_engine::{Mutant, MutantInfo};
 use crate::kit::{LeaseTerm, bug};
 
 pub(super) const TIMER_ONLY: Mutant = Mutant("lease-timer-only");
+pub(super) const IGNORE_EXPIRY: Mutant = Mutant("lease-serve-after-expiry");
 pub(super) const ANY_PROMOTE: Mutant = Mutant("semi-sync-any-promote");
 pub(super) const SELF_SHRINK: Mutant = Mutant("full-sync-self-shrink");
 pub(super) const ACCEPT_OLD_TERM: Mutant = Mutant("replica-accept-old-term");
@@ -18,6 +19,11 @@ pub(super) const ALL: &[MutantInfo] = &[
     bug(LeaseTerm::NO_MARGIN, "the manager waits for the term without a margin for drift", OVERLAP),
     bug(LeaseTerm::RESTART_FORGET, "a restarted manager selects a primary at once", OVERLAP),
     bug(TIMER_ONLY, "the primary relies on a timer instead of checking its clock", OVERLAP),
+    bug(
+        IGNORE_EXPIRY,
+        "the primary reports the end of its lease but still accepts requests",
+        OVERLAP,
+    ),
     bug(ANY_PROMOTE, "the manager promotes a server without comparing logs", LOSS),
     bug(SELF_SHRINK, "the primary removes late backups without the manager", LOSS),
     bug(

@@ -14,12 +14,14 @@ use crate::primary_backup::server::Server;
 
 /// The lease of a paused server ends without a change of its memory. So a server counts as primary
 /// only as long as its own steps prove. An overlap is reported at the old primary's next step, at
-/// its crash or at the end of the run.
+/// its crash or at the end of the run. An accepted request counts whatever the lease says.
 #[derive(Debug, Default)]
 pub(super) struct SinglePrimary {
     primaries: BTreeMap<NodeId, Serving>,
     /// The server that became primary last, with the true time and the event.
     latest: Option<(NodeId, Instant, EventId)>,
+    /// The number of requests that each server had accepted at its latest step.
+    requests: BTreeMap<NodeId, u64>,
     exercised: u64,
 }
 
@@ -71,6 +73,9 @@ impl Invariant<BackupNode> for SinglePrimary {
             let Some(last) = self.primaries.remove(&node) else { return Ok(()) };
             return self.check(look.node_list(), node, last.certain_until(at), event);
         };
+        if self.requests.insert(node, server.requests()).unwrap_or(0) < server.requests() {
+            self.check(look.node_list(), node, at, event)?;
+        }
         let (clock, last) = (server.clock, self.primaries.get(&node).copied());
         // A write that becomes durable does not read the clock.
         let at = last.filter(|last| last.clock == clock).map_or(at, |last| last.at);

@@ -34,6 +34,8 @@ pub(super) struct Primary {
     waiting: BTreeMap<u64, (NodeId, Request)>,
     /// The time of each entry of this epoch, by index.
     appended: BTreeMap<u64, Instant>,
+    /// The number of requests that it has accepted.
+    pub(super) requests: u64,
 }
 
 /// The last index that was sent to a backup, and the last one that it has confirmed.
@@ -78,6 +80,7 @@ impl Primary {
         (client, request): (NodeId, Request),
         out: &mut Out,
     ) {
+        self.requests += 1;
         if let Operation::Read { key } = request.operation {
             if self.applied >= self.start {
                 let value = self.store.get(&key).copied();

@@ -8,7 +8,7 @@ use crate::kit::{Answer, EventOf, only_node};
 use crate::primary_backup::config::Shipping;
 use crate::primary_backup::facts::Fact;
 use crate::primary_backup::message::{Alarm, Batch, Message, Status};
-use crate::primary_backup::mutants::{ACCEPT_OLD_TERM, NO_TRUNCATION, TIMER_ONLY};
+use crate::primary_backup::mutants::{ACCEPT_OLD_TERM, IGNORE_EXPIRY, NO_TRUNCATION, TIMER_ONLY};
 use crate::primary_backup::state::{Change, Disk, View, label, number};
 
 const UNLIMITED: Instant = Instant::from_nanos(u64::MAX);
@@ -69,6 +69,7 @@ impl Replica {
             self.enter(epoch, out);
         }
         let is_old = epoch < self.disk.epoch;
+        let serves = self.serves_until.is_some() || cx.mutant(IGNORE_EXPIRY);
         match (message, &mut self.primary) {
             (Message::Replicate(batch), None) if !is_old || cx.mutant(ACCEPT_OLD_TERM) => {
                 self.on_batch(cx, from, batch, out);
@@ -78,7 +79,7 @@ impl Replica {
                 out.send(from, Message::Rejection { epoch: self.disk.epoch });
             }
             _ if is_old => {}
-            (Message::Request(request), Some(primary)) if self.serves_until.is_some() => {
+            (Message::Request(request), Some(primary)) if serves => {
                 primary.on_request(cx, &mut self.disk, (from, request), out);
             }
             (Message::Request(request), _) => {
@@ -112,6 +113,11 @@ impl Replica {
     /// A restarted primary needs a new epoch: a proposal that it has lost can still be in flight.
     fn has_resigned(&self) -> bool {
         self.primary.is_none() && self.disk.led == self.disk.epoch
+    }
+
+    /// The number of requests that the server has accepted as primary of its epoch.
+    pub(in crate::primary_backup) fn requests(&self) -> u64 {
+        self.primary.as_ref().map_or(0, |primary| primary.requests)
     }
 
     fn status(&self) -> Status {
