@@ -6,8 +6,8 @@ use std::sync::Arc;
 use sim_engine::{Duration, Invariant, Look, NodeId, Phase, Reads, Recovery, Violation};
 
 use super::server;
-use crate::kit::{Recovers, RecoveryWatch, impairment, with_clients};
-use crate::raft::config::RaftConfig;
+use crate::kit::{Recovers, RecoveryWatch, impairment, too_slow, with_clients};
+use crate::raft::config::{Profile, RaftConfig};
 use crate::raft::facts::Fact;
 use crate::raft::server::Role;
 use crate::raft::state::Membership;
@@ -41,7 +41,32 @@ impl Recovers for RaftNode {
         removed(recovery, &members)
             .or_else(|| disturbance(recovery, members.voters()))
             .or_else(|| slow_timing(recovery))
+            .or_else(|| unapplied_configuration(recovery))
     }
+}
+
+/// In etcd a configuration takes effect when it is applied, and votes carry no commit index. A
+/// server that misses the commit can need the vote of a longer log that cannot win either
+/// (etcd-io/etcd#12359). Applies only if no server can win an election.
+fn unapplied_configuration(recovery: &Recovery<'_, RaftNode>) -> Option<String> {
+    if recovery.config().profile != Profile::Etcd || recovery.phase != Phase::Ends {
+        return None;
+    }
+    let server = |id| recovery.memory(id)?.server();
+    let core = || recovery.window.core.iter().filter_map(|id| Some((*id, server(*id)?)));
+    let can_win = core().any(|(id, candidate)| {
+        let (term, index) = (candidate.durable.log.last_term(), candidate.durable.log.last_index());
+        let votes = |voter| {
+            recovery.are_connected(id, voter)
+                && server(voter).is_some_and(|it| it.durable.log.is_up_to_date(term, index))
+        };
+        candidate.members.is_voter(id) && candidate.members.is_quorum(votes)
+    });
+    let (id, _) = core().find(|(_, it)| it.configs.latest().0 > it.commit && !can_win)?;
+    let name = recovery.node_list().name(id);
+    Some(format!(
+        "{name} has not applied its last configuration, and no server can win an election"
+    ))
 }
 
 /// A removed server that can disrupt elections.
@@ -94,6 +119,10 @@ fn slow_timing(recovery: &Recovery<'_, RaftNode>) -> Option<String> {
     }
     if config.client_give_up <= config.client_retry {
         return Some("clients give up before they try a second server".to_owned());
+    }
+    let operation = round + link.delay.longest().times(2);
+    if let Some(why) = too_slow("an operation", operation, config.client_give_up) {
+        return Some(why);
     }
     if link.loss > LOSS_MAX {
         return Some("the message loss is too high".to_owned());

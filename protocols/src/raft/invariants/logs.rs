@@ -8,7 +8,7 @@ use super::{entry_mut, server};
 use crate::raft::config::RaftConfig;
 use crate::raft::facts::Fact;
 use crate::raft::server::Role;
-use crate::raft::state::{Delta, Log};
+use crate::raft::state::{Delta, Durable, Log};
 use crate::raft::{RaftNode, topics};
 
 /// A leader never overwrites or deletes entries of its log (Figure 3, "Leader Append-Only").
@@ -185,11 +185,12 @@ impl Invariant<RaftNode> for LogMatching {
 }
 
 /// A server never removes a committed entry from its disk and never commits a missing one (section
-/// 5.4.3).
+/// 5.4.3). Only leaders from the term of the commit on have the entry: an earlier one can still
+/// replace the copy of a server that has not reached that term.
 #[derive(Clone, Debug, Default)]
 pub(super) struct CommittedLogAppendOnly {
-    /// By committed index, from 1: the digest of the log up to it, and the event.
-    committed: Vec<(u64, EventId)>,
+    /// By committed index, from 1: the digest of the log up to it, the event, and its term.
+    committed: Vec<(u64, EventId, u64)>,
     /// The last committed index that each server's disk is known to have.
     held: Vec<u64>,
     exercised: u64,
@@ -200,27 +201,27 @@ impl CommittedLogAppendOnly {
     fn note_commits(&mut self, look: &Look<'_, RaftNode>) -> bool {
         let before = self.committed.len();
         for (event, fact) in look.facts() {
-            let Fact::Committed { index, .. } = fact else { continue };
+            let Fact::Committed { index, term, .. } = fact else { continue };
             let Some(leader) = server(look, look.node) else { continue };
             let from = u64::try_from(self.committed.len()).unwrap_or(u64::MAX) + 1;
             for index in from..=*index {
                 let digest = leader.durable.log.digest_at(index).unwrap_or(0);
-                self.committed.push((digest, event));
+                self.committed.push((digest, event, *term));
             }
         }
         self.committed.len() > before
     }
 
     /// Records the committed entries on a server's disk. Returns whether there are new ones.
-    fn note_held(&mut self, log: &Log, id: NodeId) -> bool {
-        let held = entry_mut(&mut self.held, id);
+    fn note_held(&mut self, disk: &Durable, id: NodeId) -> bool {
+        let (log, held) = (&disk.log, entry_mut(&mut self.held, id));
         let before = *held;
         if log.last_index() <= before {
             return false;
         }
         let from = usize::try_from(before).unwrap_or(usize::MAX);
-        for (digest, _) in self.committed.get(from..).unwrap_or_default() {
-            if !log.covers(*held + 1, *digest) {
+        for (digest, _, term) in self.committed.get(from..).unwrap_or_default() {
+            if disk.term < *term || !log.covers(*held + 1, *digest) {
                 break;
             }
             *held += 1;
@@ -228,7 +229,7 @@ impl CommittedLogAppendOnly {
         *held > before
     }
 
-    fn digest(&self, index: u64) -> Option<(u64, EventId)> {
+    fn digest(&self, index: u64) -> Option<(u64, EventId, u64)> {
         self.committed.get(usize::try_from(index.checked_sub(1)?).ok()?).copied()
     }
 }
@@ -261,7 +262,7 @@ impl Invariant<RaftNode> for CommittedLogAppendOnly {
         }
         let log = &look.durable(look.node).log;
         let held = *entry_mut(&mut self.held, look.node);
-        if let Some((digest, event)) = self.digest(held)
+        if let Some((digest, event, _)) = self.digest(held)
             && !log.covers(held, digest)
         {
             let name = look.node_list().name(look.node);
@@ -272,13 +273,13 @@ impl Invariant<RaftNode> for CommittedLogAppendOnly {
         }
         let truncates =
             |delta: &Delta| matches!(delta, Delta::TruncateAfter(_) | Delta::RestartLog);
-        if self.note_held(log, look.node) || look.synced.iter().any(truncates) {
+        if self.note_held(look.durable(look.node), look.node) || look.synced.iter().any(truncates) {
             self.exercised += 1;
         }
         if has_new_commits {
             // Other disks can have the entry already, and lose it before their next step.
             for id in look.node_list().ids() {
-                self.exercised += u64::from(self.note_held(&look.durable(id).log, id));
+                self.exercised += u64::from(self.note_held(look.durable(id), id));
             }
         }
         Ok(())

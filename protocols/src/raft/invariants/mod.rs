@@ -81,7 +81,7 @@ pub(super) const INFO: &[InvariantInfo] = &[
     safety(
         "committed-log-append-only",
         "committed entries are never removed",
-        "a server never removes a committed entry from its disk",
+        "a server in or after the term of a commit never removes that entry from its disk",
     ),
     CurrentTermCommit::INFO,
     ExactlyOnce::INFO,
