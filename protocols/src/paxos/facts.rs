@@ -64,7 +64,7 @@ pub enum Fact {
     /// A node counted a majority for a proposal.
     #[fact(
         weight = 82,
-        caption = "{node} learns that {proposal} is chosen: {quorum} have accepted it.",
+        caption = "{node} learns that {proposal} is chosen: it is accepted by {quorum}.",
         mark = Mark::Majority
     )]
     Chosen { proposal: Proposal, value: Value, quorum: Vec<NodeId> },
