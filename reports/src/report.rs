@@ -196,7 +196,7 @@ mod tests {
         let mut violate = |index: usize, event, why: &str| {
             let (at, why, witness) = (ms(event), why.to_owned(), vec![]);
             report.outcome.invariants[index].violation =
-                Some(ViolationRecord { at, event: EventId(event), why, witness });
+                Some(ViolationRecord { at, event: EventId(event), why, witness, exemption: None });
         };
         violate(0, 20, "n3 and n1 both became leader in term 2");
         violate(1, 10, "n2 differs");

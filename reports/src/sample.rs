@@ -248,7 +248,7 @@ fn outcome(trace: &Trace) -> Outcome {
     let violation = |event: &TraceEvent| {
         let EventKind::Violated { why, witness, .. } = &event.what else { return None };
         let (why, witness) = (why.clone(), witness.clone());
-        Some(ViolationRecord { at: event.at, event: event.id, why, witness })
+        Some(ViolationRecord { at: event.at, event: event.id, why, witness, exemption: None })
     };
     let violated = trace.events.iter().find_map(violation);
     Outcome {

@@ -11,7 +11,7 @@ const ARGUMENTS: &[&str] =
 
 pub(crate) fn derive(input: &DeriveInput) -> syn::Result<TokenStream> {
     let (name, variants) = (&input.ident, variants(input, "fact", ARGUMENTS)?);
-    let names = names(&variants);
+    let (names, detail_names) = (joined(variants.iter().map(names)), detail_names(&variants)?);
     let arms = |method: TokenStream, own: &dyn Fn(&Variant<'_>) -> syn::Result<TokenStream>| {
         let arm = |variant: &Variant<'_>| {
             if variant.has("inner") {
@@ -49,6 +49,7 @@ pub(crate) fn derive(input: &DeriveInput) -> syn::Result<TokenStream> {
             fn details(&self) -> Vec<(&'static str, ::sim_engine::Detail)> {
                 match self { #details }
             }
+            #detail_names
             fn weight(&self) -> u8 { match self { #weight } }
             fn caption(&self) -> Option<::sim_engine::Caption> { match self { #caption } }
             fn mark(&self) -> ::sim_engine::Mark { match self { #mark } }
@@ -59,21 +60,44 @@ pub(crate) fn derive(input: &DeriveInput) -> syn::Result<TokenStream> {
     })
 }
 
-/// The names of all facts, with those of enums inside variants.
-fn names(variants: &[Variant<'_>]) -> TokenStream {
-    let parts =
-        variants.iter().map(|variant| match (variant.only_field(), variant.list("names")) {
-            (Some(field), _) if variant.has("inner") => {
-                let inner = &field.ty;
-                quote!(<#inner>::NAMES)
+/// The names of the facts of a variant, or of the enum inside it.
+fn names(variant: &Variant<'_>) -> TokenStream {
+    match (variant.only_field(), variant.list("names")) {
+        (Some(field), _) if variant.has("inner") => {
+            let inner = &field.ty;
+            quote!(<#inner>::NAMES)
+        }
+        (_, []) => {
+            let name = name_of(variant);
+            variant.value("names").map_or(quote!(&[#name]), Clone::clone)
+        }
+        (_, names) => quote!(&[#(#names),*]),
+    }
+}
+
+/// The method `detail_names`. Computed details are unknown.
+fn detail_names(variants: &[Variant<'_>]) -> syn::Result<TokenStream> {
+    let (mut rows, mut inner) = (Vec::new(), Vec::new());
+    for variant in variants {
+        let (names, fields) = (names(variant), variant.fields()?);
+        let shown = fields.iter().filter(|(_, is_hidden)| !is_hidden).map(|it| it.0.to_string());
+        match variant.only_field() {
+            Some(field) if variant.has("inner") => inner.push(&field.ty),
+            _ if variant.has("details") => rows.push(quote!((#names, None))),
+            _ => rows.push(quote!((#names, Some(&[#(#shown),*])))),
+        }
+    }
+    Ok(quote! {
+        fn detail_names(fact: &str) -> Option<Vec<&'static str>> {
+            const ROWS: &[(&[&str], Option<&[&str]>)] = &[#(#rows),*];
+            let mut all = Vec::new();
+            for (_, details) in ROWS.iter().filter(|(names, _)| names.contains(&fact)) {
+                all.extend_from_slice((*details)?);
             }
-            (_, []) => {
-                let name = name_of(variant);
-                variant.value("names").map_or(quote!(&[#name]), Clone::clone)
-            }
-            (_, names) => quote!(&[#(#names),*]),
-        });
-    joined(parts)
+            #(all.extend(<#inner as ::sim_engine::Fact>::detail_names(fact)?);)*
+            Some(all)
+        }
+    })
 }
 
 fn name_of(variant: &Variant<'_>) -> TokenStream {

@@ -6,7 +6,7 @@ use std::fmt::Display;
 use schemars::JsonSchema;
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
-use sim_engine::{Data, Durable, Key, NodeId, Operation};
+use sim_engine::{Data, Durable, InitialWrite, Key, NodeId, Operation};
 
 use super::request::Request;
 use super::store::Machine;
@@ -52,6 +52,11 @@ impl Durable for Machine {
 
     fn bytes(_: &Request) -> u32 {
         64
+    }
+
+    fn initial_writes(&self) -> Vec<InitialWrite> {
+        let write = |(&key, &value)| InitialWrite { key, value, is_committed: true };
+        self.store.registers().map(write).collect()
     }
 
     fn initial(initial: &InitialStore, _: &dyn Fn(&str) -> Option<NodeId>) -> Result<Self, String> {

@@ -34,20 +34,12 @@ pub(super) fn exemptions(config: &LockConfig, faults: &[&str]) -> Vec<Exemption>
     let ignores_owner =
         config.release != Release::CompareAndDelete || config.owner_id != OwnerId::Unique;
     let owner = (ignores_owner && !has_sessions, "no script compares a unique owner (Redis, SET)");
-    // A client gives up a silent server a third of the timeout before its session can expire.
-    let margin = config.session_timeout().as_nanos() / 3;
     let exclusion = [
         owner,
         (!config.stops_when_lost, "the holder ignores the end of its lock"),
         (
-            (has_ttl || has_sessions) && has(&["pause", "slow-cpu"]),
+            has_ttl && has(&["pause", "slow-cpu"]),
             "a paused holder does not notice that its lock expires (Kleppmann 2016)",
-        ),
-        (
-            has_sessions
-                && config.zookeeper.sync_time().as_nanos() > margin
-                && has(&["partition", "cut"]),
-            "a server without a leader replies to pings for `syncLimit` ticks (ZooKeeper, Learner)",
         ),
         (has_ttl && has(CLOCKS), "a clock that is ahead expires the lock early (Kleppmann 2016)"),
         (

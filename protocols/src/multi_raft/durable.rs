@@ -5,7 +5,7 @@ use std::fmt;
 
 use schemars::JsonSchema;
 use serde::Deserialize;
-use sim_engine::{NodeId, Rng};
+use sim_engine::{InitialWrite, NodeId, Rng};
 
 use super::map::GroupId;
 use crate::raft;
@@ -55,6 +55,10 @@ impl sim_engine::Durable for Durable {
     fn tear(delta: &Delta, rng: &mut Rng) -> Option<Delta> {
         let left = raft::Durable::tear(&delta.delta, rng)?;
         Some(Delta { group: delta.group, delta: left })
+    }
+
+    fn initial_writes(&self) -> Vec<InitialWrite> {
+        self.groups.values().flat_map(raft::Durable::initial_writes).collect()
     }
 
     fn initial(initial: &Initial, find: &dyn Fn(&str) -> Option<NodeId>) -> Result<Self, String> {

@@ -4,18 +4,19 @@ use std::collections::BTreeMap;
 
 use history_checkers::Model;
 use sim_engine::{
-    Duration, Ended, Ending, EventId, Invariant, InvariantInfo, InvariantKind, Key, Look, NodeId,
-    Operation, Recovery, Violation,
+    Duration, End, Ended, Ending, EventId, Invariant, InvariantInfo, InvariantKind, Key, Look,
+    NodeId, Operation, Reads, Recovery, Violation,
 };
 
 use super::QuorumNode;
+use super::config::QuorumConfig;
 use super::facts::Fact;
 use super::roles::replicas;
 use super::state::{Registers, Version};
 use crate::kit::{
     Checked, FactInvariant, LINEARIZABILITY, LinearizableHistory, REGULARITY, REQUESTS_ANSWERED,
     Recovers, RecoveryInvariant, RegularHistory, RequestsAnswered, each_fact, each_recovery,
-    impairment, slow_operations,
+    impairment, slow_operations, to_u64,
 };
 
 /// The description of [`Convergence`].
@@ -41,11 +42,44 @@ pub(super) fn all() -> Vec<Box<dyn Invariant<QuorumNode>>> {
     vec![
         each_fact::<_, Durability>(),
         each_fact::<_, VersionUniqueness>(),
-        Box::<RegularHistory>::default(),
-        Box::new(LinearizableHistory::new(Model::Register, &[])),
+        Box::new(NeedsOverlap(RegularHistory::default())),
+        Box::new(NeedsOverlap(LinearizableHistory::new(Model::Register, &[]))),
         Box::<RequestsAnswered<QuorumNode>>::default(),
         each_recovery::<_, Convergence>(),
     ]
+}
+
+/// A check of the client history whose violations are exempt unless W + R > N.
+#[derive(Debug)]
+struct NeedsOverlap<I>(I);
+
+impl<I: Invariant<QuorumNode>> Invariant<QuorumNode> for NeedsOverlap<I> {
+    fn name(&self) -> &'static str {
+        self.0.name()
+    }
+
+    fn reads(&self, config: &QuorumConfig) -> Reads {
+        self.0.reads(config)
+    }
+
+    fn look(&mut self, look: &Look<'_, QuorumNode>) -> Result<(), Violation> {
+        self.0.look(look)
+    }
+
+    fn at_end(&mut self, end: &End<'_, QuorumNode>) -> Result<(), Violation> {
+        let quorums = end.config().quorums(to_u64(replicas(end.node_list()).count()));
+        let can_miss = quorums.write + quorums.read <= quorums.replicas;
+        let reason = "read and write quorums need not overlap (Gifford 1979)";
+        self.0.at_end(end).map_err(|it| it.exempt_if(can_miss, reason))
+    }
+
+    fn exercised(&self) -> u64 {
+        self.0.exercised()
+    }
+
+    fn is_undecided(&self) -> bool {
+        self.0.is_undecided()
+    }
 }
 
 /// A complete write is on the disks of W replicas.
@@ -70,8 +104,8 @@ impl FactInvariant<QuorumNode> for Durability {
         if u64::try_from(copies).is_ok_and(|copies| copies < needed) {
             let client = look.node_list().name(look.node);
             let why = format!(
-                "{client} completed the write of {register}, which is on {copies} disks instead of \
-                 {needed}"
+                "{client} completed the write of {register}, which is on {copies} of {n} disks; \
+                 W is {needed}"
             );
             return Err(Violation::new(why, [event]));
         }

@@ -47,10 +47,11 @@ pub use server::Replica;
 pub use state::{Record, Register, Registers, Version};
 
 use sim_engine::{
-    Invariant, InvariantInfo, Lexicon, MutantInfo, NodeList, Protocol, Setting, SetupError,
+    Exemption, Invariant, InvariantInfo, Lexicon, MutantInfo, NodeList, Protocol, Setting,
+    SetupError,
 };
 
-use crate::kit::{ClientTimer, ServiceNode};
+use crate::kit::{ClientTimer, LINEARIZABILITY, REGULARITY, ServiceNode};
 
 /// A replica or a client.
 pub type QuorumNode = ServiceNode<Replica>;
@@ -92,9 +93,25 @@ impl Protocol for Quorum {
     fn check_together(
         config: &QuorumConfig,
         node_list: &NodeList<QuorumRole>,
-        _: &[Registers],
+        disks: &[Registers],
     ) -> Result<(), SetupError> {
-        roles::check(config, node_list)
+        roles::check(config, node_list)?;
+        roles::check_disks(node_list, disks)
+    }
+
+    fn exemptions(config: &QuorumConfig, faults: &[&str]) -> Vec<Exemption> {
+        let has_wrong_clocks = faults.iter().any(|kind| kind.starts_with("clock-"));
+        let (reason, invariants): (_, &[_]) =
+            if config.versions == Versions::Clock && has_wrong_clocks {
+                let reason = "clocks can give a later write a lower version (Lamport 1978)";
+                (reason, &[LINEARIZABILITY, REGULARITY])
+            } else if config.reads == Reads::Plain {
+                let reason = "reads do not write back (Attiya, Bar-Noy and Dolev 1995)";
+                (reason, &[LINEARIZABILITY])
+            } else {
+                return Vec::new();
+            };
+        invariants.iter().map(|it| Exemption { invariant: it.name, reason }).collect()
     }
 
     fn subtitle(config: &QuorumConfig) -> Vec<String> {

@@ -1,10 +1,13 @@
 //! The roles of nodes.
 
+use std::collections::BTreeMap;
+
 use schemars::JsonSchema;
 use serde::Deserialize;
 use sim_engine::{Duration, NodeId, NodeList, SetupError, SetupPart};
 
 use super::config::QuorumConfig;
+use super::state::Registers;
 
 /// The role of a node in a scenario file: `{"replica": {}}` or
 /// `{"client": {"reads_from": ["n1"]}}`.
@@ -68,6 +71,27 @@ pub(super) fn check(
         if let QuorumRole::Client(ClientSettings { reads_from: Some(names), .. }) = &node_spec.role
         {
             check_names(node_list, (id, names), quorums.read)?;
+        }
+    }
+    Ok(())
+}
+
+/// Checks that the initial copies of a register are equal: all of them have version V1.
+pub(super) fn check_disks(
+    node_list: &NodeList<QuorumRole>,
+    disks: &[Registers],
+) -> Result<(), SetupError> {
+    let mut first = BTreeMap::new();
+    for (id, disk) in node_list.ids().zip(disks) {
+        for register in disk.iter() {
+            let (other, known) = *first.entry(register.key).or_insert((id, register));
+            if known != register {
+                let other = node_list.name(other);
+                let what = format!(
+                    "initial copies must be equal; found {register}, but {known} at {other}"
+                );
+                return Err(SetupError::new(SetupPart::Disk(id), what));
+            }
         }
     }
     Ok(())

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::fmt;
 
-use sim_engine::{Durable, Key, NodeId, Row, Tone};
+use sim_engine::{Durable, InitialWrite, Key, NodeId, Row, Tone};
 
 use crate::kit::{InitialStore, text_details};
 
@@ -86,6 +86,13 @@ impl Durable for Registers {
 
     fn bytes(_: &Register) -> u32 {
         32
+    }
+
+    fn initial_writes(&self) -> Vec<InitialWrite> {
+        let write = |it: Register| {
+            Some(InitialWrite { key: it.key, value: it.record.value?, is_committed: false })
+        };
+        self.iter().filter_map(write).collect()
     }
 
     fn initial(initial: &InitialStore, _: &dyn Fn(&str) -> Option<NodeId>) -> Result<Self, String> {

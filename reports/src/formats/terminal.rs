@@ -137,6 +137,10 @@ impl Writer {
                         let events = format!("witnesses: events {}", events.join(", "));
                         self.wrapped(&" ".repeat(21 + width), 21 + width, &events);
                     }
+                    if let Some(reason) = violation.exemption {
+                        let limit = format!("known limit: {reason}");
+                        self.wrapped(&" ".repeat(21 + width), 21 + width, &limit);
+                    }
                 }
             }
         }

@@ -123,9 +123,12 @@ pub fn charts(scenario: &Scenario, all: &[Series<Sampled>], is_changed: bool) ->
     let one = |(index, chart): (usize, &ChartFile)| {
         let nodes = named_nodes(all, index);
         let columns: BTreeMap<&String, u64> = nodes.iter().zip(0..).collect();
+        // Without any fact, nothing shows that `value` is a number.
+        let has_values = chart.value.is_none() || !nodes.is_empty();
         let of_run = |run: &Sampled| {
             let points =
                 points(chart, run.charts.get(index)?, |id| columns[&run.nodes[id.index()]]);
+            let points = if has_values { points } else { Vec::new() };
             Some(Points { seed: run.seed, points })
         };
         let row = |Series { system, varied, runs }: &Series<Sampled>| {

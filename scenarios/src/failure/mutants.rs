@@ -148,7 +148,9 @@ fn try_one(stage: &Stage, prepared: &Prepared, from: u64, offset: u64) -> Option
         return None;
     }
     let SeedResult { end, .. } = run_seed(prepared, from + offset);
-    let mut violation = end.ok()?.violation;
+    let ended = end.ok()?;
+    let mut violation = ended.violation.clone();
+    violation.retain(|it| !ended.is_exempt(it.invariant));
     let may_violate = &prepared.expectation.expected().may_violate;
     violation
         .retain(|find_violation| !may_violate.iter().any(|name| name == find_violation.invariant));

@@ -86,11 +86,11 @@ impl Shrinker<'_> {
     /// Takes the first candidate with the violation and returns its index.
     fn try_each(&mut self, candidates: &[Value]) -> Result<Option<usize>, Problem> {
         let n = u64::try_from(candidates.len()).unwrap_or(u64::MAX);
-        let best = &self.best;
+        let (best, exemption) = (&self.best, self.violation.exemption);
         let test = |n: u64| {
             let run = candidates.get(usize::try_from(n).ok()?)?;
             let candidate = Failure { run: run.clone(), ..best.clone() };
-            let violation = find_violation(&candidate)?;
+            let violation = find_violation(&candidate).filter(|it| it.exemption == exemption)?;
             let has_same_cause = !self.needs_mutant || needs_mutant(&candidate);
             has_same_cause.then_some((candidate.run, violation))
         };

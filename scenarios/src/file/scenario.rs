@@ -240,6 +240,9 @@ pub(crate) struct ExpectFile {
     pub(crate) violates: Vec<String>,
     #[serde(default)]
     pub(crate) may_violate: Vec<String>,
+    /// Accepts a violation whose cause is a known limit of the real system, as `--randomize` does.
+    #[serde(default)]
+    pub(crate) exemptions: bool,
     #[serde(default)]
     pub(crate) reaches: Vec<String>,
     /// Facts that no node may emit.

@@ -67,10 +67,20 @@ impl Expectation {
         self.expect = ExpectFile {
             may_violate: allowed.collect(),
             never: expect.never,
+            exemptions: true,
             ..ExpectFile::default()
         };
         self.lines.iter_mut().for_each(|line| line.may_miss = true);
         self
+    }
+
+    /// The accepted exemptions of the violations in a run.
+    pub(crate) fn exemptions(&self, outcome: &Outcome) -> Vec<Exemption> {
+        let exemption = |it: &InvariantResult| {
+            let reason = it.violation.as_ref()?.exemption.filter(|_| self.expect.exemptions)?;
+            Some(Exemption { invariant: it.name, reason })
+        };
+        outcome.invariants.iter().filter_map(exemption).collect()
     }
 
     /// The invariants that must be violated.
@@ -155,6 +165,7 @@ fn judge_invariant(expectation: &Expectation, invariant: &InvariantResult) -> Op
     let name = invariant.name;
     match &invariant.violation {
         Some(_) if names(&expect.violates) || names(&expect.may_violate) => None,
+        Some(violation) if expect.exemptions && violation.exemption.is_some() => None,
         Some(violation) => {
             Some(format!("`{name}` was violated at {}: {}", violation.at, violation.why))
         }

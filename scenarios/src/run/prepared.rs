@@ -1,5 +1,7 @@
 //! Prepares a system of a scenario: types and checks it once, for any number of runs.
 
+use std::collections::BTreeSet;
+
 use serde_json::Value;
 use sim_engine::{Exemption, InvariantInfo, Mutant, Outcome, Recording, Topology, Trace};
 
@@ -102,14 +104,22 @@ pub fn prepare(
     })
 }
 
-/// Checks that the fact of each chart belongs to one of the systems.
+/// Checks that the fact of each chart belongs to one of the systems and has its value.
 fn check_charts(scenario: &Scenario) -> Result<(), Complaint> {
     let protocols = scenario.file.systems.iter().filter_map(|it| registry::find(&it.protocol));
-    let known = protocols.flat_map(|entry| entry.facts).copied();
+    let known = protocols.clone().flat_map(|entry| entry.facts).copied();
     for (index, chart) in scenario.file.charts.iter().enumerate() {
-        if let Some(fact) = chart.fact.as_ref().filter(|it| known.clone().all(|name| name != *it)) {
-            let path = Path::root().key("charts").index(index).key("fact");
-            return Err(Complaint::unknown(&path, "fact", fact, known));
+        let Some(fact) = &chart.fact else { continue };
+        let path = |field| Path::root().key("charts").index(index).key(field);
+        if known.clone().all(|name| name != fact) {
+            return Err(Complaint::unknown(&path("fact"), "fact", fact, known));
+        }
+        let details = protocols.clone().map(|entry| (entry.detail_names)(fact));
+        if let (Some(value), Some(details)) = (&chart.value, details.collect::<Option<Vec<_>>>()) {
+            let details: BTreeSet<&str> = details.into_iter().flatten().chain(["time"]).collect();
+            if !details.contains(value.as_str()) {
+                return Err(Complaint::unknown(&path("value"), "detail", value, details));
+            }
         }
     }
     Ok(())

@@ -109,6 +109,8 @@ pub struct Entry {
     pub mutants: &'static [MutantInfo],
     /// The names of its facts.
     pub facts: &'static [&'static str],
+    /// The names of the details of a fact, if they are known.
+    pub detail_names: fn(&str) -> Option<Vec<&'static str>>,
     /// The kinds of its messages.
     pub messages: &'static [&'static str],
     /// The names of its timers.

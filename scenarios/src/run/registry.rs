@@ -66,6 +66,7 @@ impl Entry {
             refusals: P::REFUSALS,
             mutants: P::MUTANTS,
             facts: P::FACTS,
+            detail_names: <<P::Node as Node>::Fact as sim_engine::Fact>::detail_names,
             messages: P::MESSAGES,
             timers: P::TIMERS,
             roles: P::ROLES,

@@ -63,7 +63,7 @@ pub(crate) struct Ended {
     pub(crate) is_limited: bool,
     /// Steps that were not executed or had no effect, by their index in the engine.
     pub(crate) steps_in_vain: Vec<u32>,
-    /// What its random settings may violate.
+    /// What its random settings may violate, and its exempt violations.
     pub(crate) exempt: Vec<Exemption>,
 }
 
@@ -91,7 +91,8 @@ pub(crate) fn panics_are_results() {
 pub(crate) fn run_seed(prepared: &Prepared, seed: u64) -> SeedResult {
     // Unwind safe: a run owns all state that it changes.
     let end = catch_unwind(AssertUnwindSafe(|| {
-        Ended::from(&run(prepared, seed, Recording::Nothing).outcome)
+        let outcome = run(prepared, seed, Recording::Nothing).outcome;
+        Ended { exempt: prepared.expectation.exemptions(&outcome), ..Ended::from(&outcome) }
     }));
     SeedResult { seed, end: end.map_err(|_| Abort::Panic(take_message())) }
 }
@@ -168,7 +169,8 @@ impl Ended {
                 *status = Status::Suspended;
             }
         }
-        self.exempt = exempt;
+        self.exempt.retain(|own| exempt.iter().all(|it| it.invariant != own.invariant));
+        self.exempt.extend(exempt);
     }
 
     /// True if the random settings of the seed may violate an invariant.

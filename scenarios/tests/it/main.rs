@@ -13,6 +13,7 @@ mod closed_forms;
 mod comparison;
 mod concrete;
 mod conform;
+mod exemptions;
 mod figures;
 mod fuzz;
 mod gallery;

@@ -70,8 +70,8 @@ impl<N: Node> InvariantChecks<N> {
         for readers in self.readers.iter_mut() {
             *readers &= !(1 << index);
         }
-        let Violation { why, witness } = violation;
-        self.violated[index] = Some(ViolationRecord { at, event, why, witness });
+        let Violation { why, witness, exemption } = violation;
+        self.violated[index] = Some(ViolationRecord { at, event, why, witness, exemption });
     }
 
     /// Applies `check` to every invariant not yet violated. Returns those now violated.

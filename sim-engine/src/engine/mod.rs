@@ -167,6 +167,8 @@ impl<N: Node> Simulation<N> {
         let rng_set = RngSet::new(spec.seed);
         let mut durables = spec.durables;
         durables.resize(spec.node_list.len(), N::Durable::default());
+        let writes = |id: NodeId| std::iter::repeat(id).zip(durables[id.index()].initial_writes());
+        let initial = spec.node_list.ids().flat_map(writes).collect();
         let hosts: Vec<Host<N>> = durables.into_iter().map(Host::new).collect();
         let rng = spec.node_list.ids().map(|id| NodeRngs::new(id.number(), &rng_set)).collect();
         let nodes = || spec.node_list.iter().map(|(_, node_spec)| node_spec.place.as_deref());
@@ -192,7 +194,7 @@ impl<N: Node> Simulation<N> {
             mail: Mail::new(),
             hosts,
             rng,
-            history: History::default(),
+            history: History { operations: Vec::new(), initial },
             sink: Sink::new(spec.recording),
             digest: DigestHasher::default(),
             last_id: 0,

@@ -91,6 +91,8 @@ pub struct ViolationRecord {
     pub why: String,
     /// The events that show the violation.
     pub witness: Vec<EventId>,
+    /// The reason and its source, if the real system permits this particular violation.
+    pub exemption: Option<&'static str>,
 }
 
 /// The status of an invariant.

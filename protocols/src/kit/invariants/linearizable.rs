@@ -1,16 +1,14 @@
 //! Linearizability as an invariant: checks the client history at the end of a run.
 
-use std::any::{Any, TypeId};
+use std::collections::BTreeMap;
 
 use history_checkers::{
     Answer, Call, ClientHistory, Finding, KeyId, Linearizability, Model, Value, ValueId, Verdict,
 };
 use sim_engine::{
-    End, Ending, EventId, History, Invariant, InvariantInfo, InvariantKind, Look, Node, NodeId,
-    Operation, OperationRecord, Reads, Reply, Violation,
+    End, Ending, EventId, History, Invariant, InvariantInfo, InvariantKind, Key, Look, Node,
+    NodeId, Operation, OperationRecord, Reads, Reply, Violation,
 };
-
-use crate::kit::Machine;
 
 /// The default step limit for the history of a run: at most about a second, usually a few
 /// milliseconds.
@@ -26,14 +24,14 @@ pub const LINEARIZABILITY: InvariantInfo = InvariantInfo {
 };
 
 /// The invariant that the client history is linearizable. Each operation with a response exercises
-/// it. A violation names the operations that contradict each other. If the disks are of the
-/// type [`Machine`], their initial values count as writes before the run.
+/// it. A violation names the operations that contradict each other. The writes on initial disks
+/// ([`sim_engine::Durable::initial_writes`]) begin before the run.
 #[derive(Clone, Debug)]
 pub struct LinearizableHistory {
     model: Model,
     refusals: &'static [&'static str],
-    /// The writes that lead to the initial disks; `None` until the first node starts.
-    initial: Option<Vec<(NodeId, Operation)>>,
+    /// The writes that lead to the initial disks.
+    initial: Vec<(NodeId, Operation, Answer)>,
     answered: u64,
     is_undecided: bool,
 }
@@ -41,7 +39,7 @@ pub struct LinearizableHistory {
 impl LinearizableHistory {
     /// `refusals` are the failure reasons that depend on the state of the system.
     pub const fn new(model: Model, refusals: &'static [&'static str]) -> Self {
-        Self { model, refusals, initial: None, answered: 0, is_undecided: false }
+        Self { model, refusals, initial: Vec::new(), answered: 0, is_undecided: false }
     }
 
     /// Checks the history of a run. `guess` is that history with outcomes in place of unknown ones:
@@ -58,6 +56,8 @@ impl LinearizableHistory {
         let answered = |answer| matches!(answer, Answer::Ok(_) | Answer::Refused);
         let answers = history.operations.iter().map(|operation| operation.answer);
         self.answered = u64::try_from(answers.filter(|a| answered(*a)).count()).unwrap_or(0);
+        let servers = end.node_list().iter().filter(|(_, it)| !it.is_client).count();
+        self.initial = initial_writes(end.history, servers);
         self.add_initial(&mut history);
         if guess.is_some_and(|guess| self.is_legal(guess)) {
             return Ok(());
@@ -82,9 +82,9 @@ impl LinearizableHistory {
     }
 
     fn add_initial(&self, history: &mut ClientHistory) {
-        for (node, write) in self.initial.iter().flatten() {
+        for (node, write, answer) in &self.initial {
             let (key, call) = call(history, write);
-            history.push(u64::from(node.number()), key, call, (0, 0, Answer::Ok(ValueId::NIL)));
+            history.push(u64::from(node.number()), key, call, (0, 0, *answer));
         }
     }
 
@@ -102,18 +102,10 @@ impl<N: Node> Invariant<N> for LinearizableHistory {
     }
 
     fn reads(&self, _: &N::Config) -> Reads {
-        let is_machine = TypeId::of::<N::Durable>() == TypeId::of::<Machine>();
-        if is_machine { Reads::DISKS } else { Reads::NOTHING }
+        Reads::NOTHING
     }
 
-    fn look(&mut self, look: &Look<'_, N>) -> Result<(), Violation> {
-        let writes = |id| {
-            let disk: &dyn Any = look.durable(id);
-            let machine = disk.downcast_ref::<Machine>();
-            let values = machine.into_iter().flat_map(|it| it.store.registers());
-            values.map(move |(&key, &value)| (id, Operation::Write { key, value }))
-        };
-        self.initial.get_or_insert_with(|| look.node_list().ids().flat_map(writes).collect());
+    fn look(&mut self, _: &Look<'_, N>) -> Result<(), Violation> {
         Ok(())
     }
 
@@ -128,6 +120,29 @@ impl<N: Node> Invariant<N> for LinearizableHistory {
     fn is_undecided(&self) -> bool {
         self.is_undecided
     }
+}
+
+/// Returns for each key the last write that is certain, and the later ones with unknown outcomes.
+fn initial_writes(run: &History, servers: usize) -> Vec<(NodeId, Operation, Answer)> {
+    let mut lengths = BTreeMap::<(NodeId, Key), usize>::new();
+    // The first node and the number of copies, by key, position among its writes, and value.
+    let mut copies = BTreeMap::new();
+    let mut certain = BTreeMap::new();
+    for &(node, write) in &run.initial {
+        let position = lengths.entry((node, write.key)).or_default();
+        *position += 1;
+        let (_, n) = copies.entry((write.key, *position, write.value)).or_insert((node, 0));
+        *n += if write.is_committed { servers } else { 1 };
+        if *n >= servers {
+            certain.insert(write.key, *position);
+        }
+    }
+    copies.retain(|(key, position, _), _| certain.get(key).is_none_or(|last| position >= last));
+    let writes = copies.into_iter().map(|((key, _, value), (node, n))| {
+        let answer = if n >= servers { Answer::Ok(ValueId::NIL) } else { Answer::Unknown };
+        (node, Operation::Write { key, value }, answer)
+    });
+    writes.collect()
 }
 
 fn violation(history: &ClientHistory, run: &History, finding: &Finding) -> Violation {

@@ -1,6 +1,6 @@
 //! Which clients hold the lock, and which ones change it.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use sim_engine::{EventId, InvariantInfo, NodeId, Violation};
 
@@ -9,12 +9,23 @@ use super::queue::Queue;
 use crate::kit::{Checked, FactInvariant, safety};
 use crate::locks::LockNode;
 use crate::locks::facts::Fact;
-use crate::locks::message::Message;
-use crate::zab::{self, Change};
+use crate::zab::{self, Change, Session};
+
+const LATE_EXPIRY: &str = "the leader expires a session before its client notices a disconnection \
+                           (ZooKeeper, Programmer's Guide, Sessions)";
 
 #[derive(Debug, Default)]
 pub(super) struct MutualExclusion {
     last: Option<(NodeId, EventId)>,
+    expired: BTreeSet<Session>,
+}
+
+impl MutualExclusion {
+    /// Returns true if a client considers itself connected with a session that has expired.
+    fn has_missed_expiry(&self, node: Option<&LockNode>) -> bool {
+        let Some(LockNode::Client(client)) = node else { return false };
+        client.session().is_some_and(|session| self.expired.contains(&session))
+    }
 }
 
 impl FactInvariant<LockNode> for MutualExclusion {
@@ -25,6 +36,9 @@ impl FactInvariant<LockNode> for MutualExclusion {
     );
 
     fn check(&mut self, fact: &Fact, event: EventId, look: &Look<'_>) -> Checked {
+        if let Fact::Zookeeper(zab::Fact::SessionExpired { client, session }) = *fact {
+            self.expired.insert(Session { client, number: session });
+        }
         let Fact::LockAcquired { .. } = fact else { return Ok(false) };
         let earlier = self.last.replace((look.node, event));
         let Some((other, acquired)) = earlier.filter(|(id, _)| *id != look.node) else {
@@ -33,7 +47,9 @@ impl FactInvariant<LockNode> for MutualExclusion {
         if matches!(look.memory(other), Some(LockNode::Client(client)) if client.holds()) {
             let [new, old] = [look.node, other].map(|id| look.node_list().name(id));
             let why = format!("{new} acquires the lock while {old} holds it");
-            return Err(Violation::new(why, [acquired, event]));
+            let is_late =
+                [look.node, other].iter().any(|id| self.has_missed_expiry(look.memory(*id)));
+            return Err(Violation::new(why, [acquired, event]).exempt_if(is_late, LATE_EXPIRY));
         }
         Ok(true)
     }
@@ -54,13 +70,8 @@ impl OwnerRelease {
         else {
             return None;
         };
-        let session = look.sent().find_map(|(.., message)| match message {
-            Message::Zookeeper(zab::Message::Proposal(entry)) => {
-                entry.payload().session.filter(|_| entry.payload().zxid == *zxid)
-            }
-            _ => None,
-        })?;
-        Some((session.client, *self.queue.owners.get(path)?))
+        let LockNode::Server(server) = look.memory(look.node)? else { return None };
+        Some((server.zookeeper()?.client_of(*zxid)?, *self.queue.owners.get(path)?))
     }
 }
 

@@ -15,7 +15,7 @@ use super::message::znode;
 use super::roles::{LockRole, hue};
 use super::{Cx, LockNode, Out};
 use crate::redis::Instance;
-use crate::zab::{Path, Tree, ZabNode};
+use crate::zab::{self, Path, Tree, ZabNode};
 
 /// A node of the system that stores the lock.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -69,10 +69,14 @@ impl Server {
         if let System::Redis(host) = &self.system { host.instance() } else { None }
     }
 
+    /// The embedded ZooKeeper server.
+    pub(super) fn zookeeper(&self) -> Option<&zab::Server> {
+        if let System::Zookeeper(server) = &self.system { server.node.server() } else { None }
+    }
+
     /// The tree of a ZooKeeper server that serves clients.
     pub(super) fn tree(&self) -> Option<&Tree> {
-        let System::Zookeeper(server) = &self.system else { return None };
-        server.node.server()?.served_tree()
+        self.zookeeper()?.served_tree()
     }
 
     /// The znodes of the lock with their clients, the lowest first.

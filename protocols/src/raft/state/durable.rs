@@ -7,7 +7,7 @@ use schemars::JsonSchema;
 use serde::de::value::MapAccessDeserializer;
 use serde::de::{MapAccess, Visitor};
 use serde::{Deserialize, Deserializer};
-use sim_engine::{Key, NodeId, Operation, Rng};
+use sim_engine::{InitialWrite, Key, NodeId, Operation, Rng};
 
 use super::log::{Entry, Log, Payload};
 use super::snapshot::Snapshot;
@@ -114,13 +114,13 @@ pub struct Initial {
 #[schemars(untagged)]
 enum InitialEntry {
     Term(u64),
-    Write(InitialWrite),
+    Write(WriteEntry),
 }
 
 /// An entry that writes a register.
 #[derive(Clone, Copy, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct InitialWrite {
+struct WriteEntry {
     term: u64,
     key: Key,
     value: i64,
@@ -141,7 +141,7 @@ impl<'de> Deserialize<'de> for InitialEntry {
             }
 
             fn visit_map<A: MapAccess<'de>>(self, map: A) -> Result<InitialEntry, A::Error> {
-                InitialWrite::deserialize(MapAccessDeserializer::new(map)).map(InitialEntry::Write)
+                WriteEntry::deserialize(MapAccessDeserializer::new(map)).map(InitialEntry::Write)
             }
         }
         deserializer.deserialize_any(EntryVisitor)
@@ -195,6 +195,18 @@ impl sim_engine::Durable for Durable {
             let whole = usize::try_from(whole).unwrap_or(usize::MAX);
             Delta::Append(entries.iter().take(whole).cloned().collect())
         })
+    }
+
+    fn initial_writes(&self) -> Vec<InitialWrite> {
+        let write = |entry: &Entry| {
+            let Payload::Command { operation: Operation::Write { key, value }, .. } =
+                *entry.payload()
+            else {
+                return None;
+            };
+            Some(InitialWrite { key, value, is_committed: false })
+        };
+        self.log.entries().iter().filter_map(write).collect()
     }
 
     fn initial(initial: &Initial, find: &dyn Fn(&str) -> Option<NodeId>) -> Result<Self, String> {

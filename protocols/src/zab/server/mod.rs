@@ -234,6 +234,12 @@ impl Server {
         self.is_serving().then_some(&self.tree)
     }
 
+    /// The client that requested a transaction in the log.
+    pub(crate) fn client_of(&self, zxid: Zxid) -> Option<NodeId> {
+        let entry = self.durable.log.entries().iter().rfind(|it| it.payload().zxid == zxid)?;
+        Some(entry.payload().session?.client)
+    }
+
     /// The last transaction in the tree.
     fn applied_txn(&self) -> Zxid {
         let applied = self.durable.log.entry(self.applied).map(|entry| entry.payload().zxid);

@@ -205,7 +205,7 @@ impl<P: Projection> Check<P> {
     fn history(&self, config: &<P::Host as Node>::Config, history: &History) -> History {
         let all = history.operations.iter();
         let own = all.filter(|record| self.projection.serves(config, &record.operation));
-        History { operations: own.cloned().collect() }
+        History { operations: own.cloned().collect(), initial: Vec::new() }
     }
 }
 

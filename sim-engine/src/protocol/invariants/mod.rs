@@ -76,6 +76,8 @@ pub struct Violation {
     /// The events that show the violation, oldest first. Figures highlight their nodes and
     /// messages.
     pub witness: Vec<EventId>,
+    /// The reason and its source, if the real system permits this particular violation.
+    pub exemption: Option<&'static str>,
 }
 
 impl Violation {
@@ -84,7 +86,13 @@ impl Violation {
         let mut witness: Vec<_> = witness.into_iter().collect();
         witness.sort_unstable();
         witness.dedup();
-        Self { why: why.into(), witness }
+        Self { why: why.into(), witness, exemption: None }
+    }
+
+    /// Records that the real system permits this violation, if the reason `applies` to it.
+    #[must_use]
+    pub fn exempt_if(self, applies: bool, reason: &'static str) -> Self {
+        Self { exemption: self.exemption.or(applies.then_some(reason)), ..self }
     }
 }
 

@@ -38,6 +38,19 @@ pub struct Ended {
 pub struct History {
     /// The operations.
     pub operations: Vec<OperationRecord>,
+    /// The writes on the initial disks, with their nodes.
+    pub initial: Vec<(NodeId, InitialWrite)>,
+}
+
+/// A write that is on a disk before the run.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct InitialWrite {
+    /// The register.
+    pub key: super::Key,
+    /// Its value.
+    pub value: i64,
+    /// Whether this disk alone decides. Otherwise the write is certain only if all servers have it.
+    pub is_committed: bool,
 }
 
 /// The number of operations by result.

@@ -15,7 +15,7 @@ pub(crate) use clock::Clock;
 pub use custom::CustomOperation;
 pub(crate) use effects::Observable;
 pub use effects::{Effect, Effects, Force, Released};
-pub use history::{Ended, History, OperationCounts, OperationRecord};
+pub use history::{Ended, History, InitialWrite, OperationCounts, OperationRecord};
 pub use links::{Dialer, Disconnection, LinkId, LinkView, Port};
 pub use never::Never;
 pub use node_list::{NodeList, NodeSpec};
@@ -227,6 +227,11 @@ pub trait Durable: Data + Default {
         false
     }
 
+    /// Returns the writes of clients that lead to this initial state, oldest first.
+    fn initial_writes(&self) -> Vec<InitialWrite> {
+        Vec::new()
+    }
+
     /// Converts the initial state of a scenario file; `find` returns the node with a given name.
     fn initial(
         initial: &Self::Initial,
@@ -243,6 +248,10 @@ pub trait Fact: Data {
     fn name(&self) -> &'static str;
     /// Returns `name=value` pairs, in the order of the real system.
     fn details(&self) -> Vec<(&'static str, Detail)>;
+    /// Returns the names of the details that facts with this name can have, if they are known.
+    fn detail_names(_fact: &str) -> Option<Vec<&'static str>> {
+        None
+    }
     /// Returns the importance for captions, from 0 to 100.
     fn weight(&self) -> u8;
     /// Returns the caption; required from weight 60 on.

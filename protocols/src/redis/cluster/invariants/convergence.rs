@@ -44,6 +44,14 @@ fn suspension(recovery: &Recovery<'_, RedisNode>) -> Option<String> {
         .or_else(|| connection_fault(recovery, &nodes))
 }
 
+/// A node reconnects if a pong takes half the node timeout (`clusterCron`). In a slower network
+/// nodes fail without a fault, and failovers do not end.
+fn unstable(recovery: &Recovery<'_, RedisNode>) -> Option<String> {
+    let limit = Duration::nanos(recovery.config().cluster.node_timeout.as_nanos() / 2);
+    let round_trip = recovery.usual_link().delay.longest().times(2);
+    suspension(recovery).or_else(|| too_slow("a round trip", round_trip, limit))
+}
+
 #[derive(Debug, Default)]
 pub(super) struct ViewsConverge;
 
@@ -51,7 +59,7 @@ impl RecoveryInvariant<RedisNode> for ViewsConverge {
     const NAME: &'static str = VIEWS_CONVERGE.name;
 
     fn suspension(recovery: &Recovery<'_, RedisNode>) -> Option<String> {
-        suspension(recovery)
+        unstable(recovery)
     }
 
     fn check(&self, recovery: &Recovery<'_, RedisNode>) -> Result<u64, Violation> {
@@ -93,7 +101,7 @@ impl RecoveryInvariant<RedisNode> for EpochsDiffer {
     const NAME: &'static str = EPOCHS_DIFFER.name;
 
     fn suspension(recovery: &Recovery<'_, RedisNode>) -> Option<String> {
-        suspension(recovery)
+        unstable(recovery)
     }
 
     fn check(&self, recovery: &Recovery<'_, RedisNode>) -> Result<u64, Violation> {

@@ -2,13 +2,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use sim_engine::{EventId, InvariantInfo, NodeId};
+use sim_engine::{EventId, InvariantInfo, NodeId, Violation};
 
 use super::{Step, violation};
 use crate::kit::{Checked, FactInvariant, safety};
 use crate::redis::RedisNode;
 use crate::redis::cluster::facts::ClusterFact::{
-    ElectionScheduled, ElectionStarted, ElectionWon, Takeover, VoteGranted,
+    ElectionScheduled, ElectionStarted, ElectionWon, EpochCollision, Takeover, VoteGranted,
 };
 use crate::redis::cluster::node::count;
 use crate::redis::facts::Fact::{self, Cluster};
@@ -32,8 +32,51 @@ impl FactInvariant<RedisNode> for VoteUniqueness {
     }
 }
 
+const VOTERS_CHANGE: &str = "majorities need not overlap while the masters change (Redis, \
+                             cluster.c, clusterSendFailoverAuthIfNeeded)";
+const UNELECTED_EPOCH: &str = "a master resolves an epoch collision without votes (Redis, \
+                               cluster.c, clusterHandleConfigEpochCollision)";
+
 #[derive(Debug, Default)]
-pub(super) struct OneOwnerPerEpoch;
+pub(super) struct OneOwnerPerEpoch {
+    /// The masters with slots that voted for each candidate and epoch.
+    voters: BTreeMap<(NodeId, u32), BTreeSet<NodeId>>,
+    /// The number of masters that each winner of an epoch knew.
+    masters: BTreeMap<(NodeId, u32), u32>,
+    /// The epochs that masters took to resolve a collision.
+    unelected: BTreeSet<(NodeId, u32)>,
+}
+
+impl OneOwnerPerEpoch {
+    fn record(&mut self, node: NodeId, fact: &Fact) {
+        match *fact {
+            Cluster(VoteGranted { to, epoch, has_slots: true, .. }) => {
+                self.voters.entry((to, epoch)).or_default().insert(node);
+            }
+            Cluster(ElectionWon { epoch, masters, .. }) => {
+                self.masters.insert((node, epoch), masters);
+            }
+            Cluster(EpochCollision { epoch, .. }) => {
+                self.unelected.insert((node, epoch));
+            }
+            _ => {}
+        }
+    }
+
+    /// The voters of a winner, if they are a majority of the masters that it knew.
+    fn majority(&self, winner: NodeId, epoch: u32) -> Option<&BTreeSet<NodeId>> {
+        let masters = self.masters.get(&(winner, epoch))?;
+        self.voters.get(&(winner, epoch)).filter(|it| count(it.iter()) > masters / 2)
+    }
+
+    fn exemption(&self, winner: NodeId, other: NodeId, epoch: u32) -> Option<&'static str> {
+        let voters = self.majority(winner, epoch)?;
+        if self.unelected.contains(&(other, epoch)) {
+            return Some(UNELECTED_EPOCH);
+        }
+        self.majority(other, epoch)?.is_disjoint(voters).then_some(VOTERS_CHANGE)
+    }
+}
 
 impl FactInvariant<RedisNode> for OneOwnerPerEpoch {
     const INFO: InvariantInfo = safety(
@@ -43,6 +86,7 @@ impl FactInvariant<RedisNode> for OneOwnerPerEpoch {
     );
 
     fn check(&mut self, fact: &Fact, event: EventId, look: &Step<'_>) -> Checked {
+        self.record(look.node, fact);
         let Cluster(ElectionWon { epoch, slots, .. } | Takeover { epoch, slots }) = fact else {
             return Ok(false);
         };
@@ -51,12 +95,10 @@ impl FactInvariant<RedisNode> for OneOwnerPerEpoch {
             if conf.map.owners(slots).any(|it| it == Some(other))
                 && conf.config_epoch(other) == *epoch
             {
+                let exemption = self.exemption(look.node, other, *epoch);
                 let other = look.node_list().name(other);
-                return violation(
-                    look,
-                    event,
-                    &format!("and {other} claim slots {slots} in epoch {epoch}"),
-                );
+                let what = format!("and {other} claim slots {slots} in epoch {epoch}");
+                return violation(look, event, &what).map_err(|it| Violation { exemption, ..it });
             }
         }
         Ok(true)

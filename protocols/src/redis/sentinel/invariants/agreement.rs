@@ -1,20 +1,17 @@
 //! At rest, all Sentinels and servers agree on the master.
 
-use std::collections::BTreeMap;
-
 use sim_engine::{Duration, Invariant, Look, NodeId, Reads, Recovery, Violation};
 
+use super::overlap::Promotions;
 use super::sentinel;
 use crate::kit::{RecoveryWatch, connection_fault, node_fault};
 use crate::redis::MasterLink;
 use crate::redis::RedisNode;
 use crate::redis::config::RedisConfig;
-use crate::redis::events::{FAILOVERS, SentinelEvent};
-use crate::redis::facts::Fact;
+use crate::redis::events::FAILOVERS;
 use crate::redis::invariants::server;
 use crate::redis::roles::{sentinels, servers};
 use crate::redis::sentinel::Sentinel;
-use crate::redis::state::Subject;
 
 /// TILT, the correction of a second master, and connection attempts.
 const DELAYS: Duration = Duration::secs(30 + 28 + 8);
@@ -25,8 +22,7 @@ const ATTEMPTS: u64 = 3;
 #[derive(Clone, Debug, Default)]
 pub struct SentinelsAgree {
     watch: RecoveryWatch,
-    /// The replica that was promoted in each epoch, with the master that it replaced.
-    promoted: BTreeMap<u64, Subject>,
+    promotions: Promotions,
     exercised: u64,
 }
 
@@ -40,20 +36,14 @@ impl Invariant<RedisNode> for SentinelsAgree {
     }
 
     fn look(&mut self, look: &Look<'_, RedisNode>) -> Result<(), Violation> {
-        for (_, fact) in look.facts() {
-            if let Fact::Sentinel(SentinelEvent::PromotedSlave { of, epoch }) = fact {
-                self.promoted.insert(*epoch, *of);
-            }
-        }
+        look.facts().for_each(|(_, fact)| self.promotions.record(fact));
         Ok(())
     }
 
     fn recovery(&mut self, recovery: &Recovery<'_, RedisNode>) -> Result<(), Violation> {
-        let promoted = &self.promoted;
-        if !self
-            .watch
-            .is_due_unless(recovery, |it| suspension(it).or_else(|| overlap(it, promoted)))
-        {
+        let all = sentinels(recovery.node_list()).filter_map(|it| sentinel(recovery.memory(it)));
+        let overlap = || self.promotions.overlap(all);
+        if !self.watch.is_due_unless(recovery, |it| suspension(it).or_else(overlap)) {
             return Ok(());
         }
         let name = |node| recovery.node_list().name(node);
@@ -117,20 +107,4 @@ fn suspension(recovery: &Recovery<'_, RedisNode>) -> Option<String> {
     let node_list = recovery.node_list();
     let all: Vec<NodeId> = servers(node_list).chain(sentinels(node_list)).collect();
     node_fault(recovery, &all).or_else(|| connection_fault(recovery, &all))
-}
-
-/// Redis has no remedy if a failover restores the old master before the leader of the last one has
-/// finished: that leader adopts the new epoch, and then switches to its own choice
-/// (`sentinelProcessHelloMessage` in `sentinel.c`). Other disagreements are violations.
-fn overlap(
-    recovery: &Recovery<'_, RedisNode>,
-    promoted: &BTreeMap<u64, Subject>,
-) -> Option<String> {
-    let all = || sentinels(recovery.node_list()).filter_map(|it| sentinel(recovery.memory(it)));
-    let epoch = all().map(Sentinel::config_epoch).max()?;
-    let restored = promoted.get(&epoch)?.node;
-    let had_replaced =
-        |node| promoted.range(..epoch).any(|(_, it)| it.master == restored && it.node == node);
-    let differs = all().any(|it| it.config_epoch() == epoch && had_replaced(it.current_master()));
-    differs.then(|| format!("failovers overlapped: epoch {epoch} has two masters"))
 }

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use sim_engine::{Duration, End, Invariant, Look, NodeId, Reads, Violation};
 
+use super::overlap::Promotions;
 use super::sentinel;
 use crate::kit::quorum::majority;
 use crate::redis::RedisNode;
@@ -17,12 +18,16 @@ use crate::redis::state::SubjectKind;
 /// A failover without obstacles is shorter.
 const PATIENCE: Duration = Duration::secs(4);
 
+const OVERLAP: &str = "overlapping failovers leave two masters in one epoch (Redis, sentinel.c, \
+                       sentinelProcessHelloMessage)";
+
 /// At the end no Sentinel waits for the replacement of a failed master. A violation names the rule
 /// that prevented the failover.
 #[derive(Clone, Debug, Default)]
 pub struct FailedMasterReplaced {
     /// Why a Sentinel found no replica at its last attempt.
     exclusions: BTreeMap<NodeId, String>,
+    promotions: Promotions,
     exercised: u64,
 }
 
@@ -37,6 +42,7 @@ impl Invariant<RedisNode> for FailedMasterReplaced {
 
     fn look(&mut self, look: &Look<'_, RedisNode>) -> Result<(), Violation> {
         for (_, fact) in look.facts() {
+            self.promotions.record(fact);
             match fact {
                 Fact::Sentinel(SentinelEvent::SubjectivelyDown { of, .. }) => {
                     self.exercised += u64::from(of.kind == SubjectKind::Master);
@@ -79,7 +85,11 @@ impl Invariant<RedisNode> for FailedMasterReplaced {
         let exclusions = current().find_map(|(node, _)| self.exclusions.get(&node));
         let master = end.node_list().name(sentinel.master().node);
         let why = obstacle(sentinel, end.config(), exclusions);
-        Err(Violation::new(format!("no failover of {master}: {why}{tilt}"), []))
+        // Both masters run, but each group of Sentinels makes the other's master a replica.
+        let is_running = end.memory(sentinel.master().node).is_some();
+        let overlap = self.promotions.overlap(running().map(|(_, it)| it)).filter(|_| is_running);
+        let why = format!("no failover of {master}: {}{tilt}", overlap.as_ref().unwrap_or(&why));
+        Err(Violation::new(why, []).exempt_if(overlap.is_some(), OVERLAP))
     }
 
     fn exercised(&self) -> u64 {

@@ -6,6 +6,7 @@ mod configuration;
 mod election;
 mod failover;
 mod opinions;
+mod overlap;
 
 pub use agreement::SentinelsAgree;
 pub use availability::FailedMasterReplaced;

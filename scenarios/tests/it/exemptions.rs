@@ -1,0 +1,101 @@
+//! What is accepted as a known limit or an initial state, and what is still reported.
+
+#![expect(clippy::unwrap_used, reason = "a test that cannot be set up must fail")]
+
+use std::path::Path;
+
+use serde_json::{Value, json};
+
+use crate::folder::Folder;
+
+fn read(path: &str) -> Value {
+    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join(path);
+    std::fs::read_to_string(path).unwrap().parse().unwrap()
+}
+
+fn finding(name: &str) -> Value {
+    read(&format!("../docs/findings/{name}.json"))["run"].take()
+}
+
+/// Checks the exit code and a part of the output of a command.
+#[track_caller]
+fn assert_result(folder: &Folder, words: &str, code: i32, part: &str) {
+    let (found, out, err) = folder.texts(&format!("{words} --no-files"));
+    let text = (out + &err).split_whitespace().collect::<Vec<_>>().join(" ");
+    assert!(found == code && text.contains(part), "{words}: {found}: {text}");
+}
+
+#[test]
+fn a_known_limit_is_accepted_only_on_request() {
+    let folder = Folder::new("exemptions-limits");
+    for (name, source, other) in [
+        ("redis-cluster-two-winners", "FailoverAuthIfNeeded", "acknowledged-writes-survive"),
+        ("redis-cluster-unelected-epoch", "ConfigEpochCollision", "acknowledged-writes-survive"),
+        ("sentinel-two-masters", "sentinelProcessHelloMessage", "acknowledged-writes-survive"),
+        ("zookeeper-two-holders", "Programmer's Guide", "no-interleaved-writes"),
+    ] {
+        let mut run = finding(name);
+        let seed = run["seed"].as_u64().unwrap();
+        run["expect"] = json!({"may-violate": [other]});
+        assert_result(folder.file("s.json", &run.to_string()), "s.json", 1, source);
+        run["expect"]["exemptions"] = json!(true);
+        let sweep = format!("sweep s.json --seeds {seed}..{}", seed + 1);
+        assert_result(folder.file("s.json", &run.to_string()), &sweep, 0, source);
+    }
+}
+
+#[test]
+fn the_violation_of_a_mutant_is_no_known_limit() {
+    let folder = Folder::new("exemptions-mutants");
+    for (words, invariant) in [
+        ("lock-zk-sequential@waiter-crash --mutant zklock-event-means-held", "mutual-exclusion"),
+        ("rcl-manual-failover --mutant epoch-of-old-master", "one-owner-per-epoch"),
+    ] {
+        let words = format!("{words} --set expect.exemptions=true");
+        assert_result(&folder, &words, 1, &format!("`{invariant}` was violated"));
+    }
+}
+
+#[test]
+fn an_unapplied_configuration_without_a_possible_winner_suspends_liveness() {
+    let folder = Folder::new("exemptions-etcd");
+    folder.file("s.json", &read("../docs/findings/raft-no-leader.json").to_string());
+    assert_result(&folder, "s.json", 0, "no server can win an election");
+}
+
+#[test]
+fn initial_values_must_be_equal_and_must_not_be_lost() {
+    let folder = Folder::new("exemptions-initial");
+    let mut run = read("tests/testdata/regressions/quorum-initial-values.json");
+    folder.file("s.json", &run.to_string());
+    assert_result(&folder, "s.json --set nodes.1.durable.store.x=5", 2, "x=5, but x=1 at n1");
+    let all = json!({"node": ["n1", "n2", "n3"]});
+    let steps = run["steps"].as_array_mut().unwrap();
+    steps.insert(0, json!({"at": "10ms", "do": {"crash": all}, "lasts": "20ms"}));
+    steps.insert(1, json!({"at": "20ms", "do": {"wipe-disk": all}}));
+    assert_result(folder.file("s.json", &run.to_string()), "s.json", 1, "contradicts `write x 1");
+}
+
+#[test]
+fn quorums_without_overlap_are_a_known_limit() {
+    let words = "quorum-chaos --set config.write_quorum=1 --set config.read_quorum=1 \
+                 --set expect={\"exemptions\":true}";
+    assert_result(&Folder::new("exemptions-quorum"), words, 0, "need not overlap");
+}
+
+#[test]
+fn cluster_views_need_not_converge_if_pongs_are_too_slow() {
+    let words =
+        "redis-cluster-chaos --set network.delay=400ms --set config.cluster.node_timeout=1s";
+    assert_result(&Folder::new("exemptions-pongs"), words, 0, "a round trip can take 800 ms");
+}
+
+#[test]
+fn the_value_of_a_chart_is_checked_although_its_fact_does_not_occur() {
+    let folder = Folder::new("exemptions-chart");
+    let mut run = read("tests/testdata/regressions/quorum-initial-values.json");
+    run["charts"] = json!([
+        {"name": "n", "title": "N", "axis": "n", "fact": "write-completed", "value": "replikas"}
+    ]);
+    assert_result(folder.file("s.json", &run.to_string()), "s.json", 2, "`replicas`");
+}
