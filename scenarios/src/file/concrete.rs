@@ -34,7 +34,8 @@ pub(crate) fn step_of_fault(
 
 /// The fault with names in place of node ids.
 fn named(fault: &Fault<Selector>, name: NameOf<'_>) -> Fault<String> {
-    let Ok(mut fault) = fault.resolve(|selector| Ok::<_, Infallible>(vec![text(selector, name)]));
+    let Ok(mut fault) =
+        fault.resolve(&mut |selector| Ok::<_, Infallible>(vec![text(selector, name)]));
     match &mut fault {
         Fault::Partition(partition) => partition.groups.retain(|group| !group.is_empty()),
         // Without ends, `heal` would end all faults.

@@ -49,7 +49,7 @@ fn by_name(fault: &Fault<Selector>) -> Fault<Selector> {
             | Selector::Named(_) => selector.clone(),
         }
     }
-    fault.resolve(|selector| Ok::<_, ()>(vec![name(selector)])).unwrap()
+    fault.resolve(&mut |selector| Ok::<_, ()>(vec![name(selector)])).unwrap()
 }
 
 fn n1() -> Vec<Selector> {

@@ -61,9 +61,7 @@ impl<N: Node> Simulation<N> {
             self.record_violation(None, None, index);
         }
         let outcome = self.outcome();
-        let (mut events, forgotten) = self.sink.into_parts();
-        // Effects get their ids when they are released, but are recorded when they are dispatched.
-        events.sort_by_key(|event| event.id);
+        let (events, forgotten) = self.sink.into_parts();
         let node_list = self.node_list.anonymous();
         (outcome, Trace { node_list, lexicon: self.lexicon, end: self.now, events, forgotten })
     }

@@ -94,7 +94,9 @@ impl<N: Node> InvariantChecks<N> {
 
     /// The numbers that invariants measured.
     pub(super) fn counts(&self) -> BTreeMap<&'static str, u64> {
-        self.invariants.iter().filter_map(|invariant| invariant.measured()).collect()
+        let mut counts = BTreeMap::new();
+        counts.extend(self.invariants.iter().filter_map(|invariant| invariant.measured()));
+        counts
     }
 
     /// The current result of each invariant.

@@ -84,6 +84,8 @@ impl Sink {
 
     pub(crate) fn into_parts(mut self) -> (Vec<TraceEvent>, u64) {
         self.events.rotate_left(self.oldest);
+        // Effects get their ids when they are released, but are recorded when they are dispatched.
+        self.events.sort_by_key(|event| event.id);
         (self.events, self.forgotten)
     }
 }

@@ -19,7 +19,7 @@ fn violations(steps: &[(u64, CommitStep)]) -> Vec<CommitRule> {
         check
             .violations
             .iter()
-            .all(|find_violation| find_violation.witness.iter().all(|at| *at < events.len()))
+            .all(|violation| violation.witness.iter().all(|at| *at < events.len()))
     );
     CommitRule::ALL.into_iter().filter(|rule| check.violates(*rule)).collect()
 }

@@ -52,7 +52,7 @@ impl<N: Node> Simulation<N> {
     fn change_clock(&mut self, id: NodeId, change: ClockChange, cause: EventId) -> u64 {
         let is_clear = change == ClockChange::Clear;
         let is_replaced = |open: ClockChange| is_clear || open.kind() == change.kind();
-        let n = self.close_clock_changes(id, cause, |open, _| is_replaced(open)).len();
+        let n = self.close_clock_changes(id, cause, &|open, _| is_replaced(open)).len();
         let now = self.now;
         change_to(&mut self.rare(id).clock, now, change);
         if is_clear {
@@ -74,7 +74,7 @@ impl<N: Node> Simulation<N> {
     ) -> u64 {
         let now = self.now;
         let mut n = 0;
-        for change in self.close_clock_changes(id, cause, fits) {
+        for change in self.close_clock_changes(id, cause, &fits) {
             let rare = self.rare(id);
             let is_last = rare.clock_changes.is_empty();
             let undone = if is_last { ClockChange::Clear } else { undo(change) };
@@ -89,7 +89,7 @@ impl<N: Node> Simulation<N> {
         &mut self,
         id: NodeId,
         cause: EventId,
-        fits: impl Fn(ClockChange, EventId) -> bool,
+        fits: &dyn Fn(ClockChange, EventId) -> bool,
     ) -> Vec<ClockChange> {
         let open = std::mem::take(&mut self.rare(id).clock_changes);
         let (ended, open): (Vec<_>, Vec<_>) =

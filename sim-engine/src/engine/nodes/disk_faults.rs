@@ -96,7 +96,7 @@ impl<N: Node> Simulation<N> {
         cause: EventId,
     ) -> u64 {
         match condition {
-            DiskCondition::Clear => self.end_disk_conditions(id, cause, |_, _| true),
+            DiskCondition::Clear => self.end_disk_conditions(id, cause, &|_, _| true),
             DiskCondition::Wipe => {
                 let host = &mut self.hosts[id.index()];
                 let is_wiped = !host.is_up() && host.disk.wipe();
@@ -135,7 +135,7 @@ impl<N: Node> Simulation<N> {
     }
 
     fn end_disk_condition_kind(&mut self, id: NodeId, like: DiskCondition, cause: EventId) {
-        self.end_disk_conditions(id, cause, |_, open| open.kind() == like.kind());
+        self.end_disk_conditions(id, cause, &|_, open| open.kind() == like.kind());
     }
 
     /// Ends the matching faults and returns how many there were.
@@ -143,7 +143,7 @@ impl<N: Node> Simulation<N> {
         &mut self,
         id: NodeId,
         cause: EventId,
-        fits: impl Fn(EventId, DiskCondition) -> bool,
+        fits: &dyn Fn(EventId, DiskCondition) -> bool,
     ) -> u64 {
         let Some(condition) = &mut self.hosts[id.index()].condition else { return 0 };
         let (ended, open): (Vec<_>, Vec<_>) = std::mem::take(&mut condition.open)

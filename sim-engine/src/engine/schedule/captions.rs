@@ -23,7 +23,9 @@ impl<N: Node> Simulation<N> {
     pub(super) fn keep_fact_details(&mut self, steps: &[u32], node: NodeId, fact: &N::Fact) {
         let of_caption = fact.caption().map(|caption| caption.values).unwrap_or_default();
         let all = fact.details().into_iter().chain(of_caption);
-        let details = all.map(|(name, detail)| (name, detail.text(&self.node_list))).collect();
+        // `collect` would compile a sort for each protocol.
+        let mut details = BTreeMap::new();
+        details.extend(all.map(|(name, detail)| (name, detail.text(&self.node_list))));
         self.keep_details(steps, &TriggerDetails { node, details });
     }
 

@@ -59,12 +59,12 @@ impl<N: Node> Simulation<N> {
         let kind = fault.kind();
         let effective = match &fault {
             Fault::Partition(_) => {
-                self.end_network_faults(cause, |_, open| matches!(open, Fault::Partition(_)));
+                self.end_network_faults(cause, &|_, open| matches!(open, Fault::Partition(_)));
                 fault.apply(&mut self.network);
                 0
             }
             Fault::Heal => {
-                self.end_network_faults(cause, |_, open| {
+                self.end_network_faults(cause, &|_, open| {
                     matches!(open, Fault::Partition(_) | Fault::Cut(_) | Fault::CutRooms(_))
                 });
                 u64::from(self.network.heal())
@@ -83,7 +83,7 @@ impl<N: Node> Simulation<N> {
                 restart.nodes.iter().map(|node| u64::from(self.restart(*node, cause))).sum()
             }
             Fault::Clear(clear) => {
-                let ended = self.end_network_faults(cause, |_, open| open.is_ended_by(*clear));
+                let ended = self.end_network_faults(cause, &|_, open| open.is_ended_by(*clear));
                 self.rebuild_network();
                 ended
             }
@@ -120,7 +120,7 @@ impl<N: Node> Simulation<N> {
     pub(super) fn end_network_faults(
         &mut self,
         cause: EventId,
-        fits: impl Fn(EventId, &Fault) -> bool,
+        fits: &dyn Fn(EventId, &Fault) -> bool,
     ) -> u64 {
         let open = std::mem::take(&mut self.plan.injected_faults.open);
         let (ended, still): (Vec<_>, Vec<_>) =

@@ -63,12 +63,12 @@ impl<N: Node> Simulation<N> {
         let event = self.next_id();
         self.count(NodeId::new(0), code::STEP);
         self.digest.word(u64::from(index));
-        if self.end_network_faults(event, |id, _| began.contains(&id)) > 0 {
+        if self.end_network_faults(event, &|id, _| began.contains(&id)) > 0 {
             self.rebuild_network();
             self.update_room_partition(event);
         }
         for id in self.node_list.ids() {
-            self.end_disk_conditions(id, event, |id, _| began.contains(&id));
+            self.end_disk_conditions(id, event, &|id, _| began.contains(&id));
             self.cancel_crash_in_step(id, |at| began.contains(&at));
             self.end_node_faults(id, event, |id| began.contains(&id));
             let host = &self.hosts[id.index()];

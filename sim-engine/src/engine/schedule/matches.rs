@@ -24,7 +24,7 @@ impl<N: Node> Simulation<N> {
         };
         match action {
             Action::Fault(fault) => {
-                let Ok(_) = fault.resolve(|selector| {
+                let Ok(_) = fault.resolve(&mut |selector| {
                     let nodes = resolve(selector, &named);
                     named.extend(&nodes);
                     Ok::<_, Infallible>(nodes)

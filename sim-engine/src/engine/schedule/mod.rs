@@ -300,7 +300,7 @@ impl<N: Node> Simulation<N> {
     fn apply_fault(&mut self, fault: &Fault<Selector>, event: EventId) -> u64 {
         let mut named = Vec::new();
         let mut names_no_node = false;
-        let found = fault.resolve(|selector| {
+        let found = fault.resolve(&mut |selector| {
             let ids = self.find(selector, &named);
             // `rest` may be empty if the other selectors name all nodes.
             names_no_node |= ids.is_empty() && *selector != Selector::Rest;

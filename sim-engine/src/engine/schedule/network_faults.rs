@@ -19,7 +19,7 @@ impl<N: Node> Simulation<N> {
         let cuts = self.network.cuts.clone();
         self.end_network_faults(
             cause,
-            |_, open| matches!(open, Fault::Cut(cut) if !cuts.has_any_of(&cut.scope(), cut.both)),
+            &|_, open| matches!(open, Fault::Cut(cut) if !cuts.has_any_of(&cut.scope(), cut.both)),
         );
         healed
     }
@@ -31,7 +31,7 @@ impl<N: Node> Simulation<N> {
         let Some(rooms) = self.network.rooms.clone() else { return healed };
         self.end_network_faults(
             cause,
-            |_, open| matches!(open, Fault::CutRooms(cut) if !rooms.has_cut_any_of(cut)),
+            &|_, open| matches!(open, Fault::CutRooms(cut) if !rooms.has_cut_any_of(cut)),
         );
         healed
     }

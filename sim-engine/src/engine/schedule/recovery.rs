@@ -16,14 +16,14 @@ impl<N: Node> Simulation<N> {
         core.sort_unstable();
         core.dedup();
         let mut changed = if core.len() == self.node_list.len() {
-            let ended = self.end_network_faults(cause, |_, _| true);
+            let ended = self.end_network_faults(cause, &|_, _| true);
             self.rebuild_network();
             ended
         } else {
             self.recover_links(&core, cause)
         };
         for id in &core {
-            changed += self.end_disk_conditions(*id, cause, |_, _| true);
+            changed += self.end_disk_conditions(*id, cause, &|_, _| true);
             changed += u64::from(self.cancel_crash_in_step(*id, |_| true));
             changed += self.end_node_faults(*id, cause, |_| true);
             changed += u64::from(self.restart(*id, cause));
@@ -44,7 +44,7 @@ impl<N: Node> Simulation<N> {
         let nodes = self.network.node_count();
         let cuts = self.network.cuts.clone();
         let rooms = self.network.rooms.clone();
-        ended += self.end_network_faults(cause, |_, open| {
+        ended += self.end_network_faults(cause, &|_, open| {
             let is_inside =
                 |scope: Scope| scope.links(nodes).iter().all(|link| among.contains(link));
             match open {
@@ -72,7 +72,7 @@ impl<N: Node> Simulation<N> {
                 (vec![id], others)
             })
             .collect();
-        let ended = self.end_network_faults(cause, |_, open| matches!(open, Fault::Partition(_)));
+        let ended = self.end_network_faults(cause, &|_, open| matches!(open, Fault::Partition(_)));
         if ended == 0 {
             return 0;
         }

@@ -17,10 +17,10 @@ pub struct InvalidOption {
 }
 
 impl<S> Fault<S> {
-    /// Resolves the targets.
+    /// Resolves the targets. `find` is dynamic, so that this is not compiled for each protocol.
     pub fn resolve<T, E>(
         &self,
-        mut find: impl FnMut(&S) -> Result<Vec<T>, E>,
+        find: &mut dyn FnMut(&S) -> Result<Vec<T>, E>,
     ) -> Result<Fault<T>, E> {
         self.resolve_fields(|_, targets| {
             let mut found = Vec::new();
