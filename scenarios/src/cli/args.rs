@@ -279,6 +279,9 @@ pub(crate) struct MutantsArguments {
     /// Output format: text or json
     #[arg(long, value_enum, hide_possible_values = true, default_value_t = Format::Text)]
     pub(super) format: Format,
+    /// Directory for the minimized failure of each mutant
+    #[arg(long, value_name = "DIR")]
+    pub(super) out: Option<PathBuf>,
 }
 
 #[derive(Debug, Args)]

@@ -50,6 +50,7 @@ impl Files {
     }
 
     fn write_into(&self, draft: &Path) -> Result<()> {
+        fs::create_dir_all(draft)?;
         for (path, content) in &self.list {
             let path = draft.join(path);
             fs::create_dir_all(path.parent().unwrap_or(draft))?;

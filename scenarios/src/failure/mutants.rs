@@ -9,7 +9,7 @@ use super::shrink::shrink;
 use crate::check::Scenario;
 use crate::document::Problem;
 use crate::run::{Entry, Prepared, prepare};
-use crate::sweep::{Clock, SeedResult, Workers, run_seed};
+use crate::sweep::{Clock, Workers, run_seed};
 
 /// The number of seeds for scenarios without random faults: nearly all of their runs are alike.
 const SEEDS_OF_STORIES: u64 = 4;
@@ -28,10 +28,15 @@ pub(crate) struct Verdict {
     /// The violated invariants.
     pub(crate) by: Vec<String>,
     pub(crate) scenario: Option<String>,
+    /// The seed of the violation, as a string because JavaScript would lose digits.
+    pub(crate) seed: Option<String>,
     /// The number of seeds up to the violation; all seeds if there was none.
     pub(crate) seeds: u64,
     pub(crate) seconds: Seconds,
     pub(crate) shrunk_steps: Option<usize>,
+    /// The minimized run.
+    #[serde(skip)]
+    pub(crate) failure: Option<Failure>,
 }
 
 impl Verdict {
@@ -90,13 +95,14 @@ fn stage_of_finding(info: &MutantInfo) -> Option<Stage> {
     Some(Stage { scenario, system })
 }
 
-/// Runs one mutant on all stages, seed by seed, until an invariant is violated.
+/// Runs one mutant on all stages, seed by seed, until an invariant is violated. `command` returns
+/// the command that repeats a seed of a scenario and system.
 pub(crate) fn hunt(
-    protocol: &'static str,
-    info: &MutantInfo,
+    (protocol, info): (&'static str, &MutantInfo),
     stages: &[Stage],
     (from, to): (u64, u64),
     workers: &Workers,
+    command: &dyn Fn(&Scenario, &str, u64) -> String,
 ) -> Result<Verdict, Problem> {
     let began = Clock::now();
     let own = stage_of_finding(info);
@@ -124,17 +130,23 @@ pub(crate) fn hunt(
         caught: found.is_some(),
         by: Vec::new(),
         scenario: None,
+        seed: None,
         seeds: to - from,
         seconds: Seconds(began.elapsed()),
         shrunk_steps: None,
+        failure: None,
     };
     if let Some((index, offset, by)) = found {
         let stage = &stages[index];
         let prepared = stage.prepare(info)?;
         let invariant = by.first().map_or("", String::as_str);
         let seed = from + offset;
-        let failure = Failure::of(&stage.scenario, &prepared, seed, invariant, String::new())?;
-        verdict.shrunk_steps = Some(shrink(&failure, workers)?.failure.size().steps);
+        let command = command(&stage.scenario, &stage.system, seed);
+        let failure = Failure::of(&stage.scenario, &prepared, seed, invariant, command)?;
+        let failure = shrink(&failure, workers)?.failure;
+        verdict.shrunk_steps = Some(failure.size().steps);
+        verdict.failure = Some(failure);
+        verdict.seed = Some(seed.to_string());
         verdict.scenario = Some(stage.scenario.label());
         verdict.seeds = offset + 1;
         verdict.by = by;
@@ -142,22 +154,25 @@ pub(crate) fn hunt(
     Ok(verdict)
 }
 
-/// The invariants that one seed violates, in the order of time; `None` without any.
+/// The invariants that one seed violates because of the mutant, in the order of time; `None`
+/// without any.
 fn try_one(stage: &Stage, prepared: &Prepared, from: u64, offset: u64) -> Option<Vec<String>> {
     if stage.scenario.file.chaos.is_none() && offset >= SEEDS_OF_STORIES {
         return None;
     }
-    let SeedResult { end, .. } = run_seed(prepared, from + offset);
-    let ended = end.ok()?;
-    let mut violation = ended.violation.clone();
-    violation.retain(|it| !ended.is_exempt(it.invariant));
+    let ended = run_seed(prepared, from + offset).end.ok()?;
+    let mut found = ended.violation.clone();
+    found.retain(|breach| !ended.is_exempt(breach.invariant));
     let may_violate = &prepared.expectation.expected().may_violate;
-    violation
-        .retain(|find_violation| !may_violate.iter().any(|name| name == find_violation.invariant));
-    violation.sort_by_key(|find_violation| find_violation.at);
-    let by: Vec<String> =
-        violation.iter().map(|find_violation| find_violation.invariant.to_owned()).collect();
-    (!by.is_empty()).then_some(by)
+    found.retain(|breach| !may_violate.iter().any(|name| name == breach.invariant));
+    if found.is_empty() {
+        return None;
+    }
+    let correct = prepare(&stage.scenario, &stage.system, None).ok()?;
+    let usual = run_seed(&correct, from + offset).end.ok()?.violation;
+    found.retain(|breach| usual.iter().all(|other| other.invariant != breach.invariant));
+    found.sort_by_key(|breach| breach.at);
+    (!found.is_empty()).then(|| found.iter().map(|breach| breach.invariant.to_owned()).collect())
 }
 
 impl Stage {

@@ -15,7 +15,7 @@ mod workers;
 
 pub(crate) use blocks::Kept;
 pub(crate) use budget::run_all;
-pub(crate) use seed::{FailingSeed, SeedResult, panics_are_results, run_seed};
+pub(crate) use seed::{FailingSeed, panics_are_results, run_seed};
 pub(crate) use vary::variations;
 pub(crate) use verdict::{Extent, judge_sweep};
 pub(crate) use workers::{Clock, Workers};

@@ -18,6 +18,7 @@ mod figures;
 mod fuzz;
 mod gallery;
 mod lang;
+mod mutants;
 mod mutate;
 mod node;
 mod pages;

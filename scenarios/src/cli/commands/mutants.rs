@@ -2,17 +2,20 @@
 
 use std::fmt::Write;
 
+use indicatif::{ProgressBar, ProgressStyle};
 use reports::sweep::count;
 use serde::Serialize;
 
 use crate::catalog;
 use crate::check::Scenario;
-use crate::cli::answer::{Answer, MET, UNMET};
+use crate::cli::answer::{Answer, MET, UNMET, io_problem};
 use crate::cli::args::{Format, MutantsArguments};
-use crate::cli::output;
+use crate::cli::command::{changes, command};
+use crate::cli::files::Files;
 use crate::cli::ranges::SeedRange;
+use crate::cli::{folder, output};
 use crate::document::{Problem, suggest};
-use crate::failure::{Stage, Verdict, hunt, stages};
+use crate::failure::{Failure, Stage, Verdict, hunt, stages};
 use crate::run::{Entry, registry};
 use crate::sweep::{Workers, panics_are_results};
 
@@ -29,11 +32,24 @@ pub(crate) fn answer(arguments: &MutantsArguments) -> Result<Answer, Problem> {
     let workers = Workers::new(arguments.jobs);
     let seeds = arguments.seeds.unwrap_or(SEEDS);
     panics_are_results();
+    arguments.out.as_deref().map(folder::check_path).transpose()?;
+    let selection = selection(arguments)?;
+    let bar = progress(selection.iter().map(|(entry, _)| entry.mutants.len()).sum());
     let mut verdicts = Vec::new();
-    for (entry, stages) in selection(arguments)? {
+    for (entry, stages) in selection {
         for info in entry.mutants {
-            verdicts.push(hunt(entry.name, info, &stages, (seeds.from, seeds.to), &workers)?);
+            bar.set_message(format!("{}/{}", entry.name, info.mutant.0));
+            let repeat = |scenario: &Scenario, system: &str, seed| {
+                let changes = changes(Some(system), &[], Some(info.mutant.0));
+                format!("{} --seed {seed}", command(scenario, &changes))
+            };
+            let seeds = (seeds.from, seeds.to);
+            verdicts.push(hunt((entry.name, info), &stages, seeds, &workers, &repeat)?);
+            bar.inc(1);
         }
+    }
+    if let Some(folder) = &arguments.out {
+        failure_files(&verdicts).write(folder).map_err(|error| io_problem(folder, &error))?;
     }
     let out = match arguments.format {
         Format::Text => text(&verdicts),
@@ -43,6 +59,23 @@ pub(crate) fn answer(arguments: &MutantsArguments) -> Result<Answer, Problem> {
     };
     let is_right = verdicts.iter().all(Verdict::is_right);
     Ok(Answer { out, code: if is_right { MET } else { UNMET }, ..Answer::default() })
+}
+
+/// A progress bar on stderr, if that is a terminal.
+fn progress(mutants: usize) -> ProgressBar {
+    let style = ProgressStyle::with_template("{bar:32} {pos} of {len} mutants, {msg}");
+    ProgressBar::new(u64::try_from(mutants).unwrap_or(u64::MAX))
+        .with_style(style.unwrap_or_else(|_| ProgressStyle::default_bar()))
+}
+
+fn failure_files(verdicts: &[Verdict]) -> Files {
+    let mut files = Files::default();
+    for verdict in verdicts {
+        if let Some(failure) = &verdict.failure {
+            files.add(format!("{}-{}.json", verdict.protocol, verdict.name), failure.text());
+        }
+    }
+    files
 }
 
 /// The protocols to check, each with its scenarios.
@@ -80,20 +113,19 @@ fn entries(name: Option<&str>) -> Result<Vec<&'static Entry>, Problem> {
 }
 
 fn text(verdicts: &[Verdict]) -> String {
+    let name = |one: &Verdict| format!("{}/{}", one.protocol, one.name);
+    let width = verdicts.iter().map(|one| name(one).len()).max().unwrap_or(0);
     let mut out = String::new();
     for one in verdicts {
         let sign = if one.is_right() { "✓" } else { "✕" };
-        let name = format!("{}/{}", one.protocol, one.name);
-        let result = match (&one.scenario, one.shrunk_steps) {
-            (Some(scenario), Some(steps)) => format!(
-                "{} in {scenario}, seed {} ({} s), {steps} steps",
-                one.by[0], one.seeds, one.seconds
-            ),
-            (Some(_) | None, _) => {
-                format!("not caught in {} ({} s)", count(one.seeds, "seed"), one.seconds)
+        let result = match &one.failure {
+            Some(failure @ Failure { invariant, scenario, seed, .. }) => {
+                let steps = count(u64::try_from(failure.size().steps).unwrap_or(u64::MAX), "step");
+                format!("{invariant} in {scenario}, seed {seed} ({} s), {steps}", one.seconds)
             }
+            None => format!("not caught in {} ({} s)", count(one.seeds, "seed"), one.seconds),
         };
-        let _infallible = writeln!(out, "{sign} {name:<30} {:<16} {result}", one.class);
+        let _infallible = writeln!(out, "{sign} {:<width$} {:<16} {result}", name(one), one.class);
         if let Some(reason) = one.reason {
             let _infallible = writeln!(out, "    {reason}");
         }
