@@ -2,14 +2,14 @@
 
 use serde_json::Value;
 
-/// The runs without one node.
-pub(super) fn without_each(run: &Value) -> Vec<Value> {
-    let nodes = run["nodes"].as_array().map_or(&[][..], Vec::as_slice);
-    let names = nodes.iter().filter_map(|node| node["name"].as_str());
-    names.map(|name| without(run, name)).collect()
+/// The names of all nodes.
+pub(super) fn names(run: &Value) -> Vec<String> {
+    let nodes = run["nodes"].as_array().into_iter().flatten();
+    nodes.filter_map(|node| node["name"].as_str()).map(str::to_owned).collect()
 }
 
-fn without(run: &Value, name: &str) -> Value {
+/// The run without one node.
+pub(super) fn without(run: &Value, name: &str) -> Value {
     let mut run = run.clone();
     keep(&mut run["nodes"], |node| node["name"] != *name);
     keep(&mut run["operations"], |operation| operation["client"] != *name);
@@ -84,7 +84,7 @@ mod tests {
                 {"do": {"client": {"client": "n2", "operation": {"read": {"key": "n1"}}}}}
             ]
         });
-        assert_eq!(without_each(&run)[0], expected);
-        assert_eq!(without_each(&run).len(), 2);
+        assert_eq!(without(&run, &names(&run)[0]), expected);
+        assert_eq!(names(&run).len(), 2);
     }
 }

@@ -14,7 +14,7 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use serde_json::{Value, json};
 use sim_engine::{Duration, ViolationRecord};
 
-use super::{Failure, Shrunk};
+use super::{Failure, Shrunk, fewer_nodes, simplify};
 use crate::document::Problem;
 use crate::sweep::{Clock, Workers};
 
@@ -70,26 +70,33 @@ pub(crate) fn shrink_until(
     Ok(Small { failure: Failure { shrunk, ..best.seen(&violation) }, runs })
 }
 
-/// The runs without `size` consecutive entries of a list.
-fn runs_without_part(run: &Value, list: &str, size: usize) -> Vec<Value> {
-    let entries = run[list].as_array().map_or(&[][..], Vec::as_slice);
-    let without = |from: usize| {
-        let left = entries[..from].iter().chain(entries.iter().skip(from + size));
-        let mut run = run.clone();
-        run[list] = left.cloned().collect();
-        run
-    };
-    (0..entries.len()).step_by(size.max(1)).map(without).collect()
+/// The run without `size` consecutive entries of a list.
+fn without_part(run: &Value, list: &str, from: usize, size: usize) -> Value {
+    let mut run = run.clone();
+    if let Some(entries) = run[list].as_array_mut() {
+        entries.drain(from..entries.len().min(from + size));
+    }
+    run
 }
 
 impl Shrinker<'_> {
-    /// Takes the first candidate with the violation and returns its index.
-    fn try_each(&mut self, candidates: &[Value]) -> Result<Option<usize>, Problem> {
-        let n = u64::try_from(candidates.len()).unwrap_or(u64::MAX);
+    /// Takes the first run with the violation. Returns false if there is none.
+    fn try_runs(&mut self, runs: &[Value]) -> Result<bool, Problem> {
+        Ok(self.try_changes(runs, |_, run| run.clone())?.is_some())
+    }
+
+    /// Applies the first change that keeps the violation, and returns its index. Candidates are
+    /// created one at a time: together they would need memory quadratic in the size of the run.
+    fn try_changes<C: Sync>(
+        &mut self,
+        changes: &[C],
+        apply: impl Fn(&Value, &C) -> Value + Sync,
+    ) -> Result<Option<usize>, Problem> {
+        let n = u64::try_from(changes.len()).unwrap_or(u64::MAX);
         let (best, exemption) = (&self.best, self.violation.exemption);
         let test = |n: u64| {
-            let run = candidates.get(usize::try_from(n).ok()?)?;
-            let candidate = Failure { run: run.clone(), ..best.clone() };
+            let run = apply(&best.run, changes.get(usize::try_from(n).ok()?)?);
+            let candidate = Failure { run, ..best.clone() };
             let violation = find_violation(&candidate).filter(|it| it.exemption == exemption)?;
             let has_same_cause = !self.needs_mutant || needs_mutant(&candidate);
             has_same_cause.then_some((candidate.run, violation))
@@ -116,10 +123,7 @@ impl Shrinker<'_> {
             self.restore_defaults()?;
             self.remove_from("steps")?;
             self.remove_from("operations")?;
-            while self
-                .try_each(&crate::failure::fewer_nodes::without_each(&self.best.run))?
-                .is_some()
-            {}
+            self.remove_nodes()?;
             if self.best.run == last {
                 return Ok(());
             }
@@ -134,7 +138,7 @@ impl Shrinker<'_> {
             if !is_exempt(&self.best) {
                 runs.retain(|run| !is_exempt(&Failure { run: run.clone(), ..self.best.clone() }));
             }
-            if self.try_each(&runs)?.is_none() {
+            if !self.try_runs(&runs)? {
                 return Ok(());
             }
         }
@@ -148,10 +152,9 @@ impl Shrinker<'_> {
             let mut from = 0;
             // The parts before the removed one have just been tried.
             loop {
-                let candidates = runs_without_part(&self.best.run, list, size);
-                let rest = candidates.get(from..).unwrap_or_default();
-                match self.try_each(rest)? {
-                    Some(index) => from += index,
+                let starts: Vec<usize> = (from..length(self)).step_by(size).collect();
+                match self.try_changes(&starts, |run, at| without_part(run, list, *at, size))? {
+                    Some(index) => from = starts[index],
                     None => break,
                 }
             }
@@ -160,36 +163,40 @@ impl Shrinker<'_> {
         Ok(())
     }
 
+    fn remove_nodes(&mut self) -> Result<(), Problem> {
+        let without = |run: &Value, name: &String| fewer_nodes::without(run, name);
+        while self.try_changes(&fewer_nodes::names(&self.best.run), without)?.is_some() {}
+        Ok(())
+    }
+
     /// Ends the run at the violation.
     fn end_with_violation(&mut self) -> Result<(), Problem> {
         let millis = self.violation.at.nanos().div_ceil(1_000_000);
         let end = Duration::millis(millis);
-        if super::simplify::length(&self.best.run["duration"]).is_none_or(|length| length <= end) {
+        if simplify::length(&self.best.run["duration"]).is_none_or(|length| length <= end) {
             return Ok(());
         }
         let mut run = self.best.run.clone();
         for list in ["steps", "operations"] {
             let is_before =
-                |entry: &&Value| super::simplify::length(&entry["at"]).is_none_or(|at| at <= end);
+                |entry: &&Value| simplify::length(&entry["at"]).is_none_or(|at| at <= end);
             let entries = run[list].as_array().into_iter().flatten();
             let before: Value = entries.filter(is_before).cloned().collect();
             run[list] = before;
         }
         run["duration"] = json!(end);
-        self.try_each(&[run]).map(|_| ())
+        self.try_runs(&[run]).map(|_| ())
     }
 
     /// Simplifies the values of the run one by one.
     fn simplify(&mut self) -> Result<(), Problem> {
-        for index in 0..super::simplify::paths(&self.best.run).len() {
-            // A simpler value does not change the paths.
-            let Some(path) = super::simplify::paths(&self.best.run).get(index).cloned() else {
-                break;
-            };
-            let candidates = super::simplify::simpler(&self.best.run, &path);
-            self.try_each(&candidates)?;
+        for path in simplify::paths(&self.best.run) {
+            if self.deadline.is_some_and(|deadline| Clock::now() >= deadline) {
+                return Ok(());
+            }
+            self.try_runs(&simplify::simpler(&self.best.run, &path))?;
         }
-        while self.try_each(&super::simplify::joined(&self.best.run))?.is_some() {}
+        while self.try_changes(&simplify::pairs(&self.best.run), simplify::joined)?.is_some() {}
         Ok(())
     }
 }
@@ -213,8 +220,11 @@ mod tests {
     /// The runs without one element.
     fn without_one(run: &Value) -> Vec<Value> {
         let lists = ["steps", "operations"];
-        let parts = lists.into_iter().flat_map(|list| runs_without_part(run, list, 1));
-        parts.chain(crate::failure::fewer_nodes::without_each(run)).collect()
+        let parts = lists.into_iter().flat_map(|list| {
+            (0..run[list].as_array().unwrap().len()).map(move |at| without_part(run, list, at, 1))
+        });
+        let nodes = fewer_nodes::names(run);
+        parts.chain(nodes.iter().map(|name| fewer_nodes::without(run, name))).collect()
     }
 
     /// A seed with random faults in which a mutant violates an invariant.

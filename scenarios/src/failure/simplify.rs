@@ -57,8 +57,11 @@ pub(super) fn simpler(run: &Value, path: &Path) -> Vec<Value> {
     values.into_iter().map(with).collect()
 }
 
-/// The runs in which a fault and its recovery are one step, for each such pair.
-pub(super) fn joined(run: &Value) -> Vec<Value> {
+/// The indexes of a fault and of a later recovery, with the time between them.
+pub(super) type Pair = (usize, usize, Duration);
+
+/// The steps that may be [`joined`].
+pub(super) fn pairs(run: &Value) -> Vec<Pair> {
     let steps = run["steps"].as_array().map_or(&[][..], Vec::as_slice);
     let mut all = Vec::new();
     for (begin, step) in steps.iter().enumerate() {
@@ -66,15 +69,20 @@ pub(super) fn joined(run: &Value) -> Vec<Value> {
         for (end, other) in steps.iter().enumerate().skip(begin + 1) {
             let is_end = RECOVERY_ACTIONS.iter().any(|word| !other["do"][word].is_null());
             let Some(to) = length(&other["at"]).filter(|to| is_end && *to > from) else { continue };
-            let mut run = run.clone();
-            if let Some(steps) = run["steps"].as_array_mut() {
-                steps[begin]["lasts"] = json!(Duration::nanos(to.as_nanos() - from.as_nanos()));
-                steps.remove(end);
-            }
-            all.push(run);
+            all.push((begin, end, Duration::nanos(to.as_nanos() - from.as_nanos())));
         }
     }
     all
+}
+
+/// The run in which a fault and its recovery are one step.
+pub(super) fn joined(run: &Value, &(begin, end, lasts): &Pair) -> Value {
+    let mut run = run.clone();
+    if let Some(steps) = run["steps"].as_array_mut() {
+        steps[begin]["lasts"] = json!(lasts);
+        steps.remove(end);
+    }
+    run
 }
 
 /// Round times before and after.
@@ -174,7 +182,7 @@ mod tests {
             {"at": "10ms", "do": {"crash": {"node": "n1"}}, "lasts": "20ms"},
             {"at": "15ms", "do": {"cut": {"from": "n1"}}}
         ]);
-        let joined = joined(&run);
+        let joined: Vec<_> = pairs(&run).iter().map(|pair| joined(&run, pair)).collect();
         assert_eq!((joined.len(), &joined[0]["steps"]), (2, &expected));
     }
 }
