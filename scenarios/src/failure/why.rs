@@ -6,8 +6,8 @@
 
 use std::collections::BTreeSet;
 
-use reports::why::Curve;
-use sim_engine::{Duration, EventKind, Instant, Recording, Rng, RngPurpose, Trace, TraceEvent};
+use reports::why::{Curve, Difference};
+use sim_engine::{Duration, Instant, Recording, Rng, RngPurpose, Trace};
 
 use super::{Failure, Ready};
 use crate::document::Problem;
@@ -76,18 +76,9 @@ fn violates_again(
     outcome.invariants.iter().any(|it| it.name == invariant && it.violation.is_some())
 }
 
-/// The time of the first event that differs without the mutant; `None` if the run has no mutant or
-/// is too long to be recorded.
-fn first_difference(failure: &Failure, trace: &Trace) -> Result<Option<Instant>, Problem> {
-    fn events(trace: &Trace) -> impl Iterator<Item = Option<&TraceEvent>> {
-        let is_event = |event: &&TraceEvent| !matches!(event.what, EventKind::Viewed(_));
-        trace.events.iter().filter(is_event).map(Some).chain([None])
-    }
-    let Some(correct) = failure.without_mutant().filter(|_| trace.forgotten == 0) else {
-        return Ok(None);
-    };
+/// The first difference from the run without the mutant, if the run has one.
+fn first_difference(failure: &Failure, trace: &Trace) -> Result<Option<Difference>, Problem> {
+    let Some(correct) = failure.without_mutant() else { return Ok(None) };
     let Ready { prepared, seed } = correct.ready()?;
-    let correct = run(&prepared, seed, Recording::Everything).trace;
-    let pair = events(trace).zip(events(&correct)).find(|(one, other)| one != other);
-    Ok(pair.and_then(|(one, other)| one.into_iter().chain(other).map(|event| event.at).min()))
+    Ok(Difference::between(trace, &run(&prepared, seed, Recording::Everything).trace))
 }

@@ -191,6 +191,10 @@ fn why_finds_the_step_that_makes_a_violation_inevitable() {
     // The mutant omits a write; only the later crash and the second election make that a violation.
     let time = |point: &Value| point["at_ms"].as_f64().unwrap();
     assert!(time(&curve["first_difference"]) < time(&curve["jump"]["from"]), "{curve}");
+    assert!(
+        curve["first_difference"]["removed"].to_string().contains("writes and syncs"),
+        "{curve}"
+    );
     assert_eq!(curve["jump"]["to"]["violated"], 30, "{curve}");
     assert!(folder.read("why.svg").contains("At 80 ms, the probability of the violation rises"));
     assert!(folder.read("why.svg").contains("80 ms · step of the scenario: "));

@@ -1,10 +1,14 @@
 //! When a violation became inevitable: its probability over time, as text, as JSON and under the
 //! figure of the run.
 
+mod difference;
+
+pub use difference::Difference;
+
 use std::fmt::Write;
 
 use serde_json::{Value, json};
-use sim_engine::{EventKind, Instant, TraceEvent};
+use sim_engine::{EventKind, Instant, Trace, TraceEvent};
 
 use crate::figure;
 use crate::preset::Options;
@@ -36,8 +40,8 @@ pub struct Curve {
     /// At least two times, each with the number of reruns that violate the invariant. The last one
     /// is the violation.
     pub points: Vec<(Instant, u64)>,
-    /// The time of the first event that differs from the run without the mutant.
-    pub first_difference: Option<Instant>,
+    /// The first difference from the run without the mutant.
+    pub first_difference: Option<Difference>,
 }
 
 impl Curve {
@@ -81,7 +85,6 @@ impl Curve {
 
     /// The most important events of the steepest rise, and the first effect of the mutant.
     fn notes(&self, report: &Report) -> Vec<String> {
-        let nodes = &report.trace.node_list;
         let mut items = items(&report.trace);
         items.retain(|item| self.is_in_jump(item.event.at));
         let events = report.trace.events.iter().filter(|event| self.is_in_jump(event.at));
@@ -93,17 +96,14 @@ impl Curve {
         items.sort_by_key(|item| std::cmp::Reverse(weight(item)));
         items.truncate(EVENTS_MAX);
         items.sort_by_key(|item| item.event.id);
-        let events = items.iter().map(|item| {
-            let node = item.event.node.map(|node| format!("{}: ", nodes.name(node)));
-            format!("{} · {}{}", item.event.at, node.unwrap_or_default(), item.words(nodes))
-        });
-        let mutant = self.first_difference;
+        let events =
+            items.iter().map(|it| format!("{} · {}", it.event.at, with_node(it, &report.trace)));
         let certain = self.points.iter().rev().take_while(|(_, n)| *n == self.runs).skip(1).last();
         events
             .chain(
                 certain.map(|(at, _)| format!("From {at} on, all reruns violate the invariant.")),
             )
-            .chain(mutant.map(|at| format!("The mutant first changes the run at {at}.")))
+            .chain(self.first_difference.iter().flat_map(Difference::notes))
             .collect()
     }
 
@@ -118,7 +118,7 @@ impl Curve {
             } else {
                 ""
             };
-            let row = format!("{:>13} {:>4} % {bar}{mark}", at.to_string(), self.percent(*n));
+            let row = format!("{:>13} {:>4} % {bar}{mark}", label(*at), self.percent(*n));
             let _infallible = writeln!(out, "{}", row.trim_end());
         }
         format!("{out}\n{}.\n  {}\n", self.finding(report), self.notes(report).join("\n  "))
@@ -127,14 +127,21 @@ impl Curve {
     /// The curve as `partitura-why/1`.
     pub fn json(&self) -> Value {
         let point = |(at, n): (Instant, u64)| json!({ "at_ms": Millis::from(at), "violated": n });
-        let difference = |at| json!({ "at_ms": Millis::from(at), "in_jump": self.is_in_jump(at) });
+        let difference = |it: &Difference| {
+            json!({
+                "at_ms": Millis::from(it.at),
+                "in_jump": self.is_in_jump(it.at),
+                "added": it.added,
+                "removed": it.removed,
+            })
+        };
         json!({
             "format": "partitura-why/1",
             "invariant": self.invariant,
             "runs": self.runs,
             "points": self.points.iter().copied().map(point).collect::<Value>(),
             "jump": self.jump().map(|[from, to]| json!({ "from": point(from), "to": point(to) })),
-            "first_difference": self.first_difference.map(difference),
+            "first_difference": self.first_difference.as_ref().map(difference),
         })
     }
 
@@ -161,6 +168,7 @@ impl Curve {
             text(note, first + row * LEADING, Font::CAPTION, Token::Ink);
         }
         self.plot(&mut svg, width);
+        self.mark_difference(&mut svg, width);
         self.mark_steps(&mut svg, report, width);
         svg.close("g");
         let height = layout.height + first + count_px(notes.len()) * LEADING;
@@ -194,12 +202,7 @@ impl Curve {
         // Rounded times would repeat. The last point has no room for its label.
         for (at, _) in self.points[..self.points.len() - 1].iter().step_by(2) {
             svg.put(&line((x(*at), BOTTOM), (x(*at), BOTTOM + 50)).stroke(Token::Lane, 10));
-            write(
-                svg,
-                &at.to_string(),
-                (x(*at), BOTTOM + 200),
-                (Font::AXIS, Token::Muted, "middle"),
-            );
+            write(svg, &label(*at), (x(*at), BOTTOM + 200), (Font::AXIS, Token::Muted, "middle"));
         }
         let points: Vec<_> = self.points.iter().map(|(at, n)| (x(*at), y(*n, self.runs))).collect();
         let curve = Element::new("path").attr("d", &path(&points, false)).attr("fill", "none");
@@ -207,6 +210,23 @@ impl Curve {
         for point in points {
             svg.put(&circle(point, 35).fill(Token::Epoch(0)));
         }
+    }
+
+    /// Marks the first effect of the mutant, with its label in the half that the curve leaves free.
+    fn mark_difference(&self, svg: &mut Svg, width: Px) {
+        let Some(Difference { at, .. }) = self.first_difference else { return };
+        let x = self.x(at, width);
+        let mark = line((x, TOP), (x, BOTTOM)).stroke(Token::Ink, 10);
+        svg.put(&mark.attr("stroke-dasharray", "4 3"));
+        let point = self.points.iter().find(|(time, _)| *time >= at);
+        let y =
+            if point.is_some_and(|(_, n)| 2 * n < self.runs) { TOP + 200 } else { BOTTOM - 120 };
+        let (text, x, anchor) = if 2 * x < width {
+            ("← first effect of the mutant", x + 30, "start")
+        } else {
+            ("first effect of the mutant →", x - 30, "end")
+        };
+        write(svg, text, (x, y), (Font::AXIS, Token::Ink, anchor));
     }
 
     /// Marks the times of the captions up to the violation with their numbers.
@@ -223,6 +243,17 @@ impl Curve {
             write(svg, &step.number.to_string(), (center, y + 42), style);
         }
     }
+}
+
+/// The first point lies before the events of time 0, and the second one may follow them.
+fn label(at: Instant) -> String {
+    if at == Instant::ZERO { "start".to_owned() } else { at.to_string() }
+}
+
+/// `n1: sends Vote to n2`.
+fn with_node(item: &Item<'_>, trace: &Trace) -> String {
+    let node = item.event.node.map(|node| format!("{}: ", trace.node_list.name(node)));
+    node.unwrap_or_default() + &item.words(&trace.node_list)
 }
 
 /// A step or a timer, whose effect may come only after the rise.
