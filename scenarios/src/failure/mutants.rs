@@ -170,7 +170,11 @@ fn try_one(stage: &Stage, prepared: &Prepared, from: u64, offset: u64) -> Option
     }
     let correct = prepare(&stage.scenario, &stage.system, None).ok()?;
     let usual = run_seed(&correct, from + offset).end.ok()?.violation;
-    found.retain(|breach| usual.iter().all(|other| other.invariant != breach.invariant));
+    // Only the scenario of an expected finding expects a violation, and it needs no mutant.
+    found.retain(|breach| {
+        correct.expectation.violates().iter().any(|name| name == breach.invariant)
+            || usual.iter().all(|other| other.invariant != breach.invariant)
+    });
     found.sort_by_key(|breach| breach.at);
     (!found.is_empty()).then(|| found.iter().map(|breach| breach.invariant.to_owned()).collect())
 }

@@ -32,3 +32,16 @@ fn a_violation_that_needs_no_mutant_catches_none() {
     let text = String::from_utf8(output.stdout).unwrap();
     assert!(text.contains("✕ quorum/no-write-back") && !text.contains("linearizability"), "{text}");
 }
+
+#[test]
+fn an_expected_finding_is_found_in_its_own_scenario() {
+    let folder = Folder::new("mutants");
+    let source = folder.run("show sen-different-masters --source").stdout;
+    let mut scenario: Value = serde_json::from_slice(&source).unwrap();
+    scenario["duration"] = json!("1ms");
+    let unused = ["steps", "workload", "expect", "variants", "figure"];
+    scenario.as_object_mut().unwrap().retain(|key, _| !unused.contains(&key.as_str()));
+    folder.file("idle.json", &scenario.to_string());
+    let text = String::from_utf8(folder.run("mutants idle.json --seeds 1").stdout).unwrap();
+    assert!(text.contains("sentinels-agree in sen-different-masters"), "{text}");
+}
