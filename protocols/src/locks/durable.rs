@@ -77,6 +77,10 @@ impl Durable for Disk {
         }
     }
 
+    fn may_fail(delta: &Delta) -> bool {
+        matches!(delta, Delta::Redis(change) if redis::state::Disk::may_fail(change))
+    }
+
     fn bytes(delta: &Delta) -> u32 {
         match delta {
             Delta::Row(_) | Delta::Write(_) => 64,

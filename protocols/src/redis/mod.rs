@@ -40,6 +40,9 @@
 //! Several databases, authentication, append-only files, replicas that accept writes, and output
 //! buffers of replicas that have the snapshot: a link buffers without limit. A master deletes
 //! expired keys once a second and on access; Redis samples them ten times a second.
+//!
+//! A server continues after a failed write, but reports no error: `CONFIG REWRITE` replies `OK`,
+//! `stop-writes-on-bgsave-error` is off, and `SHUTDOWN SAVE` exits as with `FORCE`.
 
 pub mod admin;
 mod client;

@@ -31,7 +31,8 @@
 //! # What is left out
 //!
 //! Several masters for each Sentinel, notification scripts, authentication, and instances whose
-//! address changes.
+//! address changes. A Sentinel that cannot write its configuration exits; a real one logs a warning
+//! and continues (`sentinelFlushConfig`).
 
 mod administration;
 mod client;

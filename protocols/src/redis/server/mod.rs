@@ -88,7 +88,7 @@ impl Server {
             },
             Event::Started => self.start(cx, out),
             Event::Admin(admin) => self.on_admin(cx, &admin, out),
-            // The disk holds snapshots only. A failed write leaves the last one.
+            // A failed write leaves the old file, which the next start reads.
             Event::DiskFailed
             // Servers use no datagrams.
             | Event::Message { .. }

@@ -96,6 +96,11 @@ impl sim_engine::Durable for Disk {
         }
     }
 
+    /// Redis logs the error and continues (`configRewriteCommand`, `rdbSave`).
+    fn may_fail(change: &Change) -> bool {
+        matches!(change, Change::Rdb(_) | Change::ReplicaOf(_))
+    }
+
     fn initial(initial: &Initial, _: &dyn Fn(&str) -> Option<NodeId>) -> Result<Self, String> {
         let mut keyspace = Keyspace::default();
         let numbered =

@@ -27,7 +27,7 @@ pub(crate) struct Disk<N: Node> {
     reported: u64,
     /// Set by a refused write or a failed sync, until the node is notified.
     refuses: bool,
-    /// Whether a forced write is among the lost ones, so that later effects are lost, too.
+    /// Whether a required write is among the lost ones, so that later effects are lost, too.
     discards: bool,
     /// Observable effects that wait for their barrier, oldest first, with the event that caused
     /// them.
@@ -244,24 +244,29 @@ impl<N: Node> Disk<N> {
         self.start_sync()
     }
 
-    /// Fails the running sync. Writes that were not reported as durable, and waiting effects, are
-    /// lost. Further writes are refused until the node is notified, because they would depend on
-    /// the lost ones. Returns the number of lost writes.
+    /// Fails the running sync. Writes that were not reported as durable are lost, and so are
+    /// waiting effects unless all these writes may fail. Further writes are refused until the node
+    /// is notified, because they would depend on the lost ones. Returns how many are lost.
     pub(crate) fn fail_sync(&mut self) -> u32 {
         let reported = usize::try_from(self.reported - self.on_platter).unwrap_or(usize::MAX);
         let lost = count(self.unsynced.len().saturating_sub(reported));
+        self.discards |=
+            !self.unsynced.iter().skip(reported).all(|it| N::Durable::may_fail(&it.delta));
         self.unsynced.truncate(reported);
-        self.waiting.clear();
+        if self.discards {
+            self.waiting.clear();
+        }
+        self.waiting.iter_mut().for_each(|waiting| waiting.barrier = self.reported);
         self.syncing = None;
-        (self.refuses, self.discards) = (true, true);
+        self.refuses = true;
         (self.written, self.barrier) = (self.reported, self.reported);
         lost
     }
 
-    /// Refuses a write because the disk is full. After a forced one, the effects until the node is
-    /// notified are never released. No effect waits for a lazy one.
-    pub(crate) fn refuse(&mut self, force: Force) {
-        self.discards |= force == Force::Sync;
+    /// Refuses a write because the disk is full. If effects require it, those until the node is
+    /// notified are never released.
+    pub(crate) fn refuse(&mut self, is_required: bool) {
+        self.discards |= is_required;
         self.refuses = true;
     }
 

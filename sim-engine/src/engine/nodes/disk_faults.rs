@@ -8,7 +8,7 @@ use crate::engine::queue::Kind;
 use crate::engine::step::code;
 use crate::id::{EventId, NodeId};
 use crate::protocol::invariants::Moment;
-use crate::protocol::node::{Event, Force, Node};
+use crate::protocol::node::{Event, Node};
 use crate::rng::{Rng, RngPurpose};
 use crate::scenario::faults::{CrashOf, DiskCondition, DiskFault};
 use crate::time::{Duration, Instant};
@@ -209,7 +209,7 @@ impl<N: Node> Simulation<N> {
 
     /// Refuses a write if the disk is full, or if an earlier write was lost and the node has not
     /// been notified. Returns whether it did.
-    pub(super) fn refuse_write(&mut self, id: NodeId, force: Force) -> bool {
+    pub(super) fn refuse_write(&mut self, id: NodeId, is_required: bool) -> bool {
         let is_full = self.has_condition(id, DiskCondition::Full);
         let host = &mut self.hosts[id.index()];
         let was_refusing = host.disk.is_refusing();
@@ -219,7 +219,7 @@ impl<N: Node> Simulation<N> {
         if is_full {
             self.plan.injected_faults.record_effect("full-disk");
         }
-        host.disk.refuse(force);
+        host.disk.refuse(is_required);
         if !was_refusing {
             host.refused_at = self.now;
             self.queue.push(self.now, Kind::Disk, u32::from(id.number()));

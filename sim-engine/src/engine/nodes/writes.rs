@@ -35,7 +35,8 @@ impl<N: Node> Simulation<N> {
             self.record(event, id, Some(cause), |_| EventKind::Written { label, forced });
         }
         let is_refusing = self.hosts[id.index()].disk.is_refusing();
-        if (is_refusing || self.is_faulty(id)) && self.refuse_write(id, force) {
+        let is_required = force == Force::Sync && !N::Durable::may_fail(&delta);
+        if (is_refusing || self.is_faulty(id)) && self.refuse_write(id, is_required) {
             return;
         }
         let host = &mut self.hosts[id.index()];

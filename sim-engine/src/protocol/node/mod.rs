@@ -2,6 +2,7 @@
 
 mod clock;
 mod custom;
+mod durable;
 mod effects;
 mod history;
 mod links;
@@ -13,6 +14,7 @@ mod view;
 
 pub(crate) use clock::Clock;
 pub use custom::CustomOperation;
+pub use durable::Durable;
 pub(crate) use effects::Observable;
 pub use effects::{Effect, Effects, Force, Released};
 pub use history::{Ended, History, InitialWrite, OperationCounts, OperationRecord};
@@ -142,7 +144,8 @@ pub enum Event<N: Node> {
     Synced(Ticket),
     /// A sync failed, or the disk is full. Writes that were not on disk are lost, and so are the
     /// effects that waited for them, but the memory of the node still contains these changes. The
-    /// node must call [`Effects::halt`] or write everything again that it relies on.
+    /// node must call [`Effects::halt`] or write everything again that it relies on. For the
+    /// exception see [`Durable::may_fail`].
     DiskFailed,
 }
 
@@ -196,47 +199,6 @@ pub trait Timer: Data + Copy {
     fn name(self) -> &'static str;
     /// Returns the timer with this name; a keyed timer gets the key 0.
     fn named(name: &str) -> Option<Self>;
-}
-
-/// The state that survives a crash, and the changes to it.
-///
-/// A node keeps a copy in memory. [`Effects::persist`] applies a change to that copy and writes the
-/// same change to disk, so that appending an entry does not copy the log.
-pub trait Durable: Data + Default {
-    /// One change. `Display` is its label in a trace.
-    type Delta: Data + Display;
-    /// The initial state in the form of a scenario file.
-    type Initial: DeserializeOwned + Clone + Debug;
-
-    /// Applies a change.
-    fn apply(&mut self, delta: &Self::Delta);
-
-    /// Returns the size of the write, in bytes.
-    fn bytes(delta: &Self::Delta) -> u32;
-
-    /// Returns the part of a write that remains after a power failure during the write. `None` if
-    /// nothing remains, or if the protocol does not model torn writes.
-    fn tear(_delta: &Self::Delta, _rng: &mut Rng) -> Option<Self::Delta> {
-        None
-    }
-
-    /// Corrupts the state as bit rot or a misdirected read does, in a way that the node must
-    /// tolerate. Returns whether the state changed; `false` if the protocol does not model such
-    /// corruption.
-    fn rot(&mut self, _rng: &mut Rng) -> bool {
-        false
-    }
-
-    /// Returns the writes of clients that lead to this initial state, oldest first.
-    fn initial_writes(&self) -> Vec<InitialWrite> {
-        Vec::new()
-    }
-
-    /// Converts the initial state of a scenario file; `find` returns the node with a given name.
-    fn initial(
-        initial: &Self::Initial,
-        find: &dyn Fn(&str) -> Option<NodeId>,
-    ) -> Result<Self, String>;
 }
 
 /// A command that an administrator can send to any node.
