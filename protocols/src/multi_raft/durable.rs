@@ -32,7 +32,7 @@ impl fmt::Display for Delta {
     }
 }
 
-/// The initial state in a scenario file: `{"groups": {"g2": {"term": 1, "log": [1, 1]}}}`.
+/// The initial state in a scenario file: `{"groups": {"g2": {"term": 1, "vote": "n1"}}}`.
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, default)]
 pub struct Initial {

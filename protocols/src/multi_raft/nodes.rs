@@ -1,6 +1,6 @@
 //! Checks of the node list and the initial disks.
 
-use sim_engine::{Duration, NodeId, NodeList, Role, SetupError, SetupPart};
+use sim_engine::{Durable as _, Duration, NodeId, NodeList, Role, SetupError, SetupPart};
 
 use super::config::MultiRaftConfig;
 use super::durable::Durable;
@@ -36,10 +36,25 @@ pub(super) fn check(
                 return Err(SetupError::new(SetupPart::Disk(id), "a client has no initial disk"));
             }
         }
-        if let Some(group) = durable.groups.keys().find(|g| g.index() >= config.groups.len()) {
-            let n = config.groups.len();
-            let what = format!("groups: unknown group {group}; there are {n}");
-            return Err(SetupError::new(SetupPart::Disk(id), what));
+        check_disk(durable, config).map_err(|what| SetupError::new(SetupPart::Disk(id), what))?;
+    }
+    Ok(())
+}
+
+fn check_disk(durable: &Durable, config: &MultiRaftConfig) -> Result<(), String> {
+    let n = config.groups.len();
+    for (group, state) in &durable.groups {
+        if group.index() >= n {
+            return Err(format!("groups: unknown group {group}; there are {n}"));
+        }
+        for write in state.initial_writes() {
+            let (key, owner) = (write.key, config.map.group_of(write.key));
+            if owner != *group {
+                return Err(format!(
+                    "groups.{group}: the log writes `{key}`, a key of {owner}; give each entry a \
+                     `term`, a `value` and a `key` of {group}"
+                ));
+            }
         }
     }
     Ok(())

@@ -32,6 +32,8 @@ pub struct LinearizableHistory {
     refusals: &'static [&'static str],
     /// The writes that lead to the initial disks.
     initial: Vec<(NodeId, Operation, Answer)>,
+    /// The servers that store a key at the start, unless all do.
+    pub(crate) replicas: BTreeMap<Key, Vec<NodeId>>,
     answered: u64,
     is_undecided: bool,
 }
@@ -39,7 +41,14 @@ pub struct LinearizableHistory {
 impl LinearizableHistory {
     /// `refusals` are the failure reasons that depend on the state of the system.
     pub const fn new(model: Model, refusals: &'static [&'static str]) -> Self {
-        Self { model, refusals, initial: Vec::new(), answered: 0, is_undecided: false }
+        Self {
+            model,
+            refusals,
+            initial: Vec::new(),
+            replicas: BTreeMap::new(),
+            answered: 0,
+            is_undecided: false,
+        }
     }
 
     /// Checks the history of a run. `guess` is that history with outcomes in place of unknown ones:
@@ -56,8 +65,10 @@ impl LinearizableHistory {
         let answered = |answer| matches!(answer, Answer::Ok(_) | Answer::Refused);
         let answers = history.operations.iter().map(|operation| operation.answer);
         self.answered = u64::try_from(answers.filter(|a| answered(*a)).count()).unwrap_or(0);
-        let servers = end.node_list().iter().filter(|(_, it)| !it.is_client).count();
-        self.initial = initial_writes(end.history, servers);
+        let servers = end.node_list().iter().filter(|(_, it)| !it.is_client);
+        let servers: Vec<NodeId> = servers.map(|(id, _)| id).collect();
+        self.initial =
+            initial_writes(end.history, &|key| self.replicas.get(&key).unwrap_or(&servers));
         self.add_initial(&mut history);
         if guess.is_some_and(|guess| self.is_legal(guess)) {
             return Ok(());
@@ -123,7 +134,10 @@ impl<N: Node> Invariant<N> for LinearizableHistory {
 }
 
 /// Returns for each key the last write that is certain, and the later ones with unknown outcomes.
-fn initial_writes(run: &History, servers: usize) -> Vec<(NodeId, Operation, Answer)> {
+fn initial_writes<'a>(
+    run: &History,
+    replicas: &dyn Fn(Key) -> &'a [NodeId],
+) -> Vec<(NodeId, Operation, Answer)> {
     let mut lengths = BTreeMap::<(NodeId, Key), usize>::new();
     // The first node and the number of copies, by key, position among its writes, and value.
     let mut copies = BTreeMap::new();
@@ -132,14 +146,16 @@ fn initial_writes(run: &History, servers: usize) -> Vec<(NodeId, Operation, Answ
         let position = lengths.entry((node, write.key)).or_default();
         *position += 1;
         let (_, n) = copies.entry((write.key, *position, write.value)).or_insert((node, 0));
-        *n += if write.is_committed { servers } else { 1 };
-        if *n >= servers {
+        let servers = replicas(write.key);
+        *n += if write.is_committed { servers.len() } else { usize::from(servers.contains(&node)) };
+        if *n >= servers.len() {
             certain.insert(write.key, *position);
         }
     }
     copies.retain(|(key, position, _), _| certain.get(key).is_none_or(|last| position >= last));
     let writes = copies.into_iter().map(|((key, _, value), (node, n))| {
-        let answer = if n >= servers { Answer::Ok(ValueId::NIL) } else { Answer::Unknown };
+        let answer =
+            if n >= replicas(key).len() { Answer::Ok(ValueId::NIL) } else { Answer::Unknown };
         (node, Operation::Write { key, value }, answer)
     });
     writes.collect()

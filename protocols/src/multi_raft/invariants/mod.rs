@@ -1,5 +1,6 @@
 //! The invariants: those of Raft for each group, and those of the store as a whole.
 
+mod history;
 mod independence;
 mod ownership;
 mod projection;
@@ -8,12 +9,11 @@ pub use independence::GroupsIndependent;
 pub use ownership::KeyOwnership;
 pub use projection::GroupProjection;
 
-use history_checkers::Model;
 use sim_engine::embed::PerEmbedded;
 use sim_engine::{Invariant, InvariantInfo, Protocol};
 
 use super::MultiRaftNode;
-use crate::kit::{FactInvariant, LINEARIZABILITY, LinearizableHistory, each_fact, liveness};
+use crate::kit::{FactInvariant, LINEARIZABILITY, each_fact, liveness};
 use crate::raft;
 
 /// The invariants of the store as a whole.
@@ -53,7 +53,7 @@ pub(super) fn all() -> Vec<Box<dyn Invariant<MultiRaftNode>>> {
     }
     all.push(each_fact::<_, KeyOwnership>());
     all.push(Box::<GroupsIndependent>::default());
-    all.push(Box::new(LinearizableHistory::new(Model::Store, raft::REFUSALS)));
+    all.push(Box::<history::StoreHistory>::default());
     all
 }
 
