@@ -75,16 +75,25 @@ fn names(variant: &Variant<'_>) -> TokenStream {
     }
 }
 
-/// The method `detail_names`. Computed details are unknown.
+/// The names in `details![a, b = value]`; `None` for any other expression.
+fn listed_names(details: &TokenStream) -> Option<Vec<String>> {
+    let call: syn::Macro = syn::parse2(details.clone()).ok()?;
+    let tokens: Vec<String> = call.tokens.into_iter().map(|it| it.to_string()).collect();
+    let names = tokens.split(|it| it == ",").filter_map(|item| item.first().cloned());
+    call.path.is_ident("details").then(|| names.collect())
+}
+
+/// The method `detail_names`. Details that a function returns are unknown.
 fn detail_names(variants: &[Variant<'_>]) -> syn::Result<TokenStream> {
     let (mut rows, mut inner) = (Vec::new(), Vec::new());
     for variant in variants {
         let (names, fields) = (names(variant), variant.fields()?);
         let shown = fields.iter().filter(|(_, is_hidden)| !is_hidden).map(|it| it.0.to_string());
-        match variant.only_field() {
-            Some(field) if variant.has("inner") => inner.push(&field.ty),
-            _ if variant.has("details") => rows.push(quote!((#names, None))),
-            _ => rows.push(quote!((#names, Some(&[#(#shown),*])))),
+        let shown = variant.value("details").map_or_else(|| Some(shown.collect()), listed_names);
+        match (variant.only_field(), shown) {
+            (Some(field), _) if variant.has("inner") => inner.push(&field.ty),
+            (_, None) => rows.push(quote!((#names, None))),
+            (_, Some(shown)) => rows.push(quote!((#names, Some(&[#(#shown),*])))),
         }
     }
     Ok(quote! {
