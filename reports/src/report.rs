@@ -175,12 +175,14 @@ impl Report {
     }
 }
 
-/// The violations in a trace, in order.
+/// The violations in a trace, in order, without an exempt one that a later one has replaced.
 pub(crate) fn violations(trace: &Trace) -> impl Iterator<Item = (&TraceEvent, &'static str)> {
-    trace.events.iter().filter_map(|event| {
+    let all = trace.events.iter().filter_map(|event| {
         let EventKind::Violated { invariant, .. } = event.what else { return None };
         Some((event, invariant))
-    })
+    });
+    all.clone()
+        .filter(move |(event, name)| !all.clone().any(|it| it.1 == *name && it.0.id > event.id))
 }
 
 #[cfg(test)]

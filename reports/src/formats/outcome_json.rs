@@ -55,6 +55,8 @@ struct Invariant {
     #[serde(skip_serializing_if = "Option::is_none")]
     why: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
+    exemption: Option<&'static str>,
+    #[serde(skip_serializing_if = "Option::is_none")]
     witness: Option<Vec<u64>>,
     #[serde(skip_serializing_if = "Option::is_none")]
     chain: Option<Vec<String>>,
@@ -176,6 +178,7 @@ fn invariant(report: &Report, result: &InvariantResult) -> Invariant {
         exercised: result.exercised,
         at_ms: violation.map(|violation| Millis::from(violation.at)),
         why: violation.map(|violation| violation.why.clone()).or_else(|| result.suspended.clone()),
+        exemption: violation.and_then(|violation| violation.exemption),
         witness: violation.map(|violation| violation.witness.iter().map(|event| event.0).collect()),
         chain: violation.map(|_| crate::story::why(&report.trace, result.name)),
     }

@@ -36,6 +36,13 @@ fn suite(sweep: &SweepSummary) -> TestSuite {
     for invariant in &sweep.invariants {
         let mut case = TestCase::new(invariant.name.clone(), status(sweep, invariant));
         case.set_classname(name.clone());
+        let exempt =
+            sweep.exempt.iter().filter(|it| it.invariant == invariant.name && it.violated > 0);
+        let lines: Vec<String> =
+            exempt.map(|it| format!("exempt violations: {}; {}", it.violated, it.reason)).collect();
+        if !lines.is_empty() {
+            case.set_system_out(lines.join("\n"));
+        }
         suite.add_test_case(case);
     }
     let others = sweep.unmet.iter().filter(|why| {

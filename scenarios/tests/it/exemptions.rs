@@ -57,6 +57,39 @@ fn the_violation_of_a_mutant_is_no_known_limit() {
 }
 
 #[test]
+fn a_known_limit_does_not_hide_a_later_bug() {
+    let folder = Folder::new("exemptions-later");
+    let mut run = finding("zookeeper-two-holders");
+    let jobs = [("c1", "1s", "2s"), ("c2", "2s", "20s"), ("c3", "6s", "1s"), ("c4", "7s", "1s")];
+    for (index, (name, at, work)) in jobs.into_iter().enumerate() {
+        run["nodes"][index] = json!({"name": name, "role": {"client": {"at": at, "work": work}}});
+    }
+    run["duration"] = json!("14s");
+    run["expect"] = json!({"exemptions": true, "may-violate": ["queue-order"]});
+    run["steps"] = json!([
+        {"at": "2s", "do": {"pause": {"node": "c1"}}, "lasts": "3s"},
+        {"at": "8s", "do": {"crash": {"node": "c3"}}}
+    ]);
+    folder.file("s.json", &run.to_string());
+    assert_result(&folder, "s.json --format json", 0, r#""exemption": "the leader expires"#);
+    let words = "s.json --mutant zklock-event-means-held --format json";
+    assert_result(&folder, words, 1, r#"ms: c4 acquires the lock while c2 holds it" ]"#);
+}
+
+#[test]
+fn an_initial_write_belongs_to_the_group_of_its_key() {
+    let folder = Folder::new("exemptions-groups");
+    let mut run = read("tests/testdata/regressions/multi-raft-initial-logs.json");
+    let group = json!({"node": ["n1", "n2", "n3"]});
+    run["steps"] = json!([
+        {"at": "1ms", "do": {"crash": group}, "lasts": "20ms"},
+        {"at": "10ms", "do": {"wipe-disk": group}}
+    ]);
+    assert_result(folder.file("s.json", &run.to_string()), "s.json", 1, "contradicts `write a 7");
+    assert_result(&folder, "s.json --set nodes.0.durable.groups.g1.log=[1]", 2, "a key of g2");
+}
+
+#[test]
 fn an_unapplied_configuration_without_a_possible_winner_suspends_liveness() {
     let folder = Folder::new("exemptions-etcd");
     folder.file("s.json", &read("../docs/findings/raft-no-leader.json").to_string());
@@ -98,4 +131,7 @@ fn the_value_of_a_chart_is_checked_although_its_fact_does_not_occur() {
         {"name": "n", "title": "N", "axis": "n", "fact": "write-completed", "value": "replikas"}
     ]);
     assert_result(folder.file("s.json", &run.to_string()), "s.json", 2, "`replicas`");
+    let words = r#"txn2-backup-coordinator-decides --set charts=[{"name":"n","title":"N","#;
+    let words = format!(r#"{words}"axis":"n","fact":"abort-decided","value":"txm"}}]"#);
+    assert_result(&folder, &words, 2, "`txn`");
 }

@@ -56,25 +56,36 @@ impl<N: Node> InvariantChecks<N> {
     fn check(&mut self, readers: Bits, look: &Look<'_, N>) -> Bits {
         let mut violated = Bits::default();
         for index in readers {
-            if let Err(violation) = self.invariants[index].look(look) {
-                self.mark_violated(index, look.at, look.event, violation);
+            if let Err(violation) = self.invariants[index].look(look)
+                && self.mark_violated(index, look.at, look.event, violation)
+            {
                 violated.set(index);
             }
         }
         violated
     }
 
-    /// Records a violation. The invariant is not checked again.
+    /// Records a violation. The invariant is checked again only after an exempt one, which must not
+    /// hide a bug. Returns `false` for further exempt ones.
     #[cold]
-    fn mark_violated(&mut self, index: usize, at: Instant, event: EventId, violation: Violation) {
-        for readers in self.readers.iter_mut() {
-            *readers &= !(1 << index);
+    fn mark_violated(
+        &mut self,
+        index: usize,
+        at: Instant,
+        event: EventId,
+        violation: Violation,
+    ) -> bool {
+        if violation.exemption.is_none() {
+            self.readers.iter_mut().for_each(|readers| *readers &= !(1 << index));
+        } else if self.violated[index].is_some() {
+            return false;
         }
         let Violation { why, witness, exemption } = violation;
         self.violated[index] = Some(ViolationRecord { at, event, why, witness, exemption });
+        true
     }
 
-    /// Applies `check` to every invariant not yet violated. Returns those now violated.
+    /// Applies `check` to every invariant that is still checked. Returns those now violated.
     pub(super) fn check_all(
         &mut self,
         (at, event): (Instant, EventId),
@@ -82,10 +93,10 @@ impl<N: Node> InvariantChecks<N> {
     ) -> Bits {
         let mut violated = Bits::default();
         for index in 0..self.invariants.len() {
-            if self.violated[index].is_none()
+            if self.violated[index].as_ref().is_none_or(|it| it.exemption.is_some())
                 && let Err(violation) = check(&mut *self.invariants[index])
+                && self.mark_violated(index, at, event, violation)
             {
-                self.mark_violated(index, at, event, violation);
                 violated.set(index);
             }
         }

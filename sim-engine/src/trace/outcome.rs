@@ -72,7 +72,7 @@ pub struct InvariantResult {
     pub name: &'static str,
     /// How often it was exercised.
     pub exercised: u64,
-    /// The first violation, if any.
+    /// The first violation without an exemption, or else the first one.
     pub violation: Option<ViolationRecord>,
     /// The reason why it is suspended: the faults exceeded what the protocol tolerates.
     pub suspended: Option<String>,

@@ -142,6 +142,8 @@ fn replay(file: &str) -> Result<Replayed, Problem> {
         }
         (None, None) => (Judgment::Met, format!("`{name}` is no longer violated")),
     };
+    let limit = result.and_then(|it| it.violation.as_ref()?.exemption);
+    let why = why + &limit.map(|reason| format!("; known limit: {reason}")).unwrap_or_default();
     let command = format!("partitura replay {}", command::quoted(file));
     Ok(Replayed { file: file.to_owned(), expectation, why, command })
 }

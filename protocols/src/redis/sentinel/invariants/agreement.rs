@@ -36,7 +36,7 @@ impl Invariant<RedisNode> for SentinelsAgree {
     }
 
     fn look(&mut self, look: &Look<'_, RedisNode>) -> Result<(), Violation> {
-        look.facts().for_each(|(_, fact)| self.promotions.record(fact));
+        look.facts().for_each(|(_, fact)| self.promotions.record(fact, look));
         Ok(())
     }
 

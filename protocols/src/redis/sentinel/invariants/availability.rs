@@ -42,7 +42,7 @@ impl Invariant<RedisNode> for FailedMasterReplaced {
 
     fn look(&mut self, look: &Look<'_, RedisNode>) -> Result<(), Violation> {
         for (_, fact) in look.facts() {
-            self.promotions.record(fact);
+            self.promotions.record(fact, look);
             match fact {
                 Fact::Sentinel(SentinelEvent::SubjectivelyDown { of, .. }) => {
                     self.exercised += u64::from(of.kind == SubjectKind::Master);
