@@ -170,7 +170,7 @@ test("a click on a cut link heals it", async () => {
   await press("2");
   await press("w");
   for (const [index, cuts] of [1, 0].entries()) {
-    const middle = await page.$eval(".active .wire[data-ends='n3 n5'] .grip", (arc) => {
+    const middle = await page.$eval(".active [data-ends~=n3][data-ends~=n5] .grip", (arc) => {
       const point = arc.getPointAtLength(arc.getTotalLength() / 2);
       const { x, y } = point.matrixTransform(arc.getScreenCTM());
       return [x, y];
