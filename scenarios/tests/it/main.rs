@@ -23,6 +23,7 @@ mod mutate;
 mod node;
 mod pages;
 mod readme;
+mod releases;
 mod report;
 mod schema;
 mod sweep;

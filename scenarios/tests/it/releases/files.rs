@@ -1,0 +1,121 @@
+//! Scenario, failure, summary, recording and translation files are read whole.
+
+use std::collections::BTreeMap;
+
+use scenarios::{Scenario, prepare, run};
+use serde::Deserialize;
+use serde_json::{Value, json};
+use sim_engine::Recording;
+
+use super::{Printed, Release, column};
+
+/// What a release made of a scenario file or one of its variants.
+#[derive(Deserialize)]
+struct Recorded {
+    expectation: String,
+    violated: Vec<String>,
+    operations: Value,
+}
+
+#[test]
+fn scenario_files_have_the_results_of_their_release() {
+    for release in Release::all() {
+        for (argument, recorded) in release.json::<BTreeMap<String, Recorded>>("runs.json") {
+            let argument = release.path(&argument);
+            let scenario = Scenario::load(&argument).unwrap();
+            let prepared = prepare(&scenario, scenario.systems()[0], None).unwrap();
+            let run = run(&prepared, scenario.seed(), Recording::Nothing);
+            assert_eq!(run.unmet.is_empty(), recorded.expectation == "met", "{argument}");
+            let results = run.outcome.invariants.iter();
+            let violated = results.filter(|result| result.violation.is_some());
+            let violated: Vec<&str> = violated.map(|result| result.name).collect();
+            assert_eq!(violated, recorded.violated, "{argument}");
+            let counts = run.outcome.history.counts();
+            let counts =
+                json!({"ok": counts.ok, "failed": counts.failed, "unknown": counts.unknown});
+            assert_eq!(counts, recorded.operations, "{argument}");
+        }
+    }
+}
+
+#[test]
+fn failure_files_violate_their_invariant_again_at_the_same_time() {
+    for release in Release::all() {
+        let folder = release.copy();
+        for file in ["failures/found.json", "failures/shrunk.json"] {
+            let failure: Value = release.json(file);
+            let printed = Printed::of(&folder, &format!("replay {file} --no-files --format json"));
+            let invariant = failure["invariant"].as_str().unwrap();
+            let at = failure["at"].as_str().unwrap();
+            let sentence = format!("`{invariant}` is violated again at {at}");
+            assert!(printed.notes.contains(&sentence), "{release:?} {file}: {}", printed.notes);
+            assert_eq!(printed.code, 1);
+            assert_eq!(printed.json()[0]["seed"], failure["seed"]);
+        }
+    }
+}
+
+/// Checks that `actual` has each value of `expected`.
+fn assert_contains(actual: &Value, expected: &Value, path: &str) {
+    match expected {
+        Value::Object(members) => {
+            for (key, inner) in members {
+                assert_contains(&actual[key], inner, &format!("{path}.{key}"));
+            }
+        }
+        Value::Array(entries) => {
+            assert_eq!(actual.as_array().map(Vec::len), Some(entries.len()), "{path}");
+            for (index, inner) in entries.iter().enumerate() {
+                assert_contains(&actual[index], inner, &format!("{path}[{index}]"));
+            }
+        }
+        _ => assert_eq!(actual, expected, "{path}"),
+    }
+}
+
+#[test]
+fn shards_merge_into_the_summary_of_their_release() {
+    for release in Release::all() {
+        let words = "merge summaries/summary-1-of-2.json summaries/summary-2-of-2.json";
+        let printed = Printed::of(&release.copy(), &format!("{words} --format json"));
+        assert_eq!(printed.code, 0, "{release:?}: {}", printed.notes);
+        assert_contains(&printed.json(), &release.json("summaries/merged.json"), "");
+    }
+}
+
+#[test]
+fn recordings_are_compared_in_all_their_processes() {
+    for release in Release::all() {
+        let recording: Value = release.json("recording.json");
+        let words = "conform recording.json --seeds 2 --format json";
+        let verdict = Printed::of(&release.copy(), words).json();
+        assert_eq!(verdict["system"], recording["system"]);
+        assert_eq!(column(&verdict["processes"], "name"), column(&recording["nodes"], "name"));
+        assert!(column(&verdict["processes"], "order").iter().all(|order| *order == "equal"));
+        assert!(!column(&verdict["windows"], "recorded_ms").is_empty());
+    }
+}
+
+#[test]
+fn histories_keep_their_verdict() {
+    for release in Release::all() {
+        let words = "check-history history.edn --model register --format json";
+        let check = Printed::of(&release.copy(), words).json();
+        assert_eq!(check["verdict"], "illegal");
+        assert_eq!(check["operations"], release.text("history.edn").matches(":invoke").count());
+    }
+}
+
+#[test]
+fn translations_of_a_file_and_of_a_scenario_are_used() {
+    for release in Release::with("translation") {
+        let words = "show translation/scenario.json --lang zh --translations translation/zh.json";
+        let printed = Printed::of(&release.copy(), words);
+        let scenario: Value = release.json("translation/scenario.json");
+        for table in [&release.json("translation/zh.json"), &scenario["translations"]["zh"]] {
+            for translation in table.as_object().unwrap().values() {
+                assert!(printed.out.contains(translation.as_str().unwrap()), "{printed:?}");
+            }
+        }
+    }
+}

@@ -1,0 +1,100 @@
+//! What a release wrote and accepted keeps working. `testdata/releases/` has a folder for each.
+
+#![expect(clippy::unwrap_used, reason = "a test that cannot be set up must fail")]
+
+mod commands;
+mod files;
+mod names;
+mod outputs;
+
+use std::path::{Path, PathBuf};
+
+use serde::de::DeserializeOwned;
+use serde_json::Value;
+
+use crate::folder::Folder;
+
+/// The folder of one release.
+#[derive(Debug)]
+struct Release(PathBuf);
+
+/// What the program printed.
+#[derive(Debug)]
+struct Printed {
+    code: i32,
+    out: String,
+    notes: String,
+}
+
+impl Release {
+    fn all() -> Vec<Self> {
+        let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/testdata/releases");
+        let mut folders: Vec<PathBuf> = entries(&root).filter(|path| path.is_dir()).collect();
+        folders.sort();
+        assert!(!folders.is_empty());
+        folders.into_iter().map(Self).collect()
+    }
+
+    /// The releases that have a file.
+    fn with(file: &str) -> Vec<Self> {
+        let mut releases = Self::all();
+        releases.retain(|release| release.0.join(file).exists());
+        assert!(!releases.is_empty(), "no release has {file}");
+        releases
+    }
+
+    fn path(&self, file: &str) -> String {
+        self.0.join(file).display().to_string()
+    }
+
+    fn text(&self, file: &str) -> String {
+        std::fs::read_to_string(self.path(file)).unwrap()
+    }
+
+    fn json<T: DeserializeOwned>(&self, file: &str) -> T {
+        serde_json::from_str(&self.text(file)).unwrap()
+    }
+
+    /// A copy of the folder, in which commands may write.
+    fn copy(&self) -> Folder {
+        let folder = Folder::new("release");
+        copy_folder(&self.0, &folder.0);
+        folder
+    }
+}
+
+impl Printed {
+    fn of(folder: &Folder, words: &str) -> Self {
+        let output = folder.run(words);
+        Self {
+            code: output.status.code().unwrap(),
+            out: String::from_utf8(output.stdout).unwrap(),
+            notes: String::from_utf8(output.stderr).unwrap(),
+        }
+    }
+
+    fn json(&self) -> Value {
+        serde_json::from_str(&self.out).unwrap_or_else(|error| panic!("{error}: {self:?}"))
+    }
+}
+
+fn entries(folder: &Path) -> impl Iterator<Item = PathBuf> {
+    std::fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().path())
+}
+
+fn copy_folder(from: &Path, to: &Path) {
+    std::fs::create_dir_all(to).unwrap();
+    for path in entries(from) {
+        let target = to.join(path.file_name().unwrap());
+        if path.is_dir() {
+            copy_folder(&path, &target);
+        } else {
+            std::fs::copy(&path, &target).unwrap();
+        }
+    }
+}
+
+/// The field `key` of each object in a list.
+fn column<'v>(list: &'v Value, key: &str) -> Vec<&'v Value> {
+    list.as_array().unwrap().iter().map(|row| &row[key]).collect()
+}

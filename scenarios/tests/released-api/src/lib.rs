@@ -1,0 +1,19 @@
+//! Uses the public API of each release as a user's crate does. Compiling it is the test.
+//!
+//! ```sh
+//! cargo check --manifest-path scenarios/tests/released-api/Cargo.toml
+//! ```
+//!
+//! Struct literals name every field and matches name every variant: a new field or variant of a
+//! released type breaks such code.
+
+#![allow(deprecated, reason = "a deprecated item still works")]
+
+pub mod db173ab {
+    pub mod checkers;
+    pub mod engine;
+    pub mod library;
+    pub mod pictures;
+    pub mod service;
+    pub mod shipped;
+}

@@ -1,0 +1,235 @@
+#!/usr/bin/env python3
+"""Writes the folder of a release with the program of that release.
+
+Usage: record.py PROGRAM CHECKOUT FOLDER
+
+CHECKOUT is the source of the release: it has the recording, the history and the generated pages.
+"""
+
+import json
+import os
+import re
+import shutil
+import subprocess
+import sys
+import tempfile
+from pathlib import Path
+
+PROGRAM, CHECKOUT, FOLDER = (Path(argument).resolve() for argument in sys.argv[1:4])
+TESTDATA = CHECKOUT / "scenarios/tests/testdata"
+
+# Short runs that use most parts of the format. A release contributes those that it has.
+SCENARIOS = """split-brain raft-three-rooms raft-disk-lies raft-leadership-transfer raft-pause-and-lease
+    raft-read-paths txn3-partition-diverges txn2-deadlock quorum-new-old-inversion
+    zab-minority-proposal""".split()
+FAILING = "raft-figure8-indirect-commit --mutant commit-old-term"
+SHRUNK = "txn3-partition-diverges"
+SWEPT = "raft-pause-and-lease"
+RECORDING = "etcd/etcd-transfer-n3-noprevote-2.json"
+
+# A valid value for each kind of value in the help.
+SAMPLES = {"A..B": "0..1", "I/N": "1/2", "TIME": "1s", "N": "1", "S": "1"}
+
+# The JSON outputs: a command, and the file that it writes if the output is not printed.
+OUTPUTS = [
+    ("list --family raft --format json", None),
+    ("split-brain --no-files --format json", None),
+    ("split-brain --no-files --export facts=-", None),
+    ("split-brain --no-files --export trace=-", None),
+    ("raft-elect --no-files --export perfetto=-", None),
+    ("comparison.json --no-files --format json", None),
+    ("replay failures/shrunk.json --no-files --format json", None),
+    ("shrink failures/shrunk.json --out again.json --format json", None),
+    ("shrink failures/shrunk.json --out again.json", "again.json"),
+    ("why failures/shrunk.json --runs 1 --no-files --format json", None),
+    (f"sweep {FAILING} --seeds 0..2 --shard 1/2 --no-files --format json", None),
+    (f"sweep {FAILING} --seeds 0..2 --shard 1/2 --out shard", "shard/failing-seeds-1-of-2.jsonl"),
+    ("merge summaries/summary-1-of-2.json --allow-missing --format json", None),
+    ("test scenarios/split-brain.json --seeds 1 --regressions failures --no-files --format json", None),
+    ("mutants scenarios/txn2-deadlock.json --seeds 1 --format json", None),
+    ("check-history history.edn --model register --format json", None),
+    ("conform recording.json --seeds 2 --format json", None),
+    ("verify raft-elect --seeds 1 --format json", None),
+    ("bench raft-elect --seconds 1 --format json", None),
+]
+
+# As in `it/releases/outputs.rs`: objects whose keys are data, with the number of levels of such keys.
+MAPS = {"milestones": 1, "invariant_by_fault": 2, "details": 1, "args": 1}
+
+
+def run(words, codes=(0, 1, 3), folder=FOLDER):
+    environment = {"PATH": os.environ["PATH"], "GIT_DIR": os.devnull}
+    done = subprocess.run(
+        ["partitura", *words.split()],
+        executable=PROGRAM, cwd=folder, env=environment, capture_output=True, text=True, timeout=60,
+    )
+    assert done.returncode in codes, f"{words}: {done.stderr}"
+    return done
+
+
+def printed(words):
+    return json.loads(run(f"{words} --format json").stdout)
+
+
+def write(name, text):
+    (FOLDER / name).parent.mkdir(parents=True, exist_ok=True)
+    (FOLDER / name).write_text(text)
+
+
+def write_table(name, table):
+    """One entry a line."""
+    lines = (f"  {json.dumps(key)}: {json.dumps(value, ensure_ascii=False)}" for key, value in table.items())
+    write(name, "{\n" + ",\n".join(lines) + "\n}\n")
+
+
+def accepted(words):
+    """The values that the refusal of `?` lists."""
+    refusal = run(words, codes=(0, 1, 2, 3)).stderr
+    if listed := re.search(r"possible values: ([^\]]*)\]", refusal):
+        return re.split(r",\s+", listed[1])
+    return re.findall(r"`([^`]+)`", refusal.partition("hint: there is")[2])
+
+
+def record_commands():
+    """For each command its flags, each with all values if they are enumerated, or else a sample."""
+    names = re.findall(r"^  ([a-z-]+) ", run("--help").stdout.split("Commands:")[1].split("\n\n")[0], re.M)
+    commands = {}
+    for name in ["", *names]:
+        flags = {}
+        for short, flag, kind in re.findall(r"^ +(?:(-\w), )?(--[a-z-]+)(?: \[?<(.+?)>)?", run(f"{name} --help").stdout, re.M):
+            if flag in ("--help", "--version"):
+                continue
+            values = []
+            if kind:
+                probe = f"{name} {flag} ? --help"
+                if kind in ("MODEL", "LEVEL", "FORMAT") and name == "check-history":
+                    probe = f"{name} history.edn {flag} ?" + ("" if kind == "MODEL" else " --model kv")
+                values = accepted(probe) or [SAMPLES.get(kind, "x")]
+            flags.update({spelling: values for spelling in (flag, short) if spelling})
+        commands[name] = flags
+    commands["completions"][""] = accepted("completions ?")
+    write_table("commands.json", commands)
+    return commands
+
+
+def mutants_of(protocol):
+    """From the generated table of the release: `mutants` itself takes minutes."""
+    page = CHECKOUT / "docs/mutants.md"
+    if page.exists():
+        section = page.read_text().partition(f"\n## {protocol}\n")[2].partition("\n## ")[0]
+        return re.findall(r"^\| `([^`]+)`", section, re.M)
+    pages = "".join(path.read_text() for path in sorted(CHECKOUT.glob("**/README.md")))
+    return re.findall(rf"^\| {protocol} \| `([^`]+)`", pages, re.M)
+
+
+def record_names():
+    listed = printed("list")["scenarios"]
+    write_table("catalog.json", {one["name"]: one["systems"] for one in listed})
+    users = {}
+    for name in (one["name"] for one in listed if "@" not in one["name"]):
+        source = json.loads(run(f"show {name} --source").stdout)
+        if len(source["systems"]) == 1 or source["systems"][0]["protocol"] not in users:
+            users.setdefault(source["systems"][0]["protocol"], []).append(name)
+    names = {}
+    for protocol, scenarios in users.items():
+        summary = printed(f"sweep {scenarios[0]} --seeds 1 --no-files")
+        summary = summary[0] if isinstance(summary, list) else summary
+        invariants = summary.get("invariants") or summary["promises"]
+        names[f"{protocol} invariants"] = [invariant["name"] for invariant in invariants]
+        names[f"{protocol} facts"] = list(summary["milestones"])
+        names[f"{protocol} mutants"] = mutants_of(protocol)
+    write_table("names.json", names)
+    # The program lists them in prose only.
+    tables = [CHECKOUT / "reports/src" / name for name in ("format.rs", "formats/mod.rs")]
+    table = next(path.read_text() for path in tables if path.exists())
+    exports = re.findall(r'name: "([a-z-]+)",\s+file:', table)
+    write("exports.json", json.dumps(exports) + "\n")
+    return [one["name"] for one in listed]
+
+
+def record_scenarios(catalog):
+    """The files, and what the release made of each variant."""
+    runs = {}
+    for name in (name for name in SCENARIOS if name in catalog):
+        write(f"scenarios/{name}.json", run(f"show {name} --source").stdout)
+        for label in (label for label in catalog if label.split("@")[0] == name):
+            argument = label.replace(name, f"scenarios/{name}.json", 1)
+            outcome = printed(f"{argument} --no-files")[0]
+            results = outcome.get("invariants") or outcome["promises"]
+            runs[argument] = {
+                "expectation": outcome["expectation"],
+                "violated": [result["name"] for result in results if result["status"] in ("violated", "broken")],
+                "operations": outcome["operations"],
+            }
+    write_table("runs.json", runs)
+
+
+def record_failures_and_summaries(scratch):
+    run(f"sweep {FAILING} --seeds 1 --out {scratch}/failing")
+    write("failures/found.json", sorted(scratch.glob("failing/failures/*.json"))[0].read_text())
+    run(f"shrink {SHRUNK} --seed 0 --out {scratch}/shrunk.json")
+    write("failures/shrunk.json", (scratch / "shrunk.json").read_text())
+    for shard in (1, 2):
+        run(f"sweep {SWEPT} --seeds 4 --shard {shard}/2 --out {scratch}/shards")
+        name = f"summary-{shard}-of-2.json"
+        write(f"summaries/{name}", (scratch / "shards" / name).read_text())
+    merged = run("merge summaries/summary-1-of-2.json summaries/summary-2-of-2.json --format json")
+    write("summaries/merged.json", merged.stdout)
+
+
+def keys(value, path="", levels=0):
+    """The paths of all values, each with its JSON type."""
+    # The scenario in a failure file is an input.
+    if isinstance(value, dict) and path != ".run":
+        for key, inner in value.items():
+            yield from keys(inner, f"{path}.{'*' if levels else key}", levels - 1 if levels else MAPS.get(key, 0))
+    elif isinstance(value, list):
+        for inner in value:
+            yield from keys(inner, f"{path}[]")
+    kinds = {dict: "object", list: "array", str: "string", bool: "boolean", type(None): "null"}
+    if path:
+        yield f"{path}: {kinds.get(type(value), 'number')}"
+
+
+def record_outputs(scratch):
+    source = json.loads((FOLDER / "scenarios/split-brain.json").read_text())
+    source["systems"] = [{**source["systems"][0], "name": name} for name in ("one", "two")]
+    del source["variants"]
+    write("comparison.json", json.dumps(source) + "\n")
+    copy = shutil.copytree(FOLDER, scratch / "copy")
+    outputs = []
+    for command, file in OUTPUTS:
+        text = run(command, folder=copy).stdout
+        text = (copy / file).read_text() if file else text
+        try:
+            values = [json.loads(text)]
+        except json.JSONDecodeError:
+            values = [json.loads(line) for line in text.splitlines()]
+        found = sorted({key for value in values for key in keys(value)})
+        outputs.append({"command": command, "file": file, "keys": found})
+    write("outputs.json", "[\n" + ",\n".join(f"  {json.dumps(output)}" for output in outputs) + "\n]\n")
+
+
+def record_translation():
+    """A scenario with a title of its own, and the entries that `untranslated` asks for."""
+    source = json.loads(run("show raft-elect --source").stdout)
+    source.update(title="Five servers choose one of them", lesson="A majority decides.", variants=[])
+    source["translations"] = {"zh": {source["lesson"]: "多数派说了算。"}}
+    write("translation/scenario.json", json.dumps(source, ensure_ascii=False) + "\n")
+    entries = run("untranslated translation/scenario.json --lang zh").stdout
+    assert json.loads(entries) == {source["title"]: ""}, entries
+    write("translation/zh.json", entries.replace('""', '"五台服务器从中选出一台"'))
+
+
+FOLDER.mkdir()
+shutil.copy(TESTDATA / "recordings" / RECORDING, FOLDER / "recording.json")
+shutil.copy(TESTDATA / "histories/stale-read.edn", FOLDER / "history.edn")
+with tempfile.TemporaryDirectory() as scratch:
+    commands = record_commands()
+    record_scenarios(record_names())
+    record_failures_and_summaries(Path(scratch))
+    # The keys of JSON outputs are stable since format 2.
+    if "upgrade" in commands:
+        record_outputs(Path(scratch))
+    if "untranslated" in commands:
+        record_translation()
