@@ -1,15 +1,6 @@
 //! The scenarios that are embedded in the program.
 
-/// A scenario of the catalog.
-#[derive(Clone, Copy, Debug)]
-pub struct CatalogEntry {
-    /// The directory of its file.
-    pub family: &'static str,
-    /// Its name, which is that of its file.
-    pub name: &'static str,
-    /// The text of its file.
-    pub text: &'static str,
-}
+pub use partitura::run::CatalogEntry;
 
 macro_rules! embed {
     ($($family:literal / $name:literal),* $(,)?) => {
@@ -284,11 +275,21 @@ mod tests {
     }
 
     #[test]
+    fn formatted_files_have_the_same_values() {
+        for entry in ALL {
+            let before: serde_json::Value = serde_json::from_str(entry.text).unwrap();
+            let text = partitura::document::compact(&before);
+            let after: serde_json::Value = serde_json::from_str(&text).unwrap();
+            assert_eq!(after, before, "{}", entry.name);
+        }
+    }
+
+    #[test]
     fn names_are_unique_and_match_the_files() {
         let names: BTreeSet<_> = ALL.iter().map(|entry| entry.name).collect();
         assert_eq!(names.len(), ALL.len());
         for entry in ALL {
-            let scenario = crate::check::Scenario::load(entry.name).unwrap();
+            let scenario = crate::scenario::Scenario::load(entry.name).unwrap();
             assert_eq!((scenario.family(), scenario.name()), (entry.family, entry.name));
         }
     }

@@ -6,9 +6,10 @@ use std::sync::Arc;
 use reports::lang::{self, Language, Scope, Table, Translator};
 use serde_json::Value;
 
-use crate::check::{Scenario, read};
+use crate::check::read;
 use crate::document::{Document, Path, Problem};
 use crate::file::{Lang, table};
+use crate::scenario::Scenario;
 
 macro_rules! embed {
     ($lang:literal: $($name:literal),* $(,)?) => {

@@ -15,7 +15,7 @@ pub(crate) fn derive(input: &DeriveInput) -> syn::Result<TokenStream> {
     let arms = |method: TokenStream, own: &dyn Fn(&Variant<'_>) -> syn::Result<TokenStream>| {
         let arm = |variant: &Variant<'_>| {
             if variant.has("inner") {
-                return Ok(variant.arm(quote!(::sim_engine::Fact::#method(it))));
+                return Ok(variant.arm(quote!(__engine::Fact::#method(it))));
             }
             own(variant).map(|body| variant.arm(body))
         };
@@ -35,27 +35,27 @@ pub(crate) fn derive(input: &DeriveInput) -> syn::Result<TokenStream> {
     };
     let weight = value_or(quote!(weight), quote!(0))?;
     let caption = arms(quote!(caption), &caption)?;
-    let mark = value_or(quote!(mark), quote!(::sim_engine::Mark::None))?;
+    let mark = value_or(quote!(mark), quote!(__engine::Mark::None))?;
     let span = value_or(quote!(span), quote!(None))?;
-    let topics = value_or(quote!(topics), quote!(::sim_engine::Topics::UNKNOWN))?;
+    let topics = value_or(quote!(topics), quote!(__engine::Topics::UNKNOWN))?;
     Ok(quote! {
         impl #name {
             /// The names of all facts.
             pub const NAMES: &'static [&'static str] = #names;
         }
 
-        impl ::sim_engine::Fact for #name {
+        impl __engine::Fact for #name {
             fn name(&self) -> &'static str { match self { #name_of } }
-            fn details(&self) -> Vec<(&'static str, ::sim_engine::Detail)> {
+            fn details(&self) -> Vec<(&'static str, __engine::Detail)> {
                 match self { #details }
             }
             #detail_names
             fn weight(&self) -> u8 { match self { #weight } }
-            fn caption(&self) -> Option<::sim_engine::Caption> { match self { #caption } }
-            fn mark(&self) -> ::sim_engine::Mark { match self { #mark } }
-            fn span(&self) -> Option<::sim_engine::FactSpan> { match self { #span } }
+            fn caption(&self) -> Option<__engine::Caption> { match self { #caption } }
+            fn mark(&self) -> __engine::Mark { match self { #mark } }
+            fn span(&self) -> Option<__engine::FactSpan> { match self { #span } }
             #[inline]
-            fn topics(&self) -> ::sim_engine::Topics { match self { #topics } }
+            fn topics(&self) -> __engine::Topics { match self { #topics } }
         }
     })
 }
@@ -103,7 +103,7 @@ fn detail_names(variants: &[Variant<'_>]) -> syn::Result<TokenStream> {
             for (_, details) in ROWS.iter().filter(|(names, _)| names.contains(&fact)) {
                 all.extend_from_slice((*details)?);
             }
-            #(all.extend(<#inner as ::sim_engine::Fact>::detail_names(fact)?);)*
+            #(all.extend(<#inner as __engine::Fact>::detail_names(fact)?);)*
             Some(all)
         }
     })
@@ -117,7 +117,7 @@ fn name_of(variant: &Variant<'_>) -> TokenStream {
 fn pairs<'a>(fields: impl Iterator<Item = &'a syn::Ident>) -> TokenStream {
     let pairs = fields.map(|field| {
         let name = field.to_string();
-        quote!((#name, ::protocols::kit::ToDetail::to_detail(#field)))
+        quote!((#name, __kit::ToDetail::to_detail(#field)))
     });
     quote!(vec![#(#pairs),*])
 }
@@ -131,5 +131,5 @@ fn caption(variant: &Variant<'_>) -> syn::Result<TokenStream> {
     let fields = variant.fields()?;
     let used = fields.iter().filter(|(field, _)| text.contains(&format!("{{{field}}}")));
     let values = pairs(used.map(|(field, _)| field));
-    Ok(quote!(Some(::sim_engine::Caption { template: #template, values: #values })))
+    Ok(quote!(Some(__engine::Caption { template: #template, values: #values })))
 }

@@ -4,7 +4,9 @@
 //! the field of a variant such as `Vote(VoteReply)` is called `it`. Fields are references. An
 //! attribute on the enum has the defaults of all variants.
 //!
-//! The generated code names the crates `protocols` and `sim_engine`.
+//! A macro cannot name the crate that exports it, so each derive exists twice: the code of `Fact`
+//! refers to `protocols::kit`, that of `PartituraFact` to `partitura::kit`, which exports it as
+//! `Fact`. Either crate is then enough as a dependency.
 
 mod fact;
 mod message;
@@ -12,7 +14,8 @@ mod timer;
 mod variant;
 
 use proc_macro::TokenStream;
-use syn::{DeriveInput, parse_macro_input};
+use quote::quote;
+use syn::DeriveInput;
 
 /// Derives `sim_engine::Fact` and the constant `NAMES` for an enum.
 ///
@@ -33,7 +36,7 @@ use syn::{DeriveInput, parse_macro_input};
 /// `names("a", "b")` or `names = Other::NAMES` lists them.
 #[proc_macro_derive(Fact, attributes(fact))]
 pub fn derive_fact(input: TokenStream) -> TokenStream {
-    answer(fact::derive(&parse_macro_input!(input as DeriveInput)))
+    expand(fact::derive, input, &quote!(::protocols::kit))
 }
 
 /// Derives `sim_engine::Payload`, `Display` and the constant `KINDS` for an enum.
@@ -52,7 +55,7 @@ pub fn derive_fact(input: TokenStream) -> TokenStream {
 /// `kit::ClientMessage`; the label of these variants is their content.
 #[proc_macro_derive(Message, attributes(message))]
 pub fn derive_message(input: TokenStream) -> TokenStream {
-    answer(message::derive(&parse_macro_input!(input as DeriveInput)))
+    expand(message::derive, input, &quote!(::protocols::kit))
 }
 
 /// Derives `sim_engine::Timer` and the constant `NAMES` for an enum.
@@ -62,9 +65,40 @@ pub fn derive_message(input: TokenStream) -> TokenStream {
 /// `GiveUp` also implements `kit::ClientTimers`.
 #[proc_macro_derive(Timer)]
 pub fn derive_timer(input: TokenStream) -> TokenStream {
-    answer(timer::derive(&parse_macro_input!(input as DeriveInput)))
+    expand(timer::derive, input, &quote!(::protocols::kit))
 }
 
-fn answer(result: syn::Result<proc_macro2::TokenStream>) -> TokenStream {
-    result.unwrap_or_else(syn::Error::into_compile_error).into()
+/// The derive [`Fact`](derive@Fact) for programs that depend on `partitura`.
+#[proc_macro_derive(PartituraFact, attributes(fact))]
+pub fn derive_partitura_fact(input: TokenStream) -> TokenStream {
+    expand(fact::derive, input, &quote!(::partitura::kit))
+}
+
+/// The derive [`Message`](derive@Message) for programs that depend on `partitura`.
+#[proc_macro_derive(PartituraMessage, attributes(message))]
+pub fn derive_partitura_message(input: TokenStream) -> TokenStream {
+    expand(message::derive, input, &quote!(::partitura::kit))
+}
+
+/// The derive [`Timer`](derive@Timer) for programs that depend on `partitura`.
+#[proc_macro_derive(PartituraTimer)]
+pub fn derive_partitura_timer(input: TokenStream) -> TokenStream {
+    expand(timer::derive, input, &quote!(::partitura::kit))
+}
+
+/// Generates the implementations for an enum. They refer to `__kit` and `__engine`.
+type Derive = fn(&DeriveInput) -> syn::Result<proc_macro2::TokenStream>;
+
+/// Runs a derive, and binds the names that its code uses to the path `kit`.
+fn expand(derive: Derive, input: TokenStream, kit: &proc_macro2::TokenStream) -> TokenStream {
+    match syn::parse(input).and_then(|input| derive(&input)) {
+        Ok(implementations) => quote! {
+            const _: () = {
+                use #kit::{self as __kit, __engine};
+                #implementations
+            };
+        },
+        Err(error) => error.into_compile_error(),
+    }
+    .into()
 }

@@ -32,7 +32,7 @@ pub(crate) fn derive(input: &DeriveInput) -> syn::Result<TokenStream> {
         epoch.map_or(quote!(None), |epoch| quote!(Option::<u64>::from((#epoch).to_owned())))
     });
     let topics = arms(&|variant| {
-        let unknown = quote!(::sim_engine::Topics::UNKNOWN);
+        let unknown = quote!(__engine::Topics::UNKNOWN);
         variant.value("topics").map_or(unknown, |topics| quote!(#topics))
     });
     let routine = arms(&|variant| match variant.value("routine") {
@@ -48,11 +48,11 @@ pub(crate) fn derive(input: &DeriveInput) -> syn::Result<TokenStream> {
             pub const KINDS: &'static [&'static str] = #kinds;
         }
 
-        impl ::sim_engine::Payload for #name {
+        impl __engine::Payload for #name {
             fn kind(&self) -> &'static str { match self { #kind } }
             fn bytes(&self) -> u32 { match self { #bytes } }
             fn epoch(&self) -> Option<u64> { match self { #epoch } }
-            fn topics(&self) -> ::sim_engine::Topics { match self { #topics } }
+            fn topics(&self) -> __engine::Topics { match self { #topics } }
             fn is_routine(&self) -> bool { match self { #routine } }
         }
 
@@ -93,10 +93,10 @@ fn client_message(input: &DeriveInput, variants: &[Variant<'_>]) -> syn::Result<
     };
     let name = &input.ident;
     Ok(quote! {
-        impl ::protocols::kit::ClientMessage for #name {
-            fn request(request: ::protocols::kit::Request) -> Self { Self::#request(request) }
-            fn response(response: ::protocols::kit::Response) -> Self { Self::#response(response) }
-            fn into_response(self) -> Option<::protocols::kit::Response> {
+        impl __kit::ClientMessage for #name {
+            fn request(request: __kit::Request) -> Self { Self::#request(request) }
+            fn response(response: __kit::Response) -> Self { Self::#response(response) }
+            fn into_response(self) -> Option<__kit::Response> {
                 if let Self::#response(response) = self { Some(response) } else { None }
             }
         }

@@ -18,7 +18,7 @@ pub(crate) fn derive(input: &DeriveInput) -> syn::Result<TokenStream> {
                 None => (quote!(Plain(#plain)), &mut plain),
             };
             *next += 1;
-            variant.arm(quote!(::sim_engine::TimerSlot::#slot))
+            variant.arm(quote!(__engine::TimerSlot::#slot))
         })
         .collect();
     let name_arms: TokenStream =
@@ -31,7 +31,7 @@ pub(crate) fn derive(input: &DeriveInput) -> syn::Result<TokenStream> {
     let has = |wanted: &str| variants.iter().any(|variant| variant.name == wanted);
     let client_timers = (has("Retry") && has("GiveUp")).then(|| {
         quote! {
-            impl ::protocols::kit::ClientTimers for #name {
+            impl __kit::ClientTimers for #name {
                 const RETRY: Self = Self::Retry;
                 const GIVE_UP: Self = Self::GiveUp;
             }
@@ -43,9 +43,9 @@ pub(crate) fn derive(input: &DeriveInput) -> syn::Result<TokenStream> {
             pub const NAMES: &'static [&'static str] = &[#(#names),*];
         }
 
-        impl ::sim_engine::Timer for #name {
+        impl __engine::Timer for #name {
             const PLAIN: u16 = #plain;
-            fn slot(self) -> ::sim_engine::TimerSlot { match self { #slots } }
+            fn slot(self) -> __engine::TimerSlot { match self { #slots } }
             fn name(self) -> &'static str { match self { #name_arms } }
             fn named(name: &str) -> Option<Self> {
                 match name {

@@ -166,6 +166,6 @@ fn words(tokens: &TokenStream, found: &mut Vec<String>) {
 pub(crate) fn joined(parts: impl Iterator<Item = TokenStream>) -> TokenStream {
     quote! {{
         const PARTS: &[&[&str]] = &[#(#parts),*];
-        &::protocols::kit::joined::<{ ::protocols::kit::count(PARTS) }>(PARTS)
+        &__kit::joined::<{ __kit::count(PARTS) }>(PARTS)
     }}
 }

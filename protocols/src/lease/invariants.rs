@@ -8,10 +8,11 @@ use sim_engine::{EventId, Invariant, InvariantInfo, Key, Look, NodeId, Recovery,
 use super::LeaseNode;
 use super::message::{Fact, Item};
 use crate::kit::{
-    Checked, FactInvariant, LINEARIZABILITY, LinearizableHistory, REQUESTS_ANSWERED, Recovers,
-    RequestsAnswered, boxed, each_fact, impairment, of_kind, reply_limit, round_trip, safety,
-    servers, too_slow,
+    Checked, FactInvariant, LINEARIZABILITY, LinearizableHistory, REQUESTS_ANSWERED,
+    RecoveringService, RequestsAnswered, boxed, each_fact, impairment, of_kind, reply_limit,
+    round_trip, safety, servers, too_slow,
 };
+use crate::lease::server::Server;
 
 pub(super) const INFO: &[InvariantInfo] = &[Consistency::INFO, LINEARIZABILITY, REQUESTS_ANSWERED];
 
@@ -55,8 +56,8 @@ impl FactInvariant<LeaseNode> for Consistency {
 }
 
 /// Progress requires clients that wait longer than a lease lasts.
-impl Recovers for LeaseNode {
-    fn suspension(recovery: &Recovery<'_, Self>) -> Option<String> {
+impl RecoveringService for Server {
+    fn suspension(recovery: &Recovery<'_, LeaseNode>) -> Option<String> {
         let all: Vec<NodeId> = servers(recovery.node_list()).collect();
         let (config, round) = (recovery.config(), round_trip(recovery));
         let write = config.term().with_margin() + round.times(2);

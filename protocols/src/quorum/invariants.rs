@@ -15,9 +15,10 @@ use super::roles::replicas;
 use super::state::{Registers, Version};
 use crate::kit::{
     Checked, FactInvariant, LINEARIZABILITY, LinearizableHistory, REGULARITY, REQUESTS_ANSWERED,
-    Recovers, RecoveryInvariant, RegularHistory, RequestsAnswered, each_fact, each_recovery,
-    impairment, slow_operations, to_u64,
+    RecoveringService, RecoveryInvariant, RegularHistory, RequestsAnswered, each_fact,
+    each_recovery, impairment, slow_operations, to_u64,
 };
+use crate::quorum::server::Replica;
 
 /// The description of [`Convergence`].
 const CONVERGENCE: InvariantInfo = InvariantInfo {
@@ -142,8 +143,8 @@ impl FactInvariant<QuorumNode> for VersionUniqueness {
 }
 
 /// Progress requires that quorums of both kinds run and reach the clients.
-impl Recovers for QuorumNode {
-    fn suspension(recovery: &Recovery<'_, Self>) -> Option<String> {
+impl RecoveringService for Replica {
+    fn suspension(recovery: &Recovery<'_, QuorumNode>) -> Option<String> {
         let (core, replicas) = (recovered(recovery), replicas(recovery.node_list()).count());
         let quorums = recovery.config().quorums(u64::try_from(replicas).unwrap_or(u64::MAX));
         let needed = quorums.write.max(quorums.read).max(quorums.version());
@@ -169,7 +170,7 @@ impl RecoveryInvariant<QuorumNode> for Convergence {
     const NAME: &'static str = CONVERGENCE.name;
 
     fn suspension(recovery: &Recovery<'_, QuorumNode>) -> Option<String> {
-        QuorumNode::suspension(recovery)
+        Replica::suspension(recovery)
     }
 
     fn begin(&mut self, recovery: &Recovery<'_, QuorumNode>) {

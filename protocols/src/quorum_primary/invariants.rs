@@ -11,9 +11,11 @@ use super::PrimaryNode;
 use super::message::Fact;
 use super::state::Version;
 use crate::kit::{
-    Checked, FactInvariant, LINEARIZABILITY, LinearizableHistory, REQUESTS_ANSWERED, Recovers,
-    RequestsAnswered, each_fact, impairment, reply_limit, round_trip, servers, too_slow,
+    Checked, FactInvariant, LINEARIZABILITY, LinearizableHistory, REQUESTS_ANSWERED,
+    RecoveringService, RequestsAnswered, each_fact, impairment, reply_limit, round_trip, servers,
+    too_slow,
 };
+use crate::quorum_primary::server::Server;
 
 /// The descriptions of all invariants.
 pub(super) const INFO: &[InvariantInfo] =
@@ -83,8 +85,8 @@ impl FactInvariant<PrimaryNode> for VersionUniqueness {
 }
 
 /// Progress requires a connected majority, and replies that are faster than the timeouts.
-impl Recovers for PrimaryNode {
-    fn suspension(recovery: &Recovery<'_, Self>) -> Option<String> {
+impl RecoveringService for Server {
+    fn suspension(recovery: &Recovery<'_, PrimaryNode>) -> Option<String> {
         let (core, others): (Vec<NodeId>, Vec<NodeId>) =
             servers(recovery.node_list()).partition(|id| recovery.window.core.contains(id));
         if core.len() <= others.len() {

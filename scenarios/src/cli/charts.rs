@@ -14,7 +14,7 @@ use super::files::Files;
 use super::{folder, output};
 use crate::compare::{charts, sample};
 use crate::document::Problem;
-use crate::run::Randomized;
+use crate::scenario::Randomized;
 use crate::sweep::{Sweep, Workers};
 
 /// The folder of charts in the output.
@@ -74,18 +74,24 @@ pub(super) fn write_sweeps(
         let (seeds, mut series) = (first.from..first.from + n, Vec::new());
         for (sweep, varied) in group {
             let one = |(): &(), seed| {
-                (sweep.of_seed(seed).and_then(|(it, system)| sample(&it, &system, seed)), false)
+                (
+                    sweep
+                        .of_seed(seed)
+                        .and_then(|(scenario, system)| sample(&scenario.into(), &system, seed)),
+                    false,
+                )
             };
             let runs = workers.each(seeds.clone(), None, &|| Ok(()), &one)?.results;
             let runs = runs.into_iter().collect::<Result<_, _>>()?;
             series.push(Series { system: sweep.system.to_owned(), varied: varied.to_vec(), runs });
         }
-        let charts = charts(first.scenario, &series, !first.changes.is_empty());
+        let scenario = first.scenario.clone().into();
+        let charts = charts(&scenario, &series, !first.changes.is_empty());
         let mut words = vec![format!("Seeds {seeds:?} of {}", first.scenario.label())];
         let is_common = |change: &&String| varied.iter().all(|it| !change.contains(it));
         words.extend(first.changes.iter().filter(is_common).cloned());
         let (mut files, mut path) = (Files::default(), Path::new(FOLDER).to_owned());
-        path.extend((group.len() < sweeps.len()).then(|| folder::scenario_name(first.scenario)));
+        path.extend((group.len() < sweeps.len()).then(|| folder::scenario_name(&scenario)));
         add_files(&charts, &words.join(" "), &path, &mut files);
         files.write(folder).map_err(|error| io_problem(folder, &error))?;
         notes.extend(charts.iter().filter_map(Declared::text));

@@ -4,8 +4,8 @@ use std::path::{Path, PathBuf};
 
 use serde_json::Value;
 
-use crate::check::Scenario;
 use crate::document::Problem;
+use crate::scenario::Scenario;
 
 /// The folder for all output without `--out`.
 const ROOT: &str = "partitura-out";

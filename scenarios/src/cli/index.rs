@@ -2,10 +2,10 @@
 
 use super::terms;
 use crate::catalog;
-use crate::check::Scenario;
 use crate::document::{Problem, nearest, suggest};
 use crate::file::ExpectFile;
-use crate::run::registry;
+use crate::registry;
+use crate::scenario::Scenario;
 
 /// A scenario or a variant.
 #[derive(Clone, Debug)]

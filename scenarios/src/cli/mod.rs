@@ -3,10 +3,8 @@
 mod answer;
 mod args;
 mod charts;
-mod command;
-pub(crate) mod commands;
+mod commands;
 mod comparison;
-mod files;
 mod folder;
 mod index;
 mod language;
@@ -30,13 +28,14 @@ use std::io::Write;
 
 use clap::error::{ContextKind, ContextValue, ErrorKind};
 use clap::{CommandFactory, FromArgMatches};
+use partitura::output::{command, files};
 
 use crate::catalog;
 use crate::document::{Problem, nearest};
-use crate::run::Entry;
-use crate::run::registry;
+use crate::registry;
 use answer::Answer;
 use args::{Arguments, Command};
+use partitura::run::Entry;
 
 /// The input is invalid.
 const BAD_INPUT: u8 = 2;
@@ -129,7 +128,7 @@ fn answer(arguments: Arguments) -> Result<Answer, Problem> {
         Some(Command::Show(show)) => commands::show::answer(&show),
         Some(Command::Explain(explain)) => commands::explain::answer(&explain),
         Some(Command::Gallery(gallery)) => commands::gallery::answer(&gallery),
-        Some(Command::Schema) => Ok(Answer { out: crate::run::schema(), ..Answer::default() }),
+        Some(Command::Schema) => Ok(Answer { out: crate::scenario::schema(), ..Answer::default() }),
         Some(Command::Upgrade(upgrade)) => commands::upgrade::answer(&upgrade),
         Some(Command::Untranslated(texts)) => commands::untranslated::answer(&texts),
         #[cfg(unix)]

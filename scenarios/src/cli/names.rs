@@ -7,7 +7,7 @@ use clap::builder::{PossibleValue, StringValueParser, TypedValueParser};
 use clap::{Arg, Command, Error};
 
 use crate::catalog;
-use crate::run::registry;
+use crate::registry;
 
 /// A scenario: NAME, NAME@VARIANT or a file.
 #[derive(Clone, Copy, Debug)]

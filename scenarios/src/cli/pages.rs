@@ -7,7 +7,8 @@ use sim_engine::{MutantClass, MutantInfo};
 use super::index;
 use super::index::Indexed;
 use crate::cli::commands::explain::{capitalized, shown_mutant, violated_in};
-use crate::run::{Entry, registry};
+use crate::registry;
+use partitura::run::Entry;
 
 const NOTE: &str = "<!-- Generated: `REWRITE=1 cargo test -p scenarios readme` -->\n";
 

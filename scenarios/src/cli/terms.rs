@@ -330,7 +330,7 @@ mod tests {
             ALL.iter().flat_map(|term| term.names).map(|name| plain(name)).collect();
         assert_eq!(names.iter().collect::<BTreeSet<_>>().len(), names.len());
         for term in ALL {
-            assert!(crate::check::Scenario::load(term.scenario).is_ok(), "{}", term.scenario);
+            assert!(crate::scenario::Scenario::load(term.scenario).is_ok(), "{}", term.scenario);
         }
     }
 

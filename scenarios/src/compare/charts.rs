@@ -5,10 +5,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use reports::charts::{Declared, Points, Series, Shape};
 use sim_engine::{Detail, EventKind, FactView, Instant, NodeId, Recording};
 
-use crate::check::Scenario;
 use crate::document::{Complaint, Path, Problem};
 use crate::file::{ChartFile, Plot, Take};
-use crate::run::{Prepared, Run, registry, run};
+use crate::scenario::Scenario;
+use partitura::run::{Prepared, Run, run};
 
 /// Larger values are cut off, so that sums and scales cannot overflow.
 const VALUE_MAX: u64 = 1 << 40;
@@ -26,7 +26,7 @@ pub struct Sampled {
 
 /// Runs one seed for the charts of a scenario.
 pub fn sample(scenario: &Scenario, prepared: &Prepared, seed: u64) -> Result<Sampled, Problem> {
-    let facts = registry::find(prepared.protocol).map_or(&[][..], |entry| entry.facts);
+    let facts = prepared.facts;
     let run = run(prepared, seed, Recording::Facts(facts));
     let charts = scenario.file.charts.iter().enumerate().map(|(index, chart)| {
         let path = Path::root().key("charts").index(index).key("value");

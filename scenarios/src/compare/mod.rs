@@ -9,10 +9,10 @@ use reports::comparison::Compared;
 use reports::measure::Measured;
 use sim_engine::{Instant, Recording};
 
-use crate::check::Scenario;
 use crate::document::Problem;
-use crate::run::{Prepared, READ_BACK, Run, run};
+use crate::scenario::Scenario;
 use crate::sweep::{Sweep, Workers};
+use partitura::run::{Prepared, READ_BACK, Run, run};
 
 /// Runs with more recorded events are not measured.
 const RECORDED_MAX: usize = 2_000_000;
@@ -36,7 +36,7 @@ pub fn compared<'r>(scenario: &Scenario, reports: &'r [Report]) -> Option<Vec<Co
         let system = scenario.file.systems.iter().find(|it| it.name == report.system)?;
         let title = system.title.as_ref().unwrap_or(&system.name).clone();
         let measured = Measured::of(&report.outcome, &report.trace, read_back(scenario))?;
-        let prepared = crate::run::prepare(scenario, &system.name, None).ok()?;
+        let prepared = partitura::run::prepare(scenario, &system.name, None).ok()?;
         let reaction = prepared.expectation.reaches().last().cloned();
         Some(Compared { title, report, measured, reaction })
     };
@@ -50,7 +50,10 @@ pub(crate) fn measure_sweep(
     workers: &Workers,
 ) -> Result<Option<Vec<Measured>>, Problem> {
     let one = |(): &(), seed| {
-        let run = sweep.of_seed(seed).ok().and_then(|(it, system)| measure(&it, &system, seed));
+        let run = sweep
+            .of_seed(seed)
+            .ok()
+            .and_then(|(scenario, system)| measure(&scenario.into(), &system, seed));
         let is_last = run.is_none();
         (run.map(|(_, measured)| measured), is_last)
     };

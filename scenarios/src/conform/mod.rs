@@ -41,9 +41,9 @@ pub(crate) use verdict::{Conformity, Verdict};
 use std::ops::Range;
 
 use crate::document::Problem;
-use crate::run::Prepared;
 use crate::sweep::Workers;
 use observed::{Observed, first_write};
+use partitura::run::Prepared;
 use stage::{Stage, Written};
 
 /// Simulates a recording with many seeds and compares the runs with it.

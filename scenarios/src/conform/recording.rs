@@ -7,7 +7,7 @@ use sim_engine::Recorded;
 use super::micros::Micros;
 use crate::check::read;
 use crate::document::{Complaint, Document, Path, Problem, quoted};
-use crate::run::registry;
+use crate::registry;
 
 /// The supported format.
 const FORMAT: &str = "partitura-recording/1";

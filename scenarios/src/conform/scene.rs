@@ -10,9 +10,9 @@ use super::replayed::is_flood;
 use super::settings::role;
 use super::stage::{AFTERWARDS, Stage};
 use super::words::{Links, interval_in};
-use crate::check::Scenario;
 use crate::document::{Complaint, Path, Problem};
-use crate::run::{Prepared, prepare};
+use crate::scenario::{Scenario, prepare};
+use partitura::run::Prepared;
 
 /// The median and the 99th percentile of the delays and disk syncs on one machine.
 const NETWORK: (&str, &str) = ("1ms", "25ms");

@@ -14,7 +14,7 @@ use super::scene::Cue;
 use super::settings::settings;
 use super::words::completion_in;
 use crate::document::{Complaint, Path, Problem};
-use crate::run::Timetable;
+use partitura::run::Timetable;
 
 /// The only register that is written and read.
 const KEY: &str = "x";

@@ -4,6 +4,7 @@
 //! Processes cannot be cloned or compared, so the state of all nodes is in one `Session`. The node
 //! type of the engine only passes events to it.
 
+mod build;
 mod call;
 mod client;
 mod config;
@@ -16,10 +17,8 @@ mod process;
 mod server;
 mod services;
 
-pub(crate) use call::Call;
-pub(crate) use client::keep_clients_connected;
+pub(crate) use build::build;
 pub(crate) use config::{Clock, Config, Workload};
-pub(crate) use driver::drive;
 pub(crate) use invariants::of_workload;
 pub(crate) use process::allow_programs;
 pub(crate) use services::SERVICES;

@@ -10,11 +10,11 @@ use serde::Deserialize;
 use serde_json::{Value, json};
 use sim_engine::{EventKind, Outcome, Recording, Trace};
 
-use crate::check::Scenario;
 use crate::document::{Problem, compact};
 use crate::file::Lang;
 use crate::lang::Translations;
-use crate::run::{Prepared, prepare, recorded, run, without};
+use crate::scenario::Scenario;
+use partitura::run::{Prepared, prepare, recorded, run, without};
 
 /// The name under which the player saves the changed scenario.
 const FILE: &str = "what-if.json";

@@ -60,7 +60,7 @@ fn the_readme_is_short_and_its_links_exist() {
 #[test]
 fn the_guide_quotes_the_example() {
     let guide = read("protocols/GUIDE.md");
-    let example = include_str!("../../examples/store.rs");
+    let example = include_str!("../../examples/store/protocol.rs");
     let quotes = guide.split("```rust\n").skip(1).filter_map(|rest| rest.split("```").next());
     for quote in quotes {
         assert!(example.contains(quote), "not in the example:\n{quote}");

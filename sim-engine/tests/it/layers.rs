@@ -4,7 +4,7 @@ use super::tidy::{File, assert_none, code, files};
 
 /// The files and folders of each crate, from the ground up. A file may import from its own line and
 /// from those above; a `mod.rs` also from its own folder. The longest name that fits counts.
-const LAYERS: [(&str, &str); 5] = [
+const LAYERS: [(&str, &str); 6] = [
     (
         "sim-engine/history-checkers/src",
         "hash history machines search finding linearizability sequential versions session \
@@ -27,9 +27,13 @@ const LAYERS: [(&str, &str); 5] = [
          figure/tables figure/draw figure why player formats",
     ),
     (
+        "scenarios/harness/src",
+        "document file run/protocol run/registry check fake run output sweep failure test tests \
+         step_tests",
+    ),
+    (
         "scenarios/src",
-        "document file catalog check fake external run/protocol run/registry run lang sweep \
-         failure what_if compare client_history conform cli main tests step_tests",
+        "catalog external registry scenario lang what_if compare client_history conform cli main",
     ),
 ];
 

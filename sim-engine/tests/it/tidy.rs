@@ -111,6 +111,7 @@ fn imports_follow_the_dependencies_of_the_crates() {
         ("sim-engine/src/", &["protocols", "reports", "scenarios"][..]),
         ("protocols/src/", &["reports", "scenarios"]),
         ("reports/src/", &["protocols", "scenarios"]),
+        ("protocols/kit/src/", &["protocols", "reports", "scenarios"]),
     ];
     let mut breaches = Vec::new();
     for file in files(".rs") {
@@ -161,6 +162,17 @@ fn history_checkers_need_no_simulator() {
 }
 
 #[test]
+fn harness_compiles_no_shipped_protocol() {
+    for package in ["scenarios/harness", "protocols/kit"] {
+        let manifest = fs::read_to_string(root().join(package).join("Cargo.toml")).unwrap();
+        let dependencies = manifest.split("[dev-dependencies]").next().unwrap();
+        for name in ["protocols", "scenarios"] {
+            assert!(!dependencies.contains(&format!("\n{name}.")), "{package} uses {name}");
+        }
+    }
+}
+
+#[test]
 fn engine_and_reports_are_independent_of_protocols() {
     let mut breaches = Vec::new();
     let names = protocol_names();
@@ -183,8 +195,10 @@ fn engine_and_reports_are_independent_of_protocols() {
 #[test]
 fn hashed_types_contain_no_usize() {
     let hashed = ["message", "durable", "fact", "facts", "log"];
+    let folders = ["protocols/src/", "protocols/kit/src/"];
+    let is_of_protocols = |file: &&File| folders.iter().any(|folder| file.path.starts_with(folder));
     let mut breaches = Vec::new();
-    for file in files(".rs").iter().filter(|file| file.path.starts_with("protocols/src/")) {
+    for file in files(".rs").iter().filter(is_of_protocols) {
         let stem = file.path.rsplit('/').next().unwrap_or_default().trim_end_matches(".rs");
         if !hashed.contains(&stem) {
             continue;

@@ -10,7 +10,7 @@ use std::sync::Arc;
 use sim_engine::{Detail, Duration, FactSpan, Key, Mark, NodeId};
 
 use crate::atomic_commit::state::{Decision, Plan, Txn, Waiter, list};
-use crate::kit::{self, ToDetail, details, text_details, without};
+use crate::kit::{self, ListToDetail, ToDetail, details, text_details, without};
 
 /// A fact about one transaction or one lock.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, kit::Fact)]
@@ -142,9 +142,9 @@ pub(crate) const NAMES_3: &[&str] = &without::<24>(Fact::NAMES, &["handed-over"]
 
 text_details!(Txn, Decision);
 
-impl ToDetail for Vec<Txn> {
-    fn to_detail(&self) -> Detail {
-        Detail::Text(list(self))
+impl ListToDetail for Txn {
+    fn list_to_detail(txns: &[Self]) -> Detail {
+        Detail::Text(list(txns))
     }
 }
 

@@ -3,8 +3,10 @@
 use sim_engine::{Duration, InvariantInfo, InvariantKind, NodeId, Operation, Recovery, Violation};
 
 use crate::dynamo::DynamoNode;
+use crate::dynamo::server::Server;
 use crate::kit::{
-    Recovers, RecoveryInvariant, impairment, round_trip, servers, slow_operations, too_slow,
+    RecoveringService, RecoveryInvariant, impairment, round_trip, servers, slow_operations,
+    too_slow,
 };
 
 /// The description.
@@ -16,8 +18,8 @@ pub(super) const INFO: InvariantInfo = InvariantInfo {
 };
 
 /// Progress requires that enough homes run and are connected.
-impl Recovers for DynamoNode {
-    fn suspension(recovery: &Recovery<'_, Self>) -> Option<String> {
+impl RecoveringService for Server {
+    fn suspension(recovery: &Recovery<'_, DynamoNode>) -> Option<String> {
         disturbance(recovery)
             .or_else(|| slow_operations(recovery, recovery.config().client_times()))
     }

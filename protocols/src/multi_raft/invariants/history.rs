@@ -33,7 +33,7 @@ impl Invariant<MultiRaftNode> for StoreHistory {
     fn at_end(&mut self, end: &End<'_, MultiRaftNode>) -> Result<(), Violation> {
         for (_, write) in &end.history.initial {
             let group = end.config().map.group_of(write.key);
-            self.0.replicas.insert(write.key, end.config().replica_ids(group, end.node_list()));
+            self.0.set_replicas(write.key, end.config().replica_ids(group, end.node_list()));
         }
         self.0.at_end(end)
     }

@@ -3,7 +3,8 @@
 use sim_engine::{Duration, InvariantInfo, NodeId, Violation};
 
 use crate::kit::{
-    Recovers, RecoveryInvariant, impairment, liveness, reply_limit, round_trip, servers, too_slow,
+    RecoveringService, RecoveryInvariant, impairment, liveness, reply_limit, round_trip, servers,
+    too_slow,
 };
 use crate::paxos::roles::{PaxosRole, majority, nodes};
 use crate::paxos::{PaxosNode, Server};
@@ -97,7 +98,7 @@ impl RecoveryInvariant<PaxosNode> for LearnersCatchUp {
     const NAME: &'static str = LEARNERS_CATCH_UP.name;
 
     fn suspension(recovery: &Recovery<'_>) -> Option<String> {
-        PaxosNode::suspension(recovery)
+        Server::suspension(recovery)
     }
 
     fn begin(&mut self, recovery: &Recovery<'_>) {
@@ -114,7 +115,7 @@ impl RecoveryInvariant<PaxosNode> for LearnersCatchUp {
     }
 }
 
-impl Recovers for PaxosNode {
+impl RecoveringService for Server {
     fn suspension(recovery: &Recovery<'_>) -> Option<String> {
         let (config, round) = (recovery.config(), round_trip(recovery));
         // Two ballots can fail, and a client must then find the leader.

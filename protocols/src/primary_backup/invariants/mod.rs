@@ -9,9 +9,10 @@ use sim_engine::{Invariant, InvariantInfo, NodeId, Recovery};
 use super::BackupNode;
 use super::config::Shipping;
 use crate::kit::{
-    LINEARIZABILITY, LinearizableHistory, REQUESTS_ANSWERED, Recovers, RequestsAnswered, boxed,
-    each_recovery, impairment, liveness, reply_limit, round_trip, safety, servers, too_slow,
+    LINEARIZABILITY, LinearizableHistory, REQUESTS_ANSWERED, RecoveringService, RequestsAnswered,
+    boxed, each_recovery, impairment, liveness, reply_limit, round_trip, safety, servers, too_slow,
 };
+use crate::primary_backup::server::Server;
 
 pub(super) const SINGLE_PRIMARY: InvariantInfo = safety(
     "single-primary",
@@ -49,8 +50,8 @@ pub(super) fn all() -> Vec<Box<dyn Invariant<BackupNode>>> {
 }
 
 /// Progress requires the manager and all servers, and renewals that arrive within the term.
-impl Recovers for BackupNode {
-    fn suspension(recovery: &Recovery<'_, Self>) -> Option<String> {
+impl RecoveringService for Server {
+    fn suspension(recovery: &Recovery<'_, BackupNode>) -> Option<String> {
         let all: Vec<NodeId> = servers(recovery.node_list()).collect();
         let (config, round) = (recovery.config(), round_trip(recovery));
         let renewal = config.heartbeat_interval() + round.times(2);

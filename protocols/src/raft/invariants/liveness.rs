@@ -6,10 +6,11 @@ use std::sync::Arc;
 use sim_engine::{Duration, Invariant, Look, NodeId, Phase, Reads, Recovery, Violation};
 
 use super::server;
-use crate::kit::{Recovers, RecoveryWatch, impairment, too_slow, with_clients};
+use crate::kit::{RecoveringService, RecoveryWatch, impairment, too_slow, with_clients};
 use crate::raft::config::{Profile, RaftConfig};
 use crate::raft::facts::Fact;
 use crate::raft::server::Role;
+use crate::raft::server::Server;
 use crate::raft::state::Membership;
 use crate::raft::{RaftNode, topics};
 
@@ -29,12 +30,12 @@ pub(super) fn settled_members(recovery: &Recovery<'_, RaftNode>) -> Option<Arc<M
 /// Raft requires a majority of voters that run with working disks and are connected in both
 /// directions, no other server with partial connectivity, and messages that are fast compared to
 /// election timeouts.
-impl Recovers for RaftNode {
-    fn members(recovery: &Recovery<'_, Self>) -> Vec<NodeId> {
+impl RecoveringService for Server {
+    fn members(recovery: &Recovery<'_, RaftNode>) -> Vec<NodeId> {
         settled_members(recovery).map_or_else(Vec::new, |members| members.all_nodes())
     }
 
-    fn suspension(recovery: &Recovery<'_, Self>) -> Option<String> {
+    fn suspension(recovery: &Recovery<'_, RaftNode>) -> Option<String> {
         let Some(members) = settled_members(recovery) else {
             return Some("the configuration is changing".to_owned());
         };

@@ -2,12 +2,13 @@
 
 use sim_engine::{NodeId, Topics};
 
-use crate::kit::{Milestone, Replicated};
+use crate::kit::{Milestone, ReplicatedService};
 use crate::raft::facts::{Fact, Upkeep};
+use crate::raft::server::Server;
 use crate::raft::state::Durable;
-use crate::raft::{RaftNode, topics};
+use crate::raft::topics;
 
-impl Replicated for RaftNode {
+impl ReplicatedService for Server {
     const EPOCH: &'static str = "term";
     const ELECTED: Topics = topics::ROLES;
     const COMMITTED: Topics = topics::COMMITS;
@@ -26,8 +27,8 @@ impl Replicated for RaftNode {
         })
     }
 
-    fn memory(&self) -> Option<&Durable> {
-        Some(&self.server()?.durable)
+    fn memory(&self) -> &Durable {
+        &self.durable
     }
 
     fn digest_at(durable: &Durable, index: u64) -> Option<u64> {
@@ -39,6 +40,6 @@ impl Replicated for RaftNode {
     }
 
     fn is_quorum(&self, has: &dyn Fn(NodeId) -> bool) -> bool {
-        self.server().is_some_and(|server| server.members.is_quorum(has))
+        self.members.is_quorum(has)
     }
 }

@@ -4,16 +4,17 @@ use sim_engine::{
     Duration, Invariant, InvariantInfo, InvariantKind, Look, NodeId, Reads, Recovery, Violation,
 };
 
-use crate::kit::{Recovers, RecoveryWatch, impairment, with_clients};
+use crate::kit::{RecoveringService, RecoveryWatch, impairment, with_clients};
 use crate::zab::ZabNode;
 use crate::zab::config::ZabConfig;
 use crate::zab::roles::Ensemble;
 use crate::zab::server::HandlerStage;
+use crate::zab::server::Server;
 
-impl Recovers for ZabNode {
+impl RecoveringService for Server {
     /// A quorum must run, with working disks and connections, and no other server may reach only a
     /// part of it.
-    fn suspension(recovery: &Recovery<'_, Self>) -> Option<String> {
+    fn suspension(recovery: &Recovery<'_, ZabNode>) -> Option<String> {
         let (node_list, config) = (recovery.node_list(), recovery.config());
         let ensemble = Ensemble::of(node_list);
         let (core, others): (Vec<NodeId>, Vec<NodeId>) =

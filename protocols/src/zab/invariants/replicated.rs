@@ -2,13 +2,13 @@
 
 use sim_engine::{NodeId, Topics};
 
-use crate::kit::{Milestone, Replicated};
-use crate::zab::ZabNode;
+use crate::kit::{Milestone, ReplicatedService};
 use crate::zab::facts::Fact;
+use crate::zab::server::Server;
 use crate::zab::state::Durable;
 use crate::zab::topics::{APPLIES, COMMITS, ROLES};
 
-impl Replicated for ZabNode {
+impl ReplicatedService for Server {
     const EPOCH: &'static str = "epoch";
     const TOPICS: Topics = ROLES.and(COMMITS).and(APPLIES);
 
@@ -28,8 +28,8 @@ impl Replicated for ZabNode {
         }
     }
 
-    fn memory(&self) -> Option<&Durable> {
-        self.server().map(|server| &server.durable)
+    fn memory(&self) -> &Durable {
+        &self.durable
     }
 
     fn digest_at(durable: &Durable, index: u64) -> Option<u64> {
@@ -41,6 +41,6 @@ impl Replicated for ZabNode {
     }
 
     fn is_quorum(&self, has: &dyn Fn(NodeId) -> bool) -> bool {
-        self.server().is_some_and(|server| server.ensemble.is_quorum(has))
+        self.ensemble.is_quorum(has)
     }
 }

@@ -7,12 +7,12 @@ use reports::sweep::count;
 use serde::Serialize;
 use sim_engine::Recording;
 
-use crate::check::Scenario;
 use crate::cli::answer::Answer;
 use crate::cli::args::{BenchArguments, Format};
 use crate::cli::{output, panic};
 use crate::document::Problem;
-use crate::run::{Prepared, prepare, run};
+use crate::scenario::Scenario;
+use partitura::run::{Prepared, prepare, run};
 
 #[expect(clippy::disallowed_types, reason = "a benchmark measures real time")]
 type Clock = std::time::Instant;

@@ -3,11 +3,11 @@
 use reports::{Change, Contrast};
 use serde_json::Value;
 
-use crate::check::Scenario;
 use crate::cli::args::RunArguments;
 use crate::cli::commands::run::report;
 use crate::document::Problem;
-use crate::run::{Prepared, prepare};
+use crate::scenario::Scenario;
+use partitura::run::{Prepared, prepare};
 
 /// Runs the scenario to compare with: the unchanged scenario if this run has changes, otherwise the
 /// first variant.

@@ -11,7 +11,7 @@ use crate::cli::output::wrapped;
 use crate::cli::program::localize;
 use crate::cli::{index, terms};
 use crate::document::{Problem, suggest};
-use crate::run::registry;
+use crate::registry;
 
 #[derive(Debug, Args)]
 pub(crate) struct ExplainArguments {
@@ -234,7 +234,7 @@ mod tests {
                 .into_iter()
                 .flatten();
             assert!(all.any(|info| info.mutant.0 == mutant), "{mutant}");
-            assert!(crate::check::Scenario::load(scenario).is_ok(), "{scenario}");
+            assert!(crate::scenario::Scenario::load(scenario).is_ok(), "{scenario}");
         }
     }
 }

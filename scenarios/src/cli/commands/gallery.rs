@@ -10,7 +10,6 @@ use reports::comparison::Comparison;
 use reports::lang::translate;
 use reports::player::{self, Exhibit};
 
-use crate::check::Scenario;
 use crate::cli::answer::{Answer, io_problem};
 use crate::cli::commands::run::{ENGINE, ENGINE_FILE, report_of};
 use crate::cli::files::Files;
@@ -18,7 +17,9 @@ use crate::cli::language::LanguageArguments;
 use crate::cli::{charts, command, index, output};
 use crate::compare::compared;
 use crate::document::Problem;
-use crate::run::{Prepared, Randomized, prepare};
+use crate::scenario::Randomized;
+use crate::scenario::Scenario;
+use partitura::run::{Prepared, prepare};
 
 /// A scenario that allows this many events is included only by its name.
 const EVENTS_MAX: u64 = 100_000_000;

@@ -10,7 +10,7 @@ use crate::cli::args::{Format, ListArguments};
 use crate::cli::index::Indexed;
 use crate::cli::{index, output};
 use crate::document::Problem;
-use crate::run::registry;
+use crate::registry;
 
 #[derive(Serialize)]
 struct Line {

@@ -7,7 +7,6 @@ use reports::sweep::count;
 use serde::Serialize;
 
 use crate::catalog;
-use crate::check::Scenario;
 use crate::cli::answer::{Answer, MET, UNMET, io_problem};
 use crate::cli::args::{Format, MutantsArguments};
 use crate::cli::command::{changes, command};
@@ -16,8 +15,10 @@ use crate::cli::ranges::SeedRange;
 use crate::cli::{folder, output};
 use crate::document::{Problem, suggest};
 use crate::failure::{Failure, Stage, Verdict, hunt, stages};
-use crate::run::{Entry, registry};
+use crate::registry;
 use crate::sweep::{Workers, panics_are_results};
+use partitura::Scenario;
+use partitura::run::Entry;
 
 #[derive(Serialize)]
 struct Mutants<'v> {
@@ -44,7 +45,14 @@ pub(crate) fn answer(arguments: &MutantsArguments) -> Result<Answer, Problem> {
                 format!("{} --seed {seed}", command(scenario, &changes))
             };
             let seeds = (seeds.from, seeds.to);
-            verdicts.push(hunt((entry.name, info), &stages, seeds, &workers, &repeat)?);
+            verdicts.push(hunt(
+                registry::shipped(),
+                (entry.name, info),
+                &stages,
+                seeds,
+                &workers,
+                &repeat,
+            )?);
             bar.inc(1);
         }
     }
@@ -84,7 +92,10 @@ fn selection(arguments: &MutantsArguments) -> Result<Vec<(&'static Entry, Vec<St
     if names.is_empty() {
         names.extend(catalog::ALL.iter().map(|known| known.name));
     }
-    let scenarios = names.into_iter().map(Scenario::load).collect::<Result<Vec<_>, _>>()?;
+    let scenarios = names
+        .into_iter()
+        .map(|name| registry::shipped().load(name))
+        .collect::<Result<Vec<_>, _>>()?;
     let missing = |protocol: &str| {
         Problem::new(format!("no scenario runs {protocol} and expects no violation"))
             .hint("name such a scenario: `mutants FILE`".to_owned())

@@ -10,7 +10,6 @@ use history_checkers::Isolation;
 use serde_json::{Value, json};
 use sim_engine::Duration;
 
-use crate::check::Scenario;
 use crate::cli::answer::{Answer, UNMET, io_problem};
 use crate::cli::args::{Format, RunArguments};
 use crate::cli::commands::run;
@@ -18,7 +17,8 @@ use crate::cli::{command, files, folder};
 use crate::document::{Problem, compact};
 use crate::external::{Clock, SERVICES, Workload, of_workload};
 use crate::file::EXTERNAL;
-use crate::run::prepare;
+use crate::scenario::Scenario;
+use partitura::run::prepare;
 
 /// The kinds of random faults that affect any program.
 const FAULTS: [&str; 9] =

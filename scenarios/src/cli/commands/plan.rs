@@ -9,7 +9,6 @@ use indicatif::{ProgressBar, ProgressDrawTarget, ProgressStyle};
 use reports::Report;
 use reports::sweep::{Replayed, SweepSummary};
 
-use crate::check::Scenario;
 use crate::cli::answer::io_problem;
 use crate::cli::commands::replay::report_of_failure;
 use crate::cli::commands::summaries::{add_files, remove_results};
@@ -19,8 +18,9 @@ use crate::cli::records::{self, Records};
 use crate::cli::{command, files, folder};
 use crate::document::Problem;
 use crate::failure::Failure;
-use crate::run::Prepared;
+use crate::scenario::Scenario;
 use crate::sweep::{Clock, Extent, Kept, Sweep, Workers, judge_sweep, panics_are_results, run_all};
+use partitura::run::Prepared;
 
 // The options that `sweep` and `test` share.
 #[derive(Clone, Copy, Debug, Args)]

@@ -5,7 +5,6 @@ use std::path::{Path, PathBuf};
 use reports::Report;
 use sim_engine::{Status, Stopped};
 
-use crate::check::Scenario;
 use crate::cli::answer::{Answer, MET, UNDECIDED, UNMET, io_problem};
 use crate::cli::args::Format;
 use crate::cli::commands::run::{draft_exports, exports, name_files, report_of, write_files};
@@ -14,7 +13,8 @@ use crate::cli::language::LanguageArguments;
 use crate::cli::program::localize;
 use crate::cli::{command, folder, output};
 use crate::document::Problem;
-use crate::failure::Failure;
+use crate::failure::{Failure, in_file};
+use crate::scenario::Scenario;
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct ReplayArguments {
@@ -39,7 +39,7 @@ pub(crate) struct ReplayArguments {
 
 pub(crate) fn answer(arguments: &ReplayArguments) -> Result<Answer, Problem> {
     let exports = exports(&arguments.exports, arguments.format)?;
-    let failure = Failure::load(&arguments.file)?;
+    let failure = Failure::load(crate::registry::shipped(), &arguments.file)?;
     let ready = failure.ready().map_err(|problem| in_file(problem, &arguments.file))?;
     let scenario = Scenario::parse(&arguments.file, &failure.run.to_string()).ok();
     let _language = arguments.language.load()?.enter(scenario.as_ref());
@@ -85,12 +85,6 @@ pub(crate) fn answer(arguments: &ReplayArguments) -> Result<Answer, Problem> {
         }
     };
     Ok(Answer { out, notes, code })
-}
-
-/// Adds the name of its file to a problem of a failure.
-pub(super) fn in_file(problem: Problem, file: &str) -> Problem {
-    let field = if problem.origin.is_some() { ", in `run`" } else { "" };
-    Problem { origin: Some(format!("{file}{field}")), ..problem }
 }
 
 /// The recorded run of a failure, which explains its invariant.

@@ -8,7 +8,6 @@ use reports::formats::Format;
 use reports::lang::translate;
 use reports::{Report, Source, player};
 
-use crate::check::Scenario;
 use crate::cli::answer::{Answer, MET, UNDECIDED, UNMET, io_problem};
 use crate::cli::args::{Detail, Format as Printed, Preset, RunArguments};
 use crate::cli::commands::contrast::contrast;
@@ -16,7 +15,10 @@ use crate::cli::program::localize;
 use crate::cli::{charts, command, comparison, files, folder, output, panic, steps, trace};
 use crate::compare::{compared, read_back};
 use crate::document::Problem;
-use crate::run::{Prepared, Randomized, prepare, randomized, recorded, registry};
+use crate::registry;
+use crate::scenario::Scenario;
+use crate::scenario::{Randomized, randomized};
+use partitura::run::{Prepared, prepare, recorded};
 
 /// This library as WebAssembly, for the player. `.ci/engine` builds it.
 pub(super) const ENGINE: &[u8] = include_bytes!("../../../engine.wasm.gz");

@@ -4,7 +4,7 @@ use std::fmt::Write;
 
 use reports::lang::{padded, template, translate};
 
-use crate::check::{Scenario, nodes_of};
+use crate::check::nodes_of;
 use crate::cli::answer::Answer;
 use crate::cli::args::ShowArguments;
 use crate::cli::output;
@@ -12,7 +12,8 @@ use crate::cli::output::wrapped;
 use crate::cli::words::{action, lasting, when};
 use crate::document::Problem;
 use crate::file::{Holds, ScenarioFile, StepFile, SystemFile, VariantFile};
-use crate::run::prepare;
+use crate::scenario::Scenario;
+use partitura::run::prepare;
 
 pub(crate) fn answer(arguments: &ShowArguments) -> Result<Answer, Problem> {
     let scenario = Scenario::load(&arguments.name)?;
@@ -29,7 +30,7 @@ pub(crate) fn answer(arguments: &ShowArguments) -> Result<Answer, Problem> {
     Ok(Answer { out, ..Answer::default() })
 }
 
-pub(crate) fn in_words(scenario: &Scenario) -> String {
+fn in_words(scenario: &Scenario) -> String {
     let [title, lesson] = [scenario.title(), scenario.lesson()].map(translate);
     let mut out = format!("{title}\n\n{}\n\n", wrapped(&lesson, 0));
     for (head, words) in settings(scenario) {
@@ -182,4 +183,36 @@ fn network(file: &ScenarioFile) -> String {
         }
     }
     words
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn lasting_and_repeated_steps_are_described() {
+        for (step, words) in [
+            (
+                r#"{"at": "1ms", "lasts": "5ms", "do": {"cut": {"from": "n1"}}}"#,
+                "at 1 ms: cut the links from n1, for 5 ms",
+            ),
+            (
+                r#"{"at": "1ms", "lasts": "5ms", "repeat": {"every": "9ms", "times": 3},
+                "do": {"crash": {"node": "n1"}}}"#,
+                "at 1 ms: crash n1, for 5 ms, 3 times, every 9 ms",
+            ),
+            (
+                r#"{"when": {"delivered": {"kind": "Request", "from": "c1", "count": 3}}, "after": "2ms",
+                "repeat": {"times": 2}, "do": {"crash": {"node": "n1"}}}"#,
+                "2 ms after Request from c1 to a node is delivered for the 3rd time: crash n1, the first 2 \
+             times",
+            ),
+        ] {
+            let scenario = Scenario::load("raft-chaos")
+                .unwrap()
+                .with_sets(&[format!("steps=[{step}]")])
+                .unwrap();
+            assert!(in_words(&scenario).contains(words), "{}", in_words(&scenario));
+        }
+    }
 }

@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use serde::Serialize;
 use sim_engine::{Recording, ViolationRecord};
 
-use crate::check::{Scenario, read};
+use crate::check::read;
 use crate::cli::answer::{Answer, MET, UNMET, io_problem};
 use crate::cli::args::{Format, ShrinkArguments};
 use crate::cli::commands::replay::report_of_failure;
@@ -17,8 +17,10 @@ use crate::cli::{command, files, folder, output};
 use crate::document::{Problem, suggest};
 use crate::failure::{Failure, Shrunk, Small, shrink};
 use crate::file::is_failure_file;
-use crate::run::{Prepared, prepare, randomized, run};
+use crate::scenario::Scenario;
+use crate::scenario::randomized;
 use crate::sweep::{Clock, Workers, panics_are_results};
+use partitura::run::{Prepared, prepare, run};
 
 #[derive(Serialize)]
 struct Printed<'f> {
@@ -92,7 +94,7 @@ fn load_failure(arguments: &ShrinkArguments) -> Result<Option<Failure>, Problem>
         let what = "`--seed`, `--set`, `--randomize` and `--mutant` cannot change a failure file";
         return Err(Problem::new(what));
     }
-    Failure::parse(&arguments.name, &text).map(Some)
+    Failure::parse(crate::registry::shipped(), &arguments.name, &text).map(Some)
 }
 
 /// Runs the scenario. Returns its violation as a failure, or a sentence if there is none.
@@ -199,7 +201,7 @@ fn needs(failure: &Failure, scenario: &Scenario) -> String {
 }
 
 fn in_words(failure: &Failure, time: &str, file: &Path) -> Result<String, Problem> {
-    let scenario = failure.scenario()?;
+    let scenario = Scenario::from(failure.scenario()?);
     let (Failure { invariant, at, why, .. }, needs) = (failure, needs(failure, &scenario));
     let mut out = format!("`{invariant}` is violated at {at}: {why}\nIt fails with {needs}.\n\n");
     for (index, step) in scenario.file.steps.iter().enumerate() {

@@ -4,7 +4,6 @@ use std::path::PathBuf;
 
 use clap::Args;
 
-use crate::check::Scenario;
 use crate::cli::answer::Answer;
 use crate::cli::commands::plan::{Case, Limits, Plan, label, sweeps};
 use crate::cli::commands::summaries::{Printing, printed};
@@ -12,6 +11,7 @@ use crate::cli::names::{MutantName, ScenarioName};
 use crate::cli::ranges::SeedRange;
 use crate::cli::{charts, comparison, folder};
 use crate::document::Problem;
+use crate::scenario::Scenario;
 use crate::sweep::{Workers, variations};
 
 /// More sweeps than this are printed as one verdict.

@@ -54,7 +54,8 @@ fn show(
     workers: &Workers,
     deadline: Option<Clock>,
 ) -> Result<ShownFailure, Problem> {
-    let mut failure = Failure::load(&folder.join(file).to_string_lossy())?;
+    let mut failure =
+        Failure::load(crate::registry::shipped(), &folder.join(file).to_string_lossy())?;
     let mut stem = file.trim_end_matches(".json").to_owned();
     let is_late = || deadline.is_some_and(|deadline| Clock::now() >= deadline);
     if deadline.is_some() && !is_late() {

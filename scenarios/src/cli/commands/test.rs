@@ -1,26 +1,24 @@
 //! `partitura test`: replays known failures and runs every scenario with many seeds, with one
 //! result for all.
 
-use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 
 use clap::Args;
-use reports::sweep::{Judgment, Replayed};
-use sim_engine::{Recording, Status, Stopped};
+use reports::sweep::Replayed;
 
-use crate::check::{Scenario, is_path};
+use crate::check::is_path;
 use crate::cli::answer::Answer;
 use crate::cli::args::Format;
 use crate::cli::commands::plan::{Case, Limits, Plan};
-use crate::cli::commands::replay::in_file;
 use crate::cli::commands::summaries::{Printing, code, locate_failures};
 use crate::cli::commands::verdict::Verdict;
 use crate::cli::program::localize;
 use crate::cli::ranges::SeedRange;
-use crate::cli::{command, folder, index, output};
+use crate::cli::{folder, index, output};
 use crate::document::Problem;
-use crate::failure::{Failure, Ready};
-use crate::run::run;
+use crate::failure::{failure_files, replay};
+use crate::registry;
+use crate::scenario::Scenario;
 
 #[derive(Debug, Args)]
 pub(crate) struct TestArguments {
@@ -102,48 +100,11 @@ fn cases(arguments: &TestArguments) -> Result<(Vec<Case>, usize), Problem> {
     Ok((scenarios.into_iter().map(case).collect(), skipped.len()))
 }
 
-/// Replays the failure files in a folder. One with a mutant must violate its invariant again, one
-/// without must not.
+/// Replays the failure files in a folder. The default one need not exist.
 fn replay_all(given: Option<&Path>) -> Result<Vec<Replayed>, Problem> {
     let folder = given.unwrap_or(Path::new("regressions"));
-    let entries = match std::fs::read_dir(folder) {
-        Ok(entries) => entries,
-        Err(error) if given.is_none() && error.kind() == ErrorKind::NotFound => {
-            return Ok(Vec::new());
-        }
-        Err(error) => {
-            return Err(Problem::new(format!("cannot read `{}`: {error}", folder.display())));
-        }
-    };
-    let mut files: Vec<PathBuf> = entries.flatten().map(|entry| entry.path()).collect();
-    files.retain(|path| path.extension().is_some_and(|end| end == "json"));
-    files.sort_unstable();
-    files.iter().map(|file| replay(&file.display().to_string())).collect()
-}
-
-fn replay(file: &str) -> Result<Replayed, Problem> {
-    let failure = Failure::load(file)?;
-    let Ready { prepared, seed } = failure.ready().map_err(|it| in_file(it, file))?;
-    let (outcome, name) = (run(&prepared, seed, Recording::Nothing).outcome, &failure.invariant);
-    let result = outcome.invariants.iter().find(|it| it.name == name);
-    let (expectation, why) = match (result.and_then(|it| it.violation.as_ref()), prepared.mutant) {
-        (Some(it), None) => {
-            (Judgment::NotMet, format!("`{name}` is violated at {}: {}", it.at, it.why))
-        }
-        (Some(_), Some(it)) => (Judgment::Met, format!("the mutant `{}` violates `{name}`", it.0)),
-        _ if matches!(outcome.stopped, Stopped::EventLimit | Stopped::MailLimit) => {
-            (Judgment::NotMet, "the run stopped at the limit of events".to_owned())
-        }
-        _ if result.is_some_and(|it| it.status() == Status::Undecided) => {
-            (Judgment::Undecided, format!("`{name}` is undecided: the budget was used up"))
-        }
-        (None, Some(it)) => {
-            (Judgment::NotMet, format!("the mutant `{}` no longer violates `{name}`", it.0))
-        }
-        (None, None) => (Judgment::Met, format!("`{name}` is no longer violated")),
-    };
-    let limit = result.and_then(|it| it.violation.as_ref()?.exemption);
-    let why = why + &limit.map(|reason| format!("; known limit: {reason}")).unwrap_or_default();
-    let command = format!("partitura replay {}", command::quoted(file));
-    Ok(Replayed { file: file.to_owned(), expectation, why, command })
+    if given.is_none() && folder.try_exists().is_ok_and(|exists| !exists) {
+        return Ok(Vec::new());
+    }
+    failure_files(folder)?.iter().map(|file| replay(registry::shipped(), file)).collect()
 }

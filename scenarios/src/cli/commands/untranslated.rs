@@ -7,7 +7,6 @@ use reports::{Report, lang, player};
 use serde_json::json;
 use sim_engine::EventKind;
 
-use crate::check::Scenario;
 use crate::cli::answer::{Answer, MET, UNMET};
 use crate::cli::commands::run::report_of;
 use crate::cli::language::LanguageArguments;
@@ -15,7 +14,8 @@ use crate::cli::{command, comparison, index, output};
 use crate::compare::compared;
 use crate::document::Problem;
 use crate::file::Lang;
-use crate::run::prepare;
+use crate::scenario::Scenario;
+use partitura::run::prepare;
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct UntranslatedArguments {

@@ -9,12 +9,12 @@ use reports::sweep::count;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use crate::check::Scenario;
 use crate::cli::answer::{Answer, MET, UNDECIDED, UNMET, io_problem};
 use crate::cli::args::{Format, VerifyArguments};
 use crate::cli::output;
 use crate::document::Problem;
-use crate::run::prepare;
+use crate::scenario::Scenario;
+use partitura::run::prepare;
 
 /// The exit code of a program that has a bug.
 const PANICKED: u8 = 101;

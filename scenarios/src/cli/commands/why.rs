@@ -35,7 +35,7 @@ pub(crate) struct WhyArguments {
 }
 
 pub(crate) fn answer(arguments: &WhyArguments) -> Result<Answer, Problem> {
-    let failure = Failure::load(&arguments.file)?;
+    let failure = Failure::load(crate::registry::shipped(), &arguments.file)?;
     let name = Path::new(&arguments.file).file_stem().unwrap_or_default().to_string_lossy();
     let folder = arguments.out.clone().unwrap_or_else(|| folder::of_run(&name, &[], None));
     folder::check_path(&folder)?;

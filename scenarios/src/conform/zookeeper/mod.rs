@@ -17,8 +17,8 @@ use super::observed::simulated_events;
 use super::recording::Recording;
 use super::verdict::{Conformity, Subject, judge};
 use crate::document::Problem;
-use crate::run::Prepared;
 use crate::sweep::Workers;
+use partitura::run::Prepared;
 use plan::Plan;
 
 /// The events of the main thread of a server. The others have no order among them.

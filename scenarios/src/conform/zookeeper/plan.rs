@@ -8,13 +8,13 @@ use serde_json::{Value, json};
 use sim_engine::{Rng, RngPurpose};
 
 use super::calls::{Line, Values};
-use crate::check::Scenario;
 use crate::conform::micros::Micros;
 use crate::conform::observed::{Seen, recorded_events};
 use crate::conform::recording::Recording;
 use crate::conform::settings::settings;
 use crate::document::{Complaint, Problem};
-use crate::run::{Prepared, Timetable, prepare};
+use crate::scenario::{Scenario, prepare};
+use partitura::run::{Prepared, Timetable};
 
 /// The times of the set-up: the leader serves, all servers serve, the initial nodes exist, the end.
 const ELECTED: Micros = Micros::millis(340);

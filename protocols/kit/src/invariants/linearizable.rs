@@ -1,0 +1,241 @@
+//! Linearizability as an invariant: checks the client history at the end of a run.
+
+use std::collections::BTreeMap;
+
+use history_checkers::{
+    Answer, Call, ClientHistory, Finding, KeyId, Linearizability, Model, Value, ValueId, Verdict,
+};
+use sim_engine::{
+    End, Ending, EventId, History, Invariant, InvariantInfo, InvariantKind, Key, Look, Node,
+    NodeId, Operation, OperationRecord, Reads, Reply, Violation,
+};
+
+/// The default step limit for the history of a run: at most about a second, usually a few
+/// milliseconds.
+const STEPS: u64 = 2_000_000;
+
+/// The description for the invariants of a protocol.
+pub const LINEARIZABILITY: InvariantInfo = InvariantInfo {
+    name: "linearizability",
+    kind: InvariantKind::Safety,
+    statement: "each client operation takes effect atomically between its invocation and its \
+                response",
+    short: "the client history is linearizable",
+};
+
+/// The invariant that the client history is linearizable. Each operation with a response exercises
+/// it. A violation names the operations that contradict each other. The writes on initial disks
+/// ([`sim_engine::Durable::initial_writes`]) begin before the run.
+#[derive(Clone, Debug)]
+pub struct LinearizableHistory {
+    model: Model,
+    refusals: &'static [&'static str],
+    /// The writes that lead to the initial disks.
+    initial: Vec<(NodeId, Operation, Answer)>,
+    /// The servers that store a key at the start, unless all do.
+    replicas: BTreeMap<Key, Vec<NodeId>>,
+    answered: u64,
+    is_undecided: bool,
+}
+
+impl LinearizableHistory {
+    /// `refusals` are the failure reasons that depend on the state of the system.
+    pub const fn new(model: Model, refusals: &'static [&'static str]) -> Self {
+        Self {
+            model,
+            refusals,
+            initial: Vec::new(),
+            replicas: BTreeMap::new(),
+            answered: 0,
+            is_undecided: false,
+        }
+    }
+
+    /// Names the servers that store `key` at the start. Without this call, all servers do.
+    pub fn set_replicas(&mut self, key: Key, servers: Vec<NodeId>) {
+        self.replicas.insert(key, servers);
+    }
+
+    /// Checks the history of a run. `guess` is that history with outcomes in place of unknown ones:
+    /// if it is linearizable, so is the history. A wrong guess costs only time.
+    pub fn judge<N: Node>(
+        &mut self,
+        end: &End<'_, N>,
+        guess: Option<&History>,
+    ) -> Result<(), Violation> {
+        let mut history = client_history(end.history, self.refusals);
+        for (id, node_spec) in end.node_list().iter() {
+            history.name_process(u64::from(id.number()), node_spec.name.clone());
+        }
+        let answered = |answer| matches!(answer, Answer::Ok(_) | Answer::Refused);
+        let answers = history.operations.iter().map(|operation| operation.answer);
+        self.answered = u64::try_from(answers.filter(|a| answered(*a)).count()).unwrap_or(0);
+        let servers = end.node_list().iter().filter(|(_, it)| !it.is_client);
+        let servers: Vec<NodeId> = servers.map(|(id, _)| id).collect();
+        self.initial =
+            initial_writes(end.history, &|key| self.replicas.get(&key).unwrap_or(&servers));
+        self.add_initial(&mut history);
+        if guess.is_some_and(|guess| self.is_legal(guess)) {
+            return Ok(());
+        }
+        let mut check = match Linearizability::new(self.model, &history) {
+            Ok(check) => check,
+            Err(unsupported) => {
+                unreachable!("the model has all operations of the protocol: {unsupported}")
+            }
+        };
+        match check.advance(STEPS) {
+            Verdict::Legal => Ok(()),
+            Verdict::Undecided => {
+                self.is_undecided = true;
+                Ok(())
+            }
+            Verdict::Illegal => Err(check.finding(STEPS).map_or_else(
+                || Violation::new("the client history is not linearizable", []),
+                |finding| violation(&history, end.history, &finding),
+            )),
+        }
+    }
+
+    fn add_initial(&self, history: &mut ClientHistory) {
+        for (node, write, answer) in &self.initial {
+            let (key, call) = call(history, write);
+            history.push(u64::from(node.number()), key, call, (0, 0, *answer));
+        }
+    }
+
+    fn is_legal(&self, history: &History) -> bool {
+        let mut history = client_history(history, self.refusals);
+        self.add_initial(&mut history);
+        Linearizability::new(self.model, &history)
+            .is_ok_and(|mut check| matches!(check.advance(STEPS), Verdict::Legal))
+    }
+}
+
+impl<N: Node> Invariant<N> for LinearizableHistory {
+    fn name(&self) -> &'static str {
+        LINEARIZABILITY.name
+    }
+
+    fn reads(&self, _: &N::Config) -> Reads {
+        Reads::NOTHING
+    }
+
+    fn look(&mut self, _: &Look<'_, N>) -> Result<(), Violation> {
+        Ok(())
+    }
+
+    fn at_end(&mut self, end: &End<'_, N>) -> Result<(), Violation> {
+        self.judge(end, None)
+    }
+
+    fn exercised(&self) -> u64 {
+        self.answered
+    }
+
+    fn is_undecided(&self) -> bool {
+        self.is_undecided
+    }
+}
+
+/// Returns for each key the last write that is certain, and the later ones with unknown outcomes.
+fn initial_writes<'a>(
+    run: &History,
+    replicas: &dyn Fn(Key) -> &'a [NodeId],
+) -> Vec<(NodeId, Operation, Answer)> {
+    let mut lengths = BTreeMap::<(NodeId, Key), usize>::new();
+    // The first node and the number of copies, by key, position among its writes, and value.
+    let mut copies = BTreeMap::new();
+    let mut certain = BTreeMap::new();
+    for &(node, write) in &run.initial {
+        let position = lengths.entry((node, write.key)).or_default();
+        *position += 1;
+        let (_, n) = copies.entry((write.key, *position, write.value)).or_insert((node, 0));
+        let servers = replicas(write.key);
+        *n += if write.is_committed { servers.len() } else { usize::from(servers.contains(&node)) };
+        if *n >= servers.len() {
+            certain.insert(write.key, *position);
+        }
+    }
+    copies.retain(|(key, position, _), _| certain.get(key).is_none_or(|last| position >= last));
+    let writes = copies.into_iter().map(|((key, _, value), (node, n))| {
+        let answer =
+            if n >= replicas(key).len() { Answer::Ok(ValueId::NIL) } else { Answer::Unknown };
+        (node, Operation::Write { key, value }, answer)
+    });
+    writes.collect()
+}
+
+fn violation(history: &ClientHistory, run: &History, finding: &Finding) -> Violation {
+    let client = |at: usize| history.process_name(history.operations[at].process);
+    let others: Vec<String> = finding
+        .minimal
+        .iter()
+        .filter(|at| **at != finding.refused)
+        .map(|at| format!("`{}` of {}", history.describe(*at), client(*at)))
+        .collect();
+    let contradiction = match others.as_slice() {
+        [] => String::new(),
+        others => format!("; it contradicts {}", others.join(", ")),
+    };
+    let why = format!(
+        "no order of operations explains `{}` of {}{contradiction}",
+        history.describe(finding.refused),
+        client(finding.refused),
+    );
+    let records = finding.minimal.iter().filter_map(|at| run.operations.get(*at));
+    Violation::new(why, records.flat_map(events))
+}
+
+fn events(record: &OperationRecord) -> impl Iterator<Item = EventId> + use<> {
+    [Some(record.invoked), record.ended.as_ref().map(|ended| ended.event)].into_iter().flatten()
+}
+
+/// Converts the history of a run; the operations keep their indices. Times are event numbers, which
+/// are finer than the simulated time, and processes are node numbers. Failures with a reason in
+/// `refusals` depend on the state.
+pub fn client_history(run: &History, refusals: &[&str]) -> ClientHistory {
+    let mut history = ClientHistory::default();
+    for record in &run.operations {
+        let (key, call) = call(&mut history, &record.operation);
+        let process = u64::from(record.client.number());
+        let (ended, answer) = match &record.ended {
+            None => (0, Answer::Unknown),
+            Some(ended) => (ended.event.0, answer(&mut history, &ended.ending, refusals)),
+        };
+        history.push(process, key, call, (record.invoked.0, ended, answer));
+    }
+    history
+}
+
+fn call(history: &mut ClientHistory, operation: &Operation) -> (KeyId, Call) {
+    let mut id = |value: i64| history.value(value);
+    let (key, call) = match *operation {
+        Operation::Read { key } => (key, Call::Read),
+        Operation::Write { key, value } => (key, Call::Write(id(value))),
+        Operation::Cas { key, old, new } => (key, Call::Cas { from: id(old), to: id(new) }),
+        Operation::Append { key, value } => (key, Call::Append(id(value))),
+        Operation::Increment { key } => (key, Call::Add(1)),
+        Operation::Acquire { lock } => (lock, Call::Acquire),
+        Operation::Release { lock } => (lock, Call::Release),
+        Operation::Custom(_) => unreachable!("no command has a custom operation"),
+        Operation::Transfer { from, to, amount } => {
+            (from, Call::Transfer { to: history.key(to.as_str()), amount })
+        }
+    };
+    (history.key(key.as_str()), call)
+}
+
+fn answer(history: &mut ClientHistory, ending: &Ending, refusals: &[&str]) -> Answer {
+    match ending {
+        Ending::Ok(Reply::Done) => Answer::Ok(ValueId::NIL),
+        Ending::Ok(Reply::Value(value)) => Answer::Ok(history.value(*value)),
+        Ending::Ok(Reply::List(values)) => {
+            let list = values.iter().copied().map(Value::Int).collect();
+            Answer::Ok(history.value(Value::List(list)))
+        }
+        Ending::Failed(why) if refusals.contains(why) => Answer::Refused,
+        Ending::Failed(_) => Answer::Failed,
+        Ending::Unknown(_) => Answer::Unknown,
+    }
+}

@@ -1,0 +1,25 @@
+//! Invariants that protocols share.
+
+mod facts;
+mod info;
+mod linearizable;
+mod progress;
+mod recovery;
+mod regular;
+mod replicated;
+mod survivors;
+
+pub use facts::{Checked, FactInvariant, each_fact};
+pub use info::{boxed, bug, liveness, safety};
+pub use linearizable::{LINEARIZABILITY, LinearizableHistory, client_history};
+pub use progress::{RecoveryInvariant, each_recovery, round_trip, slow_operations, too_slow};
+pub use recovery::{
+    REQUESTS_ANSWERED, RecoveringService, Recovers, RecoveryWatch, RequestsAnswered,
+    connection_fault, impairment, node_fault, reply_limit, with_clients,
+};
+pub use regular::{REGULARITY, RegularHistory};
+pub use replicated::{
+    Durability, ElectionSafety, LeaderCompleteness, Milestone, Replicated, ReplicatedService,
+    StateMachineSafety,
+};
+pub use survivors::{DISKLESS_FAULTS, unsettled};

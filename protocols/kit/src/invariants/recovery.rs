@@ -1,0 +1,213 @@
+//! Liveness properties: progress after faults have ended.
+
+use std::fmt::Debug;
+use std::marker::PhantomData;
+
+use sim_engine::{
+    Duration, Ended, Ending, Instant, Invariant, InvariantInfo, InvariantKind, Look, Node, NodeId,
+    Phase, Reads, Recovery, Violation,
+};
+
+use crate::service::{Service, ServiceNode};
+
+/// A node type whose protocol makes progress under certain conditions. A [`Service`] implements
+/// [`RecoveringService`] instead.
+pub trait Recovers: Node {
+    /// Returns the members of the cluster, if they can change. Progress is not guaranteed if they
+    /// change during a recovery.
+    fn members(_recovery: &Recovery<'_, Self>) -> Vec<NodeId> {
+        Vec::new()
+    }
+
+    /// Returns the reason why progress is not guaranteed, if there is one.
+    fn suspension(recovery: &Recovery<'_, Self>) -> Option<String>;
+}
+
+/// Implements [`Recovers`] for the [`ServiceNode`] of a service, which only this crate can do.
+pub trait RecoveringService: Service {
+    /// See [`Recovers::members`].
+    fn members(_recovery: &Recovery<'_, ServiceNode<Self>>) -> Vec<NodeId> {
+        Vec::new()
+    }
+
+    /// See [`Recovers::suspension`].
+    fn suspension(recovery: &Recovery<'_, ServiceNode<Self>>) -> Option<String>;
+}
+
+impl<S: RecoveringService> Recovers for ServiceNode<S> {
+    fn members(recovery: &Recovery<'_, Self>) -> Vec<NodeId> {
+        <S as RecoveringService>::members(recovery)
+    }
+
+    fn suspension(recovery: &Recovery<'_, Self>) -> Option<String> {
+        S::suspension(recovery)
+    }
+}
+
+/// Tracks a recovery and decides whether progress is due.
+#[derive(Clone, Debug, Default)]
+pub struct RecoveryWatch {
+    is_on: bool,
+    since: Instant,
+    suspension: Option<String>,
+    members: Vec<NodeId>,
+}
+
+impl RecoveryWatch {
+    /// Returns `true` at the end of a recovery in which the requirements were met throughout.
+    pub fn is_due<N: Recovers>(&mut self, recovery: &Recovery<'_, N>) -> bool {
+        if recovery.phase == Phase::Begins {
+            self.members = N::members(recovery);
+        }
+        let has_changed = N::members(recovery) != self.members;
+        let change = || "the configuration changed during the recovery".to_owned();
+        self.is_due_unless(recovery, |it| N::suspension(it).or_else(|| has_changed.then(change)))
+    }
+
+    /// Like [`is_due`](Self::is_due), with requirements of one invariant.
+    pub fn is_due_unless<N: Node>(
+        &mut self,
+        recovery: &Recovery<'_, N>,
+        suspension: impl FnOnce(&Recovery<'_, N>) -> Option<String>,
+    ) -> bool {
+        if recovery.phase == Phase::Begins {
+            self.since = recovery.at;
+            self.suspension = None;
+        }
+        if self.suspension.is_none() {
+            self.suspension = suspension(recovery);
+        }
+        self.is_on = recovery.phase != Phase::Ends;
+        recovery.phase == Phase::Ends && self.suspension.is_none()
+    }
+
+    /// Returns `true` during a recovery.
+    pub const fn is_on(&self) -> bool {
+        self.is_on
+    }
+
+    /// The begin of the recovery.
+    pub const fn since(&self) -> Instant {
+        self.since
+    }
+
+    /// The members of the cluster, if they can change.
+    pub fn members(&self) -> &[NodeId] {
+        &self.members
+    }
+
+    /// The reason why progress was not guaranteed in this recovery.
+    pub fn suspension_reason(&self) -> Option<&str> {
+        self.suspension.as_deref()
+    }
+}
+
+/// Returns these servers and the clients that have recovered.
+pub fn with_clients<N: Node>(recovery: &Recovery<'_, N>, servers: &[NodeId]) -> Vec<NodeId> {
+    let is_client =
+        |id: &NodeId| recovery.node_list().node_spec(*id).is_client && recovery.is_up(*id);
+    let clients = recovery.window.core.iter().copied().filter(is_client);
+    servers.iter().copied().chain(clients).collect()
+}
+
+/// Returns the first fault of these servers, or between any two of them and the recovered clients.
+pub fn impairment<N: Node>(recovery: &Recovery<'_, N>, servers: &[NodeId]) -> Option<String> {
+    node_fault(recovery, servers)
+        .or_else(|| connection_fault(recovery, &with_clients(recovery, servers)))
+}
+
+/// Returns the first of these nodes that has a fault.
+pub fn node_fault<N: Node>(recovery: &Recovery<'_, N>, nodes: &[NodeId]) -> Option<String> {
+    let id = *nodes.iter().find(|id| !recovery.is_well(**id))?;
+    let what = if recovery.is_up(id) { "is impaired" } else { "is down" };
+    Some(format!("{} {what}", recovery.node_list().name(id)))
+}
+
+/// Returns the first impaired connection between any two of these nodes.
+pub fn connection_fault<N: Node>(recovery: &Recovery<'_, N>, all: &[NodeId]) -> Option<String> {
+    let node_list = recovery.node_list();
+    let pairs = all.iter().flat_map(|one| all.iter().map(move |two| (*one, *two)));
+    let (one, two) = pairs.into_iter().find(|(one, two)| !recovery.are_connected(*one, *two))?;
+    let (one, two) = (node_list.name(one), node_list.name(two));
+    Some(format!("the connection of {one} and {two} is impaired"))
+}
+
+/// The description of [`RequestsAnswered`].
+pub const REQUESTS_ANSWERED: InvariantInfo = InvariantInfo {
+    name: "requests-answered",
+    kind: InvariantKind::Liveness,
+    statement: "after faults end, clients get replies within a limited time",
+    short: "requests are answered after recovery",
+};
+
+/// The time that [`RequestsAnswered`] lets a client wait.
+pub fn reply_limit<N: Node>(recovery: &Recovery<'_, N>) -> Duration {
+    Duration::nanos(recovery.window.until.since(recovery.window.since).as_nanos() / 4 * 3)
+}
+
+/// No client waits for a reply for three quarters of the time. Operations repeated after a timeout
+/// count together.
+#[derive(Clone, Debug)]
+pub struct RequestsAnswered<N> {
+    watch: RecoveryWatch,
+    exercised: u64,
+    node: PhantomData<N>,
+}
+
+impl<N> Default for RequestsAnswered<N> {
+    fn default() -> Self {
+        Self { watch: RecoveryWatch::default(), exercised: 0, node: PhantomData }
+    }
+}
+
+impl<N: Recovers> Invariant<N> for RequestsAnswered<N> {
+    fn name(&self) -> &'static str {
+        REQUESTS_ANSWERED.name
+    }
+
+    fn reads(&self, _: &N::Config) -> Reads {
+        Reads::NOTHING
+    }
+
+    fn look(&mut self, _: &Look<'_, N>) -> Result<(), Violation> {
+        Ok(())
+    }
+
+    fn recovery(&mut self, recovery: &Recovery<'_, N>) -> Result<(), Violation> {
+        if !self.watch.is_due(recovery) {
+            return Ok(());
+        }
+        let (since, until) = (recovery.window.since, recovery.window.until);
+        let most = reply_limit(recovery);
+        let mut waited = vec![None; recovery.node_list().len()];
+        for record in &recovery.history.operations {
+            let end = record.ended.as_ref().map_or(until, |ended| ended.at);
+            if end <= since {
+                continue;
+            }
+            let length = waited[record.client.index()].unwrap_or(Duration::ZERO)
+                + end.since(record.invoked_at.max(since));
+            waited[record.client.index()] = Some(length);
+            if length >= most {
+                let client = recovery.node_list().name(record.client);
+                let why = format!("{client} has waited for a reply for {length}");
+                return Err(Violation::new(why, [record.invoked, recovery.event]));
+            }
+            let is_known = |ended: &Ended| !matches!(ended.ending, Ending::Unknown(_));
+            if record.ended.as_ref().is_some_and(is_known) {
+                waited[record.client.index()] = Some(Duration::ZERO);
+            }
+        }
+        let active_clients = waited.iter().flatten().count();
+        self.exercised += u64::try_from(active_clients).unwrap_or(u64::MAX);
+        Ok(())
+    }
+
+    fn suspension_reason(&self) -> Option<&str> {
+        self.watch.suspension_reason()
+    }
+
+    fn exercised(&self) -> u64 {
+        self.exercised
+    }
+}

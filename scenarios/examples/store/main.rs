@@ -1,0 +1,22 @@
+//! The command line of Partitura with one more protocol.
+
+mod protocol;
+
+use scenarios::{cli::main_with, registry::Entry};
+
+fn main() -> std::process::ExitCode {
+    main_with(std::env::args_os(), &[Entry::of::<protocol::Store>()]).into()
+}
+
+#[test]
+fn scenario_and_mutant_meet_their_expectations() {
+    let file = concat!(env!("CARGO_MANIFEST_DIR"), "/examples/store.json");
+    let folder = std::env::temp_dir().join(format!("partitura-store-{}", std::process::id()));
+    let protocols = [Entry::of::<protocol::Store>()];
+    let run = |args: &[&str]| main_with(["store"].iter().chain(args), &protocols);
+    assert_eq!(run(&[file, "--out", folder.to_str().unwrap()]), 0);
+    assert!(folder.join("store/figure.svg").exists());
+    std::fs::remove_dir_all(folder).unwrap();
+    assert_eq!(run(&[file, "--no-files", "--mutant", "reply-early"]), 1);
+    assert_eq!(run(&["mutants", file]), 0);
+}

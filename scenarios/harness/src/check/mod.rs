@@ -1,0 +1,281 @@
+//! Loads scenarios from the catalog or from files, with variants and changes.
+
+mod charts;
+mod nodes;
+mod rules;
+mod set;
+mod topology;
+
+pub(crate) use nodes::nodes_path;
+pub use nodes::{NodeFile, nodes_of};
+pub(crate) use rules::check_delay;
+pub(crate) use topology::{check_links, topology};
+
+use std::io::Read;
+
+use serde_json::Value;
+
+use crate::document::{BYTES_MAX, Document, Editor, Path, Problem, suggest};
+use crate::file::{ScenarioFile, VariantFile, check_format, is_failure_file, outdated, upgrade};
+use crate::run::Registry;
+use rules::check;
+use set::{set, set_words};
+
+/// A typed scenario, checked except for the parts that depend on its protocols. [`Registry::load`]
+/// returns one.
+#[derive(Clone, Debug)]
+pub struct Scenario {
+    pub(crate) registry: Registry,
+    #[doc(hidden)]
+    pub document: Document,
+    #[doc(hidden)]
+    pub file: ScenarioFile,
+    #[doc(hidden)]
+    pub variant: Option<VariantFile>,
+    /// The name or path from the command line, with the variant.
+    argument: String,
+}
+
+impl Registry {
+    /// Loads a scenario file, or `FILE@VARIANT`. With a catalog, a name can stand for the file.
+    pub fn load(&self, argument: &str) -> Result<Scenario, Problem> {
+        let (base, variant) = split_variant(argument);
+        let (origin, text) = if is_path(base) || self.catalog().is_empty() {
+            let text = read(base)?;
+            if is_failure_file(&text) {
+                let what = "this is a failure file, not a scenario";
+                let problem = Problem { origin: Some(base.to_owned()), ..Problem::new(what) };
+                return Err(problem.hint(format!("run it with `partitura replay {base}`")));
+            }
+            (base.to_owned(), text)
+        } else {
+            let found =
+                self.catalog().iter().find(|entry| entry.name == base).ok_or_else(|| {
+                    let names = self.catalog().iter().map(|entry| entry.name);
+                    Problem::new(format!("no scenario is called `{base}`"))
+                        .hint(suggest(base, names).or(Some("`partitura list` lists them".into())))
+                })?;
+            (format!("{base}.json"), found.text.to_owned())
+        };
+        let scenario = self.parse(&origin, &text)?;
+        let scenario = Scenario { argument: base.to_owned(), ..scenario };
+        match variant {
+            Some(variant) => scenario.at_variant(variant),
+            None => Ok(scenario),
+        }
+    }
+
+    /// Parses a scenario; errors call it `origin`.
+    pub fn parse(&self, origin: &str, text: &str) -> Result<Scenario, Problem> {
+        let document = Document::parse(origin, text)?;
+        check_format(&document)?;
+        Scenario::typed(self.clone(), document, None, origin.to_owned()).map_err(|problem| {
+            // The cause may be a field of format 1.
+            let upgraded = Document::parse(origin, text).and_then(|document| upgrade(&document));
+            if upgraded.is_ok_and(|text| text.is_some()) { outdated(origin) } else { problem }
+        })
+    }
+}
+
+impl Scenario {
+    fn typed(
+        registry: Registry,
+        document: Document,
+        variant: Option<VariantFile>,
+        argument: String,
+    ) -> Result<Self, Problem> {
+        let file: ScenarioFile = document.typed()?;
+        check(&file).map_err(|complaint| document.problem(complaint))?;
+        Ok(Self { registry, document, file, variant, argument })
+    }
+
+    /// The scenario with the changes of its variant `name`.
+    pub fn at_variant(self, name: &str) -> Result<Self, Problem> {
+        let Some(index) = self.file.variants.iter().position(|variant| variant.name == name) else {
+            let names = self.variants();
+            let what = if names.is_empty() {
+                format!("`{}` has no variants", self.file.name)
+            } else {
+                format!("`{}` has no variant `{name}`", self.file.name)
+            };
+            return Err(Problem::new(what).hint(suggest(name, names)));
+        };
+        let variant = self.file.variants[index].clone();
+        let argument = format!("{}@{name}", self.argument);
+        let mut document = self.document;
+        for (path, value) in &variant.set {
+            let source = Path::root().key("variants").index(index).key("set").key(path);
+            set(&mut document, path, value, &Editor::Value(source))?;
+        }
+        Self::typed(self.registry, document, Some(variant), argument)
+    }
+
+    /// The scenario, followed by each of its variants unless it is one itself.
+    pub fn with_variants(self) -> Result<Vec<Self>, Problem> {
+        let names = if self.variant.is_none() { self.variants() } else { Vec::new() };
+        let variants = names.into_iter().map(|name| self.clone().at_variant(name));
+        std::iter::once(Ok(self.clone())).chain(variants).collect()
+    }
+
+    /// The scenario with changes, each `PATH=VALUE`.
+    pub fn with_sets<S: AsRef<str>>(self, sets: &[S]) -> Result<Self, Problem> {
+        let mut document = self.document;
+        for words in sets {
+            set_words(&mut document, words.as_ref())?;
+        }
+        Self::typed(self.registry, document, self.variant, self.argument)
+    }
+
+    /// The scenario with changed fields.
+    pub(crate) fn with_values(self, changes: &[(String, Value)]) -> Result<Self, Problem> {
+        let mut document = self.document;
+        for (path, value) in changes {
+            set(&mut document, path, value, &Editor::Flag("--randomize".to_owned()))?;
+        }
+        Self::typed(self.registry, document, self.variant, self.argument)
+    }
+
+    /// The name, with the variant if one is set: `split-brain@no-pre-vote`.
+    pub fn label(&self) -> String {
+        match &self.variant {
+            Some(variant) => format!("{}@{}", self.file.name, variant.name),
+            None => self.file.name.clone(),
+        }
+    }
+
+    /// The argument that loads it: the name or the path, with the variant.
+    pub fn argument(&self) -> &str {
+        &self.argument
+    }
+
+    /// The name.
+    pub fn name(&self) -> &str {
+        &self.file.name
+    }
+
+    /// The family: `raft`.
+    pub fn family(&self) -> &str {
+        &self.file.family
+    }
+
+    /// The title.
+    pub fn title(&self) -> &str {
+        let own = self.variant.as_ref().and_then(|variant| variant.title.as_deref());
+        own.unwrap_or(&self.file.title)
+    }
+
+    /// The lesson, in a sentence or two.
+    pub fn lesson(&self) -> &str {
+        let own = self.variant.as_ref().and_then(|variant| variant.lesson.as_deref());
+        own.unwrap_or(&self.file.lesson)
+    }
+
+    /// Returns true if it has the tag `slow`: a run takes seconds.
+    pub fn is_slow(&self) -> bool {
+        self.file.tags.iter().any(|tag| tag == "slow")
+    }
+
+    /// The names of its systems, in order.
+    pub fn systems(&self) -> Vec<&str> {
+        self.file.systems.iter().map(|system| system.name.as_str()).collect()
+    }
+
+    /// The names of its variants, in order.
+    pub fn variants(&self) -> Vec<&str> {
+        self.file.variants.iter().map(|variant| variant.name.as_str()).collect()
+    }
+
+    /// The default seed.
+    pub fn seed(&self) -> u64 {
+        self.file.seed
+    }
+
+    /// The text of its file.
+    pub fn source(&self) -> &str {
+        self.document.text()
+    }
+
+    /// The scenario as JSON, with the variant and the changes applied.
+    pub fn value(&self) -> &Value {
+        &self.document.value
+    }
+
+    /// The index of the system called `name`.
+    pub(crate) fn system(&self, name: &str) -> Result<usize, Problem> {
+        self.file.systems.iter().position(|system| system.name == name).ok_or_else(|| {
+            Problem::new(format!("`{}` has no system `{name}`", self.file.name))
+                .hint(suggest(name, self.systems()))
+        })
+    }
+
+    /// The path of the active variant in the document.
+    pub(crate) fn variant_path(&self) -> Path {
+        let index = self.variant.as_ref().and_then(|variant| {
+            self.file.variants.iter().position(|other| other.name == variant.name)
+        });
+        Path::root().key("variants").index(index.unwrap_or(0))
+    }
+}
+
+pub fn is_path(text: &str) -> bool {
+    text.contains(['/', '\\'])
+        || std::path::Path::new(text).extension().is_some_and(|end| end == "json")
+}
+
+fn split_variant(argument: &str) -> (&str, Option<&str>) {
+    match argument.rsplit_once('@') {
+        Some((base, variant)) if !variant.contains(['/', '\\', '.']) => (base, Some(variant)),
+        Some(_) | None => (argument, None),
+    }
+}
+
+pub fn read(path: &str) -> Result<String, Problem> {
+    read_at_most(path, BYTES_MAX)
+}
+
+/// Reads a text file of at most `most` bytes.
+pub fn read_at_most(path: &str, most: usize) -> Result<String, Problem> {
+    let problem = |what: String| Problem { origin: Some(path.to_owned()), ..Problem::new(what) };
+    let about = std::fs::metadata(path).map_err(|error| problem(io_words(&error)))?;
+    if about.is_dir() {
+        return Err(problem("this is a directory, not a file".to_owned()));
+    }
+    if is_named_pipe(path, &about) {
+        let hint = "use `/dev/stdin` to read from a pipe".to_owned();
+        return Err(problem("this is a named pipe, not a file".to_owned()).hint(hint));
+    }
+    if usize::try_from(about.len()).is_ok_and(|bytes| bytes > most) {
+        let what = format!("a file can have at most {most} bytes; found {}", about.len());
+        return Err(problem(what));
+    }
+    // The length of a pipe or a device is unknown, and it may be endless.
+    let limit = u64::try_from(most).unwrap_or(u64::MAX).saturating_add(1);
+    let mut bytes = Vec::new();
+    let file = std::fs::File::open(path).map_err(|error| problem(io_words(&error)))?;
+    file.take(limit).read_to_end(&mut bytes).map_err(|error| problem(io_words(&error)))?;
+    if bytes.len() > most {
+        return Err(problem(format!("a file can have at most {most} bytes")));
+    }
+    String::from_utf8(bytes).map_err(|_| problem("this file is not UTF-8 text".to_owned()))
+}
+
+/// True for a named pipe: opening one without a writer blocks.
+#[cfg(unix)]
+fn is_named_pipe(path: &str, about: &std::fs::Metadata) -> bool {
+    use std::os::unix::fs::FileTypeExt;
+    // The files in these directories are open already.
+    let is_open = ["/dev/", "/proc/"].iter().any(|folder| path.starts_with(folder));
+    about.file_type().is_fifo() && !is_open
+}
+
+#[cfg(not(unix))]
+fn is_named_pipe(_: &str, _: &std::fs::Metadata) -> bool {
+    false
+}
+
+/// The error of the operating system; that of a missing file is reworded.
+fn io_words(error: &std::io::Error) -> String {
+    use std::io::ErrorKind;
+    let kind = error.kind();
+    if kind == ErrorKind::NotFound { "no such file".to_owned() } else { error.to_string() }
+}

@@ -1,0 +1,242 @@
+//! A file as text and as JSON, before it is typed. Problems get their position in the text.
+
+mod compact;
+mod locate;
+mod path;
+mod problem;
+
+pub use compact::compact;
+pub(crate) use locate::{Found, visit_values};
+pub(crate) use path::split;
+pub use path::{Part, Path};
+pub(crate) use problem::list;
+pub use problem::{Complaint, nearest, quoted, suggest};
+pub use problem::{Position, Problem};
+
+use serde::de::DeserializeOwned;
+use serde_json::Value;
+
+use locate::{duplicate_key, locate};
+
+/// A JSON document with the changes of `--set` and variants.
+#[derive(Clone, Debug)]
+pub struct Document {
+    origin: String,
+    text: String,
+    pub value: Value,
+    /// The changed paths with their sources.
+    edits: Vec<(Path, Editor)>,
+}
+
+/// The source of a changed value.
+#[derive(Clone, Debug)]
+pub(crate) enum Editor {
+    /// An option on the command line, as it was typed.
+    Flag(String),
+    /// Another value of the same file.
+    Value(Path),
+}
+
+impl Document {
+    /// Parses a text as JSON.
+    pub fn parse(origin: &str, text: &str) -> Result<Self, Problem> {
+        let problem = |position, what: String| Problem {
+            origin: Some(origin.to_owned()),
+            position,
+            ..Problem::new(what)
+        };
+        if text.len() > BYTES_MAX {
+            let what = format!("a file can have at most {BYTES_MAX} bytes; found {}", text.len());
+            return Err(problem(None, what));
+        }
+        if text.starts_with('\u{feff}') {
+            let what = "the file begins with a byte order mark".to_owned();
+            return Err(problem(Some(Position { line: 1, column: 1 }), what)
+                .hint("save it as UTF-8 without one".to_owned()));
+        }
+        let value = serde_json::from_str(text).map_err(|error| {
+            // The parser reports column 0 for an empty text.
+            let position = Position { line: error.line(), column: error.column().max(1) };
+            problem(Some(position), format!("not JSON: {}", without_position(&error.to_string())))
+        })?;
+        if let Some((path, position)) = duplicate_key(text) {
+            let what = "duplicate key".to_owned();
+            return Err(Problem { path, ..problem(Some(position), what) });
+        }
+        let (origin, text) = (origin.to_owned(), text.to_owned());
+        Ok(Self { origin, text, value, edits: Vec::new() })
+    }
+
+    /// The name of its file.
+    pub(crate) fn origin(&self) -> &str {
+        &self.origin
+    }
+
+    /// The text of its file.
+    pub(crate) fn text(&self) -> &str {
+        &self.text
+    }
+
+    /// Records the source of the value at `path`.
+    pub(crate) fn note_edit(&mut self, path: Path, editor: &Editor) {
+        self.edits.push((path, editor.clone()));
+    }
+
+    /// The whole document as a type.
+    pub fn typed<T: DeserializeOwned>(&self) -> Result<T, Problem> {
+        typed(&self.value, &Path::root()).map_err(|complaint| self.problem(complaint))
+    }
+
+    /// Adds the position of the value to a complaint.
+    pub fn problem(&self, complaint: Complaint) -> Problem {
+        // The last change of a path determines its value.
+        let edit = self.edits.iter().rev().find(|(edited, _)| edited.holds(&complaint.path));
+        match edit {
+            Some((edited, Editor::Value(source))) => {
+                let rest = complaint.path.parts()[edited.parts().len()..].to_vec();
+                let path = source.join(&Path::from(rest));
+                self.problem_of(&Editor::Value(path.clone()), Complaint { path, ..complaint })
+            }
+            Some((_, flag @ Editor::Flag(_))) => self.problem_of(flag, complaint),
+            None => self.problem_of(&Editor::Value(complaint.path.clone()), complaint),
+        }
+    }
+
+    /// Adds the position of the source of a value to a complaint.
+    pub(crate) fn problem_of(&self, editor: &Editor, complaint: Complaint) -> Problem {
+        let Complaint { path, what, hint } = complaint;
+        let (origin, position) = match editor {
+            Editor::Flag(words) => (words.clone(), None),
+            Editor::Value(path) => {
+                let at_key =
+                    ["unknown field", "unknown name"].iter().any(|key| what.starts_with(key));
+                (self.origin.clone(), Some(locate(&self.text, path, at_key)))
+            }
+        };
+        Problem { origin: Some(origin), position, path, what, hint }
+    }
+}
+
+/// A value of a document as a type; `path` is its path.
+pub fn typed<T: DeserializeOwned>(value: &Value, path: &Path) -> Result<T, Complaint> {
+    let mut track = serde_path_to_error::Track::new();
+    let reader = serde_path_to_error::Deserializer::new(value, &mut track);
+    T::deserialize(reader).map_err(|error| {
+        let path = path.join(&Path::from(&track.path()));
+        complaint(path, &error.to_string())
+    })
+}
+
+/// Converts an error message of the parser; the nearest valid name becomes a hint.
+fn complaint(path: Path, sentence: &str) -> Complaint {
+    let sentence = without_position(sentence);
+    if sentence.contains("unit variant, expected") {
+        let hint = path.parts().last().map(|part| format!("write `{{\"{part}\": {{}}}}`"));
+        return Complaint { path, what: "this must be an object".to_owned(), hint };
+    }
+    let unknown = sentence.starts_with("unknown field") || sentence.starts_with("unknown variant");
+    let Some((what, expected)) = sentence.split_once(", expected ").filter(|_| unknown) else {
+        return Complaint { path, what: without_type_names(sentence), hint: None };
+    };
+    let typed = what.split('`').nth(1).unwrap_or_default();
+    let known = expected.split('`').skip(1).step_by(2).filter(|name| !name.starts_with('$'));
+    let hint = suggest(typed, known);
+    // The path of the parser includes an unknown field, but not an unknown variant.
+    let path = if sentence.starts_with("unknown variant") { path.key(typed) } else { path };
+    Complaint { path, what: what.replace("variant", "name"), hint }
+}
+
+/// Replaces the names of types by the accepted values.
+fn without_type_names(sentence: &str) -> String {
+    let Some((what, expected)) = sentence.rsplit_once(", expected ") else {
+        return sentence.to_owned();
+    };
+    let expected = match expected {
+        "u16" => "a whole number from 0 to 65535",
+        "u32" => "a whole number from 0 to 4294967295",
+        "a nonzero u32" => "a whole number from 1 to 4294967295",
+        "u64" => "a whole number from 0 to 18446744073709551615",
+        "i32" => "a whole number from -2147483648 to 2147483647",
+        "i64" => "a whole number from -9223372036854775808 to 9223372036854775807",
+        "a sequence" => "a list",
+        "a map" => "an object",
+        other if other.starts_with("struct ") => "an object",
+        other => other,
+    };
+    format!("{what}, expected {expected}")
+}
+
+/// The message without the position, which is printed in front of it.
+fn without_position(sentence: &str) -> &str {
+    sentence.rfind(" at line ").map_or(sentence, |at| &sentence[..at])
+}
+
+/// The largest file that is read, in bytes.
+pub(crate) const BYTES_MAX: usize = 4 * 1024 * 1024;
+
+#[cfg(test)]
+mod tests {
+    use serde::Deserialize;
+
+    use super::*;
+
+    #[derive(Debug, Deserialize)]
+    #[serde(deny_unknown_fields)]
+    struct Outer {
+        #[serde(rename = "inner")]
+        _inner: Vec<Inner>,
+    }
+
+    #[derive(Debug, Deserialize)]
+    #[serde(rename_all = "kebab-case", deny_unknown_fields)]
+    enum Inner {
+        Crash {
+            #[serde(rename = "node")]
+            _node: String,
+        },
+        Heal {},
+    }
+
+    fn answer(text: &str) -> String {
+        let read = Document::parse("f.json", text).and_then(|document| document.typed::<Outer>());
+        read.map_or_else(|problem| problem.to_string(), |outer| format!("{outer:?}"))
+    }
+
+    #[test]
+    fn invalid_file_is_rejected_with_position_path_and_hint() {
+        let cases = [
+            (r#"{"inner": [}"#, "f.json:1:12: not JSON: expected value"),
+            ("{\"inner\": [],\n \"inner\": []}", "f.json:2:2: `inner`: duplicate key"),
+            (
+                "{\n \"iner\": []}",
+                "f.json:2:2: `iner`: unknown field `iner`\nhint: did you mean `inner`?",
+            ),
+            (
+                r#"{"inner": [{"heal": {"oops": 1}}]}"#,
+                "f.json:1:22: `inner[0].heal.oops`: unknown field `oops`, there are no fields",
+            ),
+            (
+                r#"{"inner": [{"crsh": {}}]}"#,
+                "f.json:1:13: `inner[0].crsh`: unknown name `crsh`\nhint: did you mean `crash`?",
+            ),
+            (
+                r#"{"inner": [{"crash": {"node": 3}}]}"#,
+                "f.json:1:31: `inner[0].crash.node`: invalid type: integer `3`, expected a string",
+            ),
+            (
+                r#"{"inner": [{"crash": {}}]}"#,
+                "f.json:1:22: `inner[0].crash`: missing field `node`",
+            ),
+            (
+                r#"{"inner": ["heal"]}"#,
+                "f.json:1:12: `inner[0].heal`: this must be an object\n\
+                 hint: write `{\"heal\": {}}`",
+            ),
+            ("{} {}", "f.json:1:4: not JSON: trailing characters"),
+            ("{}", "f.json:1:1: missing field `inner`"),
+        ];
+        for (text, expected) in cases {
+            assert_eq!(answer(text), expected, "{text}");
+        }
+    }
+}

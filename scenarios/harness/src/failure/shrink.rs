@@ -1,0 +1,297 @@
+//! Minimizes a failure: removes all parts of its run that the violation does not need.
+//!
+//! Settings return to their defaults first. Then delta debugging removes large parts, halves of
+//! them, and single elements. The result is 1-minimal: without any one setting, step, operation or
+//! node there is no violation. Between these rounds the rest is simplified: round times, shorter
+//! faults, fixed delays. Candidates run in parallel, and the first one with the violation is taken,
+//! so the result does not depend on the number of threads.
+//!
+//! If the violation needs a mutant, a candidate counts only if it needs the mutant too. Otherwise
+//! the result could show another cause, such as a default setting with a weaker guarantee.
+
+use serde_json::{Value, json};
+use sim_engine::{Duration, ViolationRecord};
+
+use super::{Failure, Shrunk, fewer_nodes, simplify};
+use crate::document::Problem;
+use crate::sweep::{Clock, Workers, catch};
+
+/// The largest number of rounds.
+const ROUNDS_MAX: u32 = 6;
+
+/// A failure that is being minimized.
+#[derive(Debug)]
+struct Shrinker<'c> {
+    workers: &'c Workers,
+    deadline: Option<Clock>,
+    best: Failure,
+    violation: ViolationRecord,
+    needs_mutant: bool,
+    runs: u64,
+}
+
+/// A minimized failure with the number of runs that were needed.
+#[derive(Debug)]
+pub struct Small {
+    pub failure: Failure,
+    pub runs: u64,
+}
+
+/// Minimizes a failure.
+pub fn shrink(failure: &Failure, workers: &Workers) -> Result<Small, Problem> {
+    shrink_until(failure, workers, None)
+}
+
+/// Returns the smallest failure that is found before the deadline.
+pub fn shrink_until(
+    failure: &Failure,
+    workers: &Workers,
+    deadline: Option<Clock>,
+) -> Result<Small, Problem> {
+    let before = failure.shrunk.map_or_else(|| failure.size(), |shrunk| shrunk.before);
+    let Some(violation) = failure.find_violation()? else {
+        return Err(Problem::new(format!("this run does not violate `{}`", failure.invariant)));
+    };
+    let (best, needs_mutant) = (failure.clone(), needs_mutant(failure));
+    let mut shrinker = Shrinker { workers, deadline, best, violation, needs_mutant, runs: 1 };
+    shrinker.remove_parts()?;
+    for _ in 0..ROUNDS_MAX {
+        let last = shrinker.best.run.clone();
+        shrinker.simplify()?;
+        if shrinker.best.run == last {
+            break;
+        }
+        shrinker.remove_parts()?;
+    }
+    let Shrinker { best, violation, runs, .. } = shrinker;
+    let shrunk = Some(Shrunk { before, after: best.size() });
+    Ok(Small { failure: Failure { shrunk, ..best.seen(&violation) }, runs })
+}
+
+/// The run without `size` consecutive entries of a list.
+fn without_part(run: &Value, list: &str, from: usize, size: usize) -> Value {
+    let mut run = run.clone();
+    if let Some(entries) = run[list].as_array_mut() {
+        entries.drain(from..entries.len().min(from + size));
+    }
+    run
+}
+
+impl Shrinker<'_> {
+    /// Takes the first run with the violation. Returns false if there is none.
+    fn try_runs(&mut self, runs: &[Value]) -> Result<bool, Problem> {
+        Ok(self.try_changes(runs, |_, run| run.clone())?.is_some())
+    }
+
+    /// Applies the first change that keeps the violation, and returns its index. Candidates are
+    /// created one at a time: together they would need memory quadratic in the size of the run.
+    fn try_changes<C: Sync>(
+        &mut self,
+        changes: &[C],
+        apply: impl Fn(&Value, &C) -> Value + Sync,
+    ) -> Result<Option<usize>, Problem> {
+        let n = u64::try_from(changes.len()).unwrap_or(u64::MAX);
+        let (best, exemption) = (&self.best, self.violation.exemption);
+        let test = |n: u64| {
+            let run = apply(&best.run, changes.get(usize::try_from(n).ok()?)?);
+            let candidate = Failure { run, ..best.clone() };
+            let violation = find_violation(&candidate).filter(|it| it.exemption == exemption)?;
+            let has_same_cause = !self.needs_mutant || needs_mutant(&candidate);
+            has_same_cause.then_some((candidate.run, violation))
+        };
+        let done = self.workers.each(0..n, self.deadline, &|| Ok(()), &|(), n| {
+            let found = test(n);
+            let is_found = found.is_some();
+            (found, is_found)
+        })?;
+        let tried = done.results.len();
+        self.runs += u64::try_from(tried).unwrap_or(u64::MAX);
+        let Some((run, violation)) = done.results.into_iter().last().flatten() else {
+            return Ok(None);
+        };
+        (self.best.run, self.violation) = (run, violation);
+        Ok(Some(tried - 1))
+    }
+
+    /// Removes elements until none can be removed.
+    fn remove_parts(&mut self) -> Result<(), Problem> {
+        loop {
+            let last = self.best.run.clone();
+            self.end_with_violation()?;
+            self.restore_defaults()?;
+            self.remove_from("steps")?;
+            self.remove_from("operations")?;
+            self.remove_nodes()?;
+            if self.best.run == last {
+                return Ok(());
+            }
+        }
+    }
+
+    /// Removes settings, unless the default allows the violation: that would be another finding.
+    fn restore_defaults(&mut self) -> Result<(), Problem> {
+        let is_exempt = |it: &Failure| it.ready().is_ok_and(|ready| ready.is_exempt(&it.invariant));
+        loop {
+            let mut runs = super::settings::without_each(&self.best.run);
+            if !is_exempt(&self.best) {
+                runs.retain(|run| !is_exempt(&Failure { run: run.clone(), ..self.best.clone() }));
+            }
+            if !self.try_runs(&runs)? {
+                return Ok(());
+            }
+        }
+    }
+
+    /// Removes large parts of a list, then smaller ones.
+    fn remove_from(&mut self, list: &str) -> Result<(), Problem> {
+        let length = |shrinker: &Self| shrinker.best.run[list].as_array().map_or(0, Vec::len);
+        let mut size = length(self);
+        while size > 0 {
+            let mut from = 0;
+            // The parts before the removed one have just been tried.
+            loop {
+                let starts: Vec<usize> = (from..length(self)).step_by(size).collect();
+                match self.try_changes(&starts, |run, at| without_part(run, list, *at, size))? {
+                    Some(index) => from = starts[index],
+                    None => break,
+                }
+            }
+            size /= 2;
+        }
+        Ok(())
+    }
+
+    fn remove_nodes(&mut self) -> Result<(), Problem> {
+        let without = |run: &Value, name: &String| fewer_nodes::without(run, name);
+        while self.try_changes(&fewer_nodes::names(&self.best.run), without)?.is_some() {}
+        Ok(())
+    }
+
+    /// Ends the run at the violation.
+    fn end_with_violation(&mut self) -> Result<(), Problem> {
+        let millis = self.violation.at.nanos().div_ceil(1_000_000);
+        let end = Duration::millis(millis);
+        if simplify::length(&self.best.run["duration"]).is_none_or(|length| length <= end) {
+            return Ok(());
+        }
+        let mut run = self.best.run.clone();
+        for list in ["steps", "operations"] {
+            let is_before =
+                |entry: &&Value| simplify::length(&entry["at"]).is_none_or(|at| at <= end);
+            let entries = run[list].as_array().into_iter().flatten();
+            let before: Value = entries.filter(is_before).cloned().collect();
+            run[list] = before;
+        }
+        run["duration"] = json!(end);
+        self.try_runs(&[run]).map(|_| ())
+    }
+
+    /// Simplifies the values of the run one by one.
+    fn simplify(&mut self) -> Result<(), Problem> {
+        for path in simplify::paths(&self.best.run) {
+            if self.deadline.is_some_and(|deadline| Clock::now() >= deadline) {
+                return Ok(());
+            }
+            self.try_runs(&simplify::simpler(&self.best.run, &path))?;
+        }
+        while self.try_changes(&simplify::pairs(&self.best.run), simplify::joined)?.is_some() {}
+        Ok(())
+    }
+}
+
+/// The violation of a failure, if there is one. An invalid run has none.
+fn find_violation(failure: &Failure) -> Option<ViolationRecord> {
+    catch(|| failure.find_violation().ok().flatten()).ok().flatten()
+}
+
+/// Returns true if the run has a mutant, and no violation without it.
+fn needs_mutant(failure: &Failure) -> bool {
+    failure.without_mutant().is_some_and(|correct| find_violation(&correct).is_none())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::fake;
+    use crate::run::prepare;
+
+    /// The runs without one element.
+    fn without_one(run: &Value) -> Vec<Value> {
+        let lists = ["steps", "operations"];
+        let parts = lists.into_iter().flat_map(|list| {
+            (0..run[list].as_array().unwrap().len()).map(move |at| without_part(run, list, at, 1))
+        });
+        let nodes = fewer_nodes::names(run);
+        parts.chain(nodes.iter().map(|name| fewer_nodes::without(run, name))).collect()
+    }
+
+    /// A seed with random faults in which a mutant violates an invariant.
+    fn found(mutant: &str, invariant: &str) -> Failure {
+        let sets = ["chaos.down_max=3", r#"chaos.every={"min":"50ms","max":"300ms"}"#];
+        let scenario = fake::shipped("raft-chaos").unwrap().with_sets(&sets).unwrap();
+        let prepared = prepare(&scenario, "raft", Some(mutant)).unwrap();
+        let seed = |seed| Failure::of(&scenario, &prepared, seed, invariant, String::new()).ok();
+        (0..200).find_map(seed).expect("a seed violates it")
+    }
+
+    #[test]
+    fn minimized_failure_is_small_and_minimal() {
+        for (mutant, invariant) in
+            [("no-log-check", "leader-completeness"), ("vote-not-durable", "vote-uniqueness")]
+        {
+            let failure = found(mutant, invariant);
+            let small = shrink(&failure, &Workers::new(Some(2))).unwrap().failure;
+            let text = small.text();
+            let size = small.size();
+            assert!(size.steps <= 5 && size.steps < failure.size().steps, "{text}");
+            assert!(size.operations < failure.size().operations, "{text}");
+            assert!(small.find_violation().unwrap().is_some());
+            for run in without_one(&small.run) {
+                let smaller = Failure { run, ..small.clone() };
+                assert!(find_violation(&smaller).is_none(), "{}\n{text}", smaller.text());
+            }
+            let again = Failure::parse(&fake::registry(), "again.json", &text).unwrap();
+            assert_eq!(
+                again.find_violation().unwrap().map(|violation| violation.why),
+                Some(small.why)
+            );
+        }
+    }
+
+    #[test]
+    fn only_necessary_settings_remain() {
+        let sets = ["config.reads=local", "config.snapshot_chunk=2", "config.max_inflight=99"];
+        let scenario = fake::shipped("raft-chaos").unwrap().with_sets(&sets).unwrap();
+        let prepared = prepare(&scenario, "raft", None).unwrap();
+        let of = |seed| Failure::of(&scenario, &prepared, seed, "no-stale-reads", String::new());
+        let failure = (0..50).find_map(|seed| of(seed).ok()).unwrap();
+        let mut settings = shrink(&failure, &Workers::new(Some(1))).unwrap().failure.settings();
+        settings.retain(|setting| setting.starts_with("config."));
+        assert_eq!(settings, ["config.reads=local"]);
+    }
+
+    #[test]
+    fn minimized_failure_still_needs_its_mutant() {
+        let scenario = fake::shipped("quorum-new-old-inversion@write-back").unwrap();
+        let prepared = prepare(&scenario, "quorum", Some("no-write-back")).unwrap();
+        let failure = Failure::of(&scenario, &prepared, 0, "linearizability", String::new());
+        let small = shrink(&failure.unwrap(), &Workers::new(Some(1))).unwrap().failure;
+        let correct = small.without_mutant().unwrap();
+        assert!(correct.find_violation().unwrap().is_none(), "{}", small.text());
+    }
+
+    #[test]
+    fn result_does_not_depend_on_the_number_of_threads() {
+        let failure = found("vote-not-durable", "vote-uniqueness");
+        let small = |jobs| shrink(&failure, &Workers::new(Some(jobs))).unwrap().failure.text();
+        assert_eq!(small(1), small(3));
+    }
+
+    #[test]
+    fn run_without_violation_is_rejected() {
+        let mut failure = found("no-log-check", "leader-completeness");
+        failure.run["steps"] = json!([]);
+        let problem = shrink(&failure, &Workers::new(Some(1))).unwrap_err();
+        assert_eq!(problem.what, "this run does not violate `leader-completeness`");
+    }
+}

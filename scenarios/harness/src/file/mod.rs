@@ -1,0 +1,42 @@
+//! The shape of a scenario file.
+
+mod bounds;
+mod chaos;
+mod chart;
+mod concrete;
+mod formats;
+mod scenario;
+mod schema;
+mod step;
+mod topology;
+mod translations;
+mod upgrade;
+mod values;
+
+pub(crate) use bounds::{
+    DURATION_MAX, EVENTS_MAX, FAULTS_MAX, NODES_MAX, OPERATIONS_MAX, REPEATS_MAX, ROOMS_MAX,
+    STEPS_MAX, SYSTEMS_MAX, VARIANTS_MAX,
+};
+pub use chaos::ChaosFile;
+pub(crate) use chaos::{KnobsFile, SpanFile};
+pub use chart::{ChartFile, Plot, Take};
+pub(crate) use concrete::step_of_fault;
+pub use formats::is_failure_file;
+pub(crate) use formats::{FAILURE_FORMAT, FORMAT, check_newer_failure, is_failure};
+pub(crate) use scenario::FIELDS;
+pub use scenario::{
+    ExpectFile, NetworkFile, NodeListFile, OperationAtFile, ScenarioFile, SystemFile, VariantFile,
+    WorkloadFile,
+};
+pub use step::{
+    ActionFile, ChooseFile, RECOVERY_ACTIONS, ReleaseFile, RepeatFile, StepFile, WhenFile,
+};
+pub(crate) use topology::{RoomLinkFile, TopologyFile};
+pub use translations::Lang;
+pub use translations::table;
+pub use upgrade::upgrade;
+pub(crate) use upgrade::{check_format, outdated};
+pub use values::Holds;
+
+/// The protocol whose servers are external programs.
+pub const EXTERNAL: &str = "external";

@@ -1,0 +1,251 @@
+//! The steps of a scenario file.
+
+use std::collections::BTreeMap;
+use std::fmt;
+use std::ops::Not;
+
+use schemars::JsonSchema;
+use serde::de::value::EnumAccessDeserializer;
+use serde::de::{DeserializeSeed, EnumAccess, IntoDeserializer, VariantAccess, Visitor};
+use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
+use serde_json::Value;
+use sim_engine::{Duration, Fault, Operation};
+
+use super::bounds::REPEATS_MAX;
+use super::schema;
+use crate::document::quoted;
+
+/// A step. Without `at` and `when` it follows the previous step.
+#[derive(Clone, Debug, Deserialize, JsonSchema, Serialize)]
+#[serde(deny_unknown_fields)]
+pub struct StepFile {
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub at: Option<Duration>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub when: Option<WhenFile>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub after: Option<Duration>,
+    /// Names for the nodes that selectors match when the step is executed.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub bind: BTreeMap<String, String>,
+    /// The systems that execute it; all if absent.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub only: Option<Vec<String>>,
+    /// The action; without one the step only marks a point in time.
+    #[serde(rename = "do", default, deserialize_with = "action_or_null")]
+    #[serde(skip_serializing_if = "ActionFile::is_mark")]
+    #[schemars(with = "Option<ActionFile>")]
+    pub action: ActionFile,
+    /// The time after which its fault ends.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub lasts: Option<Duration>,
+    /// The number of repetitions; executed once if absent.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub repeat: Option<RepeatFile>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub say: Option<String>,
+    /// True if the step may have no effect, or may not be executed.
+    #[serde(default, skip_serializing_if = "Not::not")]
+    pub(crate) may_miss: bool,
+}
+
+/// Repeats a step at an interval, or each time its condition is met.
+#[derive(Clone, Copy, Debug, Deserialize, JsonSchema, Serialize)]
+#[serde(deny_unknown_fields)]
+pub struct RepeatFile {
+    /// The number of executions, the first one included.
+    #[schemars(range(min = 2, max = REPEATS_MAX))]
+    pub times: u32,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub every: Option<Duration>,
+}
+
+/// The condition of a step.
+#[derive(Clone, Debug, Deserialize, JsonSchema, Serialize)]
+#[serde(rename_all = "kebab-case", deny_unknown_fields)]
+pub enum WhenFile {
+    /// A node emits a fact.
+    Fact {
+        name: String,
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        node: Option<String>,
+        #[serde(default = "once")]
+        count: u32,
+    },
+    /// A node changes its state.
+    Role {
+        role: String,
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        node: Option<String>,
+        #[serde(default = "once")]
+        count: u32,
+    },
+    /// A message is delivered.
+    Delivered {
+        kind: String,
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        from: Option<String>,
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        to: Option<String>,
+        #[serde(default = "once")]
+        count: u32,
+    },
+}
+
+const fn once() -> u32 {
+    1
+}
+
+fn action_or_null<'de, D: Deserializer<'de>>(deserializer: D) -> Result<ActionFile, D::Error> {
+    Option::deserialize(deserializer).map(Option::unwrap_or_default)
+}
+
+/// The action of a step. Faults without options are written `{"heal": {}}`.
+#[derive(Clone, Debug, Default, Deserialize, JsonSchema, Serialize)]
+#[serde(remote = "Self", rename_all = "kebab-case", deny_unknown_fields)]
+pub enum ActionFile {
+    Client {
+        client: String,
+        operation: Operation,
+    },
+    Admin {
+        node: String,
+        #[schemars(schema_with = "schema::admin")]
+        command: Value,
+    },
+    Hold(ChooseFile),
+    Drop(ChooseFile),
+    Deliver(ChooseFile),
+    Release(ReleaseFile),
+    Fire {
+        node: String,
+        timer: String,
+    },
+    Start {
+        node: String,
+    },
+    /// Nothing: the step has no `do`.
+    #[default]
+    #[serde(skip)]
+    Mark,
+    /// Every other word.
+    #[serde(skip)]
+    #[schemars(!skip, untagged)]
+    Fault(Fault<String>),
+}
+
+/// The actions that are no faults.
+const OTHER_ACTIONS: [&str; 8] =
+    ["client", "admin", "hold", "drop", "deliver", "release", "fire", "start"];
+
+impl<'de> Deserialize<'de> for ActionFile {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        struct Action;
+        impl<'de> Visitor<'de> for Action {
+            type Value = ActionFile;
+
+            fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+                f.write_str("an action")
+            }
+
+            fn visit_enum<A: EnumAccess<'de>>(self, action: A) -> Result<ActionFile, A::Error> {
+                let (word, object) = action.variant::<String>()?;
+                let faults = Fault::words();
+                if faults.iter().any(|(fault, _)| *fault == word) {
+                    return Fault::read(&word, object).map(ActionFile::Fault);
+                }
+                if OTHER_ACTIONS.contains(&word.as_str()) {
+                    // The derived function: `remote = "Self"` makes it an inherent one.
+                    let action = EnumAccessDeserializer::new(Opened { word, object });
+                    return ActionFile::deserialize(action);
+                }
+                let known = faults.into_iter().map(|(fault, _)| fault).chain(OTHER_ACTIONS);
+                let known: Vec<&str> = known.collect();
+                let known = quoted(&known);
+                Err(de::Error::custom(format!("unknown variant `{word}`, expected one of {known}")))
+            }
+        }
+        deserializer.deserialize_enum("ActionFile", &[], Action)
+    }
+}
+
+/// An action whose word has been read.
+struct Opened<A> {
+    word: String,
+    object: A,
+}
+
+impl<'de, A: VariantAccess<'de>> EnumAccess<'de> for Opened<A> {
+    type Error = A::Error;
+    type Variant = A;
+
+    fn variant_seed<V: DeserializeSeed<'de>>(self, seed: V) -> Result<(V::Value, A), A::Error> {
+        Ok((seed.deserialize(self.word.into_deserializer())?, self.object))
+    }
+}
+
+impl Serialize for ActionFile {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        match self {
+            Self::Fault(fault) => fault.serialize(serializer),
+            // The derived function.
+            _ => Self::serialize(self, serializer),
+        }
+    }
+}
+
+/// The messages that a filter selects from now on.
+#[derive(Clone, Debug, Deserialize, JsonSchema, Serialize)]
+#[serde(deny_unknown_fields)]
+pub struct ChooseFile {
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub kind: Option<String>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub from: Option<String>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub to: Option<String>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub count: Option<u32>,
+}
+
+/// Held messages that are delivered or dropped.
+#[derive(Clone, Debug, Deserialize, JsonSchema, Serialize)]
+#[serde(deny_unknown_fields)]
+pub struct ReleaseFile {
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub kind: Option<String>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub from: Option<String>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub to: Option<String>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub count: Option<u32>,
+    #[serde(default, skip_serializing_if = "Not::not")]
+    pub drop: bool,
+}
+
+/// The actions that end a fault.
+pub const RECOVERY_ACTIONS: [&str; 8] =
+    ["heal", "clear", "restart", "recover", "resume", "clear-cpu", "clear-clock", "clear-disk"];
+
+impl ActionFile {
+    /// Its name in files; `mark` for a step without `do`.
+    pub const fn kind(&self) -> &'static str {
+        match self {
+            Self::Fault(fault) => fault.kind(),
+            Self::Client { .. } => "client",
+            Self::Admin { .. } => "admin",
+            Self::Hold(_) => "hold",
+            Self::Drop(_) => "drop",
+            Self::Deliver(_) => "deliver",
+            Self::Release(_) => "release",
+            Self::Fire { .. } => "fire",
+            Self::Start { .. } => "start",
+            Self::Mark => "mark",
+        }
+    }
+
+    const fn is_mark(&self) -> bool {
+        matches!(self, Self::Mark)
+    }
+}

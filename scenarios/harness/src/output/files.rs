@@ -1,0 +1,152 @@
+//! Files that are written completely or not at all.
+
+use std::fs;
+use std::io::{Result, Write};
+use std::path::{Path, PathBuf};
+
+/// The files of a run, in memory until all of them are complete.
+#[derive(Clone, Debug, Default)]
+pub struct Files {
+    /// Each with its path in the folder of the run.
+    list: Vec<(PathBuf, Vec<u8>)>,
+}
+
+impl Files {
+    pub fn add(&mut self, path: impl Into<PathBuf>, content: impl Into<Vec<u8>>) {
+        self.list.push((path.into(), content.into()));
+    }
+
+    /// Adds what external programs wrote to stderr in the latest run.
+    pub fn add_logs(&mut self, prepared: &crate::run::Prepared) {
+        for (node, log) in prepared.logs() {
+            self.add(Path::new(&prepared.system).join(format!("{node}.log")), log);
+        }
+    }
+
+    /// The first path with this extension.
+    pub fn first(&self, extension: &str) -> Option<&PathBuf> {
+        let mut paths = self.list.iter().map(|(path, _)| path);
+        paths.find(|path| path.extension().is_some_and(|it| it == extension))
+    }
+
+    pub fn contains(&self, path: &Path) -> bool {
+        self.list.iter().any(|(own, _)| own == path)
+    }
+
+    /// Writes all files into a temporary folder and moves them to `folder`. Other files in `folder`
+    /// stay.
+    pub fn write(&self, folder: &Path) -> Result<()> {
+        let parent = folder.parent().filter(|parent| !parent.as_os_str().is_empty());
+        let parent = parent.unwrap_or(Path::new("."));
+        fs::create_dir_all(parent)?;
+        // Shards on several machines can have the same process id.
+        let name = folder.file_name().unwrap_or_default().to_string_lossy();
+        let home = if folder.is_dir() { folder } else { parent };
+        let draft = home.join(format!(".partitura-{name}-{}", std::process::id()));
+        let done = self.write_into(&draft).and_then(|()| self.move_all(&draft, folder));
+        // The draft is removed in any case; a failure to do so is harmless.
+        let _ignored = fs::remove_dir_all(&draft);
+        done
+    }
+
+    fn write_into(&self, draft: &Path) -> Result<()> {
+        fs::create_dir_all(draft)?;
+        for (path, content) in &self.list {
+            let path = draft.join(path);
+            fs::create_dir_all(path.parent().unwrap_or(draft))?;
+            fs::write(path, content)?;
+        }
+        Ok(())
+    }
+
+    fn move_all(&self, draft: &Path, folder: &Path) -> Result<()> {
+        if !folder.exists() {
+            return fs::rename(draft, folder);
+        }
+        for (path, _) in &self.list {
+            let target = folder.join(path);
+            fs::create_dir_all(target.parent().unwrap_or(folder))?;
+            fs::rename(draft.join(path), target)?;
+        }
+        Ok(())
+    }
+}
+
+/// Single files: each is written beside its final path and moved once all are complete.
+#[derive(Debug, Default)]
+pub struct Drafts {
+    /// Each with its draft.
+    list: Vec<(PathBuf, PathBuf)>,
+}
+
+impl Drafts {
+    /// Writes the draft of one file.
+    pub fn add(&mut self, path: &Path, text: &str) -> Result<()> {
+        self.create(path)?.write_all(text.as_bytes())
+    }
+
+    /// Creates the empty draft of one file.
+    pub fn create(&mut self, path: &Path) -> Result<fs::File> {
+        let name = path.file_name().unwrap_or_default().to_string_lossy();
+        let n = self.list.len();
+        let draft = path.with_file_name(format!(".{name}-{}-{n}", std::process::id()));
+        self.list.push((path.to_owned(), draft.clone()));
+        fs::File::create(draft)
+    }
+
+    /// Moves every file to its final path.
+    pub fn keep(&self) -> std::result::Result<(), (PathBuf, std::io::Error)> {
+        for (path, draft) in &self.list {
+            fs::rename(draft, path).map_err(|error| (path.clone(), error))?;
+        }
+        Ok(())
+    }
+}
+
+impl Drop for Drafts {
+    /// Removes drafts that were not moved.
+    fn drop(&mut self) {
+        for (_, draft) in &self.list {
+            let _ignored = fs::remove_file(draft);
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn fresh(name: &str) -> PathBuf {
+        let folder = std::env::temp_dir().join(format!("partitura-{name}-{}", std::process::id()));
+        let _ignored = fs::remove_dir_all(&folder);
+        folder
+    }
+
+    #[test]
+    fn files_replace_their_older_versions_only() {
+        let folder = fresh("replace");
+        let mut files = Files::default();
+        files.add("one/a.txt", "old".to_owned());
+        files.write(&folder.join("run")).unwrap();
+        fs::write(folder.join("run/one/mine.txt"), "mine").unwrap();
+        let mut files = Files::default();
+        files.add("one/a.txt", "new".to_owned());
+        files.write(&folder.join("run")).unwrap();
+        assert_eq!(fs::read_to_string(folder.join("run/one/a.txt")).unwrap(), "new");
+        assert_eq!(fs::read_to_string(folder.join("run/one/mine.txt")).unwrap(), "mine");
+        assert_eq!(fs::read_dir(&folder).unwrap().count(), 1, "no draft is left");
+        fs::remove_dir_all(folder).unwrap();
+    }
+
+    #[test]
+    fn a_failed_write_leaves_no_files() {
+        let folder = fresh("fails");
+        fs::create_dir_all(&folder).unwrap();
+        fs::write(folder.join("run"), "a file where a folder should be").unwrap();
+        let mut files = Files::default();
+        files.add("one/a.txt", "new".to_owned());
+        assert!(files.write(&folder.join("run")).is_err());
+        assert_eq!(fs::read_dir(&folder).unwrap().count(), 1, "no draft is left");
+        fs::remove_dir_all(folder).unwrap();
+    }
+}

@@ -1,0 +1,4 @@
+//! What a result leaves behind: its files, and the command that repeats it.
+
+pub mod command;
+pub mod files;

@@ -1,0 +1,30 @@
+//! A scenario and a protocol become a judged run.
+
+mod custom;
+mod entry;
+mod judge;
+mod names;
+mod prepared;
+mod protocol;
+mod randomize;
+mod registry;
+mod report;
+mod schema;
+mod standalone;
+mod steps;
+mod targets;
+#[cfg(test)]
+mod tests;
+mod typed;
+mod workload;
+
+pub use judge::{Expectation, judge};
+pub use prepared::{Prepared, Run, prepare, run};
+pub(crate) use protocol::Fork;
+pub use protocol::{Built, Draft, Drawn, Entry, Logs, Timetable, Words};
+pub use randomize::{Randomized, randomized};
+pub use registry::{CatalogEntry, Registry};
+pub use report::{recorded, report};
+pub use standalone::without;
+pub use typed::build_with;
+pub use workload::READ_BACK;

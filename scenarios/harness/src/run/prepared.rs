@@ -1,0 +1,220 @@
+//! Prepares a system of a scenario: types and checks it once, for any number of runs.
+
+use std::collections::BTreeSet;
+
+use serde_json::Value;
+use sim_engine::{Exemption, InvariantInfo, Mutant, Outcome, Recording, Topology, Trace};
+
+use super::judge::{Expectation, judge};
+use super::protocol::{Draft, Drawn, Entry, Facts, Fork, Logs, Runner, Timetable};
+use crate::check::{Scenario, nodes_of, topology};
+use crate::document::{Complaint, Path, Problem, suggest};
+use crate::file::ExpectFile;
+
+/// A system of a scenario that is ready to run.
+#[derive(Debug)]
+pub struct Prepared {
+    /// The scenario's name, with its variant.
+    pub scenario: String,
+    /// The system's name.
+    pub system: String,
+    /// The protocol's name.
+    pub protocol: &'static str,
+    /// The title.
+    pub title: String,
+    /// The lesson.
+    pub lesson: String,
+    /// The main settings.
+    pub subtitle: Vec<String>,
+    /// The mutant, if there is one.
+    pub mutant: Option<Mutant>,
+    /// The expected result.
+    pub expectation: Expectation,
+    /// The invariants that are checked.
+    pub invariants: &'static [InvariantInfo],
+    /// The reasons for which the protocol rejects an operation because of its state.
+    pub refusals: &'static [&'static str],
+    /// The rooms of the nodes, if there are any.
+    pub topology: Option<Topology>,
+    /// The names of the facts of the protocol.
+    #[doc(hidden)]
+    pub facts: &'static [&'static str],
+    /// What random settings may violate.
+    pub(crate) exemptions: Vec<Exemption>,
+    /// The file, with the variant and the changes applied.
+    pub(super) value: Value,
+    logs: Option<Logs>,
+    runner: Box<dyn Runner>,
+}
+
+/// The result of a run.
+#[derive(Clone, Debug)]
+pub struct Run {
+    /// Counts, invariants and faults.
+    pub outcome: Outcome,
+    /// The recorded events.
+    pub trace: Trace,
+    /// The unmet expectations, one sentence each.
+    pub unmet: Vec<String>,
+}
+
+/// Types and checks one system of a scenario. `mutant` replaces that of the file; the expectations
+/// stay those of the protocol without a mutant.
+pub fn prepare(
+    scenario: &Scenario,
+    system: &str,
+    mutant: Option<&str>,
+) -> Result<Prepared, Problem> {
+    let index = scenario.system(system)?;
+    let (entry, mutant) = protocol(scenario, index, mutant)?;
+    let complete = || {
+        let node_specs = nodes_of(&scenario.file, index)?;
+        let topology = topology(&scenario.file, &node_specs)?;
+        let draft = Draft {
+            file: &scenario.file,
+            system: index,
+            entry,
+            mutant: mutant.map(|(mutant, _)| mutant),
+            node_specs,
+            topology: topology.as_ref(),
+        };
+        check_charts(scenario)?;
+        let built = (entry.build)(&draft)?;
+        let is_override = mutant.is_some_and(|(_, is_override)| is_override);
+        let (expect, path) = expected(scenario, index, is_override);
+        let expectation = Expectation::new(expect, &path, entry, built.lines)?;
+        Ok((built.runner, built.subtitle, expectation, topology, built.exemptions, built.logs))
+    };
+    let (runner, subtitle, expectation, topology, exemptions, logs) =
+        complete().map_err(|complaint: Complaint| scenario.document.problem(complaint))?;
+    Ok(Prepared {
+        scenario: scenario.label(),
+        system: system.to_owned(),
+        protocol: entry.name,
+        title: scenario.title().to_owned(),
+        lesson: scenario.lesson().to_owned(),
+        subtitle,
+        mutant: mutant.map(|(mutant, _)| mutant),
+        expectation,
+        invariants: entry.invariants,
+        refusals: entry.refusals,
+        topology,
+        facts: entry.facts,
+        exemptions,
+        value: scenario.value().clone(),
+        logs,
+        runner,
+    })
+}
+
+/// Checks that the fact of each chart belongs to one of the systems and has its value.
+fn check_charts(scenario: &Scenario) -> Result<(), Complaint> {
+    let protocols =
+        scenario.file.systems.iter().filter_map(|system| scenario.registry.find(&system.protocol));
+    let known = protocols.clone().flat_map(|entry| entry.facts).copied();
+    for (index, chart) in scenario.file.charts.iter().enumerate() {
+        let Some(fact) = &chart.fact else { continue };
+        let path = |field| Path::root().key("charts").index(index).key(field);
+        if known.clone().all(|name| name != fact) {
+            return Err(Complaint::unknown(&path("fact"), "fact", fact, known));
+        }
+        let details = protocols.clone().map(|entry| (entry.detail_names)(fact));
+        if let (Some(value), Some(details)) = (&chart.value, details.collect::<Option<Vec<_>>>()) {
+            let details: BTreeSet<&str> = details.into_iter().flatten().chain(["time"]).collect();
+            if !details.contains(value.as_str()) {
+                return Err(Complaint::unknown(&path("value"), "detail", value, details));
+            }
+        }
+    }
+    Ok(())
+}
+
+impl Prepared {
+    /// True if the servers are external programs: a run then depends on more than its seed.
+    pub(crate) const fn is_external(&self) -> bool {
+        self.logs.is_some()
+    }
+
+    /// What external programs wrote to stderr in the latest run, with the names of their nodes.
+    pub(crate) fn logs(&self) -> Vec<(String, Vec<u8>)> {
+        self.logs.as_ref().and_then(|logs| Some(logs.lock().ok()?.clone())).unwrap_or_default()
+    }
+
+    /// The steps and operations drawn for `seed`.
+    #[doc(hidden)]
+    pub fn drawn(&self, seed: u64) -> Drawn {
+        self.runner.drawn(seed)
+    }
+
+    /// Runs `seed` with another continuation.
+    pub(crate) fn forked(&self, seed: u64, fork: Fork<'_>) -> Outcome {
+        self.runner.forked(seed, fork)
+    }
+
+    /// Runs with other times and records only `facts`. Invariants are not checked.
+    #[doc(hidden)]
+    pub fn emitted(&self, seed: u64, facts: Facts, timetable: &Timetable) -> (Outcome, Trace) {
+        self.runner.emitted(seed, facts, timetable)
+    }
+}
+
+/// Runs one seed.
+pub fn run(prepared: &Prepared, seed: u64, recording: Recording) -> Run {
+    let (outcome, trace) = prepared.runner.run(seed, recording);
+    let unmet = judge(&prepared.expectation, &outcome);
+    Run { outcome, trace, unmet }
+}
+
+/// A mutant, and whether it overrides that of the file.
+type ActiveMutant = Option<(Mutant, bool)>;
+
+fn protocol<'s>(
+    scenario: &'s Scenario,
+    index: usize,
+    mutant: Option<&str>,
+) -> Result<(&'s Entry, ActiveMutant), Problem> {
+    let system = &scenario.file.systems[index];
+    let path = Path::root().key("systems").index(index);
+    let entry = scenario.registry.find(&system.protocol).ok_or_else(|| {
+        let known = scenario.registry.protocols().iter().map(|entry| entry.name);
+        let path = path.key("protocol");
+        scenario.document.problem(Complaint::unknown(&path, "protocol", &system.protocol, known))
+    })?;
+    let known = || entry.mutants.iter().map(|info| info.mutant);
+    if let Some(name) = mutant {
+        let mutant = known().find(|mutant| mutant.0 == name).ok_or_else(|| {
+            Problem::new(format!("`{}` has no mutant called `{name}`", entry.name))
+                .hint(suggest(name, known().map(|mutant| mutant.0)))
+        })?;
+        return Ok((entry, Some((mutant, true))));
+    }
+    let own = system.mutant.as_deref().map(|name| (name, path.key("mutant")));
+    let varied = scenario.variant.as_ref().and_then(|variant| variant.mutant.as_deref());
+    let varied = varied.map(|name| (name, scenario.variant_path().key("mutant")));
+    let Some((name, path)) = varied.or(own) else { return Ok((entry, None)) };
+    let mutant = known().find(|mutant| mutant.0 == name).ok_or_else(|| {
+        let known = known().map(|mutant| mutant.0);
+        scenario.document.problem(Complaint::unknown(&path, "mutant", name, known))
+    })?;
+    Ok((entry, Some((mutant, false))))
+}
+
+/// The expectation with its path: that of the variant, else of the system, else of the scenario. An
+/// expectation for another mutant does not apply.
+fn expected(scenario: &Scenario, index: usize, is_override: bool) -> (&ExpectFile, Path) {
+    let root = Path::root();
+    let file = &scenario.file;
+    let system = &file.systems[index];
+    if let Some(variant) = &scenario.variant
+        && let Some(expect) = &variant.expect
+        && !(is_override && variant.mutant.is_some())
+    {
+        return (expect, scenario.variant_path().key("expect"));
+    }
+    if let Some(expect) = &system.expect
+        && !(is_override && system.mutant.is_some())
+    {
+        return (expect, root.key("systems").index(index).key("expect"));
+    }
+    (&file.expect, root.key("expect"))
+}

@@ -1,0 +1,163 @@
+//! A protocol without its types.
+
+use std::sync::{Arc, Mutex};
+
+use schemars::{JsonSchema, Schema, SchemaGenerator};
+use sim_engine::{
+    Durable, Exemption, Instant, InvariantInfo, Mutant, MutantInfo, Node, Operation, Outcome,
+    PlannedOperation, Protocol, Recorded, Recording, Setting, Topology, Trace,
+};
+
+use super::judge::Line;
+use crate::check::NodeFile;
+use crate::document::Complaint;
+use crate::file::{OperationAtFile, ScenarioFile, StepFile};
+
+/// Returns the schema of a type of a protocol.
+pub(crate) type Describe = fn(&mut SchemaGenerator) -> Schema;
+
+/// The types that a protocol adds to the schema.
+#[derive(Clone, Copy, Debug)]
+pub struct Words {
+    /// The configuration of a system.
+    pub(crate) config: Describe,
+    /// The role of a node.
+    pub(crate) role: Describe,
+    /// The initial content of a disk.
+    pub(crate) durable: Describe,
+    /// The commands of an administrator.
+    pub(crate) admin: Describe,
+}
+
+impl Words {
+    /// The types of a protocol.
+    pub(crate) const fn of<P: Protocol>() -> Self
+    where
+        <P::Node as Node>::Config: JsonSchema,
+        <P::Node as Node>::Role: JsonSchema,
+        <P::Node as Node>::Admin: JsonSchema,
+        <<P::Node as Node>::Durable as Durable>::Initial: JsonSchema,
+    {
+        Self {
+            config: SchemaGenerator::subschema_for::<<P::Node as Node>::Config>,
+            role: SchemaGenerator::subschema_for::<<P::Node as Node>::Role>,
+            durable: SchemaGenerator::subschema_for::<
+                <<P::Node as Node>::Durable as Durable>::Initial,
+            >,
+            admin: SchemaGenerator::subschema_for::<<P::Node as Node>::Admin>,
+        }
+    }
+}
+
+/// A system without the types of its protocol.
+pub(crate) trait Runner: std::fmt::Debug {
+    fn run(&self, seed: u64, recording: Recording) -> (Outcome, Trace);
+    /// Runs with other times. Checks no invariant and records only `facts`.
+    fn emitted(&self, seed: u64, facts: Facts, timetable: &Timetable) -> (Outcome, Trace);
+    fn drawn(&self, seed: u64) -> Drawn;
+    /// Runs a scenario without random faults as `seed` does, and differently after the fork.
+    fn forked(&self, seed: u64, fork: Fork<'_>) -> Outcome;
+}
+
+/// Another continuation of a run.
+pub(crate) struct Fork<'f> {
+    /// Events up to this time are unchanged.
+    pub(crate) at: Instant,
+    /// The seed of the random streams from then on.
+    pub(crate) seed: u64,
+    /// Returns the new time of a step or an operation. `recover` keeps its time.
+    pub(crate) reschedule: &'f mut dyn FnMut(Instant) -> Instant,
+    pub(crate) until: Instant,
+}
+
+/// What external programs wrote to stderr in the latest run, with the names of their nodes.
+pub type Logs = Arc<Mutex<Vec<(String, Vec<u8>)>>>;
+
+/// Names of facts.
+pub(crate) type Facts = &'static [&'static str];
+
+/// The times of all steps and operations in one run, in place of those of the file.
+#[derive(Clone, Debug)]
+pub struct Timetable {
+    /// The time of each step; steps without one are skipped. A step with `when` keeps it.
+    pub steps: Vec<Option<Instant>>,
+    pub operations: Vec<PlannedOperation>,
+    pub until: Instant,
+}
+
+/// The steps and operations drawn for one seed, in the form of a file.
+#[derive(Clone, Debug)]
+pub struct Drawn {
+    /// The faults of `chaos` in the order of time; they follow the steps of the file.
+    pub steps: Vec<StepFile>,
+    /// The operations of the file, then those of `workload` in the order of time.
+    pub(crate) operations: Vec<OperationAtFile>,
+}
+
+/// A protocol without its types.
+#[derive(Clone, Copy, Debug)]
+pub struct Entry {
+    /// Its name in files.
+    pub name: &'static str,
+    /// Its description, in one sentence.
+    pub about: &'static str,
+    /// Its invariants.
+    pub invariants: &'static [InvariantInfo],
+    /// The reasons for which it rejects an operation because of its state.
+    pub refusals: &'static [&'static str],
+    /// Its mutants.
+    pub mutants: &'static [MutantInfo],
+    /// The names of its facts.
+    pub facts: &'static [&'static str],
+    /// The names of the details of a fact, if they are known.
+    pub detail_names: fn(&str) -> Option<Vec<&'static str>>,
+    /// The kinds of its messages.
+    pub messages: &'static [&'static str],
+    /// The names of its timers.
+    pub timers: &'static [&'static str],
+    /// The states of its nodes, such as `leader`.
+    pub roles: &'static [&'static str],
+    /// The real systems with which it can be compared.
+    pub recorded: &'static [Recorded],
+    /// The fields of its configuration.
+    pub settings: &'static [Setting],
+    /// Commands of administrators for random runs.
+    pub commands: &'static [&'static str],
+    /// The kinds of random faults that it survives.
+    pub survives: &'static [&'static str],
+    /// Types and checks a scenario for it.
+    #[doc(hidden)]
+    pub build: fn(&Draft<'_>) -> Result<Built, Complaint>,
+    /// Its part of the schema of files.
+    #[doc(hidden)]
+    pub words: Option<Words>,
+}
+
+/// A system before its protocol types it.
+#[derive(Debug)]
+pub struct Draft<'s> {
+    pub file: &'s ScenarioFile,
+    pub system: usize,
+    pub(crate) entry: &'s Entry,
+    pub(crate) mutant: Option<Mutant>,
+    pub(crate) node_specs: Vec<NodeFile<'s>>,
+    pub(crate) topology: Option<&'s Topology>,
+}
+
+/// A system after its protocol typed it.
+#[derive(Debug)]
+pub struct Built {
+    pub(crate) runner: Box<dyn Runner>,
+    pub(crate) subtitle: Vec<String>,
+    pub(crate) lines: Vec<Line>,
+    pub(crate) exemptions: Vec<Exemption>,
+    /// Present if the servers are external programs.
+    pub logs: Option<Logs>,
+}
+
+impl Built {
+    /// The operations of the file and of its workload in one seed.
+    pub fn operations(&self, seed: u64) -> Vec<Operation> {
+        self.runner.drawn(seed).operations.iter().map(|drawn| drawn.operation).collect()
+    }
+}

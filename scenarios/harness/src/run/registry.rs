@@ -1,0 +1,71 @@
+//! The protocols and scenarios that names refer to.
+
+use std::sync::Arc;
+
+use sim_engine::Protocol;
+
+use super::protocol::Entry;
+
+/// The protocols that scenarios can name. A scenario keeps the registry that loaded it.
+#[derive(Clone, Default)]
+pub struct Registry {
+    protocols: Arc<[Entry]>,
+    catalog: &'static [CatalogEntry],
+}
+
+/// A scenario of the catalog.
+#[derive(Clone, Copy, Debug)]
+pub struct CatalogEntry {
+    /// The directory of its file.
+    pub family: &'static str,
+    /// Its name, which is that of its file.
+    pub name: &'static str,
+    /// The text of its file.
+    pub text: &'static str,
+}
+
+impl Registry {
+    /// A registry without protocols.
+    pub fn new() -> Self {
+        Self::default()
+    }
+
+    /// A registry of these protocols, which also loads the scenarios of `catalog` by name.
+    #[doc(hidden)]
+    pub fn of(protocols: &[Entry], catalog: &'static [CatalogEntry]) -> Self {
+        Self { protocols: protocols.into(), catalog }
+    }
+
+    /// The registry with one more protocol.
+    ///
+    /// # Panics
+    ///
+    /// If it already has a protocol of this name.
+    #[must_use]
+    pub fn with<P: Protocol + 'static>(&self) -> Self {
+        assert!(self.find(P::NAME).is_none(), "two protocols are called `{}`", P::NAME);
+        let protocols = self.protocols.iter().copied().chain([Entry::of::<P>()]);
+        Self { protocols: protocols.collect(), catalog: self.catalog }
+    }
+
+    /// All protocols, in the order in which they were added.
+    pub fn protocols(&self) -> &[Entry] {
+        &self.protocols
+    }
+
+    /// The protocol called `name`.
+    pub fn find(&self, name: &str) -> Option<&Entry> {
+        self.protocols.iter().find(|entry| entry.name == name)
+    }
+
+    /// The scenarios that are loaded by name.
+    pub(crate) const fn catalog(&self) -> &'static [CatalogEntry] {
+        self.catalog
+    }
+}
+
+impl std::fmt::Debug for Registry {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_list().entries(self.protocols.iter().map(|entry| entry.name)).finish()
+    }
+}

@@ -1,0 +1,68 @@
+//! The JSON Schema of scenario files, with the types of all protocols.
+
+use schemars::generate::SchemaSettings;
+use schemars::{Schema, SchemaGenerator, json_schema};
+use serde_json::{Value, json};
+
+use super::protocol::{Describe, Words};
+use super::registry::Registry;
+use crate::file::ScenarioFile;
+
+impl Registry {
+    /// The JSON Schema of scenario files for these protocols, as text.
+    pub fn schema(&self) -> String {
+        schema(self)
+    }
+}
+
+fn schema(registry: &Registry) -> String {
+    let mut generator = SchemaSettings::draft2020_12().into_generator();
+    let settings: Vec<Value> = described(registry)
+        .map(|(protocol, words)| {
+            json!({
+                "if": { "properties": { "protocol": { "const": protocol } } },
+                "then": { "properties": { "config": (words.config)(&mut generator) } }
+            })
+        })
+        .collect();
+    let names: Vec<&str> = registry.protocols().iter().map(|entry| entry.name).collect();
+    let types = [
+        ("ProtocolName", json_schema!({ "enum": names })),
+        ("NodeRole", branches(registry, &mut generator, |words| words.role)),
+        ("InitialDisk", branches(registry, &mut generator, |words| words.durable)),
+        ("AdminCommand", branches(registry, &mut generator, |words| words.admin)),
+    ];
+    let mut schema = generator.into_root_schema_for::<ScenarioFile>();
+    if let Some(defined) = schema.get_mut("$defs").and_then(Value::as_object_mut) {
+        let types = types.into_iter().map(|(name, schema)| (name.to_owned(), schema.into()));
+        defined.extend(types);
+        if let Some(system) = defined.get_mut("SystemFile").and_then(Value::as_object_mut) {
+            system.insert("allOf".to_owned(), settings.into());
+        }
+    }
+    let own_nodes = json!({ "systems": { "items": { "required": ["nodes"] } } });
+    let either = json!([{ "required": ["nodes"] }, { "properties": own_nodes }]);
+    schema.insert("anyOf".to_owned(), either);
+    // All maps have string keys, so this cannot fail.
+    let text = serde_json::to_string_pretty(&schema).unwrap_or_default();
+    format!("{text}\n")
+}
+
+/// The protocols that describe their types.
+fn described(registry: &Registry) -> impl Iterator<Item = (&'static str, Words)> {
+    registry.protocols().iter().filter_map(|entry| Some((entry.name, entry.words?)))
+}
+
+/// One branch for each protocol; any value if a protocol does not describe its types.
+fn branches(
+    registry: &Registry,
+    generator: &mut SchemaGenerator,
+    part: fn(&Words) -> Describe,
+) -> Schema {
+    let branches: Vec<Schema> =
+        described(registry).map(|(_, words)| part(&words)(&mut *generator)).collect();
+    if branches.len() < registry.protocols().len() {
+        return json_schema!(true);
+    }
+    json_schema!({ "anyOf": branches })
+}

@@ -1,0 +1,320 @@
+//! The generic part. It is small because it is compiled for each protocol.
+
+use sim_engine::{
+    Action, Chaos, ClientCommand, DiskSpec, Durable, Duration, Fault, Instant, Link, Mutant, Node,
+    NodeId, NodeList, NodeSpec, Outcome, PlannedOperation, Protocol, Recording, Role, SetupError,
+    SetupPart, Simulation, Spec, Step, Topology, Trace, Trigger,
+};
+
+use super::names::Names;
+use super::protocol::{Built, Draft, Drawn, Facts, Fork, Runner, Timetable};
+use super::steps::{AdminFile, Planned, plan_chaos, plan_steps};
+use super::workload::Workloads;
+use crate::check::{NodeFile, nodes_path};
+use crate::document::{Complaint, Path, suggest, typed};
+use crate::file::{OperationAtFile, step_of_fault};
+
+/// Types the parts that belong to the protocol, and checks all names.
+pub(crate) fn build<P: Protocol + 'static>(draft: &Draft<'_>) -> Result<Built, Complaint> {
+    build_with::<P>(draft, Box::new(simulate), |_, _| {})
+}
+
+fn simulate<N: Node>(spec: Spec<N>, reseed: Option<(Instant, u64)>) -> (Outcome, Trace) {
+    let mut simulation = Simulation::new(spec);
+    if let Some((at, seed)) = reseed {
+        simulation.reseed_after(at, seed);
+    }
+    simulation.run()
+}
+
+/// Executes a run, which may continue with another seed after some time.
+type Execute<N> = Box<dyn Fn(Spec<N>, Option<(Instant, u64)>) -> (Outcome, Trace)>;
+
+/// Changes a random fault.
+type Adjust<N> = fn(&mut Action<<N as Node>::Admin>, &NodeList<<N as Node>::Role>);
+
+/// Like [`build`], with other ways to execute runs and to draw faults.
+pub fn build_with<P: Protocol + 'static>(
+    draft: &Draft<'_>,
+    execute: Execute<P::Node>,
+    adjust: Adjust<P::Node>,
+) -> Result<Built, Complaint> {
+    let file = draft.file;
+    let at = Path::root().key("systems").index(draft.system).key("config");
+    let config: <P::Node as Node>::Config = typed(&file.systems[draft.system].config, &at)?;
+    let config = P::configure(config);
+    P::check(&config).map_err(|what| Complaint::new(&at, what))?;
+    let node_list = node_list::<P>(&draft.node_specs)?;
+    let serves = |operation: &_| {
+        <<P::Node as Node>::Command as ClientCommand>::from_operation(operation).is_some()
+    };
+    let durables = durables::<P>(&draft.node_specs, &node_list)?;
+    P::check_nodes(&node_list, &durables)
+        .and_then(|()| P::check_together(&config, &node_list, &durables))
+        .map_err(|misfit| complaint(&misfit, draft))?;
+    check_roles(&node_list, draft.topology)?;
+    let names = Names::new(draft.entry, node_list.anonymous(), draft.topology, &serves);
+    let system = &file.systems[draft.system].name;
+    let Planned { steps, lines } = plan_steps(file, system, &names)?;
+    let steps = steps.into_iter().map(administered).collect::<Result<_, _>>()?;
+    let subtitle = subtitle::<P>(draft, &config, &node_list);
+    let faults = file.chaos.iter().flat_map(|chaos| &chaos.kinds).map(String::as_str);
+    let exemptions = P::exemptions(&config, &faults.collect::<Vec<_>>());
+    let late = node_list.ids().zip(&draft.node_specs).filter(|(_, node_spec)| node_spec.is_late);
+    let runner = Typed::<P> {
+        execute,
+        adjust,
+        durables,
+        late: late.map(|(id, _)| id).collect(),
+        steps,
+        workloads: Workloads::new(file, &names)?,
+        chaos: plan_chaos(file, &names)?,
+        link: Link {
+            delay: file.network.delay,
+            loss: file.network.loss.0,
+            duplication: file.network.duplication.0,
+        },
+        topology: draft.topology.cloned(),
+        disk: DiskSpec { sync: file.disk.sync },
+        until: Instant::ZERO + file.duration,
+        events_max: file.events_max,
+        mutant: draft.mutant,
+        config,
+        node_list,
+    };
+    Ok(Built { runner: Box::new(runner), subtitle, lines, exemptions, logs: None })
+}
+
+/// A run without its seed.
+struct Typed<P: Protocol> {
+    execute: Execute<P::Node>,
+    adjust: Adjust<P::Node>,
+    config: <P::Node as Node>::Config,
+    node_list: NodeList<<P::Node as Node>::Role>,
+    durables: Vec<<P::Node as Node>::Durable>,
+    late: Vec<NodeId>,
+    link: Link,
+    topology: Option<Topology>,
+    disk: DiskSpec,
+    steps: Vec<Step<<P::Node as Node>::Admin>>,
+    workloads: Workloads,
+    chaos: Option<Chaos>,
+    until: Instant,
+    events_max: u64,
+    mutant: Option<Mutant>,
+}
+
+impl<P: Protocol> std::fmt::Debug for Typed<P> {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("Typed").field("protocol", &P::NAME).finish_non_exhaustive()
+    }
+}
+
+impl<P: Protocol> Runner for Typed<P> {
+    fn run(&self, seed: u64, recording: Recording) -> (Outcome, Trace) {
+        let mut steps = self.steps.clone();
+        steps.extend(self.chaos(seed));
+        let spec = Spec {
+            steps,
+            operations: self.workloads.draw(seed),
+            invariants: P::invariants(),
+            recording,
+            ..self.spec(seed, self.until)
+        };
+        (self.execute)(spec, None)
+    }
+
+    fn emitted(&self, seed: u64, facts: Facts, timetable: &Timetable) -> (Outcome, Trace) {
+        let steps = self.steps.iter().zip(&timetable.steps);
+        let steps = steps.filter_map(|(step, at)| {
+            at.map(|at| match step.trigger {
+                Trigger::When(_) => step.clone(),
+                Trigger::At(_) | Trigger::Previous => {
+                    Step { trigger: Trigger::At(at), ..step.clone() }
+                }
+            })
+        });
+        let spec = Spec {
+            steps: steps.collect(),
+            operations: timetable.operations.clone(),
+            recording: Recording::Facts(facts),
+            ..self.spec(seed, timetable.until)
+        };
+        (self.execute)(spec, None)
+    }
+
+    fn forked(&self, seed: u64, fork: Fork<'_>) -> Outcome {
+        let (mut steps, mut operations) = (self.steps.clone(), self.workloads.draw(seed));
+        for step in &mut steps {
+            if let Trigger::At(at) = &mut step.trigger
+                && !matches!(step.action, Action::Fault(Fault::Recover(_)))
+            {
+                *at = (fork.reschedule)(*at);
+            }
+        }
+        for operation in &mut operations {
+            operation.at = (fork.reschedule)(operation.at);
+        }
+        let invariants = P::invariants();
+        let spec = Spec { steps, operations, invariants, ..self.spec(seed, fork.until) };
+        (self.execute)(spec, Some((fork.at, fork.seed))).0
+    }
+
+    fn drawn(&self, seed: u64) -> Drawn {
+        let name = |id: NodeId| self.node_list.name(id).to_owned();
+        let steps = self.chaos(seed);
+        let step = |step: &Step<_>| match (&step.trigger, &step.action) {
+            (Trigger::At(at), Action::Fault(fault)) => {
+                Some(step_of_fault((*at, step.lasts), fault, &name))
+            }
+            (Trigger::At(_) | Trigger::Previous | Trigger::When(_), _) => None,
+        };
+        let operation = |planned: PlannedOperation| OperationAtFile {
+            at: planned.at - Instant::ZERO,
+            client: name(planned.client),
+            operation: planned.operation,
+        };
+        Drawn {
+            steps: steps.iter().filter_map(step).collect(),
+            operations: self.workloads.draw(seed).into_iter().map(operation).collect(),
+        }
+    }
+}
+
+impl<P: Protocol> Typed<P> {
+    /// The run of one seed without steps, operations and invariants.
+    fn spec(&self, seed: u64, until: Instant) -> Spec<P::Node> {
+        Spec {
+            lexicon: P::LEXICON,
+            durables: self.durables.clone(),
+            late: self.late.clone(),
+            link: self.link,
+            topology: self.topology.clone(),
+            disk: self.disk,
+            mutant: self.mutant,
+            events_max: self.events_max,
+            ..Spec::new(seed, self.config.clone(), self.node_list.clone(), until - Instant::ZERO)
+        }
+    }
+
+    /// The random faults of one seed.
+    fn chaos(&self, seed: u64) -> Vec<Step<<P::Node as Node>::Admin>> {
+        let mut steps =
+            self.chaos.as_ref().map_or_else(Vec::new, |chaos| chaos.draw(seed, &self.node_list));
+        for step in &mut steps {
+            (self.adjust)(&mut step.action, &self.node_list);
+        }
+        steps
+    }
+}
+
+fn node_list<P: Protocol>(
+    node_specs: &[NodeFile<'_>],
+) -> Result<NodeList<<P::Node as Node>::Role>, Complaint> {
+    let node_spec = |node_spec: &NodeFile<'_>| {
+        let role: <P::Node as Node>::Role = typed(node_spec.role, &node_spec.path.key("role"))?;
+        Ok(NodeSpec {
+            name: node_spec.name.clone(),
+            kind: role.kind().to_owned(),
+            is_client: role.is_client(),
+            role,
+            place: node_spec.place.map(str::to_owned),
+        })
+    };
+    Ok(NodeList::new(node_specs.iter().map(node_spec).collect::<Result<_, Complaint>>()?))
+}
+
+fn durables<P: Protocol>(
+    node_specs: &[NodeFile<'_>],
+    node_list: &NodeList<<P::Node as Node>::Role>,
+) -> Result<Vec<<P::Node as Node>::Durable>, Complaint> {
+    let durable = |node_spec: &NodeFile<'_>| match node_spec.durable {
+        None => Ok(<P::Node as Node>::Durable::default()),
+        Some(value) => {
+            let path = node_spec.path.key("durable");
+            let initial = typed(value, &path)?;
+            <P::Node as Node>::Durable::initial(&initial, &|name| node_list.find(name))
+                .map_err(|what| Complaint::new(&path, what))
+        }
+    };
+    node_specs.iter().map(durable).collect()
+}
+
+/// Checks that no place has the name of a role, because selectors accept both.
+fn check_roles<R>(node_list: &NodeList<R>, topology: Option<&Topology>) -> Result<(), Complaint> {
+    let room_of = |kind: &str| topology.is_some_and(|topology| topology.has_location(kind));
+    match node_list.iter().find(|(_, node_spec)| room_of(&node_spec.kind)) {
+        None => Ok(()),
+        Some((_, node_spec)) => {
+            let what = format!("`{}` is a role; a place must have another name", node_spec.kind);
+            Err(Complaint::new(&Path::root().key("topology"), what))
+        }
+    }
+}
+
+/// The complaint of a protocol about its nodes, with the path of the node.
+fn complaint(misfit: &SetupError, draft: &Draft<'_>) -> Complaint {
+    let path = match misfit.at {
+        SetupPart::Config => Path::root().key("systems").index(draft.system).key("config"),
+        SetupPart::NodeList => nodes_path(draft.file, draft.system),
+        SetupPart::Role(id) => draft.node_specs[id.index()].path.key("role"),
+        SetupPart::Disk(id) => draft.node_specs[id.index()].path.key("durable"),
+    };
+    let hint = misfit
+        .unknown
+        .as_ref()
+        .and_then(|(name, known)| suggest(name, known.iter().map(String::as_str)));
+    Complaint::new(&path, misfit.what.clone()).hint(hint)
+}
+
+/// Types the command of an administrator in a step.
+fn administered<A: serde::de::DeserializeOwned>(
+    step: Step<AdminFile>,
+) -> Result<Step<A>, Complaint> {
+    let action = match step.action {
+        Action::Admin { nodes, command: AdminFile { value, path } } => {
+            Action::Admin { nodes, command: typed(&value, &path)? }
+        }
+        Action::Fault(fault) => Action::Fault(fault),
+        Action::Client { client, operation } => Action::Client { client, operation },
+        Action::Direct(direct) => Action::Direct(direct),
+        Action::Release(release) => Action::Release(release),
+        Action::Fire { nodes, timer } => Action::Fire { nodes, timer },
+        Action::Start { nodes } => Action::Start { nodes },
+        Action::Mark => Action::Mark,
+    };
+    Ok(Step {
+        trigger: step.trigger,
+        after: step.after,
+        bind: step.bind,
+        action,
+        lasts: step.lasts,
+        repeat: step.repeat,
+        say: step.say,
+        may_miss: step.may_miss,
+    })
+}
+
+/// The number of nodes, the main settings, and the message delay.
+pub(crate) fn subtitle<P: Protocol>(
+    draft: &Draft<'_>,
+    config: &<P::Node as Node>::Config,
+    node_list: &NodeList<<P::Node as Node>::Role>,
+) -> Vec<String> {
+    let (file, topology) = (draft.file, draft.topology);
+    let nodes = node_list.iter().filter(|(_, node_spec)| !node_spec.is_client).count();
+    let mut words = vec![format!("{nodes} node{}", if nodes == 1 { "" } else { "s" })];
+    words.extend(P::subtitle(config));
+    words.push(match topology {
+        None => format!("message delay {}", file.network.delay.words()),
+        Some(_) => format!("message delay {} within a room", file.network.delay.words()),
+    });
+    words.extend(topology.map(|topology| format!("{} rooms", topology.rooms().len())));
+    if file.disk.sync != sim_engine::Delay::Fixed(Duration::ZERO) {
+        words.push(format!("disk sync {}", file.disk.sync.words()));
+    }
+    if file.network.loss.0 > 0 {
+        words.push(format!("loss {}", file.network.loss));
+    }
+    words
+}

@@ -1,0 +1,85 @@
+//! Saves finished blocks of seeds, so that an interrupted sweep can resume.
+
+use std::path::{Path, PathBuf};
+
+use reports::sweep::{Seeds, SweepSummary};
+use serde::{Deserialize, Serialize};
+use sim_engine::DigestHasher;
+
+use super::seed::FailingSeed;
+use crate::document::Problem;
+
+/// The results of consecutive seeds.
+#[derive(Debug, Serialize, Deserialize)]
+pub(crate) struct Block {
+    #[serde(flatten)]
+    pub(crate) summary: SweepSummary,
+    /// The command of the sweep, which those of its violations begin with.
+    pub(crate) command: String,
+    pub(crate) failing: Vec<FailingSeed>,
+}
+
+/// The directory of finished blocks, if they are saved.
+#[derive(Clone, Debug, Default)]
+pub struct Kept {
+    folder: Option<PathBuf>,
+    /// The fingerprint of this program: the blocks of another version may differ.
+    program: String,
+}
+
+impl Kept {
+    /// Saves blocks in a directory, which is created with the first one.
+    pub fn in_folder(folder: PathBuf) -> Self {
+        program().map(|program| Self { folder: Some(folder), program }).unwrap_or_default()
+    }
+
+    /// The block of these seeds, if this program saved it. A file that cannot be read is ignored.
+    pub(crate) fn find(
+        &self,
+        sweep: &SweepSummary,
+        command: &str,
+        from: u64,
+        to: u64,
+    ) -> Option<Block> {
+        let path = self.path(sweep, from, to)?;
+        let block: Block = serde_json::from_slice(&std::fs::read(path).ok()?).ok()?;
+        let known = &block.summary;
+        let fits = known.fingerprint == sweep.fingerprint
+            && block.command == command
+            && (known.seeds.from, known.seeds.to, known.seeds.run) == (from, to, to - from);
+        fits.then_some(block)
+    }
+
+    /// Saves a complete block atomically. A timeout depends on the machine and is not saved.
+    pub(crate) fn keep(&self, block: &Block) -> Result<(), Problem> {
+        let Seeds { from, to, run } = block.summary.seeds;
+        let is_complete = run == to - from && block.summary.timed_out.is_none();
+        let path = self.path(&block.summary, from, to).filter(|_| is_complete);
+        let Some(path) = path else { return Ok(()) };
+        let text = serde_json::to_string(block).unwrap_or_default();
+        write_whole(&path, &text).map_err(|error| Problem {
+            origin: Some(path.display().to_string()),
+            ..Problem::new(error.to_string())
+        })
+    }
+
+    fn path(&self, sweep: &SweepSummary, from: u64, to: u64) -> Option<PathBuf> {
+        let name = format!("{}-{}-{from}-{to}.json", sweep.fingerprint, self.program);
+        Some(self.folder.as_ref()?.join(name))
+    }
+}
+
+fn write_whole(path: &Path, text: &str) -> std::io::Result<()> {
+    std::fs::create_dir_all(path.parent().unwrap_or(Path::new(".")))?;
+    let draft = path.with_extension(format!("draft-{}", std::process::id()));
+    std::fs::write(&draft, text)?;
+    std::fs::rename(draft, path)
+}
+
+/// The fingerprint of the program file. Without it, no block can be trusted.
+fn program() -> Option<String> {
+    let bytes = std::env::current_exe().and_then(std::fs::read).ok()?;
+    let mut digest = DigestHasher::default();
+    std::hash::Hasher::write(&mut digest, &bytes);
+    Some(digest.digest().to_string())
+}

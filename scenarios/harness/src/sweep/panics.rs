@@ -1,0 +1,33 @@
+//! Turns the panic of a run into a result. Other panics of the process are not affected.
+#![expect(clippy::disallowed_types, reason = "the state of a thread; no run reads it")]
+
+use std::cell::Cell;
+use std::panic::{self, AssertUnwindSafe};
+
+thread_local! {
+    /// True while this thread is inside [`catch`].
+    static IS_CATCHING: Cell<bool> = const { Cell::new(false) };
+    /// The message of the panic that [`catch`] is about to return, with its location.
+    static MESSAGE: Cell<Option<String>> = const { Cell::new(None) };
+}
+
+/// Stops printing the panics of runs: their messages become results.
+pub fn panics_are_results() {
+    let previous = panic::take_hook();
+    panic::set_hook(Box::new(move |panic| {
+        if IS_CATCHING.get() {
+            MESSAGE.set(Some(panic.to_string()));
+        } else {
+            previous(panic);
+        }
+    }));
+}
+
+/// Returns the result of `run`, or the message of its panic.
+pub(crate) fn catch<T>(run: impl FnOnce() -> T) -> Result<T, String> {
+    let was_catching = IS_CATCHING.replace(true);
+    // Unwind safe: a run owns all state that it changes.
+    let result = panic::catch_unwind(AssertUnwindSafe(run));
+    IS_CATCHING.set(was_catching);
+    result.map_err(|_| MESSAGE.take().unwrap_or_else(|| "a panic".to_owned()))
+}

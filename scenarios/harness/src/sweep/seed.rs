@@ -1,0 +1,160 @@
+//! Runs one seed of a sweep. A panic is a result, too.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use reports::sweep::{Expected, Operations, Seconds};
+use serde::{Deserialize, Serialize};
+use sim_engine::{Exemption, FaultCount, Instant, Outcome, Recording, Status, Stopped};
+
+use super::panics::catch;
+use crate::run::{Prepared, run};
+
+/// The result of one seed.
+#[derive(Clone, Debug)]
+pub(crate) struct SeedResult {
+    pub(crate) seed: u64,
+    pub(crate) end: Result<Ended, Abort>,
+}
+
+/// The reason why a run has no outcome.
+#[derive(Clone, Debug)]
+pub(crate) enum Abort {
+    Panic(String),
+    Timeout(Duration),
+}
+
+/// A seed that did not pass.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct FailingSeed {
+    pub seed: u64,
+    pub duration: Seconds,
+    pub result: Reason,
+    /// The invariants or facts that the result refers to.
+    pub names: Vec<String>,
+}
+
+/// The reason why a seed did not pass. All but `Undecided` are failures.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Reason {
+    Violated,
+    ForbiddenFact,
+    EventLimit,
+    Timeout,
+    Panicked,
+    Undecided,
+}
+
+/// The summary of a run.
+#[derive(Clone, Debug)]
+pub(crate) struct Ended {
+    pub(crate) digest: u64,
+    /// In the order of the protocol.
+    pub(crate) invariants: Vec<(&'static str, Status)>,
+    pub(crate) violation: Vec<Breach>,
+    pub(crate) milestones: BTreeMap<&'static str, u64>,
+    pub(crate) faults: Vec<FaultCount>,
+    pub(crate) operations: Operations,
+    /// True if a limit was reached before the end.
+    pub(crate) is_limited: bool,
+    /// Steps that were not executed or had no effect, by their index in the engine.
+    pub(crate) steps_in_vain: Vec<u32>,
+    /// What its random settings may violate, and its exempt violations.
+    pub(crate) exempt: Vec<Exemption>,
+}
+
+/// A violation in a run.
+#[derive(Clone, Debug)]
+pub(crate) struct Breach {
+    pub(crate) invariant: &'static str,
+    pub(crate) at: Instant,
+    pub(crate) why: String,
+}
+
+/// Runs one seed without recording its events.
+pub(crate) fn run_seed(prepared: &Prepared, seed: u64) -> SeedResult {
+    let end = catch(|| {
+        let outcome = run(prepared, seed, Recording::Nothing).outcome;
+        Ended { exempt: prepared.expectation.exemptions(&outcome), ..Ended::from(&outcome) }
+    });
+    SeedResult { seed, end: end.map_err(Abort::Panic) }
+}
+
+impl From<&Outcome> for Ended {
+    fn from(outcome: &Outcome) -> Self {
+        let counts = outcome.history.counts();
+        let find_violation = |invariant: &sim_engine::InvariantResult| {
+            let violation = invariant.violation.as_ref()?;
+            Some(Breach { invariant: invariant.name, at: violation.at, why: violation.why.clone() })
+        };
+        Self {
+            digest: outcome.digest.0,
+            invariants: outcome.invariants.iter().map(|p| (p.name, p.status())).collect(),
+            violation: outcome.invariants.iter().filter_map(find_violation).collect(),
+            milestones: outcome.milestones.clone(),
+            faults: outcome.faults.clone(),
+            operations: Operations {
+                ok: counts.ok,
+                failed: counts.failed,
+                unknown: counts.unknown,
+            },
+            is_limited: match outcome.stopped {
+                Stopped::Time | Stopped::Quiet => false,
+                Stopped::EventLimit | Stopped::MailLimit => true,
+            },
+            steps_in_vain: [&outcome.steps_not_executed[..], &outcome.steps_without_effect]
+                .concat(),
+            exempt: Vec::new(),
+        }
+    }
+}
+
+impl SeedResult {
+    /// The record of the seed, unless it has passed.
+    pub(crate) fn failing(&self, expect: &Expected, duration: Duration) -> Option<FailingSeed> {
+        let (result, names) = match &self.end {
+            Ok(ended) => ended.reason(expect)?,
+            Err(Abort::Panic(_)) => (Reason::Panicked, Vec::new()),
+            Err(Abort::Timeout(_)) => (Reason::Timeout, Vec::new()),
+        };
+        Some(FailingSeed { seed: self.seed, duration: Seconds(duration), result, names })
+    }
+}
+
+impl Ended {
+    fn reason(&self, expect: &Expected) -> Option<(Reason, Vec<String>)> {
+        let with = |status| {
+            self.invariants.iter().filter(move |it| it.1 == status).map(|it| it.0.to_owned())
+        };
+        let violated =
+            with(Status::Violated).filter(|it| !is_allowed(expect, it) && !self.is_exempt(it));
+        let emitted = expect.never.iter().filter(|it| self.milestones.contains_key(it.as_str()));
+        let any = |reason, names: Vec<String>| (!names.is_empty()).then_some((reason, names));
+        any(Reason::Violated, violated.collect())
+            .or_else(|| any(Reason::ForbiddenFact, emitted.cloned().collect()))
+            .or_else(|| self.is_limited.then(|| (Reason::EventLimit, Vec::new())))
+            .or_else(|| any(Reason::Undecided, with(Status::Undecided).collect()))
+    }
+
+    /// An invariant that may be violated does not leave the verdict undecided.
+    pub(crate) fn set_exempt(&mut self, exempt: Vec<Exemption>) {
+        for (name, status) in &mut self.invariants {
+            if *status == Status::Undecided && exempt.iter().any(|it| it.invariant == *name) {
+                *status = Status::Suspended;
+            }
+        }
+        self.exempt.retain(|own| exempt.iter().all(|it| it.invariant != own.invariant));
+        self.exempt.extend(exempt);
+    }
+
+    /// True if the random settings of the seed may violate an invariant.
+    pub(crate) fn is_exempt(&self, invariant: &str) -> bool {
+        self.exempt.iter().any(|exempt| exempt.invariant == invariant)
+    }
+}
+
+/// True if the scenario expects or allows a violation of an invariant.
+pub(crate) fn is_allowed(expect: &Expected, invariant: &str) -> bool {
+    expect.violates.iter().chain(&expect.may_violate).any(|name| name == invariant)
+}

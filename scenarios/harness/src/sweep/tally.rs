@@ -1,0 +1,205 @@
+//! Sums the results of seeds.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use reports::sweep::{
+    Aborted, Exempt, FORMAT, FaultTally, InvariantTally, Judgment, Operations, Seconds, Seeds,
+    StepTally, SweepSummary, Timing, Violated, append,
+};
+use sim_engine::{DigestHasher, Exemption, InvariantInfo, Status};
+
+use super::Sweep;
+use super::seed::{Abort, Breach, Ended, SeedResult, is_allowed};
+use crate::file::RECOVERY_ACTIONS;
+use crate::run::Prepared;
+
+/// The summary of an empty range.
+pub(crate) fn empty(sweep: &Sweep<'_>, prepared: &Prepared) -> SweepSummary {
+    let facts = prepared.facts;
+    let tally = |info: &InvariantInfo| InvariantTally {
+        name: info.name.to_owned(),
+        kind: info.kind.word().to_owned(),
+        ..InvariantTally::default()
+    };
+    let lines = prepared.expectation.lines().iter().filter(|line| !line.may_miss);
+    let steps = lines.map(|line| StepTally {
+        step: u64::try_from(line.index).unwrap_or(u64::MAX),
+        kind: line.kind.to_owned(),
+        effective: 0,
+    });
+    SweepSummary {
+        format: FORMAT.to_owned(),
+        scenario: prepared.scenario.clone(),
+        system: prepared.system.clone(),
+        changes: sweep.changes.clone(),
+        fingerprint: fingerprint(sweep, prepared),
+        seeds: Seeds { from: sweep.from, to: sweep.from, run: 0 },
+        whole: None,
+        file: None,
+        replayed: Vec::new(),
+        expectation: Judgment::Undecided,
+        unmet: Vec::new(),
+        violated: Vec::new(),
+        panicked: None,
+        timed_out: None,
+        missing: Vec::new(),
+        commit: None,
+        invariants: prepared.invariants.iter().map(tally).collect(),
+        milestones: facts.iter().map(|fact| ((*fact).to_owned(), 0)).collect(),
+        exempt: Vec::new(),
+        never_reached: Vec::new(),
+        faults: Vec::new(),
+        invariant_by_fault: BTreeMap::new(),
+        operations: Operations::default(),
+        steps: steps.collect(),
+        limited: 0,
+        expect: prepared.expectation.expected(),
+        digest: format!("{:016x}", 0),
+        timing: Timing::default(),
+    }
+}
+
+/// The summary of consecutive seeds.
+pub(crate) fn of_seeds(
+    sweep: &Sweep<'_>,
+    prepared: &Prepared,
+    results: &[SeedResult],
+) -> SweepSummary {
+    let mut whole = empty(sweep, prepared);
+    let empty = whole.clone();
+    for result in results {
+        append(&mut whole, &of_seed(sweep, prepared, &empty, result));
+    }
+    whole
+}
+
+fn of_seed(
+    sweep: &Sweep<'_>,
+    prepared: &Prepared,
+    empty: &SweepSummary,
+    result: &SeedResult,
+) -> SweepSummary {
+    let seed = result.seed;
+    let command = format!("{} --seed {seed}", sweep.command);
+    let seeds = Seeds { from: seed, to: seed + 1, run: 1 };
+    let mut one = SweepSummary { seeds, ..empty.clone() };
+    let ended = match &result.end {
+        Ok(ended) => ended,
+        Err(abort) => {
+            let (field, message) = match abort {
+                Abort::Panic(message) => (&mut one.panicked, message.clone()),
+                Abort::Timeout(limit) => {
+                    (&mut one.timed_out, format!("timed out after {} s", Seconds(*limit)))
+                }
+            };
+            *field = Some(Aborted { seeds: 1, first_seed: seed, message, command });
+            return one;
+        }
+    };
+    for (tally, (_, status)) in one.invariants.iter_mut().zip(&ended.invariants) {
+        match status {
+            Status::Held => tally.held = 1,
+            Status::Violated => tally.violated = 1,
+            Status::NotExercised => tally.not_exercised = 1,
+            Status::Undecided => tally.undecided = 1,
+            Status::Suspended => tally.suspended = 1,
+        }
+    }
+    let breaches = ended.violation.iter();
+    one.violated = breaches
+        .map(|breach| Violated {
+            expected: is_allowed(&empty.expect, breach.invariant)
+                || ended.is_exempt(breach.invariant),
+            ..violated(breach, seed, &command)
+        })
+        .collect();
+    one.exempt = exempt(ended);
+    one.milestones.extend(ended.milestones.iter().map(|(name, n)| ((*name).to_owned(), *n)));
+    add_faults(&mut one, ended);
+    one.operations = ended.operations;
+    let own = prepared.expectation.lines().iter().enumerate().filter(|(_, line)| !line.may_miss);
+    for (tally, (index, _)) in one.steps.iter_mut().zip(own) {
+        let is_vain = u32::try_from(index).is_ok_and(|index| ended.steps_in_vain.contains(&index));
+        tally.effective = u64::from(!is_vain);
+    }
+    one.limited = u64::from(ended.is_limited);
+    let mut digest = DigestHasher::default();
+    digest.word(seed);
+    digest.word(ended.digest);
+    one.digest = digest.digest().to_string();
+    one
+}
+
+/// What the random settings of a seed may violate.
+fn exempt(ended: &Ended) -> Vec<Exempt> {
+    let breaks = |name: &str| ended.violation.iter().any(|breach| breach.invariant == name);
+    let exempt = ended.exempt.iter().map(|Exemption { invariant, reason }| Exempt {
+        invariant: (*invariant).to_owned(),
+        reason: (*reason).to_owned(),
+        seeds: 1,
+        violated: u64::from(breaks(invariant)),
+    });
+    let mut exempt: Vec<Exempt> = exempt.collect();
+    exempt.sort_unstable_by(|one, other| one.invariant.cmp(&other.invariant));
+    exempt
+}
+
+fn violated(breach: &Breach, seed: u64, command: &str) -> Violated {
+    Violated {
+        invariant: breach.invariant.to_owned(),
+        seeds: 1,
+        first_seed: seed,
+        expected: false,
+        at: breach.at.to_string(),
+        why: breach.why.clone(),
+        failure: None,
+        command: command.to_owned(),
+    }
+}
+
+fn add_faults(one: &mut SweepSummary, ended: &Ended) {
+    let mut faults: Vec<FaultTally> = ended
+        .faults
+        .iter()
+        .map(|fault| FaultTally {
+            kind: fault.kind.to_owned(),
+            injected: fault.injected,
+            effective: fault.effective,
+            seeds: u64::from(fault.effective > 0),
+        })
+        .collect();
+    faults.sort_unstable_by(|one, other| one.kind.cmp(&other.kind));
+    let affected =
+        faults.iter().filter(|fault| fault.effective > 0).map(|fault| fault.kind.as_str());
+    // Recovery actions have no column in the table of faults.
+    let affected: BTreeSet<&str> =
+        affected.filter(|kind| !RECOVERY_ACTIONS.contains(kind)).collect();
+    let columns = if affected.is_empty() { BTreeSet::from(["none"]) } else { affected };
+    for (invariant, status) in &ended.invariants {
+        let (held, violated) = match status {
+            Status::Held => (1, 0),
+            Status::Violated => (0, 1),
+            Status::NotExercised | Status::Undecided | Status::Suspended => continue,
+        };
+        let row = one.invariant_by_fault.entry((*invariant).to_owned()).or_default();
+        for kind in &columns {
+            let cell = row.entry((*kind).to_owned()).or_default();
+            (cell.held, cell.violated) = (held, violated);
+        }
+    }
+    one.faults = faults;
+}
+
+/// The fingerprint of all inputs of a run except the seed and the program.
+fn fingerprint(sweep: &Sweep<'_>, prepared: &Prepared) -> String {
+    let mut digest = DigestHasher::default();
+    let mutant = prepared.mutant.map_or("", |mutant| mutant.0);
+    if sweep.randomizes {
+        digest.word(u64::MAX);
+    }
+    for text in [&prepared.system, mutant, &sweep.scenario.value().to_string()] {
+        std::hash::Hasher::write(&mut digest, text.as_bytes());
+        digest.word(u64::MAX);
+    }
+    digest.digest().to_string()
+}

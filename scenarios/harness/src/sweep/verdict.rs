@@ -1,0 +1,127 @@
+//! Compares a sweep with the expectation of its scenario: `holds` applies to all seeds, `violates`
+//! and `reaches` to at least one. Counts of operations apply to single runs only, and a step must
+//! have an effect in at least one seed.
+
+use reports::sweep::{InvariantTally, Judgment, SweepSummary, count};
+
+/// The seeds of a summary.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Extent {
+    /// All seeds.
+    Whole,
+    /// One of several parts. Expectations for at least one seed are checked after merging.
+    Shard,
+}
+
+/// True if a seed violates an expectation for all seeds.
+pub(crate) fn has_failed(sweep: &SweepSummary) -> bool {
+    !in_every_seed(sweep).is_empty()
+}
+
+/// Sets the verdict of a summary.
+pub fn judge_sweep(sweep: &mut SweepSummary, extent: Extent) {
+    let reached = |name: &String| sweep.milestones.get(name).is_some_and(|n| *n > 0);
+    sweep.never_reached =
+        sweep.expect.reaches.iter().filter(|name| !reached(name)).cloned().collect();
+    let mut unmet = in_every_seed(sweep);
+    let missing = in_some_seed(sweep);
+    let is_complete =
+        sweep.timed_out.is_none() && sweep.seeds.run == sweep.seeds.to - sweep.seeds.from;
+    let is_open = !is_complete || (extent == Extent::Shard && !missing.is_empty());
+    let undecided = undecided(sweep);
+    sweep.expectation = match (unmet.is_empty(), is_open) {
+        (true, true) => Judgment::Undecided,
+        (true, false) if missing.is_empty() && !undecided.is_empty() => Judgment::Undecided,
+        (true, false) if missing.is_empty() => Judgment::Met,
+        (true | false, _) => Judgment::NotMet,
+    };
+    unmet.extend(not_run(sweep, !unmet.is_empty()));
+    if !is_open {
+        unmet.extend(missing);
+    }
+    unmet.extend(undecided);
+    sweep.unmet = unmet;
+}
+
+/// The seeds that were not run. A sweep that has failed may have stopped because of that.
+fn not_run(sweep: &SweepSummary, has_failed: bool) -> Vec<String> {
+    let (mut sentences, mut all) = (Vec::new(), sweep.seeds.to - sweep.seeds.from);
+    for gap in &sweep.missing {
+        sentences
+            .push(format!("seeds {}..{} are missing: run their shard again", gap.from, gap.to));
+        all = all.saturating_sub(gap.to.saturating_sub(gap.from));
+    }
+    let run = sweep.seeds.run;
+    if run < all && !has_failed {
+        sentences.push(format!("the time limit was reached after {run} of {}", count(all, "seed")));
+    }
+    sentences
+}
+
+/// Invariants that a budget left undecided in some seeds.
+fn undecided(sweep: &SweepSummary) -> Vec<String> {
+    let run = count(sweep.seeds.run, "seed");
+    let open = sweep.invariants.iter().filter(|invariant| invariant.undecided > 0);
+    let describe = |invariant: &InvariantTally| {
+        let InvariantTally { name, undecided, .. } = invariant;
+        format!("`{name}` is undecided in {undecided} of {run}: the budget was used up")
+    };
+    open.map(describe).collect()
+}
+
+/// The unmet expectations for all seeds.
+fn in_every_seed(sweep: &SweepSummary) -> Vec<String> {
+    let run = count(sweep.seeds.run, "seed");
+    let mut unmet = Vec::new();
+    if let Some(panic) = &sweep.panicked {
+        let (n, seed) = (panic.seeds, panic.first_seed);
+        unmet.push(format!(
+            "{n} of {run} panicked because of a bug in Partitura, first seed {seed}"
+        ));
+    }
+    if let Some(timeout) = &sweep.timed_out {
+        unmet.push(format!("seed {} {}", timeout.first_seed, timeout.message));
+    }
+    for violation in sweep.violated.iter().filter(|violation| !violation.expected) {
+        let (name, n, seed) = (&violation.invariant, violation.seeds, violation.first_seed);
+        unmet.push(format!("`{name}` was violated in {n} of {run}, first in seed {seed}"));
+    }
+    for fact in &sweep.expect.never {
+        if sweep.milestones.get(fact).is_some_and(|n| *n > 0) {
+            unmet.push(format!("a node emitted `{fact}`"));
+        }
+    }
+    if sweep.limited > 0 {
+        let n = sweep.limited;
+        unmet.push(format!("{n} of {run} stopped at the limit of events"));
+    }
+    unmet
+}
+
+/// The unmet expectations for at least one seed.
+fn in_some_seed(sweep: &SweepSummary) -> Vec<String> {
+    let mut unmet = Vec::new();
+    for name in &sweep.expect.violates {
+        if !sweep.violated.iter().any(|violation| violation.invariant == *name) {
+            unmet.push(format!("`{name}` was violated in no seed"));
+        }
+    }
+    for name in &sweep.expect.holds {
+        let tested = |p: &&InvariantTally| p.name == *name && p.held + p.violated > 0;
+        if !sweep.invariants.iter().any(|invariant| tested(&invariant)) {
+            unmet.push(format!("`{name}` was exercised in no seed"));
+        }
+    }
+    for name in &sweep.never_reached {
+        unmet.push(format!("no node emitted `{name}` in any seed"));
+    }
+    for step in sweep.steps.iter().filter(|step| step.effective == 0) {
+        unmet.push(format!("`steps[{}]` (`{}`) had no effect in any seed", step.step, step.kind));
+    }
+    for fault in sweep.faults.iter().filter(|fault| fault.injected > 0 && fault.effective == 0) {
+        if sweep.steps.iter().any(|step| step.kind == fault.kind) {
+            unmet.push(format!("the fault `{}` took effect in no seed", fault.kind));
+        }
+    }
+    unmet
+}

@@ -1,0 +1,252 @@
+//! Sweeps and regressions inside `cargo test`.
+
+use std::fmt;
+use std::ops::Range;
+use std::path::{Path, PathBuf};
+use std::sync::Once;
+
+use reports::Report;
+use reports::sweep::{Judgment, SweepSummary, Violated};
+
+use crate::check::Scenario;
+use crate::document::Problem;
+use crate::failure::{Failure, Ready, failure_files, replay, shrink};
+use crate::output::command;
+use crate::output::files::Files;
+use crate::run::{Registry, recorded};
+use crate::sweep::{Extent, Kept, Sweep, Workers, judge_sweep, panics_are_results};
+
+/// Runs all systems of a scenario with many seeds, on all cores, and compares them with its
+/// expectation, as `partitura sweep` does.
+#[derive(Clone, Debug)]
+#[must_use = "a test does nothing until `run` is called"]
+pub struct Test {
+    scenario: Scenario,
+    seeds: Range<u64>,
+    mutant: Option<String>,
+    randomizes: bool,
+    out: PathBuf,
+}
+
+/// The reason why a test did not pass. `Debug` prints the same text as `Display`, so that a test
+/// function can return it.
+#[non_exhaustive]
+pub enum TestError {
+    /// A scenario, an option or a failure file is invalid, or a file cannot be written.
+    Invalid(Problem),
+    /// An expectation is not met.
+    #[non_exhaustive]
+    Failed {
+        /// The unmet expectations, one sentence each.
+        unmet: Vec<String>,
+        /// The failure files that violate an invariant.
+        failures: Vec<PathBuf>,
+    },
+    /// No expectation is violated, but a check used up its budget.
+    #[non_exhaustive]
+    Undecided {
+        /// What remains open, one sentence each.
+        open: Vec<String>,
+    },
+}
+
+impl Test {
+    /// A test with the seeds `0..20`.
+    pub fn new(scenario: &Scenario) -> Self {
+        Self {
+            scenario: scenario.clone(),
+            seeds: 0..20,
+            mutant: None,
+            randomizes: false,
+            out: PathBuf::from("partitura-out/failures"),
+        }
+    }
+
+    /// Sets the seeds.
+    pub fn seeds(self, seeds: Range<u64>) -> Self {
+        Self { seeds, ..self }
+    }
+
+    /// Runs a mutant. The expectation stays the same, so the test fails if the mutant is caught.
+    pub fn mutant(self, name: &str) -> Self {
+        Self { mutant: Some(name.to_owned()), ..self }
+    }
+
+    /// Lets each seed draw the settings, too. The scenario must have `chaos`.
+    pub fn randomize(self) -> Self {
+        Self { randomizes: true, ..self }
+    }
+
+    /// Sets the folder for failures; the default is `partitura-out/failures`.
+    pub fn out(self, folder: impl Into<PathBuf>) -> Self {
+        Self { out: folder.into(), ..self }
+    }
+
+    /// Runs the seeds. For the first unexpected violation of each invariant, it writes a minimized
+    /// failure file, and its figure with the extension `svg`. A test that passes writes nothing.
+    pub fn run(&self) -> Result<(), TestError> {
+        static HOOK: Once = Once::new();
+        if self.seeds.is_empty() {
+            return Err(Problem::new(format!("the range {:?} has no seed", self.seeds)).into());
+        }
+        HOOK.call_once(panics_are_results);
+        let workers = Workers::new(None);
+        let mut results = Results::default();
+        for system in self.scenario.systems() {
+            let sweep = self.sweep(system);
+            // Reports invalid random settings once, not as a panic in each seed.
+            sweep.of_seed(sweep.from)?;
+            let mut summary = sweep.run(&workers, &Kept::default(), &|_| (), &mut |_| Ok(()))?;
+            judge_sweep(&mut summary, Extent::Whole);
+            results.add(summary.expectation, sentences(&summary));
+            for violated in summary.violated.iter().filter(|violated| !violated.expected) {
+                results.failures.push(self.save(&sweep, violated, &workers)?);
+            }
+        }
+        results.verdict()
+    }
+
+    /// Replays the failure files in a folder, as `partitura test` does. A file with a mutant must
+    /// violate its invariant again; any other file must not.
+    pub fn regressions(registry: &Registry, folder: impl AsRef<Path>) -> Result<(), TestError> {
+        let folder = folder.as_ref();
+        let files = failure_files(folder)?;
+        if files.is_empty() {
+            return Err(Problem::new(format!("`{}` has no failure file", folder.display())).into());
+        }
+        let mut results = Results::default();
+        for file in files {
+            let replayed = replay(registry, &file)?;
+            results.add(replayed.expectation, vec![format!("{file}: {}", replayed.why)]);
+            if replayed.expectation == Judgment::NotMet {
+                results.failures.push(file.into());
+            }
+        }
+        results.verdict()
+    }
+
+    fn sweep<'s>(&'s self, system: &'s str) -> Sweep<'s> {
+        let mutant = self.mutant.as_deref();
+        let options = |system| {
+            let mut options = command::changes(system, &[], mutant);
+            options.extend(self.randomizes.then(|| "--randomize".to_owned()));
+            options
+        };
+        Sweep {
+            scenario: &self.scenario,
+            system,
+            mutant,
+            changes: options(None),
+            command: command::command(&self.scenario, &options(Some(system))),
+            from: self.seeds.start,
+            to: self.seeds.end,
+            fails_fast: false,
+            randomizes: self.randomizes,
+            deadline: None,
+            timeout: None,
+        }
+    }
+
+    /// Minimizes the first run with a violation, and writes it with its figure. Returns its path.
+    fn save(
+        &self,
+        sweep: &Sweep<'_>,
+        violated: &Violated,
+        workers: &Workers,
+    ) -> Result<PathBuf, Problem> {
+        let seed = violated.first_seed;
+        let (scenario, prepared) = sweep.of_seed(seed)?;
+        let command = violated.command.clone();
+        let failure = Failure::of(&scenario, &prepared, seed, &violated.invariant, command)?;
+        let failure = shrink(&failure, workers)?.failure;
+        // Tests of several mutants may share the folder.
+        let mutant = sweep.mutant.map(|mutant| format!("+{mutant}")).unwrap_or_default();
+        let name = format!("{}{mutant}", failure.name());
+        let path = self.out.join(format!("{name}.json"));
+
+        let Ready { prepared, seed } = failure.ready()?;
+        let command = format!("partitura replay {}", command::quoted(&path.to_string_lossy()));
+        let subject = Some(failure.invariant.clone());
+        let report = Report { subject, ..recorded(&prepared, seed, command) };
+        let svg = reports::formats::find("svg").expect("figures are a format");
+
+        let mut files = Files::default();
+        files.add(format!("{name}.json"), failure.text());
+        files.add(format!("{name}.svg"), (svg.render)(&report));
+        files.write(&self.out).map_err(|error| {
+            Problem::new(format!("cannot write to `{}`: {error}", self.out.display()))
+        })?;
+        Ok(path)
+    }
+}
+
+/// What a sweep leaves unmet, and the messages of its violations and panics.
+fn sentences(summary: &SweepSummary) -> Vec<String> {
+    let unexpected = summary.violated.iter().filter(|violated| !violated.expected);
+    let violations =
+        unexpected.map(|violated| format!("seed {}: {}", violated.first_seed, violated.why));
+    let panics = summary
+        .panicked
+        .iter()
+        .map(|panic| format!("seed {}: {}", panic.first_seed, panic.message));
+    let all = summary.unmet.iter().cloned().chain(violations).chain(panics);
+    all.map(|sentence| format!("{}: {sentence}", summary.label())).collect()
+}
+
+/// The results of several sweeps or replays.
+#[derive(Default)]
+struct Results {
+    worst: Option<Judgment>,
+    sentences: Vec<String>,
+    failures: Vec<PathBuf>,
+}
+
+impl Results {
+    fn add(&mut self, judgment: Judgment, sentences: Vec<String>) {
+        self.worst = Some(self.worst.map_or(judgment, |worst| worst.min(judgment)));
+        if judgment != Judgment::Met {
+            self.sentences.extend(sentences);
+        }
+    }
+
+    fn verdict(self) -> Result<(), TestError> {
+        match self.worst {
+            Some(Judgment::Met) => Ok(()),
+            Some(Judgment::NotMet) => {
+                Err(TestError::Failed { unmet: self.sentences, failures: self.failures })
+            }
+            Some(Judgment::Undecided) | None => Err(TestError::Undecided { open: self.sentences }),
+        }
+    }
+}
+
+impl From<Problem> for TestError {
+    fn from(problem: Problem) -> Self {
+        Self::Invalid(problem)
+    }
+}
+
+impl fmt::Display for TestError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Invalid(problem) => problem.fmt(f),
+            Self::Failed { unmet, failures } => {
+                write!(f, "not as expected")?;
+                unmet.iter().try_for_each(|sentence| write!(f, "\n  {sentence}"))?;
+                failures.iter().try_for_each(|path| write!(f, "\n  failure: {}", path.display()))
+            }
+            Self::Undecided { open } => {
+                write!(f, "undecided")?;
+                open.iter().try_for_each(|sentence| write!(f, "\n  {sentence}"))
+            }
+        }
+    }
+}
+
+impl fmt::Debug for TestError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        fmt::Display::fmt(self, f)
+    }
+}
+
+impl std::error::Error for TestError {}

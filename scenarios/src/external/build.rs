@@ -1,0 +1,44 @@
+//! Builds a system whose servers are external programs.
+
+use std::collections::BTreeMap;
+
+use partitura::run::{Built, Draft, Logs, build_with};
+
+use super::call::Call;
+use super::client::keep_clients_connected;
+use super::driver::drive;
+use super::{Config, External};
+use crate::document::{Complaint, Path, typed};
+use crate::file::ActionFile;
+
+pub(crate) fn build(draft: &Draft<'_>) -> Result<Built, Complaint> {
+    let logs = Logs::default();
+    let kept = logs.clone();
+    let execute = move |spec, reseed| {
+        let (outcome, trace, logs) = drive(spec, reseed);
+        if let Ok(mut kept) = kept.lock() {
+            *kept = logs;
+        }
+        (outcome, trace)
+    };
+    let mut built = build_with::<External>(draft, Box::new(execute), keep_clients_connected)?;
+    check_operations(draft, &built)?;
+    built.logs = Some(logs);
+    Ok(built)
+}
+
+/// Checks that the workload has the listed operations, and those of the scenario's own seed.
+fn check_operations(draft: &Draft<'_>, built: &Built) -> Result<(), Complaint> {
+    let (file, system) = (draft.file, draft.system);
+    let path = Path::root().key("systems").index(system).key("config");
+    let workload = typed::<Config>(&file.systems[system].config, &path)?.workload;
+    let steps = file.steps.iter().filter_map(|step| match step.action {
+        ActionFile::Client { operation, .. } => Some(operation),
+        _ => None,
+    });
+    let mut all = steps.chain(built.operations(file.seed));
+    all.find(|it| Call::new(workload, *it, &BTreeMap::new()).is_none()).map_or(Ok(()), |it| {
+        let what = format!("the workload `{workload}` has no operation `{it}`");
+        Err(Complaint::new(&path.key("workload"), what))
+    })
+}
