@@ -190,37 +190,45 @@ impl<N: Node> Simulation<N> {
             return self.deliver_to_suspended(kind, envelope);
         }
         if kind == Kind::Mail {
-            return self.deliver(envelope);
+            return self.deliver_rarely(envelope);
         }
         if let Some(message) = self.corrupt_message(kind, envelope) {
-            self.deliver(Envelope { from, to, id, message });
+            self.deliver_rarely(Envelope { from, to, id, message });
         }
     }
 
     /// Delivers a message to a running node.
     #[inline(always)]
     #[expect(clippy::inline_always, reason = "a call for each message costs several percent")]
-    pub(super) fn deliver(&mut self, envelope: Envelope<N::Message>) {
-        let Envelope { from, to, id, message } = envelope;
-        let event = self.next_id();
-        self.count_with(to, code::DELIVER, id);
-        self.messages.delivered += 1;
-        self.record(event, to, Some(id), |_| EventKind::Delivered { message: id, from });
+    fn deliver(&mut self, envelope: Envelope<N::Message>) {
         if self.plan.has_waiting_steps() {
-            return self.deliver_watched((from, to), message, event);
+            return self.deliver_rarely(envelope);
         }
+        let Envelope { from, to, id, message } = envelope;
+        let event = self.count_delivery(from, to, id);
         self.step_now(to, Event::Message { from, message }, event);
     }
 
+    /// Does the same without another inlined copy of the step, and triggers waiting steps.
     #[inline(never)]
-    fn deliver_watched(
-        &mut self,
-        (from, to): (NodeId, NodeId),
-        message: N::Message,
-        event: EventId,
-    ) {
-        let kind = message.kind();
+    pub(super) fn deliver_rarely(&mut self, envelope: Envelope<N::Message>) {
+        let Envelope { from, to, id, message } = envelope;
+        let event = self.count_delivery(from, to, id);
+        let watched = self.plan.has_waiting_steps().then(|| message.kind());
         self.step(to, Event::Message { from, message }, event);
-        self.match_delivery(from, to, kind);
+        if let Some(kind) = watched {
+            self.match_delivery(from, to, kind);
+        }
+    }
+
+    /// Counts and records the delivery of a message. Returns its event.
+    #[inline(always)]
+    #[expect(clippy::inline_always, reason = "a call for each message costs several percent")]
+    fn count_delivery(&mut self, from: NodeId, to: NodeId, message: EventId) -> EventId {
+        let event = self.next_id();
+        self.count_with(to, code::DELIVER, message);
+        self.messages.delivered += 1;
+        self.record(event, to, Some(message), |_| EventKind::Delivered { message, from });
+        event
     }
 }

@@ -67,8 +67,7 @@ pub struct Rate {
 /// A schedule that is being generated.
 struct Draft {
     rng: Rng,
-    /// Start, duration and fault.
-    steps: Vec<(Instant, Option<Duration>, Fault<Selector>)>,
+    steps: Vec<Scheduled>,
     nodes: Vec<NodeId>,
     servers: Vec<NodeId>,
     /// For each node, the end of its latest crash.
@@ -77,22 +76,29 @@ struct Draft {
     busy_until: BTreeMap<(ChaosKind, NodeId), Instant>,
 }
 
+/// Start, duration and fault.
+type Scheduled = (Instant, Option<Duration>, Fault<Selector>);
+
 /// The start and the end of a fault.
 type Times = (Instant, Instant);
 
 impl Chaos {
     /// Generates the schedule for a seed.
     pub fn draw<R, A>(&self, seed: u64, node_list: &NodeList<R>) -> Vec<Step<A>> {
+        let servers = node_list.iter().filter(|(_, node_spec)| !node_spec.is_client);
+        let servers = servers.map(|(id, _)| id).collect();
+        let faults = self.draw_faults(seed, node_list.ids().collect(), servers);
+        faults.into_iter().map(|(at, lasts, fault)| step(at, lasts, fault)).collect()
+    }
+
+    /// The part of [`Self::draw`] that is compiled only once.
+    fn draw_faults(&self, seed: u64, nodes: Vec<NodeId>, servers: Vec<NodeId>) -> Vec<Scheduled> {
         let mut draft = Draft {
             rng: Rng::new(seed, RngPurpose::Chaos, 0),
             steps: Vec::new(),
-            nodes: node_list.ids().collect(),
-            servers: node_list
-                .iter()
-                .filter(|(_, node_spec)| !node_spec.is_client)
-                .map(|(id, _)| id)
-                .collect(),
-            down_until: vec![Instant::ZERO; node_list.len()],
+            down_until: vec![Instant::ZERO; nodes.len()],
+            nodes,
+            servers,
             busy_until: BTreeMap::new(),
         };
         let kinds = self.subset(&mut draft.rng);
@@ -115,7 +121,7 @@ impl Chaos {
         let nodes = self.core.clone().unwrap_or_else(|| vec![Selector::AllNodes]);
         let recover = Fault::Recover(Recover { nodes, within: self.within });
         draft.steps.push((self.until, None, recover));
-        draft.steps.into_iter().map(|(at, lasts, fault)| step(at, lasts, fault)).collect()
+        draft.steps
     }
 
     fn knobs(&self, kind: ChaosKind) -> KindOptions {

@@ -253,7 +253,7 @@ impl<N: Node> Simulation<N> {
         match input {
             DeferredInput::Mail(index) => {
                 if let Some(envelope) = self.mail.take(index) {
-                    self.deliver(envelope);
+                    self.deliver_rarely(envelope);
                 }
             }
             DeferredInput::Timer(index) => {

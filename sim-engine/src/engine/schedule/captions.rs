@@ -32,7 +32,8 @@ impl<N: Node> Simulation<N> {
     /// Keeps sender and receiver of the delivery that triggers these steps.
     pub(super) fn keep_delivery_details(&mut self, steps: &[u32], from: NodeId, to: NodeId) {
         let name = |id| self.node_list.name(id).to_owned();
-        let details = BTreeMap::from([("from", name(from)), ("to", name(to))]);
+        let mut details = BTreeMap::new();
+        details.extend([("from", name(from)), ("to", name(to))]);
         self.keep_details(steps, &TriggerDetails { node: to, details });
     }
 
