@@ -9,6 +9,8 @@ extern crate self as protocols;
 
 pub mod atomic_commit;
 pub mod chord;
+#[doc(hidden)]
+pub mod compiled;
 pub mod dynamo;
 pub mod echo;
 pub mod gossip;

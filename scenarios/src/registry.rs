@@ -4,6 +4,10 @@ use std::sync::{LazyLock, OnceLock};
 
 pub use partitura::Entry;
 use partitura::Registry;
+use partitura::run::build_with;
+use protocols::compiled::Compiled;
+use schemars::JsonSchema;
+use sim_engine::{Durable, Node};
 
 use crate::catalog;
 
@@ -25,35 +29,43 @@ pub(crate) fn add(protocols: &[Entry]) {
 }
 
 /// The protocols of this program.
-const INCLUDED: &[Entry] = &[
-    Entry::described::<protocols::raft::Raft>(),
-    Entry::described::<protocols::multi_raft::MultiRaft>(),
-    Entry::described::<protocols::paxos::Paxos>(),
-    Entry::described::<protocols::paxos::MultiPaxos>(),
-    Entry::described::<protocols::atomic_commit::TwoPhaseCommit>(),
-    Entry::described::<protocols::atomic_commit::ThreePhaseCommit>(),
-    Entry::described::<protocols::quorum::Quorum>(),
-    Entry::described::<protocols::quorum_primary::QuorumPrimary>(),
-    Entry::described::<protocols::dynamo::Dynamo>(),
-    Entry::described::<protocols::primary_backup::PrimaryBackup>(),
-    Entry::described::<protocols::lease::Lease>(),
-    Entry::described::<protocols::sharding::Sharding>(),
-    Entry::described::<protocols::chord::Chord>(),
-    Entry::described::<protocols::gossip::Gossip>(),
-    Entry::described::<protocols::zab::Zab>(),
-    Entry::described::<protocols::redis::RedisReplication>(),
-    Entry::described::<protocols::redis::RedisSentinel>(),
-    Entry::described::<protocols::redis::RedisCluster>(),
-    Entry::described::<protocols::locks::Locks>(),
+const PROTOCOLS: &[Entry] = &[
+    entry::<protocols::raft::Raft>(),
+    entry::<protocols::multi_raft::MultiRaft>(),
+    entry::<protocols::paxos::Paxos>(),
+    entry::<protocols::paxos::MultiPaxos>(),
+    entry::<protocols::atomic_commit::TwoPhaseCommit>(),
+    entry::<protocols::atomic_commit::ThreePhaseCommit>(),
+    entry::<protocols::quorum::Quorum>(),
+    entry::<protocols::quorum_primary::QuorumPrimary>(),
+    entry::<protocols::dynamo::Dynamo>(),
+    entry::<protocols::primary_backup::PrimaryBackup>(),
+    entry::<protocols::lease::Lease>(),
+    entry::<protocols::sharding::Sharding>(),
+    entry::<protocols::chord::Chord>(),
+    entry::<protocols::gossip::Gossip>(),
+    entry::<protocols::zab::Zab>(),
+    entry::<protocols::redis::RedisReplication>(),
+    entry::<protocols::redis::RedisSentinel>(),
+    entry::<protocols::redis::RedisCluster>(),
+    entry::<protocols::locks::Locks>(),
     #[cfg(all(feature = "cli", unix))]
     Entry { build: crate::external::build, ..Entry::described::<crate::external::External>() },
 ];
 
-/// Each protocol compiles the engine once more, and unit tests need only these.
-const OF_UNIT_TESTS: &[Entry] =
-    &[Entry::described::<protocols::raft::Raft>(), Entry::described::<protocols::quorum::Quorum>()];
-
-const PROTOCOLS: &[Entry] = if cfg!(test) { OF_UNIT_TESTS } else { INCLUDED };
+/// The entry of a shipped protocol.
+const fn entry<P: Compiled + 'static>() -> Entry
+where
+    <P::Node as Node>::Config: JsonSchema,
+    <P::Node as Node>::Role: JsonSchema,
+    <P::Node as Node>::Admin: JsonSchema,
+    <<P::Node as Node>::Durable as Durable>::Initial: JsonSchema,
+{
+    Entry {
+        build: |draft| build_with::<P>(draft, Box::new(P::execute), |_, _| {}),
+        ..Entry::described::<P>()
+    }
+}
 
 /// True if the engine of the player has this protocol.
 pub(crate) fn runs_in_browser(name: &str) -> bool {

@@ -216,6 +216,16 @@ impl<N: Node> Simulation<N> {
         self.finish()
     }
 
+    /// Creates a run and runs it to the end. With `reseed`, it continues after that time with that
+    /// seed, as in [`Self::reseed_after`].
+    pub fn execute(spec: Spec<N>, reseed: Option<(Instant, u64)>) -> (Outcome, Trace) {
+        let mut simulation = Self::new(spec);
+        if let Some((at, seed)) = reseed {
+            simulation.reseed_after(at, seed);
+        }
+        simulation.run()
+    }
+
     /// Runs up to and including `at`, then replaces all random streams by those of `seed`.
     /// Messages in flight and running timers keep their times. The outcome has the new seed.
     pub fn reseed_after(&mut self, at: Instant, seed: u64) {

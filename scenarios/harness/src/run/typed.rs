@@ -16,15 +16,7 @@ use crate::file::{OperationAtFile, step_of_fault};
 
 /// Types the parts that belong to the protocol, and checks all names.
 pub(crate) fn build<P: Protocol + 'static>(draft: &Draft<'_>) -> Result<Built, Complaint> {
-    build_with::<P>(draft, Box::new(simulate), |_, _| {})
-}
-
-fn simulate<N: Node>(spec: Spec<N>, reseed: Option<(Instant, u64)>) -> (Outcome, Trace) {
-    let mut simulation = Simulation::new(spec);
-    if let Some((at, seed)) = reseed {
-        simulation.reseed_after(at, seed);
-    }
-    simulation.run()
+    build_with::<P>(draft, Box::new(Simulation::execute), |_, _| {})
 }
 
 /// Executes a run, which may continue with another seed after some time.
