@@ -26,3 +26,9 @@ pub use formats::{
 };
 pub use report::{Change, Contrast, Report, Source};
 pub use story::{Story, StoryStep, why};
+
+#[doc(hidden)]
+#[deprecated = "renamed to `formats`"]
+pub mod format {
+    pub use crate::formats::{ALL, Format, find};
+}

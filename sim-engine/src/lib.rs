@@ -31,6 +31,8 @@
 //! The engine contains no protocol, performs no I/O and starts no thread.
 
 mod conditions;
+#[doc(hidden)]
+mod deprecated;
 mod engine;
 mod fixed_point;
 mod id;
@@ -44,6 +46,8 @@ mod time;
 mod trace;
 
 pub use conditions::{Delay, DiskSpec, Link};
+#[doc(hidden)]
+pub use deprecated::*;
 pub use engine::Simulation;
 pub use id::{EventId, NodeId, OpId, Ticket};
 pub use network::{Filter, FilterAction, Room, RoomLink, Topology};

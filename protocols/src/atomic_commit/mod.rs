@@ -112,6 +112,8 @@
 mod client;
 mod config;
 mod coordinator;
+#[doc(hidden)]
+mod deprecated;
 mod details;
 mod directory;
 mod facts;
@@ -129,6 +131,8 @@ mod view;
 pub use client::Contacts;
 pub use config::{Config, LockPhase, Phases, Presumption, Variant};
 pub use coordinator::{ActiveTxn, Coordinator, Phase};
+#[doc(hidden)]
+pub use deprecated::*;
 pub use directory::Directory;
 pub use facts::{Fact, Reason, Source};
 pub use message::{Message, State, Verdict, Vote};

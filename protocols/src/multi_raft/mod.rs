@@ -50,6 +50,8 @@
 mod admin;
 mod client;
 mod config;
+#[doc(hidden)]
+mod deprecated;
 mod durable;
 mod facts;
 mod group;
@@ -66,6 +68,8 @@ mod standing;
 pub use admin::Admin;
 pub use client::RouteCache;
 pub use config::MultiRaftConfig;
+#[doc(hidden)]
+pub use deprecated::*;
 pub use durable::{Delta, Durable, Initial};
 pub use facts::Fact;
 pub use map::{GROUPS_MAX, GroupId, GroupSet, PartitionMap, Range};

@@ -51,6 +51,8 @@
 
 mod admin;
 mod config;
+#[doc(hidden)]
+mod deprecated;
 pub(crate) mod facts;
 pub(crate) mod invariants;
 mod message;
@@ -68,6 +70,8 @@ pub(crate) use crate::kit::REFUSALS;
 pub use crate::kit::{Machine, Record};
 pub use admin::Admin;
 pub use config::{Profile, RaftConfig, Reads};
+#[doc(hidden)]
+pub use deprecated::*;
 pub use facts::{EtcdFact, Fact, LogEnd, StepDown, TransferPhase, Upkeep, VoteDecision};
 pub use message::{
     AppendReply, AppendRequest, AppendResult, Heartbeat, HeartbeatReply, Message, ReadId,

@@ -22,3 +22,10 @@ pub use summary::{
 };
 pub use terminal::terminal;
 pub use text::{Seconds, count};
+
+#[doc(hidden)]
+#[deprecated = "renamed to `Aborted`"]
+pub type Panicked = Aborted;
+#[doc(hidden)]
+#[deprecated = "renamed to `InvariantTally`"]
+pub type PromiseTally = InvariantTally;

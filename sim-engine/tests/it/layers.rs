@@ -13,7 +13,7 @@ const LAYERS: [(&str, &str); 6] = [
     (
         "sim-engine/src",
         "id time fixed_point rng rate conditions protocol/node protocol/invariants protocol \
-         protocol/embedding trace network scenario engine testing",
+         protocol/embedding trace network scenario engine testing deprecated",
     ),
     (
         "protocols/src",
@@ -42,7 +42,7 @@ const PARTS: &str = "map config random mutants state admin roles directory topic
                      durable events facts resolution group standing node server sentinel \
                      participant coordinator client sentinel/client router invariants \
                      sentinel/invariants view details recorded nodes script \
-                     sentinel/recorded sentinel/protocol cluster";
+                     sentinel/recorded sentinel/protocol cluster deprecated";
 
 /// The place of `path` in a list: that of the longest name which it begins with.
 fn place(layers: &str, path: &str) -> Option<usize> {
