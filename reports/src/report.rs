@@ -62,7 +62,7 @@ pub struct Source {
     /// The simulator as WebAssembly, compressed with gzip; `None` if many pages share it.
     pub engine: Option<&'static [u8]>,
     /// The relative URL of the [`engine_script`](crate::player::engine_script), for a page that
-    /// does not contain it.
+    /// does not contain it. If it is empty, the page contains the engine whatever its size.
     pub engine_url: &'static str,
 }
 

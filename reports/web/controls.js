@@ -129,8 +129,13 @@ class Controls {
   }
 
   switchWhatIf() {
-    this.toggle("whatIf");
+    const isOn = this.toggle("whatIf");
     this.whatIf.update();
+    if (!isOn) return;
+    this.whatIf.engine.load().catch(({ message }) => {
+      this.toggle("whatIf", false);
+      this.player.notice.textContent = fill(WORDS.whatIf.failed, message);
+    });
   }
 
   switchRun() {

@@ -18,19 +18,19 @@ function askEngine(module, request) {
   return JSON.parse(new TextDecoder().decode(buffer(engine.answer())));
 }
 
-/** The engine of a long run or of a gallery is a file of its own. */
-async function compileEngine() {
+/** The pages of one folder share the engine as a file; so does a long run. */
+async function loadEngine() {
   const src = document.getElementById("engine")?.dataset.src;
-  if (src) {
-    await new Promise((onload, reject) => {
-      const onerror = () => reject(Error(fill(WORDS.whatIf.noFile, src)));
-      document.head.append(Object.assign(html("script", { src }), { onload, onerror }));
-    });
-  }
-  return WebAssembly.compile(await unpack(ENGINE, "gzip").arrayBuffer());
+  if (!src) return;
+  await new Promise((onload, reject) => {
+    const onerror = () => reject(Error(fill(WORDS.whatIf.noFile, src)));
+    document.head.append(Object.assign(html("script", { src }), { onload, onerror }));
+  });
 }
 
 class Engine {
+  /** @type {Promise<void> | undefined} */
+  file;
   /** @type {Promise<WebAssembly.Module> | undefined} */
   module;
   /** @type {Worker | undefined} */
@@ -40,6 +40,14 @@ class Engine {
     [`onmessage = ({ data }) => postMessage((${askEngine})(...data));`],
     { type: "text/javascript" },
   ));
+
+  /** Fails if the file of the engine is missing; the next call tries again. */
+  load() {
+    return (this.file ??= loadEngine().catch((error) => {
+      this.file = undefined;
+      throw error;
+    }));
+  }
 
   /** The current request is never answered. */
   cancel() {
@@ -51,7 +59,8 @@ class Engine {
    * @param {EngineRequest} request @returns {Promise<EngineAnswer>} */
   async ask(request) {
     const number = this.cancel();
-    this.module ??= compileEngine();
+    await this.load();
+    this.module ??= unpack(ENGINE, "gzip").arrayBuffer().then(WebAssembly.compile);
     const module = await this.module;
     return new Promise((resolve, reject) => {
       if (number !== this.requests) return;

@@ -19,8 +19,8 @@ async function openLink(controls) {
   const query = new URLSearchParams(location.hash.slice(1));
   const faults = whatIf.isAvailable ? readFaults(query) : [];
   if (faults.length || whatIf.faults.length) {
-    await whatIf.load(faults, query.has("of") ? whatIf.runs.length - 1 : 0);
-    controls.toggle("whatIf", faults.length > 0);
+    const isLoaded = await whatIf.load(faults, query.has("of") ? whatIf.runs.length - 1 : 0);
+    controls.toggle("whatIf", isLoaded && faults.length > 0);
   }
   if (faults.length < query.getAll("if").length) player.notice.textContent = WORDS.whatIf.damaged;
   player.go(readPosition(query, player.views.map((view) => view.run)));

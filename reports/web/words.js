@@ -90,7 +90,7 @@ const WORDS = {
     running: "The simulation is running.",
     failed: "The run cannot be changed: {0}.",
     otherVersion: "the engine of this page is older than the program that wrote it",
-    noFile: "this page needs the file {0}",
+    noFile: "“What if?” needs the file {0}, which was written with this page. Copy the whole output folder, or write a single page with --export html=FILE",
     noEffect: "One of your faults had no effect.",
     damaged: "A fault in this link is invalid and was left out.",
     tooMany: "The link has no room for more faults. Save the scenario and add them there.",

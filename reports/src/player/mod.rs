@@ -77,8 +77,9 @@ pub fn html(report: &Report) -> String {
 }
 
 fn engine_element(source: &Source, other_bytes: usize) -> String {
+    let has_no_file = source.engine_url.is_empty();
     match source.engine.map(engine_script) {
-        Some(script) if script.len() + other_bytes <= DATA_BYTES_MAX => {
+        Some(script) if has_no_file || script.len() + other_bytes <= DATA_BYTES_MAX => {
             format!("<script>{script}</script>\n")
         }
         Some(_) | None => format!("{ENGINE_LINK}\"{}\"></script>\n", source.engine_url),

@@ -2,7 +2,7 @@
 // and in Chinese.
 
 import assert from "node:assert/strict";
-import { readFileSync, readdirSync } from "node:fs";
+import { copyFileSync, mkdirSync, readFileSync, readdirSync, writeFileSync } from "node:fs";
 import { after, afterEach, test } from "node:test";
 import axe from "axe-core";
 import { chromium } from "playwright-core";
@@ -205,6 +205,37 @@ test("the gallery shows figures and links their players", async () => {
   await assertNone(textDefects);
   await assertAccessible();
   await page.click("article img");
+  await page.click("#whatIf");
+  await page.click("#crash");
+  await waitForFaults(1);
+});
+
+test("the pages of a folder share one engine; a page alone plays and names that file", async () => {
+  const scenario = JSON.parse(partitura("show", "split-brain", "--source"));
+  scenario.systems = ["one", "two"].map((name) => ({ ...scenario.systems[0], name }));
+  writeFileSync(`${folder}/two.json`, JSON.stringify(scenario));
+  partitura("two.json", "--out", "shared");
+  await page.goto(`file://${folder}/shared/two/report.html`);
+  await page.click("#whatIf");
+  await page.click("#crash");
+  await waitForFaults(1);
+  await page.waitForURL(/if=crash/);
+  const { hash } = new URL(page.url());
+
+  mkdirSync(`${folder}/alone/page`, { recursive: true });
+  copyFileSync(`${folder}/shared/two/report.html`, `${folder}/alone/page/report.html`);
+  const notice = "#notice:has-text('needs the file ../engine.js')";
+  await page.goto(`file://${folder}/alone/page/report.html${hash}`);
+  await page.waitForSelector(notice);
+  await page.goto(`file://${folder}/alone/page/report.html`);
+  await page.waitForSelector("#sentence");
+  await assertStory();
+  await page.click("#whatIf");
+  await page.waitForSelector(notice);
+  assert.equal(await page.getAttribute("#whatIf", "aria-pressed"), "false");
+  assert.deepEqual(errors.splice(0).filter((error) => !/ERR_FILE_NOT_FOUND/.test(error)), []);
+
+  copyFileSync(`${folder}/shared/engine.js`, `${folder}/alone/engine.js`);
   await page.click("#whatIf");
   await page.click("#crash");
   await waitForFaults(1);

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
-import { partitura } from "./program.mjs";
+import { folder, partitura } from "./program.mjs";
 
 const read = (file) => readFileSync(new URL(`../${file}`, import.meta.url), "utf8");
 const { readRuns, WORDS, CHANGES, interpolate, readPosition, writePosition } = new Function(
@@ -55,7 +55,9 @@ test("a long run keeps 20,000 events in under 3 MB, and its state across gaps", 
   const write = { client: { client: "c2", operation: { write: { key: "x", value: 9 } } } };
   const steps = JSON.stringify([{ at: "115s", do: write }]);
   const words = ["split-brain", "--set", "duration=130s", "--set", `steps=${steps}`];
-  const page = exported("html", words);
+  const single = partitura(...words, "--out", "long", "--export", "html=-");
+  assert(single.includes("var ENGINE = "), "an export needs no other file");
+  const page = readFileSync(`${folder}/long/raft/report.html`, "utf8");
   const run = await runOf(page);
   assert(page.length < 3e6 && run.last > 19_900);
   assert(run.parts.some(([part]) => part?.kind === "omitted"));

@@ -5,6 +5,7 @@ mod args;
 mod charts;
 mod commands;
 mod comparison;
+mod engine;
 mod folder;
 mod index;
 mod language;

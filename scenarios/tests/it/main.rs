@@ -13,6 +13,7 @@ mod closed_forms;
 mod comparison;
 mod concrete;
 mod conform;
+mod engine_file;
 mod exemptions;
 mod figures;
 mod fuzz;

@@ -11,10 +11,11 @@ use reports::lang::translate;
 use reports::player::{self, Exhibit};
 
 use crate::cli::answer::{Answer, io_problem};
-use crate::cli::commands::run::{ENGINE, ENGINE_FILE, report_of};
+use crate::cli::commands::run::report_of;
+use crate::cli::engine::Location;
 use crate::cli::files::Files;
 use crate::cli::language::LanguageArguments;
-use crate::cli::{charts, command, index, output};
+use crate::cli::{charts, command, engine, index, output};
 use crate::compare::compared;
 use crate::document::Problem;
 use crate::scenario::Randomized;
@@ -56,7 +57,7 @@ pub(crate) fn answer(arguments: &GalleryArguments) -> Result<Answer, Problem> {
         }
     }
     let mut files = Files::default();
-    files.add(ENGINE_FILE, player::engine_script(ENGINE));
+    engine::add_file(&mut files, Path::new(""));
     files.add("index.html", player::gallery(&exhibits));
     files.write(folder).map_err(|error| io_problem(folder, &error))?;
     let page = folder.join("index.html");
@@ -101,8 +102,6 @@ fn write_exhibit(scenario: &Scenario, group: &str, gallery: &Path) -> Result<Exh
 /// Runs one system, for a player that loads the engine of the gallery.
 fn report(prepared: &Prepared, seed: u64, command: String) -> Report {
     let mut report = report_of(prepared, seed, command);
-    if let Some(source) = &mut report.source {
-        (source.engine, source.engine_url) = (None, "../../engine.js");
-    }
+    engine::locate(&mut report, Location::Grandparent);
     report
 }

@@ -6,23 +6,19 @@ use std::path::{Path, PathBuf};
 use reports::comparison::{Compared, Comparison};
 use reports::formats::Format;
 use reports::lang::translate;
-use reports::{Report, Source, player};
+use reports::{Report, player};
 
 use crate::cli::answer::{Answer, MET, UNDECIDED, UNMET, io_problem};
 use crate::cli::args::{Detail, Format as Printed, Preset, RunArguments};
 use crate::cli::commands::contrast::contrast;
+use crate::cli::engine::Location;
 use crate::cli::program::localize;
-use crate::cli::{charts, command, comparison, files, folder, output, panic, steps, trace};
+use crate::cli::{charts, command, comparison, engine, files, folder, output, panic, steps, trace};
 use crate::compare::{compared, read_back};
 use crate::document::Problem;
-use crate::registry;
 use crate::scenario::Scenario;
 use crate::scenario::{Randomized, randomized};
 use partitura::run::{Prepared, prepare, recorded};
-
-/// This library as WebAssembly, for the player. `.ci/engine` builds it.
-pub(super) const ENGINE: &[u8] = include_bytes!("../../../engine.wasm.gz");
-pub(super) const ENGINE_FILE: &str = "engine.js";
 
 pub(crate) fn answer(arguments: &RunArguments) -> Result<Answer, Problem> {
     let Some(argument) = arguments.argument() else {
@@ -193,10 +189,7 @@ fn command_of(scenario: &Scenario, seed: u64, arguments: &RunArguments) -> Strin
 /// Runs one seed and records it. `command` repeats the run.
 pub(super) fn report_of(prepared: &Prepared, seed: u64, command: String) -> Report {
     panic::now_running(&command);
-    let scenario = prepared.standalone(seed).to_string();
-    let source = Source { scenario, engine: Some(ENGINE), engine_url: ENGINE_FILE };
-    let source = registry::runs_in_browser(prepared.protocol).then_some(source);
-    Report { source, ..recorded(prepared, seed, command) }
+    Report { source: engine::source(prepared, seed), ..recorded(prepared, seed, command) }
 }
 
 const fn page(preset: Preset) -> reports::figure::Preset {
@@ -239,6 +232,8 @@ pub(super) fn write_files(
     let trace_max = trace::BYTES_MAX / systems.max(1);
     for report in reports {
         let system = PathBuf::from(&report.system);
+        let is_alone = systems == 1;
+        engine::locate(report, if is_alone { Location::PageOrBeside } else { Location::Parent });
         for format in output::kept(report, systems) {
             if all.contains(&system.join(format.file)) {
                 continue;
@@ -249,7 +244,7 @@ pub(super) fn write_files(
                 (format.render)(report)
             };
             if format.name == "html" && player::links_engine(&text) {
-                all.add(system.join(ENGINE_FILE), player::engine_script(ENGINE));
+                engine::add_file(&mut all, if is_alone { &system } else { Path::new("") });
             }
             all.add(system.join(format.file), text);
         }

@@ -9,10 +9,10 @@ use reports::sweep::SweepSummary;
 
 use crate::cli::answer::io_problem;
 use crate::cli::commands::replay::report_of_failure;
-use crate::cli::commands::run::{ENGINE, ENGINE_FILE};
 use crate::cli::commands::summaries::chart_name;
+use crate::cli::engine::Location;
 use crate::cli::files::Files;
-use crate::cli::{command, output};
+use crate::cli::{command, engine, output};
 use crate::document::Problem;
 use crate::failure::{Failure, Shrunk, shrink_until};
 use crate::sweep::{Clock, Workers, panics_are_results};
@@ -40,7 +40,7 @@ pub(super) fn write_report(
     }
     let mut files = Files::default();
     if pictures.iter().any(|it| it.failures.iter().any(Option::is_some)) {
-        files.add(ENGINE_FILE, player::engine_script(ENGINE));
+        engine::add_file(&mut files, Path::new(""));
     }
     files.add("report.html", player::sweep_page(summaries, &pictures, baseline));
     files.write(folder).map_err(|error| io_problem(folder, &error))?;
@@ -69,9 +69,7 @@ fn show(
     }
     let argument = command::quoted(&format!("{stem}.json"));
     let mut report = report_of_failure(&failure, format!("partitura replay {argument}"))?;
-    if let Some(source) = &mut report.source {
-        (source.engine, source.engine_url) = (None, "../engine.js");
-    }
+    engine::locate(&mut report, Location::Parent);
     let mut files = Files::default();
     if failure.shrunk.is_some() {
         files.add(format!("{stem}.json"), failure.text());
