@@ -8,9 +8,11 @@ mod comparison;
 mod engine;
 mod folder;
 mod index;
+mod input;
 mod language;
 mod manual;
 mod names;
+mod old_summary;
 mod output;
 mod pages;
 mod panic;
@@ -33,6 +35,7 @@ use partitura::output::{command, files};
 
 use crate::catalog;
 use crate::document::{Problem, nearest};
+use crate::file::{Named, RENAMED};
 use crate::registry;
 use answer::Answer;
 use args::{Arguments, Command};
@@ -64,12 +67,13 @@ pub fn main_with<A: Into<OsString> + Clone>(
             return u8::try_from(error.exit_code()).unwrap_or(BAD_INPUT);
         }
     };
-    let answer = match answer(arguments) {
+    let mut answer = match answer(arguments) {
         Ok(answer) => answer,
         Err(problem) => {
             Answer { notes: format!("error: {problem}\n"), code: BAD_INPUT, ..Answer::default() }
         }
     };
+    answer.notes.insert_str(0, &input::take_note());
     print(&answer);
     answer.code
 }
@@ -83,12 +87,26 @@ fn parse(arguments: Vec<OsString>, called: &'static str) -> Result<Arguments, cl
         }
         None => command,
     };
-    let mut command = localize(Arguments::command()).bin_name(called).mut_subcommands(localize);
+    let command = localize(Arguments::command()).bin_name(called).mut_subcommands(localize);
+    let mut command = command.mut_subcommands(with_old_flags);
     let first = arguments.get(1).and_then(|word| word.to_str()).map(str::to_owned);
     let matches = command
         .try_get_matches_from_mut(arguments)
         .map_err(|error| unexpected_word(first.as_deref(), &error).unwrap_or(error))?;
     Arguments::from_arg_matches(&matches).map_err(|error| error.format(&mut command))
+}
+
+/// Adds the former names of its flags to a command. Help and completions do not show them.
+fn with_old_flags(command: clap::Command) -> clap::Command {
+    let name = command.get_name().to_owned();
+    command.mut_args(|flag| {
+        let old = RENAMED.iter().filter(|renamed| {
+            matches!(renamed.named, Named::Flag(owner) if owner == name)
+                && flag.get_long() == Some(renamed.new)
+        });
+        let old: Vec<&str> = old.map(|renamed| renamed.old).collect();
+        flag.aliases(old)
+    })
 }
 
 /// A better message for a misspelled command or a second scenario: the parser takes the first word

@@ -326,10 +326,8 @@ fn old_scenario() -> String {
 }
 
 #[test]
-fn older_and_newer_formats_are_rejected() {
+fn mixed_and_newer_formats_are_rejected() {
     let old = "error: mine.json: this file has format 1; run partitura upgrade mine.json\n";
-    assert_eq!(said_of("old", old_scenario().as_bytes()), old);
-    assert_eq!(said_with(r#""format": 2, "#, ""), old);
     assert_eq!(said_with(r#""nodes": ["#, r#""cast": ["#), old);
     assert_eq!(said_with(r#"{"crash": {"node": "n1"}}"#, r#"{"look": {}}"#), old);
     let new = "error: mine.json: this file has format 3, written for a newer version\n\

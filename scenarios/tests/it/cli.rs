@@ -109,7 +109,8 @@ fn several_systems_run_side_by_side() {
     let outcomes: serde_json::Value = serde_json::from_slice(&output.stdout).unwrap();
     assert_eq!(outcomes.as_array().unwrap().len(), 2);
     assert_ne!(outcomes[0]["digest"], outcomes[1]["digest"]);
-    let names = "charts comparison-small.svg comparison.json comparison.svg raft raft+pre-vote";
+    let names =
+        "charts comparison-small.svg comparison.json comparison.svg engine.js raft raft+pre-vote";
     assert_eq!(folder.names("here").join(" "), names);
     assert_eq!(
         folder.names("here/raft"),

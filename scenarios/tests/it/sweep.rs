@@ -220,8 +220,8 @@ fn replay_reports_whether_the_violation_occurs_again() {
     let (code, out, _) = change("fixed.json", r#", "mutant": "no-log-check""#, "");
     assert_eq!((code, out.ends_with("is no longer violated\n")), (0, true), "{out}");
     let (code, _, notes) = change("old.json", "partitura-failure/2", "partitura-failure/1");
-    let why = "error: old.json: this file has format 1; run partitura upgrade old.json\n";
-    assert_eq!((code, notes.as_str()), (2, why));
+    let note = "note: old.json has format 1; `partitura upgrade old.json` converts it\n";
+    assert_eq!((code, notes.as_str()), (1, note));
     let (code, _, notes) = change("typo.json", r#""invariant": ""#, r#""invariant": "x"#);
     assert_eq!((code, notes.contains("has no invariant `xleader")), (2, true), "{notes}");
     let (code, _, notes) = folder.texts(&format!("run {file}"));

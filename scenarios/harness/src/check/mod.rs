@@ -16,7 +16,9 @@ use std::io::Read;
 use serde_json::Value;
 
 use crate::document::{BYTES_MAX, Document, Editor, Path, Problem, suggest};
-use crate::file::{ScenarioFile, VariantFile, check_format, is_failure_file, outdated, upgrade};
+use crate::file::{
+    ScenarioFile, VariantFile, current_variant, in_current_format, is_failure_file, or_old_fields,
+};
 use crate::run::Registry;
 use rules::check;
 use set::{set, set_words};
@@ -65,15 +67,11 @@ impl Registry {
         }
     }
 
-    /// Parses a scenario; errors call it `origin`.
+    /// Parses a scenario; errors call it `origin`. A text of format 1 is converted.
     pub fn parse(&self, origin: &str, text: &str) -> Result<Scenario, Problem> {
-        let document = Document::parse(origin, text)?;
-        check_format(&document)?;
-        Scenario::typed(self.clone(), document, None, origin.to_owned()).map_err(|problem| {
-            // The cause may be a field of format 1.
-            let upgraded = Document::parse(origin, text).and_then(|document| upgrade(&document));
-            if upgraded.is_ok_and(|text| text.is_some()) { outdated(origin) } else { problem }
-        })
+        let document = in_current_format(Document::parse(origin, text)?)?;
+        Scenario::typed(self.clone(), document, None, origin.to_owned())
+            .map_err(|problem| or_old_fields(origin, text, problem))
     }
 }
 
@@ -91,7 +89,9 @@ impl Scenario {
 
     /// The scenario with the changes of its variant `name`.
     pub fn at_variant(self, name: &str) -> Result<Self, Problem> {
-        let Some(index) = self.file.variants.iter().position(|variant| variant.name == name) else {
+        let find = |name| self.file.variants.iter().position(|variant| variant.name == name);
+        let Some(index) = find(name).or_else(|| find(current_variant(&self.file.name, name)))
+        else {
             let names = self.variants();
             let what = if names.is_empty() {
                 format!("`{}` has no variants", self.file.name)
@@ -101,7 +101,7 @@ impl Scenario {
             return Err(Problem::new(what).hint(suggest(name, names)));
         };
         let variant = self.file.variants[index].clone();
-        let argument = format!("{}@{name}", self.argument);
+        let argument = format!("{}@{}", self.argument, variant.name);
         let mut document = self.document;
         for (path, value) in &variant.set {
             let source = Path::root().key("variants").index(index).key("set").key(path);

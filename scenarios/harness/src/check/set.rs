@@ -3,7 +3,7 @@
 use serde_json::{Map, Value};
 
 use crate::document::{Complaint, Document, Editor, Path, Problem, quoted, split, suggest};
-use crate::file::FIELDS;
+use crate::file::{Change, FIELDS};
 
 /// Short paths that stand for longer ones.
 const SHORT: [&str; 1] = ["config"];
@@ -16,7 +16,8 @@ pub(crate) fn set_words(document: &mut Document, words: &str) -> Result<(), Prob
             .hint(Some("for example `--set duration=2s`".to_owned())));
     };
     let value = serde_json::from_str(value).unwrap_or_else(|_| Value::String(value.to_owned()));
-    set(document, path.trim(), &value, &Editor::Flag(origin))
+    let change = Change { path: path.trim().to_owned(), value }.in_current_format(&document.value);
+    set(document, &change.path, &change.value, &Editor::Flag(origin))
 }
 
 /// Sets the value at `path`; `editor` is the source of the change.

@@ -26,6 +26,15 @@ pub struct Document {
     pub value: Value,
     /// The changed paths with their sources.
     edits: Vec<(Path, Editor)>,
+    /// The values that `text` has under other keys, because it is of an older format.
+    moved: Vec<Moved>,
+}
+
+/// The path of a value in the text of a document, and after its conversion.
+#[derive(Clone, Debug)]
+pub(crate) struct Moved {
+    pub(crate) old: Path,
+    pub(crate) new: Path,
 }
 
 /// The source of a changed value.
@@ -64,11 +73,25 @@ impl Document {
             return Err(Problem { path, ..problem(Some(position), what) });
         }
         let (origin, text) = (origin.to_owned(), text.to_owned());
-        Ok(Self { origin, text, value, edits: Vec::new() })
+        Ok(Self { origin, text, value, edits: Vec::new(), moved: Vec::new() })
+    }
+
+    /// The document with its value in the current format.
+    pub(crate) fn converted(self, value: Value, moved: Vec<Moved>) -> Self {
+        Self { value, moved, ..self }
+    }
+
+    /// The path of a value as the text has it.
+    fn as_written(&self, path: &Path) -> Path {
+        let around = self.moved.iter().filter(|moved| moved.new.holds(path));
+        around.max_by_key(|moved| moved.new.parts().len()).map_or_else(
+            || path.clone(),
+            |moved| moved.old.join(&Path::from(path.parts()[moved.new.parts().len()..].to_vec())),
+        )
     }
 
     /// The name of its file.
-    pub(crate) fn origin(&self) -> &str {
+    pub fn origin(&self) -> &str {
         &self.origin
     }
 
@@ -110,9 +133,10 @@ impl Document {
             Editor::Value(path) => {
                 let at_key =
                     ["unknown field", "unknown name"].iter().any(|key| what.starts_with(key));
-                (self.origin.clone(), Some(locate(&self.text, path, at_key)))
+                (self.origin.clone(), Some(locate(&self.text, &self.as_written(path), at_key)))
             }
         };
+        let path = if position.is_some() { self.as_written(&path) } else { path };
         Problem { origin: Some(origin), position, path, what, hint }
     }
 }

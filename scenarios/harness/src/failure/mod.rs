@@ -22,9 +22,9 @@ use serde_json::{Value, json};
 use sim_engine::{Recording, ViolationRecord};
 
 use crate::check::{Scenario, read};
-use crate::document::{Problem, compact};
+use crate::document::{Document, Problem, compact};
 use crate::file::{FAILURE_FORMAT, check_newer_failure};
-use crate::file::{is_failure, outdated};
+use crate::file::{in_current_format, is_failure};
 use crate::run::{Prepared, Registry, prepare, run};
 use pinned::pinned;
 
@@ -132,7 +132,7 @@ impl Failure {
     pub fn parse(registry: &Registry, origin: &str, text: &str) -> Result<Self, Problem> {
         let problem =
             |what: String| Problem { origin: Some(origin.to_owned()), ..Problem::new(what) };
-        let value: Value =
+        let mut value: Value =
             serde_json::from_str(text).map_err(|error| problem(format!("not JSON: {error}")))?;
         if !is_failure(&value) {
             let hint =
@@ -141,7 +141,7 @@ impl Failure {
         }
         check_newer_failure(origin, &value)?;
         if value["format"] != FAILURE_FORMAT {
-            return Err(outdated(origin));
+            value = in_current_format(Document::parse(origin, text)?)?.value;
         }
         let failure = serde_json::from_value(value).map_err(|error| problem(error.to_string()))?;
         Ok(Self { registry: registry.clone(), ..failure })

@@ -20,13 +20,13 @@ pub struct Verdict {
     pub protocol: &'static str,
     pub name: &'static str,
     pub class: &'static str,
-    pub(crate) about: &'static str,
+    pub about: &'static str,
     /// The reason why an equivalent mutant violates no invariant.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub reason: Option<&'static str>,
     pub(crate) caught: bool,
     /// The violated invariants.
-    pub(crate) by: Vec<String>,
+    pub by: Vec<String>,
     pub(crate) scenario: Option<String>,
     /// The seed of the violation, as a string because JavaScript would lose digits.
     pub(crate) seed: Option<String>,

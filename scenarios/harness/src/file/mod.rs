@@ -5,6 +5,8 @@ mod chaos;
 mod chart;
 mod concrete;
 mod formats;
+mod old_defaults;
+mod renamed;
 mod scenario;
 mod schema;
 mod step;
@@ -23,6 +25,10 @@ pub use chart::{ChartFile, Plot, Take};
 pub(crate) use concrete::step_of_fault;
 pub use formats::is_failure_file;
 pub(crate) use formats::{FAILURE_FORMAT, FORMAT, check_newer_failure, is_failure};
+pub use renamed::{
+    Named, OLD_PROTOCOLS, RENAMED, Renamed, current_command, current_key, current_name,
+    current_variant,
+};
 pub(crate) use scenario::FIELDS;
 pub use scenario::{
     ExpectFile, NetworkFile, NodeListFile, OperationAtFile, ScenarioFile, SystemFile, VariantFile,
@@ -34,8 +40,8 @@ pub use step::{
 pub(crate) use topology::{RoomLinkFile, TopologyFile};
 pub use translations::Lang;
 pub use translations::table;
-pub use upgrade::upgrade;
-pub(crate) use upgrade::{check_format, outdated};
+pub(crate) use upgrade::{Change, in_current_format, or_old_fields};
+pub use upgrade::{is_outdated, upgrade};
 pub use values::Holds;
 
 /// The protocol whose servers are external programs.

@@ -1,135 +1,204 @@
-//! Rewrites files of format 1 in format 2. Only the text that changed between the formats is
-//! edited.
+//! Converts scenario and failure files from format 1 to format 2. Only the text that changed
+//! between the formats is edited.
 
 use std::ops::Range;
 
 use serde_json::{Value, json};
 
 use super::formats::{
-    FAILURE_FORMAT, FORMAT, check_newer, check_newer_failure, is_failure_file, problem,
+    FAILURE_FORMAT, FORMAT, check_newer, check_newer_failure, is_failure, problem,
 };
-use crate::document::{Document, Found, Part, Problem, split, visit_values};
+use super::old_defaults::{Edit, OldDefaults};
+use super::renamed::{Named, current_command, current_key, current_name, has_only_old_protocols};
+use crate::document::{Document, Found, Moved, Part, Path, Problem, split, visit_values};
 
-/// Keys of format 1 in objects of any file, with the objects that contain them.
-const KEYS: [(&[&str], &str, &str); 11] = [
-    (&[], "cast", "nodes"),
-    (&["topology"], "data_centres", "data_centers"),
-    (EXPECT, "breaks", "violates"),
-    (EXPECT, "may-break", "may-violate"),
-    (ACTION, "calm", "clear"),
-    (ACTION, "calm-cpu", "clear-cpu"),
-    (ACTION, "calm-clock", "clear-clock"),
-    (ACTION, "calm-disk", "clear-disk"),
-    (&["failure"], "promise", "invariant"),
-    (&["failure", "shrunk", "before"], "seats", "nodes"),
-    (&["failure", "shrunk", "after"], "seats", "nodes"),
-];
-const EXPECT: &[&str] = &["expect"];
-const ACTION: &[&str] = &["steps", "*", "do"];
+/// True for the text of a scenario or failure file of format 1.
+pub fn is_outdated(text: &str) -> bool {
+    serde_json::from_str(text).is_ok_and(|value| has_format_1(&value))
+}
 
-/// Names of invariants in format 1, with their names in format 2.
-const INVARIANTS: [(&str, &str); 18] = [
-    ("abort-has-cause", "abort-validity"),
-    ("bounded-doubt", "non-blocking"),
-    ("commit-legality", "current-term-commit"),
-    ("committed-never-truncated", "committed-log-append-only"),
-    ("config-safety", "quorum-overlap"),
-    ("everybody-decides", "termination"),
-    ("finality", "integrity"),
-    ("fresh-reads", "no-stale-reads"),
-    ("leader-emerges", "election-liveness"),
-    ("leader-hears-majority", "isolated-leader-steps-down"),
-    ("locks-held", "strict-two-phase-locking"),
-    ("money-conserved", "total-balance"),
-    ("monotony", "monotonicity"),
-    ("no-choice-after-yes", "no-unilateral-decision"),
-    ("rejoin-keeps-term", "no-disruptive-rejoin"),
-    ("terms-are-stood-for", "term-begins-with-election"),
-    ("unanimity", "commit-validity"),
-    ("votes-are-given", "vote-granting"),
-];
-
-/// Fails unless a scenario file has the current format.
-pub(crate) fn check_format(document: &Document) -> Result<(), Problem> {
-    match document.value.get("format") {
-        None if document.value.is_object() => Err(outdated(document.origin())),
-        Some(format) if format.as_u64() == Some(1) => Err(outdated(document.origin())),
-        Some(format) => check_newer(document.origin(), format),
-        None => Ok(()),
+fn has_format_1(value: &Value) -> bool {
+    match value.get("format") {
+        None => value.is_object(),
+        Some(format) => format == 1 || format == "partitura-failure/1",
     }
 }
 
-/// The problem of a file in format 1.
-pub(crate) fn outdated(origin: &str) -> Problem {
-    problem(origin, format!("this file has format 1; run partitura upgrade {origin}"))
+/// A scenario or a failure in the current format. Its problems still point at the text as written.
+pub(crate) fn in_current_format(document: Document) -> Result<Document, Problem> {
+    if !has_format_1(&document.value) {
+        return check_newer(document.origin(), &document.value["format"]).map(|()| document);
+    }
+    let upgrade = Upgrade::of(document.text(), &document.value).edit();
+    let Some(text) = upgrade.text else { return Ok(document) };
+    let value = parse_upgraded(&document, &text)?;
+    Ok(document.converted(value, upgrade.moved))
+}
+
+/// An object with the old and the new name of a key has that key twice after the conversion.
+fn parse_upgraded(document: &Document, text: &str) -> Result<Value, Problem> {
+    let parsed = Document::parse(document.origin(), text).map_err(|problem| {
+        let hint = "the file also has the name of this key in format 1; remove one of them";
+        Problem { position: None, ..problem }.hint(hint.to_owned())
+    });
+    Ok(parsed?.value)
+}
+
+/// Replaces the problem of a file that states format 2 if its cause may be a field of format 1.
+pub(crate) fn or_old_fields(origin: &str, text: &str, found: Problem) -> Problem {
+    let document = Document::parse(origin, text).ok().filter(|file| !has_format_1(&file.value));
+    match document.map(|document| upgrade(&document)) {
+        Some(Ok(Some(_))) => {
+            let what = format!("this file has format 1; run partitura upgrade {origin}");
+            problem(origin, what)
+        }
+        Some(Ok(None) | Err(_)) | None => found,
+    }
 }
 
 /// The text of a scenario or failure file in the current format; `None` if it has that format.
 pub fn upgrade(document: &Document) -> Result<Option<String>, Problem> {
-    let (origin, text, value) = (document.origin(), document.text(), &document.value);
-    let is_failure = is_failure_file(text);
-    if is_failure {
+    let origin = document.origin();
+    let value = &document.value;
+    if is_failure(value) {
         check_newer_failure(origin, value)?;
     } else if value["systems"].is_array() {
         check_newer(origin, &value["format"])?;
     } else {
         return Err(problem(origin, "this is neither a scenario nor a failure file".to_owned()));
     }
-    let scenario = if is_failure { &value["run"] } else { value };
-    let mut upgrade = Upgrade {
-        text,
-        is_failure,
-        has_format: !scenario["format"].is_null(),
-        is_marked: scenario["format"].as_u64() == Some(FORMAT),
-        edits: Vec::new(),
-    };
-    visit_values(text, &mut |found| upgrade.visit(&found));
-    Ok(upgrade.finish())
+    let text = Upgrade::of(document.text(), value).edit().text;
+    text.as_deref().map(|text| parse_upgraded(document, text)).transpose()?;
+    Ok(text)
+}
+
+/// A value for a field of a scenario, as `--set` gives it.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Change {
+    pub(crate) path: String,
+    pub(crate) value: Value,
+}
+
+impl Change {
+    /// The change without names of format 1, unless `scenario` may give them a meaning of its own.
+    pub(crate) fn in_current_format(self, scenario: &Value) -> Self {
+        let file = json!({ "format": FORMAT, "variants": [{ "set": { &self.path: self.value } }] });
+        let text = file.to_string();
+        let mut upgrade = Upgrade::of(&text, &file);
+        upgrade.has_old_protocols = has_only_old_protocols(scenario);
+        upgrade.known_names = Some(scenario);
+        upgrade.renames_selectors = true;
+        let upgraded = upgrade.edit().text.and_then(|text| serde_json::from_str(&text).ok());
+        let upgraded: Value = upgraded.unwrap_or_default();
+        match upgraded["variants"][0]["set"].as_object().and_then(|set| set.iter().next()) {
+            Some((path, value)) => Self { path: path.clone(), value: value.clone() },
+            None => self,
+        }
+    }
 }
 
 /// The edits of one text.
 struct Upgrade<'t> {
     text: &'t str,
     is_failure: bool,
-    has_format: bool,
-    /// True if the scenario states the current format: its invariants have their new names.
-    is_marked: bool,
-    edits: Vec<(Range<usize>, String)>,
+    /// The format that the scenario states; null if none.
+    format: &'t Value,
+    /// True if invariants and states can have their old names.
+    has_old_protocols: bool,
+    renames_selectors: bool,
+    /// A scenario whose names of nodes are no selectors.
+    known_names: Option<&'t Value>,
+    defaults: Option<OldDefaults<'t>>,
+    edits: Vec<Edit>,
+    moved: Vec<Moved>,
 }
 
-impl Upgrade<'_> {
+/// The result of an upgrade.
+struct Upgraded {
+    /// `None` if nothing has changed.
+    text: Option<String>,
+    moved: Vec<Moved>,
+}
+
+impl<'t> Upgrade<'t> {
+    fn of(text: &'t str, file: &'t Value) -> Self {
+        let is_failure = is_failure(file);
+        let scenario = if is_failure { &file["run"] } else { file };
+        let is_old = scenario["format"] != FORMAT;
+        // A file with `nodes` only lacks its number: it was written for the current defaults.
+        let has_old_defaults = is_old && scenario.get("nodes").is_none();
+        Self {
+            text,
+            is_failure,
+            format: &scenario["format"],
+            has_old_protocols: is_old && has_only_old_protocols(scenario),
+            renames_selectors: is_old,
+            known_names: None,
+            defaults: has_old_defaults.then(|| OldDefaults::new(text, scenario)),
+            edits: Vec::new(),
+            moved: Vec::new(),
+        }
+    }
+
+    fn edit(mut self) -> Upgraded {
+        visit_values(self.text, &mut |found| self.visit(&found));
+        self.edits.sort_by_key(|edit| (edit.range.start, edit.range.end));
+        let mut out = String::new();
+        let mut end = 0;
+        for edit in &self.edits {
+            out.push_str(&self.text[end..edit.range.start]);
+            out.push_str(&edit.new);
+            end = edit.range.end;
+        }
+        out.push_str(&self.text[end..]);
+        Upgraded { text: (!self.edits.is_empty()).then_some(out), moved: self.moved }
+    }
+
     fn visit(&mut self, found: &Found<'_>) {
         let path = self.names(found.path);
         let path: Vec<&str> = path.iter().map(String::as_str).collect();
-        self.rename_key(found, &path);
+        self.rename_key(found);
+        let is_change = is_change(found.path);
+        let default = self.defaults.as_mut().and_then(|old| old.visit(found, &path, is_change));
+        self.edits.extend(default);
         match scope(&path) {
-            [] if !self.has_format => self.insert_format(found),
-            ["format"] if !self.is_marked => {
-                self.edits.push((found.value.clone(), FORMAT.to_string()));
+            [] if self.format.is_null() => self.insert_format(found),
+            ["format"] if self.format != FORMAT => {
+                self.replace(found.value.clone(), FORMAT.to_string());
             }
             ["steps", _, "do"] if self.json(&found.value) == json!({"look": {}}) => {
                 self.remove_action(found);
             }
-            ["failure", "format"] => self.replace_string(found, |_| Some(FAILURE_FORMAT.into())),
-            ["failure", "command"] => self.replace_string(found, |command| {
-                let command = command.replace("--set cast", "--set nodes");
-                Some(command.replace("--set 'cast", "--set 'nodes"))
-            }),
-            ["failure", "promise"] | ["expect", "holds" | "breaks" | "may-break", ..]
-                if !self.is_marked =>
+            ["failure", "format"] => self.replace_string(found, |_| FAILURE_FORMAT.to_owned()),
+            ["failure", "command"] => self.replace_string(found, current_command),
+            ["failure", "promise"]
+            | ["expect", "holds" | "breaks" | "may-break" | "violates" | "may-violate", ..]
+                if self.has_old_protocols =>
             {
-                self.replace_string(found, |name| {
-                    let renamed = INVARIANTS.iter().find(|(old, _)| *old == name)?;
-                    Some(renamed.1.to_owned())
-                });
+                self.replace_string(found, |name| current_name(Named::Invariant, name).to_owned());
             }
-            ["steps", _, "do", ..] | ["chaos", "core", ..] if !self.is_marked => {
-                self.replace_string(found, |selector| {
-                    (selector == "everybody").then(|| "all nodes".to_owned())
-                });
+            ["steps", _, "when", "role", "role"] if self.has_old_protocols => {
+                self.replace_string(found, |name| current_name(Named::State, name).to_owned());
+            }
+            // An operation names keys, not nodes.
+            ["steps", _, "do", _, "operation", ..] => {}
+            ["steps", _, "do" | "bind" | "when", ..] | ["chaos", "core", ..]
+                if self.renames_selectors =>
+            {
+                self.rename_selector(found);
             }
             _ => {}
         }
+    }
+
+    fn rename_selector(&mut self, found: &Found<'_>) {
+        let scenario = self.known_names;
+        self.replace_string(found, |name| {
+            let new = current_name(Named::Selector, name);
+            let mentions =
+                |scenario: &Value| scenario.to_string().contains(&json!(name).to_string());
+            if new == name || scenario.is_some_and(mentions) { name } else { new }.to_owned()
+        });
     }
 
     /// The path of a value in its scenario; that of a value outside it begins with `failure`. A
@@ -150,19 +219,32 @@ impl Upgrade<'_> {
         names
     }
 
-    fn rename_key(&mut self, found: &Found<'_>, path: &[&str]) {
-        let Some(Part::Key(key)) = found.path.last().filter(|_| !found.key.is_empty()) else {
-            return;
+    fn rename_key(&mut self, found: &Found<'_>) {
+        let Some(key) = self.new_key(found.path) else { return };
+        self.replace(found.key.clone(), json!(key).to_string());
+        let part = |(index, part): (usize, &Part)| {
+            self.new_key(&found.path[..=index]).map_or_else(|| part.clone(), Part::Key)
         };
-        let names: Vec<String> = found.path.iter().map(ToString::to_string).collect();
+        let new: Vec<Part> = found.path.iter().enumerate().map(part).collect();
+        self.moved.push(Moved { old: Path::from(found.path.to_vec()), new: Path::from(new) });
+    }
+
+    /// The key in format 2 of the value at `path`; `None` if it has none or keeps it.
+    fn new_key(&self, path: &[Part]) -> Option<String> {
+        let Part::Key(key) = path.last()? else { return None };
         // The key of a change in a variant is a path itself.
-        let parts = if names.len() == 4 && is_set(&names) { split(key) } else { vec![key.clone()] };
-        let Some(parents) = path.len().checked_sub(parts.len()) else { return };
-        let renamed = (parents..path.len()).map(|at| new_key(&path[..at], path[at]));
+        let parts = if is_change(path) { split(key) } else { vec![key.clone()] };
+        let names = self.names(path);
+        let names: Vec<&str> = names.iter().map(String::as_str).collect();
+        let parents = names.len().checked_sub(parts.len())?;
+        let renamed = (parents..names.len()).map(|at| match scope(&names[..at]) {
+            // This action has no key any more.
+            ["steps", _, "do"] if names[at] == "look" => names[at],
+            ["steps", _, "do"] => current_name(Named::Action, names[at]),
+            parents => current_key(parents, names[at]),
+        });
         let renamed: Vec<&str> = renamed.collect();
-        if renamed != parts {
-            self.edits.push((found.key.clone(), json!(renamed.join(".")).to_string()));
-        }
+        (renamed != parts).then(|| renamed.join("."))
     }
 
     /// Adds the format as the first field of a scenario.
@@ -175,14 +257,14 @@ impl Upgrade<'_> {
         let first = inside + leading_space(members);
         let space = if first == inside { " " } else { &self.text[inside..first] };
         let format = format!("\"format\": {FORMAT},{space}");
-        self.edits.push((first..first, format));
+        self.replace(first..first, format);
     }
 
     /// Removes `"do": {"look": {}}` with one comma. A change in a variant becomes `null`.
     fn remove_action(&mut self, found: &Found<'_>) {
         let Some(Part::Key(key)) = found.path.last() else { return };
         if key != "do" {
-            self.edits.push((found.value.clone(), "null".to_owned()));
+            self.replace(found.value.clone(), "null".to_owned());
             return;
         }
         let (before, after) = (&self.text[..found.key.start], &self.text[found.value.end..]);
@@ -195,33 +277,29 @@ impl Upgrade<'_> {
         } else {
             previous..next
         };
-        self.edits.push((range, String::new()));
+        self.replace(range, String::new());
     }
 
-    fn replace_string(&mut self, found: &Found<'_>, new: impl Fn(&str) -> Option<String>) {
-        if let Value::String(old) = self.json(&found.value)
-            && let Some(new) = new(&old).filter(|new| *new != old)
-        {
-            self.edits.push((found.value.clone(), json!(new).to_string()));
+    fn replace_string(&mut self, found: &Found<'_>, convert: impl Fn(&str) -> String) {
+        let Value::String(old) = self.json(&found.value) else { return };
+        let new = convert(&old);
+        if new != old {
+            self.replace(found.value.clone(), json!(new).to_string());
         }
+    }
+
+    fn replace(&mut self, range: Range<usize>, new: String) {
+        self.edits.push(Edit { range, new });
     }
 
     fn json(&self, range: &Range<usize>) -> Value {
         serde_json::from_str(&self.text[range.clone()]).unwrap_or_default()
     }
+}
 
-    /// The text with all edits; `None` without any.
-    fn finish(mut self) -> Option<String> {
-        self.edits.sort_by_key(|(range, _)| (range.start, range.end));
-        let (mut out, mut end) = (String::new(), 0);
-        for (range, new) in &self.edits {
-            out.push_str(&self.text[end..range.start]);
-            out.push_str(new);
-            end = range.end;
-        }
-        out.push_str(&self.text[end..]);
-        (!self.edits.is_empty()).then_some(out)
-    }
+/// True for the path of a change in a variant.
+fn is_change(path: &[Part]) -> bool {
+    path.len() == 4 && is_set(&path.iter().map(ToString::to_string).collect::<Vec<_>>())
 }
 
 /// True for the path of a change in a variant, or of a value inside one.
@@ -235,17 +313,6 @@ fn scope<'p, 'n>(path: &'p [&'n str]) -> &'p [&'n str] {
         ["systems" | "variants", _, rest @ ..] if rest.first() == Some(&"expect") => rest,
         _ => path,
     }
-}
-
-/// The name in format 2 of the key of an object.
-fn new_key<'k>(parents: &[&str], key: &'k str) -> &'k str {
-    let parents = scope(parents);
-    let fits = |pattern: &[&str]| {
-        pattern.len() == parents.len()
-            && pattern.iter().zip(parents).all(|(part, name)| *part == "*" || part == name)
-    };
-    let renamed = KEYS.iter().find(|(pattern, old, _)| *old == key && fits(pattern));
-    renamed.map_or(key, |(_, _, new)| new)
 }
 
 fn leading_space(text: &str) -> usize {
@@ -315,5 +382,92 @@ mod tests {
         assert_eq!(upgraded(text), None);
         let text = text.replace("\"format\": 2", "\"format\": 1");
         assert!(upgraded(&text).unwrap().contains(r#"{"format": 2, "systems""#));
+    }
+
+    fn upgraded_value(file: &Value) -> Value {
+        serde_json::from_str(&upgraded(&file.to_string()).unwrap()).unwrap()
+    }
+
+    #[test]
+    fn old_default_is_stated_in_every_configuration_that_relied_on_it() {
+        let protocol = "three-phase-commit";
+        let system = |config: Value| json!({"name": "a", "protocol": protocol, "config": config});
+        let file = upgraded_value(&json!({
+            "cast": [],
+            "systems": [
+                system(json!({})),
+                system(json!({"doubt_timeout": "1s"})),
+                {"protocol": "three-phase-commit"},
+                {"protocol": "two-phase-commit"},
+            ],
+            "variants": [{"set": {
+                "systems.a.config": {"variant": "skeen"},
+                "systems.1": system(json!({})),
+                "systems.3.config": {},
+            }}],
+        }));
+        let timeouts =
+            [0, 1, 2, 3].map(|at| file["systems"][at]["config"]["doubt_timeout"].as_str());
+        assert_eq!(timeouts, [Some("100ms"), Some("1s"), Some("100ms"), None]);
+        let changes = json!({
+            "systems.a.config": {"variant": "skeen", "doubt_timeout": "100ms"},
+            "systems.1": system(json!({"doubt_timeout": "100ms"})),
+            "systems.3.config": {},
+        });
+        assert_eq!(file["variants"][0]["set"], changes);
+    }
+
+    #[test]
+    fn old_default_is_stated_for_a_variant_that_changes_the_protocol() {
+        let file = upgraded_value(&json!({
+            "cast": [],
+            "systems": [{"protocol": "two-phase-commit"}],
+            "variants": [{"set": {"systems.0.protocol": "three-phase-commit", "config": {}}}],
+        }));
+        assert_eq!(file["systems"][0]["config"]["doubt_timeout"], "100ms");
+        assert_eq!(file["variants"][0]["set"]["config"]["doubt_timeout"], "100ms");
+    }
+
+    #[test]
+    fn file_that_only_lacks_its_number_keeps_defaults_and_own_invariants() {
+        let mut file = json!({
+            "nodes": [],
+            "systems": [{"protocol": "three-phase-commit"}, {"protocol": "mine"}],
+            "expect": {"holds": ["finality"]},
+        });
+        let upgraded = upgraded_value(&file);
+        file["format"] = json!(2);
+        assert_eq!(upgraded, file);
+    }
+
+    #[test]
+    fn selectors_are_renamed_and_keys_of_operations_are_not() {
+        let step = |selector: &str| {
+            json!({
+                "when": {"fact": {"name": "x", "node": selector}},
+                "bind": {"old": selector},
+                "do": {"client": {"client": selector, "operation": {"read": {"key": "everybody"}}}},
+            })
+        };
+        let file = upgraded_value(&json!({"systems": [], "steps": [step("everybody")]}));
+        assert_eq!(file["steps"][0], step("all nodes"));
+    }
+
+    #[test]
+    fn change_keeps_the_names_that_its_scenario_may_define() {
+        let old = json!({"systems": [{"protocol": "raft"}]});
+        let own = json!({"systems": [{"protocol": "mine"}], "nodes": [{"name": "everybody"}]});
+        let change = |path: &str, value: Value| Change { path: path.to_owned(), value };
+        let invariant = change("expect.breaks", json!(["finality"]));
+        let selector = change("steps[0].do.calm-cpu.node", json!("everybody"));
+        let cases = [
+            (&invariant, &old, change("expect.violates", json!(["integrity"]))),
+            (&invariant, &own, change("expect.violates", json!(["finality"]))),
+            (&selector, &old, change("steps.0.do.clear-cpu.node", json!("all nodes"))),
+            (&selector, &own, change("steps.0.do.clear-cpu.node", json!("everybody"))),
+        ];
+        for (typed, scenario, expected) in cases {
+            assert_eq!(typed.clone().in_current_format(scenario), expected);
+        }
     }
 }

@@ -9,7 +9,7 @@ use sim_engine::Recording;
 
 use crate::cli::answer::Answer;
 use crate::cli::args::{BenchArguments, Format};
-use crate::cli::{output, panic};
+use crate::cli::{input, output, panic};
 use crate::document::Problem;
 use crate::scenario::Scenario;
 use partitura::run::{Prepared, prepare, run};
@@ -35,7 +35,7 @@ struct Bench {
 }
 
 pub(crate) fn answer(arguments: &BenchArguments) -> Result<Answer, Problem> {
-    let scenario = Scenario::load(&arguments.name)?.with_sets(&arguments.sets)?;
+    let scenario = input::scenario(&arguments.name)?.with_sets(&arguments.sets)?;
     let systems = match &arguments.system {
         Some(system) => vec![system.as_str()],
         None => scenario.systems(),

@@ -11,6 +11,7 @@ use crate::cli::output::wrapped;
 use crate::cli::program::localize;
 use crate::cli::{index, terms};
 use crate::document::{Problem, suggest};
+use crate::file::{Named, current_name};
 use crate::registry;
 
 #[derive(Debug, Args)]
@@ -34,7 +35,12 @@ pub(crate) fn answer(arguments: &ExplainArguments) -> Result<Answer, Problem> {
         return Ok(Answer { out: names(), ..Answer::default() });
     }
     let name = arguments.name.join(" ");
-    let meanings = meanings(&name, &index::all());
+    let all = index::all();
+    let mut meanings = meanings(&name, &all);
+    if meanings.is_empty() {
+        let current = current_name(Named::Action, current_name(Named::Invariant, &name));
+        meanings = self::meanings(current, &all);
+    }
     if meanings.is_empty() {
         let known = known();
         let hint = suggest(&name, known.iter().map(String::as_str))

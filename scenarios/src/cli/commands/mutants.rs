@@ -8,11 +8,11 @@ use serde::Serialize;
 
 use crate::catalog;
 use crate::cli::answer::{Answer, MET, UNMET, io_problem};
-use crate::cli::args::{Format, MutantsArguments};
+use crate::cli::args::{MutantsArguments, MutantsFormat};
 use crate::cli::command::{changes, command};
 use crate::cli::files::Files;
 use crate::cli::ranges::SeedRange;
-use crate::cli::{folder, output};
+use crate::cli::{folder, input, output};
 use crate::document::{Problem, suggest};
 use crate::failure::{Failure, Stage, Verdict, hunt, stages};
 use crate::registry;
@@ -60,8 +60,9 @@ pub(crate) fn answer(arguments: &MutantsArguments) -> Result<Answer, Problem> {
         failure_files(&verdicts).write(folder).map_err(|error| io_problem(folder, &error))?;
     }
     let out = match arguments.format {
-        Format::Text => text(&verdicts),
-        Format::Json => {
+        MutantsFormat::Text => text(&verdicts),
+        MutantsFormat::Markdown => markdown(&verdicts),
+        MutantsFormat::Json => {
             output::pretty(&Mutants { format: "partitura-mutants/1", mutants: &verdicts })
         }
     };
@@ -92,10 +93,8 @@ fn selection(arguments: &MutantsArguments) -> Result<Vec<(&'static Entry, Vec<St
     if names.is_empty() {
         names.extend(catalog::ALL.iter().map(|known| known.name));
     }
-    let scenarios = names
-        .into_iter()
-        .map(|name| registry::shipped().load(name))
-        .collect::<Result<Vec<_>, _>>()?;
+    let scenarios =
+        names.into_iter().map(input::harness_scenario).collect::<Result<Vec<_>, _>>()?;
     let missing = |protocol: &str| {
         Problem::new(format!("no scenario runs {protocol} and expects no violation"))
             .hint("name such a scenario: `mutants FILE`".to_owned())
@@ -144,6 +143,23 @@ fn text(verdicts: &[Verdict]) -> String {
     let wrong: Vec<&str> = verdicts.iter().filter(|one| !one.is_right()).map(|o| o.name).collect();
     if !wrong.is_empty() {
         let _infallible = writeln!(out, "\nunexpected for their class: {}", wrong.join(", "));
+    }
+    out
+}
+
+/// A table without times and seeds: it changes only when a mutant or an invariant does.
+fn markdown(verdicts: &[Verdict]) -> String {
+    let head = "| protocol | mutant | class | what it changes | caught by |";
+    let mut out = format!("{head}\n|---|---|---|---|---|\n");
+    for verdict in verdicts {
+        let by = match (verdict.by.first(), verdict.reason) {
+            (Some(invariant), _) => format!("`{invariant}`"),
+            (None, Some(_)) => "nothing, and nothing can".to_owned(),
+            (None, None) => "nothing".to_owned(),
+        };
+        let Verdict { protocol, name, class, .. } = verdict;
+        let about = verdict.about.replace('|', "\\|");
+        let _infallible = writeln!(out, "| {protocol} | `{name}` | {class} | {about} | {by} |");
     }
     out
 }

@@ -11,7 +11,7 @@ use crate::cli::commands::run::{draft_exports, exports, name_files, report_of, w
 use crate::cli::files::Files;
 use crate::cli::language::LanguageArguments;
 use crate::cli::program::localize;
-use crate::cli::{command, folder, output};
+use crate::cli::{command, folder, input, output};
 use crate::document::Problem;
 use crate::failure::{Failure, in_file};
 use crate::scenario::Scenario;
@@ -39,7 +39,7 @@ pub(crate) struct ReplayArguments {
 
 pub(crate) fn answer(arguments: &ReplayArguments) -> Result<Answer, Problem> {
     let exports = exports(&arguments.exports, arguments.format)?;
-    let failure = Failure::load(crate::registry::shipped(), &arguments.file)?;
+    let failure = input::failure(&arguments.file)?;
     let ready = failure.ready().map_err(|problem| in_file(problem, &arguments.file))?;
     let scenario = Scenario::parse(&arguments.file, &failure.run.to_string()).ok();
     let _language = arguments.language.load()?.enter(scenario.as_ref());

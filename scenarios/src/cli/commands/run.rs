@@ -13,7 +13,9 @@ use crate::cli::args::{Detail, Format as Printed, Preset, RunArguments};
 use crate::cli::commands::contrast::contrast;
 use crate::cli::engine::Location;
 use crate::cli::program::localize;
-use crate::cli::{charts, command, comparison, engine, files, folder, output, panic, steps, trace};
+use crate::cli::{
+    charts, command, comparison, engine, files, folder, input, output, panic, steps, trace,
+};
 use crate::compare::{compared, read_back};
 use crate::document::Problem;
 use crate::scenario::Scenario;
@@ -25,7 +27,7 @@ pub(crate) fn answer(arguments: &RunArguments) -> Result<Answer, Problem> {
         let hint = "`partitura list` lists scenarios; `partitura split-brain` runs one";
         return Err(Problem::new("no scenario is given").hint(hint.to_owned()));
     };
-    let scenario = Scenario::load(argument)
+    let scenario = input::scenario(argument)
         .map_err(|problem| suggest_command(argument, problem))?
         .with_sets(&arguments.sets)?;
     answer_for(&scenario, arguments)

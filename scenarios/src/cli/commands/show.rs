@@ -7,16 +7,16 @@ use reports::lang::{padded, template, translate};
 use crate::check::nodes_of;
 use crate::cli::answer::Answer;
 use crate::cli::args::ShowArguments;
-use crate::cli::output;
 use crate::cli::output::wrapped;
 use crate::cli::words::{action, lasting, when};
+use crate::cli::{input, output};
 use crate::document::Problem;
 use crate::file::{Holds, ScenarioFile, StepFile, SystemFile, VariantFile};
 use crate::scenario::Scenario;
 use partitura::run::prepare;
 
 pub(crate) fn answer(arguments: &ShowArguments) -> Result<Answer, Problem> {
-    let scenario = Scenario::load(&arguments.name)?;
+    let scenario = input::scenario(&arguments.name)?;
     let _language = arguments.language.load()?.enter(Some(&scenario));
     let mut out = match (arguments.source, &scenario.variant) {
         (true, None) => scenario.source().to_owned(),

@@ -13,10 +13,10 @@ use crate::cli::args::{Format, ShrinkArguments};
 use crate::cli::commands::replay::report_of_failure;
 use crate::cli::program::localize;
 use crate::cli::words::{action, when};
-use crate::cli::{command, files, folder, output};
+use crate::cli::{command, files, folder, input, output};
 use crate::document::{Problem, suggest};
 use crate::failure::{Failure, Shrunk, Small, shrink};
-use crate::file::is_failure_file;
+use crate::file::{Named, current_name, is_failure_file};
 use crate::scenario::Scenario;
 use crate::scenario::randomized;
 use crate::sweep::{Clock, Workers, panics_are_results};
@@ -94,12 +94,12 @@ fn load_failure(arguments: &ShrinkArguments) -> Result<Option<Failure>, Problem>
         let what = "`--seed`, `--set`, `--randomize` and `--mutant` cannot change a failure file";
         return Err(Problem::new(what));
     }
-    Failure::parse(crate::registry::shipped(), &arguments.name, &text).map(Some)
+    input::parse_failure(&arguments.name, &text).map(Some)
 }
 
 /// Runs the scenario. Returns its violation as a failure, or a sentence if there is none.
 fn find_failure(arguments: &ShrinkArguments) -> Result<Result<Failure, String>, Problem> {
-    let scenario = Scenario::load(&arguments.name)?.with_sets(&arguments.sets)?;
+    let scenario = input::scenario(&arguments.name)?.with_sets(&arguments.sets)?;
     let Some(seed) = arguments.seed else {
         return Err(Problem::new("`--seed N` is missing")
             .hint("`partitura sweep` finds seeds that violate an invariant".to_owned()));
@@ -137,9 +137,12 @@ fn first_violation(
     wanted: Option<&str>,
 ) -> Result<Option<(&'static str, ViolationRecord)>, Problem> {
     let names = prepared.invariants.iter().map(|info| info.name);
-    if let Some(wanted) = wanted
-        && !names.clone().any(|name| name == wanted)
-    {
+    let is_known = |wanted: &str| names.clone().any(|name| name == wanted);
+    let wanted = wanted.map(|typed| {
+        let current = current_name(Named::Invariant, typed);
+        if !is_known(typed) && is_known(current) { current } else { typed }
+    });
+    if let Some(wanted) = wanted.filter(|wanted| !is_known(wanted)) {
         let what = format!("`{}` has no invariant `{wanted}`", prepared.protocol);
         return Err(Problem::new(what).hint(suggest(wanted, names)));
     }

@@ -12,8 +12,9 @@ use crate::check::read_at_most;
 use crate::cli::answer::{Answer, MET, UNDECIDED, UNMET, io_problem};
 use crate::cli::args::Format;
 use crate::cli::commands::verdict::Verdict;
+use crate::cli::old_summary::OLD_FORMAT;
 use crate::cli::program::localize;
-use crate::cli::{files, output, records};
+use crate::cli::{files, input, old_summary, output, records};
 use crate::document::Problem;
 
 /// A bug in this program.
@@ -146,18 +147,39 @@ fn summarize(file: Option<OsString>, summaries: &[SweepSummary]) {
 
 /// The summaries in a file: one, or a list.
 pub(super) fn read_summaries(file: &str) -> Result<Vec<SweepSummary>, Problem> {
-    let problem = |what: String| Problem { origin: Some(file.to_owned()), ..Problem::new(what) };
-    let value: Value = serde_json::from_str(&read_at_most(file, BYTES_MAX)?)
-        .map_err(|error| problem(format!("not JSON: {error}")))?;
+    let value = serde_json::from_str(&read_at_most(file, BYTES_MAX)?)
+        .map_err(|error| problem_in(file, format!("not JSON: {error}")))?;
+    let is_outdated = has_format(&value, OLD_FORMAT);
+    let summaries = parse_summaries(file, value)?;
+    if is_outdated {
+        input::note_outdated(file);
+    }
+    Ok(summaries)
+}
+
+/// True for a summary of this format, or a list that contains one.
+pub(super) fn has_format(value: &Value, format: &str) -> bool {
+    let list = value.as_array().map_or(std::slice::from_ref(value), Vec::as_slice);
+    list.iter().any(|summary| summary["format"] == format)
+}
+
+/// The summaries in the value of a file, in the current format.
+pub(super) fn parse_summaries(file: &str, value: Value) -> Result<Vec<SweepSummary>, Problem> {
+    let problem = |what: String| problem_in(file, what);
     let list = value.as_array().filter(|list| !list.is_empty()).cloned();
     let list = list.unwrap_or_else(|| vec![value]);
     let summary = |value: Value| match value["format"].as_str() {
         Some(FORMAT) => parse(value).map_err(problem),
+        Some(OLD_FORMAT) => parse(old_summary::upgrade(value)).map_err(problem),
         Some(other) => Err(problem(format!("unsupported format `{other}`; expected `{FORMAT}`"))),
         None => Err(problem("not the summary of a sweep".to_owned())
             .hint("`partitura sweep` writes it to `summary.json`".to_owned())),
     };
     list.into_iter().map(summary).collect()
+}
+
+fn problem_in(file: &str, what: String) -> Problem {
+    Problem { origin: Some(file.to_owned()), ..Problem::new(what) }
 }
 
 fn parse(value: Value) -> Result<SweepSummary, String> {
@@ -170,7 +192,7 @@ fn parse(value: Value) -> Result<SweepSummary, String> {
 }
 
 /// One object, or a list of several.
-fn json(summaries: &[SweepSummary]) -> String {
+pub(super) fn json(summaries: &[SweepSummary]) -> String {
     match summaries {
         [one] => output::pretty(one),
         several => output::pretty(&several),

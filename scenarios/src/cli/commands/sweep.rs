@@ -9,9 +9,8 @@ use crate::cli::commands::plan::{Case, Limits, Plan, label, sweeps};
 use crate::cli::commands::summaries::{Printing, printed};
 use crate::cli::names::{MutantName, ScenarioName};
 use crate::cli::ranges::SeedRange;
-use crate::cli::{charts, comparison, folder};
+use crate::cli::{charts, comparison, folder, input};
 use crate::document::Problem;
-use crate::scenario::Scenario;
 use crate::sweep::{Workers, variations};
 
 /// More sweeps than this are printed as one verdict.
@@ -93,7 +92,7 @@ fn cases(arguments: &SweepArguments) -> Result<Vec<Case>, Problem> {
     let mut cases = Vec::new();
     let variations = variations(&arguments.vary)?;
     for name in &arguments.names {
-        let base = Scenario::load(name)?.with_sets(&arguments.sets)?;
+        let base = input::scenario(name)?.with_sets(&arguments.sets)?;
         for values in &variations {
             let scenario = base.clone().with_sets(values)?;
             let sets = arguments.sets.iter().chain(values).cloned().collect();

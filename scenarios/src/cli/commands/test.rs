@@ -14,10 +14,9 @@ use crate::cli::commands::summaries::{Printing, code, locate_failures};
 use crate::cli::commands::verdict::Verdict;
 use crate::cli::program::localize;
 use crate::cli::ranges::SeedRange;
-use crate::cli::{folder, index, output};
+use crate::cli::{folder, index, input, output};
 use crate::document::Problem;
-use crate::failure::{failure_files, replay};
-use crate::registry;
+use crate::failure::failure_files;
 use crate::scenario::Scenario;
 
 #[derive(Debug, Args)]
@@ -80,7 +79,7 @@ fn cases(arguments: &TestArguments) -> Result<(Vec<Case>, usize), Problem> {
     let mut scenarios = Vec::new();
     if words.iter().any(|word| is_path(word)) {
         for word in words {
-            scenarios.extend(Scenario::load(word)?.with_variants()?);
+            scenarios.extend(input::scenario(word)?.with_variants()?);
         }
     } else {
         for found in index::matching(words, arguments.family.as_deref())? {
@@ -106,5 +105,5 @@ fn replay_all(given: Option<&Path>) -> Result<Vec<Replayed>, Problem> {
     if given.is_none() && folder.try_exists().is_ok_and(|exists| !exists) {
         return Ok(Vec::new());
     }
-    failure_files(folder)?.iter().map(|file| replay(registry::shipped(), file)).collect()
+    failure_files(folder)?.iter().map(|file| input::replayed(file)).collect()
 }

@@ -10,7 +10,7 @@ use sim_engine::EventKind;
 use crate::cli::answer::{Answer, MET, UNMET};
 use crate::cli::commands::run::report_of;
 use crate::cli::language::LanguageArguments;
-use crate::cli::{command, comparison, index, output};
+use crate::cli::{command, comparison, index, input, output};
 use crate::compare::compared;
 use crate::document::Problem;
 use crate::file::Lang;
@@ -64,7 +64,7 @@ fn scenarios(arguments: &UntranslatedArguments) -> Result<Vec<Scenario>, Problem
         let found = index::matching(&[], arguments.family.as_deref())?;
         return found.iter().map(|one| Scenario::load(&one.name)).collect();
     }
-    let loaded = arguments.names.iter().map(|name| Scenario::load(name)?.with_variants());
+    let loaded = arguments.names.iter().map(|name| input::scenario(name)?.with_variants());
     Ok(loaded.collect::<Result<Vec<_>, _>>()?.concat())
 }
 

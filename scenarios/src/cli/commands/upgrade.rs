@@ -4,16 +4,19 @@ use std::fmt::Write;
 use std::fs;
 
 use clap::Args;
+use reports::sweep::FORMAT;
 
 use crate::check::read;
 use crate::cli::answer::{Answer, io_problem};
+use crate::cli::commands::summaries::{has_format, json, parse_summaries};
 use crate::cli::files::Drafts;
+use crate::cli::old_summary::OLD_FORMAT;
 use crate::document::{Document, Problem};
 use crate::file::upgrade;
 
 #[derive(Debug, Args)]
 pub(crate) struct UpgradeArguments {
-    /// Scenario or failure files
+    /// Scenario files, failure files or summaries of sweeps
     #[arg(value_name = "FILE", required = true)]
     pub(super) files: Vec<String>,
 }
@@ -23,7 +26,7 @@ pub(crate) fn answer(arguments: &UpgradeArguments) -> Result<Answer, Problem> {
     let (mut drafts, mut permissions) = (Drafts::default(), Vec::new());
     let mut out = String::new();
     for file in &arguments.files {
-        let text = upgrade(&Document::parse(file, &read(file)?)?)?;
+        let text = upgraded(&Document::parse(file, &read(file)?)?)?;
         let result = if text.is_some() { "upgraded" } else { "up to date" };
         let _infallible = writeln!(out, "{file}: {result}");
         if let Some(text) = text {
@@ -39,4 +42,13 @@ pub(crate) fn answer(arguments: &UpgradeArguments) -> Result<Answer, Problem> {
         fs::set_permissions(&path, permissions).map_err(|error| io_problem(&path, &error))?;
     }
     Ok(Answer { out, ..Answer::default() })
+}
+
+/// The text of a file in the current format; `None` if it has that format.
+fn upgraded(document: &Document) -> Result<Option<String>, Problem> {
+    if has_format(&document.value, OLD_FORMAT) {
+        let summaries = parse_summaries(document.origin(), document.value.clone())?;
+        return Ok(Some(json(&summaries)));
+    }
+    if has_format(&document.value, FORMAT) { Ok(None) } else { upgrade(document) }
 }

@@ -11,9 +11,8 @@ use serde_json::Value;
 
 use crate::cli::answer::{Answer, MET, UNDECIDED, UNMET, io_problem};
 use crate::cli::args::{Format, VerifyArguments};
-use crate::cli::output;
+use crate::cli::{input, output};
 use crate::document::Problem;
-use crate::scenario::Scenario;
 use partitura::run::prepare;
 
 /// The exit code of a program that has a bug.
@@ -83,7 +82,7 @@ impl From<Problem> for Stop {
 }
 
 pub(crate) fn answer(arguments: &VerifyArguments) -> Result<Answer, Problem> {
-    let scenario = Scenario::load(&arguments.name)?.with_sets(&arguments.sets)?;
+    let scenario = input::scenario(&arguments.name)?.with_sets(&arguments.sets)?;
     let systems: Vec<String> = match &arguments.system {
         Some(system) => vec![system.clone()],
         None => scenario.systems().into_iter().map(str::to_owned).collect(),

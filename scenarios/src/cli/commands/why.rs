@@ -6,9 +6,9 @@ use crate::cli::answer::{Answer, MET, UNMET, io_problem};
 use crate::cli::args::Format;
 use crate::cli::commands::replay::report_of_failure;
 use crate::cli::files::Files;
-use crate::cli::{command, folder, output};
+use crate::cli::{command, folder, input, output};
 use crate::document::Problem;
-use crate::failure::{Failure, curve};
+use crate::failure::curve;
 use crate::sweep::Workers;
 
 #[derive(Debug, clap::Args)]
@@ -35,7 +35,7 @@ pub(crate) struct WhyArguments {
 }
 
 pub(crate) fn answer(arguments: &WhyArguments) -> Result<Answer, Problem> {
-    let failure = Failure::load(crate::registry::shipped(), &arguments.file)?;
+    let failure = input::failure(&arguments.file)?;
     let name = Path::new(&arguments.file).file_stem().unwrap_or_default().to_string_lossy();
     let folder = arguments.out.clone().unwrap_or_else(|| folder::of_run(&name, &[], None));
     folder::check_path(&folder)?;

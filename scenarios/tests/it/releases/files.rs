@@ -7,7 +7,7 @@ use serde::Deserialize;
 use serde_json::{Value, json};
 use sim_engine::Recording;
 
-use super::{Printed, Release, column};
+use super::{Printed, Release, column, format_1};
 
 /// What a release made of a scenario file or one of its variants.
 #[derive(Deserialize)]
@@ -20,9 +20,12 @@ struct Recorded {
 #[test]
 fn scenario_files_have_the_results_of_their_release() {
     for release in Release::all() {
-        for (argument, recorded) in release.json::<BTreeMap<String, Recorded>>("runs.json") {
+        for (argument, recorded) in release.current::<BTreeMap<String, Recorded>>("runs.json") {
+            let corrections =
+                if release.has_format_1() { format_1::corrections(&argument) } else { &[] };
             let argument = release.path(&argument);
             let scenario = Scenario::load(&argument).unwrap();
+            let scenario = scenario.with_sets(corrections).unwrap();
             let prepared = prepare(&scenario, scenario.systems()[0], None).unwrap();
             let run = run(&prepared, scenario.seed(), Recording::Nothing);
             assert_eq!(run.unmet.is_empty(), recorded.expectation == "met", "{argument}");
@@ -43,7 +46,7 @@ fn failure_files_violate_their_invariant_again_at_the_same_time() {
     for release in Release::all() {
         let folder = release.copy();
         for file in ["failures/found.json", "failures/shrunk.json"] {
-            let failure: Value = release.json(file);
+            let failure: Value = release.current(file);
             let printed = Printed::of(&folder, &format!("replay {file} --no-files --format json"));
             let invariant = failure["invariant"].as_str().unwrap();
             let at = failure["at"].as_str().unwrap();
@@ -79,7 +82,7 @@ fn shards_merge_into_the_summary_of_their_release() {
         let words = "merge summaries/summary-1-of-2.json summaries/summary-2-of-2.json";
         let printed = Printed::of(&release.copy(), &format!("{words} --format json"));
         assert_eq!(printed.code, 0, "{release:?}: {}", printed.notes);
-        assert_contains(&printed.json(), &release.json("summaries/merged.json"), "");
+        assert_contains(&printed.json(), &release.current("summaries/merged.json"), "");
     }
 }
 

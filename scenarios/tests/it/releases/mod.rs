@@ -4,6 +4,7 @@
 
 mod commands;
 mod files;
+mod format_1;
 mod names;
 mod outputs;
 
@@ -53,6 +54,18 @@ impl Release {
 
     fn json<T: DeserializeOwned>(&self, file: &str) -> T {
         serde_json::from_str(&self.text(file)).unwrap()
+    }
+
+    /// True if its files have format 1.
+    fn has_format_1(&self) -> bool {
+        self.json::<Value>("failures/found.json")["format"] == "partitura-failure/1"
+    }
+
+    /// A file with the current names.
+    fn current<T: DeserializeOwned>(&self, file: &str) -> T {
+        let text = self.text(file);
+        let text = if self.has_format_1() { format_1::with_current_names(&text) } else { text };
+        serde_json::from_str(&text).unwrap()
     }
 
     /// A copy of the folder, in which commands may write.

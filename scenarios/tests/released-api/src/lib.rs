@@ -17,3 +17,5 @@ pub mod db173ab {
     pub mod service;
     pub mod shipped;
 }
+
+pub mod renamed;

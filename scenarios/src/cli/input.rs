@@ -1,0 +1,75 @@
+//! Loads the files that a user names. Those of format 1 are converted in memory, and the command
+//! ends with one note about all of them.
+
+#![expect(clippy::disallowed_types, reason = "the list of files is no state of a run")]
+
+use std::cell::RefCell;
+use std::collections::BTreeSet;
+
+use reports::sweep::Replayed;
+
+use super::command::quoted;
+use crate::check::{is_path, read};
+use crate::document::Problem;
+use crate::failure::{Failure, replay};
+use crate::file::is_outdated;
+use crate::registry::shipped;
+use crate::scenario::Scenario;
+
+thread_local! {
+    /// The files of format 1 that the current command has read.
+    static OUTDATED: RefCell<BTreeSet<String>> = const { RefCell::new(BTreeSet::new()) };
+}
+
+/// Loads `NAME`, `NAME@VARIANT`, or a file.
+pub(super) fn scenario(argument: &str) -> Result<Scenario, Problem> {
+    harness_scenario(argument).map(Scenario::from)
+}
+
+/// Does the same as [`scenario`], for the functions of the harness.
+pub(super) fn harness_scenario(argument: &str) -> Result<partitura::Scenario, Problem> {
+    let scenario = shipped().load(argument)?;
+    if is_path(argument) && is_outdated(scenario.source()) {
+        note_outdated(scenario.document.origin());
+    }
+    Ok(scenario)
+}
+
+/// Loads a failure file.
+pub(super) fn failure(file: &str) -> Result<Failure, Problem> {
+    parse_failure(file, &read(file)?)
+}
+
+/// Parses the text of a failure file.
+pub(super) fn parse_failure(file: &str, text: &str) -> Result<Failure, Problem> {
+    let failure = Failure::parse(shipped(), file, text)?;
+    if is_outdated(text) {
+        note_outdated(file);
+    }
+    Ok(failure)
+}
+
+/// Replays a failure file of a directory of regressions.
+pub(super) fn replayed(file: &str) -> Result<Replayed, Problem> {
+    let replayed = replay(shipped(), file)?;
+    if is_outdated(&read(file)?) {
+        note_outdated(file);
+    }
+    Ok(replayed)
+}
+
+/// Records that a file has format 1.
+pub(super) fn note_outdated(file: &str) {
+    OUTDATED.with_borrow_mut(|files| files.insert(file.to_owned()));
+}
+
+/// The note about the files since the last call; empty if all had the current format.
+pub(super) fn take_note() -> String {
+    let files: Vec<String> = OUTDATED.take().iter().map(|file| quoted(file)).collect();
+    let command = format!("`partitura upgrade {}`", files.join(" "));
+    match files.as_slice() {
+        [] => String::new(),
+        [file] => format!("note: {file} has format 1; {command} converts it\n"),
+        _ => format!("note: {} files have format 1; {command} converts them\n", files.len()),
+    }
+}
