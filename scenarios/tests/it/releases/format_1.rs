@@ -145,10 +145,13 @@ fn each_command_reads_old_files_with_one_note() {
 
 #[test]
 fn old_regressions_are_replayed_and_named_in_one_note() {
-    let words = "test raft-steady --seeds 1 --regressions failures --no-files --format json";
-    let printed = Printed::of(&release().copy(), words);
-    let command = "`partitura upgrade failures/found.json failures/shrunk.json`";
-    assert_eq!(printed.notes, format!("note: 2 files have format 1; {command} converts them\n"));
+    let scenario = "scenarios/txn2-deadlock.json";
+    let words =
+        format!("test {scenario} --seeds 1 --regressions failures --no-files --format json");
+    let printed = Printed::of(&release().copy(), &words);
+    let command =
+        format!("`partitura upgrade failures/found.json failures/shrunk.json {scenario}`");
+    assert_eq!(printed.notes, format!("note: 3 files have format 1; {command} converts them\n"));
     // The mutant violates its invariant, as it must. The other failure has not been fixed.
     assert_eq!(column(&printed.json()["problems"], "name"), ["failures/shrunk.json"]);
 }

@@ -1,6 +1,7 @@
 //! Uses the public API of each release as a user's crate does. Compiling it is the test.
 //!
 //! ```sh
+//! cp Cargo.lock scenarios/tests/released-api/
 //! cargo check --manifest-path scenarios/tests/released-api/Cargo.toml
 //! ```
 //!
