@@ -25,4 +25,5 @@ pub mod quorum_primary;
 pub mod raft;
 pub mod redis;
 pub mod sharding;
+mod vec_map;
 pub mod zab;

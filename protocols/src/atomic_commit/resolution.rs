@@ -1,7 +1,5 @@
 //! The termination rules: how to end a transaction by the states of the nodes that reply.
 
-use std::collections::BTreeMap;
-
 use sim_engine::NodeId;
 
 use super::Cx;
@@ -10,12 +8,13 @@ use super::message::State;
 use super::mutants::DISJOINT_QUORUMS;
 use crate::atomic_commit::facts::Reason;
 use crate::atomic_commit::state::{Decision, Plan};
+use crate::vec_map::VecMap;
 
 /// A round of inquiries and the replies so far.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Inquiry {
     /// The state of each node that has replied.
-    pub(super) states: BTreeMap<NodeId, State>,
+    pub(super) states: VecMap<NodeId, State>,
     /// The decision for which uncertain participants are pre-committing or pre-aborting.
     pub(super) target: Option<Decision>,
 }

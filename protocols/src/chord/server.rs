@@ -1,7 +1,5 @@
 //! A node of the ring: lookups (Figure 5 of the paper) and stabilization (Figure 6).
 
-use std::collections::BTreeMap;
-
 use sim_engine::{
     Effects, Event, Instant, Never, Node, NodeView, RoleClass, Row, Standing, StepContext,
 };
@@ -11,6 +9,7 @@ use super::message::{Alarm, Fact, Lookup, Message, Purpose};
 use super::mutants::{JUMP_BEYOND, NO_REJOIN, NO_RETRY};
 use super::state::{CONTACT, Peer, Ring};
 use crate::kit::to_u64;
+use crate::vec_map::VecMap;
 
 type Cx<'a> = StepContext<'a, Server>;
 type Out = Effects<Server>;
@@ -26,7 +25,7 @@ pub struct Server {
     next_finger: u16,
     awaits_successor: bool,
     /// The keys of commands without a reply, each with the time of its command.
-    pub(super) open: BTreeMap<u64, Instant>,
+    pub(super) open: VecMap<u64, Instant>,
 }
 
 impl Node for Server {
@@ -54,7 +53,7 @@ impl Node for Server {
             fingers: (0..config.bits).filter(|_| config.fingers).map(finger).collect(),
             next_finger: 0,
             awaits_successor: false,
-            open: BTreeMap::new(),
+            open: VecMap::new(),
         }
     }
 

@@ -1,17 +1,16 @@
 //! The invariants of the protocol.
 
-use std::collections::BTreeMap;
-
 use sim_engine::{EventId, InvariantInfo, InvariantKind, Look, NodeId, Violation};
 
 use super::{EchoNode, Fact};
 use crate::kit::{Checked, FactInvariant};
+use crate::vec_map::VecMap;
 
 /// The reply numbers of a server increase, so that no number is used twice.
 #[derive(Debug, Default)]
 pub struct NumbersGrow {
     /// The last number of each server, and the event of its reply.
-    last: BTreeMap<NodeId, (u64, EventId)>,
+    last: VecMap<NodeId, (u64, EventId)>,
 }
 
 impl FactInvariant<EchoNode> for NumbersGrow {

@@ -1,7 +1,7 @@
 //! The server, which contains one Raft server per group.
 #![warn(clippy::wildcard_enum_match_arm, reason = "a step considers every message and event")]
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
 use std::sync::Arc;
 
 use sim_engine::{
@@ -24,12 +24,13 @@ use crate::kit::{Answer, ClientOptions, ClientTimes, Only, Service, TRANSFER};
 use crate::raft;
 use crate::raft::facts::Upkeep;
 use crate::raft::{RaftNode, RaftRole};
+use crate::vec_map::VecMap;
 
 /// A server.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Server {
     /// The replicas on this server.
-    replicas: BTreeMap<GroupId, Replica>,
+    replicas: VecMap<GroupId, Replica>,
     /// The groups of the pending writes by their tickets, oldest first.
     tickets: VecDeque<(Ticket, GroupId)>,
     /// The groups that took part in the latest step.
@@ -76,7 +77,7 @@ impl Service for Server {
     /// Starts a server with its initial replicas and those found on its disk.
     fn boot(cx: &Cx<'_>, durable: &Durable) -> Self {
         let mut server = Self {
-            replicas: BTreeMap::new(),
+            replicas: VecMap::new(),
             tickets: VecDeque::new(),
             stepped: GroupSet::default(),
             led: Vec::new(),

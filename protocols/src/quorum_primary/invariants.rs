@@ -16,6 +16,7 @@ use crate::kit::{
     too_slow,
 };
 use crate::quorum_primary::server::Server;
+use crate::vec_map::VecMap;
 
 /// The descriptions of all invariants.
 pub(super) const INFO: &[InvariantInfo] =
@@ -34,7 +35,7 @@ pub(super) fn all() -> Vec<Box<dyn Invariant<PrimaryNode>>> {
 /// At most one primary per epoch.
 #[derive(Clone, Debug, Default)]
 pub struct PrimaryUniqueness {
-    primaries: BTreeMap<u64, (NodeId, EventId)>,
+    primaries: VecMap<u64, (NodeId, EventId)>,
 }
 
 impl FactInvariant<PrimaryNode> for PrimaryUniqueness {

@@ -1,6 +1,5 @@
 //! The coordinator: it announces one map at a time, and commits it when all keys are copied.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use sim_engine::{Event, NodeId};
@@ -13,13 +12,14 @@ use super::node::{Cx, Host, Out};
 use super::roles::{Role, first_members};
 use super::state::{Change, Disk, Map, Plan, Stage};
 use crate::kit::{EventOf, to_u64};
+use crate::vec_map::VecMap;
 
 /// The coordinator.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Coordinator {
     pub(super) disk: Disk,
     /// The servers that have completed the stage, with their numbers of keys.
-    pub(super) done: BTreeMap<NodeId, u64>,
+    pub(super) done: VecMap<NodeId, u64>,
 }
 
 fn position(cx: &Cx<'_>, id: NodeId) -> Option<u64> {

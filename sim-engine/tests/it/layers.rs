@@ -17,7 +17,7 @@ const LAYERS: [(&str, &str); 6] = [
     ),
     (
         "protocols/src",
-        "kit echo raft atomic_commit multi_raft paxos quorum quorum_primary dynamo zab redis \
+        "kit vec_map echo raft atomic_commit multi_raft paxos quorum quorum_primary dynamo zab redis \
          primary_backup lease locks sharding chord gossip compiled",
     ),
     (

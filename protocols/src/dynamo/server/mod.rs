@@ -4,8 +4,6 @@ mod anti_entropy;
 mod coordination;
 mod handoff;
 
-use std::collections::BTreeMap;
-
 use sim_engine::{Detail, Event, Key, Never, NodeId, NodeView, Row, Tone};
 
 use super::admin::Admin;
@@ -16,6 +14,8 @@ use super::state::{Change, Disk, Siblings};
 use super::{Contexts, mutants};
 use crate::kit::{ClientOptions, Cx, EventOf, Only, Out, READ, Role, Service, WRITE, servers};
 use coordination::Coordination;
+
+use crate::vec_map::VecMap;
 
 /// A server.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -28,7 +28,7 @@ pub struct Server {
     /// The servers that can stand in for a home, in the order of the preference list.
     others: Vec<NodeId>,
     /// The operations that this server coordinates, by the number of their round.
-    coordinations: BTreeMap<u64, Coordination>,
+    coordinations: VecMap<u64, Coordination>,
 }
 
 impl Service for Server {
@@ -50,7 +50,7 @@ impl Service for Server {
     fn boot(cx: &Cx<'_, Self>, disk: &Disk) -> Self {
         let homes = cx.config().homes(cx.node_list());
         let others = servers(cx.node_list()).filter(|id| !homes.contains(id)).collect();
-        Self { id: cx.id(), disk: disk.clone(), homes, others, coordinations: BTreeMap::new() }
+        Self { id: cx.id(), disk: disk.clone(), homes, others, coordinations: VecMap::new() }
     }
 
     fn step(&mut self, cx: &mut Cx<'_, Self>, event: EventOf<Self>, out: &mut Out<Self>) {

@@ -1,7 +1,5 @@
 //! The links of a client to the database, or to the Redis masters and their Sentinels.
 
-use std::collections::BTreeMap;
-
 use sim_engine::{Event, Instant, NodeId};
 
 use crate::kit::{Connection, Servers};
@@ -12,6 +10,7 @@ use crate::locks::state::{Granted, Owner, Request, granted};
 use crate::locks::{Cx, LockNode, Out};
 use crate::redis;
 use crate::redis::state::{Command, Query, Reply};
+use crate::vec_map::VecMap;
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) struct Connections {
@@ -19,7 +18,7 @@ pub(super) struct Connections {
     pub(super) masters: Vec<NodeId>,
     sentinels: Servers,
     /// Each link with the time since which a reply is missing.
-    links: BTreeMap<NodeId, (Connection<Port, Message>, Option<Instant>)>,
+    links: VecMap<NodeId, (Connection<Port, Message>, Option<Instant>)>,
     /// The number of the last request.
     number: u64,
 }
@@ -38,7 +37,7 @@ impl Connections {
         Self {
             masters: masters.map(|(id, _)| id).collect(),
             sentinels: Servers::new(of_kind(cx.node_list(), "sentinel").collect(), None, false),
-            links: BTreeMap::new(),
+            links: VecMap::new(),
             number: 0,
         }
     }

@@ -1,7 +1,5 @@
 //! A lock that is a key or a row on a majority of the masters. Only Redlock has more than one.
 
-use std::collections::BTreeMap;
-
 use sim_engine::{Duration, Event, Instant, NodeId};
 
 use super::Progress;
@@ -13,6 +11,7 @@ use crate::locks::mutants::{BLIND_DEL, NO_ELAPSED, NO_UNLOCK, RENEW_UNCHECKED, T
 use crate::locks::roles::{Alarm, Timer};
 use crate::locks::state::{Granted, Owner, Request};
 use crate::locks::{Cx, LockNode, Out};
+use crate::vec_map::VecMap;
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) struct ExpiringLock {
@@ -21,7 +20,7 @@ pub(super) struct ExpiringLock {
     phase: Phase,
     /// The request that waits for a majority, and the replies so far.
     request: Option<Request>,
-    replies: BTreeMap<NodeId, Granted>,
+    replies: VecMap<NodeId, Granted>,
     /// The time at which the attempt or the renewal began.
     began: Instant,
 }
@@ -40,7 +39,7 @@ impl ExpiringLock {
             owner: Owner::THREAD,
             phase: Phase::Release,
             request: None,
-            replies: BTreeMap::new(),
+            replies: VecMap::new(),
             began: Instant::ZERO,
         }
     }

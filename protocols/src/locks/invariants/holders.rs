@@ -1,6 +1,6 @@
 //! Which clients hold the lock, and which ones change it.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use sim_engine::{EventId, InvariantInfo, NodeId, Violation};
 
@@ -9,6 +9,7 @@ use super::queue::Queue;
 use crate::kit::{Checked, FactInvariant, safety};
 use crate::locks::LockNode;
 use crate::locks::facts::Fact;
+use crate::vec_map::VecMap;
 use crate::zab::{self, Change, Session};
 
 const LATE_EXPIRY: &str = "the leader expires a session before its client notices a disconnection \
@@ -58,7 +59,7 @@ impl FactInvariant<LockNode> for MutualExclusion {
 #[derive(Debug, Default)]
 pub(super) struct OwnerRelease {
     /// For each server, the client that created its key or row.
-    stored: BTreeMap<NodeId, (NodeId, EventId)>,
+    stored: VecMap<NodeId, (NodeId, EventId)>,
     queue: Queue,
 }
 

@@ -1,6 +1,6 @@
 //! A waiting client gets a lock that no client holds.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use sim_engine::{
     Duration, EventId, Instant, Invariant, InvariantInfo, Moment, NodeId, Phase, Reads, Violation,
@@ -14,6 +14,7 @@ use crate::locks::facts::Fact;
 use crate::locks::roles::{LockRole, of_kind};
 use crate::locks::server::Server;
 use crate::redis::Instance;
+use crate::vec_map::VecMap;
 
 type Recovery<'a> = sim_engine::Recovery<'a, LockNode>;
 
@@ -27,7 +28,7 @@ pub(super) const INFO: InvariantInfo = liveness(
 #[derive(Debug, Default)]
 pub(super) struct LockLiveness {
     watch: RecoveryWatch,
-    waiting: BTreeMap<NodeId, EventId>,
+    waiting: VecMap<NodeId, EventId>,
     holders: BTreeSet<NodeId>,
     /// Whether a client has ever requested the lock.
     is_used: bool,
@@ -106,7 +107,7 @@ fn server(node: Option<&LockNode>) -> Option<&Server> {
 
 impl LockLiveness {
     fn measure(&mut self, now: Instant) {
-        if let Some((since, (client, request))) = self.stalled.zip(self.waiting.first_key_value()) {
+        if let Some((since, (client, request))) = self.stalled.zip(self.waiting.iter().next()) {
             let wait = (now.since(since.max(self.due)), now.since(since), *client, *request);
             self.longest = self.longest.max(Some(wait));
         }

@@ -1,7 +1,5 @@
 //! The invariant that groups do not affect each other.
 
-use std::collections::BTreeMap;
-
 use sim_engine::{
     Duration, EventId, Instant, Invariant, Look, NodeId, Phase, Recovery, RoleClass, Violation,
 };
@@ -12,6 +10,7 @@ use crate::multi_raft::map::{GroupId, key_of};
 use crate::multi_raft::roles::MultiRaftRole;
 use crate::raft;
 use crate::raft::facts::Upkeep;
+use crate::vec_map::VecMap;
 
 /// The number of maximum election timeouts without silence after which a group counts as stable.
 const STABLE_TIMEOUTS: u64 = 2;
@@ -26,9 +25,9 @@ const ROUNDS: u64 = 4;
 #[derive(Clone, Debug, Default)]
 pub struct GroupsIndependent {
     /// The contact of each replica to its leader.
-    contacts: BTreeMap<(GroupId, NodeId), Contact>,
+    contacts: VecMap<(GroupId, NodeId), Contact>,
     /// The groups that must stay stable.
-    stable_groups: BTreeMap<GroupId, StableGroup>,
+    stable_groups: VecMap<GroupId, StableGroup>,
     exercised: u64,
 }
 
@@ -225,7 +224,7 @@ impl Invariant<MultiRaftNode> for GroupsIndependent {
             look.at > stable.checked_at
                 || !replica(look.memory(stable.leader), *group).is_some_and(has_resigned)
         });
-        for (group, stable) in &self.stable_groups {
+        for (group, stable) in self.stable_groups.iter() {
             if !stable.core.contains(&look.node) {
                 continue;
             }

@@ -9,6 +9,7 @@ use crate::kit::{Checked, safety};
 use crate::paxos::Server;
 use crate::paxos::roles::{PaxosRole, majority, nodes};
 use crate::paxos::state::{Proposal, Value};
+use crate::vec_map::VecMap;
 
 fn name<'a>(look: &Look<'a>) -> &'a str {
     look.node_list().name(look.node)
@@ -63,7 +64,7 @@ impl ActionInvariant for Validity {
 
 /// The highest ballot in a reply of each acceptor.
 #[derive(Debug, Default)]
-pub(super) struct PromiseMonotonicity(BTreeMap<NodeId, (u64, EventId)>);
+pub(super) struct PromiseMonotonicity(VecMap<NodeId, (u64, EventId)>);
 
 impl ActionInvariant for PromiseMonotonicity {
     const INFO: InvariantInfo = safety(
@@ -95,7 +96,7 @@ impl ActionInvariant for PromiseMonotonicity {
 
 /// The ballot of each acceptor's last `Promise` (without a slot) and last `Accepted` in each slot.
 #[derive(Debug, Default)]
-pub(super) struct AcceptorDurability(BTreeMap<NodeId, BTreeMap<Option<u64>, (u64, EventId)>>);
+pub(super) struct AcceptorDurability(VecMap<NodeId, BTreeMap<Option<u64>, (u64, EventId)>>);
 
 impl ActionInvariant for AcceptorDurability {
     const INFO: InvariantInfo = safety(
@@ -238,7 +239,7 @@ impl ActionInvariant for LearnedIsChosen {
 
 /// The last applied slot of each learner.
 #[derive(Debug, Default)]
-pub(super) struct AppliedInOrder(BTreeMap<NodeId, u64>);
+pub(super) struct AppliedInOrder(VecMap<NodeId, u64>);
 
 impl ActionInvariant for AppliedInOrder {
     const INFO: InvariantInfo = safety(

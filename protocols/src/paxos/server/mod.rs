@@ -22,6 +22,8 @@ use super::state::{DECREE, Disk, Proposal, Value};
 use crate::kit::{self, ClientOptions, EventOf, Machine, RequestId, Servers, Service, details};
 use proposer::Phase;
 
+use crate::vec_map::VecMap;
+
 type Cx<'a> = kit::Cx<'a, Server>;
 type Out = kit::Out<Server>;
 
@@ -49,7 +51,7 @@ pub struct Server {
     pub(super) applied: u64,
     machine: Machine,
     /// The request of each session that this leader has to answer.
-    requests: BTreeMap<u64, RequestId>,
+    requests: VecMap<u64, RequestId>,
 }
 
 impl Service for Server {
@@ -84,7 +86,7 @@ impl Service for Server {
             votes: BTreeMap::new(),
             applied: 0,
             machine: Machine::default(),
-            requests: BTreeMap::new(),
+            requests: VecMap::new(),
         };
         while server.apply_next(cx).is_some() {}
         server

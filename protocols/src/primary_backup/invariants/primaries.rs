@@ -1,7 +1,5 @@
 //! Invariants about an old and a new primary.
 
-use std::collections::BTreeMap;
-
 use sim_engine::{
     Duration, End, EventId, Instant, Invariant, Look, NodeId, NodeList, Payload, Reads, Violation,
 };
@@ -11,17 +9,18 @@ use crate::primary_backup::BackupNode;
 use crate::primary_backup::config::{BackupConfig, BackupRole};
 use crate::primary_backup::message::Message;
 use crate::primary_backup::server::Server;
+use crate::vec_map::VecMap;
 
 /// The lease of a paused server ends without a change of its memory. So a server counts as primary
 /// only as long as its own steps prove. An overlap is reported at the old primary's next step, at
 /// its crash or at the end of the run. An accepted request counts whatever the lease says.
 #[derive(Debug, Default)]
 pub(super) struct SinglePrimary {
-    primaries: BTreeMap<NodeId, Serving>,
+    primaries: VecMap<NodeId, Serving>,
     /// The server that became primary last, with the true time and the event.
     latest: Option<(NodeId, Instant, EventId)>,
     /// The number of requests that each server had accepted at its latest step.
-    requests: BTreeMap<NodeId, u64>,
+    requests: VecMap<NodeId, u64>,
     exercised: u64,
 }
 
@@ -112,7 +111,7 @@ impl Invariant<BackupNode> for SinglePrimary {
 #[derive(Debug, Default)]
 pub(super) struct Fencing {
     /// The highest epoch that each node has sent, and its first message with it.
-    epochs: BTreeMap<NodeId, (u64, EventId)>,
+    epochs: VecMap<NodeId, (u64, EventId)>,
     exercised: u64,
 }
 

@@ -1,10 +1,8 @@
 //! The configuration manager: issues the lease, replaces a silent primary and stores the in-sync
 //! set.
 
-use std::cmp::Reverse;
-use std::collections::BTreeMap;
-
 use sim_engine::{Duration, Event, Instant, NodeId, NodeView, RoleClass, Row, Standing};
+use std::cmp::Reverse;
 
 use super::{Cx, Out, Server};
 use crate::kit::{Answer, EventOf, LeaseTerm, of_kind};
@@ -13,13 +11,14 @@ use crate::primary_backup::facts::Fact;
 use crate::primary_backup::message::{Alarm, Message, Status};
 use crate::primary_backup::mutants::ANY_PROMOTE;
 use crate::primary_backup::state::{Change, Disk, InSync, View};
+use crate::vec_map::VecMap;
 
 /// The configuration manager.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Manager {
     disk: Disk,
     /// During a failover, the in-sync servers that have entered the new epoch.
-    reports: BTreeMap<NodeId, Status>,
+    reports: VecMap<NodeId, Status>,
     /// The backups whose reports can still improve the choice.
     awaited: Vec<NodeId>,
 }
@@ -37,7 +36,7 @@ impl Manager {
             let primary = servers.first().copied();
             disk.view = View { epoch: 1, primary, in_sync: InSync { version: 0, servers } };
         }
-        Self { disk, reports: BTreeMap::new(), awaited: Vec::new() }
+        Self { disk, reports: VecMap::new(), awaited: Vec::new() }
     }
 
     pub(super) fn step(&mut self, cx: &Cx<'_>, event: EventOf<Server>, out: &mut Out) {

@@ -11,11 +11,12 @@ use crate::primary_backup::facts::Fact;
 use crate::primary_backup::message::{Batch, Message};
 use crate::primary_backup::mutants::SELF_SHRINK;
 use crate::primary_backup::state::{Change, Disk, Entry, InSync, Position, label, number};
+use crate::vec_map::VecMap;
 
 /// The state of the primary of an epoch.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(super) struct Primary {
-    backups: BTreeMap<NodeId, Progress>,
+    backups: VecMap<NodeId, Progress>,
     in_sync: InSync,
     /// Until the manager confirms it, writes wait for the servers of both sets.
     pub(super) proposal: Option<InSync>,
@@ -117,7 +118,7 @@ impl Primary {
     }
 
     pub(super) fn ship(&mut self, disk: &Disk, out: &mut Out) {
-        for (backup, progress) in &mut self.backups {
+        for (backup, progress) in self.backups.iter_mut() {
             if let Some(batch) = progress.next_batch(disk, self.commit) {
                 out.send(*backup, batch);
             }
@@ -194,7 +195,7 @@ impl Primary {
             out.emit(Fact::Acknowledged {
                 write: label(disk.log.entries_after(index - 1, 1)),
                 copies: 1 + number(self.backups.values().filter(|it| it.confirmed >= index)),
-                servers: 1 + number(&self.backups),
+                servers: 1 + number(self.backups.keys()),
             });
             out.send(client, Message::Response(request.respond(Answer::Applied(Reply::Done))));
         }

@@ -20,7 +20,6 @@ pub use progress::{Leadership, Progress, ProgressState};
 pub use reads::{ClientReads, ReadQueue, ReadRequest, Requester};
 pub use reconfigure::Configs;
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use sim_engine::{
@@ -37,6 +36,7 @@ use crate::raft::mutants::{FORGETS_COMMIT, SAME_TIMEOUTS, TERM_NOT_DURABLE, WRIT
 use crate::raft::roles::Alarm;
 use crate::raft::state::{Delta, Durable, Incoming, Membership, Payload};
 use crate::raft::state::{apply, restore};
+use crate::vec_map::VecMap;
 
 /// A server.
 ///
@@ -72,7 +72,7 @@ pub struct Server {
     pub(super) machine: Machine,
     /// The client request to answer when an index is applied. Empty unless this server is the
     /// leader.
-    pub(super) awaiting_apply: BTreeMap<u64, RequestId>,
+    pub(super) awaiting_apply: VecMap<u64, RequestId>,
     /// Requests that wait for a leader (etcd only).
     pub(super) queued: Vec<(RequestId, Operation)>,
     /// Reads of this server's clients.
@@ -126,7 +126,7 @@ impl Server {
             commit: if cx.mutant(FORGETS_COMMIT) { 0 } else { durable.commit_at_boot() },
             applied: 0,
             machine: Machine::default(),
-            awaiting_apply: BTreeMap::new(),
+            awaiting_apply: VecMap::new(),
             queued: Vec::new(),
             client_reads: ClientReads::default(),
             incoming: None,

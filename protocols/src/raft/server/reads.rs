@@ -1,6 +1,6 @@
 //! Reads without log entries: ReadIndex, leases, local reads (dissertation 6.4).
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
 
 use sim_engine::{Instant, Key, NodeId};
 
@@ -12,6 +12,7 @@ use crate::raft::message::{Message, ReadId};
 use crate::raft::mutants::{
     LEASE_AFTER_TIMEOUT_NOW, LOCAL_READ, NO_NOOP_READ, READ_ID_REUSE, VOTES_IN_LEASE,
 };
+use crate::vec_map::VecMap;
 
 /// A pending read of a client.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -56,7 +57,7 @@ pub struct ReadQueue {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct ClientReads {
     /// Reads that wait for a read index from the leader.
-    forwarded: BTreeMap<ReadId, ReadRequest>,
+    forwarded: VecMap<ReadId, ReadRequest>,
     /// Reads with their read index, which must be applied first.
     confirmed: Vec<(u64, ReadRequest)>,
 }

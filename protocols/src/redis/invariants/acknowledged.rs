@@ -13,6 +13,7 @@ use crate::redis::facts::Fact;
 use crate::redis::message::Message;
 use crate::redis::server::Server;
 use crate::redis::state::{Backlog, Entry, Position, ReplicationId, Reply};
+use crate::vec_map::VecMap;
 
 /// The number of lost writes that a violation names for each cause.
 const NAMED: usize = 3;
@@ -21,13 +22,13 @@ const NAMED: usize = 3;
 #[derive(Clone, Debug, Default)]
 pub struct AcknowledgedWrites {
     /// Where each history began: the position in an earlier one.
-    parents: BTreeMap<ReplicationId, Position>,
+    parents: VecMap<ReplicationId, Position>,
     /// The digest of the data of each server.
     data: Vec<u64>,
     /// The last write that a server confirmed to each client.
-    confirmed: BTreeMap<NodeId, Write>,
+    confirmed: VecMap<NodeId, Write>,
     /// The number of the last command of each client. Replies to earlier ones are too late.
-    awaited: BTreeMap<NodeId, u64>,
+    awaited: VecMap<NodeId, u64>,
     /// The writes whose confirmation the clients received.
     acknowledged: Vec<Write>,
     lost: u64,

@@ -10,6 +10,7 @@ use crate::redis::config::RedisConfig;
 use crate::redis::facts::Fact;
 use crate::redis::message::Message;
 use crate::redis::state::{Position, ReplicationId};
+use crate::vec_map::VecMap;
 
 /// Servers at the same position have the same data.
 #[derive(Clone, Debug, Default)]
@@ -60,7 +61,7 @@ impl Invariant<RedisNode> for EqualData {
 #[derive(Clone, Debug, Default)]
 pub struct ReplicationPrefix {
     /// The last offset that a master wrote in each history.
-    written: BTreeMap<ReplicationId, u64>,
+    written: VecMap<ReplicationId, u64>,
     last: Vec<Option<(Position, bool)>>,
     exercised: u64,
 }

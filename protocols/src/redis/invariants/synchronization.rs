@@ -1,7 +1,5 @@
 //! The decision between a partial and a full synchronization.
 
-use std::collections::BTreeMap;
-
 use sim_engine::{EventId, InvariantInfo, InvariantKind, Look, NodeId, Reads, Violation};
 
 use super::emitter;
@@ -10,12 +8,13 @@ use crate::redis::RedisNode;
 use crate::redis::config::RedisConfig;
 use crate::redis::facts::{Fact, HISTORY, SYNC};
 use crate::redis::state::Position;
+use crate::vec_map::VecMap;
 
 /// A replica whose missing bytes are in the backlog gets these, and no snapshot.
 #[derive(Debug, Default)]
 pub struct NoNeedlessFullSync {
     /// The position at which each server changed its replication ID last.
-    earlier: BTreeMap<NodeId, Position>,
+    earlier: VecMap<NodeId, Position>,
 }
 
 impl FactInvariant<RedisNode> for NoNeedlessFullSync {

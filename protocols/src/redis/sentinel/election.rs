@@ -1,7 +1,5 @@
 //! ODOWN, and the election of the Sentinel that executes a failover.
 
-use std::collections::BTreeMap;
-
 use sim_engine::{Duration, Instant, NodeId};
 
 use super::Sentinel;
@@ -17,6 +15,7 @@ use crate::redis::events::SentinelEvent;
 use crate::redis::facts::Fact;
 use crate::redis::state::{Command, Query, Reply};
 use crate::redis::{Cx, Out};
+use crate::vec_map::VecMap;
 
 /// The time between two questions to the same Sentinel.
 const ASK_PERIOD: Duration = Duration::secs(1);
@@ -143,12 +142,12 @@ impl Sentinel {
     /// itself.
     pub(super) fn count_votes(&mut self, cx: &mut Cx<'_>, out: &mut Out) -> Count {
         let epoch = self.current_epoch;
-        let mut count: BTreeMap<NodeId, u32> = BTreeMap::new();
+        let mut count: VecMap<NodeId, u32> = VecMap::new();
         let duplicate = self.sentinels.first().filter(|_| cx.mutant(COUNT_TWICE));
         for (leader, of) in self.sentinels.iter().chain(duplicate).filter_map(|peer| peer.vote) {
             *count.entry(leader).or_default() += u32::from(of == epoch);
         }
-        let first = |count: &BTreeMap<NodeId, u32>| {
+        let first = |count: &VecMap<NodeId, u32>| {
             // Of equal numbers the first one counts.
             count.iter().rev().max_by_key(|(_, votes)| **votes).map(|(node, votes)| (*node, *votes))
         };

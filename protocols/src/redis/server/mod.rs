@@ -19,7 +19,6 @@ pub use commands::Caller;
 pub use master_link::{LinkState, MasterLink};
 pub use replicas::Replica;
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use sim_engine::{Event, Instant, LinkId, NodeId};
@@ -33,6 +32,7 @@ use crate::redis::mutants::SEND_LATE;
 use crate::redis::roles::{Port, Timer};
 use crate::redis::state::{Backlog, Disk, Entry, Keyspace, Position, ReplicaState, ReplicationId};
 use crate::redis::{Cx, EventOf, Out};
+use crate::vec_map::VecMap;
 
 /// A server.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -56,7 +56,7 @@ pub struct Server {
     good_replicas: u32,
     save: Option<Save>,
     /// The offset after the last write of each connection.
-    written: BTreeMap<NodeId, u64>,
+    written: VecMap<NodeId, u64>,
     waiting: Vec<Waiting>,
     clients: Clients,
     failover: Option<Failover>,

@@ -1,7 +1,5 @@
 //! The start of a server, with the data and the position on its disk.
 
-use std::collections::BTreeMap;
-
 use sim_engine::Duration;
 
 use super::clients::Clients;
@@ -12,6 +10,7 @@ use crate::redis::facts::Fact;
 use crate::redis::roles::{RedisRole, ServerSettings, Timer};
 use crate::redis::state::{Backlog, Disk, Position, ReplicationId};
 use crate::redis::{Cx, Out};
+use crate::vec_map::VecMap;
 
 /// A shorter load ends before the server processes its first command.
 const LOADING_MIN: Duration = Duration::millis(10);
@@ -34,7 +33,7 @@ impl Server {
             last_replica: cx.monotonic(),
             good_replicas: 0,
             save: None,
-            written: BTreeMap::new(),
+            written: VecMap::new(),
             waiting: Vec::new(),
             clients: Clients::default(),
             failover: None,

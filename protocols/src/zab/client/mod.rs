@@ -2,7 +2,7 @@
 
 mod commands;
 
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::collections::{BTreeSet, VecDeque};
 
 use sim_engine::{Duration, Ending, Event, LinkId, NodeId, Operation, Row};
 
@@ -13,6 +13,8 @@ use crate::zab::roles::{Alarm, ClientSettings, Ensemble, Port, Reconnect};
 use crate::zab::server::Server;
 use crate::zab::state::{Call, Outcome, Path, SESSION_EXPIRED, Session, Watch, WatchKind, Zxid};
 use commands::Issued;
+
+use crate::vec_map::VecMap;
 
 const CONNECTION_LOSS: &str = "connection loss";
 
@@ -36,7 +38,7 @@ pub struct Connector {
     issued: VecDeque<Issued>,
     watches: BTreeSet<Watch>,
     /// The own nodes that wait for a lock, by the node before them.
-    queued_behind: BTreeMap<Path, Path>,
+    queued_behind: VecMap<Path, Path>,
     /// The servers to which an earlier connection is still open.
     kept: BTreeSet<NodeId>,
     /// The command `connect` without a result.
@@ -255,7 +257,7 @@ impl Router<Server> for Connector {
             sent: None,
             issued: VecDeque::new(),
             watches: BTreeSet::new(),
-            queued_behind: BTreeMap::new(),
+            queued_behind: VecMap::new(),
             kept: BTreeSet::new(),
             connecting: None,
             settings,

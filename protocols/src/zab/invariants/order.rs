@@ -1,11 +1,10 @@
 //! The order in which transactions are proposed and applied.
 
-use std::collections::BTreeMap;
-
 use sim_engine::{EventId, InvariantInfo, Look, NodeId, Reads, Violation};
 
 use super::info;
 use crate::kit::{Checked, FactInvariant};
+use crate::vec_map::VecMap;
 use crate::zab::ZabNode;
 use crate::zab::config::ZabConfig;
 use crate::zab::facts::Fact;
@@ -15,7 +14,7 @@ use crate::zab::topics::{APPLIES, PROPOSALS, ROLES};
 /// Every proposal comes from the leader of its epoch.
 #[derive(Debug, Default)]
 pub struct Integrity {
-    leaders: BTreeMap<u64, (NodeId, EventId)>,
+    leaders: VecMap<u64, (NodeId, EventId)>,
 }
 
 impl FactInvariant<ZabNode> for Integrity {
@@ -57,7 +56,7 @@ impl FactInvariant<ZabNode> for Integrity {
 #[derive(Debug, Default)]
 pub struct PrimaryOrder {
     /// The last transaction of each serving server.
-    last: BTreeMap<NodeId, (Zxid, EventId)>,
+    last: VecMap<NodeId, (Zxid, EventId)>,
 }
 
 impl FactInvariant<ZabNode> for PrimaryOrder {

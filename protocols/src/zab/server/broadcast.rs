@@ -57,7 +57,7 @@ impl Server {
             HandlerStage::Syncing
         };
         out.emit_now(Fact::Proposed { zxid, change });
-        for (id, handler) in &leader.learners {
+        for (id, handler) in leader.learners.iter() {
             if handler.stage >= stage && self.ensemble.is_voter(*id) {
                 leader.send(*id, Message::Proposal(entry.clone()), out);
             }
@@ -127,7 +127,7 @@ impl Server {
             let [copies, voters] =
                 [copies, voters.len()].map(|n| u64::try_from(n).unwrap_or(u64::MAX));
             out.emit_now(Fact::Committed { zxid, change, copies, voters, index });
-            for (id, handler) in &leader.learners {
+            for (id, handler) in leader.learners.iter() {
                 if handler.stage < HandlerStage::Syncing {
                     continue;
                 }

@@ -1,13 +1,14 @@
 //! The clients that are connected to this server. Their requests are answered in order: a read
 //! waits for the writes before it.
 
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::collections::{BTreeSet, VecDeque};
 
 use sim_engine::{Duration, LinkId, NodeId};
 
 use super::watches::Watches;
 use super::{Cx, Out, Role, Server};
 use crate::kit::Answer;
+use crate::vec_map::VecMap;
 use crate::zab::facts::Fact;
 use crate::zab::message::Message;
 use crate::zab::mutants::{ACCEPT_AHEAD_CLIENT, FOLLOWER_EXPIRES};
@@ -17,7 +18,7 @@ use crate::zab::state::{Call, Change, Outcome, Session, Txn, Zxid};
 /// The connections of clients, and their watches.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Clients {
-    open: BTreeMap<NodeId, Connection>,
+    open: VecMap<NodeId, Connection>,
     /// The sessions that were active since the last ping of the leader.
     touched: BTreeSet<Session>,
     pub(super) watches: Watches,

@@ -1,10 +1,11 @@
 //! Discovery: a quorum accepts a new epoch, and confirms that no follower has a later history.
 
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::collections::{BTreeSet, VecDeque};
 
 use sim_engine::NodeId;
 
 use super::{Cx, Handler, HandlerStage, Leader, Out, Phase, Role, Server, Sessions};
+use crate::vec_map::VecMap;
 use crate::zab::facts::Fact;
 use crate::zab::message::Message;
 use crate::zab::mutants::{EPOCH_NOT_DURABLE, VOTE_WITHOUT_ZXID};
@@ -19,7 +20,7 @@ impl Server {
             epoch: 0,
             accepted: self.durable.accepted_epoch,
             connected: BTreeSet::from([self.id]),
-            learners: BTreeMap::new(),
+            learners: VecMap::new(),
             inherited: self.durable.log.last_index(),
             last: Zxid::default(),
             prepared: Tree::default(),

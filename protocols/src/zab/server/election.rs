@@ -1,10 +1,9 @@
 //! Fast Leader Election, as in ZooKeeper's `FastLeaderElection`.
 
-use std::collections::BTreeMap;
-
 use sim_engine::{Duration, NodeId};
 
 use super::{Cx, Out, Role, Server};
+use crate::vec_map::VecMap;
 use crate::zab::facts::Fact;
 use crate::zab::message::{Notification, PeerState, Vote};
 use crate::zab::mutants::{JOIN_WITHOUT_LEADER, VOTE_WITHOUT_ZXID};
@@ -23,9 +22,9 @@ pub struct Election {
     /// The current vote.
     pub(super) vote: Vote,
     /// The votes of this round, by sender: `recvset`.
-    received: BTreeMap<NodeId, Notification>,
+    received: VecMap<NodeId, Notification>,
     /// The votes of servers that have a leader: `outofelection`.
-    outside: BTreeMap<NodeId, Notification>,
+    outside: VecMap<NodeId, Notification>,
     patience: Duration,
     /// A quorum agrees; a better vote can still arrive.
     is_finalizing: bool,
@@ -36,8 +35,8 @@ impl Election {
         Self {
             round: 0,
             vote: Vote { leader: me, zxid: Zxid::default(), epoch: 0 },
-            received: BTreeMap::new(),
-            outside: BTreeMap::new(),
+            received: VecMap::new(),
+            outside: VecMap::new(),
             patience: PATIENCE,
             is_finalizing: false,
         }

@@ -1,10 +1,11 @@
 //! The state of a leader.
 
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::collections::{BTreeSet, VecDeque};
 
 use sim_engine::{Instant, LinkId, NodeId, Ticket};
 
 use super::{Out, Phase, Role, Server, Sessions};
+use crate::vec_map::VecMap;
 use crate::zab::message::Message;
 use crate::zab::roles::Port;
 use crate::zab::state::{Tree, Zxid};
@@ -19,7 +20,7 @@ pub struct Leader {
     pub(super) accepted: u64,
     /// The voters that have named their accepted epoch, with the leader.
     pub(super) connected: BTreeSet<NodeId>,
-    pub(in crate::zab) learners: BTreeMap<NodeId, Handler>,
+    pub(in crate::zab) learners: VecMap<NodeId, Handler>,
     /// The index of the last transaction of earlier epochs.
     pub(super) inherited: u64,
     /// The last proposal.

@@ -1,10 +1,9 @@
 //! The sessions at the leader, which alone decides when one expires.
 
-use std::collections::BTreeMap;
-
 use sim_engine::{Duration, Instant, NodeId};
 
 use super::{Cx, Out, Role, Server};
+use crate::vec_map::VecMap;
 use crate::zab::facts::Fact;
 use crate::zab::message::Message;
 use crate::zab::roles::Alarm;
@@ -13,7 +12,7 @@ use crate::zab::state::{Change, Session, Tree};
 /// The open sessions.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Sessions {
-    open: BTreeMap<Session, Entry>,
+    open: VecMap<Session, Entry>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]

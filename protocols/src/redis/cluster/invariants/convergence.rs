@@ -10,6 +10,7 @@ use crate::redis::RedisNode;
 use crate::redis::cluster::node::{Member, count};
 use crate::redis::roles::servers;
 use crate::redis::state::cluster::SLOTS;
+use crate::vec_map::VecMap;
 
 pub(super) const VIEWS_CONVERGE: InvariantInfo = liveness(
     "views-converge",
@@ -30,7 +31,7 @@ pub(super) const FAILURE_DETECTED: InvariantInfo = liveness(
 );
 
 /// The nodes that run.
-fn views<'a>(recovery: &Recovery<'a, RedisNode>) -> BTreeMap<NodeId, &'a Member> {
+fn views<'a>(recovery: &Recovery<'a, RedisNode>) -> VecMap<NodeId, &'a Member> {
     recovery.node_list().ids().filter_map(|id| Some((id, member(recovery.memory(id))?))).collect()
 }
 
@@ -65,7 +66,7 @@ impl RecoveryInvariant<RedisNode> for ViewsConverge {
     fn check(&self, recovery: &Recovery<'_, RedisNode>) -> Result<u64, Violation> {
         let views = views(recovery);
         let name = |id: &NodeId| recovery.node_list().name(*id);
-        for (id, node) in &views {
+        for (id, node) in views.iter() {
             let slots = node.conf().map.slots(*id);
             if !node.is_master() && slots.len() > 0 {
                 return Err(Violation::new(

@@ -1,6 +1,6 @@
 //! Candidates, votes and winners.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use sim_engine::{EventId, InvariantInfo, NodeId, Violation};
 
@@ -12,6 +12,7 @@ use crate::redis::cluster::facts::ClusterFact::{
 };
 use crate::redis::cluster::node::count;
 use crate::redis::facts::Fact::{self, Cluster};
+use crate::vec_map::VecMap;
 
 #[derive(Debug, Default)]
 pub(super) struct VoteUniqueness(BTreeSet<(NodeId, u32)>);
@@ -40,9 +41,9 @@ const UNELECTED_EPOCH: &str = "a master resolves an epoch collision without vote
 #[derive(Debug, Default)]
 pub(super) struct OneOwnerPerEpoch {
     /// The masters with slots that voted for each candidate and epoch.
-    voters: BTreeMap<(NodeId, u32), BTreeSet<NodeId>>,
+    voters: VecMap<(NodeId, u32), BTreeSet<NodeId>>,
     /// The number of masters that each winner of an epoch knew.
-    masters: BTreeMap<(NodeId, u32), u32>,
+    masters: VecMap<(NodeId, u32), u32>,
     /// The epochs that masters took to resolve a collision.
     unelected: BTreeSet<(NodeId, u32)>,
 }
@@ -107,7 +108,7 @@ impl FactInvariant<RedisNode> for OneOwnerPerEpoch {
 
 /// The unused votes for each candidate and epoch.
 #[derive(Debug, Default)]
-pub(super) struct WinnerHasMajority(BTreeMap<(NodeId, u32), u32>);
+pub(super) struct WinnerHasMajority(VecMap<(NodeId, u32), u32>);
 
 impl FactInvariant<RedisNode> for WinnerHasMajority {
     const INFO: InvariantInfo = safety(

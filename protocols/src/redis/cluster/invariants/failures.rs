@@ -1,7 +1,5 @@
 //! FAIL, and when a node refuses commands.
 
-use std::collections::BTreeMap;
-
 use sim_engine::{EventId, Instant, Invariant, InvariantInfo, NodeId, Reads, Violation};
 
 use super::{Step, member, violation};
@@ -11,11 +9,12 @@ use crate::redis::cluster::node::{Health, count};
 use crate::redis::facts::Fact;
 use crate::redis::message::Message;
 use crate::redis::{RedisConfig, RedisNode};
+use crate::vec_map::VecMap;
 
 #[derive(Debug, Default)]
 pub(super) struct FailNeedsMajority {
     /// For each node, whether it has sent a report about each other node as a master.
-    reports: BTreeMap<NodeId, Vec<bool>>,
+    reports: VecMap<NodeId, Vec<bool>>,
     /// A measurement: the size of all pings and pongs.
     gossip_bytes: u64,
     exercised: u64,
@@ -118,8 +117,8 @@ impl FactInvariant<RedisNode> for FailIsBroadcast {
 #[derive(Debug, Default)]
 pub(super) struct ClusterState {
     /// The last time at which each master was seen in a minority.
-    minority: BTreeMap<NodeId, Instant>,
-    crashes: BTreeMap<NodeId, Instant>,
+    minority: VecMap<NodeId, Instant>,
+    crashes: VecMap<NodeId, Instant>,
     failover_ms: Option<u64>,
     exercised: u64,
 }

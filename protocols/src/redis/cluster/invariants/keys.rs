@@ -12,6 +12,7 @@ use crate::redis::message::Message;
 use crate::redis::state::Command;
 use crate::redis::state::cluster::{ClusterCommand, slot_of};
 use crate::redis::{Connections, RedisConfig, RedisNode};
+use crate::vec_map::VecMap;
 
 #[derive(Debug, Default)]
 pub(super) struct KeysAtOwner {
@@ -22,7 +23,7 @@ pub(super) struct KeysAtOwner {
     inherited: BTreeSet<Key>,
     /// The keys that each node has sent with `MIGRATE`, and whether it may still have a copy: after
     /// a timeout (see the documentation of `MIGRATE`), or from its snapshot after a restart.
-    sent: BTreeMap<NodeId, BTreeMap<Key, bool>>,
+    sent: VecMap<NodeId, BTreeMap<Key, bool>>,
     exercised: u64,
 }
 

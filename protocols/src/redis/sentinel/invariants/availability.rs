@@ -1,7 +1,5 @@
 //! Why a failed master was not replaced.
 
-use std::collections::BTreeMap;
-
 use sim_engine::{Duration, End, Invariant, Look, NodeId, Reads, Violation};
 
 use super::overlap::Promotions;
@@ -14,6 +12,7 @@ use crate::redis::facts::Fact;
 use crate::redis::roles::sentinels;
 use crate::redis::sentinel::{Phase, Sentinel};
 use crate::redis::state::SubjectKind;
+use crate::vec_map::VecMap;
 
 /// A failover without obstacles is shorter.
 const PATIENCE: Duration = Duration::secs(4);
@@ -26,7 +25,7 @@ const OVERLAP: &str = "overlapping failovers leave two masters in one epoch (Red
 #[derive(Clone, Debug, Default)]
 pub struct FailedMasterReplaced {
     /// Why a Sentinel found no replica at its last attempt.
-    exclusions: BTreeMap<NodeId, String>,
+    exclusions: VecMap<NodeId, String>,
     promotions: Promotions,
     exercised: u64,
 }

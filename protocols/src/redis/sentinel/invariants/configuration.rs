@@ -13,6 +13,7 @@ use crate::redis::events::{SWITCHES, SentinelEvent};
 use crate::redis::facts::Fact;
 use crate::redis::roles::RedisRole;
 use crate::redis::state::SubjectKind;
+use crate::vec_map::VecMap;
 
 /// Clients get the address of a new master only when it accepts writes.
 #[derive(Debug, Default)]
@@ -57,7 +58,7 @@ impl FactInvariant<RedisNode> for PromotedBeforeAnnounced {
 /// Of two configurations, the one with the greater epoch wins at every Sentinel.
 #[derive(Debug, Default)]
 pub struct ConfigEpochOrder {
-    last: BTreeMap<NodeId, (u64, EventId)>,
+    last: VecMap<NodeId, (u64, EventId)>,
 }
 
 impl FactInvariant<RedisNode> for ConfigEpochOrder {

@@ -11,11 +11,12 @@ use crate::redis::RedisNode;
 use crate::redis::config::RedisConfig;
 use crate::redis::events::{FAILOVERS, SentinelEvent};
 use crate::redis::facts::Fact;
+use crate::vec_map::VecMap;
 
 /// Two leaders of one epoch could promote two replicas, and neither configuration would win.
 #[derive(Debug, Default)]
 pub struct OneLeaderPerEpoch {
-    leaders: BTreeMap<u64, (NodeId, EventId)>,
+    leaders: VecMap<u64, (NodeId, EventId)>,
 }
 
 impl FactInvariant<RedisNode> for OneLeaderPerEpoch {

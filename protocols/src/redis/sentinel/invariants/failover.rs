@@ -1,7 +1,5 @@
 //! The course of a failover.
 
-use std::collections::BTreeMap;
-
 use sim_engine::{
     Duration, EventId, Instant, InvariantInfo, InvariantKind, Look, NodeId, Reads, Violation,
 };
@@ -13,6 +11,7 @@ use crate::redis::config::RedisConfig;
 use crate::redis::events::{FAILOVERS, SentinelEvent};
 use crate::redis::facts::Fact;
 use crate::redis::sentinel::{Monitored, Sentinel};
+use crate::vec_map::VecMap;
 
 /// The promoted replica is the one that the documented rules name.
 #[derive(Debug, Default)]
@@ -115,7 +114,7 @@ impl FactInvariant<RedisNode> for ParallelSyncs {
 #[derive(Debug, Default)]
 pub struct FailoverInterval {
     /// The last attempt of each Sentinel, or its last vote for another one.
-    last: BTreeMap<NodeId, (Instant, EventId)>,
+    last: VecMap<NodeId, (Instant, EventId)>,
 }
 
 impl FactInvariant<RedisNode> for FailoverInterval {

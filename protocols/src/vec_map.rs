@@ -1,0 +1,197 @@
+//! A map as a sorted vector, for few entries or for keys that arrive almost in order.
+//!
+//! It iterates, compares and hashes like a B-tree, and compiles to a fifth of the code. Insertion and
+//! removal are linear, so a map that grows with the keys or operations of a run stays a B-tree.
+
+use std::fmt;
+
+/// A map that is sorted by key.
+#[derive(Clone, PartialEq, Eq, Hash)]
+pub(crate) struct VecMap<K, V>(Vec<(K, V)>);
+
+impl<K, V> Default for VecMap<K, V> {
+    fn default() -> Self {
+        Self::new()
+    }
+}
+
+impl<K, V> VecMap<K, V> {
+    pub(crate) const fn new() -> Self {
+        Self(Vec::new())
+    }
+
+    pub(crate) const fn len(&self) -> usize {
+        self.0.len()
+    }
+
+    pub(crate) const fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+
+    pub(crate) fn clear(&mut self) {
+        self.0.clear();
+    }
+
+    pub(crate) fn iter(&self) -> impl DoubleEndedIterator<Item = (&K, &V)> + Clone {
+        self.0.iter().map(|(key, value)| (key, value))
+    }
+
+    pub(crate) fn iter_mut(&mut self) -> impl Iterator<Item = (&K, &mut V)> {
+        self.0.iter_mut().map(|(key, value)| (&*key, value))
+    }
+
+    pub(crate) fn keys(&self) -> impl DoubleEndedIterator<Item = &K> + Clone {
+        self.0.iter().map(|(key, _)| key)
+    }
+
+    pub(crate) fn values(&self) -> impl DoubleEndedIterator<Item = &V> + Clone {
+        self.0.iter().map(|(_, value)| value)
+    }
+
+    pub(crate) fn retain(&mut self, mut keep: impl FnMut(&K, &mut V) -> bool) {
+        self.0.retain_mut(|(key, value)| keep(key, value));
+    }
+}
+
+impl<K: Ord, V> VecMap<K, V> {
+    /// The index of `key`, or the index at which to insert it.
+    fn index_of(&self, key: &K) -> Result<usize, usize> {
+        self.0.binary_search_by(|(known, _)| known.cmp(key))
+    }
+
+    pub(crate) fn contains_key(&self, key: &K) -> bool {
+        self.index_of(key).is_ok()
+    }
+
+    pub(crate) fn get(&self, key: &K) -> Option<&V> {
+        let index = self.index_of(key).ok()?;
+        Some(&self.0[index].1)
+    }
+
+    pub(crate) fn get_mut(&mut self, key: &K) -> Option<&mut V> {
+        let index = self.index_of(key).ok()?;
+        Some(&mut self.0[index].1)
+    }
+
+    /// Sets the value of `key`, and returns the previous one.
+    pub(crate) fn insert(&mut self, key: K, value: V) -> Option<V> {
+        match self.index_of(&key) {
+            Ok(index) => Some(std::mem::replace(&mut self.0[index].1, value)),
+            Err(index) => {
+                self.0.insert(index, (key, value));
+                None
+            }
+        }
+    }
+
+    pub(crate) fn remove(&mut self, key: &K) -> Option<V> {
+        let index = self.index_of(key).ok()?;
+        Some(self.0.remove(index).1)
+    }
+
+    pub(crate) fn entry(&mut self, key: K) -> Entry<'_, K, V> {
+        Entry { map: self, key }
+    }
+}
+
+/// A key of a map, with or without a value.
+pub(crate) struct Entry<'m, K, V> {
+    map: &'m mut VecMap<K, V>,
+    key: K,
+}
+
+impl<'m, K: Ord, V> Entry<'m, K, V> {
+    pub(crate) fn or_insert_with(self, value: impl FnOnce() -> V) -> &'m mut V {
+        let index = match self.map.index_of(&self.key) {
+            Ok(index) => index,
+            Err(index) => {
+                self.map.0.insert(index, (self.key, value()));
+                index
+            }
+        };
+        &mut self.map.0[index].1
+    }
+
+    pub(crate) fn or_insert(self, value: V) -> &'m mut V {
+        self.or_insert_with(|| value)
+    }
+
+    pub(crate) fn or_default(self) -> &'m mut V
+    where
+        V: Default,
+    {
+        self.or_insert_with(V::default)
+    }
+}
+
+impl<K: Ord, V> FromIterator<(K, V)> for VecMap<K, V> {
+    fn from_iter<I: IntoIterator<Item = (K, V)>>(entries: I) -> Self {
+        let mut map = Self::new();
+        map.extend(entries);
+        map
+    }
+}
+
+impl<K: Ord, V> Extend<(K, V)> for VecMap<K, V> {
+    fn extend<I: IntoIterator<Item = (K, V)>>(&mut self, entries: I) {
+        for (key, value) in entries {
+            self.insert(key, value);
+        }
+    }
+}
+
+impl<K, V> IntoIterator for VecMap<K, V> {
+    type Item = (K, V);
+    type IntoIter = std::vec::IntoIter<(K, V)>;
+
+    fn into_iter(self) -> Self::IntoIter {
+        self.0.into_iter()
+    }
+}
+
+impl<K: fmt::Debug, V: fmt::Debug> fmt::Debug for VecMap<K, V> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_map().entries(self.iter()).finish()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::collections::BTreeMap;
+    use std::hash::Hash;
+
+    use sim_engine::{DigestHasher, Rng, RngPurpose};
+
+    use super::*;
+
+    fn digest(value: &impl Hash) -> u64 {
+        let mut hasher = DigestHasher::default();
+        value.hash(&mut hasher);
+        hasher.digest().0
+    }
+
+    #[test]
+    fn random_changes_have_the_same_results_as_in_a_b_tree() {
+        let mut rng = Rng::new(1, RngPurpose::Choice, 0);
+        let mut map = VecMap::new();
+        let mut tree = BTreeMap::new();
+        for value in 0..2_000_u64 {
+            let key = rng.below(20);
+            match rng.below(8) {
+                0..3 => assert_eq!(map.insert(key, value), tree.insert(key, value)),
+                3..5 => assert_eq!(map.remove(&key), tree.remove(&key)),
+                5..7 => {
+                    assert_eq!(map.entry(key).or_insert(value), tree.entry(key).or_insert(value))
+                }
+                _ => {
+                    map.retain(|known, _| known % 7 != key);
+                    tree.retain(|known, _| known % 7 != key);
+                }
+            }
+            assert_eq!(map.get(&key), tree.get(&key));
+            assert!(map.iter().eq(&tree), "{map:?} {tree:?}");
+            assert_eq!(digest(&map), digest(&tree));
+        }
+        assert_eq!(tree.clone().into_iter().rev().collect::<VecMap<_, _>>(), map);
+    }
+}
