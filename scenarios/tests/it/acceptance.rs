@@ -1,16 +1,17 @@
 //! What every protocol must satisfy. The runs are those of its scenarios, so a new protocol needs
 //! no test of its own for this: a scenario with random faults is sufficient.
 //!
-//! `catalog.rs` checks that every scenario meets its expectation.
+//! `catalog.rs` checks that every scenario meets its expectation, and `mutant_seeds.rs` that
+//! every mutant is caught.
 
 #![expect(clippy::unwrap_used, reason = "a test that cannot be set up must fail")]
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use scenarios::registry::{self, Entry};
-use scenarios::{Prepared, Scenario, prepare, randomized, run};
+use scenarios::{Prepared, Scenario, randomized, run};
 use serde_json::Value;
-use sim_engine::{EventKind, FactView, InvariantInfo, MutantClass, MutantInfo, Recording, Status};
+use sim_engine::{EventKind, FactView, InvariantInfo, Recording};
 
 use crate::selection::{protocols, scenarios, systems};
 
@@ -18,25 +19,15 @@ use crate::selection::{protocols, scenarios, systems};
 const SEEDS: u64 = 200;
 /// Seeds for a protocol with random settings.
 const SEEDS_OF_SETTINGS: u64 = 20;
-/// Seeds until a mutant must have violated an invariant.
-const SEEDS_OF_MUTANTS: u64 = 300;
-/// Seeds of a scenario without random faults: nearly all of its runs are alike.
-const SEEDS_OF_STORIES: u64 = 2;
 
 /// A system of a scenario that runs a protocol without a mutant and expects no violation.
-struct Stage {
-    scenario: Scenario,
-    prepared: Prepared,
-    is_random: bool,
+pub(crate) struct Stage {
+    pub(crate) scenario: Scenario,
+    pub(crate) prepared: Prepared,
+    pub(crate) is_random: bool,
 }
 
-/// The invariants that a run violates.
-fn violated(prepared: &Prepared, seed: u64) -> Vec<&'static str> {
-    let invariants = run(prepared, seed, Recording::Nothing).outcome.invariants.into_iter();
-    invariants.filter(|it| it.status() == Status::Violated).map(|it| it.name).collect()
-}
-
-fn stages(protocol: &Entry) -> Vec<Stage> {
+pub(crate) fn stages(protocol: &Entry) -> Vec<Stage> {
     let mut stages = Vec::new();
     for scenario in scenarios().iter().filter(|it| it.source().contains(protocol.name)) {
         for prepared in systems(scenario) {
@@ -69,6 +60,7 @@ fn often_exercised(stage: &Stage, seeds: u64) -> Vec<&'static str> {
 }
 
 #[test]
+#[cfg_attr(unoptimized, ignore = "many seeds: cargo test --release")]
 fn invariants_hold_and_are_exercised_under_random_faults() {
     let mut rare = Vec::new();
     for protocol in protocols() {
@@ -105,6 +97,7 @@ fn complete_stage(protocol: &Entry) -> Stage {
 
 /// Invalid settings are drawn again, so a value that is never valid would go unnoticed.
 #[test]
+#[cfg_attr(unoptimized, ignore = "many seeds: cargo test --release")]
 fn random_settings_reach_every_value_and_violate_nothing() {
     let mut failures = Vec::new();
     for protocol in protocols() {
@@ -132,50 +125,9 @@ fn random_settings_reach_every_value_and_violate_nothing() {
 }
 
 /// Returns true if an earlier protocol has the same invariant.
-fn is_inherited(protocol: &Entry, info: &InvariantInfo) -> bool {
+pub(crate) fn is_inherited(protocol: &Entry, info: &InvariantInfo) -> bool {
     let earlier = registry::ALL.iter().take_while(|other| other.name != protocol.name);
     earlier.flat_map(|other| other.invariants).any(|other| other == info)
-}
-
-/// The first of the `wanted` invariants that is violated because of a mutant.
-fn violation(stages: &[Stage], mutant: &MutantInfo, wanted: &[&str]) -> Option<&'static str> {
-    let prepared: Vec<Prepared> = stages
-        .iter()
-        .map(|it| prepare(&it.scenario, &it.prepared.system, Some(mutant.mutant.0)).unwrap())
-        .collect();
-    (0..SEEDS_OF_MUTANTS).find_map(|seed| {
-        let open = |stage: &Stage| stage.is_random || seed < SEEDS_OF_STORIES;
-        let mut open = stages.iter().zip(&prepared).filter(|(stage, _)| open(stage));
-        open.find_map(|(stage, prepared)| {
-            let mut found = violated(prepared, seed);
-            found.retain(|name| wanted.contains(name));
-            // Some scenarios violate an invariant without a mutant, too.
-            let usual =
-                if found.is_empty() { found.clone() } else { violated(&stage.prepared, seed) };
-            found.into_iter().find(|name| !usual.contains(name))
-        })
-    })
-}
-
-#[test]
-fn each_mutant_violates_an_invariant_and_each_invariant_is_violated_by_a_mutant() {
-    for protocol in protocols() {
-        let stages = stages(protocol);
-        let bugs = protocol.mutants.iter().filter(|info| info.class == MutantClass::Bug);
-        let bugs: Vec<&MutantInfo> = bugs.collect();
-        let first = |info: &&MutantInfo| (info.mutant.0, violation(&stages, info, info.violates));
-        let found: Vec<_> = bugs.iter().map(first).collect();
-        let missed: Vec<_> = found.iter().filter(|(_, invariant)| invariant.is_none()).collect();
-        assert!(missed.is_empty(), "{}: these violate nothing: {missed:?}", protocol.name);
-        let is_violated = |info: &&InvariantInfo| {
-            let mut able = bugs.iter().filter(|mutant| mutant.violates.contains(&info.name));
-            found.iter().any(|(_, invariant)| *invariant == Some(info.name))
-                || is_inherited(protocol, info)
-                || able.any(|mutant| violation(&stages, mutant, &[info.name]).is_some())
-        };
-        let never: Vec<_> = protocol.invariants.iter().filter(|info| !is_violated(info)).collect();
-        assert!(never.is_empty(), "{}: no mutant violates {never:?}", protocol.name);
-    }
 }
 
 /// What is wrong with a fact in a figure.
@@ -194,6 +146,7 @@ fn flaw(protocol: &Entry, fact: &FactView) -> Option<String> {
 }
 
 #[test]
+#[cfg_attr(unoptimized, ignore = "records every scenario: cargo test --release")]
 fn facts_are_listed_and_have_complete_captions() {
     for protocol in protocols() {
         let flaws = stages(protocol).into_iter().flat_map(|stage| {

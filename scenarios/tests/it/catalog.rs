@@ -8,17 +8,18 @@ use scenarios::{Run, Scenario, catalog, run};
 use serde_json::Value;
 use sim_engine::{EventKind, Recording};
 
-use crate::selection::{every_system, only, systems};
+use crate::selection::{every_system, only, sampled_systems, systems};
 
 /// Few: `.ci/run` sweeps fifty of each with the program that users run.
 const SEEDS: std::ops::Range<u64> = 0..3;
 
 #[test]
-fn every_scenario_meets_its_expectation_at_its_own_seed_and_at_others() {
+#[cfg_attr(unoptimized, ignore = "many seeds: cargo test --release")]
+fn every_scenario_meets_its_expectation_at_other_seeds() {
     let mut failures = String::new();
     for (scenario, prepared) in every_system() {
-        let (name, seed) = (scenario.label(), scenario.seed());
-        for seed in std::iter::once(seed).chain(SEEDS) {
+        let name = scenario.label();
+        for seed in SEEDS {
             for why in run(&prepared, seed, Recording::Nothing).unmet {
                 writeln!(failures, "{name} {} seed {seed}: {why}", prepared.system).unwrap();
             }
@@ -83,7 +84,7 @@ fn captions_name_nodes_and_numbers_only_by_placeholders() {
 #[test]
 fn recording_changes_nothing_and_shows_every_caption() {
     let mut missing = String::new();
-    for (scenario, prepared) in every_system() {
+    for (scenario, prepared) in sampled_systems() {
         let (name, seed) = (scenario.label(), scenario.seed());
         let Run { outcome, trace, .. } = run(&prepared, seed, Recording::Everything);
         for recording in [Recording::Nothing, Recording::Ring(100)] {
@@ -113,15 +114,20 @@ fn recording_changes_nothing_and_shows_every_caption() {
 /// file: read the difference, and commit it only if every run that changed was meant to.
 #[test]
 #[expect(clippy::disallowed_methods, reason = "a switch for the person who runs the test")]
-fn golden_digests_are_what_they_were() {
-    if only().is_some() {
-        return;
-    }
+fn every_scenario_meets_its_expectation_and_has_its_golden_digest() {
+    let mut failures = String::new();
     let mut digests = String::new();
     for (scenario, prepared) in every_system() {
         let (name, seed) = (scenario.label(), scenario.seed());
-        let outcome = run(&prepared, seed, Recording::Nothing).outcome;
+        let Run { outcome, unmet, .. } = run(&prepared, seed, Recording::Nothing);
         writeln!(digests, "{name} {} {seed} {}", prepared.system, outcome.digest).unwrap();
+        for why in unmet {
+            writeln!(failures, "{name} {} seed {seed}: {why}", prepared.system).unwrap();
+        }
+    }
+    assert!(failures.is_empty(), "{failures}");
+    if only().is_some() {
+        return;
     }
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/golden-digests.txt");
     if std::env::var("REWRITE").is_ok() {

@@ -30,6 +30,7 @@ fn facts(scenario: &str, name: &str) -> Vec<String> {
 }
 
 #[test]
+#[cfg_attr(unoptimized, ignore = "many seeds: cargo test --release")]
 fn means_are_close_to_the_theory() {
     for (name, seeds, percent) in [
         ("shard-virtual-bucket-and-slot", 4, 5),
@@ -56,6 +57,7 @@ fn means_are_close_to_the_theory() {
 }
 
 #[test]
+#[cfg_attr(unoptimized, ignore = "many seeds: cargo test --release")]
 fn replica_groups_are_restored_slower_than_single_chunks() {
     let rows = &charts_of("shard-chunk-and-replica-groups", &[], 20).unwrap()[0].rows;
     for (groups, chunks) in rows[0].0.runs.iter().zip(&rows[1].0.runs) {

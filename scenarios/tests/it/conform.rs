@@ -32,6 +32,7 @@ fn a_conforming_recording_is_reported_as_json() {
 }
 
 #[test]
+#[cfg_attr(unoptimized, ignore = "many seeds: cargo test --release")]
 fn slots_replies_and_failover_are_those_of_redis_cluster() {
     for (case, seeds) in [("keyslots", 20), ("slot-migration", 30), ("cluster-failover", 30)] {
         let output = run(&format!("conform redis/{case}-1.json --seeds {seeds}"));
@@ -61,6 +62,7 @@ fn invalid_input_exits_with_2() {
 }
 
 #[test]
+#[cfg_attr(unoptimized, ignore = "many seeds: cargo test --release")]
 fn recordings_of_redis_conform_but_not_with_a_mutant() {
     for (case, mutant) in [
         ("psync-promote", "second-offset-too-small"),
@@ -82,6 +84,7 @@ fn zookeeper(names: &str, options: &str) -> (Option<i32>, String) {
 }
 
 #[test]
+#[cfg_attr(unoptimized, ignore = "many seeds: cargo test --release")]
 fn recordings_of_zookeeper_conform() {
     let names = "sync-decisions-1 create-reply-lost-n3-1 watch-reconnect-n3-1 trunc-n3-1 \
                  lock-holder-paused-n3-1 ephemeral-clean-close-n3-1 kill-leader-n3-2";

@@ -9,7 +9,7 @@ use reports::{Contrast, Report, terminal};
 use scenarios::{Prepared, Scenario, prepare, run};
 use sim_engine::{CauseGraph, Chain, EventId, EventKind, Recording, Trace};
 
-use crate::selection::{every_system, only, systems};
+use crate::selection::{only, sampled_systems, scaled, systems};
 
 fn report(prepared: &Prepared, seed: u64) -> Report {
     report_of(prepared, run(prepared, seed, Recording::Everything))
@@ -24,7 +24,7 @@ pub(crate) fn report_of(prepared: &Prepared, run: scenarios::Run) -> Report {
 #[test]
 fn figures_and_reports_are_complete_readable_and_reproducible() {
     let (mut failures, mut violations) = (String::new(), 0);
-    for (scenario, prepared) in every_system() {
+    for (scenario, prepared) in sampled_systems() {
         let (name, report) = (scenario.label(), report(&prepared, scenario.seed()));
         let figure = render(&report, &Options::default());
         assert_eq!(figure, render(&report, &Options::default()), "{name}");
@@ -44,7 +44,7 @@ fn figures_and_reports_are_complete_readable_and_reproducible() {
         violations += check_chains(&name, &report, svg);
     }
     assert!(failures.is_empty(), "{failures}");
-    assert!(violations >= 3 || only().is_some(), "too few violations");
+    assert!(violations >= 3 || only().is_some() || cfg!(unoptimized), "too few violations");
 }
 
 /// Checks that the terminal and the figure contain all captions.
@@ -100,7 +100,7 @@ fn all_presets_are_complete_and_have_their_size() {
     let sizes = [(Preset::Readme, 900), (Preset::Slide, 1_280), (Preset::Poster, 1_680)];
     let mut failures = String::new();
     // Variants have the same layout.
-    for (scenario, prepared) in every_system().filter(|(it, _)| !it.label().contains('@')) {
+    for (scenario, prepared) in sampled_systems().filter(|(it, _)| !it.label().contains('@')) {
         let (name, mut report) = (scenario.label(), report(&prepared, scenario.seed()));
         for (preset, width) in sizes {
             report.contrast = None;
@@ -144,8 +144,9 @@ fn lost_messages_are_drawn_or_counted() {
             .map(str::to_owned);
     let scenario = scenario.with_sets(&sets).unwrap();
     let prepared = prepare(&scenario, "raft", None).unwrap();
+    let seeds = scaled(10, 200);
     let mut lost = 0;
-    for seed in 0..200 {
+    for seed in 0..seeds {
         let report = report(&prepared, seed);
         let dropped = report.trace.events.iter();
         let dropped =
@@ -153,7 +154,7 @@ fn lost_messages_are_drawn_or_counted() {
         assert_eq!(losses(&render(&report, &Options::default()).svg), dropped, "seed {seed}");
         lost += dropped;
     }
-    assert!(lost > 1_000, "{lost}");
+    assert!(u64::try_from(lost).unwrap() > 5 * seeds, "{lost}");
 }
 
 /// The figure of a scenario with one system.

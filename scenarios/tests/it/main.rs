@@ -19,6 +19,7 @@ mod figures;
 mod fuzz;
 mod gallery;
 mod lang;
+mod mutant_seeds;
 mod mutants;
 mod mutate;
 mod node;

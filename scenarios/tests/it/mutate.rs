@@ -3,7 +3,7 @@
 use crate::mutation::{Answer, answer, file};
 
 /// The number of files; the example `mutate_files` tries more.
-const FILES: u64 = 3_000;
+const FILES: u64 = crate::selection::scaled(300, 3_000);
 
 #[test]
 fn changed_file_does_not_cause_a_panic() {
@@ -17,8 +17,9 @@ fn changed_file_does_not_cause_a_panic() {
             Answer::Panicked => panic!("`mutate_files {number}..{}` panics", number + 1),
         }
     }
-    assert!(usable > 100, "many changes are valid: {usable}");
-    assert!(refused.len() > 500, "there are many kinds of problems: {}", refused.len());
+    assert!(usable > FILES / 30, "many changes are valid: {usable}");
+    let kinds = u64::try_from(refused.len()).unwrap();
+    assert!(kinds > FILES / 6, "there are many kinds of problems: {kinds}");
 }
 
 #[test]

@@ -127,6 +127,7 @@ fn tests_and_their_shards_end_with_one_verdict() {
 }
 
 #[test]
+#[cfg_attr(unoptimized, ignore = "many seeds: cargo test --release")]
 fn an_interrupted_sweep_resumes() {
     let folder = with_chaos("resume");
     folder.run("sweep chaos.json --seeds 1 --out there");
