@@ -15,6 +15,7 @@
 //! - [`embed`] runs one node inside another.
 //! - [`script`] tests a protocol step by step with recorded text.
 //! - [`Protocol`] lists the names that scenarios and figures use.
+//! - [`Meaning`] declares what a fact, a message, a timer or a state means to figures.
 //!
 //! # Event loop
 //!
@@ -57,9 +58,9 @@ pub use protocol::invariants::{
 pub use protocol::node::{
     Admin, Caption, Cell, ClientCommand, CustomOperation, Data, Detail, Dialer, Disconnection,
     Durable, Effect, Effects, Ended, Ending, Event, Fact, FactSpan, FactView, Force, History,
-    InitialWrite, Key, Lexicon, LinkId, LinkView, Mark, Mutant, Never, Node, NodeList, NodeSpec,
-    NodeView, Operation, OperationCounts, OperationRecord, Payload, Port, Released, Reply, Role,
-    RoleClass, Row, Span, Standing, StepContext, Timer, TimerSlot, Tone, Topics,
+    InitialWrite, Key, Lexicon, LinkId, LinkView, Mark, Meaning, Mutant, Never, Node, NodeList,
+    NodeSpec, NodeView, Operation, OperationCounts, OperationRecord, Payload, Port, Released,
+    Reply, Role, RoleClass, Row, Span, Standing, StepContext, Timer, TimerSlot, Tone, Topics,
 };
 pub use protocol::{
     EdgeBy, Exemption, InvariantInfo, InvariantKind, MutantClass, MutantInfo, Protocol, Recorded,

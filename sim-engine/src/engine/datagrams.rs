@@ -46,6 +46,9 @@ impl<N: Node> Simulation<N> {
         let sent =
             EventKind::Sent { to, kind, label, epoch, routine, bytes: message.bytes(), link };
         self.record(event, from, Some(cause), |_| sent);
+        if self.sink.is_full() {
+            self.sink.declare(event, message.meanings());
+        }
     }
 
     /// Sends a message while faults or directives are active.

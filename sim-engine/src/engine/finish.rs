@@ -3,7 +3,7 @@
 use super::Simulation;
 use crate::id::{EventId, NodeId};
 use crate::protocol::invariants::End;
-use crate::protocol::node::Node;
+use crate::protocol::node::{Meaning, Node};
 use crate::time::{Duration, Instant};
 use crate::trace::{EventKind, Measurements, Outcome, Stopped, Trace};
 
@@ -26,6 +26,12 @@ impl<N: Node> Simulation<N> {
         // A snapshot is not an event of its own: it has the id of the event that led to it.
         let view = view.with_names(&self.node_list);
         self.record(cause, id, Some(cause), |_| EventKind::Viewed(view));
+        self.sink.declare_snapshot(cause, id, self.meanings_of(id));
+    }
+
+    /// What the state of a node means.
+    pub(super) fn meanings_of(&self, id: NodeId) -> Vec<Meaning> {
+        self.hosts[id.index()].memory().map_or_else(Vec::new, Node::meanings)
     }
 
     /// Records the disk of a crashed node if everything is recorded.
@@ -61,8 +67,9 @@ impl<N: Node> Simulation<N> {
             self.record_violation(None, None, index);
         }
         let outcome = self.outcome();
+        let mut node_list = self.node_list.anonymous();
+        node_list.declared = self.sink.take_declared();
         let (events, forgotten) = self.sink.into_parts();
-        let node_list = self.node_list.anonymous();
         (outcome, Trace { node_list, lexicon: self.lexicon, end: self.now, events, forgotten })
     }
 

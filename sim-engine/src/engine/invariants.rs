@@ -169,5 +169,6 @@ impl<N: Node> Simulation<N> {
                 .unwrap_or_default();
             EventKind::Violated { invariant: invariants[index].name(), why, witness }
         });
+        self.declare(event, |simulation| simulation.invariants.invariants[index].meanings());
     }
 }

@@ -23,7 +23,7 @@ use crate::engine::nodes::{Host, NodeRngs};
 use crate::engine::schedule::Plan;
 use crate::id::{EventId, NodeId};
 use crate::network::{Network, Rooms};
-use crate::protocol::node::{Durable, Effects, History, Mutant, Node, NodeList};
+use crate::protocol::node::{Durable, Effects, History, Meaning, Mutant, Node, NodeList};
 use crate::rng::RngSet;
 use crate::scenario::{PlannedOperation, Spec};
 use crate::time::Instant;
@@ -353,6 +353,15 @@ impl<N: Node> Simulation<N> {
         if self.sink.is_on() {
             let what = what(self);
             self.sink.push(TraceEvent { id, at: self.now, node: node.into(), cause, what });
+        }
+    }
+
+    /// Records what the event that was just recorded means.
+    #[inline]
+    fn declare(&mut self, id: EventId, meanings: impl FnOnce(&Self) -> Vec<Meaning>) {
+        if self.sink.is_on() {
+            let meanings = meanings(self);
+            self.sink.declare(id, meanings);
         }
     }
 }

@@ -238,6 +238,7 @@ impl<N: Node> Simulation<N> {
         self.count(id, code::TIMER);
         let waited = self.now - set_at;
         self.record(event, id, cause, |_| EventKind::TimerFired { timer: timer.name(), waited });
+        self.declare(event, |_| timer.meanings());
         self.step(id, Event::Timer(timer), event);
     }
 
@@ -305,6 +306,7 @@ impl<N: Node> Simulation<N> {
                     let (at, what) = (self.now, EventKind::Fact(fact_view(&fact)));
                     let (node, cause) = (Some(id), Some(cause));
                     self.sink.push(TraceEvent { id: event, at, node, cause, what });
+                    self.sink.declare(event, fact.meanings());
                 }
                 self.match_fact(id, &fact);
             }

@@ -4,6 +4,7 @@ mod causes;
 mod chain;
 mod digest;
 mod events;
+mod meanings;
 mod outcome;
 mod recorder;
 

@@ -1,6 +1,8 @@
 //! Storage of trace events: none, a ring buffer, or a list.
 
 use super::events::TraceEvent;
+use crate::id::{EventId, NodeId};
+use crate::protocol::node::{Declared, Meaning, Subject};
 
 /// How much of a run is recorded. The digest is always computed.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -24,6 +26,8 @@ pub(crate) struct Sink {
     /// The names of facts that are recorded even if `is_on` is false.
     facts: &'static [&'static str],
     events: Vec<TraceEvent>,
+    /// The meanings of these events.
+    declared: Declared,
     /// The capacity of the ring buffer.
     capacity: usize,
     /// The index of the oldest event in a full ring buffer.
@@ -39,7 +43,16 @@ impl Sink {
             Recording::Ring(n) => (true, false, &[], n),
             Recording::Everything => (true, true, &[], usize::MAX),
         };
-        Self { is_on, is_full, facts, events: Vec::new(), capacity, oldest: 0, forgotten: 0 }
+        Self {
+            is_on,
+            is_full,
+            facts,
+            events: Vec::new(),
+            declared: Declared::new(),
+            capacity,
+            oldest: 0,
+            forgotten: 0,
+        }
     }
 
     /// Returns `true` if events of all kinds are recorded.
@@ -64,16 +77,44 @@ impl Sink {
     pub(crate) fn push(&mut self, event: TraceEvent) {
         if self.events.len() < self.capacity {
             self.events.push(event);
-            return;
+        } else {
+            self.replace_oldest(event);
         }
+    }
+
+    #[inline(never)]
+    fn replace_oldest(&mut self, event: TraceEvent) {
         self.forgotten += 1;
         if let Some(oldest) = self.events.get_mut(self.oldest) {
+            self.declared.remove(&oldest.subject());
             *oldest = event;
             self.oldest += 1;
             if self.oldest == self.capacity {
                 self.oldest = 0;
             }
         }
+    }
+
+    /// Stores the meanings of the event that was just pushed.
+    pub(crate) fn declare(&mut self, event: EventId, meanings: Vec<Meaning>) {
+        if !meanings.is_empty() && self.capacity > 0 {
+            self.declared.insert(Subject { event, snapshot_of: None }, meanings);
+        }
+    }
+
+    /// Stores the meanings of a snapshot. They replace those of an earlier one with the same cause.
+    pub(crate) fn declare_snapshot(&mut self, cause: EventId, node: NodeId, all: Vec<Meaning>) {
+        let subject = Subject { event: cause, snapshot_of: Some(node) };
+        if all.is_empty() {
+            self.declared.remove(&subject);
+        } else {
+            self.declared.insert(subject, all);
+        }
+    }
+
+    /// Removes and returns the meanings of the recorded events.
+    pub(crate) fn take_declared(&mut self) -> Declared {
+        std::mem::take(&mut self.declared)
     }
 
     /// Returns the recorded events from this index on, in order.
@@ -93,7 +134,6 @@ impl Sink {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::id::EventId;
     use crate::time::Instant;
     use crate::trace::events::EventKind;
 
@@ -103,10 +143,13 @@ mod tests {
             let what = EventKind::Started { incarnation: 0 };
             let id = EventId(id);
             sink.push(TraceEvent { id, at: Instant::ZERO, node: None, cause: None, what });
+            sink.declare(id, vec![Meaning::Workload]);
         }
+        let declared: Vec<u64> = sink.take_declared().keys().map(|key| key.event.0).collect();
         let in_order: Vec<u64> = sink.since(0).map(|event| event.id.0).collect();
         let (events, forgotten) = sink.into_parts();
         assert_eq!(in_order, events.iter().map(|event| event.id.0).collect::<Vec<_>>());
+        assert_eq!(declared, in_order, "meanings are discarded with their events");
         (in_order, forgotten)
     }
 

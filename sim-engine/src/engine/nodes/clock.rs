@@ -60,6 +60,7 @@ impl<N: Node> Simulation<N> {
         }
         let event = self.next_id();
         self.record(event, id, Some(cause), |_| EventKind::FaultBegan(view(id, change)));
+        self.declare(event, |_| change.meanings());
         self.rare(id).clock_changes.push((change, event));
         0
     }
@@ -99,6 +100,7 @@ impl<N: Node> Simulation<N> {
             let event = self.next_id();
             let (began, fault) = (*began, view(id, *ended));
             self.record(event, id, Some(cause), |_| EventKind::FaultEnded { began, fault });
+            self.declare(event, |_| ended.meanings());
         }
         ended.into_iter().map(|(change, _)| change).collect()
     }

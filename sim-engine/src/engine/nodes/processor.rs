@@ -135,6 +135,7 @@ impl<N: Node> Simulation<N> {
     ) -> EventId {
         let event = self.next_id();
         self.record(event, id, Some(cause), |_| EventKind::FaultBegan(view(id, condition)));
+        self.declare(event, |_| condition.meanings());
         event
     }
 
@@ -147,6 +148,7 @@ impl<N: Node> Simulation<N> {
         let event = self.next_id();
         let fault = view(id, condition);
         self.record(event, id, Some(cause), |_| EventKind::FaultEnded { began, fault });
+        self.declare(event, |_| condition.meanings());
     }
 
     /// Suspends a running node if its processor is paused or slow.

@@ -110,10 +110,11 @@ impl<N: Node> Simulation<N> {
     pub(super) fn add_network_fault(&mut self, fault: Fault, cause: EventId) {
         let view = fault.view();
         let began = if view.is_some() { self.next_id() } else { cause };
-        self.plan.injected_faults.open.push(OpenFault { began, fault, view: view.clone() });
-        if let Some(view) = view {
-            self.record(began, None, Some(cause), |_| EventKind::FaultBegan(view));
+        if let Some(view) = &view {
+            self.record(began, None, Some(cause), |_| EventKind::FaultBegan(view.clone()));
+            self.declare(began, |_| fault.meanings());
         }
+        self.plan.injected_faults.open.push(OpenFault { began, fault, view });
     }
 
     /// Ends the matching network faults and returns how many there were.
@@ -129,11 +130,12 @@ impl<N: Node> Simulation<N> {
         let first = still.iter().position(|open| open.view.is_some()).unwrap_or(still.len());
         self.plan.injected_faults.open = still.into_iter().skip(first).collect();
         let mut n = 0;
-        for OpenFault { began, view, .. } in ended {
+        for OpenFault { began, fault: ended, view } in ended {
             n += 1;
             let event = self.next_id();
             if let Some(fault) = view {
                 self.record(event, None, Some(cause), |_| EventKind::FaultEnded { began, fault });
+                self.declare(event, |_| ended.meanings());
             }
         }
         n
@@ -193,6 +195,7 @@ impl<N: Node> Simulation<N> {
         let before = self.hosts[id.index()].standing.replace(standing);
         let event = self.next_id();
         self.record(event, id, Some(cause), |_| EventKind::StateChanged(standing));
+        self.declare(event, |simulation| simulation.meanings_of(id));
         let led = before.is_some_and(|before| before.leads);
         if led || standing.leads {
             self.leaders_changed();

@@ -8,7 +8,7 @@ use crate::id::NodeId;
 use crate::protocol::invariants::{
     End, Invariant, Look, Moment, Nodes, Reads, Recovery, Violation, known, there_is,
 };
-use crate::protocol::node::{Effect, History, Node, NodeList, Operation, Released};
+use crate::protocol::node::{Effect, History, Meaning, Node, NodeList, Operation, Released};
 
 /// Extracts the embedded nodes of one kind from their hosts, for [`PerEmbedded`]. `Display` is the
 /// name of the kind in messages: `g2`.
@@ -267,6 +267,16 @@ impl<P: Projection> Invariant<P::Host> for PerEmbedded<P> {
             check.with_name(found)?;
         }
         Ok(())
+    }
+
+    fn meanings(&self) -> Vec<Meaning> {
+        let mut all = Vec::new();
+        for meaning in self.checks.iter().flat_map(|check| check.invariant.meanings()) {
+            if !all.contains(&meaning) {
+                all.push(meaning);
+            }
+        }
+        all
     }
 
     fn is_undecided(&self) -> bool {

@@ -14,7 +14,7 @@ use std::cell::OnceCell;
 use std::fmt::Debug;
 
 use crate::id::{EventId, NodeId};
-use crate::protocol::node::{Durable, History, Node, NodeList, Observable, Released};
+use crate::protocol::node::{Durable, History, Meaning, Node, NodeList, Observable, Released};
 use crate::time::Instant;
 
 /// An invariant of a protocol, checked while the run goes on.
@@ -61,6 +61,12 @@ pub trait Invariant<N: Node>: Debug {
     /// Returns a number for the measurements of the run, with its name: `acknowledged_writes_lost`.
     fn measured(&self) -> Option<(&'static str, u64)> {
         None
+    }
+
+    /// Returns what the violation that was just found means to figures. Called only in recorded
+    /// runs. An invariant that wraps another one forwards this.
+    fn meanings(&self) -> Vec<Meaning> {
+        Vec::new()
     }
 
     /// Returns how often the invariant was exercised. At 0 its status is `not-exercised` instead of

@@ -6,6 +6,7 @@ mod durable;
 mod effects;
 mod history;
 mod links;
+mod meaning;
 mod never;
 mod node_list;
 mod operation;
@@ -19,7 +20,9 @@ pub(crate) use effects::Observable;
 pub use effects::{Effect, Effects, Force, Released};
 pub use history::{Ended, History, InitialWrite, OperationCounts, OperationRecord};
 pub use links::{Dialer, Disconnection, LinkId, LinkView, Port};
+pub use meaning::Meaning;
 pub use never::Never;
+pub(crate) use node_list::{Declared, Subject};
 pub use node_list::{NodeList, NodeSpec};
 pub use operation::{ClientCommand, Ending, Key, Operation, Reply};
 pub use topics::Topics;
@@ -90,6 +93,12 @@ pub trait Node: Data {
     /// Returns named values for captions of scenario steps: `{old.copies}`. Called only for such a
     /// caption.
     fn details(&self) -> Vec<(&'static str, Detail)> {
+        Vec::new()
+    }
+
+    /// Returns what the current state means to figures and measurements. Called only in recorded
+    /// runs, whenever the standing or the view has changed.
+    fn meanings(&self) -> Vec<Meaning> {
         Vec::new()
     }
 
@@ -174,6 +183,10 @@ pub trait Payload: Data + Display {
     fn is_routine(&self) -> bool {
         false
     }
+    /// Returns what the message means to figures. Called only if labels are recorded.
+    fn meanings(&self) -> Vec<Meaning> {
+        Vec::new()
+    }
     /// Returns the topics of the message, for invariants that read only some of them.
     fn topics(&self) -> Topics {
         Topics::UNKNOWN
@@ -199,6 +212,10 @@ pub trait Timer: Data + Copy {
     fn name(self) -> &'static str;
     /// Returns the timer with this name; a keyed timer gets the key 0.
     fn named(name: &str) -> Option<Self>;
+    /// Returns what the timer means to figures. Called only in recorded runs.
+    fn meanings(self) -> Vec<Meaning> {
+        Vec::new()
+    }
 }
 
 /// A command that an administrator can send to any node.
@@ -221,6 +238,10 @@ pub trait Fact: Data {
     /// Returns the symbol that a figure draws.
     fn mark(&self) -> Mark {
         Mark::None
+    }
+    /// Returns what the fact means to figures and measurements. Called only if it is recorded.
+    fn meanings(&self) -> Vec<Meaning> {
+        Vec::new()
     }
     /// Returns a measured state of the node that begins or ends with this fact.
     fn span(&self) -> Option<FactSpan> {

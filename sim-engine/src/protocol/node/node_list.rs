@@ -1,6 +1,11 @@
 //! The nodes of a run. The members of a cluster are part of the protocol's own state.
 
-use crate::id::NodeId;
+use std::collections::BTreeMap;
+use std::fmt;
+use std::hash::{Hash, Hasher};
+
+use super::meaning::Meaning;
+use crate::id::{EventId, NodeId};
 
 /// The specification of a node: its name, role and location.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -18,9 +23,45 @@ pub struct NodeSpec<R> {
 }
 
 /// All nodes of a run, clients included, in the order of their ids.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
+#[derive(Clone, Default)]
 pub struct NodeList<R> {
     node_specs: Vec<NodeSpec<R>>,
+    /// The meanings of the events, in the list of a trace; otherwise empty. Other crates build
+    /// traces and events from their fields, so neither can have one more. Comparisons, hashes and
+    /// `Debug` ignore it.
+    pub(crate) declared: Declared,
+}
+
+/// The meanings of those events that have any.
+pub(crate) type Declared = BTreeMap<Subject, Vec<Meaning>>;
+
+/// Identifies an event of a trace.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct Subject {
+    pub(crate) event: EventId,
+    /// The node, if the event is a snapshot.
+    pub(crate) snapshot_of: Option<NodeId>,
+}
+
+impl<R: PartialEq> PartialEq for NodeList<R> {
+    fn eq(&self, other: &Self) -> bool {
+        self.node_specs == other.node_specs
+    }
+}
+
+impl<R: Eq> Eq for NodeList<R> {}
+
+impl<R: Hash> Hash for NodeList<R> {
+    fn hash<H: Hasher>(&self, state: &mut H) {
+        self.node_specs.hash(state);
+    }
+}
+
+#[expect(clippy::missing_fields_in_debug, reason = "the meanings belong to a trace")]
+impl<R: fmt::Debug> fmt::Debug for NodeList<R> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("NodeList").field("node_specs", &self.node_specs).finish()
+    }
 }
 
 impl<R> NodeList<R> {
@@ -31,7 +72,7 @@ impl<R> NodeList<R> {
     /// Panics if there are more than 65,535 nodes.
     pub fn new(node_specs: Vec<NodeSpec<R>>) -> Self {
         assert!(u16::try_from(node_specs.len()).is_ok(), "a run has at most 65,535 nodes");
-        Self { node_specs }
+        Self { node_specs, declared: Declared::new() }
     }
 
     /// Returns the number of nodes.
@@ -80,6 +121,6 @@ impl<R> NodeList<R> {
             place: node_spec.place.clone(),
             is_client: node_spec.is_client,
         };
-        NodeList { node_specs: self.node_specs.iter().map(plain).collect() }
+        NodeList::new(self.node_specs.iter().map(plain).collect())
     }
 }

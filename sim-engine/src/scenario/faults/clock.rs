@@ -84,17 +84,25 @@ impl ClockChange {
     /// A short description for figures.
     pub fn words(self) -> String {
         match self {
-            Self::Offset { by: Shift::Ahead(by) } => format!("clock {by} ahead"),
-            Self::Offset { by: Shift::Behind(by) } => format!("clock {by} behind"),
-            Self::Drift { ppm } if ppm.unsigned_abs() >= 10_000 => {
-                let way = if ppm < 0 { "slow" } else { "fast" };
-                format!("clock {} {way}", PerMillion(ppm.unsigned_abs()))
-            }
-            Self::Drift { ppm } if ppm < 0 => format!("clock {} ppm slow", ppm.unsigned_abs()),
-            Self::Drift { ppm } => format!("clock {ppm} ppm fast"),
+            Self::Offset { .. } | Self::Drift { .. } => format!("clock {}", self.error()),
             Self::Step { by: Shift::Ahead(by) } => format!("clock jumps {by} forward"),
             Self::Step { by: Shift::Behind(by) } => format!("clock jumps {by} back"),
             Self::Clear => "clock faults cleared".to_owned(),
+        }
+    }
+
+    /// The lasting error of the clock: `5 ms ahead`, `2 % slow`. Empty if there is none.
+    pub(super) fn error(self) -> String {
+        match self {
+            Self::Offset { by: Shift::Ahead(by) } => format!("{by} ahead"),
+            Self::Offset { by: Shift::Behind(by) } => format!("{by} behind"),
+            Self::Drift { ppm } if ppm.unsigned_abs() >= 10_000 => {
+                let way = if ppm < 0 { "slow" } else { "fast" };
+                format!("{} {way}", PerMillion(ppm.unsigned_abs()))
+            }
+            Self::Drift { ppm } if ppm < 0 => format!("{} ppm slow", ppm.unsigned_abs()),
+            Self::Drift { ppm } => format!("{ppm} ppm fast"),
+            Self::Step { .. } | Self::Clear => String::new(),
         }
     }
 }

@@ -19,6 +19,7 @@ mod duplication;
 mod fault;
 mod form;
 mod loss;
+mod meaning;
 mod partition;
 mod processor;
 mod recover;

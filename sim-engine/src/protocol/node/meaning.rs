@@ -1,0 +1,165 @@
+//! What facts, messages, timers and states mean, in terms that no protocol owns.
+
+use super::view::{Caption, Row};
+use crate::id::NodeId;
+use crate::time::Duration;
+
+/// What a fact, a message, a timer, a state or a violation means to figures and measurements.
+///
+/// Names, labels and captions are for people: no arrow, lens or measurement depends on their
+/// wording. A protocol gets the marks below by returning meanings from the method `meanings` of
+/// [`Fact`](super::Fact), [`Payload`](super::Payload), [`Timer`](super::Timer),
+/// [`Node`](super::Node) or [`Invariant`](crate::Invariant). All of them are optional, and none
+/// changes a run or its digest. [`Trace::meanings`](crate::Trace::meanings) returns those of an
+/// event.
+///
+/// Each variant names what can have it. On anything else it has no effect.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Meaning {
+    // Failure detection.
+    /// Fact, state or message: the node alone suspects that a peer has failed. Drawn as a hollow
+    /// bar.
+    Suspects {
+        /// The suspected node.
+        peer: NodeId,
+    },
+    /// Fact: the node counts the suspicion of the sender whose message caused the fact.
+    CountsSuspicion {
+        /// The suspected node.
+        peer: NodeId,
+    },
+    /// Fact: the node considers a peer failed. If that peer is one of at most five owners of
+    /// [`Slots`](Self::Slots), a lens shows the way from the first suspicion to its successor.
+    DeclaresFailed {
+        /// The failed node.
+        peer: NodeId,
+        /// The nodes whose suspicions it has counted; none if another node has informed it.
+        reporters: Vec<NodeId>,
+    },
+    /// Fact: the node no longer suspects a peer, or no longer considers it failed.
+    ClearsSuspicion {
+        /// The node that has replied.
+        peer: NodeId,
+    },
+    /// Message: announces that a node has failed.
+    FailureNotice,
+
+    // Elections.
+    /// Fact or state: the node requests votes to become leader.
+    Campaigns,
+    /// Message: a granted vote. A refusal is none.
+    Vote,
+    /// Message: a vote that names its candidate, in an election in which all nodes exchange votes.
+    Nominates {
+        /// The node that the sender supports.
+        candidate: NodeId,
+        /// What votes are compared by, for the label: `2.5`.
+        rank: String,
+    },
+    /// Fact: the node counts the vote that caused the fact.
+    CountsVote,
+    /// Fact: the node changes its vote. A vote for the loser of an election is less important.
+    VotesFor {
+        /// The node that it supports from now on.
+        candidate: NodeId,
+    },
+    /// Fact: the node has won an election.
+    WinsElection,
+    /// Fact: the node uses another configuration. Candidates in a joint one get two ballots.
+    UsesVoters {
+        /// The outgoing voters; none unless the configuration is joint.
+        old: Vec<NodeId>,
+        /// The voters.
+        new: Vec<NodeId>,
+    },
+    /// State: the node is no member, and its epoch is that of the leader which it reports.
+    ObservesLeader,
+    /// State: the node promotes another one to leader. Drawn as an outlined bar.
+    ReplacesLeader,
+
+    // Replication.
+    /// Message: only confirms another one. A lesson omits it unless something follows from it.
+    Acknowledgment,
+    /// Message: carries one log entry. A narrow figure shows only the entry.
+    Carries {
+        /// The [value](super::Cell::value) of the entry in a view.
+        entry: String,
+    },
+    /// Fact: a replica has confirmed a write. Comparisons measure the lag.
+    Replicated {
+        /// The time since the write.
+        lag: Duration,
+    },
+    /// State: all entries up to this index are committed, also those that the view omits.
+    CommittedUpTo(u64),
+    /// State: a log entry has no command. A table prefers to name other lost entries.
+    NoOp {
+        /// The index of the entry.
+        index: u64,
+        /// Its epoch.
+        epoch: u64,
+    },
+    /// State: the values of log entries contain their epochs, so tables do not repeat these.
+    EntriesShowEpoch,
+    /// State: the number of keys that the node stores. A loss is drawn as bars.
+    Keys(u64),
+    /// State: the slots of the node's shard. Tables show their owners around a failover.
+    Slots {
+        /// The slots as text: plain for a replica, in an open box for an owner that refuses
+        /// commands, and in a settled one otherwise.
+        row: Row,
+        /// The lowest slot; `None` if the shard has none.
+        first: Option<u64>,
+    },
+
+    // Locks.
+    /// Fact or state: the node waits for a lock. Comparisons measure locks from the first fact on.
+    WaitsForLock,
+    /// State: the node believes that it holds the lock, and its epoch identifies it.
+    HoldsLock,
+    /// Fact: the holder of a lock has finished its job.
+    FinishesJob,
+    /// Fact: the store that a lock guards has accepted a write.
+    AcceptsWrite {
+        /// Identifies the job among those of all nodes.
+        job: u64,
+    },
+
+    // Subjects of captions.
+    /// Fact: its caption is about the message that caused it. Messages of that kind, with the same
+    /// meanings, are preferred on their way to the node.
+    AboutCause,
+    /// Fact: its caption is about votes, which are preferred on their way to the node.
+    AboutVotes,
+    /// Fact or violation: its caption is about the messages that mean [`Suspects`](Self::Suspects).
+    AboutSuspicions,
+    /// Fact, violation or step: its caption is about a write to disk, whose sync is drawn.
+    AboutDisk,
+    /// Fact or step: its caption is about messages of this [kind](super::Payload::kind), which are
+    /// preferred on their way to the node.
+    AboutMessages(String),
+    /// Step: its caption replaces those of the facts with this name just before it.
+    AboutFacts(String),
+    /// Step: its caption replaces those of the crashes just before it.
+    AboutCrashes,
+
+    // Others.
+    /// Violation: the client history is inconsistent from the last witness on, which is a reply.
+    InconsistentHistory,
+    /// Violation: this many acknowledged writes are lost. They are marked on the client's lane.
+    LostWrites(u64),
+    /// Timer: belongs to the workload instead of the protocol, and is not drawn.
+    Workload,
+    /// Fact: the run depends on more than its seed from here on.
+    Unrepeatable,
+    /// State: labels show this instead of the name of the role, for an abbreviation: `SDOWN`.
+    ShownAs(&'static str),
+    /// Fault: its description, as clauses without initial capital and full stop.
+    Fault {
+        /// At its begin.
+        begins: Caption,
+        /// At its end; `None` if the part of the node says enough.
+        ends: Option<Caption>,
+    },
+}

@@ -1,0 +1,58 @@
+//! The meanings of the events of a trace.
+
+use super::events::{EventKind, Trace, TraceEvent};
+use crate::protocol::node::{Meaning, Subject};
+
+impl TraceEvent {
+    /// A snapshot shares its id with its cause, and with the snapshots of other nodes.
+    pub(super) fn subject(&self) -> Subject {
+        let is_snapshot = matches!(self.what, EventKind::Viewed(_));
+        Subject { event: self.id, snapshot_of: self.node.filter(|_| is_snapshot) }
+    }
+}
+
+impl Trace {
+    /// Returns what an event of this trace means.
+    ///
+    /// | event | declared by |
+    /// |---|---|
+    /// | [`Fact`](EventKind::Fact) | [`Fact::meanings`](crate::Fact::meanings) |
+    /// | [`Sent`](EventKind::Sent), with labels | [`Payload::meanings`](crate::Payload::meanings) |
+    /// | [`TimerFired`](EventKind::TimerFired) | [`Timer::meanings`](crate::Timer::meanings) |
+    /// | `StateChanged`, `Viewed` | [`Node::meanings`](crate::Node::meanings) |
+    /// | `Violated` | [`Invariant::meanings`](crate::Invariant::meanings) |
+    /// | `FaultBegan`, `FaultEnded` | the engine |
+    /// | [`Step`](EventKind::Step) | the scenario |
+    ///
+    /// The meanings are stored in [`node_list`](Self::node_list): a trace that is built from the
+    /// parts of another one keeps them if it takes that list.
+    pub fn meanings(&self, event: &TraceEvent) -> &[Meaning] {
+        self.node_list.declared.get(&event.subject()).map_or(&[], Vec::as_slice)
+    }
+
+    /// Replaces the meanings of the event at this index of [`events`](Self::events).
+    ///
+    /// ```
+    /// use sim_engine::{Duration, EventId, EventKind, Instant, Lexicon, Meaning, NodeList};
+    /// use sim_engine::{Trace, TraceEvent};
+    ///
+    /// let what = EventKind::TimerFired { timer: "next-order", waited: Duration::millis(5) };
+    /// let event = TraceEvent { id: EventId(1), at: Instant::ZERO, node: None, cause: None, what };
+    /// let mut trace = Trace {
+    ///     node_list: NodeList::default(),
+    ///     lexicon: Lexicon { epoch: "term", epoch_sign: "T", cells: "Logs" },
+    ///     end: Instant::ZERO,
+    ///     events: vec![event],
+    ///     forgotten: 0,
+    /// };
+    /// trace.declare(0, vec![Meaning::Workload]);
+    /// assert_eq!(trace.meanings(&trace.events[0]), [Meaning::Workload]);
+    /// ```
+    ///
+    /// # Panics
+    ///
+    /// Panics if there is no event at this index.
+    pub fn declare(&mut self, index: usize, meanings: Vec<Meaning>) {
+        self.node_list.declared.insert(self.events[index].subject(), meanings);
+    }
+}
