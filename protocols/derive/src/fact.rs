@@ -4,10 +4,12 @@ use proc_macro2::TokenStream;
 use quote::quote;
 use syn::DeriveInput;
 
-use crate::variant::{Variant, joined, variants};
+use crate::variant::{Variant, joined, meanings, variants};
 
-const ARGUMENTS: &[&str] =
-    &["name", "names", "weight", "caption", "mark", "span", "topics", "details", "inner", "hidden"];
+const ARGUMENTS: &[&str] = &[
+    "name", "names", "weight", "caption", "mark", "span", "topics", "details", "inner", "hidden",
+    "means", "meanings",
+];
 
 pub(crate) fn derive(input: &DeriveInput) -> syn::Result<TokenStream> {
     let (name, variants) = (&input.ident, variants(input, "fact", ARGUMENTS)?);
@@ -38,6 +40,7 @@ pub(crate) fn derive(input: &DeriveInput) -> syn::Result<TokenStream> {
     let mark = value_or(quote!(mark), quote!(__engine::Mark::None))?;
     let span = value_or(quote!(span), quote!(None))?;
     let topics = value_or(quote!(topics), quote!(__engine::Topics::UNKNOWN))?;
+    let meanings = meanings(&variants, &quote!(&self));
     Ok(quote! {
         impl #name {
             /// The names of all facts.
@@ -53,6 +56,7 @@ pub(crate) fn derive(input: &DeriveInput) -> syn::Result<TokenStream> {
             fn weight(&self) -> u8 { match self { #weight } }
             fn caption(&self) -> Option<__engine::Caption> { match self { #caption } }
             fn mark(&self) -> __engine::Mark { match self { #mark } }
+            #meanings
             fn span(&self) -> Option<__engine::FactSpan> { match self { #span } }
             #[inline]
             fn topics(&self) -> __engine::Topics { match self { #topics } }

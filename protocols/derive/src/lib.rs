@@ -25,6 +25,8 @@ use syn::DeriveInput;
 /// | `weight = 85` | the importance for captions, from 0 to 100 | 0 |
 /// | `caption = "{node} leads term {term}."` | a sentence with fields as placeholders | none |
 /// | `mark = Mark::Majority` | the symbol in figures | none |
+/// | `means = Meaning::WinsElection` | a `Meaning` or an `Option` of it; repeatable | none |
+/// | `meanings = fact.meanings()` | the meanings of an embedded fact | none |
 /// | `span = Some(blocked)` | the `FactSpan` that the fact begins or ends | none |
 /// | `topics = ROLES` | the topics for invariants | `Topics::UNKNOWN` |
 /// | `details = of.payload()` | the details, if they differ from the fields | the fields |
@@ -48,6 +50,8 @@ pub fn derive_fact(input: TokenStream) -> TokenStream {
 /// | `epoch = term` | the epoch that the message carries, a `u64` or an `Option` of it | none |
 /// | `topics = VOTES` | the topics for invariants | `Topics::UNKNOWN` |
 /// | `routine`, `routine = entries.is_empty()` | a heartbeat, a ping or the reply to one | no |
+/// | `means = Meaning::Vote` | a `Meaning` or an `Option` of it; repeatable | none |
+/// | `meanings = it.meanings()` | the meanings of an embedded message | none |
 /// | `kind = it.kind(), kinds = Other::KINDS` | the kinds of an embedded protocol | |
 /// | `request`, `response` | contains a `kit::Request`, a `kit::Response` | |
 ///
@@ -63,7 +67,9 @@ pub fn derive_message(input: TokenStream) -> TokenStream {
 /// The name of a timer is its variant in kebab-case. A variant with a field has one timer for each
 /// value; the field converts to `u64` and has a default. An enum with the variants `Retry` and
 /// `GiveUp` also implements `kit::ClientTimers`.
-#[proc_macro_derive(Timer)]
+///
+/// `#[timer(means = Meaning::Workload)]` on a variant declares a `Meaning`.
+#[proc_macro_derive(Timer, attributes(timer))]
 pub fn derive_timer(input: TokenStream) -> TokenStream {
     expand(timer::derive, input, &quote!(::protocols::kit))
 }
@@ -81,7 +87,7 @@ pub fn derive_partitura_message(input: TokenStream) -> TokenStream {
 }
 
 /// The derive [`Timer`](derive@Timer) for programs that depend on `partitura`.
-#[proc_macro_derive(PartituraTimer)]
+#[proc_macro_derive(PartituraTimer, attributes(timer))]
 pub fn derive_partitura_timer(input: TokenStream) -> TokenStream {
     expand(timer::derive, input, &quote!(::partitura::kit))
 }

@@ -4,10 +4,12 @@ use proc_macro2::TokenStream;
 use quote::quote;
 use syn::{DeriveInput, Error};
 
-use crate::variant::{Variant, joined, variants};
+use crate::variant::{Variant, joined, meanings, variants};
 
-const ARGUMENTS: &[&str] =
-    &["kind", "kinds", "label", "bytes", "epoch", "topics", "routine", "request", "response"];
+const ARGUMENTS: &[&str] = &[
+    "kind", "kinds", "label", "bytes", "epoch", "topics", "routine", "request", "response",
+    "means", "meanings",
+];
 
 pub(crate) fn derive(input: &DeriveInput) -> syn::Result<TokenStream> {
     let (name, variants) = (&input.ident, variants(input, "message", ARGUMENTS)?);
@@ -41,6 +43,7 @@ pub(crate) fn derive(input: &DeriveInput) -> syn::Result<TokenStream> {
         None => quote!(false),
     });
     let label = arms(&label);
+    let meanings = meanings(&variants, &quote!(&self));
     let client_message = client_message(input, &variants)?;
     Ok(quote! {
         impl #name {
@@ -54,6 +57,7 @@ pub(crate) fn derive(input: &DeriveInput) -> syn::Result<TokenStream> {
             fn epoch(&self) -> Option<u64> { match self { #epoch } }
             fn topics(&self) -> __engine::Topics { match self { #topics } }
             fn is_routine(&self) -> bool { match self { #routine } }
+            #meanings
         }
 
         impl ::std::fmt::Display for #name {

@@ -4,10 +4,10 @@ use proc_macro2::TokenStream;
 use quote::quote;
 use syn::DeriveInput;
 
-use crate::variant::{Variant, variants};
+use crate::variant::{Variant, meanings, variants};
 
 pub(crate) fn derive(input: &DeriveInput) -> syn::Result<TokenStream> {
-    let (name, variants) = (&input.ident, variants(input, "timer", &[])?);
+    let (name, variants) = (&input.ident, variants(input, "timer", &["means"])?);
     let names: Vec<String> = variants.iter().map(Variant::kebab).collect();
     let (mut plain, mut keyed) = (0_u16, 0_u16);
     let slots: TokenStream = variants
@@ -28,6 +28,7 @@ pub(crate) fn derive(input: &DeriveInput) -> syn::Result<TokenStream> {
             (variant.name, variant.only_field().map(|_| quote!((Default::default()))));
         quote!(#name => Some(Self::#timer #key),)
     });
+    let meanings = meanings(&variants, &quote!(self));
     let has = |wanted: &str| variants.iter().any(|variant| variant.name == wanted);
     let client_timers = (has("Retry") && has("GiveUp")).then(|| {
         quote! {
@@ -47,6 +48,7 @@ pub(crate) fn derive(input: &DeriveInput) -> syn::Result<TokenStream> {
             const PLAIN: u16 = #plain;
             fn slot(self) -> __engine::TimerSlot { match self { #slots } }
             fn name(self) -> &'static str { match self { #name_arms } }
+            #meanings
             fn named(name: &str) -> Option<Self> {
                 match name {
                     #(#timers)*

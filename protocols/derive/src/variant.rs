@@ -99,6 +99,12 @@ impl Variant<'_> {
         self.arguments.iter().find(|argument| argument.name == name)?.value.as_ref()
     }
 
+    /// The values of an argument that may be repeated.
+    fn values(&self, name: &'static str) -> impl Iterator<Item = &TokenStream> {
+        let named = self.arguments.iter().filter(move |argument| argument.name == name);
+        named.filter_map(|argument| argument.value.as_ref())
+    }
+
     /// The value if it is a string literal.
     pub(crate) fn text(&self, name: &str) -> Option<LitStr> {
         syn::parse2(self.value(name)?.clone()).ok()
@@ -141,6 +147,32 @@ impl Variant<'_> {
             }
             Fields::Unnamed(_) => quote!(Self::#name(..) => #body,),
             Fields::Unit => quote!(Self::#name => #body,),
+        }
+    }
+}
+
+/// The method `meanings` with this receiver; nothing if no variant has any.
+pub(crate) fn meanings(variants: &[Variant<'_>], receiver: &TokenStream) -> TokenStream {
+    let lists = |variant: &Variant<'_>| -> Vec<TokenStream> {
+        let optional = |meaning| quote!(Into::<Option<__engine::Meaning>>::into(#meaning));
+        let own = variant.values("means").map(optional);
+        let inner = variant.has("inner").then(|| quote!(__engine::Fact::meanings(it)));
+        own.chain(variant.values("meanings").cloned()).chain(inner).collect()
+    };
+    let arms = variants.iter().filter_map(|variant| {
+        let lists = lists(variant);
+        (!lists.is_empty()).then(|| variant.arm(quote!({ #(all_meanings.extend(#lists);)* })))
+    });
+    let arms: Vec<TokenStream> = arms.collect();
+    if arms.is_empty() {
+        return TokenStream::new();
+    }
+    let others = (arms.len() < variants.len()).then(|| quote!(_ => {}));
+    quote! {
+        fn meanings(#receiver) -> Vec<__engine::Meaning> {
+            let mut all_meanings = Vec::new();
+            match self { #(#arms)* #others }
+            all_meanings
         }
     }
 }

@@ -2,7 +2,7 @@
 
 pub use history_checkers::Model;
 pub use sim_engine::{
-    Event, EventId, Invariant, InvariantInfo, InvariantKind, Key, Lexicon, Look, Mutant,
+    Event, EventId, Invariant, InvariantInfo, InvariantKind, Key, Lexicon, Look, Meaning, Mutant,
     MutantClass, MutantInfo, Never, NodeId, NodeView, Operation, Protocol, Reply, RoleClass, Row,
     Standing, Violation,
 };

@@ -4,8 +4,8 @@ use std::fmt::Debug;
 
 use serde::de::DeserializeOwned;
 use sim_engine::{
-    Admin, ClientCommand, Data, Detail, Durable, Effects, Event, Fact, Node, NodeView, Operation,
-    Payload, Port, Role, RoleClass, Standing, StepContext,
+    Admin, ClientCommand, Data, Detail, Durable, Effects, Event, Fact, Meaning, Node, NodeView,
+    Operation, Payload, Port, Role, RoleClass, Standing, StepContext,
 };
 
 use super::client::Client;
@@ -64,6 +64,11 @@ pub trait Service: Data {
 
     /// Returns named values for captions of scenario steps.
     fn details(&self) -> Vec<(&'static str, Detail)> {
+        Vec::new()
+    }
+
+    /// Returns what the current state means to figures and measurements.
+    fn meanings(&self) -> Vec<Meaning> {
         Vec::new()
     }
 
@@ -137,6 +142,10 @@ impl<S: Service> Node for ServiceNode<S> {
 
     fn details(&self) -> Vec<(&'static str, Detail)> {
         self.server().map_or_else(Vec::new, S::details)
+    }
+
+    fn meanings(&self) -> Vec<Meaning> {
+        self.server().map_or_else(Vec::new, S::meanings)
     }
 
     fn disk_view(durable: &S::Durable) -> Option<NodeView> {

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use sim_engine::{Key, OpId, Operation};
+use sim_engine::{Key, Meaning, OpId, Operation};
 
 use crate::atomic_commit::state::{Decision, Plan, Txn};
 use crate::kit::{self, message_bytes, without};
@@ -44,6 +44,7 @@ pub enum Message {
     PreAbort(Txn),
     /// The reply to a pre-commit or pre-abort. `done` is false if the participant cannot do it.
     #[message(label = if *done { "ack" } else { "cannot" }, epoch = color(*to))]
+    #[message(means = done.then_some(Meaning::Acknowledgment))]
     PreAck { txn: Txn, to: Decision, done: bool },
     /// The decision to commit.
     #[message(label = "COMMIT", epoch = COMMIT)]
@@ -53,6 +54,7 @@ pub enum Message {
     Abort(Txn),
     /// The acknowledgement of a decision.
     #[message(label = "ack")]
+    #[message(means = Meaning::Acknowledgment)]
     Ack(Txn),
     /// A request for the state of a transaction. Contains the plan for nodes without a record of
     /// it. `leads` is true if the sender takes over from the coordinator.

@@ -1,6 +1,6 @@
 //! The messages and the timers.
 
-use sim_engine::{Key, NodeId};
+use sim_engine::{Key, Meaning, NodeId};
 
 use super::state::tree::NodeHash;
 use super::state::{Context, Siblings, Version};
@@ -33,6 +33,7 @@ pub enum Message {
     Store { round: u64, key: Key, version: Version, home: Option<NodeId> },
     /// The version is on disk.
     #[message(label = "ack")]
+    #[message(means = Meaning::Acknowledgment)]
     StoreReply { round: u64 },
     /// A coordinator updates a home that replied to a get with older versions.
     #[message(label = "repair {key}={siblings}")]
@@ -42,6 +43,7 @@ pub enum Message {
     Handoff { key: Key, siblings: Siblings },
     /// The home has stored the hint.
     #[message(label = "ack")]
+    #[message(means = Meaning::Acknowledgment)]
     HandoffReply { key: Key, siblings: Siblings },
     /// The hashes of some nodes of a level of the hash tree.
     #[message(label = "hashes", routine)]

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use sim_engine::NodeId;
+use sim_engine::{Meaning, NodeId};
 
 use crate::kit;
 
@@ -80,6 +80,7 @@ pub enum Message {
     PingReq { probe: Probe, news: Piggyback },
     /// The target has replied.
     #[message(label = label("ack", news), routine = is_routine(probe, news))]
+    #[message(means = Meaning::Acknowledgment)]
     Ack { probe: Probe, news: Piggyback },
 }
 

@@ -1,6 +1,6 @@
 //! The facts of clients, of the servers of the lock, and of the store.
 
-use sim_engine::{Caption, Detail, NodeId};
+use sim_engine::{Caption, Detail, Meaning, NodeId};
 
 use crate::kit::{self, caption};
 use crate::{redis, zab};
@@ -10,6 +10,7 @@ use crate::{redis, zab};
 #[expect(missing_docs, reason = "the sentence of a variant says what its fields are")]
 pub enum Fact {
     /// A client begins to wait for the lock.
+    #[fact(means = Meaning::WaitsForLock)]
     LockRequested,
     /// An attempt has failed after this number of servers granted it.
     #[fact(weight = 10)]
@@ -19,6 +20,7 @@ pub enum Fact {
     LockAcquired { token: Option<u64> },
     /// The holder has finished its job.
     #[fact(weight = 55, caption = "{node} has finished its job and releases the lock.")]
+    #[fact(means = Meaning::FinishesJob)]
     LockReleased,
     /// The holder abandons its job.
     #[fact(weight = 75, caption = "{node} abandons its job: {reason}.")]
@@ -43,6 +45,7 @@ pub enum Fact {
     LockExpired { owner: NodeId },
     /// The store has accepted a write.
     #[fact(weight = 10)]
+    #[fact(means = Meaning::AcceptsWrite { job: *job })]
     WriteAccepted { client: NodeId, job: u64, token: Option<u64> },
     /// The store has refused a write.
     #[fact(
@@ -55,12 +58,14 @@ pub enum Fact {
         name = listed(it, OF_REDIS), names = OF_REDIS, details = details(it),
         caption = it.caption(), weight = if it.name() == "+promoted-slave" { 80 } else { 0 }
     )]
+    #[fact(meanings = it.meanings())]
     Redis(redis::Fact),
     /// A fact of ZooKeeper.
     #[fact(
         name = listed(it, OF_ZOOKEEPER), names = OF_ZOOKEEPER, details = details(it),
         caption = it.caption(), weight = if it.name() == "session-expired" { 80 } else { 0 }
     )]
+    #[fact(meanings = it.meanings())]
     Zookeeper(zab::Fact),
 }
 

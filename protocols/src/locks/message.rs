@@ -28,12 +28,14 @@ pub enum Message {
         kind = redis_kind(it), kinds = &["Replication", "Control"], label = redis_label(it),
         bytes = it.bytes(), routine = !is_about_lock(it)
     )]
+    #[message(meanings = it.meanings())]
     Redis(redis::Message),
     /// A message of ZooKeeper.
     #[message(
         kind = zookeeper_kind(it), kinds = &["WatchEvent", "Zab"], label = zookeeper_label(it),
         bytes = it.bytes(), routine = zookeeper_kind(it) == "Zab"
     )]
+    #[message(meanings = it.meanings())]
     Zookeeper(zab::Message),
 }
 

@@ -43,7 +43,7 @@ pub use server::Server;
 pub use state::{Owner, Request};
 
 use sim_engine::{
-    Effects, Event, Exemption, Invariant, InvariantInfo, Lexicon, MutantInfo, Never, Node,
+    Effects, Event, Exemption, Invariant, InvariantInfo, Lexicon, Meaning, MutantInfo, Never, Node,
     NodeList, NodeView, Protocol, Setting, SetupError, Standing, StepContext,
 };
 
@@ -96,6 +96,10 @@ impl Node for LockNode {
             Self::Server(server) => server.standing(),
             Self::Store(_) => store::STANDING,
         }
+    }
+
+    fn meanings(&self) -> Vec<Meaning> {
+        if let Self::Client(client) = self { client.meanings() } else { Vec::new() }
     }
 
     fn view(&self) -> NodeView {

@@ -2,7 +2,7 @@
 
 use schemars::JsonSchema;
 use serde::Deserialize;
-use sim_engine::{Duration, NodeId, NodeList, NodeSpec, TimerSlot};
+use sim_engine::{Duration, Meaning, NodeId, NodeList, NodeSpec, TimerSlot};
 
 use crate::redis::{self, RedisRole, SentinelSettings, ServerSettings};
 use crate::zab::{self, ZabRole};
@@ -125,6 +125,7 @@ impl sim_engine::Port for Port {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, crate::kit::Timer)]
 pub enum Alarm {
     /// The next job is due.
+    #[timer(means = Meaning::Workload)]
     Job,
     /// The work is done, or the store has not replied to the last write.
     Work,
@@ -167,6 +168,14 @@ impl sim_engine::Timer for Timer {
             Self::Client(alarm) => alarm.name(),
             Self::Redis(timer) => timer.name(),
             Self::Zookeeper(alarm) => alarm.name(),
+        }
+    }
+
+    fn meanings(self) -> Vec<Meaning> {
+        match self {
+            Self::Client(alarm) => alarm.meanings(),
+            Self::Redis(timer) => timer.meanings(),
+            Self::Zookeeper(alarm) => alarm.meanings(),
         }
     }
 

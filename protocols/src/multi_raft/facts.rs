@@ -14,6 +14,7 @@ pub enum Fact {
     #[fact(name = fact.name(), names = raft::Fact::NAMES, weight = weight(fact))]
     #[fact(mark = fact.mark())]
     #[fact(details = [details![group], fact.details()].concat(), caption = caption(*group, fact))]
+    #[fact(meanings = fact.meanings())]
     Raft { group: GroupId, fact: raft::Fact },
     /// A server rejected a command because the client's map has an older epoch.
     #[fact(weight = 78, details = details![client, key, epoch, own_epoch = own])]

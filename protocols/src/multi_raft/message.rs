@@ -16,6 +16,7 @@ pub enum Message {
     #[message(kind = message.kind(), kinds = raft::Message::KINDS, label = label(*group, message))]
     #[message(bytes = message.bytes() + 8, routine = message.is_routine())]
     #[message(epoch = message.epoch().map(|_| group.number()))]
+    #[message(meanings = message.meanings())]
     Raft { group: GroupId, message: raft::Message },
     /// A command of a client.
     #[message(label = format!("{} {}", it.group, it.operation), bytes = 80)]

@@ -5,8 +5,8 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 
 use sim_engine::{
-    Effects, Event, Never, Node, NodeId, NodeList, NodeView, RoleClass, Row, Standing, StepContext,
-    Ticket, Tone, embed,
+    Effects, Event, Meaning, Never, Node, NodeId, NodeList, NodeView, RoleClass, Row, Standing,
+    StepContext, Ticket, Tone, embed,
 };
 
 use super::admin::Admin;
@@ -136,6 +136,12 @@ impl Service for Server {
                 epoch: 0,
             },
         }
+    }
+
+    fn meanings(&self) -> Vec<Meaning> {
+        Vec::from_iter(
+            (self.standing().class == RoleClass::Candidate).then_some(Meaning::Campaigns),
+        )
     }
 
     /// One row per group: the role (`L` for leader, `C` for candidate, `F` for follower), the term,

@@ -1,6 +1,6 @@
 //! The facts and their captions.
 
-use sim_engine::{Mark, NodeId};
+use sim_engine::{Mark, Meaning, NodeId};
 
 use super::state::{Proposal, Proposals, Value};
 use crate::kit;
@@ -29,6 +29,7 @@ pub enum Fact {
         caption = "{node} has promises from {quorum} and proposes its own value: {proposal}.",
         mark = Mark::Majority
     )]
+    #[fact(means = Meaning::AboutCause)]
     Proposed { proposal: Proposal, quorum: Vec<NodeId> },
     /// The proposer of a single decree began phase 2 with a reported value.
     #[fact(
@@ -37,6 +38,7 @@ pub enum Fact {
                    ballot {ballot}.",
         mark = Mark::Majority
     )]
+    #[fact(means = Meaning::AboutCause)]
     Adopted { ballot: u64, value: Value, own: Value, reported: Proposals, quorum: Vec<NodeId> },
     /// A proposer of Multi-Paxos completed phase 1.
     #[fact(
@@ -45,6 +47,7 @@ pub enum Fact {
                    ballot {ballot}.",
         mark = Mark::Majority
     )]
+    #[fact(means = Meaning::WinsElection, means = Meaning::AboutCause)]
     BecameLeader { ballot: u64, first: u64, quorum: Vec<NodeId> },
     /// A new leader proposes a reported value in its own ballot.
     #[fact(weight = 55, caption = "{node} proposes {value} for slot {slot} again.")]
@@ -54,6 +57,7 @@ pub enum Fact {
     GapFilled { slot: u64 },
     /// An accepted proposal is on the acceptor's disk.
     #[fact(weight = 28, caption = "{node} accepts {proposal}.")]
+    #[fact(means = Meaning::AboutCause)]
     Accepted { proposal: Proposal },
     /// An acceptor rejected a message.
     #[fact(weight = 50, caption = "{node} rejects ballot {ballot}: it has promised {promised}.")]
@@ -67,6 +71,7 @@ pub enum Fact {
         caption = "{node} learns that {proposal} is chosen: it is accepted by {quorum}.",
         mark = Mark::Majority
     )]
+    #[fact(means = Meaning::AboutCause)]
     Chosen { proposal: Proposal, value: Value, quorum: Vec<NodeId> },
     /// A node learned a chosen proposal from another one.
     #[fact(weight = 25, caption = "{node} learns from {from} that {proposal} is chosen.")]

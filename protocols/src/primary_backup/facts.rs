@@ -1,6 +1,6 @@
 //! The facts.
 
-use sim_engine::{Duration, Key, NodeId};
+use sim_engine::{Duration, Key, Meaning, NodeId};
 
 use crate::kit;
 
@@ -29,6 +29,7 @@ pub enum Fact {
     Promoted { primary: NodeId, epoch: u64, servers: Vec<NodeId> },
     /// A primary learned of a later epoch.
     #[fact(weight = 70, caption = "{node} learns of epoch {epoch} and becomes a backup.")]
+    #[fact(means = about("NewEpoch"), means = about("Rejection"))]
     Deposed { epoch: u64 },
     /// A backup rejected entries.
     #[fact(weight = 72, caption = "{node} is in epoch {epoch} and rejects entries from {from}.")]
@@ -38,9 +39,11 @@ pub enum Fact {
         weight = 62,
         caption = "{node} acknowledges {write} with {copies} of {servers} copies confirmed."
     )]
+    #[fact(means = about("Ack"))]
     Acknowledged { write: String, copies: u64, servers: u64 },
     /// A backup confirmed an entry this long after the primary appended it.
     #[fact(weight = 20, caption = "{backup} confirms log index {index} after {replication_lag}.")]
+    #[fact(means = Meaning::Replicated { lag: *replication_lag })]
     Replicated { backup: NodeId, index: u64, replication_lag: Duration },
     /// A backup requested entries.
     #[fact(weight = 25, caption = "{backup} requests the log from index {index}.")]
@@ -64,4 +67,8 @@ pub enum Fact {
     /// The primary uses another in-sync set.
     #[fact(weight = 83, caption = "The in-sync set of {node} is now {servers}.")]
     InSyncChanged { servers: Vec<NodeId> },
+}
+
+fn about(kind: &str) -> Meaning {
+    Meaning::AboutMessages(kind.to_owned())
 }

@@ -1,6 +1,6 @@
 //! The messages and the timers.
 
-use sim_engine::Instant;
+use sim_engine::{Instant, Meaning};
 
 use super::state::{Entry, InSync, Position, View, label};
 use crate::kit::{self, Request, Response, message_bytes};
@@ -46,6 +46,7 @@ pub enum Message {
     Replicate(Batch),
     /// A backup has the log up to this index on disk.
     #[message(label = "ack", epoch = epoch)]
+    #[message(means = Meaning::Acknowledgment)]
     Ack { epoch: u64, index: u64 },
     /// A backup requests the entries after a position of its log.
     #[message(label = format!("fetch from {}", after.index + 1), epoch = epoch)]

@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use sim_engine::{Cell, Durable, Never, NodeId, Operation, Rng};
+use sim_engine::{Cell, Durable, Meaning, Never, NodeId, Operation, Rng};
 
 use crate::kit::{self, Log, Request, message_bytes};
 
@@ -76,8 +76,19 @@ impl Disk {
             epoch: entry.term(),
             committed: index <= commit,
         };
+        self.shown().map(cell).collect()
+    }
+
+    /// The entries of a view that have no request.
+    pub(super) fn no_ops(&self) -> Vec<Meaning> {
+        let no_ops = self.shown().filter(|(_, entry)| entry.payload().is_none());
+        no_ops.map(|(index, entry)| Meaning::NoOp { index, epoch: entry.term() }).collect()
+    }
+
+    /// The entries of a view, with their indices.
+    fn shown(&self) -> impl Iterator<Item = (u64, &Entry)> {
         let hidden = self.log.last_index().saturating_sub(CELLS.into());
-        (hidden + 1..).zip(self.log.entries_after(hidden, CELLS)).map(cell).collect()
+        (hidden + 1..).zip(self.log.entries_after(hidden, CELLS))
     }
 }
 

@@ -1,6 +1,6 @@
 //! The facts.
 
-use sim_engine::{Mark, NodeId};
+use sim_engine::{Mark, Meaning, NodeId};
 
 use super::state::{Register, Version};
 use crate::kit;
@@ -34,6 +34,7 @@ pub enum Fact {
                    {node} is complete.",
         mark = Mark::Majority
     )]
+    #[fact(means = Meaning::AboutCause)]
     WriteCompleted {
         /// The register.
         register: Register,

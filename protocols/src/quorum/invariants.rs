@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use history_checkers::Model;
 use sim_engine::{
     Duration, End, Ended, Ending, EventId, Invariant, InvariantInfo, InvariantKind, Key, Look,
-    NodeId, Operation, Reads, Recovery, Violation,
+    Meaning, NodeId, Operation, Reads, Recovery, Violation,
 };
 
 use super::QuorumNode;
@@ -72,6 +72,10 @@ impl<I: Invariant<QuorumNode>> Invariant<QuorumNode> for NeedsOverlap<I> {
         let can_miss = quorums.write + quorums.read <= quorums.replicas;
         let reason = "read and write quorums need not overlap (Gifford 1979)";
         self.0.at_end(end).map_err(|it| it.exempt_if(can_miss, reason))
+    }
+
+    fn meanings(&self) -> Vec<Meaning> {
+        self.0.meanings()
     }
 
     fn exercised(&self) -> u64 {

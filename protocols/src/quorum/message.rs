@@ -1,6 +1,6 @@
 //! The messages.
 
-use sim_engine::Key;
+use sim_engine::{Key, Meaning};
 
 use super::state::Register;
 use crate::kit;
@@ -34,6 +34,7 @@ pub enum Message {
     },
     /// A replica has stored this version or a later one.
     #[message(label = "ack")]
+    #[message(means = Meaning::Acknowledgment)]
     WriteReply {
         /// The phase.
         round: u64,

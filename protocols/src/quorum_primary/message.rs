@@ -4,7 +4,7 @@ use std::fmt;
 
 use schemars::JsonSchema;
 use serde::Deserialize;
-use sim_engine::{Key, Mark};
+use sim_engine::{Key, Mark, Meaning};
 
 use super::state::{Copies, Version};
 use crate::kit::{self, Request, Response};
@@ -34,6 +34,7 @@ pub enum Message {
     Write { epoch: u64, round: u64, copies: Copies },
     /// The copies are on disk.
     #[message(label = "ack", epoch = epoch)]
+    #[message(means = Meaning::Acknowledgment)]
     WriteReply { epoch: u64, round: u64 },
     /// The receiver is in an old epoch.
     #[message(label = "epoch is {epoch}", epoch = epoch)]

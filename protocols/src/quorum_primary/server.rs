@@ -1,7 +1,8 @@
 //! A server: replica, or primary of an epoch.
 
 use sim_engine::{
-    Detail, Event, Key, Never, NodeId, NodeView, Operation, Reply, RoleClass, Row, Standing, Tone,
+    Detail, Event, Key, Meaning, Never, NodeId, NodeView, Operation, Reply, RoleClass, Row,
+    Standing, Tone,
 };
 
 use super::config::PrimaryConfig;
@@ -106,6 +107,12 @@ impl Service for Server {
     fn details(&self) -> Vec<(&'static str, Detail)> {
         let copies = Detail::Text(self.disk.copies.to_string());
         vec![("copies", copies), ("epoch", Detail::Number(self.disk.epoch))]
+    }
+
+    fn meanings(&self) -> Vec<Meaning> {
+        Vec::from_iter(
+            (self.standing().class == RoleClass::Candidate).then_some(Meaning::Campaigns),
+        )
     }
 
     fn disk_view(disk: &Disk) -> Option<NodeView> {

@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use sim_engine::{Operation, Payload, Topics};
+use sim_engine::{Meaning, Operation, Payload, Topics};
 
 use super::topics::{ANSWERS, REQUESTS, TERMS, VOTES};
 use crate::kit::{self, Answer, ClientMessage, Request, Response, message_bytes};
@@ -19,6 +19,7 @@ pub enum Message {
     /// The reply.
     #[message(epoch = it.term, topics = VOTES.and(TERMS))]
     #[message(label = if it.granted { "vote" } else { "no vote" })]
+    #[message(means = it.granted.then_some(Meaning::Vote))]
     RequestVoteReply(VoteReply),
     /// A pre-candidate checks whether it would get a vote (dissertation 9.6).
     #[message(epoch = it.term)]
@@ -33,12 +34,14 @@ pub enum Message {
     /// The reply.
     #[message(epoch = it.term, topics = ANSWERS.and(TERMS), label = it)]
     #[message(routine = matches!(it.result, AppendResult::Matches { brought: 0, .. }))]
+    #[message(means = it.is_match().then_some(Meaning::Acknowledgment))]
     AppendEntriesReply(AppendReply),
     /// A heartbeat in etcd's profile. Elsewhere heartbeats are empty AppendEntries.
     #[message(epoch = it.term, topics = TERMS, label = "heartbeat", routine)]
     Heartbeat(Heartbeat),
     /// The reply.
     #[message(epoch = it.term, topics = ANSWERS.and(TERMS), label = "ack", routine)]
+    #[message(means = Meaning::Acknowledgment)]
     HeartbeatReply(HeartbeatReply),
     /// A part of a snapshot, for a follower that needs compacted entries.
     #[message(epoch = it.term, topics = TERMS, label = format!("snapshot {}", it.last.index))]
@@ -198,6 +201,12 @@ impl fmt::Display for AppendRequest {
             [entry] => write!(f, "Append {}", entry.payload()),
             entries => write!(f, "Append {} entries", entries.len()),
         }
+    }
+}
+
+impl AppendReply {
+    const fn is_match(&self) -> bool {
+        matches!(self.result, AppendResult::Matches { .. })
     }
 }
 

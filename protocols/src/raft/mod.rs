@@ -88,8 +88,8 @@ pub use state::{
 };
 
 use sim_engine::{
-    Detail, Duration, Event, Exemption, Invariant, InvariantInfo, Lexicon, MutantInfo, Never,
-    NodeList, NodeView, Operation, Protocol, Setting, SetupError, Standing,
+    Detail, Duration, Event, Exemption, Invariant, InvariantInfo, Lexicon, Meaning, MutantInfo,
+    Never, NodeList, NodeView, Operation, Protocol, Setting, SetupError, Standing,
 };
 
 use crate::kit::{ClientOptions, ClientTimes, Cx, Out, Servers, Service, ServiceNode};
@@ -142,6 +142,10 @@ impl Service for Server {
 
     fn view(&self) -> NodeView {
         self.view()
+    }
+
+    fn meanings(&self) -> Vec<Meaning> {
+        self.meanings()
     }
 
     fn disk_view(durable: &Self::Durable) -> Option<NodeView> {

@@ -1,6 +1,6 @@
 //! What Sentinels report: the events of Redis Sentinel, with their published names and texts.
 
-use sim_engine::{Caption, Detail, Duration, Instant, Mark, NodeId, Topics};
+use sim_engine::{Caption, Detail, Duration, Instant, Mark, Meaning, NodeId, Topics};
 
 use super::state::{Subject, SubjectKind};
 use crate::kit;
@@ -123,6 +123,7 @@ pub enum SentinelEvent {
         topics = OPINIONS,
         details = of.payload_with(format!("#quorum {agree}/{quorum}"))
     )]
+    #[fact(means = Meaning::AboutVotes)]
     ObjectivelyDown {
         /// The master.
         of: Subject,
@@ -242,6 +243,7 @@ pub enum SentinelEvent {
             ("", Detail::Node(*to))
         ]
     )]
+    #[fact(means = Meaning::AboutCause)]
     SwitchMaster {
         /// The old master.
         from: NodeId,

@@ -3,10 +3,10 @@
 use std::fmt;
 use std::sync::Arc;
 
-use sim_engine::NodeId;
+use sim_engine::{Meaning, NodeId};
 
 use super::state::cluster::{Claim, HEADER_BYTES, Header, Packet};
-use super::state::{Command, Entry, Hello, Position, Rdb, ReplicationId, Reply};
+use super::state::{Command, Entry, Hello, Position, Query, Rdb, ReplicationId, Reply};
 use crate::kit;
 
 /// The longest part of a command that arrives at once.
@@ -17,6 +17,7 @@ pub(super) const PART: u32 = 16_384;
 pub enum Message {
     /// A command of a client.
     #[message(label = "{command}", bytes = 64, routine = is_routine(command))]
+    #[message(means = suspicion(command))]
     Command {
         /// The number of the command on its connection.
         number: u64,
@@ -25,6 +26,7 @@ pub enum Message {
     },
     /// The reply to a command.
     #[message(label = "{reply}", routine = is_routine_reply(reply))]
+    #[message(means = vote(reply))]
     Reply {
         /// The number of the command.
         number: u64,
@@ -83,6 +85,7 @@ pub enum Message {
     Newline,
     /// A replica has executed the stream up to this offset.
     #[message(label = "ACK {it}", bytes = 40, routine)]
+    #[message(means = Meaning::Acknowledgment)]
     Ack(u64),
     /// A ping on the cluster bus.
     #[message(
@@ -110,6 +113,7 @@ pub enum Message {
     Meet(Box<Packet>),
     /// A majority of the masters suspects this node.
     #[message(label = "FAIL", bytes = HEADER_BYTES + 40)]
+    #[message(means = Meaning::FailureNotice)]
     Fail(NodeId),
     /// A replica requests votes.
     #[message(label = "AUTH_REQUEST", bytes = HEADER_BYTES, epoch = u64::from(it.current_epoch))]
@@ -123,6 +127,19 @@ pub enum Message {
     /// A replica begins a manual failover.
     #[message(label = "MFSTART", bytes = HEADER_BYTES)]
     MfStart,
+}
+
+/// A Sentinel that agrees counts towards the quorum.
+fn vote(reply: &Reply) -> Option<Meaning> {
+    matches!(reply, Reply::MasterDown { is_down: true, .. }).then_some(Meaning::Vote)
+}
+
+/// A Sentinel asks about a master only while it considers that master down.
+fn suspicion(command: &Command) -> Option<Meaning> {
+    let Command::Sentinel(Query::IsMasterDown { master, .. }) = command else {
+        return None;
+    };
+    Some(Meaning::Suspects { peer: *master })
 }
 
 const fn is_routine(command: &Command) -> bool {

@@ -75,7 +75,7 @@ pub use sentinel::{RedisSentinel, Sentinel};
 pub use server::{Caller, LinkState, MasterLink, Replica, Server};
 
 use sim_engine::{
-    Invariant, InvariantInfo, Lexicon, MutantInfo, NodeList, NodeView, Protocol, Recorded,
+    Invariant, InvariantInfo, Lexicon, Meaning, MutantInfo, NodeList, NodeView, Protocol, Recorded,
     SetupError, Standing,
 };
 
@@ -153,6 +153,14 @@ impl Service for Instance {
             Self::Server(server) => server.view(),
             Self::Sentinel(sentinel) => sentinel.view(),
             Self::Member(member) => member.view(),
+        }
+    }
+
+    fn meanings(&self) -> Vec<Meaning> {
+        match self {
+            Self::Server(server) => server.meanings(),
+            Self::Sentinel(sentinel) => sentinel.meanings(),
+            Self::Member(member) => member.meanings(),
         }
     }
 

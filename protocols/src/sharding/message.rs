@@ -1,6 +1,6 @@
 //! The messages and the timers.
 
-use sim_engine::Key;
+use sim_engine::{Key, Meaning};
 
 use super::admin::Admin;
 use super::state::{Plan, Records, Stage, label};
@@ -30,12 +30,14 @@ pub enum Message {
     Install { plan: Plan },
     /// A server has sent this number of keys; after the commit, it holds this number.
     #[message(label = "done", routine)]
+    #[message(means = Meaning::Acknowledgment)]
     Done { stage: Stage, keys: u64 },
     /// A server copies keys to their new owner.
     #[message(label = label(records), bytes = message_bytes(32, records.len(), 32))]
     Transfer { plan: Plan, records: Records },
     /// The transfer that begins with this key is on disk.
     #[message(label = "ack", routine)]
+    #[message(means = Meaning::Acknowledgment)]
     Stored { stage: Stage, first: Key },
     /// A range is too large, and this is its median.
     #[message(label = "split at {key}")]

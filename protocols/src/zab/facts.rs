@@ -1,6 +1,6 @@
 //! The facts that a server emits. Names are those of the recordings of ZooKeeper.
 
-use sim_engine::{Detail, Mark, NodeId, Topics};
+use sim_engine::{Detail, Mark, Meaning, NodeId, Topics};
 
 use super::topics::{APPLIES, COMMITS, PROPOSALS, REPLIES, ROLES, SESSIONS};
 use crate::kit::{self, ToDetail};
@@ -50,6 +50,7 @@ pub enum Fact {
         caption = "{node} votes for {to}, whose history ends at {zxid}.",
         topics = ROLES
     )]
+    #[fact(means = Meaning::VotesFor { candidate: *to }, means = Meaning::AboutVotes)]
     VoteChanged { to: NodeId, zxid: Zxid },
     /// The server won the election. It does not serve yet.
     #[fact(
@@ -57,6 +58,7 @@ pub enum Fact {
         caption = "{node} has a quorum of votes. Its history ends at {zxid}.",
         topics = ROLES
     )]
+    #[fact(means = Meaning::WinsElection, means = Meaning::AboutVotes)]
     Leading { zxid: Zxid },
     /// The server follows the leader that a quorum elected.
     #[fact(topics = ROLES)]

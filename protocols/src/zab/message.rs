@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use sim_engine::{Duration, NodeId};
+use sim_engine::{Duration, Meaning, NodeId};
 
 use crate::kit;
 use crate::zab::state::{Call, Entry, Outcome, Session, Snapshot, Watch, Watched, Zxid};
@@ -20,9 +20,13 @@ pub struct Vote {
 
 impl Vote {
     /// Names the epoch only if it is not that of the zxid.
-    fn label(self) -> String {
+    fn rank(self) -> String {
         let Self { zxid, epoch, .. } = self;
-        if epoch == zxid.epoch { format!("vote {zxid}") } else { format!("vote E{epoch} {zxid}") }
+        if epoch == zxid.epoch { zxid.to_string() } else { format!("E{epoch} {zxid}") }
+    }
+
+    fn meaning(self) -> Meaning {
+        Meaning::Nominates { candidate: self.leader, rank: self.rank() }
     }
 }
 
@@ -67,7 +71,8 @@ pub struct Sync {
 #[expect(missing_docs, reason = "the sentence of a variant says what its fields are")]
 pub enum Message {
     /// A server sends its vote.
-    #[message(label = it.vote.label())]
+    #[message(label = format!("vote {}", it.vote.rank()))]
+    #[message(means = it.vote.meaning())]
     Notification(Notification),
     /// A learner names its accepted epoch.
     #[message(label = "accepted {accepted}")]
@@ -96,15 +101,18 @@ pub enum Message {
     UpToDate { epoch: u64 },
     /// The leader proposes a transaction.
     #[message(label = proposal(it), epoch = it.term(), bytes = 64)]
+    #[message(means = carries(it))]
     Proposal(Entry),
     /// The learner has stored all transactions up to this one, or the history of an epoch.
     #[message(label = "ACK {zxid}", epoch = zxid.epoch)]
+    #[message(means = Meaning::Acknowledgment)]
     Ack { zxid: Zxid },
     /// A quorum has stored the transaction.
     #[message(label = "COMMIT {zxid}", epoch = zxid.epoch)]
     Commit { zxid: Zxid },
     /// An observer receives a committed transaction.
     #[message(label = proposal(it), epoch = it.term(), bytes = 64)]
+    #[message(means = carries(it))]
     Inform(Entry),
     /// The leader is alive.
     #[message(routine)]
@@ -171,6 +179,10 @@ impl Sync {
     fn bytes(&self) -> u32 {
         u32::try_from(self.entries.len()).unwrap_or(u32::MAX).saturating_mul(64).max(32)
     }
+}
+
+fn carries(entry: &Entry) -> Meaning {
+    Meaning::Carries { entry: entry.payload().zxid.to_string() }
 }
 
 fn proposal(entry: &Entry) -> String {

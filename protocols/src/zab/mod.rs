@@ -70,8 +70,8 @@ pub use state::{
 };
 
 use sim_engine::{
-    Detail, Invariant, InvariantInfo, Lexicon, MutantInfo, NodeList, NodeView, Protocol, Recorded,
-    Setting, SetupError, Standing,
+    Detail, Invariant, InvariantInfo, Lexicon, Meaning, MutantInfo, NodeList, NodeView, Protocol,
+    Recorded, Setting, SetupError, Standing,
 };
 
 use crate::kit::{
@@ -127,6 +127,10 @@ impl Service for Server {
 
     fn details(&self) -> Vec<(&'static str, Detail)> {
         self.details()
+    }
+
+    fn meanings(&self) -> Vec<Meaning> {
+        self.meanings()
     }
 
     fn disk_view(durable: &Durable) -> Option<NodeView> {

@@ -1,5 +1,7 @@
 //! What can be observed of a program from outside.
 
+use sim_engine::Meaning;
+
 /// A fact.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, protocols::kit::Fact)]
 pub(crate) enum Fact {
@@ -8,6 +10,7 @@ pub(crate) enum Fact {
     Failed { what: String },
     /// The program wrote a message while it had no input.
     #[fact(weight = 60, caption = "{node} acts on a timer of its own: this run may not repeat.")]
+    #[fact(means = Meaning::Unrepeatable)]
     OwnTimer,
     /// The program has child processes.
     #[fact(

@@ -6,8 +6,8 @@ use history_checkers::{
     Answer, Call, ClientHistory, Finding, KeyId, Linearizability, Model, Value, ValueId, Verdict,
 };
 use sim_engine::{
-    End, Ending, EventId, History, Invariant, InvariantInfo, InvariantKind, Key, Look, Node,
-    NodeId, Operation, OperationRecord, Reads, Reply, Violation,
+    End, Ending, EventId, History, Invariant, InvariantInfo, InvariantKind, Key, Look, Meaning,
+    Node, NodeId, Operation, OperationRecord, Reads, Reply, Violation,
 };
 
 /// The default step limit for the history of a run: at most about a second, usually a few
@@ -127,6 +127,10 @@ impl<N: Node> Invariant<N> for LinearizableHistory {
 
     fn at_end(&mut self, end: &End<'_, N>) -> Result<(), Violation> {
         self.judge(end, None)
+    }
+
+    fn meanings(&self) -> Vec<Meaning> {
+        vec![Meaning::InconsistentHistory]
     }
 
     fn exercised(&self) -> u64 {

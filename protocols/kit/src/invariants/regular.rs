@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 
 use sim_engine::{
-    End, Ending, EventId, Invariant, InvariantInfo, InvariantKind, Key, Look, Node, Operation,
-    OperationRecord, Reads, Reply, Violation,
+    End, Ending, EventId, Invariant, InvariantInfo, InvariantKind, Key, Look, Meaning, Node,
+    Operation, OperationRecord, Reads, Reply, Violation,
 };
 
 /// The description of [`RegularHistory`].
@@ -96,6 +96,10 @@ impl<N: Node> Invariant<N> for RegularHistory {
             }
         }
         Ok(())
+    }
+
+    fn meanings(&self) -> Vec<Meaning> {
+        vec![Meaning::InconsistentHistory]
     }
 
     fn exercised(&self) -> u64 {

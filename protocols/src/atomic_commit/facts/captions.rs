@@ -1,6 +1,6 @@
 //! The captions of facts that have several forms.
 
-use sim_engine::{Caption, Duration, Key, NodeId};
+use sim_engine::{Caption, Duration, Key, Meaning, NodeId};
 
 use super::reasons::{Reason, Source};
 use crate::atomic_commit::state::{Decision, Plan, Txn, Waiter};
@@ -133,6 +133,21 @@ pub(super) fn decided(txn: Txn, decision: Decision, why: &Reason) -> Caption {
         }
     };
     Caption { template, values }
+}
+
+/// What the caption of [`decided`] is about.
+pub(super) fn subjects(decision: Decision, why: &Reason) -> Vec<Meaning> {
+    match why {
+        Reason::AllYes if decision == Decision::Commit => {
+            vec![Meaning::AboutCause, Meaning::AboutDisk]
+        }
+        Reason::LastAgent => vec![Meaning::AboutDisk],
+        Reason::SilentPreCommit(_) => vec![Meaning::AboutMessages("PreAck".to_owned())],
+        Reason::NonePreCommitted | Reason::SomePreCommitted(_) => {
+            vec![Meaning::AboutMessages("State".to_owned())]
+        }
+        _ => Vec::new(),
+    }
 }
 
 pub(super) fn done(

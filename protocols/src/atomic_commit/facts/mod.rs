@@ -7,7 +7,7 @@ pub use reasons::{Reason, Source};
 
 use std::sync::Arc;
 
-use sim_engine::{Detail, Duration, FactSpan, Key, Mark, NodeId};
+use sim_engine::{Detail, Duration, FactSpan, Key, Mark, Meaning, NodeId};
 
 use crate::atomic_commit::state::{Decision, Plan, Txn, Waiter, list};
 use crate::kit::{self, ListToDetail, ToDetail, details, text_details, without};
@@ -29,6 +29,7 @@ pub enum Fact {
     #[fact(names("commit-decided", "abort-decided"), details = details![txn, why = why.name()])]
     #[fact(name = if *decision == Decision::Commit { "commit-decided" } else { "abort-decided" })]
     #[fact(weight = 75, caption = Some(captions::decided(*txn, *decision, why)))]
+    #[fact(meanings = captions::subjects(*decision, why))]
     Decided { txn: Txn, decision: Decision, why: Reason },
     /// A coordinator may forget a transaction: no participant needs its record any longer.
     Ended { txn: Txn },
@@ -50,6 +51,7 @@ pub enum Fact {
     /// `votes` is true if it votes yes now; with locks at the pre-commit it has voted before.
     #[fact(weight = if *votes { 60 } else { 45 }, span = Some(blocked(*txn, true)))]
     #[fact(details = details![txn], caption = Some(captions::prepared(*txn, *votes)))]
+    #[fact(means = Meaning::AboutDisk)]
     Prepared { txn: Txn, votes: bool },
     /// A restarted participant finds PREPARED and no decision in its log. It takes its locks again
     /// and is in doubt.
@@ -80,6 +82,7 @@ pub enum Fact {
     #[fact(weight = if matches!(by, Source::Peer(_) | Source::Timeout(_)) { 72 } else { 50 })]
     #[fact(caption = captions::done(*txn, *decision, *by, *doubt))]
     #[fact(span = doubt.map(|_| blocked(*txn, false)))]
+    #[fact(means = Meaning::AboutCause)]
     Done { txn: Txn, decision: Decision, by: Source, doubt: Option<Duration>, delta: Option<i64> },
     /// A participant in doubt requests the decision.
     /// `again` is true if it has been blocked before.
@@ -118,6 +121,7 @@ pub enum Fact {
     /// `alone` is true if that is the only participant.
     #[fact(weight = 75, details = details![txn, agent])]
     #[fact(caption = Some(captions::handed_over(*txn, *agent, *alone)))]
+    #[fact(means = (!alone).then_some(Meaning::AboutDisk))]
     HandedOver { txn: Txn, agent: NodeId, alone: bool },
     /// A participant cannot pre-commit although it has voted yes.
     #[fact(weight = 72, caption = "{node} cannot pre-commit {txn}, although it voted yes: {why}.")]

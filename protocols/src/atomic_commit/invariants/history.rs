@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 
 use history_checkers::Model;
 use sim_engine::{
-    End, Ended, Ending, EventId, History, Invariant, Look, NodeId, Operation, OperationRecord,
-    Reads, Reply, Violation,
+    End, Ended, Ending, EventId, History, Invariant, Look, Meaning, NodeId, Operation,
+    OperationRecord, Reads, Reply, Violation,
 };
 
 use super::decisions::decision;
@@ -88,6 +88,10 @@ impl Invariant<CommitNode> for LinearizableTransactions {
         let has_unknown = end.history.operations.iter().any(is_unknown_transfer);
         let guess = has_unknown.then(|| self.with_outcomes(end.history));
         self.check.judge(end, guess.as_ref())
+    }
+
+    fn meanings(&self) -> Vec<Meaning> {
+        vec![Meaning::InconsistentHistory]
     }
 
     fn exercised(&self) -> u64 {

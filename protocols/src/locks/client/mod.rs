@@ -4,7 +4,7 @@ mod connections;
 mod expiring;
 mod queue;
 
-use sim_engine::{Duration, Event, Instant, RoleClass, Row, Standing};
+use sim_engine::{Duration, Event, Instant, Meaning, RoleClass, Row, Standing};
 
 use self::expiring::ExpiringLock;
 use self::queue::QueuedLock;
@@ -164,6 +164,14 @@ impl Client {
             State::Holder { .. } => ("holder", RoleClass::Leader),
         };
         Standing { role, class, leads: self.holds(), epoch: self.hue }
+    }
+
+    pub(super) fn meanings(&self) -> Vec<Meaning> {
+        match self.state {
+            State::Idle | State::Releasing => Vec::new(),
+            State::Waiting => vec![Meaning::WaitsForLock],
+            State::Holder { .. } => vec![Meaning::HoldsLock],
+        }
     }
 
     pub(super) fn rows(&self) -> Vec<Row> {

@@ -1,7 +1,7 @@
 //! Linearizability over all groups.
 
 use history_checkers::Model;
-use sim_engine::{End, Invariant, Look, Reads, Violation};
+use sim_engine::{End, Invariant, Look, Meaning, Reads, Violation};
 
 use crate::kit::{LINEARIZABILITY, LinearizableHistory};
 use crate::multi_raft::{MultiRaftConfig, MultiRaftNode};
@@ -36,6 +36,10 @@ impl Invariant<MultiRaftNode> for StoreHistory {
             self.0.set_replicas(write.key, end.config().replica_ids(group, end.node_list()));
         }
         self.0.at_end(end)
+    }
+
+    fn meanings(&self) -> Vec<Meaning> {
+        vec![Meaning::InconsistentHistory]
     }
 
     fn exercised(&self) -> u64 {

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use sim_engine::{End, Ending, Invariant, Look, Operation, Reads, Recovery, Violation};
+use sim_engine::{End, Ending, Invariant, Look, Meaning, Operation, Reads, Recovery, Violation};
 
 use super::{CATCH_UP, WRITES_SURVIVE};
 use crate::kit::{Recovers, RecoveryInvariant, of_kind};
@@ -56,6 +56,10 @@ impl Invariant<BackupNode> for WritesSurvive {
         let more = if n > 1 { format!(" and {} more", n - 1) } else { String::new() };
         let why = format!("{name} lacks {n} of {all} acknowledged writes: {key}={value}{more}");
         Err(Violation::new(why, [*event]))
+    }
+
+    fn meanings(&self) -> Vec<Meaning> {
+        vec![Meaning::LostWrites(self.lost)]
     }
 
     fn measured(&self) -> Option<(&'static str, u64)> {

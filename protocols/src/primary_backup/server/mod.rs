@@ -7,7 +7,7 @@ mod replica;
 pub use manager::Manager;
 pub use replica::Replica;
 
-use sim_engine::{Event, Never, NodeView, Standing};
+use sim_engine::{Event, Meaning, Never, NodeView, Standing};
 
 use super::config::{BackupConfig, BackupRole};
 use super::facts::Fact;
@@ -72,6 +72,10 @@ impl Service for Server {
             Self::Replica(replica) => replica.view(),
             Self::Manager(manager) => manager.view(),
         }
+    }
+
+    fn meanings(&self) -> Vec<Meaning> {
+        if let Self::Replica(replica) = self { replica.meanings() } else { Vec::new() }
     }
 
     fn disk_view(disk: &Disk) -> Option<NodeView> {

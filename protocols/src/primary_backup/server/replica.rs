@@ -1,6 +1,6 @@
 //! A server with a copy of the log: its epoch, its lease, and what it does as a backup.
 
-use sim_engine::{Event, Instant, NodeId, NodeView, RoleClass, Row, Standing};
+use sim_engine::{Event, Instant, Meaning, NodeId, NodeView, RoleClass, Row, Standing};
 
 use super::primary::Primary;
 use super::{Cx, Out, Server};
@@ -214,6 +214,10 @@ impl Replica {
             (None, None) => ("backup", RoleClass::Follower),
         };
         Standing { role, class, leads: class == RoleClass::Leader, epoch: self.disk.epoch }
+    }
+
+    pub(super) fn meanings(&self) -> Vec<Meaning> {
+        self.disk.no_ops()
     }
 
     pub(super) fn view(&self) -> NodeView {

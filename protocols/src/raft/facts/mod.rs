@@ -8,7 +8,7 @@ mod upkeep;
 pub use etcd::EtcdFact;
 pub use upkeep::{TransferPhase, Upkeep};
 
-use sim_engine::{Detail, Duration, Mark, NodeId, Topics};
+use sim_engine::{Detail, Duration, Mark, Meaning, NodeId, Topics};
 
 use crate::kit::{self, ToDetail, details, text_details};
 use crate::raft::state::{Payload, VoterCount};
@@ -57,6 +57,7 @@ pub enum Fact {
     /// The server won the election with these votes, including its own.
     #[fact(weight = 85, topics = ROLES, details = details![term])]
     #[fact(caption = Some(captions::of_election(*term, votes)))]
+    #[fact(means = Meaning::WinsElection, means = Meaning::AboutVotes)]
     BecameLeader { term: u64, votes: VoterCount },
     /// The election timeout elapsed. `pre` is true if a PreVote follows.
     #[fact(weight = 62, topics = ROLES, details = details![term])]
@@ -102,6 +103,7 @@ pub enum Fact {
     /// A leader stepped down.
     #[fact(weight = 85, topics = ROLES, details = details![reason = why.reason()])]
     #[fact(caption = Some(captions::of_step_down(*why)))]
+    #[fact(means = Meaning::AboutCause)]
     SteppedDown { why: StepDown },
     /// The leader appended an entry.
     #[fact(weight = 40, caption = "{node} appends {value} at log index {index}.")]

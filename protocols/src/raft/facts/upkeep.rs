@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use sim_engine::{Caption, Detail, NodeId, Topics};
+use sim_engine::{Caption, Detail, Meaning, NodeId, Topics};
 
 use crate::kit::{self, caption, details};
 use crate::raft::state::Membership;
@@ -27,6 +27,7 @@ pub enum Upkeep {
     /// Another configuration took effect on this server.
     #[fact(weight = 68, topics = MEMBERS, details = details![members = members.to_string()])]
     #[fact(caption = Some(members_caption(members)))]
+    #[fact(means = voters(members))]
     MembersChanged { members: Arc<Membership> },
     /// The server rejected an administrator's command.
     #[fact(weight = 76, caption = "{node} rejects the command `{what}`: {why}.")]
@@ -73,6 +74,10 @@ impl TransferPhase {
             }
         }
     }
+}
+
+fn voters(members: &Membership) -> Meaning {
+    Meaning::UsesVoters { old: members.outgoing().to_vec(), new: members.voters().to_vec() }
 }
 
 fn members_caption(members: &Membership) -> Caption {

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use sim_engine::{EventId, Invariant, Look, Moment, NodeId, Reads, Violation};
+use sim_engine::{EventId, Invariant, Look, Meaning, Moment, NodeId, Reads, Violation};
 
 use super::{entry_mut, server};
 use crate::raft::config::RaftConfig;
@@ -283,6 +283,10 @@ impl Invariant<RaftNode> for CommittedLogAppendOnly {
             }
         }
         Ok(())
+    }
+
+    fn meanings(&self) -> Vec<Meaning> {
+        vec![Meaning::AboutDisk]
     }
 
     fn exercised(&self) -> u64 {

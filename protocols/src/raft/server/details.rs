@@ -1,9 +1,9 @@
 //! What figures and captions show of a server: its log, and named values such as `{old.copies}`.
 
-use sim_engine::{Cell, Detail, NodeView, Row};
+use sim_engine::{Cell, Detail, Meaning, NodeView, Row};
 
 use super::{Role, Server};
-use crate::raft::state::Durable;
+use crate::raft::state::{Durable, Payload};
 
 /// Maximum number of log entries in a view, in addition to the first one.
 const VIEW_CELLS: u64 = 24;
@@ -52,24 +52,39 @@ impl Server {
         NodeView { cells: cells(&self.durable, self.commit), rows }
     }
 
+    pub(in crate::raft) fn meanings(&self) -> Vec<Meaning> {
+        let mut meanings = vec![Meaning::CommittedUpTo(self.commit)];
+        meanings.extend(matches!(self.role, Role::Candidate(_)).then_some(Meaning::Campaigns));
+        for index in shown(&self.durable) {
+            let entry = self.durable.log.entry(index);
+            let no_op = entry.filter(|entry| *entry.payload() == Payload::Noop);
+            meanings.extend(no_op.map(|entry| Meaning::NoOp { index, epoch: entry.term() }));
+        }
+        meanings
+    }
+
     pub(in crate::raft) fn disk_view(durable: &Durable) -> NodeView {
         NodeView { cells: cells(durable, 0), rows: Vec::new() }
     }
 }
 
-fn cells(durable: &Durable, commit: u64) -> Vec<Cell> {
+/// The indices of the entries in a view: the first one, and the latest ones.
+fn shown(durable: &Durable) -> impl Iterator<Item = u64> {
     let last = durable.log.last_index();
     let first = durable.log.start().index + 1;
-    let from = last.saturating_sub(VIEW_CELLS - 1).max(first);
-    let cells =
-        (first..=last).filter(|index| *index == first || *index >= from).filter_map(|index| {
-            let entry = durable.log.entry(index)?;
-            Some(Cell {
-                index,
-                value: entry.payload().to_string(),
-                epoch: entry.term(),
-                committed: index <= commit,
-            })
-        });
-    cells.collect()
+    let latest = last.saturating_sub(VIEW_CELLS - 1).max(first + 1);
+    (first..=last).take(1).chain(latest..=last)
+}
+
+fn cells(durable: &Durable, commit: u64) -> Vec<Cell> {
+    let cell = |index| {
+        let entry = durable.log.entry(index)?;
+        Some(Cell {
+            index,
+            value: entry.payload().to_string(),
+            epoch: entry.term(),
+            committed: index <= commit,
+        })
+    };
+    shown(durable).filter_map(cell).collect()
 }

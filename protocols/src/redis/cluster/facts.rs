@@ -1,6 +1,6 @@
 //! What the nodes and clients of a cluster report.
 
-use sim_engine::{Detail, Duration, Mark, NodeId, Topics};
+use sim_engine::{Detail, Duration, Mark, Meaning, NodeId, Topics};
 
 use crate::kit;
 use crate::redis::state::cluster::Slots;
@@ -37,6 +37,7 @@ pub enum ClusterFact {
         caption = "{node} has had no reply from {peer} for {timeout} and marks it PFAIL: possibly \
                    failed."
     )]
+    #[fact(means = Meaning::Suspects { peer: *peer })]
     Pfail { peer: NodeId, agree: u32, masters: u32, timeout: Duration, has_slots: bool },
     /// A replica suspects a node.
     #[fact(
@@ -45,9 +46,11 @@ pub enum ClusterFact {
         topics = FAILURES,
         caption = "{node} suspects {peer}, but it is a replica: only reports of masters count."
     )]
+    #[fact(means = Meaning::Suspects { peer: *peer })]
     PfailAtReplica { peer: NodeId, agree: u32, masters: u32, is_own: bool },
     /// A suspected node has replied.
     #[fact(weight = 20, topics = FAILURES)]
+    #[fact(means = Meaning::ClearsSuspicion { peer: *peer })]
     PfailCleared { peer: NodeId },
     /// The gossip of a master contains a new suspicion.
     #[fact(
@@ -56,6 +59,7 @@ pub enum ClusterFact {
         caption = "Gossip from {from} reaches {node}: {agree} of {masters} masters suspect \
                    {peer}."
     )]
+    #[fact(means = Meaning::CountsSuspicion { peer: *peer })]
     FailReport { peer: NodeId, from: NodeId, agree: u32, masters: u32, is_open: bool },
     /// A master no longer suspects a node.
     #[fact(weight = 5, topics = Topics::OTHER)]
@@ -68,6 +72,7 @@ pub enum ClusterFact {
         caption = "{agree} of {masters} masters suspect {peer}: {node} marks it FAIL and sends \
                    this to all nodes."
     )]
+    #[fact(means = Meaning::DeclaresFailed { peer: *peer, reporters: reporters.clone() })]
     Fail {
         peer: NodeId,
         by: &'static str,
@@ -79,9 +84,11 @@ pub enum ClusterFact {
     },
     /// Another node has found that majority.
     #[fact(name = "fail", weight = 30, topics = FAILURES)]
+    #[fact(means = Meaning::DeclaresFailed { peer: *peer, reporters: Vec::new() })]
     FailReceived { peer: NodeId, by: &'static str, from: NodeId },
     /// A failed node has replied.
     #[fact(weight = 40, topics = FAILURES)]
+    #[fact(means = Meaning::ClearsSuspicion { peer: *peer })]
     FailCleared { peer: NodeId, reason: &'static str },
     /// The node serves commands.
     #[fact(weight = 50, topics = FAILURES, caption = "{node} serves commands.")]
@@ -125,6 +132,7 @@ pub enum ClusterFact {
         topics = Topics::OTHER,
         caption = "{node} increases the epoch to {epoch} and requests the votes of the masters."
     )]
+    #[fact(means = Meaning::Campaigns)]
     ElectionStarted { epoch: u32, age: Option<Duration>, is_manual: bool },
     /// The replica lost its master too long ago.
     #[fact(
@@ -175,6 +183,7 @@ pub enum ClusterFact {
     NoVoter { to: NodeId },
     /// A candidate counts a vote.
     #[fact(weight = 15, topics = Topics::OTHER)]
+    #[fact(means = Meaning::CountsVote)]
     VoteReceived { from: NodeId, votes: u32, masters: u32 },
     /// A candidate has no majority in time.
     #[fact(
@@ -191,6 +200,7 @@ pub enum ClusterFact {
         mark = Mark::Majority,
         caption = "{node} has {votes} of {masters} votes and owns slots {slots} in epoch {epoch}."
     )]
+    #[fact(means = Meaning::WinsElection)]
     ElectionWon { epoch: u32, votes: u32, masters: u32, slots: Slots },
     /// A replica replaces its master without an election.
     #[fact(

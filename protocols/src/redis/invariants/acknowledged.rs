@@ -3,7 +3,8 @@
 use std::collections::BTreeMap;
 
 use sim_engine::{
-    Effect, End, Ending, EventId, Instant, Invariant, Look, Moment, NodeId, Reads, Violation,
+    Effect, End, Ending, EventId, Instant, Invariant, Look, Meaning, Moment, NodeId, Reads,
+    Violation,
 };
 
 use super::{server, slot, stepped};
@@ -112,6 +113,10 @@ impl Invariant<RedisNode> for AcknowledgedWrites {
         let (n, all) = (lost.len(), self.acknowledged.len());
         let why = format!("{n} of {all} acknowledged writes are lost; {}", causes.join("; "));
         Err(Violation::new(why, lost.iter().take(NAMED).map(|write| write.event)))
+    }
+
+    fn meanings(&self) -> Vec<Meaning> {
+        vec![Meaning::LostWrites(self.lost)]
     }
 
     fn measured(&self) -> Option<(&'static str, u64)> {

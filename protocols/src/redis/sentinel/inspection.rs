@@ -1,6 +1,6 @@
 //! What figures and invariants read of a Sentinel.
 
-use sim_engine::{Instant, NodeId, NodeView, RoleClass, Row, Standing};
+use sim_engine::{Instant, Meaning, NodeId, NodeView, RoleClass, Row, Standing};
 
 use super::failover::Phase;
 use super::{Failover, Monitored, Peer, Reconfiguration, Replica, Sentinel};
@@ -51,6 +51,18 @@ impl Sentinel {
             _ => ("failover", RoleClass::Candidate),
         };
         Standing { role, class, leads: false, epoch: color(self.current_master()) }
+    }
+
+    pub(in crate::redis) fn meanings(&self) -> Vec<Meaning> {
+        match self.failover.phase {
+            Phase::None if self.is_odown => vec![Meaning::ShownAs("ODOWN")],
+            Phase::None if self.master.is_down() => {
+                vec![Meaning::Suspects { peer: self.current_master() }, Meaning::ShownAs("SDOWN")]
+            }
+            Phase::None => vec![Meaning::ObservesLeader],
+            Phase::WaitStart => vec![Meaning::Campaigns],
+            _ => vec![Meaning::ReplacesLeader],
+        }
     }
 
     /// Returns the configuration and the last vote.

@@ -1,6 +1,6 @@
 //! What others read of a server: `INFO`, figures and invariants.
 
-use sim_engine::{Cell, NodeView, RoleClass, Row, Standing};
+use sim_engine::{Cell, Meaning, NodeView, RoleClass, Row, Standing};
 
 use super::{MasterLink, Replica, Server};
 use crate::redis::Cx;
@@ -109,6 +109,10 @@ impl Server {
             Row::plain("keys", self.keyspace.len().to_string()),
         ];
         NodeView { cells: self.cells(), rows }
+    }
+
+    pub(in crate::redis) fn meanings(&self) -> Vec<Meaning> {
+        vec![Meaning::Keys(self.keyspace.len())]
     }
 
     fn cells(&self) -> Vec<Cell> {

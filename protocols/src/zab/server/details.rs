@@ -1,8 +1,8 @@
 //! What figures and captions show of a server: its history, and named values such as `{n1.zxid}`.
 
-use sim_engine::{Cell, Detail, NodeView, Row};
+use sim_engine::{Cell, Detail, Meaning, NodeView, Row};
 
-use super::Server;
+use super::{Role, Server};
 use crate::zab::state::{Durable, Log};
 
 /// Maximum number of transactions in a view.
@@ -40,6 +40,13 @@ impl Server {
 
     pub(in crate::zab) fn view(&self) -> NodeView {
         NodeView { cells: cells(&self.durable.log, self.committed), rows: rows(&self.durable) }
+    }
+
+    pub(in crate::zab) fn meanings(&self) -> Vec<Meaning> {
+        // A zxid contains its epoch.
+        let mut meanings = vec![Meaning::EntriesShowEpoch];
+        meanings.extend(matches!(self.role, Role::Looking).then_some(Meaning::Campaigns));
+        meanings
     }
 
     pub(in crate::zab) fn disk_view(durable: &Durable) -> NodeView {

@@ -11,8 +11,8 @@ use protocols::kit::{
     round_trip, too_slow,
 };
 use sim_engine::{
-    End, EventId, Invariant, InvariantInfo, InvariantKind, Look, Phase, Reads, Recovery, Violation,
-    Window,
+    End, EventId, Invariant, InvariantInfo, InvariantKind, Look, Meaning, Phase, Reads, Recovery,
+    Violation, Window,
 };
 
 use super::call::REFUSALS;
@@ -171,6 +171,10 @@ impl Invariant<Proxy> for AtEnd {
 
     fn is_undecided(&self) -> bool {
         self.exercised.is_none()
+    }
+
+    fn meanings(&self) -> Vec<Meaning> {
+        Vec::from_iter((self.info == LINEARIZABILITY).then_some(Meaning::InconsistentHistory))
     }
 
     fn exercised(&self) -> u64 {

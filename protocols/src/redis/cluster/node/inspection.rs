@@ -1,6 +1,6 @@
 //! What figures show of a node.
 
-use sim_engine::{Detail, Key, NodeView, RoleClass, Row, Standing, Tone};
+use sim_engine::{Detail, Key, Meaning, NodeView, RoleClass, Row, Standing, Tone};
 
 use super::Member;
 use crate::kit::ToDetail;
@@ -20,14 +20,18 @@ impl Member {
         Standing { role, class, leads, epoch: epoch.into() }
     }
 
-    /// Returns slots, epoch and suspicions.
-    pub fn view(&self) -> NodeView {
+    fn slots_row(&self) -> Row {
         let epoch = u64::from(self.claim.epoch);
         let tone = match (self.is_master(), self.is_ok) {
             (false, _) => Tone::Plain,
             (true, true) => Tone::Settled(epoch),
             (true, false) => Tone::Open(epoch),
         };
+        Row::boxed("slots", self.claim.slots.to_string(), tone)
+    }
+
+    /// Returns slots, epoch and suspicions.
+    pub fn view(&self) -> NodeView {
         let state = match self.conf().open.first_key_value() {
             _ if !self.is_ok => "CLUSTERDOWN".to_owned(),
             Some((slot, Migration::Importing)) => format!("importing {slot}"),
@@ -42,13 +46,25 @@ impl Member {
             (Some((node, flag)), n) => Row::of_node("suspects", node, format!(" {flag} +{n}")),
         };
         let rows = vec![
-            Row::boxed("slots", self.claim.slots.to_string(), tone),
+            self.slots_row(),
             Row::of_node("master", self.claim.owner, ""),
             Row::plain("state", state),
             suspects,
             Row::plain("keys", self.server.keyspace().len().to_string()),
         ];
         NodeView { cells: Vec::new(), rows }
+    }
+
+    pub(in crate::redis) fn meanings(&self) -> Vec<Meaning> {
+        let first = self.claim.slots.ranges().next().map(|range| range.start.into());
+        let mut meanings = self.server.meanings();
+        meanings.push(Meaning::Slots { row: self.slots_row(), first });
+        match self.standing().class {
+            RoleClass::Observer => meanings.push(Meaning::ShownAs("CLUSTERDOWN")),
+            RoleClass::Candidate => meanings.push(Meaning::Campaigns),
+            _ => {}
+        }
+        meanings
     }
 
     pub(super) fn inspect(&self, cx: &Cx<'_>, series: Key) -> Fact {

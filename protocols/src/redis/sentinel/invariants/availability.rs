@@ -1,6 +1,6 @@
 //! Why a failed master was not replaced.
 
-use sim_engine::{Duration, End, Invariant, Look, NodeId, Reads, Violation};
+use sim_engine::{Duration, End, Invariant, Look, Meaning, NodeId, Reads, Violation};
 
 use super::overlap::Promotions;
 use super::sentinel;
@@ -89,6 +89,10 @@ impl Invariant<RedisNode> for FailedMasterReplaced {
         let overlap = self.promotions.overlap(running().map(|(_, it)| it)).filter(|_| is_running);
         let why = format!("no failover of {master}: {}{tilt}", overlap.as_ref().unwrap_or(&why));
         Err(Violation::new(why, []).exempt_if(overlap.is_some(), OVERLAP))
+    }
+
+    fn meanings(&self) -> Vec<Meaning> {
+        vec![Meaning::AboutSuspicions]
     }
 
     fn exercised(&self) -> u64 {
