@@ -6,7 +6,7 @@ use serde_json::Value;
 const WIDTH: usize = 98;
 
 /// The order of known fields; others follow in alphabetical order.
-const ORDER: [&str; 42] = [
+const ORDER: [&str; 43] = [
     "format",
     "scenario",
     "system",
@@ -46,6 +46,7 @@ const ORDER: [&str; 42] = [
     "do",
     "operation",
     "say",
+    "about",
     "may_miss",
     "operations",
     "steps",

@@ -28,6 +28,7 @@ pub(crate) fn step_of_fault(
         lasts,
         repeat: None,
         say: None,
+        about: Vec::new(),
         may_miss: true,
     }
 }

@@ -44,6 +44,10 @@ pub struct StepFile {
     pub repeat: Option<RepeatFile>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub say: Option<String>,
+    /// What `say` is about: kinds of messages, whose arrows are preferred; names of facts, or
+    /// `crash`, whose captions it replaces; `disk`, for the sync of its node.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub about: Vec<String>,
     /// True if the step may have no effect, or may not be executed.
     #[serde(default, skip_serializing_if = "Not::not")]
     pub(crate) may_miss: bool,

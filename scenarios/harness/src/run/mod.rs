@@ -12,6 +12,7 @@ mod report;
 mod schema;
 mod standalone;
 mod steps;
+mod subjects;
 mod targets;
 #[cfg(test)]
 mod tests;

@@ -3,10 +3,11 @@
 use std::collections::BTreeSet;
 
 use serde_json::Value;
-use sim_engine::{Exemption, InvariantInfo, Mutant, Outcome, Recording, Topology, Trace};
+use sim_engine::{Exemption, InvariantInfo, Meaning, Mutant, Outcome, Recording, Topology, Trace};
 
 use super::judge::{Expectation, judge};
-use super::protocol::{Draft, Drawn, Entry, Facts, Fork, Logs, Runner, Timetable};
+use super::protocol::{Built, Draft, Drawn, Entry, Facts, Fork, Logs, Runner, Timetable};
+use super::subjects;
 use crate::check::{Scenario, nodes_of, topology};
 use crate::document::{Complaint, Path, Problem, suggest};
 use crate::file::ExpectFile;
@@ -43,6 +44,8 @@ pub struct Prepared {
     pub(crate) exemptions: Vec<Exemption>,
     /// The file, with the variant and the changes applied.
     pub(super) value: Value,
+    /// What the caption of each step is about.
+    subjects: Vec<Vec<Meaning>>,
     logs: Option<Logs>,
     runner: Box<dyn Runner>,
 }
@@ -79,13 +82,13 @@ pub fn prepare(
             topology: topology.as_ref(),
         };
         check_charts(scenario)?;
-        let built = (entry.build)(&draft)?;
+        let mut built = (entry.build)(&draft)?;
         let is_override = mutant.is_some_and(|(_, is_override)| is_override);
         let (expect, path) = expected(scenario, index, is_override);
-        let expectation = Expectation::new(expect, &path, entry, built.lines)?;
-        Ok((built.runner, built.subtitle, expectation, topology, built.exemptions, built.logs))
+        let expectation = Expectation::new(expect, &path, entry, std::mem::take(&mut built.lines))?;
+        Ok((built, expectation, topology))
     };
-    let (runner, subtitle, expectation, topology, exemptions, logs) =
+    let (Built { runner, subtitle, subjects, exemptions, logs, .. }, expectation, topology) =
         complete().map_err(|complaint: Complaint| scenario.document.problem(complaint))?;
     Ok(Prepared {
         scenario: scenario.label(),
@@ -102,6 +105,7 @@ pub fn prepare(
         facts: entry.facts,
         exemptions,
         value: scenario.value().clone(),
+        subjects,
         logs,
         runner,
     })
@@ -160,7 +164,8 @@ impl Prepared {
 
 /// Runs one seed.
 pub fn run(prepared: &Prepared, seed: u64, recording: Recording) -> Run {
-    let (outcome, trace) = prepared.runner.run(seed, recording);
+    let (outcome, mut trace) = prepared.runner.run(seed, recording);
+    subjects::declare(&prepared.subjects, &mut trace);
     let unmet = judge(&prepared.expectation, &outcome);
     Run { outcome, trace, unmet }
 }

@@ -4,8 +4,8 @@ use std::sync::{Arc, Mutex};
 
 use schemars::{JsonSchema, Schema, SchemaGenerator};
 use sim_engine::{
-    Durable, Exemption, Instant, InvariantInfo, Mutant, MutantInfo, Node, Operation, Outcome,
-    PlannedOperation, Protocol, Recorded, Recording, Setting, Topology, Trace,
+    Durable, Exemption, Instant, InvariantInfo, Meaning, Mutant, MutantInfo, Node, Operation,
+    Outcome, PlannedOperation, Protocol, Recorded, Recording, Setting, Topology, Trace,
 };
 
 use super::judge::Line;
@@ -150,6 +150,8 @@ pub struct Built {
     pub(crate) runner: Box<dyn Runner>,
     pub(crate) subtitle: Vec<String>,
     pub(crate) lines: Vec<Line>,
+    /// What the caption of each step is about.
+    pub(crate) subjects: Vec<Vec<Meaning>>,
     pub(crate) exemptions: Vec<Exemption>,
     /// Present if the servers are external programs.
     pub logs: Option<Logs>,

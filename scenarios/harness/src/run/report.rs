@@ -1,7 +1,7 @@
 //! A run with everything that figures and other formats need.
 
 use reports::Report;
-use sim_engine::Recording;
+use sim_engine::{Meaning, Recording};
 
 use super::prepared::{Prepared, Run, run};
 
@@ -16,7 +16,8 @@ pub fn recorded(prepared: &Prepared, seed: u64, command: String) -> Report {
 /// The input of all formats. Figures need a run with [`Recording::Everything`].
 pub fn report(prepared: &Prepared, run: Run, command: String) -> Report {
     let mut subtitle = prepared.subtitle.clone();
-    if run.outcome.milestones.contains_key("own-timer") {
+    let mut meanings = run.trace.events.iter().flat_map(|event| run.trace.meanings(event));
+    if meanings.any(|meaning| *meaning == Meaning::Unrepeatable) {
         subtitle.push("timers on the wall clock: the run may not repeat".to_owned());
     }
     Report {

@@ -2,12 +2,13 @@
 
 use serde_json::Value;
 use sim_engine::{
-    Action, Chaos, ChaosKind, Duration, Instant, KindOptions, Rate, Repeat, Selector, Span, Step,
-    Trigger,
+    Action, Chaos, ChaosKind, Duration, Instant, KindOptions, Meaning, Rate, Repeat, Selector,
+    Span, Step, Trigger,
 };
 
 use super::judge::Line;
 use super::names::{Bound, Names};
+use super::subjects;
 use super::targets::Targets;
 use crate::document::{Complaint, Path};
 use crate::file::{KnobsFile, RepeatFile, ScenarioFile, SpanFile, StepFile};
@@ -24,13 +25,15 @@ pub(crate) struct Planned {
     pub(crate) steps: Vec<Step<AdminFile>>,
     /// Their positions in the file, in the same order.
     pub(crate) lines: Vec<Line>,
+    /// What their captions are about, in the same order.
+    pub(crate) subjects: Vec<Vec<Meaning>>,
 }
 
 pub(crate) type Found<T> = Result<T, Complaint>;
 
 /// The steps that a system executes, in the order of the file.
 pub(crate) fn plan_steps(file: &ScenarioFile, system: &str, names: &Names<'_>) -> Found<Planned> {
-    let mut planned = Planned { steps: Vec::new(), lines: Vec::new() };
+    let mut planned = Planned { steps: Vec::new(), lines: Vec::new(), subjects: Vec::new() };
     let mut bound = Bound::new();
     for (index, step) in file.steps.iter().enumerate() {
         let is_ours = |only: &Vec<String>| only.iter().any(|name| name == system);
@@ -39,6 +42,7 @@ pub(crate) fn plan_steps(file: &ScenarioFile, system: &str, names: &Names<'_>) -
         }
         let path = Path::root().key("steps").index(index);
         planned.steps.push(plan_step(step, names, &mut bound, &path)?);
+        planned.subjects.push(subjects::of_step(step, names, &path)?);
         let kind = step.action.kind();
         planned.lines.push(Line { index, kind, may_miss: step.may_miss });
     }

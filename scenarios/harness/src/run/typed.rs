@@ -47,7 +47,7 @@ pub fn build_with<P: Protocol + 'static>(
     check_roles(&node_list, draft.topology)?;
     let names = Names::new(draft.entry, node_list.anonymous(), draft.topology, &serves);
     let system = &file.systems[draft.system].name;
-    let Planned { steps, lines } = plan_steps(file, system, &names)?;
+    let Planned { steps, lines, subjects } = plan_steps(file, system, &names)?;
     let steps = steps.into_iter().map(administered).collect::<Result<_, _>>()?;
     let subtitle = subtitle::<P>(draft, &config, &node_list);
     let faults = file.chaos.iter().flat_map(|chaos| &chaos.kinds).map(String::as_str);
@@ -74,7 +74,7 @@ pub fn build_with<P: Protocol + 'static>(
         config,
         node_list,
     };
-    Ok(Built { runner: Box::new(runner), subtitle, lines, exemptions, logs: None })
+    Ok(Built { runner: Box::new(runner), subtitle, lines, subjects, exemptions, logs: None })
 }
 
 /// A run without its seed.
