@@ -112,7 +112,7 @@ impl Report {
             let changes = changes.unwrap_or_else(|| format!("seed {}", self.outcome.seed));
             return format!("{} with {changes}", self.scenario);
         };
-        let rule = format!("Violated: {}", self.short(name));
+        let rule = self.violated(name);
         let title = format!("{rule}; {}", violation.why);
         if title.chars().count() <= TITLE_MAX { title } else { rule }
     }
@@ -166,6 +166,11 @@ impl Report {
     /// The description of an invariant.
     pub(crate) fn info(&self, invariant: &str) -> Option<&InvariantInfo> {
         self.invariants.iter().find(|info| info.name == invariant)
+    }
+
+    /// States that an invariant is violated.
+    pub(crate) fn violated(&self, invariant: &str) -> String {
+        format!("Violated: {}", self.short(invariant))
     }
 
     /// The short form of an invariant: `at most one leader per term`.

@@ -4,7 +4,7 @@
 use sim_engine::{
     Caption, Cell, Digest, DropCause, Duration, Ending, EventId, EventKind, FactView, FaultCount,
     FaultView, History, Instant, InvariantInfo, InvariantKind, InvariantResult, Lexicon, Mark,
-    Measurements, MessageCounts, NodeId, NodeList, NodeSpec, NodeView, OpId, Operation,
+    Meaning, Measurements, MessageCounts, NodeId, NodeList, NodeSpec, NodeView, OpId, Operation,
     OperationRecord, Outcome, Reply, RoleClass, Standing, Stopped, Trace, TraceEvent,
     ViolationRecord,
 };
@@ -16,6 +16,7 @@ use crate::report::Report;
 pub(crate) struct Script {
     node_list: NodeList<()>,
     events: Vec<TraceEvent>,
+    meanings: Vec<(EventId, Meaning)>,
     last: u64,
     ops: u32,
 }
@@ -44,6 +45,7 @@ impl Script {
         Self {
             node_list: NodeList::new(servers.chain(clients).collect()),
             events: vec![],
+            meanings: vec![],
             last: 0,
             ops: 0,
         }
@@ -66,7 +68,11 @@ impl Script {
         id
     }
 
-    #[expect(clippy::too_many_arguments, reason = "a script reads best with an event a line")]
+    /// Declares what the last event means.
+    pub(crate) fn means(&mut self, meaning: Meaning) {
+        self.meanings.push((EventId(self.last), meaning));
+    }
+
     pub(crate) fn enter(
         &mut self,
         at: Instant,
@@ -85,7 +91,8 @@ impl Script {
         self.push(at, Some(node), cause, EventKind::StateChanged(standing));
     }
 
-    /// Sends a message with a kind, a label and an epoch. A `~` before the label marks routine.
+    /// Sends a message with a kind, a label and an epoch. A `~` before the label marks routine,
+    /// and the label `ack` an acknowledgment.
     pub(crate) fn send(
         &mut self,
         at: Instant,
@@ -109,7 +116,11 @@ impl Script {
             bytes: 0,
             link: None,
         };
-        self.push(at, Some(from), cause, what)
+        let sent = self.push(at, Some(from), cause, what);
+        if label == "ack" {
+            self.means(Meaning::Acknowledgment);
+        }
+        sent
     }
 
     pub(crate) fn deliver(&mut self, at: Instant, message: EventId) -> EventId {
@@ -132,7 +143,6 @@ impl Script {
     }
 
     /// Emits a fact with a weight and a caption.
-    #[expect(clippy::too_many_arguments, reason = "a script reads best with an event a line")]
     pub(crate) fn fact(
         &mut self,
         at: Instant,
@@ -174,7 +184,6 @@ impl Script {
         (op, self.push(at, Some(client), None, EventKind::Invoked { op, operation }))
     }
 
-    #[expect(clippy::too_many_arguments, reason = "a script reads best with an event a line")]
     pub(crate) fn finish(
         &mut self,
         at: Instant,
@@ -207,7 +216,12 @@ impl Script {
         let lexicon = Lexicon { epoch: "term", epoch_sign: "T", cells: "Logs" };
         let mut events = self.events;
         events.sort_by_key(|event| (event.at, event.id));
-        Trace { node_list: self.node_list, lexicon, end, events, forgotten: 0 }
+        let mut trace = Trace { node_list: self.node_list, lexicon, end, events, forgotten: 0 };
+        for (id, meaning) in self.meanings {
+            let index = trace.events.iter().position(|event| event.id == id).unwrap();
+            trace.declare(index, vec![meaning]);
+        }
+        trace
     }
 }
 

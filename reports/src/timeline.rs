@@ -66,7 +66,7 @@ pub(crate) fn items(trace: &Trace) -> Vec<Item<'_>> {
             EventKind::Dropped { message, why, .. } => messages.get(message).map(|it| {
                 (Kind::Lost(*it), format!("{} (lost: {})", items[it.sent].text, why.words()))
             }),
-            other => describe(other, trace).map(|text| (Kind::Other, text)),
+            _ => describe(event, trace).map(|text| (Kind::Other, text)),
         };
         items.extend(item.map(|(kind, text)| Item { event, kind, text: one_line(&text) }));
     }
@@ -78,10 +78,10 @@ pub(crate) fn one_line(text: &str) -> String {
     text.trim().replace(char::is_control, " ")
 }
 
-fn describe(what: &EventKind, trace: &Trace) -> Option<String> {
+fn describe(event: &TraceEvent, trace: &Trace) -> Option<String> {
     let nodes = &trace.node_list;
-    let fault_text = |fault| fault_words::began(fault, nodes, None).text;
-    Some(match what {
+    let fault_text = |fault| fault_words::began(trace, event, fault, None).text;
+    Some(match &event.what {
         EventKind::Started { incarnation: 1.. } => "restarts".to_owned(),
         EventKind::Crashed { .. } => "crashes".to_owned(),
         EventKind::DiskFailed { .. } => "disk fails".to_owned(),

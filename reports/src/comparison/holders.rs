@@ -140,9 +140,12 @@ fn draw_numbers(svg: &mut Svg, system: &Compared<'_>, top: Px) {
     svg.put(&line((MARGIN, top), (WIDTH - MARGIN, top)).stroke(Token::Grid, 10));
     left(svg, &cut(name, Font::LANE, 1_700), top + 240, Font::LANE);
     left(svg, &cut(details, TEXT, 1_700), top + 420, TEXT);
+    let holders = system.measured.holders.as_ref();
+    let has_stale_writes = holders.is_some_and(|holders| holders.stale_writes > 0);
+    let harms = [two_holders(system) > Duration::ZERO, has_stale_writes];
     for (index, ((.., cell), x)) in COLUMNS.iter().zip(EDGES).enumerate() {
         let text = cell(system);
-        let is_harm = index < 2 && text != "0";
+        let is_harm = harms.get(index) == Some(&true);
         let (font, ink) = if is_harm { (BOLD, Token::Fault) } else { (TEXT, Token::Ink) };
         write(svg, &text, (x, top + 330), (font, ink, "end"));
     }

@@ -76,6 +76,12 @@ impl Compared<'_> {
         self.title.split_once(": ").unwrap_or((&self.title, ""))
     }
 
+    /// True if the first fault is a partition.
+    fn has_sides(&self) -> bool {
+        let view = self.measured.fault.as_ref().and_then(|fault| fault.view.as_ref());
+        matches!(view, Some(FaultView::Partition { .. }))
+    }
+
     /// The side of a client in a partition; otherwise its name.
     fn side(&self, client: &ClientWrites) -> String {
         let view = self.measured.fault.as_ref().and_then(|fault| fault.view.as_ref());

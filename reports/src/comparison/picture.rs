@@ -169,7 +169,7 @@ fn heading(group: &[&Compared<'_>]) -> String {
 fn viewpoint(system: &Compared<'_>) -> String {
     let Some(client) = system.measured.clients.first() else { return String::new() };
     let side = system.side(client);
-    let who = if side.starts_with("client") { side } else { format!("a client beside the {side}") };
+    let who = if system.has_sides() { format!("a client beside the {side}") } else { side };
     let lasts = system.measured.fault.as_ref().and_then(|it| Some(it.until? - it.from));
     let lasts = lasts.map(|time| format!("; the fault lasts {}", length(time)));
     format!("What {who} sees{}", lasts.unwrap_or_default())

@@ -7,6 +7,7 @@ use sim_engine::NodePart;
 use crate::figure::layout::{
     Bar, BarStyle, Frame, Head, Layout, LegendItem, LegendMark, Line, SnapshotCell, mark_width,
 };
+use crate::figure::marks::DUPLICATE;
 use crate::figure::tables::is_by_rows;
 use crate::svg::{Font, Px, Token, count_px};
 
@@ -80,8 +81,7 @@ fn bars(frame: &Frame<'_>, layout: &Layout) -> Vec<(LegendMark, String)> {
     let mut marks = Vec::new();
     let lexicon = frame.scene.trace.lexicon;
     // A hue that stands for a leader says nothing about the role.
-    let is_by_hue = lexicon.epoch_sign.is_empty()
-        && frame.scene.states.iter().all(|state| state.standing.role != lexicon.epoch);
+    let is_by_hue = lexicon.epoch_sign.is_empty() && !frame.scene.has_hues_of_leaders();
     if is_by_hue {
         marks.extend(roles_with_hues(frame, layout));
     }
@@ -113,7 +113,7 @@ fn marks(frame: &Frame<'_>, layout: &Layout) -> Vec<(LegendMark, String)> {
     let arrows = || layout.plots().flat_map(|panel| &panel.arrows);
     let has_head = |head| arrows().any(|arrow| arrow.head == head);
     let has_state = |state: &str| arrows().any(|a| a.data.iter().any(|(_, value)| value == state));
-    let copies = layout.plots().flat_map(|plot| &plot.tags).any(|tag| tag.text == "×2");
+    let copies = layout.plots().flat_map(|plot| &plot.tags).any(|tag| tag.text == DUPLICATE);
     let cells = || layout.snapshots.iter().flat_map(|s| &s.rows).flat_map(|row| &row.cells);
     // The tables of a slide are filled after its legend.
     let has_entries = cells().any(|cell| matches!(cell, SnapshotCell::Entry { .. }))
@@ -192,7 +192,7 @@ fn roles_with_hues(frame: &Frame<'_>, layout: &Layout) -> Vec<(LegendMark, Strin
         if frame.scene.is_client(state.node) || !is_shown {
             continue;
         }
-        let style = BarStyle::of(standing);
+        let style = BarStyle::of(state);
         let is_drawn = |bar: &Bar| bar.style == style && bar.epoch == standing.epoch;
         if !layout.plots().flat_map(|plot| &plot.bars).any(is_drawn) {
             continue;
@@ -220,11 +220,11 @@ fn roles(frame: &Frame<'_>, layout: &Layout, style: BarStyle) -> Vec<&'static st
         .iter()
         .filter(|state| drawn && frame.chosen.shows_span(state.from, Some(state.to)))
     {
-        let is_same = BarStyle::of(state.standing) == style;
+        let is_same = BarStyle::of(state) == style;
         let is_client = frame.scene.is_client(state.node);
-        if is_same && !is_client && !roles.contains(&state.standing.role) {
-            roles.push(state.standing.role);
+        if is_same && !is_client && !roles.contains(&state.label()) {
+            roles.push(state.label());
         }
     }
-    roles.into_iter().map(crate::story::words::role).collect()
+    roles
 }

@@ -2,7 +2,8 @@
 
 use sim_engine::{
     Caption, Cell, CrashCause, DropCause, Ending, EventId, EventKind, FactView, FaultView, Instant,
-    Lexicon, Mark, NodeList, NodePart, NodeSpec, NodeView, Reply, RoleClass, Row, Standing, Tone,
+    Lexicon, Mark, Meaning, NodeList, NodePart, NodeSpec, NodeView, Reply, RoleClass, Row,
+    Standing, Tone,
 };
 
 use super::*;
@@ -94,7 +95,11 @@ fn pauses_clocks_and_disks_have_marks() {
     condition(&mut s, (20, 320), &fault(n1, NodePart::Pause, "pause"));
     condition(&mut s, (40, 200), &fault(n2, NodePart::Clock, "clock 120 ms ahead"));
     condition(&mut s, (60, 220), &fault(n3, NodePart::Disk, "slow disk, 10 ms to 20 ms"));
-    insta::assert_snapshot!(laid_out("node-faults", &report("Node faults", s.trace(ms(360)))));
+    let mut trace = s.trace(ms(360));
+    let begin = trace.events.iter().position(|event| event.at == ms(40)).unwrap();
+    let begins = Caption { template: "the clock of {node} is 120 ms ahead", values: vec![] };
+    trace.declare(begin, vec![Meaning::Fault { begins, ends: None }]);
+    insta::assert_snapshot!(laid_out("node-faults", &report("Node faults", trace)));
 }
 
 #[test]
@@ -107,6 +112,7 @@ fn synced_writes_are_drawn_solid_and_lost_writes_dashed() {
     s.push(ms(18), Some(n2), Some(got), written("PREPARED"));
     s.push(ms(26), Some(n2), None, EventKind::Synced { writes: 1 });
     s.fact(ms(26), "n2", "prepared", (60, "{node} has its vote on disk."), Some(got));
+    s.means(Meaning::AboutDisk);
     let vote = s.send(ms(26), ("n2", "n1"), ("Vote", "yes", 1), Some(got));
     s.deliver(ms(34), vote);
     s.push(ms(40), Some(n2), None, written("COMMIT"));

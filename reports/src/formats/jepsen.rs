@@ -183,9 +183,9 @@ fn nemesis(report: &Report, event: &TraceEvent) -> Option<Line> {
     let node_list = &report.trace.node_list;
     let name = |node: Option<NodeId>| node.map(|id| words::name(node_list, id)).unwrap_or_default();
     let (f, value) = if let EventKind::FaultBegan(view) = &event.what {
-        ("fault", fault_words::began(view, node_list, None).text)
+        ("fault", fault_words::began(&report.trace, event, view, None).text)
     } else if let EventKind::FaultEnded { fault, .. } = &event.what {
-        ("end", fault_words::began(fault, node_list, None).text)
+        ("end", fault_words::began(&report.trace, event, fault, None).text)
     } else if let EventKind::Crashed { .. } = &event.what {
         ("crash", name(event.node))
     } else if let EventKind::Started { incarnation: 1.. } = &event.what {

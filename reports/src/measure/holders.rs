@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
-use sim_engine::{Duration, EventKind, FactView, FaultView, Instant, NodeId, Trace, TraceEvent};
+use sim_engine::{Duration, EventKind, FaultView, Instant, Meaning, NodeId, Trace, TraceEvent};
 
 use super::{Cost, cost, count, total};
 
@@ -28,20 +28,19 @@ pub(crate) struct Holders {
     pub(crate) cost: Cost,
 }
 
-fn facts<'t>(trace: &'t Trace, name: &str) -> impl Iterator<Item = (Instant, &'t FactView)> {
-    trace.events.iter().filter_map(move |event| match &event.what {
-        EventKind::Fact(fact) if fact.name == name => Some((event.at, fact)),
-        _ => None,
-    })
+/// The times of the facts with this meaning.
+fn times(trace: &Trace, meaning: Meaning) -> impl Iterator<Item = Instant> {
+    let facts = trace.events.iter().filter(|event| matches!(event.what, EventKind::Fact(_)));
+    facts.filter(move |fact| trace.meanings(fact).contains(&meaning)).map(|fact| fact.at)
 }
 
 impl Holders {
     /// Returns `None` if no client requests a lock.
     pub(crate) fn of(trace: &Trace) -> Option<Self> {
-        let (start, _) = facts(trace, "lock-requested").next()?;
+        let start = times(trace, Meaning::WaitsForLock).next()?;
         let mut all = Self {
             faults: trace.events.iter().filter_map(|it| Some((it.at, fault(trace, it)?))).collect(),
-            finished: facts(trace, "lock-released").map(|(at, _)| at).collect(),
+            finished: times(trace, Meaning::FinishesJob).collect(),
             stale_writes: stale_writes(trace),
             ..Self::default()
         };
@@ -55,16 +54,15 @@ impl Holders {
     fn add_periods(&mut self, trace: &Trace) {
         let (mut waiting, mut holding, mut stalled) = (BTreeMap::new(), BTreeMap::new(), None);
         for event in &trace.events {
-            let (node, role) = match (event.node, &event.what) {
-                (Some(node), EventKind::StateChanged(standing)) => (node, standing.role),
-                (Some(node), EventKind::Crashed { .. }) => (node, ""),
-                _ => continue,
-            };
+            let is_change =
+                matches!(event.what, EventKind::StateChanged(_) | EventKind::Crashed { .. });
+            let Some(node) = event.node.filter(|_| is_change) else { continue };
+            let meanings = trace.meanings(event);
             let waited = waiting.remove(&node).map(|since| event.at - since);
             self.holds.extend(holding.remove(&node).map(|since| (node, since..event.at)));
-            if role == "waiting" {
+            if meanings.contains(&Meaning::WaitsForLock) {
                 waiting.insert(node, event.at);
-            } else if role == "holder" {
+            } else if meanings.contains(&Meaning::HoldsLock) {
                 holding.insert(node, event.at);
                 self.latency = self.latency.into_iter().chain(waited).min();
             }
@@ -108,9 +106,12 @@ fn fault(trace: &Trace, event: &TraceEvent) -> Option<String> {
 }
 
 fn stale_writes(trace: &Trace) -> u64 {
-    let details = facts(trace, "write-accepted").flat_map(|(_, fact)| &fact.details);
-    let jobs = details.filter(|(name, _)| *name == "job");
-    let mut jobs: Vec<_> = jobs.map(|(_, job)| job.text(&trace.node_list)).collect();
+    let meanings = trace.events.iter().flat_map(|event| trace.meanings(event));
+    let job = |meaning: &Meaning| match meaning {
+        Meaning::AcceptsWrite { job } => Some(*job),
+        _ => None,
+    };
+    let mut jobs: Vec<u64> = meanings.filter_map(job).collect();
     jobs.dedup();
     count(jobs.iter()) - count(jobs.iter().collect::<BTreeSet<_>>().into_iter())
 }

@@ -16,7 +16,7 @@ use std::collections::BTreeSet;
 use std::ops::Range;
 
 use sim_engine::{
-    Detail, Duration, Ending, EventKind, FaultView, Instant, NodePart, Operation, OperationRecord,
+    Duration, Ending, EventKind, FaultView, Instant, Meaning, NodePart, Operation, OperationRecord,
     Outcome, Trace,
 };
 
@@ -71,7 +71,7 @@ pub struct Cost {
     pub forced_writes: u64,
     /// The latency of each write; `None` if it was not acknowledged.
     pub latencies: Vec<Option<Duration>>,
-    /// The details `replication_lag` of facts.
+    /// The lags of the facts that mean [`Meaning::Replicated`].
     pub lags: Vec<Option<Duration>>,
 }
 
@@ -174,9 +174,9 @@ fn cost(part: &Range<Instant>, workload: &[OperationRecord], trace: &Trace) -> C
             cost.bytes += u64::from(bytes);
         } else if let EventKind::Written { forced: true, .. } = event.what {
             cost.forced_writes += 1;
-        } else if let EventKind::Fact(fact) = &event.what {
-            cost.lags.extend(fact.details.iter().filter_map(|detail| match detail {
-                ("replication_lag", Detail::Time(lag)) => Some(Some(*lag)),
+        } else if let EventKind::Fact(_) = event.what {
+            cost.lags.extend(trace.meanings(event).iter().filter_map(|meaning| match meaning {
+                Meaning::Replicated { lag } => Some(Some(*lag)),
                 _ => None,
             }));
         }

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::ops::Range;
 
-use sim_engine::{Duration, Ending, Instant, NodeId, OpId, OperationRecord, Trace};
+use sim_engine::{Duration, Ending, Instant, NodeId, OpId, Operation, OperationRecord, Trace};
 
 use super::{acknowledged, ending, is_write, total};
 
@@ -58,8 +58,8 @@ impl ClientWrites {
             let end = record.ended.as_ref().map_or(trace.end, |ended| ended.at);
             let is_ok = acknowledged(record).is_some();
             // A failed comparison or lock is a regular reply.
-            let refusal = match (record.operation.name(), ending(record)) {
-                ("write", Some(Ending::Failed(why))) => Some(*why),
+            let refusal = match (record.operation, ending(record)) {
+                (Operation::Write { .. }, Some(Ending::Failed(why))) => Some(*why),
                 _ => None,
             };
             let is_unknown = matches!(ending(record), Some(Ending::Unknown(_)));

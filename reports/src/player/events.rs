@@ -244,7 +244,7 @@ impl<'t> Builder<'t> {
             }
         }
         let label = self.label(record).unwrap_or("?");
-        let part = parts::describe(record, &self.trace.node_list, label)?;
+        let part = parts::describe(record, self.trace, label)?;
         Some(self.put(event, record.node, part))
     }
 

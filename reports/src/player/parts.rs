@@ -6,7 +6,8 @@
 use std::collections::BTreeMap;
 
 use sim_engine::{
-    Cell, Ending, EventKind, FactView, FaultView, NodeId, NodeList, NodeView, Tone, TraceEvent,
+    Cell, Ending, EventKind, FactView, FaultView, NodeId, NodeList, NodeView, Tone, Trace,
+    TraceEvent,
 };
 
 use crate::lang::translate;
@@ -20,7 +21,8 @@ macro_rules! part {
 }
 
 /// Describes a record of the trace. `label` is that of the message it refers to.
-pub(super) fn describe(record: &TraceEvent, nodes: &NodeList<()>, label: &str) -> Option<Part> {
+pub(super) fn describe(record: &TraceEvent, trace: &Trace, label: &str) -> Option<Part> {
+    let nodes = &trace.node_list;
     let name = |id: &NodeId| words::name(nodes, *id);
     Some(match &record.what {
         EventKind::Started { incarnation: 0 } => part!("started"),
@@ -50,11 +52,11 @@ pub(super) fn describe(record: &TraceEvent, nodes: &NodeList<()>, label: &str) -
         EventKind::Finished { ending: Ending::Unknown(why), .. } => part!("unknown", why),
         EventKind::StateChanged(now) => part!("role", now.role, now.class, now.epoch),
         EventKind::FaultBegan(view) => {
-            let sentence = fault_words::began(view, nodes, None).sentence();
+            let sentence = fault_words::began(trace, record, view, None).sentence();
             part!("fault", sentence, record.id.0, sides(view, nodes), cut_link(view, nodes))
         }
         EventKind::FaultEnded { began, fault } => {
-            part!("faultEnded", fault_words::ended(fault, nodes).sentence(), began.0)
+            part!("faultEnded", fault_words::ended(trace, record, fault).sentence(), began.0)
         }
         EventKind::Step { step, did, .. } => part!("step", step, did),
         EventKind::Violated { invariant, why, .. } => part!("violated", invariant, why),

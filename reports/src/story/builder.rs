@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use sim_engine::{EventId, EventKind, Instant, NodeId, RoleClass, TraceEvent};
 
+use super::holdings::Holding;
 use super::scene::{Condition, Down, Fate, Fired, Message, Op, Scene, StateSpan};
 use super::sides::blocks;
 
@@ -87,6 +88,7 @@ impl<'a> Builder<'_, 'a> {
                 cause: event.cause,
                 fate: Fate::InFlight,
                 copy_of: None,
+                meanings: self.scene.trace.meanings(event),
             });
         } else if let EventKind::Duplicated { message } = what
             && let Some(original) = self.by_id.get(message).map(|i| self.scene.messages[*i].clone())
@@ -129,6 +131,7 @@ impl<'a> Builder<'_, 'a> {
                 from: event.at,
                 to: Instant::NEVER,
                 standing: *standing,
+                meanings: self.scene.trace.meanings(event).to_vec(),
             });
         } else if let EventKind::Crashed { .. } = what {
             self.leave(node, event.at);
@@ -175,6 +178,8 @@ impl<'a> Builder<'_, 'a> {
             down.disk_view = Some(view);
         } else if let EventKind::Viewed(view) = what {
             self.scene.views.push((node, event.at, view));
+            let meanings = self.scene.trace.meanings(event);
+            self.scene.holdings.push(Holding { node, at: event.at, meanings });
         }
     }
 

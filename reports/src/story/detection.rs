@@ -1,12 +1,10 @@
 //! How a majority of masters detects that one of them has failed, and replaces it.
 
-use sim_engine::{Instant, NodeId};
+use sim_engine::{Instant, Meaning, NodeId};
 
 use super::facts::{self, Fact};
 use super::scene::{Message, Scene};
 
-/// The fact with which a node counts the suspicion of a master.
-const REPORT: &str = "fail-report";
 /// The maximum number of masters on a ballot.
 const MASTERS_MAX: usize = 5;
 
@@ -34,29 +32,46 @@ pub(crate) struct Election<'a> {
     pub(crate) won: Fact<'a>,
 }
 
+/// A failure that a fact declares.
+struct Failure<'a> {
+    peer: NodeId,
+    reporters: &'a [NodeId],
+}
+
+impl<'a> Failure<'a> {
+    fn of(fact: Fact<'a>) -> Option<Self> {
+        fact.meanings.iter().find_map(|meaning| match meaning {
+            Meaning::DeclaresFailed { peer, reporters } => Some(Self { peer: *peer, reporters }),
+            _ => None,
+        })
+    }
+}
+
 impl<'a> Detection<'a> {
     /// The detection in a run; `None` if there are several, or if a node changes its opinion.
     pub(super) fn of(scene: &Scene<'a>) -> Option<Self> {
-        let verdict = facts::named(scene, "fail").next()?;
-        let suspect = verdict.node("peer")?;
+        let (verdict, failure) =
+            facts::all(scene).find_map(|fact| Some((fact, Failure::of(fact)?)))?;
+        let suspect = failure.peer;
         let masters = scene.owners(verdict.at);
         let election = Election::of(scene).filter(|it| it.started > verdict.at);
         let end = election.as_ref().map_or(scene.trace.end, |it| it.won.at);
-        let about = |name: &str| -> Vec<Fact<'a>> {
-            let all = facts::named(scene, name);
-            all.filter(|it| it.node("peer") == Some(suspect) && it.at <= end).collect()
-        };
-        let counted =
-            about(REPORT).into_iter().filter(|it| it.of == verdict.of && it.at <= verdict.at);
+        let until_end = |meaning| facts::meaning(scene, meaning).filter(|fact| fact.at <= end);
+        let counted = until_end(Meaning::CountsSuspicion { peer: suspect })
+            .filter(|count| count.of == verdict.of && count.at <= verdict.at);
         let reports: Vec<_> =
             counted.filter_map(|it| scene.received(it.event.id).cloned()).collect();
-        let others = verdict.nodes("reporters").iter().filter(|id| **id != verdict.of);
+        let others = failure.reporters.iter().filter(|id| **id != verdict.of);
         let is_simple = masters.len() <= MASTERS_MAX
             && masters.contains(&suspect)
             && reports.len() == others.count()
-            && facts::named(scene, "election-started").count() == usize::from(election.is_some())
-            && ["pfail-cleared", "fail-cleared"].iter().all(|name| about(name).is_empty());
-        let (suspicions, verdicts) = (about("pfail"), about("fail"));
+            && facts::meaning(scene, Meaning::Campaigns).count() == usize::from(election.is_some())
+            && until_end(Meaning::ClearsSuspicion { peer: suspect }).next().is_none();
+        let suspicions = until_end(Meaning::Suspects { peer: suspect }).collect();
+        let is_verdict = |fact: &Fact<'_>| {
+            fact.at <= end && Failure::of(*fact).is_some_and(|failure| failure.peer == suspect)
+        };
+        let verdicts = facts::all(scene).filter(is_verdict).collect();
         is_simple.then_some(Self {
             suspect,
             masters,
@@ -75,8 +90,9 @@ impl<'a> Detection<'a> {
     }
 
     /// True if a fact is the count of another node than the one with the first FAIL.
-    pub(super) fn is_other_count(&self, fact: &str, node: Option<NodeId>) -> bool {
-        fact == REPORT && node != Some(self.verdict.of)
+    pub(super) fn is_other_count(&self, meanings: &[Meaning], node: Option<NodeId>) -> bool {
+        let is_count = |meaning| matches!(meaning, &Meaning::CountsSuspicion { .. });
+        meanings.iter().any(is_count) && node != Some(self.verdict.of)
     }
 
     /// The times of the decisive events, in order.
@@ -95,9 +111,10 @@ impl<'a> Detection<'a> {
 
 impl<'a> Election<'a> {
     fn of(scene: &Scene<'a>) -> Option<Self> {
-        let started = facts::named(scene, "election-started").next()?.at;
-        let won = facts::named(scene, "election-won").next()?;
-        let received = facts::named(scene, "vote-received").filter(|it| it.event.id < won.event.id);
+        let started = facts::meaning(scene, Meaning::Campaigns).next()?.at;
+        let won = facts::meaning(scene, Meaning::WinsElection).next()?;
+        let received =
+            facts::meaning(scene, Meaning::CountsVote).filter(|it| it.event.id < won.event.id);
         let votes = received.filter_map(|it| scene.received(it.event.id).cloned()).collect();
         Some(Self { started, votes, won })
     }

@@ -3,24 +3,34 @@
 use std::collections::BTreeSet;
 
 use sim_engine::{
-    CrashCause, Duration, EventId, EventKind, FaultView, Instant, NodeId, TraceEvent,
+    CrashCause, Duration, EventId, EventKind, FaultView, Instant, Meaning, NodeId, TraceEvent,
 };
 
-use super::facts::Fact;
 use super::scene::{Scene, StateSpan};
+use super::sign::Sign;
 use super::{fault_words, outcomes, recovery, words};
 use crate::report::Report;
 
-/// The kind of a scenario's caption for its own step.
-const SCENARIO_STEP: &str = "step";
-/// The kind of a scenario's caption for a fact that its step waited for.
-pub(super) const SCENARIO_FACT: &str = "step-fact";
-/// The kind of a fault's end.
-const FAULT_END: &str = "fault-end";
-/// The kind of a lost message.
-pub(super) const LOSS: &str = "loss";
-/// The kind of a violation.
-pub(super) const VIOLATION: &str = "violation";
+/// The kind of event that a caption describes.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Kind {
+    /// A step, with the caption of the scenario.
+    ScenarioStep,
+    /// A fact that a step waited for, with the caption of the scenario.
+    ScenarioFact,
+    /// A fact with this name.
+    Fact(&'static str),
+    Fault,
+    FaultEnd,
+    Crash,
+    Restart,
+    CaughtUp,
+    DiskFailure,
+    Operation,
+    /// A lost message.
+    Loss,
+    Violation,
+}
 
 /// The scenario describes an event at most this much later.
 const DELAY_MAX: Duration = Duration::millis(10);
@@ -32,10 +42,11 @@ pub(super) struct Draft {
     pub(super) event: EventId,
     pub(super) node: Option<NodeId>,
     pub(super) sentence: String,
-    pub(super) sign: Option<&'static str>,
+    pub(super) sign: Option<Sign>,
     pub(super) score: i32,
-    /// The kind of event: the name of a fact, or one of this file.
-    pub(super) kind: &'static str,
+    pub(super) kind: Kind,
+    /// The events whose meanings say what the caption is about.
+    pub(super) sources: Vec<EventId>,
     /// Subtracted from the score for each earlier caption of this kind.
     pub(super) repeat_cost: i32,
     /// True if it describes two events.
@@ -45,12 +56,12 @@ pub(super) struct Draft {
 impl Draft {
     /// True if the scenario wrote the caption.
     pub(super) fn is_from_scenario(&self) -> bool {
-        [SCENARIO_STEP, SCENARIO_FACT].contains(&self.kind)
+        [Kind::ScenarioStep, Kind::ScenarioFact].contains(&self.kind)
     }
 
     /// The order of the story. Losses and violations follow the events that caused them.
     pub(super) fn order(&self) -> (Instant, [bool; 2], EventId) {
-        (self.at, [VIOLATION, LOSS].map(|kind| self.kind == kind), self.event)
+        (self.at, [Kind::Violation, Kind::Loss].map(|kind| self.kind == kind), self.event)
     }
 
     /// True if `caption` is simultaneous or slightly later.
@@ -59,19 +70,22 @@ impl Draft {
     }
 
     /// True if a caption of the scenario describes the same event: one of the same node at the same
-    /// time, or one shortly afterwards that mentions the kind of event or its value.
+    /// time, or one shortly afterwards that is declared to be about it.
     pub(super) fn is_repeated_by(&self, caption: &Self, scene: &Scene<'_>) -> bool {
         let Some(node) = self.node else { return false };
         if (caption.at, caption.node) == (self.at, self.node) {
             return true;
         }
         let names_no_node = nodes_in(&caption.sentence, scene).next().is_none();
-        let stems = self.kind.split('-').filter_map(|word| word.get(..4));
-        let values = self.sentence.split([' ', ':', ',']).filter(|word| word.contains('='));
+        let mut subjects = caption.sources.iter().flat_map(|source| scene.meanings(*source));
+        let is_subject = subjects.any(|subject| match (subject, self.kind) {
+            (Meaning::AboutFacts(name), Kind::Fact(own)) => name == own,
+            (Meaning::AboutCrashes, Kind::Crash) => true,
+            _ => false,
+        });
         self.is_shortly_before(caption)
             && (names_no_node || caption.names(node, scene))
-            && (self.kind == FAULT_END
-                || stems.chain(values).any(|word| caption.sentence.contains(word)))
+            && (self.kind == Kind::FaultEnd || is_subject)
     }
 
     /// True if the caption names a node.
@@ -80,9 +94,8 @@ impl Draft {
     }
 
     /// True for the begin or the end of a fault that stops no node and separates none.
-    pub(super) fn is_side_fault(&self, scene: &Scene<'_>) -> bool {
-        // The node is the subject of a pause only.
-        matches!(self.sign, Some("fault" | "clear")) && self.predicate(scene).is_none()
+    pub(super) fn is_side_fault(&self) -> bool {
+        matches!(self.sign, Some(Sign::Fault | Sign::Clear))
     }
 
     /// The caption without its subject, if that is the node of the event.
@@ -104,7 +117,7 @@ pub(super) fn all(report: &Report, scene: &Scene<'_>, valid_until: Instant) -> V
     for (event, node) in recovery::catch_ups(scene) {
         let name = words::name(&scene.trace.node_list, node);
         let sentence = format!("{name} has caught up: it has the entries that it missed.");
-        drafts.push(event, sentence, 76, ("caught-up", 20));
+        drafts.push(event, sentence, 76, (Kind::CaughtUp, 20));
     }
     drafts.list.sort_by_key(Draft::order);
     drafts.list
@@ -149,14 +162,13 @@ impl<'a> Drafts<'_, 'a> {
             let score = i32::from(fact.weight) + self.fact_bonus(event);
             // Repeated commits matter more than repeated timeouts.
             let repeat_cost = if fact.weight >= 70 { 12 } else { 16 };
-            self.push(event, sentence, score, (fact.name, repeat_cost));
+            self.push(event, sentence, score, (Kind::Fact(fact.name), repeat_cost));
         } else if let EventKind::Violated { invariant, why, .. } = &event.what {
             let why = words::first_clauses(why);
-            let sentence =
-                format!("Violated: {}; {}", self.report.short(invariant), full_stop(&why));
+            let sentence = format!("{}; {}", self.report.violated(invariant), full_stop(&why));
             // Further violations mostly follow from the explained one.
             let is_explained = self.scene.violation.is_some_and(|it| it.id == event.id);
-            self.push(event, sentence, 100 + i32::from(is_explained), (VIOLATION, 14));
+            self.push(event, sentence, 100 + i32::from(is_explained), (Kind::Violation, 14));
         }
     }
 
@@ -165,11 +177,11 @@ impl<'a> Drafts<'_, 'a> {
         if self.scene.joint.is_some_and(|joint| joint.begin == event.id) {
             return 10;
         }
-        let vote = Fact::new(event).filter(|fact| fact.view.name == "vote-changed");
-        let is_for_loser = vote.is_some_and(|vote| {
+        let is_for_loser = self.scene.trace.meanings(event).iter().any(|meaning| {
+            let Meaning::VotesFor { candidate } = meaning else { return false };
             let winner =
-                self.scene.states.iter().find(|it| it.standing.leads && it.from >= vote.at);
-            winner.map(|state| state.node) != vote.node("to")
+                self.scene.states.iter().find(|it| it.standing.leads && it.from >= event.at);
+            winner.is_none_or(|state| state.node != *candidate)
         });
         self.bonus(event.at) - if is_for_loser { 16 } else { 0 }
     }
@@ -193,16 +205,17 @@ impl<'a> Drafts<'_, 'a> {
         event: &TraceEvent,
         sentence: String,
         score: i32,
-        (kind, repeat_cost): (&'static str, i32),
+        (kind, repeat_cost): (Kind, i32),
     ) {
         self.list.push(Draft {
             at: event.at,
             event: event.id,
             node: event.node,
             sentence,
-            sign: sign_of(event),
+            sign: Sign::of(event),
             score,
             kind,
+            sources: vec![event.id],
             repeat_cost,
             is_merged: false,
         });
@@ -212,23 +225,24 @@ impl<'a> Drafts<'_, 'a> {
     fn add_step(&mut self, step: &TraceEvent, say: &str) {
         self.described.insert(step.id);
         let mut effects = self.scene.events().filter(|event| {
-            event.cause == Some(step.id) && event.at == step.at && sign_of(event).is_some()
+            event.cause == Some(step.id) && event.at == step.at && Sign::of(event).is_some()
         });
         let effect = effects.next();
         let node = nodes_in(say, self.scene).next();
         let fact = self.fact_behind(step, node);
-        let mut steps = self.list.iter().rev().filter(|draft| draft.kind == SCENARIO_STEP);
+        let mut steps = self.list.iter().rev().filter(|draft| draft.kind == Kind::ScenarioStep);
         let previous = steps.find_map(|draft| draft.node);
-        self.push(step, full_stop(say), 96, (SCENARIO_STEP, 2));
+        self.push(step, full_stop(say), 96, (Kind::ScenarioStep, 2));
         let Some(draft) = self.list.last_mut() else { return };
         if let Some(effect) = effect {
             draft.node = effect.node;
             draft.event = effect.id;
-            draft.sign = sign_of(effect);
+            draft.sign = Sign::of(effect);
         } else if let Some(fact) = fact {
             draft.node = fact.node;
             draft.event = fact.id;
-            draft.kind = SCENARIO_FACT;
+            draft.sources.push(fact.id);
+            draft.kind = Kind::ScenarioFact;
         } else {
             // A caption that names no node belongs to the node of the previous one.
             draft.node = node.or(previous);
@@ -258,9 +272,9 @@ impl<'a> Drafts<'_, 'a> {
         }
         let span = self.scene.conditions.iter().find(|condition| condition.event == event.id);
         let lasted = span.and_then(|span| Some((span.to? - span.from).as_nanos()));
-        let sentence = fault_words::began(view, &self.scene.trace.node_list, lasted).sentence();
+        let sentence = fault_words::began(self.scene.trace, event, view, lasted).sentence();
         let is_network = matches!(view, FaultView::Network { .. });
-        self.push(event, sentence, if is_network { 72 } else { 90 }, ("fault", 6));
+        self.push(event, sentence, if is_network { 72 } else { 90 }, (Kind::Fault, 6));
     }
 
     fn add_fault_end(&mut self, event: &TraceEvent, fault: &FaultView) {
@@ -275,9 +289,9 @@ impl<'a> Drafts<'_, 'a> {
         if self.is_described(event) || is_replaced {
             return;
         }
-        let sentence = fault_words::ended(fault, &self.scene.trace.node_list).sentence();
+        let sentence = fault_words::ended(self.scene.trace, event, fault).sentence();
         let is_network = matches!(fault, FaultView::Network { .. });
-        self.push(event, sentence, if is_network { 60 } else { 88 }, (FAULT_END, 6));
+        self.push(event, sentence, if is_network { 60 } else { 88 }, (Kind::FaultEnd, 6));
     }
 
     fn add_crash(&mut self, event: &TraceEvent, death: CrashCause, writes_lost: u32) {
@@ -287,12 +301,9 @@ impl<'a> Drafts<'_, 'a> {
         let ended = |state: &&StateSpan| state.node == node && state.to == event.at;
         let led = self.scene.states.iter().filter(ended).find(|state| state.standing.leads);
         // Without epochs the role is the state of a transaction.
-        let role = led.map(|state| match trace.lexicon.epoch_sign {
-            "" if trace.lexicon.epoch != state.standing.role => {
-                trace.node_list.node_spec(node).kind.as_str()
-            }
-            _ => state.standing.role,
-        });
+        let has_roles = !trace.lexicon.epoch_sign.is_empty() || self.scene.has_hues_of_leaders();
+        let kind = trace.node_list.node_spec(node).kind.as_str();
+        let role = led.map(|state| if has_roles { state.standing.role } else { kind });
         let subject = role.map_or_else(|| name.clone(), |role| format!("{name}, the {role},"));
         let lost = match writes_lost {
             0 => String::new(),
@@ -305,7 +316,7 @@ impl<'a> Drafts<'_, 'a> {
             }
             CrashCause::Halt => format!("{subject} exits; its files are kept."),
         };
-        self.push(event, sentence, 90, ("crash", 6));
+        self.push(event, sentence, 90, (Kind::Crash, 6));
     }
 
     fn add_disk_failure(&mut self, event: &TraceEvent, writes_lost: u32) {
@@ -313,35 +324,15 @@ impl<'a> Drafts<'_, 'a> {
         let name = words::name(&self.scene.trace.node_list, node);
         let lost = words::count(u64::from(writes_lost), "write");
         let sentence = format!("The disk of {name} fails and loses {lost}.");
-        self.push(event, sentence, 86, ("disk-failed", 6));
+        self.push(event, sentence, 86, (Kind::DiskFailure, 6));
     }
 
     fn add_restart(&mut self, event: &TraceEvent) {
         let Some(node) = event.node.filter(|_| !self.is_described(event)) else { return };
         let name = words::name(&self.scene.trace.node_list, node);
         let sentence = format!("{name} restarts with the state on its disk.");
-        self.push(event, sentence, 84, ("restart", 6));
+        self.push(event, sentence, 84, (Kind::Restart, 6));
     }
-}
-
-/// The sign of an event in the figure.
-fn sign_of(event: &TraceEvent) -> Option<&'static str> {
-    if let EventKind::FaultBegan(view) = &event.what {
-        return Some(match view {
-            FaultView::Partition { .. } | FaultView::Cut { .. } => "split",
-            FaultView::Network { .. } | FaultView::Node { .. } => "fault",
-        });
-    }
-    if let EventKind::FaultEnded { fault, .. } = &event.what {
-        return Some(match fault {
-            FaultView::Partition { .. } | FaultView::Cut { .. } => "heal",
-            FaultView::Network { .. } | FaultView::Node { .. } => "clear",
-        });
-    }
-    if matches!(event.what, EventKind::Crashed { .. }) {
-        return Some("crash");
-    }
-    matches!(event.what, EventKind::Started { incarnation: 1.. }).then_some("restart")
 }
 
 /// Adds a missing full stop.

@@ -3,10 +3,11 @@
 
 use std::collections::BTreeSet;
 
-use sim_engine::{EventKind, TraceEvent};
+use sim_engine::{EventKind, Meaning, TraceEvent};
 
-use super::draft::{Draft, VIOLATION};
+use super::draft::{Draft, Kind};
 use super::scene::Scene;
+use super::sign::Sign;
 use super::{MERGE_MIN, episode};
 use crate::report::Report;
 
@@ -19,10 +20,10 @@ const SIDE_FAULT: i32 = 25;
 /// The event at which a failure shows. A history is checked after the run, but it is
 /// inconsistent from its last witness on.
 pub(super) fn find<'a>(report: &Report, scene: &Scene<'a>) -> Option<&'a TraceEvent> {
-    let (violation, invariant) = (scene.violation?, report.explained_violation()?.1);
+    let violation = scene.violation?;
     let witness = scene.chain.witness.iter().max().and_then(|id| scene.causes.get(id).copied());
     let reply = witness.filter(|event| {
-        ["linearizability", "regularity"].contains(&invariant)
+        scene.trace.meanings(violation).contains(&Meaning::InconsistentHistory)
             && matches!(event.what, EventKind::Finished { .. })
     });
     let is_unexplained = report.unexpected_violation().is_some() && !scene.has_captions();
@@ -43,7 +44,7 @@ pub(super) fn focus(scene: &Scene<'_>, failure: &TraceEvent, drafts: &mut Vec<Dr
             (draft.at, draft.event, draft.node) = (failure.at, failure.id, failure.node);
             return true;
         }
-        if draft.kind == VIOLATION {
+        if draft.kind == Kind::Violation {
             return draft.at < failure.at;
         }
         let place = (draft.at, draft.node);
@@ -51,8 +52,9 @@ pub(super) fn focus(scene: &Scene<'_>, failure: &TraceEvent, drafts: &mut Vec<Dr
             || (Some(place) == last_leader && draft.score >= MERGE_MIN)
         {
             draft.score = draft.score.max(WITNESS);
-        } else if draft.is_side_fault(scene) && !scene.chain.events.contains(&draft.event) {
-            draft.score -= if is_strict || draft.sign == Some("clear") { 100 } else { SIDE_FAULT };
+        } else if draft.is_side_fault() && !scene.chain.events.contains(&draft.event) {
+            draft.score -=
+                if is_strict || draft.sign == Some(Sign::Clear) { 100 } else { SIDE_FAULT };
         } else if places.contains(&place) {
             draft.score = draft.score.max(CAUSE.min(draft.score + 30));
             draft.repeat_cost /= 2;

@@ -1,6 +1,6 @@
 //! Descriptions of how a fault begins and ends, for captions and causal chains.
 
-use sim_engine::{FaultView, NodeId, NodeList, NodePart};
+use sim_engine::{FaultView, Meaning, NodeId, NodeList, NodePart, Trace, TraceEvent};
 
 use super::words;
 
@@ -29,34 +29,48 @@ impl Description {
     }
 }
 
-/// Describes the begin of a fault. `lasted` is the length of a pause in nanoseconds, if it ends.
+/// Describes the begin of the fault of an event. `lasted` is the length of a pause in nanoseconds,
+/// if it ends.
 pub(crate) fn began(
+    trace: &Trace,
+    event: &TraceEvent,
     view: &FaultView,
-    node_list: &NodeList<()>,
     lasted: Option<u64>,
 ) -> Description {
+    declared(trace, event, view, false).unwrap_or_else(|| begin_of(view, &trace.node_list, lasted))
+}
+
+/// Describes the end of the fault of an event.
+pub(crate) fn ended(trace: &Trace, event: &TraceEvent, view: &FaultView) -> Description {
+    declared(trace, event, view, true).unwrap_or_else(|| end_of(view, &trace.node_list))
+}
+
+fn begin_of(view: &FaultView, node_list: &NodeList<()>, lasted: Option<u64>) -> Description {
     match view {
         FaultView::Partition { groups } => partition(groups, node_list),
         FaultView::Cut { from, to, both } => {
             let way = words::direction(node_list, from.as_deref(), to.as_deref(), *both);
             Description::of(format!("all messages {way} are lost"))
         }
-        FaultView::Network { words } => network_fault(&words::rounded(words)).0,
+        FaultView::Network { words } => {
+            Description::of(format!("a network fault begins: {}", words::rounded(words)))
+        }
         FaultView::Node { node, part, words } => {
             node_fault(&words::name(node_list, *node), *part, words, lasted)
         }
     }
 }
 
-/// Describes the end of a fault.
-pub(crate) fn ended(view: &FaultView, node_list: &NodeList<()>) -> Description {
+fn end_of(view: &FaultView, node_list: &NodeList<()>) -> Description {
     match view {
         FaultView::Partition { .. } => Description::of("the partition heals".to_owned()),
         FaultView::Cut { from, to, both } => {
             let way = words::direction(node_list, from.as_deref(), to.as_deref(), *both);
             Description::of(format!("messages {way} are delivered again"))
         }
-        FaultView::Network { words } => network_fault(&words::rounded(words)).1,
+        FaultView::Network { words } => {
+            Description::of(format!("a network fault ends: {}", words::rounded(words)))
+        }
         FaultView::Node { node, part, .. } => {
             let name = words::name(node_list, *node);
             match part {
@@ -95,48 +109,23 @@ fn partition(groups: &[Vec<NodeId>], node_list: &NodeList<()>) -> Description {
     ))
 }
 
-/// Describes the begin and the end of a network fault by its words in the figure.
-fn network_fault(words: &str) -> (Description, Description) {
-    let sentences = |begin: String, end: String| (Description::of(begin), Description::of(end));
-    if let Some(delay) = words.strip_prefix("delay ") {
-        return sentences(
-            format!("messages are delayed by {delay}"),
-            format!("the delay of {delay} ends"),
-        );
-    }
-    if let Some(limit) = words.strip_prefix("bandwidth ") {
-        return sentences(
-            format!("the bandwidth is limited to {limit}"),
-            format!("the bandwidth limit of {limit} ends"),
-        );
-    }
-    if let Some(share) = words.strip_suffix(" loss") {
-        return sentences(
-            format!("{share} of messages are lost"),
-            format!("the loss of {share} of messages ends"),
-        );
-    }
-    for (participle, noun) in
-        [("duplicated", "duplication"), ("reordered", "reordering"), ("corrupted", "corruption")]
-    {
-        if let Some((share, rest)) = words.split_once(&format!(" {participle}")) {
-            let rest = rest.replace(", delay +", " by an additional delay of ");
-            return sentences(
-                format!("{share} of messages are {participle}{rest}"),
-                format!("the {noun} of {share} of messages ends"),
-            );
-        }
-    }
-    if let Some(room) = words.strip_suffix(" isolated") {
-        return (
-            Description::named(format!("{room} is isolated")),
-            Description::named(format!("{room} is connected again")),
-        );
-    }
-    if let Some(link) = words.strip_suffix(" cut") {
-        return sentences(format!("the {link} is cut"), format!("the {link} works again"));
-    }
-    sentences(format!("a network fault begins: {words}"), format!("a network fault ends: {words}"))
+/// The clause that the engine has declared for the begin or the end of a fault.
+fn declared(
+    trace: &Trace,
+    event: &TraceEvent,
+    view: &FaultView,
+    is_end: bool,
+) -> Option<Description> {
+    let clause = trace.meanings(event).iter().find_map(|meaning| match meaning {
+        Meaning::Fault { ends, .. } if is_end => ends.as_ref(),
+        Meaning::Fault { begins, .. } => Some(begins),
+        _ => None,
+    })?;
+    // A fault of the network has no node, and its clauses name none.
+    let node = if let FaultView::Node { node, .. } = view { *node } else { NodeId::new(0) };
+    let text = clause.fill(node, &trace.node_list);
+    let starts_with_name = clause.template.starts_with('{');
+    Some(Description { text: words::rounded(&text), starts_with_name })
 }
 
 fn node_fault(name: &str, part: NodePart, words: &str, lasted: Option<u64>) -> Description {
@@ -147,16 +136,8 @@ fn node_fault(name: &str, part: NodePart, words: &str, lasted: Option<u64>) -> D
                 lasted.map_or_else(String::new, |n| format!(" for {}", words::short_ms(n)));
             Description::named(format!("{name} is paused{length}"))
         }
-        NodePart::Clock => {
-            let change = words.trim_start_matches("clock ");
-            let is = if change.starts_with("jumps") { "" } else { "is " };
-            Description::of(format!("the clock of {name} {is}{change}"))
-        }
         NodePart::Disk => Description::of(format!("a disk fault begins on {name}: {words}")),
-        NodePart::Processor => {
-            let speed = words.trim_start_matches("slow CPU, ");
-            Description::of(format!("the CPU of {name} is slow: {speed}"))
-        }
+        NodePart::Clock | NodePart::Processor => Description::named(format!("{name}: {words}")),
     }
 }
 
@@ -178,7 +159,7 @@ mod tests {
     }
 
     #[test]
-    fn every_fault_has_a_sentence_for_begin_and_end() {
+    fn a_fault_without_clauses_has_a_sentence_for_begin_and_end() {
         let node_list = node_list(&["n1", "n2", "n3", "n4", "n5"]);
         let node = NodeId::new;
         let pause =
@@ -192,17 +173,11 @@ mod tests {
             (pause("paused", NodePart::Pause), "n1 is paused for 60 ms.", "n1 resumes."),
             (
                 pause("clock 5 ms ahead", NodePart::Clock),
-                "The clock of n1 is 5 ms ahead.",
+                "n1: clock 5 ms ahead.",
                 "The clock of n1 is correct again.",
             ),
             (cut, "All messages to n1 are lost.", "Messages to n1 are delivered again."),
-            (network("delay 45 ms"), "Messages are delayed by 45 ms.", "The delay of 45 ms ends."),
-            (
-                network("10 % duplicated"),
-                "10 % of messages are duplicated.",
-                "The duplication of 10 % of messages ends.",
-            ),
-            (network("link a – b cut"), "The link a – b is cut.", "The link a – b works again."),
+            (network("hail"), "A network fault begins: hail.", "A network fault ends: hail."),
             (
                 split(&[&[0], &[1, 2, 3, 4]]),
                 "n1 is isolated from all other nodes.",
@@ -219,8 +194,8 @@ mod tests {
                 "The partition heals.",
             ),
         ] {
-            assert_eq!(began(&view, &node_list, Some(60_000_000)).sentence(), begin);
-            assert_eq!(ended(&view, &node_list).sentence(), end);
+            assert_eq!(begin_of(&view, &node_list, Some(60_000_000)).sentence(), begin);
+            assert_eq!(end_of(&view, &node_list).sentence(), end);
         }
     }
 }

@@ -1,12 +1,9 @@
 //! A joint configuration: decisions need a majority of the old voters and one of the new ones.
 
-use sim_engine::{EventId, Instant, NodeId};
+use sim_engine::{EventId, Instant, Meaning, NodeId};
 
-use super::facts;
+use super::facts::{self, Fact};
 use super::scene::Scene;
-
-/// The fact with which a node reports its configuration.
-const CHANGE: &str = "members-changed";
 
 /// The only joint configuration of a run.
 #[derive(Clone, Copy, Debug)]
@@ -19,11 +16,18 @@ pub(crate) struct Joint<'a> {
 
 impl<'a> Joint<'a> {
     pub(super) fn of(scene: &Scene<'a>) -> Option<Self> {
-        let mut joint = facts::named(scene, CHANGE).filter(|it| !it.nodes("old").is_empty());
+        let all = facts::all(scene).filter_map(Self::begun_by);
+        let mut joint = all.filter(|voters| !voters.old.is_empty());
         let first = joint.next()?;
-        let (old, new) = (first.nodes("old"), first.nodes("new"));
-        let is_only = joint.all(|it| (it.nodes("old"), it.nodes("new")) == (old, new));
-        is_only.then_some(Self { begin: first.event.id, old, new })
+        joint.all(|other| other.old == first.old && other.new == first.new).then_some(first)
+    }
+
+    /// The configuration that a fact reports. `old` is empty if it is not joint.
+    fn begun_by(fact: Fact<'a>) -> Option<Self> {
+        fact.meanings.iter().find_map(|meaning| match meaning {
+            Meaning::UsesVoters { old, new } => Some(Self { begin: fact.event.id, old, new }),
+            _ => None,
+        })
     }
 
     /// The configurations to which a node belongs.
@@ -38,7 +42,7 @@ impl<'a> Joint<'a> {
 
     /// True if a node uses this configuration at a time.
     pub(crate) fn is_used(&self, scene: &Scene<'_>, node: NodeId, at: Instant) -> bool {
-        let last = facts::named(scene, CHANGE).filter(|it| it.of == node && it.at <= at).last();
-        last.is_some_and(|change| change.nodes("old") == self.old)
+        let earlier = facts::all(scene).filter(|fact| fact.of == node && fact.at <= at);
+        earlier.filter_map(Joint::begun_by).last().is_some_and(|voters| voters.old == self.old)
     }
 }

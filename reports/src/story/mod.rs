@@ -7,18 +7,22 @@ pub(crate) mod episode;
 pub(crate) mod facts;
 mod failure;
 pub(crate) mod fault_words;
+pub(crate) mod holdings;
 mod joint;
 mod outcomes;
 pub(crate) mod recovery;
 mod scene;
 mod shorten;
 mod sides;
+mod sign;
+mod subjects;
 mod why;
 mod window;
 pub(crate) mod words;
 
-pub(crate) use scene::{Condition, Fate, Fired, Message, Op, SLOTS, Scene, StateSpan};
-pub(crate) use sides::{Sides, named, sides};
+pub(crate) use scene::{Condition, Fate, Fired, Message, Op, Scene, StateSpan};
+pub(crate) use sides::{Sides, group_names, named, sides};
+pub(crate) use sign::Sign;
 pub(crate) use why::reasons;
 pub use why::why;
 pub(crate) use window::{Window, before};
@@ -29,7 +33,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use sim_engine::{EventId, EventKind, Instant, NodeId};
 
 use crate::report::Report;
-use draft::{Draft, SCENARIO_FACT, VIOLATION};
+use draft::{Draft, Kind};
 
 /// The maximum number of steps.
 const STEPS_MAX: usize = 9;
@@ -66,6 +70,10 @@ pub struct StoryStep {
     pub(crate) score: i32,
     /// A sign for the figure: `split`, `heal`, `crash`, `restart`.
     pub sign: Option<&'static str>,
+    /// What `sign` names.
+    pub(crate) fault: Option<Sign>,
+    /// The events whose meanings say what the caption is about.
+    sources: Vec<EventId>,
 }
 
 impl Story {
@@ -84,20 +92,20 @@ impl Story {
         drafts.retain(|draft| window.holds(draft.at));
         if scene.violation.is_none() && episode::is_needed(scene) {
             // The story of an episode begins with its fault.
-            let fault = drafts
-                .iter()
-                .position(|draft| matches!(draft.sign, Some("split" | "crash" | "fault")));
+            let fault = drafts.iter().position(|draft| draft.sign.is_some_and(Sign::is_begin));
             drafts.drain(..fault.unwrap_or(0));
             // The labels of further side faults are enough.
             let first = drafts.first().map(|draft| draft.event);
-            drafts.retain(|draft| Some(draft.event) == first || !draft.is_side_fault(scene));
+            drafts.retain(|draft| Some(draft.event) == first || !draft.is_side_fault());
         }
         if let Some(detection) = &scene.detection {
-            drafts.retain(|draft| !detection.is_other_count(draft.kind, draft.node));
+            drafts.retain(|draft| {
+                !detection.is_other_count(scene.meanings(draft.sources[0]), draft.node)
+            });
         }
         let outside = total - drafts.len();
         prefer_scenario(scene, &mut drafts);
-        merge_violations(scene, &mut drafts);
+        merge_violations(report, scene, &mut drafts);
         merge_simultaneous(scene, &mut drafts);
         devalue_repeats(scene, &mut drafts);
         drafts.retain(|draft| draft.score >= SCORE_MIN);
@@ -112,7 +120,9 @@ impl Story {
             node: draft.node,
             sentence: draft.sentence,
             score: draft.score,
-            sign: draft.sign,
+            sign: draft.sign.map(Sign::word),
+            fault: draft.sign,
+            sources: draft.sources,
         });
         Self { steps: steps.collect(), untold }
     }
@@ -146,25 +156,25 @@ fn prefer_scenario(scene: &Scene<'_>, drafts: &mut Vec<Draft>) {
         drafts.iter().filter(|draft| draft.is_from_scenario()).cloned().collect();
     drafts.retain(|draft| {
         draft.is_from_scenario()
-            || draft.kind == VIOLATION
+            || draft.kind == Kind::Violation
             || !from_scenario.iter().any(|caption| draft.is_repeated_by(caption, scene))
     });
 }
 
 /// The scenario's caption of a fact takes over the sign of the event it replaces.
 fn keep_signs(drafts: &mut [Draft]) {
-    let signed: Vec<(Instant, Option<NodeId>, &'static str)> =
+    let signed: Vec<(Instant, Option<NodeId>, Sign)> =
         drafts.iter().filter_map(|draft| Some((draft.at, draft.node, draft.sign?))).collect();
-    for draft in drafts.iter_mut().filter(|draft| draft.kind == SCENARIO_FACT) {
+    for draft in drafts.iter_mut().filter(|draft| draft.kind == Kind::ScenarioFact) {
         let same = signed.iter().find(|(at, node, _)| (*at, *node) == (draft.at, draft.node));
         draft.sign = draft.sign.or(same.map(|(.., sign)| *sign));
     }
 }
 
 /// Appends a violation to the scenario's caption of the same event, if there is one.
-fn merge_violations(scene: &Scene<'_>, drafts: &mut Vec<Draft>) {
+fn merge_violations(report: &Report, scene: &Scene<'_>, drafts: &mut Vec<Draft>) {
     let (violations, mut others): (Vec<Draft>, Vec<Draft>) =
-        drafts.drain(..).partition(|draft| draft.kind == VIOLATION);
+        drafts.drain(..).partition(|draft| draft.kind == Kind::Violation);
     for violation in violations {
         let same = others.iter_mut().find(|draft| {
             let is_free = draft.sign.is_none() && !draft.is_merged;
@@ -180,8 +190,10 @@ fn merge_violations(scene: &Scene<'_>, drafts: &mut Vec<Draft>) {
             continue;
         };
         // The caption replaces the message, so only the rule is needed.
-        let rule = violation.sentence.split(';').next().unwrap_or_default();
-        caption.sentence = format!("{} {rule}.", caption.sentence);
+        let found = scene.causes.get(&violation.sources[0]).map(|event| &event.what);
+        if let Some(EventKind::Violated { invariant, .. }) = found {
+            caption.sentence = format!("{} {}.", caption.sentence, report.violated(invariant));
+        }
         (caption.at, caption.event, caption.node) = (violation.at, violation.event, violation.node);
         caption.score = violation.score;
         caption.is_merged = true;
@@ -192,8 +204,9 @@ fn merge_violations(scene: &Scene<'_>, drafts: &mut Vec<Draft>) {
 
 /// Joins two simultaneous events of a node: "n1 steps down. It drops x=2."
 fn merge_simultaneous(scene: &Scene<'_>, drafts: &mut Vec<Draft>) {
-    let is_mergeable =
-        |draft: &Draft| draft.score >= MERGE_MIN && draft.kind != VIOLATION && !draft.is_merged;
+    let is_mergeable = |draft: &Draft| {
+        draft.score >= MERGE_MIN && draft.kind != Kind::Violation && !draft.is_merged
+    };
     let mut merged: Vec<Draft> = Vec::new();
     for draft in drafts.drain(..) {
         match merged.last_mut() {
@@ -203,22 +216,16 @@ fn merge_simultaneous(scene: &Scene<'_>, drafts: &mut Vec<Draft>) {
                     && is_mergeable(last)
                     && is_mergeable(&draft) =>
             {
-                // After "The disk of n1 …", "It" would be the disk.
-                let rest = draft
-                    .predicate(scene)
-                    .filter(|_| !last.is_side_fault(scene))
-                    .map(|predicate| format!("It {predicate}"));
-                let rest = rest.unwrap_or_else(|| draft.sentence.clone());
-                // Two facts that repeat each other, or are too long together: one is enough.
-                let verb = rest.strip_prefix("It ").and_then(|rest| rest.split(' ').next());
-                let is_too_much = last.sentence.len() + rest.len() > MERGED_MAX
-                    || verb.is_some_and(|verb| verb.len() > 6 && last.sentence.contains(verb));
                 let is_fact = |draft: &Draft| draft.sign.is_none() && !draft.is_from_scenario();
-                if !(is_too_much && is_fact(last) && is_fact(&draft)) {
-                    last.sentence = format!("{} {rest}", last.sentence);
-                } else if draft.score > last.score {
-                    last.clone_from(&draft);
+                let are_facts = is_fact(last) && is_fact(&draft);
+                last.sentence = joined(scene, last, &draft, are_facts);
+                // The step is that of the more important fact, however long the captions are.
+                if are_facts && draft.score > last.score {
+                    last.event = draft.event;
+                    last.kind = draft.kind;
+                    last.repeat_cost = draft.repeat_cost;
                 }
+                last.sources.extend(&draft.sources);
                 last.score = last.score.max(draft.score);
                 last.sign = last.sign.or(draft.sign);
                 last.is_merged = true;
@@ -229,11 +236,28 @@ fn merge_simultaneous(scene: &Scene<'_>, drafts: &mut Vec<Draft>) {
     *drafts = merged;
 }
 
+/// The caption of two simultaneous events. Of two facts that repeat each other, or are too long
+/// together, the more important one is enough.
+fn joined(scene: &Scene<'_>, first: &Draft, second: &Draft, are_facts: bool) -> String {
+    // After "The disk of n1 …", "It" would be the disk.
+    let predicate = second.predicate(scene).filter(|_| !first.is_side_fault());
+    let rest = predicate.map_or_else(|| second.sentence.clone(), |rest| format!("It {rest}"));
+    let is_too_much = first.sentence.len() + rest.len() > MERGED_MAX
+        || predicate.is_some_and(|predicate| words::has_verb_of(&first.sentence, predicate));
+    if !(is_too_much && are_facts) {
+        format!("{} {rest}", first.sentence)
+    } else if second.score > first.score {
+        second.sentence.clone()
+    } else {
+        first.sentence.clone()
+    }
+}
+
 /// Lowers the score of repeated kinds of events and of equal events on other nodes. Removes equal
 /// captions.
 fn devalue_repeats(scene: &Scene<'_>, drafts: &mut Vec<Draft>) {
     const SAME_ON_OTHER_NODE: i32 = 25;
-    let mut kinds: BTreeMap<&'static str, i32> = BTreeMap::new();
+    let mut kinds: BTreeMap<Kind, i32> = BTreeMap::new();
     let mut sentences: BTreeSet<String> = BTreeSet::new();
     let mut predicates: BTreeSet<String> = BTreeSet::new();
     rank(scene, drafts);

@@ -2,7 +2,7 @@
 
 use sim_engine::{Ending, EventId, How, Instant, NodeId};
 
-use super::draft::{Draft, LOSS};
+use super::draft::{Draft, Kind};
 use super::scene::{Op, Scene};
 use super::words;
 use crate::report::Report;
@@ -25,7 +25,7 @@ pub(super) fn of_operation(report: &Report, scene: &Scene<'_>, op: &Op<'_>) -> O
             (scene.trace.end, op.invoked, sentence, 45)
         }
     };
-    Some(draft((at, event, op.client), sentence, score, "operation"))
+    Some(draft((at, event, op.client), sentence, score, Kind::Operation))
 }
 
 /// The lost messages among the causes of a failure.
@@ -36,16 +36,27 @@ pub(super) fn of_lost_causes(scene: &Scene<'_>) -> impl Iterator<Item = Draft> {
     messages.filter(|it| !it.routine && !it.label.is_empty()).map(|it| {
         let [from, to] = [it.from, it.to].map(|id| words::name(&scene.trace.node_list, id));
         let sentence = format!("The message “{}” from {from} to {to} is lost.", it.label);
-        draft((it.sent_at, it.id, it.from), sentence, 85, LOSS)
+        draft((it.sent_at, it.id, it.from), sentence, 85, Kind::Loss)
     })
 }
 
-const fn draft(
+fn draft(
     (at, event, node): (Instant, EventId, NodeId),
     sentence: String,
     score: i32,
-    kind: &'static str,
+    kind: Kind,
 ) -> Draft {
     let node = Some(node);
-    Draft { at, event, node, sentence, sign: None, score, kind, repeat_cost: 12, is_merged: false }
+    Draft {
+        at,
+        event,
+        node,
+        sentence,
+        sign: None,
+        score,
+        kind,
+        sources: vec![event],
+        repeat_cost: 12,
+        is_merged: false,
+    }
 }

@@ -5,16 +5,15 @@
 use std::collections::BTreeMap;
 
 use sim_engine::{
-    CauseGraph, Chain, ChainLink, DropCause, Duration, Ending, EventId, EventKind, FaultView, How,
-    Instant, NodeId, NodeView, OpId, Operation, Row, Standing, Tone, Trace, TraceEvent,
+    Action, CauseGraph, Chain, ChainLink, DropCause, Duration, Ending, EventId, EventKind,
+    FaultView, How, Instant, Meaning, NodeId, NodeView, OpId, Operation, RoleClass, Standing, Tone,
+    Trace, TraceEvent,
 };
 
 use super::detection::Detection;
+use super::holdings::Holding;
 use super::joint::Joint;
 use crate::report::Report;
-
-/// The name of the value with the slots of a shard: in a box for the owner, plain for a replica.
-pub(crate) const SLOTS: &str = "slots";
 
 /// A message with its end.
 #[derive(Clone, Debug)]
@@ -31,6 +30,22 @@ pub(crate) struct Message<'a> {
     pub(crate) fate: Fate,
     /// The original, if this is a duplicate.
     pub(crate) copy_of: Option<EventId>,
+    pub(crate) meanings: &'a [Meaning],
+}
+
+impl Message<'_> {
+    pub(crate) fn means(&self, meaning: &Meaning) -> bool {
+        self.meanings.contains(meaning)
+    }
+
+    /// True for a vote that names its candidate.
+    pub(crate) fn is_nomination(&self) -> bool {
+        self.meanings.iter().any(|meaning| matches!(meaning, Meaning::Nominates { .. }))
+    }
+
+    pub(crate) fn is_vote(&self) -> bool {
+        self.means(&Meaning::Vote) || self.is_nomination()
+    }
 }
 
 /// How a message ended.
@@ -48,6 +63,27 @@ pub(crate) struct StateSpan {
     pub(crate) from: Instant,
     pub(crate) to: Instant,
     pub(crate) standing: Standing,
+    pub(crate) meanings: Vec<Meaning>,
+}
+
+impl StateSpan {
+    pub(crate) fn means(&self, meaning: &Meaning) -> bool {
+        self.meanings.contains(meaning)
+    }
+
+    /// True if the node leads and serves.
+    pub(crate) fn is_leader(&self) -> bool {
+        self.standing.leads && self.standing.class == RoleClass::Leader
+    }
+
+    /// The role as a label.
+    pub(crate) fn label(&self) -> &'static str {
+        let shown = self.meanings.iter().find_map(|meaning| match meaning {
+            Meaning::ShownAs(label) => Some(*label),
+            _ => None,
+        });
+        shown.unwrap_or(self.standing.role)
+    }
 }
 
 /// An interval in which a node is down.
@@ -104,6 +140,8 @@ pub(crate) struct Scene<'a> {
     pub(crate) conditions: Vec<Condition<'a>>,
     pub(crate) fired: Vec<Fired>,
     pub(crate) views: Vec<(NodeId, Instant, &'a NodeView)>,
+    /// The meanings of each of the views.
+    pub(crate) holdings: Vec<Holding<'a>>,
     /// All events but views, by id.
     pub(crate) causes: BTreeMap<EventId, &'a TraceEvent>,
     /// The violation that is explained.
@@ -131,6 +169,7 @@ impl<'a> Scene<'a> {
             conditions: Vec::new(),
             fired: Vec::new(),
             views: Vec::new(),
+            holdings: Vec::new(),
             causes: BTreeMap::new(),
             violation: report.explained_violation().map(|(event, _)| event),
             failure: None,
@@ -151,6 +190,27 @@ impl<'a> Scene<'a> {
     pub(crate) fn events(&self) -> impl Iterator<Item = &'a TraceEvent> + use<'a> {
         let n = self.trace.node_list.len();
         self.trace.events.iter().filter(move |event| event.node.is_none_or(|id| id.index() < n))
+    }
+
+    /// What an event means, other than a view.
+    pub(crate) fn meanings(&self, event: EventId) -> &'a [Meaning] {
+        self.causes.get(&event).map_or(&[], |event| self.trace.meanings(event))
+    }
+
+    /// The steps of the scenario with this kind of action.
+    pub(crate) fn steps_with(
+        &self,
+        action: &Action<()>,
+    ) -> impl Iterator<Item = &'a TraceEvent> + use<'a> {
+        let kind = action.kind();
+        self.events()
+            .filter(move |event| matches!(&event.what, EventKind::Step { did, .. } if did == kind))
+    }
+
+    /// True if a hue stands for a leader or a holder, instead of an epoch or a role.
+    pub(crate) fn has_hues_of_leaders(&self) -> bool {
+        let meanings = [Meaning::ObservesLeader, Meaning::HoldsLock];
+        self.states.iter().any(|state| meanings.iter().any(|meaning| state.means(meaning)))
     }
 
     /// True if a step of the scenario has a caption.
@@ -234,11 +294,13 @@ impl<'a> Scene<'a> {
     }
 
     /// The state of a node at a time.
+    pub(crate) fn state(&self, node: NodeId, at: Instant) -> Option<&StateSpan> {
+        self.states.iter().rfind(|state| state.node == node && state.from <= at && at <= state.to)
+    }
+
+    /// The role and epoch of a node at a time.
     pub(crate) fn standing(&self, node: NodeId, at: Instant) -> Option<Standing> {
-        self.states
-            .iter()
-            .rfind(|state| state.node == node && state.from <= at && at <= state.to)
-            .map(|state| state.standing)
+        self.state(node, at).map(|state| state.standing)
     }
 
     /// True if a node is down at a time.
@@ -254,24 +316,6 @@ impl<'a> Scene<'a> {
             down.node == node && down.from <= at && down.to.is_none_or(|to| at < to)
         };
         self.downs.iter().rfind(is_it)?.disk_view
-    }
-
-    /// The slots that a node last reported.
-    pub(crate) fn slots(&self, node: NodeId, at: Instant) -> Option<&'a Row> {
-        self.view(node, at)?.rows.iter().find(|row| row.name == SLOTS)
-    }
-
-    /// The slots of a node in a state, if it has any and they do not change.
-    pub(crate) fn slots_during(&self, state: &StateSpan) -> Option<&'a str> {
-        let first = &self.slots(state.node, state.from)?.value;
-        let last = &self.slots(state.node, super::before(state.to, Duration::nanos(1)))?.value;
-        (first == last && first.starts_with(char::is_numeric)).then_some(first)
-    }
-
-    /// The nodes that own slots, as they last reported.
-    pub(crate) fn owners(&self, at: Instant) -> Vec<NodeId> {
-        let owns = |row: &Row| row.tone != Tone::Plain && row.value.starts_with(char::is_numeric);
-        self.trace.node_list.ids().filter(|id| self.slots(*id, at).is_some_and(owns)).collect()
     }
 
     /// The last view of a node up to a time, since its last start.

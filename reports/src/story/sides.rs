@@ -57,6 +57,11 @@ pub(super) fn blocks(view: &FaultView, sender: NodeId, receiver: NodeId) -> Opti
 
 /// `{n1, n2} | {n3, n4, n5}`, without clients unless a side has only these.
 pub(crate) fn named(scene: &Scene<'_>, sides: &Sides) -> String {
+    group_names(scene, sides).join(if sides.is_one_way { " → " } else { " | " })
+}
+
+/// The name of each group: `{n1, n2}`.
+pub(crate) fn group_names(scene: &Scene<'_>, sides: &Sides) -> Vec<String> {
     let node_list = &scene.trace.node_list;
     let mut named: Vec<String> = Vec::new();
     for group in &sides.groups {
@@ -72,5 +77,5 @@ pub(crate) fn named(scene: &Scene<'_>, sides: &Sides) -> String {
     if !rest.is_empty() {
         named.push(format!("{{{}}}", words::ranges(&words::names(node_list, &rest)).join(", ")));
     }
-    if sides.is_one_way { named.join(" → ") } else { named.join(" | ") }
+    named
 }

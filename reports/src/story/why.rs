@@ -136,7 +136,7 @@ impl Narrator<'_> {
             let by = if event.cause.is_some() { ", set off by the scenario" } else { "" };
             format!("the {} timer of {name} fires{by}", timer.replace('-', " "))
         } else if let EventKind::FaultBegan(view) = &event.what {
-            fault_words::began(view, &self.trace.node_list, None).text
+            fault_words::began(self.trace, event, view, None).text
         } else if let EventKind::Started { incarnation: 1.. } = &event.what {
             format!("{name} restarts")
         } else {

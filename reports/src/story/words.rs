@@ -8,14 +8,9 @@ pub(crate) fn name(node_list: &NodeList<()>, id: NodeId) -> String {
     if id.index() < node_list.len() { node_list.name(id).to_owned() } else { id.to_string() }
 }
 
-/// A role as a label: abbreviations are written in capitals.
-pub(crate) fn role(role: &'static str) -> &'static str {
-    match role {
-        "sdown" => "SDOWN",
-        "clusterdown" => "CLUSTERDOWN",
-        "odown" => "ODOWN",
-        _ => role,
-    }
+/// True if a sentence has the long verb with which a predicate begins.
+pub(crate) fn has_verb_of(sentence: &str, predicate: &str) -> bool {
+    predicate.split(' ').next().is_some_and(|verb| verb.len() > 6 && sentence.contains(verb))
 }
 
 /// `n1`, `n1 and n2`, `n1, n2 and n3`.

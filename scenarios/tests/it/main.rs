@@ -2,6 +2,7 @@
 
 mod folder;
 mod mutation;
+mod rewording;
 mod selection;
 
 mod acceptance;
@@ -19,6 +20,7 @@ mod figures;
 mod fuzz;
 mod gallery;
 mod lang;
+mod meanings;
 mod mutant_seeds;
 mod mutants;
 mod mutate;

@@ -4,4 +4,5 @@
 mod common;
 mod engine;
 mod layers;
+mod prose;
 mod tidy;

@@ -139,7 +139,7 @@ impl<'s, 'a> Ranking<'s, 'a> {
         let (window, detail) = (Window::of(scene), report.detail);
         let mut base = Chosen { detail, bursts: bursts::find(scene, window), ..Chosen::default() };
         if detail == Detail::Lesson {
-            base.streams = streams::find(report, scene, window);
+            base.streams = streams::find(scene, window);
             base.bursts.extend(bursts::retries(scene, story, window));
         }
         if base.streams.is_empty() {
@@ -311,7 +311,11 @@ fn rounds_of(scene: &Scene<'_>, window: Window, bursts: &BTreeMap<EventId, usize
         });
         round.messages.push(i);
     }
-    rounds.into_values().collect()
+    // Simultaneous rounds are not ordered by the names of their kinds: those with an epoch come
+    // first, then those that were sent first.
+    let mut rounds: Vec<Round> = rounds.into_values().collect();
+    rounds.sort_by_key(|round| (round.at, round.sender, round.epoch.is_none(), round.messages[0]));
+    rounds
 }
 
 /// The first routine round of each sender, kind and epoch, with the number of rounds.

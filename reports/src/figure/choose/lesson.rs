@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use sim_engine::{EventKind, RoleClass};
+use sim_engine::{EventKind, Meaning, RoleClass};
 
 use super::fold::{Round, SCORE_MIN};
 use super::pick::{causes_of, is_mentioned};
@@ -76,12 +76,11 @@ fn hide_acknowledgments(scene: &Scene<'_>, story: &Story, rounds: &mut [Round]) 
         causes.filter_map(|(id, _)| Some(scene.exchange_of(scene.message(id)?))).collect();
     for round in rounds {
         let message = &scene.messages[round.messages[0]];
-        let is_ack = message.label == "done"
-            || message.label.get(..3).is_some_and(|word| word.eq_ignore_ascii_case("ack"));
+        let is_ack = message.means(&Meaning::Acknowledgment);
         let Fate::Arrived { at, .. } = message.fate else { continue };
         // Nothing follows from an acknowledgment that the last step only sends.
         let is_at_step = story.steps.iter().any(|step| {
-            let is_relevant = step.number < story.steps.len() || step.sentence.contains(" ack");
+            let is_relevant = step.number < story.steps.len() || step.is_about(scene, message);
             step.at == at || (step.at == round.at && is_relevant)
         });
         if is_ack

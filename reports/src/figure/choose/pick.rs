@@ -2,13 +2,15 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use sim_engine::{DropCause, Ending, EventId, EventKind, Instant, NodeId, RoleClass};
+use sim_engine::{
+    Action, Direct, DropCause, Ending, EventId, EventKind, FilterAction, Instant, NodeId, RoleClass,
+};
 
 use super::fold::{Chosen, Round, SCORE_MIN};
 use super::lens::becomes;
 use super::lesson;
 use crate::preset::Detail;
-use crate::story::{Fate, Op, Scene, Story, Window};
+use crate::story::{Fate, Op, Scene, Sign, Story, Window};
 
 /// The maximum length of a chain of causes.
 const HOPS_MAX: i32 = 10;
@@ -193,24 +195,20 @@ pub(super) fn score(scene: &Scene<'_>, story: &Story, chosen: &Chosen, rounds: &
     }
 }
 
-/// True if the next step is one of a receiver and has the word of the label: `vote`, `ack`.
+/// True if the next step is one of a receiver and is about these messages.
 pub(super) fn is_mentioned(scene: &Scene<'_>, story: &Story, round: &Round) -> bool {
     let next = story.steps.iter().find(|step| step.at > round.at);
     let Some(step) = next.filter(|_| !round.is_routine) else { return false };
     let messages = round.messages.iter().map(|i| &scene.messages[*i]);
-    messages.filter(|message| step.node.is_none_or(|node| node == message.to)).any(|message| {
-        let noun = message.label.split(' ').next().unwrap_or_default().to_lowercase();
-        noun.len() >= 3 && step.sentence.split(' ').any(|word| word.starts_with(&noun))
-    })
+    let mut received = messages.filter(|message| step.node.is_none_or(|node| node == message.to));
+    received.any(|message| step.is_about(scene, message))
 }
 
 /// A node that becomes a candidate in a step shows the first vote that it sends.
 fn show_first_votes(scene: &Scene<'_>, story: &Story, rounds: &mut [Round]) {
     for step in story.steps.iter().filter(|step| becomes(scene, step, RoleClass::Candidate)) {
         let next = rounds.iter_mut().find(|it| Some(it.sender) == step.node && it.at >= step.at);
-        if let Some(round) =
-            next.filter(|it| scene.messages[it.messages[0]].label.starts_with("vote "))
-        {
+        if let Some(round) = next.filter(|it| scene.messages[it.messages[0]].is_nomination()) {
             round.score = round.score.max(2 * SCORE_MIN);
         }
     }
@@ -230,7 +228,7 @@ fn show_a_loss(scene: &Scene<'_>, story: &Story, rounds: &mut [Round]) {
         }
     }
     for (fault, (score, i)) in best {
-        let is_told = story.steps.iter().any(|it| it.at == fault && it.sign != Some("crash"));
+        let is_told = story.steps.iter().any(|it| it.at == fault && it.fault != Some(Sign::Crash));
         rounds[i].is_told_loss = is_told;
         rounds[i].score = score.max(if is_told { 2 * SCORE_MIN } else { SCORE_MIN });
     }
@@ -240,9 +238,9 @@ fn show_a_loss(scene: &Scene<'_>, story: &Story, rounds: &mut [Round]) {
 fn dropped_by(scene: &Scene<'_>, round: &Round) -> Option<Instant> {
     let mut fates = round.messages.iter().map(|i| scene.messages[*i].fate);
     fates.find(|fate| matches!(fate, Fate::Lost { why: DropCause::Directed, .. }))?;
-    let is_drop = |what: &EventKind| matches!(what, EventKind::Step { did, .. } if did == "drop");
-    let earlier = scene.events().take_while(|event| event.at <= round.at);
-    earlier.filter(|event| is_drop(&event.what)).last().map(|event| event.at)
+    let rule = Direct { action: FilterAction::Drop, kind: None, from: None, to: None, count: None };
+    let times = scene.steps_with(&Action::Direct(rule)).map(|step| step.at);
+    times.take_while(|at| *at <= round.at).last()
 }
 
 impl Weights {

@@ -2,10 +2,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use sim_engine::{Ending, NodeId, Operation};
+use sim_engine::{Ending, Meaning, NodeId, Operation};
 
 use super::pick::is_open;
-use crate::report::Report;
+use crate::report::violations;
 use crate::story::{Op, Scene, Window};
 
 /// The number of operations of one client from which on they form streams.
@@ -14,8 +14,6 @@ const OPS_MIN: usize = 9;
 const CLIENTS_MAX: usize = 2;
 /// A client whose outcomes change more often than this has no streams.
 const STREAMS_MAX: usize = 24;
-/// The measurement with which an invariant counts lost writes.
-const LOST_WRITES: &str = "acknowledged_writes_lost";
 
 /// The common outcome of the operations of a stream.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -38,7 +36,7 @@ pub(crate) struct Stream {
 
 /// The streams of the first clients; none if operations are few, or if single ones explain a
 /// violation.
-pub(super) fn find(report: &Report, scene: &Scene<'_>, window: Window) -> Vec<Stream> {
+pub(super) fn find(scene: &Scene<'_>, window: Window) -> Vec<Stream> {
     let mut by_client: BTreeMap<NodeId, Vec<usize>> = BTreeMap::new();
     for (i, op) in scene.ops.iter().enumerate().filter(|(_, op)| window.holds(op.from)) {
         by_client.entry(op.client).or_default().extend(op.end.map(|_| i));
@@ -48,7 +46,7 @@ pub(super) fn find(report: &Report, scene: &Scene<'_>, window: Window) -> Vec<St
     {
         return Vec::new();
     }
-    let lost = lost_writes(report, scene);
+    let lost = lost_writes(scene);
     let outcome = |i: usize| match scene.ops[i].end {
         _ if lost.contains(&i) => Outcome::Lost,
         Some((.., Ending::Ok(_))) => Outcome::Ok,
@@ -81,8 +79,8 @@ pub(crate) fn server_of(scene: &Scene<'_>, op: &Op<'_>) -> Option<NodeId> {
 }
 
 /// The writes that one server acknowledged from a witness of the violation on, if they are exactly
-/// as many as were measured as lost.
-fn lost_writes(report: &Report, scene: &Scene<'_>) -> BTreeSet<usize> {
+/// as many as an invariant has counted as lost.
+fn lost_writes(scene: &Scene<'_>) -> BTreeSet<usize> {
     let mut lost = BTreeSet::new();
     for request in scene.chain.witness.iter().filter_map(|id| scene.received(*id)) {
         let ops = scene.ops.iter().enumerate().filter(|(_, op)| {
@@ -95,6 +93,8 @@ fn lost_writes(report: &Report, scene: &Scene<'_>) -> BTreeSet<usize> {
             ops.take_while(|(_, op)| server_of(scene, op) == Some(request.to)).map(|(i, _)| i),
         );
     }
-    let measured = report.outcome.measurements.counts.get(LOST_WRITES).copied();
-    if measured == u64::try_from(lost.len()).ok() { lost } else { BTreeSet::new() }
+    let count = Meaning::LostWrites(u64::try_from(lost.len()).unwrap_or(u64::MAX));
+    let mut violations = violations(scene.trace);
+    let is_counted = violations.any(|(event, _)| scene.trace.meanings(event).contains(&count));
+    if is_counted { lost } else { BTreeSet::new() }
 }

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use sim_engine::{Duration, EventId, How, NodeId};
+use sim_engine::{Duration, EventId, How, Meaning, NodeId};
 
 use super::pick;
 use crate::story::{Fired, Scene, Story};
@@ -19,8 +19,8 @@ pub(super) fn timers_of(scene: &Scene<'_>, story: &Story) -> Vec<usize> {
     let (direct, indirect) = (causes(1), causes(usize::MAX));
     let clocks = clocks_of(scene);
     let fired = scene.fired.iter().enumerate().filter(|(i, _)| !clocks.contains(i));
-    // The time until a client's next job belongs to the workload.
-    let fired = fired.filter(|(_, fired)| fired.timer != "job");
+    let fired =
+        fired.filter(|(_, fired)| !scene.meanings(fired.event).contains(&Meaning::Workload));
     // A timer that the scenario fires immediately has no length.
     let has_length = |fired: &Fired| fired.waited >= Duration::millis(1);
     let on_chain = |fired: &Fired| {

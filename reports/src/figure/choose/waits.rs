@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use sim_engine::{Instant, NodeId, RoleClass, Standing};
+use sim_engine::{Instant, Meaning, NodeId, RoleClass};
 
 use super::Chosen;
 use crate::story::{Scene, StateSpan, Window, words};
@@ -34,20 +34,20 @@ fn wait(state: &StateSpan, span: Window, what: &str, short: Option<&str>) -> Wai
 }
 
 /// Describes the change of role that ends a wait, with a short form if there is one.
-fn until(scene: &Scene<'_>, old: Standing, new: &StateSpan) -> (String, Option<&'static str>) {
+fn until(scene: &Scene<'_>, old: &StateSpan, new: &StateSpan) -> (String, Option<&'static str>) {
     let name = words::name(&scene.trace.node_list, new.node);
-    match (old.role, new.standing.role) {
-        (_, role @ ("leader" | "master" | "primary")) => {
-            (format!("until {name} is {role}"), Some("to take over"))
-        }
-        ("leader" | "master" | "primary", _) if !new.standing.leads => {
-            (format!("until {name} steps down"), Some("to step down"))
-        }
-        (_, "candidate" | "looking" | "election") => ("until the election".to_owned(), None),
-        _ if new.standing.class == RoleClass::Decided => {
-            (format!("until {name} decides"), Some("to decide"))
-        }
-        (_, role) => (format!("until {}", words::role(role)), None),
+    // A lock is acquired and released, not taken over.
+    let is_leader = |state: &StateSpan| state.is_leader() && !state.means(&Meaning::HoldsLock);
+    if is_leader(new) {
+        (format!("until {name} is {}", new.standing.role), Some("to take over"))
+    } else if new.standing.class == RoleClass::Decided {
+        (format!("until {name} decides"), Some("to decide"))
+    } else if is_leader(old) && !new.standing.leads {
+        (format!("until {name} steps down"), Some("to step down"))
+    } else if new.means(&Meaning::Campaigns) {
+        ("until the election".to_owned(), None)
+    } else {
+        (format!("until {}", new.label()), None)
     }
 }
 
@@ -77,7 +77,8 @@ fn after_faults(scene: &Scene<'_>) -> Vec<Wait> {
     let edges: BTreeSet<Instant> = edges.flatten().collect();
     let (mut latest, mut waits) = (BTreeMap::new(), BTreeMap::new());
     for state in scene.states.iter().filter(|state| state.from < state.to) {
-        let Some(old) = latest.insert(state.node, state.standing) else { continue };
+        let Some(earlier) = latest.insert(state.node, state) else { continue };
+        let old = earlier.standing;
         let Some(from) = edges.range(..=state.from).next_back().copied() else { continue };
         let rank = match (old.leads, state.standing.leads, state.standing.class) {
             _ if old.role == state.standing.role => continue,
@@ -89,7 +90,7 @@ fn after_faults(scene: &Scene<'_>) -> Vec<Wait> {
             _ => continue,
         };
         waits.entry((rank, from)).or_insert_with(|| {
-            let (what, short) = until(scene, old, state);
+            let (what, short) = until(scene, earlier, state);
             wait(state, Window { from, to: state.from }, &what, short)
         });
     }

@@ -60,7 +60,7 @@ impl Frame<'_> {
             .states
             .iter()
             .filter(|state| state.node == node && state.from <= at && at <= state.to)
-            .map(|state| BarStyle::of(state.standing).half())
+            .map(|state| BarStyle::of(state).half())
             .max()
             .unwrap_or(0)
     }

@@ -1,7 +1,8 @@
 //! The geometry of each kind of mark.
 
-use sim_engine::{EventId, NodePart, RoleClass, Standing};
+use sim_engine::{EventId, Meaning, NodePart, RoleClass};
 
+use crate::story::StateSpan;
 use crate::svg::{Font, Px, Rect, Segment, Token, count_px};
 
 /// The style of a bar.
@@ -22,15 +23,17 @@ pub(crate) enum BarStyle {
 }
 
 impl BarStyle {
-    pub(crate) fn of(standing: Standing) -> Self {
-        match (standing.class, standing.role) {
-            (RoleClass::Leader | RoleClass::Decided, _) => Self::Solid,
-            (RoleClass::Candidate, "sdown") => Self::Hollow,
-            (RoleClass::Candidate, "failover") => Self::Outlined,
-            (RoleClass::Candidate, _) => Self::Hatched,
-            (RoleClass::Follower, _) => Self::Thin,
-            (RoleClass::Observer, "clusterdown") if standing.leads => Self::Dashed,
-            (RoleClass::Observer | RoleClass::Client, _) => Self::Hairline,
+    pub(crate) fn of(state: &StateSpan) -> Self {
+        let suspects =
+            state.meanings.iter().any(|meaning| matches!(meaning, Meaning::Suspects { .. }));
+        match state.standing.class {
+            RoleClass::Leader | RoleClass::Decided => Self::Solid,
+            RoleClass::Candidate if suspects => Self::Hollow,
+            RoleClass::Candidate if state.means(&Meaning::ReplacesLeader) => Self::Outlined,
+            RoleClass::Candidate => Self::Hatched,
+            RoleClass::Follower => Self::Thin,
+            RoleClass::Observer if state.standing.leads => Self::Dashed,
+            RoleClass::Observer | RoleClass::Client => Self::Hairline,
         }
     }
 

@@ -1,6 +1,6 @@
 //! Role bars: the hue shows the epoch, the height the role; each change has a label.
 
-use sim_engine::{FaultView, Instant, NodePart, RoleClass, Standing};
+use sim_engine::{FaultView, Instant, Meaning, NodePart, RoleClass, Standing};
 
 use crate::figure::choose::Panel;
 use crate::figure::layout::{Bar, BarStyle, Frame, Home, Label, Mark, Rank, Spot, Tag, epoch_sign};
@@ -35,7 +35,7 @@ pub(super) fn marks(frame: &Frame<'_>) -> Vec<Mark> {
 /// The bar of a state; `number` counts the bars of its lane.
 pub(super) fn bar(frame: &Frame<'_>, state: &StateSpan, y: Px, number: usize) -> Bar {
     let (from, to) = frame.across(state.from, Some(state.to));
-    let (name, style) = (frame.name(state.node), BarStyle::of(state.standing));
+    let (name, style) = (frame.name(state.node), BarStyle::of(state));
     Bar {
         id: format!("role-{name}-{number}"),
         rect: Rect::new(from, y - style.half(), to - from, 2 * style.half()),
@@ -79,7 +79,7 @@ fn title(frame: &Frame<'_>, state: &StateSpan, name: &str) -> String {
 /// The text on the bar of the first of `states`. `is_known`: its epoch is labeled further left.
 fn pill_text(frame: &Frame<'_>, states: &[StateSpan], bar: &Bar, is_known: bool) -> Option<String> {
     let (state, next, width) = (&states[0], states.get(1), bar.rect.w);
-    let role = words::role(state.standing.role);
+    let role = state.label();
     let is_hatched = bar.style == BarStyle::Hatched;
     if needs_role(frame, state) || (is_hatched && is_known && width > Font::PILL.width(role) + 400)
     {
@@ -96,11 +96,10 @@ fn pill_text(frame: &Frame<'_>, states: &[StateSpan], bar: &Bar, is_known: bool)
 
 /// What the hue of a bar stands for: its epoch, or the leader that an observer reports.
 fn hue_sign(frame: &Frame<'_>, state: &StateSpan) -> String {
-    let (trace, Standing { role, class, epoch, .. }) = (frame.scene.trace, state.standing);
-    let observes =
-        class == RoleClass::Observer && trace.node_list.node_spec(state.node).kind == role;
-    let mut leaders =
-        frame.scene.states.iter().filter(|it| it.standing.role == trace.lexicon.epoch);
+    let trace = frame.scene.trace;
+    let epoch = state.standing.epoch;
+    let observes = state.means(&Meaning::ObservesLeader);
+    let mut leaders = frame.scene.states.iter().filter(|other| other.is_leader());
     match leaders.find(|leader| observes && leader.standing.epoch == epoch) {
         Some(leader) => format!("→ {}", words::name(&trace.node_list, leader.node)),
         None => epoch_sign(frame.scene, epoch),

@@ -68,8 +68,7 @@ fn labels(
     let (left, right) = (rect.x + 70, rect.right() - if end == OpEnd::Unknown { 90 } else { 60 });
     let glyph: String = short.chars().take(1).collect();
     // The value that a read returns is never left out.
-    let is_read = end == OpEnd::Ok && matches!(op.operation, Operation::Read { .. });
-    let value = short.strip_prefix("✓ ").filter(|_| is_read);
+    let value = read_value(op).filter(|_| end == OpEnd::Ok);
     let least = if value.is_some() { short } else { &glyph };
     for outcome in [long, short, least].map(|text| tag(text, end.token())) {
         let (from, to) = (left + name.rect.w, right - outcome.rect.w);
@@ -80,7 +79,15 @@ fn labels(
     }
     let glyph = Some(tag(&glyph, end.token())).filter(|tag| tag.rect.w <= rect.w + 20);
     let glyph = glyph.and_then(|tag| inside(tag.clone(), [rect.mid_x() - tag.rect.w / 2; 2]));
-    (glyph.into_iter().chain([outside(op, value, rect)]).collect(), None)
+    (glyph.into_iter().chain([outside(op, value.as_deref(), rect)]).collect(), None)
+}
+
+/// The value that a read has returned.
+fn read_value(op: &Op<'_>) -> Option<String> {
+    let (Operation::Read { .. }, Some((.., Ending::Ok(reply)))) = (op.operation, op.end) else {
+        return None;
+    };
+    (*reply != Reply::Done).then(|| reply.to_string())
 }
 
 /// The operation above, below or beside its box.

@@ -1,6 +1,6 @@
 //! A failure detection: the opinion of each node as a bar, and what a node counts as ballots.
 
-use sim_engine::{Instant, NodeId};
+use sim_engine::{Instant, Meaning, NodeId};
 
 use super::{bars, majorities, messages, timers};
 use crate::figure::choose::waits::Wait;
@@ -79,7 +79,7 @@ fn count(frame: &Frame<'_>, detection: &Detection<'_>) -> Vec<Mark> {
     }
     let sent = frame.scene.messages.iter().filter(|it| {
         it.cause == verdict.event.cause
-            && it.label == "FAIL"
+            && it.means(&Meaning::FailureNotice)
             && matches!(it.fate, Fate::Arrived { .. })
     });
     marks.extend(vertical(

@@ -1,6 +1,6 @@
 //! Elections in a joint configuration: one ballot of the old voters and one of the new ones.
 
-use sim_engine::{NodeId, RoleClass};
+use sim_engine::{Meaning, NodeId};
 
 use super::majorities;
 use crate::figure::layout::{Ballot, Frame, Home, Label, Mark, Movable, Rank};
@@ -12,7 +12,7 @@ pub(super) fn marks(frame: &Frame<'_>) -> Vec<Mark> {
     let (scene, mut marks) = (frame.scene, Vec::new());
     let Some(joint) = scene.joint else { return marks };
     let elections = scene.states.iter().filter(|state| {
-        (state.standing.class, state.standing.role) == (RoleClass::Candidate, "candidate")
+        state.means(&Meaning::Campaigns)
             && frame.chosen.explains(state.from)
             && joint.is_used(scene, state.node, state.from)
     });
@@ -41,11 +41,13 @@ pub(super) fn marks(frame: &Frame<'_>) -> Vec<Mark> {
 
 /// The candidate, and the nodes whose votes it received before it left that state.
 fn votes(frame: &Frame<'_>, state: &StateSpan) -> Vec<NodeId> {
-    let won = facts::named(frame.scene, "became-leader")
+    let won = facts::meaning(frame.scene, Meaning::WinsElection)
         .find(|it| (it.of, it.at) == (state.node, state.to));
     let votes = frame.scene.messages.iter().filter(|it| {
         let Fate::Arrived { at, event } = it.fate else { return false };
-        (it.to, it.label, it.epoch) == (state.node, "vote", Some(state.standing.epoch))
+        it.means(&Meaning::Vote)
+            && it.to == state.node
+            && it.epoch == Some(state.standing.epoch)
             && at <= state.to
             && won.is_none_or(|won| Some(event) <= won.event.cause)
     });

@@ -2,14 +2,18 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use sim_engine::Meaning;
+
 use super::messages::token;
 use crate::figure::choose::{Fold, Panel, is_open};
 use crate::figure::layout::{Fan, Frame, Home, Label, Rank, Tag, beside};
-use crate::story::{Fate, Message, facts, words};
+use crate::story::{Fate, Message, words};
 use crate::svg::{Font, Px, Segment, Token, cut};
 
 /// The maximum width of a label; the title of the arrow has the complete text.
 const LABEL_MAX: Px = 1_500;
+/// The remark at the arrow of a duplicate.
+pub(crate) const DUPLICATE: &str = "×2";
 
 /// One label for all arrows of a round that have the same text.
 pub(super) fn contents(frame: &Frame<'_>, lines: &[(&Message<'_>, Segment)]) -> Vec<Label> {
@@ -54,13 +58,14 @@ fn fan_of(frame: &Frame<'_>, message: &Message<'_>) -> Fan {
     request.map_or(Fan::SentAt(first), |cause| Fan::Answers(message.to, cause))
 }
 
-/// The label of a message. That of a vote also names the leader that its receiver finds in it.
+/// The label of a message. That of a vote that arrives also names its candidate.
 fn text_of(frame: &Frame<'_>, message: &Message<'_>) -> String {
-    if let Some(history) = message.label.strip_prefix("vote ")
-        && let Some(leader) =
-            facts::on_arrival(frame.scene, message).iter().find_map(|it| it.node("leader"))
-    {
-        return format!("vote for {} ({history})", frame.name(leader));
+    for meaning in message.meanings {
+        if let (Meaning::Nominates { candidate, rank }, Fate::Arrived { .. }) =
+            (meaning, message.fate)
+        {
+            return format!("vote for {} ({rank})", frame.name(*candidate));
+        }
     }
     let is_short = !message.label.is_empty() && Font::LABEL.width(message.label) <= LABEL_MAX;
     cut(if is_short { message.label } else { message.kind }, Font::LABEL, LABEL_MAX)
@@ -123,7 +128,7 @@ pub(super) fn remarks(frame: &Frame<'_>, message: &Message<'_>, line: Segment) -
         });
         Label::new(Rank::Fault).form(tag, spots.concat(), 200)
     };
-    delay.into_iter().chain(message.copy_of.map(|_| "×2".to_owned())).map(label).collect()
+    delay.into_iter().chain(message.copy_of.map(|_| DUPLICATE.to_owned())).map(label).collect()
 }
 
 /// True if a later drawn message of the same link arrives first.

@@ -23,6 +23,7 @@ mod violations;
 mod walls;
 
 pub(crate) use losses::sentence;
+pub(crate) use message_labels::DUPLICATE;
 pub(crate) use network_faults::last_bracket;
 
 use crate::figure::choose::Panel;

@@ -2,7 +2,7 @@
 
 use super::network_faults;
 use crate::figure::layout::{Disc, Frame, Label, Mark, Movable, Rank, Tag};
-use crate::story::StoryStep;
+use crate::story::{Sign, StoryStep};
 use crate::svg::{Font, Px, Token};
 
 /// Horizontal distances of a number from its event, and their costs.
@@ -36,7 +36,7 @@ fn number(frame: &Frame<'_>, step: &StoryStep) -> Label {
         (-12..=12).map(move |dy: Px| (x + 110 * dx, y + 70 * dy, 10 * i64::from(dx * dx + dy * dy)))
     });
     let disc = Movable::Disc(Disc { number: step.number, x, y, title: step.sentence.clone() });
-    let sign = step.sign.filter(|sign| !matches!(*sign, "" | "fault" | "clear"));
+    let sign = step.fault.filter(|sign| !sign.is_labeled()).map(Sign::word);
     Label::new(Rank::Step)
         .form(disc.clone(), near, i64::MAX)
         .form(disc, grid, i64::MAX)
@@ -63,7 +63,7 @@ fn network_height(frame: &Frame<'_>, step: &StoryStep) -> Px {
     let x = frame.axis.x(step.at);
     let mut brackets = network_faults::brackets(frame).into_iter().map(|(it, _)| it.rect);
     match brackets.find(|rect| rect.x == x || rect.right() == x) {
-        Some(rect) if matches!(step.sign, Some("fault" | "clear")) => rect.mid_y(),
+        Some(rect) if step.fault.is_some_and(Sign::is_labeled) => rect.mid_y(),
         Some(_) | None => frame.lanes.node_span().map_or(0, |(top, _)| top - 310),
     }
 }

@@ -13,8 +13,6 @@ use crate::svg::{Font, Px, Token, cut};
 const STORED_MAX: usize = 8;
 /// The maximum width of a label.
 const LABEL_MAX: Px = 1_700;
-/// A caption with one of these words mentions the disk.
-const DISK_WORDS: [&str; 6] = ["disk", "fsync", "synced", "force", " logs ", "durabl"];
 
 /// A relevant sync, or a write lost in a crash.
 struct Moment {
@@ -42,7 +40,7 @@ fn moments(frame: &Frame<'_>) -> Vec<Moment> {
         .story
         .steps
         .iter()
-        .filter(|step| is_full || DISK_WORDS.iter().any(|word| step.sentence.contains(word)))
+        .filter(|step| is_full || step.is_about_disk(scene))
         .filter_map(|step| Some((step.node?, step.at)))
         .collect();
     let drawn = frame.chosen.messages.iter().map(|i| &scene.messages[*i]);

@@ -5,7 +5,7 @@ use sim_engine::NodeId;
 use crate::figure::layout::{
     Frame, Home, Label, Mark, Rank, Stripe, Tag, Wall, along, group_of, mid,
 };
-use crate::story::{Condition, Sides, named, sides, words};
+use crate::story::{Condition, Sides, group_names, named, sides, words};
 use crate::svg::{Font, Px, Rect, Token};
 
 const WALL_HEIGHT: Px = 100;
@@ -143,8 +143,8 @@ fn label(frame: &Frame<'_>, wall: &Wall, sides: &Sides) -> Label {
 
 /// The groups with the letters of their stripes: `A {n1, n4} | B {n2, n3}`.
 fn lettered(frame: &Frame<'_>, sides: &Sides) -> String {
-    let text = named(frame.scene, sides);
-    let parts = text.split(" | ").zip('A'..='Z').map(|(part, letter)| format!("{letter} {part}"));
+    let groups = group_names(frame.scene, sides).into_iter().zip('A'..='Z');
+    let parts = groups.map(|(group, letter)| format!("{letter} {group}"));
     parts.collect::<Vec<_>>().join(" | ")
 }
 

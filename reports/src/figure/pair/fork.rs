@@ -3,7 +3,7 @@
 
 use std::collections::BTreeSet;
 
-use sim_engine::{Ending, Instant, NodeId, Operation};
+use sim_engine::{Ending, Instant, Meaning, NodeId, Operation};
 
 use super::fan::Fan;
 use super::histories::Histories;
@@ -88,11 +88,14 @@ pub(super) fn lay_out(pair: &Pair<'_>) -> Option<Layout> {
 }
 
 impl<'s> Fork<'s> {
-    /// The label of a message; only its entry if it begins with one.
+    /// The label of a message; only its entry if it carries one.
     fn label(&self, fan: &Fan<'s>) -> &'s str {
-        let label = fan.first().label;
-        let is_entry = |word: &&str| self.histories.columns.iter().any(|entry| entry.1 == *word);
-        label.split(' ').next().filter(is_entry).unwrap_or(label)
+        let entry = fan.first().meanings.iter().find_map(|meaning| match meaning {
+            Meaning::Carries { entry } => Some(entry.as_str()),
+            _ => None,
+        });
+        let is_shown = |entry: &&str| self.histories.columns.iter().any(|shown| shown.1 == *entry);
+        entry.filter(is_shown).unwrap_or(fan.first().label)
     }
 
     /// The width of a message with its label.
@@ -276,7 +279,7 @@ fn legend(pair: &Pair<'_>, layout: &Layout) -> Vec<(LegendMark, String)> {
     let scene = &pair.scenes[0];
     let mut marks = Vec::new();
     for bar in [BarStyle::Solid, BarStyle::Hatched, BarStyle::Thin] {
-        let states = scene.states.iter().filter(|state| BarStyle::of(state.standing) == bar);
+        let states = scene.states.iter().filter(|state| BarStyle::of(state) == bar);
         let roles: BTreeSet<&str> = states.map(|state| state.standing.role).collect();
         marks.push((LegendMark::Bar(bar), Vec::from_iter(roles).join(", ")));
     }

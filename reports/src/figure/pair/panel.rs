@@ -89,7 +89,7 @@ impl<'s> Panel<'s> {
         let word = self.scene.trace.lexicon.epoch;
         for state in self.scene.states.iter().filter(|state| state.node == node) {
             let Standing { role, epoch, leads, .. } = state.standing;
-            let style = BarStyle::of(state.standing);
+            let style = BarStyle::of(state);
             let Some(rect) = self.span(state.from, Some(state.to), y, style.half()) else {
                 continue;
             };
@@ -148,7 +148,7 @@ impl<'s> Panel<'s> {
         if self.scene.is_client(node) {
             return OP_HALF;
         }
-        self.scene.standing(node, at).map_or(0, |standing| BarStyle::of(standing).half())
+        self.scene.state(node, at).map_or(0, |state| BarStyle::of(state).half())
     }
 
     /// Places a vertical line with a head at each receiver. Messages that do not get through end in

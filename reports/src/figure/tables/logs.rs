@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use sim_engine::{Cell, NodeId};
+use sim_engine::{Cell, Meaning, NodeId};
 
 use super::replaced::{first_lost, replaced};
 use super::snapshots::{Entry, Shot, entry, is_tangled};
@@ -54,9 +54,8 @@ pub(super) fn fill(
         indices(shot, &shot.nodes.iter().filter_map(first_replaced).collect(), size.entries);
     let simple = shots.iter().filter(|shot| !is_tangled(&shot.logs()));
     let mentioned: Vec<u64> = simple.filter_map(|shot| shot.difference).collect();
+    let has_epoch = scene.is_declared(&Meaning::EntriesShowEpoch);
     let shown = |cell: &Cell| {
-        // A value such as `2.1` contains its epoch.
-        let has_epoch = cell.value.starts_with(&format!("{}.", cell.epoch));
         let has_value = has_epoch || !size.is_terse || mentioned.contains(&cell.index);
         SnapshotCell::Entry {
             index: cell.index,
@@ -68,7 +67,7 @@ pub(super) fn fill(
     };
     let rows = shot.nodes.iter().enumerate().map(|(line, (id, log))| {
         let gone = replaced(shots, which, *id);
-        let lost = first_lost(&gone, committed);
+        let lost = first_lost(scene, &gone, committed);
         let note = match (lost, gone.as_slice()) {
             (Some(lost), _) => format!("lost {}", lost.1),
             _ if scene.is_down(*id, shot.at) => "down".to_owned(),

@@ -1,16 +1,17 @@
 //! The owners of slots before, during and after a failover, with one column for each range.
 
-use sim_engine::{Instant, NodeId, Row, Tone};
+use sim_engine::{Instant, NodeId, Tone};
 
 use super::snapshots::{Shot, first_fault_word, just_before};
 use crate::figure::choose::Chosen;
 use crate::figure::layout::{RowCell, RowLine};
-use crate::story::{SLOTS, Scene, words};
+use crate::story::holdings::Slots;
+use crate::story::{Scene, words};
 
 const RANGES_MAX: usize = 4;
 
 /// A node with the slots that it last reported.
-type Claim<'a> = (NodeId, &'a Row);
+type Claim<'a> = (NodeId, Slots<'a>);
 
 pub(super) fn claims<'a>(scene: &Scene<'a>, at: Instant) -> Vec<Claim<'a>> {
     let claim = |id| Some((id, scene.slots(id, at)?));
@@ -19,10 +20,9 @@ pub(super) fn claims<'a>(scene: &Scene<'a>, at: Instant) -> Vec<Claim<'a>> {
 
 /// The ranges that have an owner, by their first slot.
 fn ranges(claims: &[Claim<'_>]) -> Vec<String> {
-    let first = |range: &str| range.split(|c: char| !c.is_numeric()).next()?.parse::<u64>().ok();
-    let owned = claims.iter().filter(|(_, row)| row.tone != Tone::Plain);
+    let owned = claims.iter().map(|(_, slots)| slots).filter(|slots| slots.is_owner());
     let mut ranges: Vec<_> =
-        owned.filter_map(|(_, row)| Some((first(&row.value)?, &row.value))).collect();
+        owned.filter_map(|slots| Some((slots.first?, &slots.row.value))).collect();
     ranges.sort_unstable();
     ranges.dedup();
     ranges.into_iter().map(|(_, range)| range.clone()).collect()
@@ -33,12 +33,12 @@ pub(super) fn take(scene: &Scene<'_>, chosen: &Chosen) -> Option<Vec<Shot>> {
     let fault = scene.first_fault().filter(|at| chosen.shows(*at))?;
     let before = just_before(scene, chosen, fault);
     let initial = claims(scene, before);
-    let (_, takeover, _) = scene.views.iter().find(|(node, at, view)| {
-        (fault..=chosen.end_shot).contains(at)
-            && initial.iter().any(|(id, row)| id == node && row.tone == Tone::Plain)
-            && view.rows.iter().any(|row| row.name == SLOTS && row.tone != Tone::Plain)
+    let takeover = scene.holdings.iter().find(|holding| {
+        (fault..=chosen.end_shot).contains(&holding.at)
+            && initial.iter().any(|(id, slots)| *id == holding.node && !slots.is_owner())
+            && holding.slots().is_some_and(Slots::is_owner)
     })?;
-    let during = Instant::from_nanos(takeover.nanos().saturating_sub(1));
+    let during = Instant::from_nanos(takeover.at.nanos().saturating_sub(1));
     let shots = [
         (before, format!("Before the {}", first_fault_word(scene))),
         (during, "Just before the failover".to_owned()),
@@ -51,8 +51,8 @@ pub(super) fn take(scene: &Scene<'_>, chosen: &Chosen) -> Option<Vec<Shot>> {
 /// The owners of a range that are up, or its replicas.
 fn holders<'a>(scene: &Scene<'a>, at: Instant, range: &str, are_owners: bool) -> Vec<Claim<'a>> {
     let mut claims = claims(scene, at);
-    claims.retain(|(id, row)| {
-        row.value == range && (row.tone != Tone::Plain) == are_owners && !scene.is_down(*id, at)
+    claims.retain(|(id, slots)| {
+        slots.row.value == range && slots.is_owner() == are_owners && !scene.is_down(*id, at)
     });
     claims
 }
@@ -68,7 +68,7 @@ pub(super) fn table(scene: &Scene<'_>, at: Instant) -> (Vec<String>, Vec<RowLine
         let cell = |range: &String| {
             let holders = holders(scene, at, range, are_owners);
             let text = holders.iter().map(with_room).reduce(|a, b| format!("{a}, {b}"));
-            let tone = scene.tone(holders.first().map_or(Tone::Plain, |it| it.1.tone));
+            let tone = scene.tone(holders.first().map_or(Tone::Plain, |it| it.1.row.tone));
             RowCell { text: text.unwrap_or_else(|| "–".to_owned()), tone, bar: None }
         };
         RowLine { name: name.to_owned(), cells: Some(ranges.iter().map(cell).collect()) }
@@ -86,8 +86,9 @@ pub(super) fn sentence(scene: &Scene<'_>, at: Instant) -> String {
             1 => {}
             n => sentences.push(format!("Slots {range} have {} masters.", words::number(n))),
         }
-        refusing
-            .extend(owners.iter().filter(|it| matches!(it.1.tone, Tone::Open(_))).map(|it| it.0));
+        refusing.extend(
+            owners.iter().filter(|it| matches!(it.1.row.tone, Tone::Open(_))).map(|it| it.0),
+        );
     }
     if !refusing.is_empty() {
         let names = words::and_list(&words::names(&scene.trace.node_list, &refusing));

@@ -2,9 +2,10 @@
 
 use std::collections::BTreeSet;
 
-use sim_engine::NodeId;
+use sim_engine::{Meaning, NodeId};
 
 use super::snapshots::{Entry, Shot, entry, has};
+use crate::story::Scene;
 
 /// Entries of the previous snapshot that were replaced.
 pub(super) fn replaced_before(shots: &[Shot], which: usize) -> Vec<Entry> {
@@ -32,6 +33,13 @@ pub(super) fn replaced(shots: &[Shot], which: usize, node: NodeId) -> Vec<Entry>
 }
 
 /// The first committed one of these entries; that of a client if there is one.
-pub(super) fn first_lost<'e>(gone: &'e [Entry], committed: &BTreeSet<Entry>) -> Option<&'e Entry> {
-    gone.iter().filter(|entry| committed.contains(entry)).min_by_key(|entry| entry.1 == "no-op")
+pub(super) fn first_lost<'e>(
+    scene: &Scene<'_>,
+    gone: &'e [Entry],
+    committed: &BTreeSet<Entry>,
+) -> Option<&'e Entry> {
+    let is_no_op = |(index, _, epoch): &&Entry| {
+        scene.is_declared(&Meaning::NoOp { index: *index, epoch: *epoch })
+    };
+    gone.iter().filter(|entry| committed.contains(entry)).min_by_key(is_no_op)
 }

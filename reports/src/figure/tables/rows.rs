@@ -1,13 +1,13 @@
 //! Snapshots as tables of named values, for protocols without a common log.
 
-use sim_engine::{EventKind, Instant, NodeId, Row, Tone};
+use sim_engine::{Action, Instant, NodeId, Row, Tone};
 
-use super::counts::{self, KEYS};
+use super::counts;
 use super::owners;
 use super::snapshots::{Shot, during, end_words, is_in_fault};
 use crate::figure::choose::Chosen;
 use crate::figure::layout::{RowCell, RowLine, RowTable, Snapshot};
-use crate::story::{SLOTS, Scene, words};
+use crate::story::{Scene, words};
 use crate::svg::{Font, Px, cut};
 
 /// The maximum width of a value.
@@ -58,19 +58,19 @@ pub(super) fn take(scene: &Scene<'_>, chosen: &Chosen) -> Vec<Shot> {
 /// A snapshot with nothing but the numbers of keys.
 fn keys(scene: &Scene<'_>, (at, when): (Instant, &str)) -> Shot {
     let mut shot = shot(scene, at, format!("Keys {when} the loss"));
-    shot.rows
-        .retain(|(id, _)| scene.view(*id, at).and_then(|it| counts::count(&it.rows)).is_some());
-    for rows in shot.rows.iter_mut().filter_map(|(_, rows)| rows.as_mut()) {
-        rows.retain(|row| row.name == KEYS);
-    }
+    shot.rows.retain_mut(|(node, rows)| {
+        let Some(keys) = counts::count(scene, *node, at) else { return false };
+        let is_up = !scene.is_down(*node, at);
+        *rows = is_up.then(|| vec![Row::plain("keys", keys.to_string())]);
+        shot.keys.extend(is_up.then_some((*node, keys)));
+        true
+    });
     shot
 }
 
 /// The first `look` step of the scenario.
 fn first_look(scene: &Scene<'_>, chosen: &Chosen) -> Option<Instant> {
-    let is_mark = |what: &EventKind| matches!(what, EventKind::Step { did, .. } if did == "mark");
-    let mut looks = scene.events().filter(|event| is_mark(&event.what) && chosen.shows(event.at));
-    looks.next().map(|event| event.at)
+    scene.steps_with(&Action::Mark).map(|step| step.at).find(|at| chosen.shows(*at))
 }
 
 /// The middle of the first fault in the figure.
@@ -102,7 +102,7 @@ fn has_result(scene: &Scene<'_>, client: NodeId, at: Instant) -> bool {
 /// Fills the table of a snapshot.
 pub(super) fn fill(table: &mut Snapshot, scene: &Scene<'_>, (shots, which): (&[Shot], usize)) {
     let (corner, (heads, lines)) = if shots[which].of_owners {
-        (SLOTS, owners::table(scene, shots[which].at))
+        ("slots", owners::table(scene, shots[which].at))
     } else {
         ("node", values(scene, shots, which))
     };
@@ -133,9 +133,7 @@ fn values(scene: &Scene<'_>, shots: &[Shot], which: usize) -> (Vec<String>, Vec<
     }
     let font = Font::CELL;
     let cell = |node: NodeId, rows: &[Row], head: &str| {
-        if heads == [KEYS]
-            && let Some(cell) = counts::cell(shots, which, node)
-        {
+        if let Some(cell) = counts::cell(shots, which, node) {
             return cell;
         }
         let row = rows.iter().find(|row| row.name == head && !row.value.is_empty());

@@ -24,6 +24,8 @@ pub(crate) struct Shot {
     pub(super) difference: Option<u64>,
     /// Named values, if the nodes have no log.
     pub(super) rows: Vec<(NodeId, Option<Vec<Row>>)>,
+    /// The numbers of keys, if it shows them as bars.
+    pub(super) keys: BTreeMap<NodeId, i64>,
     /// True if it shows the owners of slots instead.
     pub(super) of_owners: bool,
 }
@@ -251,20 +253,24 @@ fn divergence(views: &BTreeMap<NodeId, &NodeView>) -> usize {
 pub(crate) fn committed(scene: &Scene<'_>, upto: Instant) -> BTreeSet<Entry> {
     let mut committed = BTreeSet::new();
     let mut logs: BTreeMap<NodeId, &[Cell]> = BTreeMap::new();
-    for (node, at, view) in scene.views.iter().filter(|(_, at, _)| *at <= upto) {
+    let views = scene.views.iter().zip(&scene.holdings);
+    for ((node, at, view), holding) in views.filter(|(_, holding)| holding.at <= upto) {
         let known = view.cells.iter().rev().filter(|cell| cell.committed).take(64);
         committed.extend(known.map(entry));
         let before = logs.insert(*node, &view.cells).unwrap_or_default();
-        committed.extend(compacted(before, view).filter(|_| leads(scene, *node, *at)).map(entry));
+        let compacted = compacted(before, view, holding.commit_index().unwrap_or(0));
+        committed.extend(compacted.filter(|_| leads(scene, *node, *at)).map(entry));
     }
     committed
 }
 
 /// The entries that a node has compacted since its previous view. A leader commits them first,
 /// possibly in the same step. The log of a follower may also be replaced by a snapshot.
-fn compacted<'c>(before: &'c [Cell], view: &NodeView) -> impl Iterator<Item = &'c Cell> {
-    let commit = view.rows.iter().find(|row| row.name == "commit");
-    let commit: u64 = commit.and_then(|row| row.value.parse().ok()).unwrap_or(0);
+fn compacted<'c>(
+    before: &'c [Cell],
+    view: &NodeView,
+    commit: u64,
+) -> impl Iterator<Item = &'c Cell> {
     let first = view.cells.first().map_or(u64::MAX, |cell| cell.index);
     before.iter().take_while(move |cell| cell.index < first && cell.index <= commit)
 }
@@ -294,7 +300,7 @@ pub(super) fn sentence(
     let logs = shot.logs();
     let word = scene.trace.lexicon.cells.to_lowercase();
     let gone = replaced_before(shots, which);
-    if let Some(lost) = first_lost(&gone, committed) {
+    if let Some(lost) = first_lost(scene, &gone, committed) {
         let holders =
             shot.nodes.iter().filter(|(id, _)| replaced(shots, which, *id).contains(lost));
         let holders: Vec<NodeId> = holders.map(|(id, _)| *id).collect();
