@@ -15,6 +15,7 @@ mod preset;
 mod report;
 #[cfg(test)]
 mod sample;
+mod sort;
 mod story;
 mod svg;
 pub mod sweep;

@@ -1,6 +1,5 @@
 //! The comparison of designs of a lock: who held it at the same time, and what it cost.
 
-use std::collections::BTreeSet;
 use std::fmt::Write;
 use std::ops::Range;
 
@@ -12,6 +11,7 @@ use super::table::{Column, heading};
 use super::{Compared, Comparison, length, or_dash, tenths};
 use crate::lang::translate;
 use crate::measure::Holders;
+use crate::sort::IntoSet;
 use crate::story::Millis;
 use crate::svg::shapes::{line, page, rect, write};
 use crate::svg::{Font, Px, Rect, Svg, Token, count_px, cut};
@@ -153,7 +153,7 @@ fn draw_numbers(svg: &mut Svg, system: &Compared<'_>, top: Px) {
 
 /// Draws a line of bars for each client. Returns their height.
 fn draw_holders(svg: &mut Svg, axis: &Axis, system: &Compared<'_>, all: &Holders, top: Px) -> Px {
-    let clients: BTreeSet<_> = all.holds.iter().map(|(client, _)| *client).collect();
+    let clients = all.holds.iter().map(|(client, _)| *client).into_set();
     let (y, h) = (top + 90, count_px(clients.len().max(2)) * PITCH - 30);
     let area = |time: &Range<Instant>, y, h| {
         let area = axis.area(Instant::ZERO, time, y, h);

@@ -12,6 +12,7 @@ use sim_engine::{Duration, FaultView};
 
 use crate::measure::{ClientWrites, Measured, is_cut_off, separates};
 use crate::report::Report;
+use crate::sort::Sort;
 
 /// One system of a comparison.
 #[derive(Clone, Debug)]
@@ -37,7 +38,7 @@ impl<'r> Comparison<'r> {
     /// Compares systems; `None` for fewer than two.
     pub fn new(systems: &'r [Compared<'r>]) -> Option<Self> {
         let mut systems: Vec<_> = systems.iter().collect();
-        systems.sort_by_key(|system| system.measured.lost.unwrap_or(u64::MAX));
+        systems.order_by(|system| system.measured.lost.unwrap_or(u64::MAX));
         (systems.len() > 1).then_some(Self { systems })
     }
 

@@ -6,6 +6,7 @@ use sim_engine::Instant;
 
 use super::{Compared, grouped, length, round_up, tick};
 use crate::measure::{ClientWrites, FirstFault, Measured, Period, WriteState};
+use crate::sort::Sort;
 use crate::story::words::two;
 use crate::svg::shapes::{line, rect, write};
 use crate::svg::{Element, Font, Px, Rect, Svg, Token, clamp_px};
@@ -104,7 +105,7 @@ impl Axis {
     ) {
         let mut periods: Vec<&Period> = client.periods.iter().collect();
         // A single write stays visible: it has a minimum width and is drawn over outages.
-        periods.sort_by_key(|period| (period.writes > 0, period.state == WriteState::Lost));
+        periods.order_by(|period| (period.writes > 0, period.state == WriteState::Lost));
         for period in periods {
             let area = self.area(measured.origin(), &period.time, y, STRIP);
             let (shape, font, ink) = look(period.state, Rect { w: area.w.max(15), ..area });

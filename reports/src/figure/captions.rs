@@ -5,6 +5,7 @@ use sim_engine::{EventKind, Instant, Status};
 use crate::figure::layout::{CaptionBlock, Footer, Frame, Layout};
 use crate::preset::Detail;
 use crate::report::Report;
+use crate::sort::Sort;
 use crate::story::words;
 use crate::svg::{Font, Px, Rect, count_px, mono_width, wrap};
 
@@ -106,7 +107,7 @@ pub(super) fn place_captions(
         }
         y += 170 * height.max(1) + 70;
     }
-    layout.captions.sort_by_key(|caption| caption.number);
+    layout.captions.order_by(|caption| caption.number);
     y
 }
 
@@ -131,7 +132,7 @@ fn violations(report: &Report) -> Vec<String> {
     let results = report.outcome.invariants.iter();
     let mut all: Vec<_> =
         results.filter_map(|it| Some((it.violation.as_ref()?, it.name))).collect();
-    all.sort_by_key(|(violation, name)| (report.subject.as_deref() != Some(name), violation.event));
+    all.order_by(|(violation, name)| (report.subject.as_deref() != Some(name), violation.event));
     let others = all.split_off(if is_full || all.len() <= 2 { all.len() } else { 1 });
     let others: Vec<&str> = others.into_iter().map(|(_, name)| name).collect();
     let sentences = all.into_iter().map(|(violation, name)| {

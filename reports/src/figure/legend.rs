@@ -9,6 +9,7 @@ use crate::figure::layout::{
 };
 use crate::figure::marks::DUPLICATE;
 use crate::figure::tables::is_by_rows;
+use crate::sort::{IntoSet, Sort};
 use crate::svg::{Font, Px, Token, count_px};
 
 /// The styles of bars, in the order of the legend.
@@ -92,7 +93,7 @@ fn bars(frame: &Frame<'_>, layout: &Layout) -> Vec<(LegendMark, String)> {
         }
     }
     let epochs: BTreeSet<u64> =
-        layout.plot.bars.iter().map(|bar| bar.epoch).filter(|epoch| *epoch > 0).collect();
+        layout.plot.bars.iter().map(|bar| bar.epoch).filter(|epoch| *epoch > 0).into_set();
     if frame.scene.first_epochs.is_some() {
         marks.push((
             LegendMark::Hues(vec![1, 2]),
@@ -203,7 +204,7 @@ fn roles_with_hues(frame: &Frame<'_>, layout: &Layout) -> Vec<(LegendMark, Strin
             None => found.push((style, standing.epoch, vec![standing.role])),
         }
     }
-    found.sort_by_key(|(style, epoch, _)| (*epoch, *style == BarStyle::Solid));
+    found.order_by(|(style, epoch, _)| (*epoch, *style == BarStyle::Solid));
     let mark = |(style, epoch, roles): (BarStyle, u64, Vec<&str>)| {
         (LegendMark::Role(style, epoch), roles.join(", "))
     };

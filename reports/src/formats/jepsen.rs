@@ -10,6 +10,7 @@ use std::fmt::Write;
 use sim_engine::{Ending, EventId, EventKind, Instant, NodeId, Operation, Reply, TraceEvent};
 
 use crate::report::Report;
+use crate::sort::{IntoSet, Sort};
 use crate::story::{Scene, fault_words, words};
 
 /// An event without its index.
@@ -97,7 +98,7 @@ pub(super) fn transactions(report: &Report) -> String {
         Operation::Append { key, .. } => Some(key),
         _ => None,
     });
-    let lists: BTreeSet<_> = lists.collect();
+    let lists = lists.into_set();
     let (mut lines, mut omitted) = (Vec::new(), 0);
     for (record, process) in records.iter().zip(processes(report)) {
         let function = match record.operation {
@@ -136,7 +137,7 @@ pub(super) fn transactions(report: &Report) -> String {
 fn with_faults(report: &Report, mut lines: Vec<(EventId, Line)>) -> String {
     let scene = Scene::of(report);
     lines.extend(scene.events().filter_map(|event| Some((event.id, nemesis(report, event)?))));
-    lines.sort_by_key(|(event, _)| *event);
+    lines.order_by(|(event, _)| *event);
     let mut out = String::new();
     for (index, (_, line)) in lines.iter().enumerate() {
         let (text, nanos) = (&line.text, line.at.nanos());

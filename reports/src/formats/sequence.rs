@@ -4,6 +4,7 @@
 use sim_engine::{EventKind, NodeId};
 
 use crate::report::Report;
+use crate::sort::Sort;
 use crate::story::{Story, words};
 use crate::timeline::{Item, Kind, items, one_line};
 
@@ -75,9 +76,9 @@ fn selection(report: &Report, rows: &[Item<'_>]) -> Vec<usize> {
     let anchors: Vec<usize> =
         events.map(|event| rows.partition_point(|row| row.event.id < event)).collect();
     let mut indexes: Vec<usize> = (0..rows.len()).collect();
-    indexes.sort_by_cached_key(|index| anchors.iter().map(|it| it.abs_diff(*index)).min());
+    indexes.order_by_cached(|index| anchors.iter().map(|it| it.abs_diff(*index)).min());
     indexes.truncate(ROWS_MAX);
-    indexes.sort_unstable();
+    indexes.order();
     indexes
 }
 

@@ -6,6 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use history_checkers::{Answer, ClientOperation, Verdict};
 
 use super::{HistoryReport, end_of, outcome};
+use crate::sort::{IntoSet, Sort};
 use crate::story::words;
 use crate::svg::{Font, Px, Rect, Token, count_px, cut, wrap};
 
@@ -97,15 +98,15 @@ fn select(report: &HistoryReport, count: usize) -> Vec<usize> {
         let now = operations[finding.refused].ended;
         // Only operations of the same partition, as far as the order tells, and those with an
         // unknown outcome, since they might explain the reply.
-        let known: BTreeSet<usize> = finding.prefix.iter().copied().collect();
+        let known: BTreeSet<usize> = finding.prefix.iter().copied().into_set();
         let key = operations[finding.refused].key;
         let is_open =
             |at: &usize| operations[*at].answer == Answer::Unknown && operations[*at].key == key;
         let is_relevant = |at: &usize| known.contains(at) || is_open(at);
         others.retain(|at| operations[*at].invoked <= now && is_relevant(at));
-        others.sort_by_key(|at| std::cmp::Reverse(end_of(&operations[*at]).unwrap_or(0).min(now)));
+        others.order_by(|at| std::cmp::Reverse(end_of(&operations[*at]).unwrap_or(0).min(now)));
     } else {
-        others.sort_by_key(|at| operations[*at].invoked);
+        others.order_by(|at| operations[*at].invoked);
     }
     for at in others {
         if shown.len() >= count {
@@ -114,7 +115,7 @@ fn select(report: &HistoryReport, count: usize) -> Vec<usize> {
         shown.insert(at);
     }
     let mut shown: Vec<usize> = shown.into_iter().collect();
-    shown.sort_by_key(|at| operations[*at].invoked);
+    shown.order_by(|at| operations[*at].invoked);
     shown
 }
 
@@ -137,7 +138,7 @@ struct Axis {
 impl Axis {
     fn new(report: &HistoryReport, shown: &[usize]) -> Self {
         let mut moments = moments(report, shown);
-        moments.sort_unstable();
+        moments.order();
         let mut axis =
             Self { from: BTreeMap::new(), to: BTreeMap::new(), notes: Vec::new(), width: 0 };
         let (mut x, mut note_ends) = (0, 0);

@@ -16,6 +16,8 @@ use history_checkers::{
     Answer, ClientHistory, ClientOperation, Consistency, Finding, Model, ValueId, Verdict,
 };
 
+use crate::sort::Sort;
+
 /// A client history with the result of its check.
 #[derive(Clone, Debug)]
 pub struct HistoryReport {
@@ -63,7 +65,7 @@ impl HistoryReport {
     /// The number of processes.
     fn processes(&self) -> usize {
         let mut all: Vec<u64> = self.history.operations.iter().map(|op| op.process).collect();
-        all.sort_unstable();
+        all.order();
         all.dedup();
         all.len()
     }

@@ -5,6 +5,7 @@ use std::fmt::Write;
 use history_checkers::{Answer, Finding, Verdict};
 
 use super::{HistoryReport, end_of};
+use crate::sort::Sort;
 use crate::story::words;
 
 /// The maximum length of an order; longer ones are shortened.
@@ -85,7 +86,7 @@ fn draw_window(out: &mut String, report: &HistoryReport, finding: &Finding) {
             std::iter::once((op.invoked, false)).chain(end_of(op).map(|end| (end, true)))
         })
         .collect();
-    moments.sort_unstable();
+    moments.order();
     moments.dedup();
     let column = |moment| 2 * moments.partition_point(|other| *other < moment);
     let width = 2 * moments.len() + 1;

@@ -1,11 +1,12 @@
 //! The holders of a lock, from the facts of its clients and of the store that it guards.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::ops::Range;
 
 use sim_engine::{Duration, EventKind, FaultView, Instant, Meaning, NodeId, Trace, TraceEvent};
 
 use super::{Cost, cost, count, total};
+use crate::sort::{IntoSet, Sort};
 
 /// What a lock did for its clients.
 #[derive(Clone, Debug, Default)]
@@ -75,7 +76,7 @@ impl Holders {
         self.ends_stalled = stalled.is_some();
         self.stalls.extend(stalled.map(|since| since..trace.end));
         self.holds.extend(holding.into_iter().map(|(node, since)| (node, since..trace.end)));
-        self.holds.sort_by_key(|(_, time)| time.start);
+        self.holds.order_by(|(_, time)| time.start);
     }
 
     /// Each period in which two clients held the lock, the earlier holder first.
@@ -113,5 +114,5 @@ fn stale_writes(trace: &Trace) -> u64 {
     };
     let mut jobs: Vec<u64> = meanings.filter_map(job).collect();
     jobs.dedup();
-    count(jobs.iter()) - count(jobs.iter().collect::<BTreeSet<_>>().into_iter())
+    count(jobs.iter()) - count(jobs.iter().into_set().into_iter())
 }

@@ -12,13 +12,14 @@ pub use leaders::{Failover, Leadership};
 pub(crate) use leaders::{is_cut_off, separates};
 pub use writes::{ClientWrites, Period, WriteState};
 
-use std::collections::BTreeSet;
 use std::ops::Range;
 
 use sim_engine::{
     Duration, Ending, EventKind, FaultView, Instant, Meaning, NodePart, Operation, OperationRecord,
     Outcome, Trace,
 };
+
+use crate::sort::IntoSet;
 
 /// The measurements of one run. They cover the workload, without the reads that check it.
 #[derive(Clone, Debug)]
@@ -100,8 +101,7 @@ impl Measured {
         let lost = read_back.and_then(|_| reads::lost(workload, checks));
         let fault = first_fault(trace);
         let split = fault.as_ref().map_or(window.end, |it| it.from.clamp(start, window.end));
-        let writers: BTreeSet<_> =
-            workload.iter().filter(|it| is_write(it)).map(|it| it.client).collect();
+        let writers = workload.iter().filter(|it| is_write(it)).map(|it| it.client).into_set();
         let client = |id| ClientWrites::of(id, trace, workload, lost.as_ref());
         let is_unknown = |it: &&_| matches!(ending(it), None | Some(Ending::Unknown(_)));
         Some(Self {

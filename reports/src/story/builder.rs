@@ -7,6 +7,7 @@ use sim_engine::{EventId, EventKind, Instant, NodeId, RoleClass, TraceEvent};
 use super::holdings::Holding;
 use super::scene::{Condition, Down, Fate, Fired, Message, Op, Scene, StateSpan};
 use super::sides::blocks;
+use crate::sort::IntoSet;
 
 /// Adds all events of its trace to an empty scene.
 pub(super) fn fill(scene: &mut Scene<'_>) {
@@ -198,14 +199,14 @@ impl<'a> Builder<'_, 'a> {
         // The judgments of a node that only observes have no hue: it never competes for a role.
         let of_class = |class| {
             let states = self.scene.states.iter().filter(|state| state.standing.class == class);
-            states.map(|state| state.node).collect::<BTreeSet<_>>()
+            states.map(|state| state.node).into_set()
         };
         let members = &of_class(RoleClass::Follower) | &of_class(RoleClass::Leader);
         let observers = &of_class(RoleClass::Observer) - &members;
         let has_epochs = !self.scene.trace.lexicon.epoch_sign.is_empty();
         let first =
             self.scene.states.iter().filter(|s| s.standing.leads && s.from == Instant::ZERO);
-        let epochs: BTreeSet<u64> = first.map(|state| state.standing.epoch).collect();
+        let epochs: BTreeSet<u64> = first.map(|state| state.standing.epoch).into_set();
         self.scene.first_epochs = epochs.last().copied().filter(|_| has_epochs && epochs.len() > 1);
         for state in &mut self.scene.states {
             if !has_epochs

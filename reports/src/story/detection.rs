@@ -4,6 +4,7 @@ use sim_engine::{Instant, Meaning, NodeId};
 
 use super::facts::{self, Fact};
 use super::scene::{Message, Scene};
+use crate::sort::Sort;
 
 /// The maximum number of masters on a ballot.
 const MASTERS_MAX: usize = 5;
@@ -103,7 +104,7 @@ impl<'a> Detection<'a> {
         times.extend(self.suspicions.iter().filter(|it| counts(it.of)).map(|it| it.at));
         times.extend(self.reports.iter().map(|report| report.sent_at));
         times.extend(self.election.iter().flat_map(|it| [it.started, it.won.at]));
-        times.sort_unstable();
+        times.order();
         times.dedup();
         times
     }

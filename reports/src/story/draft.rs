@@ -10,6 +10,7 @@ use super::scene::{Scene, StateSpan};
 use super::sign::Sign;
 use super::{fault_words, outcomes, recovery, words};
 use crate::report::Report;
+use crate::sort::Sort;
 
 /// The kind of event that a caption describes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -119,7 +120,7 @@ pub(super) fn all(report: &Report, scene: &Scene<'_>, valid_until: Instant) -> V
         let sentence = format!("{name} has caught up: it has the entries that it missed.");
         drafts.push(event, sentence, 76, (Kind::CaughtUp, 20));
     }
-    drafts.list.sort_by_key(Draft::order);
+    drafts.list.order_by(Draft::order);
     drafts.list
 }
 

@@ -7,6 +7,7 @@ use sim_engine::{Duration, EventKind, Instant};
 
 use super::scene::Scene;
 use super::window::{Window, before};
+use crate::sort::Sort;
 
 /// The maximum number of faults that begin in an episode, and of state changes in it.
 const FAULTS_MAX: usize = 2;
@@ -23,7 +24,7 @@ fn faults(scene: &Scene<'_>) -> Vec<Window> {
     let all = scene.conditions.iter().map(|fault| (fault.from, fault.to)).chain(crashes);
     let mut all: Vec<Window> =
         all.map(|(from, to)| Window { from, to: to.unwrap_or(scene.trace.end) }).collect();
-    all.sort_by_key(|fault| fault.from);
+    all.order_by(|fault| fault.from);
     all
 }
 

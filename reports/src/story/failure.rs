@@ -1,8 +1,6 @@
 //! The story of a failure: a violation that no caption of a scenario explains. It tells the causes
 //! and ends with the violation.
 
-use std::collections::BTreeSet;
-
 use sim_engine::{EventKind, Meaning, TraceEvent};
 
 use super::draft::{Draft, Kind};
@@ -10,6 +8,7 @@ use super::scene::Scene;
 use super::sign::Sign;
 use super::{MERGE_MIN, episode};
 use crate::report::Report;
+use crate::sort::{IntoSet, Sort};
 
 /// The minimum scores of a witness or the last change of leader, and of another cause.
 const WITNESS: i32 = 99;
@@ -35,7 +34,7 @@ pub(super) fn find<'a>(report: &Report, scene: &Scene<'a>) -> Option<&'a TraceEv
 pub(super) fn focus(scene: &Scene<'_>, failure: &TraceEvent, drafts: &mut Vec<Draft>) {
     let ids = scene.chain.events.iter().chain(&scene.chain.witness);
     let causes = ids.filter_map(|id| scene.causes.get(id).copied()).chain([failure]);
-    let places: BTreeSet<_> = causes.map(|event| (event.at, event.node)).collect();
+    let places = causes.map(|event| (event.at, event.node)).into_set();
     let is_strict = episode::is_about_causes(scene);
     let leaders = scene.states.iter().filter(|it| it.standing.leads && it.from <= failure.at);
     let last_leader = leaders.map(|state| (state.from, Some(state.node))).max();
@@ -63,5 +62,5 @@ pub(super) fn focus(scene: &Scene<'_>, failure: &TraceEvent, drafts: &mut Vec<Dr
         }
         draft.at <= failure.at
     });
-    drafts.sort_by_key(Draft::order);
+    drafts.order_by(Draft::order);
 }

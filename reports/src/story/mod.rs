@@ -33,6 +33,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use sim_engine::{EventId, EventKind, Instant, NodeId};
 
 use crate::report::Report;
+use crate::sort::Sort;
 use draft::{Draft, Kind};
 
 /// The maximum number of steps.
@@ -112,7 +113,7 @@ impl Story {
         rank(scene, &mut drafts);
         let untold = outside + drafts.len().saturating_sub(STEPS_MAX);
         drafts.truncate(STEPS_MAX);
-        drafts.sort_by_key(Draft::order);
+        drafts.order_by(Draft::order);
         let steps = drafts.into_iter().zip(1..).map(|(draft, number)| StoryStep {
             number,
             at: draft.at,
@@ -143,7 +144,7 @@ fn captions_valid_until(report: &Report, scene: &Scene<'_>) -> Instant {
 
 /// Sorts by score. Of equal captions the first comes first, or the one nearest to a failure.
 fn rank(scene: &Scene<'_>, drafts: &mut [Draft]) {
-    drafts.sort_by_key(|draft| {
+    drafts.order_by(|draft| {
         let distance = scene.failure.map(|failure| failure.at.since(draft.at));
         (-draft.score, distance, draft.at, draft.event)
     });
@@ -198,7 +199,7 @@ fn merge_violations(report: &Report, scene: &Scene<'_>, drafts: &mut Vec<Draft>)
         caption.score = violation.score;
         caption.is_merged = true;
     }
-    others.sort_by_key(Draft::order);
+    others.order_by(Draft::order);
     *drafts = others;
 }
 

@@ -2,6 +2,7 @@
 
 use super::{Story, StoryStep};
 use crate::preset::Preset;
+use crate::sort::Sort;
 
 /// The maximum number of steps on a slide.
 const SLIDE_STEPS: usize = 6;
@@ -27,7 +28,7 @@ impl Story {
             self.steps.push(rest.remove(best));
         }
         self.untold += rest.len();
-        self.steps.sort_by_key(|step| step.number);
+        self.steps.order_by(|step| step.number);
         for (step, number) in self.steps.iter_mut().zip(1..) {
             step.number = number;
         }

@@ -4,6 +4,7 @@ use sim_engine::{DropCause, FaultView, NodeId};
 
 use super::scene::Scene;
 use super::words;
+use crate::sort::Sort;
 
 /// The sides of a partitioned network.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -67,7 +68,7 @@ pub(crate) fn group_names(scene: &Scene<'_>, sides: &Sides) -> Vec<String> {
     for group in &sides.groups {
         let nodes: Vec<_> = group.iter().copied().filter(|id| !scene.is_client(*id)).collect();
         let mut shown = if nodes.is_empty() { group.clone() } else { nodes };
-        shown.sort_unstable();
+        shown.order();
         named.push(format!("{{{}}}", words::ranges(&words::names(node_list, &shown)).join(", ")));
     }
     let rest: Vec<_> = node_list

@@ -8,6 +8,7 @@ use sim_engine::{
 
 use super::{fault_words, words};
 use crate::report::violations;
+use crate::sort::Sort;
 
 /// A line of the explanation.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -52,7 +53,7 @@ pub(crate) fn reasons(trace: &Trace, chain: &Chain, violated: &TraceEvent) -> Ve
     if let EventKind::Violated { why, .. } = &violated.what {
         lines.push((violated.id, 3, Reason { at: violated.at, words: why.clone() }));
     }
-    lines.sort_by_key(|(id, rank, _)| (*id, *rank));
+    lines.order_by(|(id, rank, _)| (*id, *rank));
     lines.dedup_by(|a, b| a.2 == b.2);
     lines.into_iter().map(|(_, _, reason)| reason).collect()
 }

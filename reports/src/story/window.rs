@@ -7,6 +7,7 @@ use sim_engine::{Duration, EventKind, Instant, RoleClass};
 use super::scene::Scene;
 use super::{episode, recovery};
 use crate::report::violations;
+use crate::sort::Sort;
 
 /// The maximum number of state changes and of faults in a figure.
 const CHANGES_MAX: usize = 26;
@@ -99,7 +100,7 @@ fn marks(scene: &Scene<'_>) -> Vec<(Instant, Mark)> {
     let faults = scene.conditions.iter().map(|condition| (condition.from, Mark::Fault));
     let downs = scene.downs.iter().map(|down| (down.from, Mark::Fault));
     let mut marks: Vec<_> = changes.chain(faults).chain(downs).collect();
-    marks.sort_unstable();
+    marks.order();
     marks
 }
 

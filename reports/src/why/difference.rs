@@ -2,6 +2,7 @@
 
 use sim_engine::{EventKind, Instant, Trace, TraceEvent};
 
+use crate::sort::Sort;
 use crate::timeline::{Item, Kind, items};
 
 /// The number of listed events of each run.
@@ -48,7 +49,7 @@ fn texts(trace: &Trace, at: Instant) -> Vec<String> {
     items.retain(|item| item.event.at == at);
     let events = trace.events.iter().filter(|event| event.at == at);
     items.extend(events.filter_map(|event| internal(event, trace)));
-    items.sort_by_key(|item| item.event.id);
+    items.order_by(|item| item.event.id);
     items.iter().map(|item| super::with_node(item, trace)).collect()
 }
 

@@ -13,6 +13,7 @@ use sim_engine::{EventKind, Instant, Trace, TraceEvent};
 use crate::figure;
 use crate::preset::Options;
 use crate::report::Report;
+use crate::sort::Sort;
 use crate::story::words::count;
 use crate::story::{Millis, Story};
 use crate::svg::shapes::{line, page, rect, write};
@@ -93,9 +94,9 @@ impl Curve {
         if items.iter().any(|item| weight(item) > MESSAGE) {
             items.retain(|item| weight(item) > MESSAGE);
         }
-        items.sort_by_key(|item| std::cmp::Reverse(weight(item)));
+        items.order_by(|item| std::cmp::Reverse(weight(item)));
         items.truncate(EVENTS_MAX);
-        items.sort_by_key(|item| item.event.id);
+        items.order_by(|item| item.event.id);
         let events =
             items.iter().map(|it| format!("{} · {}", it.event.at, with_node(it, &report.trace)));
         let certain = self.points.iter().rev().take_while(|(_, n)| *n == self.runs).skip(1).last();

@@ -22,7 +22,7 @@ const LAYERS: [(&str, &str); 6] = [
     ),
     (
         "reports/src",
-        "lang svg preset report sample story timeline measure comparison charts \
+        "sort lang svg preset report sample story timeline measure comparison charts \
          sweep history figure/choose figure/layout figure/marks \
          figure/tables figure/draw figure why player formats",
     ),

@@ -6,6 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use sim_engine::{EventId, EventKind, Instant, NodeId};
 
 use super::pick::causes_of;
+use crate::sort::IntoSet;
 use crate::story::{Fate, Message, Scene, Story, Window};
 
 /// The minimum number of messages in a burst.
@@ -42,7 +43,7 @@ pub(super) fn retries(
 ) -> BTreeMap<EventId, usize> {
     let causes =
         story.steps.iter().flat_map(|step| causes_of(scene, step.event).into_iter().take(4));
-    let told: BTreeSet<EventId> = causes.map(|(id, _)| id).collect();
+    let told: BTreeSet<EventId> = causes.map(|(id, _)| id).into_set();
     let messages = scene.messages.iter().filter(|m| !m.routine && window.holds(m.sent_at));
     let mut retries: BTreeMap<_, Vec<EventId>> = BTreeMap::new();
     for m in messages.clone().filter(|m| m.copy_of.is_none() && !told.contains(&m.id)) {

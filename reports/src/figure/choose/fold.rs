@@ -10,6 +10,7 @@ use super::timers::timers_of;
 use super::{bursts, lesson, pick, streams};
 use crate::preset::{Density, Detail};
 use crate::report::Report;
+use crate::sort::{IntoSet, Sort};
 use crate::story::{Fate, Scene, Story, Window, episode, recovery};
 
 /// The maximum number of operations with a box.
@@ -158,7 +159,7 @@ impl<'s, 'a> Ranking<'s, 'a> {
         base.folds = fold_routine(scene, &rounds);
         base.timers = timers_of(scene, story);
         rounds.retain(|round| round.score >= SCORE_MIN);
-        rounds.sort_by_key(|round| (-round.score, round.at, round.sender));
+        rounds.order_by(|round| (-round.score, round.at, round.sender));
         let (mut chain, recovered) = (on_the_chain(scene, window), recovery::end(scene, window));
         if detail == Detail::Lesson && lesson::is_crowded(scene) {
             chain = lesson::last_exchanges(scene, &chain);
@@ -241,7 +242,7 @@ impl<'s, 'a> Ranking<'s, 'a> {
     fn take<'r>(&self, density: Density, rounds: impl Iterator<Item = &'r [usize]>) -> Chosen {
         let mut chosen = self.base.clone();
         chosen.ops.truncate(density.ops);
-        chosen.ops.sort_unstable();
+        chosen.ops.order();
         for round in rounds {
             let fresh = round.iter().copied().filter(|i| !chosen.messages.contains(i));
             let fresh =
@@ -252,7 +253,7 @@ impl<'s, 'a> Ranking<'s, 'a> {
                 chosen.rounds.push(fresh);
             }
         }
-        chosen.messages.sort_unstable();
+        chosen.messages.order();
         chosen
     }
 }
@@ -260,7 +261,7 @@ impl<'s, 'a> Ranking<'s, 'a> {
 /// The messages of the causal chain.
 fn on_the_chain(scene: &Scene<'_>, window: Window) -> Vec<usize> {
     let ids: BTreeSet<EventId> =
-        scene.chain.links.iter().filter_map(|link| scene.message_of(link)).collect();
+        scene.chain.links.iter().filter_map(|link| scene.message_of(link)).into_set();
     let messages = scene.messages.iter().enumerate();
     messages
         .filter(|(_, message)| ids.contains(&message.id) && window.holds(message.sent_at))
@@ -314,7 +315,7 @@ fn rounds_of(scene: &Scene<'_>, window: Window, bursts: &BTreeMap<EventId, usize
     // Simultaneous rounds are not ordered by the names of their kinds: those with an epoch come
     // first, then those that were sent first.
     let mut rounds: Vec<Round> = rounds.into_values().collect();
-    rounds.sort_by_key(|round| (round.at, round.sender, round.epoch.is_none(), round.messages[0]));
+    rounds.order_by(|round| (round.at, round.sender, round.epoch.is_none(), round.messages[0]));
     rounds
 }
 

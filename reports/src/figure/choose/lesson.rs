@@ -7,6 +7,7 @@ use sim_engine::{EventKind, Meaning, RoleClass};
 use super::fold::{Round, SCORE_MIN};
 use super::pick::{causes_of, is_mentioned};
 use crate::report::violations;
+use crate::sort::{IntoSet, Sort};
 use crate::story::{Fate, Message, Scene, Story, episode};
 
 pub(super) fn hide(scene: &Scene<'_>, story: &Story, rounds: &mut [Round]) {
@@ -72,8 +73,7 @@ fn hide_acknowledgments(scene: &Scene<'_>, story: &Story, rounds: &mut [Round]) 
     const HOPS: usize = 4;
     let causes =
         story.steps.iter().flat_map(|step| causes_of(scene, step.event).into_iter().take(HOPS));
-    let told: BTreeSet<_> =
-        causes.filter_map(|(id, _)| Some(scene.exchange_of(scene.message(id)?))).collect();
+    let told = causes.filter_map(|(id, _)| Some(scene.exchange_of(scene.message(id)?))).into_set();
     for round in rounds {
         let message = &scene.messages[round.messages[0]];
         let is_ack = message.means(&Meaning::Acknowledgment);
@@ -132,7 +132,7 @@ fn thin_replies(scene: &Scene<'_>, story: &Story, rounds: &mut [Round]) {
         }
     }
     for mut replies in exchanges.into_values().filter(|replies| replies.len() > REPLIES_MAX) {
-        replies.sort_by_key(|(is_told, ..)| !is_told);
+        replies.order_by(|(is_told, ..)| !is_told);
         let mut labels = BTreeSet::new();
         for (is_told, label, round) in replies {
             if !labels.insert(label) && !is_told {

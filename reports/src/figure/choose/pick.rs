@@ -10,6 +10,7 @@ use super::fold::{Chosen, Round, SCORE_MIN};
 use super::lens::becomes;
 use super::lesson;
 use crate::preset::Detail;
+use crate::sort::{IntoSet, Sort};
 use crate::story::{Fate, Op, Scene, Sign, Story, Window};
 
 /// The maximum length of a chain of causes.
@@ -39,8 +40,8 @@ pub(super) fn pick_ops(
         .iter()
         .flat_map(|step| causes_of(scene, step.event))
         .map(|(id, _)| id)
-        .collect();
-    let steps: BTreeSet<EventId> = story.steps.iter().map(|step| step.event).collect();
+        .into_set();
+    let steps: BTreeSet<EventId> = story.steps.iter().map(|step| step.event).into_set();
     let fault = scene.first_fault();
     let mut scored: Vec<(i32, usize)> = Vec::new();
     let mut clear_seen = false;
@@ -63,7 +64,7 @@ pub(super) fn pick_ops(
             + if is_during(scene, op) { 30 } else { 0 };
         scored.push((-score, i));
     }
-    scored.sort_unstable();
+    scored.order();
     scored.truncate(most);
     if scored.len() >= most {
         scored.retain(|(score, _)| *score <= -30);

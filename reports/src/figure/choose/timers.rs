@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use sim_engine::{Duration, EventId, How, Meaning, NodeId};
 
 use super::pick;
+use crate::sort::{IntoSet, Sort};
 use crate::story::{Fired, Scene, Story};
 
 /// Fired timers that led to a step of the story or to the violation.
@@ -14,7 +15,7 @@ pub(super) fn timers_of(scene: &Scene<'_>, story: &Story) -> Vec<usize> {
         let steps = story.steps.iter();
         let causes =
             steps.flat_map(|step| pick::causes_of(scene, step.event).into_iter().take(most));
-        causes.map(|(id, _)| id).collect()
+        causes.map(|(id, _)| id).into_set()
     };
     let (direct, indirect) = (causes(1), causes(usize::MAX));
     let clocks = clocks_of(scene);
@@ -46,7 +47,7 @@ pub(super) fn timers_of(scene: &Scene<'_>, story: &Story) -> Vec<usize> {
         let more: Vec<usize> = more.collect();
         shown.extend(more);
     }
-    shown.sort_unstable();
+    shown.order();
     shown
 }
 

@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use sim_engine::{Instant, Meaning, NodeId, RoleClass};
 
 use super::Chosen;
+use crate::sort::IntoSet;
 use crate::story::{Scene, StateSpan, Window, words};
 
 /// The minimum length of a wait in nanoseconds.
@@ -74,7 +75,7 @@ fn two_leaders(scene: &Scene<'_>) -> Option<Wait> {
 fn after_faults(scene: &Scene<'_>) -> Vec<Wait> {
     let edges = scene.conditions.iter().flat_map(|fault| [Some(fault.from), fault.to]);
     let edges = edges.chain(scene.downs.iter().flat_map(|down| [Some(down.from), down.to]));
-    let edges: BTreeSet<Instant> = edges.flatten().collect();
+    let edges: BTreeSet<Instant> = edges.flatten().into_set();
     let (mut latest, mut waits) = (BTreeMap::new(), BTreeMap::new());
     for state in scene.states.iter().filter(|state| state.from < state.to) {
         let Some(earlier) = latest.insert(state.node, state) else { continue };

@@ -2,6 +2,7 @@
 
 use super::{Pen, rect_element};
 use crate::figure::layout::{Ballot, Plot, Vote};
+use crate::sort::Sort;
 use crate::svg::{Element, Font, Px, Rect, Token, path};
 
 /// The parts of a vertical line that cross no label.
@@ -9,7 +10,7 @@ fn around_words(plot: &Plot, x: Px, (top, bottom): (Px, Px)) -> Vec<(Px, Px)> {
     let words = plot.tags.iter().map(|tag| tag.rect.grown(20, 0)).chain(plot.axis.gap_labels());
     let words = words.filter(|rect| rect.x <= x && x <= rect.right());
     let mut taken: Vec<(Px, Px)> = words.map(|rect| (rect.y, rect.bottom())).collect();
-    taken.sort_unstable();
+    taken.order();
     let (mut parts, mut from) = (Vec::new(), top);
     for (upper, lower) in taken {
         if upper > from {

@@ -4,6 +4,7 @@ use std::cmp::Reverse;
 
 use sim_engine::Instant;
 
+use crate::sort::Sort;
 use crate::story::Window;
 use crate::svg::{Px, clamp_px, count_px};
 
@@ -40,7 +41,7 @@ impl Axis {
         rooms: &[Room],
         breaks_max: usize,
     ) -> Self {
-        moments.sort_unstable();
+        moments.order();
         moments.dedup();
         let from = moments.first().map_or(0, |at| at.nanos());
         let to = moments.last().map(|at| at.nanos()).filter(|to| *to > from);
@@ -49,7 +50,7 @@ impl Axis {
             .windows(2)
             .map(|pair| Room { from: pair[0], to: pair[1], width: BREAK_MIN })
             .collect();
-        gaps.sort_by_key(|gap| Reverse(gap.to - gap.from));
+        gaps.order_by(|gap| Reverse(gap.to - gap.from));
         gaps.truncate(breaks_max.min(gaps.len().saturating_sub(1) / 2));
         for room in rooms {
             // A gap that is most of an interval holds its label.
@@ -65,7 +66,7 @@ impl Axis {
         // A gap of a few message delays is not a wait.
         let mut lengths: Vec<u64> =
             moments.windows(2).map(|pair| (pair[1] - pair[0]).as_nanos()).collect();
-        lengths.sort_unstable();
+        lengths.order();
         gaps.retain(|gap| {
             gap.nanos() >= BREAK_NANOS_MIN && gap.nanos() / 6 > lengths[lengths.len() / 3]
         });
@@ -94,7 +95,7 @@ impl Axis {
     }
 
     fn with_breaks((from, to): (u64, u64), (left, right): (Px, Px), mut gaps: Vec<Room>) -> Self {
-        gaps.sort_by_key(|gap| gap.from);
+        gaps.order_by(|gap| gap.from);
         let width = right - left - gaps.iter().map(|gap| gap.width).sum::<Px>();
         let nanos = to - from - gaps.iter().map(Room::nanos).sum::<u64>();
         let mut axis = Self {

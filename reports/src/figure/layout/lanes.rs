@@ -6,6 +6,7 @@ use sim_engine::{FaultView, NodeId, RoleClass};
 
 use crate::figure::choose::{Chosen, Panel};
 use crate::preset::Detail;
+use crate::sort::{IntoSet, Sort};
 use crate::story::{Condition, Scene, Story, sides, words};
 use crate::svg::{Font, Px};
 
@@ -118,7 +119,7 @@ fn select(
         keep_most_active(scene, story, chosen, &mut nodes, most);
     }
     if nodes.iter().all(|node| chosen.order.contains(node)) {
-        nodes.sort_by_key(|node| chosen.order.iter().position(|other| other == node));
+        nodes.order_by(|node| chosen.order.iter().position(|other| other == node));
     }
     let others = all - nodes.len();
     (nodes, others)
@@ -131,7 +132,7 @@ fn join_leaders(scene: &Scene<'_>, groups: Option<&Vec<Vec<NodeId>>>, nodes: &mu
     if let Some(groups) = groups {
         for side in nodes.chunk_by_mut(|a, b| !are_apart(groups, *a, *b)) {
             let is_above = side.contains(&first);
-            side.sort_by_key(|node| leaders.clone().any(|state| state.node == *node) == is_above);
+            side.order_by(|node| leaders.clone().any(|state| state.node == *node) == is_above);
         }
     } else if let Some(old) = leaders.clone().find(|state| state.to == fault)
         && let Some(new) = leaders
@@ -139,7 +140,7 @@ fn join_leaders(scene: &Scene<'_>, groups: Option<&Vec<Vec<NodeId>>>, nodes: &mu
             .find(|state| scene.standing(state.node, fault).is_some_and(|then| !then.leads))
         && old.node.index().abs_diff(new.node.index()) > 1
     {
-        nodes.sort_by_key(|node| if *node == new.node { (old.node, 1) } else { (*node, 0) });
+        nodes.order_by(|node| if *node == new.node { (old.node, 1) } else { (*node, 0) });
     }
 }
 
@@ -187,8 +188,8 @@ fn keep_most_active(
         *events.entry(message.to).or_default() += relevance;
     }
     let mut order = nodes.clone();
-    order.sort_by_key(|node| std::cmp::Reverse(events.get(node).copied().unwrap_or(0)));
-    let kept: BTreeSet<NodeId> = order.into_iter().take(most).collect();
+    order.order_by(|node| std::cmp::Reverse(events.get(node).copied().unwrap_or(0)));
+    let kept: BTreeSet<NodeId> = order.into_iter().take(most).into_set();
     nodes.retain(|node| kept.contains(node));
 }
 
@@ -274,7 +275,7 @@ fn node_order(scene: &Scene<'_>, main: Option<&Vec<Vec<NodeId>>>) -> Vec<NodeId>
         for (i, node) in nodes.iter().enumerate() {
             first.entry(group_of(groups, *node)).or_insert(i);
         }
-        nodes.sort_by_key(|node| first.get(&group_of(groups, *node)).copied());
+        nodes.order_by(|node| first.get(&group_of(groups, *node)).copied());
     }
     nodes
 }

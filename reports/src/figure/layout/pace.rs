@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use sim_engine::NodeId;
 
+use crate::sort::Sort;
 use crate::story::{Fate, Message, Scene};
 
 /// A message is slow if it takes more than this multiple of the median of its link.
@@ -26,7 +27,7 @@ impl Pace {
         }
         let links = delays.into_iter().filter(|(_, delays)| delays.len() >= SAMPLES_MIN);
         let median = |mut delays: Vec<u64>| {
-            delays.sort_unstable();
+            delays.order();
             delays[delays.len() / 2]
         };
         Self { links: links.map(|(link, delays)| (link, median(delays))).collect() }
@@ -35,7 +36,7 @@ impl Pace {
     /// The median delay of all links, in nanoseconds.
     pub(in crate::figure) fn usual(&self) -> Option<u64> {
         let mut delays: Vec<u64> = self.links.values().copied().collect();
-        delays.sort_unstable();
+        delays.order();
         delays.get(delays.len() / 2).copied()
     }
 

@@ -5,6 +5,7 @@ use super::obstacles::{LINE_COST, crossings};
 use super::{
     Ballot, Disc, Fan, Home, Label, Mark, Movable, Obstacles, Plot, Rank, Spot, Stored, Tag,
 };
+use crate::sort::Sort;
 use crate::svg::{Px, Rect, Segment, Token};
 
 /// The cost of a place beside which the note of the label has no room.
@@ -21,8 +22,7 @@ pub(crate) fn place(mut plot: Plot, marks: Vec<Mark>) -> Plot {
     let mut labels = plot.add(marks);
     let mut placer = Placer::new(plot);
     // Of the labels of messages, those with the fewest clear places come first.
-    labels
-        .sort_by_cached_key(|it| (it.rank, (it.rank == Rank::Message).then(|| placer.choices(it))));
+    labels.order_by_cached(|it| (it.rank, (it.rank == Rank::Message).then(|| placer.choices(it))));
     for label in labels {
         placer.place(label);
     }

@@ -4,6 +4,7 @@ use sim_engine::{FaultView, Instant, Meaning, NodePart, RoleClass, Standing};
 
 use crate::figure::choose::Panel;
 use crate::figure::layout::{Bar, BarStyle, Frame, Home, Label, Mark, Rank, Spot, Tag, epoch_sign};
+use crate::sort::Sort;
 use crate::story::{StateSpan, words};
 use crate::svg::{Font, Px, Rect, Token};
 
@@ -202,7 +203,7 @@ pub(crate) fn changes(scene: &crate::story::Scene<'_>, from: Instant, to: Instan
         .map(|state| state.from)
         .filter(|at| from < *at && *at < to)
         .collect();
-    moments.sort_unstable();
+    moments.order();
     moments.dedup();
     if moments.len() > CHANGES_MAX { Vec::new() } else { moments }
 }

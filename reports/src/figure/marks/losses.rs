@@ -1,16 +1,17 @@
 //! Counts the lost messages that are not drawn.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use sim_engine::DropCause;
 
 use crate::figure::layout::Layout;
+use crate::sort::IntoSet;
 use crate::story::{Fate, Scene, words};
 
 /// The number of lost messages that are not drawn, by cause.
 pub(crate) fn hidden(scene: &Scene<'_>, layout: &Layout) -> BTreeMap<DropCause, u64> {
     let arrows = layout.plots().flat_map(|plot| &plot.arrows);
-    let drawn: BTreeSet<_> = arrows.flat_map(|arrow| &arrow.messages).collect();
+    let drawn = arrows.flat_map(|arrow| &arrow.messages).into_set();
     let mut hidden = BTreeMap::new();
     for message in &scene.messages {
         if let Fate::Lost { why, .. } = message.fate

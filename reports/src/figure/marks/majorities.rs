@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use sim_engine::{EventId, NodeId};
 
 use crate::figure::layout::{Ballot, Diamond, Frame, Mark, Vote};
+use crate::sort::IntoSet;
 use crate::story::facts::{self, Fact};
 use crate::story::{Fate, words};
 use crate::svg::Token;
@@ -18,7 +19,7 @@ pub(super) fn marks(frame: &Frame<'_>) -> Vec<Mark> {
             Fate::Arrived { event, .. } => Some(event),
             Fate::Lost { .. } | Fate::InFlight => None,
         });
-    let drawn: BTreeSet<EventId> = arrivals.collect();
+    let drawn: BTreeSet<EventId> = arrivals.into_set();
     let majorities = facts::all(frame.scene).filter(|fact| {
         fact.view.mark == sim_engine::Mark::Majority
             && frame.chosen.explains(fact.at)

@@ -1,12 +1,13 @@
 //! The labels of arrows.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use sim_engine::Meaning;
 
 use super::messages::token;
 use crate::figure::choose::{Fold, Panel, is_open};
 use crate::figure::layout::{Fan, Frame, Home, Label, Rank, Tag, beside};
+use crate::sort::{IntoSet, Sort};
 use crate::story::{Fate, Message, words};
 use crate::svg::{Font, Px, Segment, Token, cut};
 
@@ -23,7 +24,7 @@ pub(super) fn contents(frame: &Frame<'_>, lines: &[(&Message<'_>, Segment)]) -> 
     }
     let mut labels = Vec::new();
     for (text, mut lines) in by_text {
-        lines.sort_by_key(|(_, line)| line.length());
+        lines.order_by(|(_, line)| line.length());
         let times = lines.iter().filter_map(|(m, _)| frame.chosen.bursts.get(&m.id)).max();
         let text = times
             .filter(|times| **times > 1)
@@ -99,7 +100,7 @@ fn is_labeled(frame: &Frame<'_>, message: &Message<'_>) -> bool {
 
 /// The receivers of lost messages, beside their cross.
 pub(super) fn receivers(frame: &Frame<'_>, lost: &[&Message<'_>], (x, y): (Px, Px)) -> Label {
-    let nodes: BTreeSet<_> = lost.iter().map(|message| message.to).collect();
+    let nodes = lost.iter().map(|message| message.to).into_set();
     let names: Vec<String> = nodes.into_iter().map(|node| frame.name(node)).collect();
     let text = format!("to {}", words::ranges(&names).join(", "));
     let tag = Tag::new(text, Font::LABEL, Token::Fault).on(Home::Wall);

@@ -6,6 +6,7 @@ use sim_engine::{DropCause, EventKind, Instant, NodeId};
 
 use super::{message_labels as labels, walls};
 use crate::figure::layout::{Arrow, Frame, Head, Line, Mark};
+use crate::sort::Sort;
 use crate::story::{Fate, Message, words};
 use crate::svg::{Px, Segment, Token};
 
@@ -203,7 +204,7 @@ fn wall_between(frame: &Frame<'_>, (x1, y1): (Px, Px), to_y: Px, at: Instant) ->
         .map(|wall| wall.mid_y())
         .filter(|y| (y1 < *y && *y < to_y) || (to_y < *y && *y < y1))
         .collect();
-    ys.sort_by_key(|y| (y - y1).abs());
+    ys.order_by(|y| (y - y1).abs());
     ys.first().copied()
 }
 

@@ -6,6 +6,7 @@ use sim_engine::{EventId, EventKind, Instant, NodeId};
 
 use crate::figure::layout::{Frame, Label, Mark, Movable, Rank, Stored, Tag};
 use crate::preset::Detail;
+use crate::sort::{IntoSet, Sort};
 use crate::story::words;
 use crate::svg::{Font, Px, Token, cut};
 
@@ -27,9 +28,9 @@ struct Moment {
 /// A cylinder at each sync that a step or a drawn message depends on, and at lost writes.
 pub(super) fn marks(frame: &Frame<'_>) -> Vec<Mark> {
     let mut moments = moments(frame);
-    moments.sort_by_key(|moment| (std::cmp::Reverse(moment.relevance), moment.event));
+    moments.order_by(|moment| (std::cmp::Reverse(moment.relevance), moment.event));
     moments.truncate(STORED_MAX);
-    moments.sort_by_key(|moment| moment.event);
+    moments.order_by(|moment| moment.event);
     moments.iter().filter_map(|moment| cylinder(frame, moment)).collect()
 }
 
@@ -42,10 +43,10 @@ fn moments(frame: &Frame<'_>) -> Vec<Moment> {
         .iter()
         .filter(|step| is_full || step.is_about_disk(scene))
         .filter_map(|step| Some((step.node?, step.at)))
-        .collect();
+        .into_set();
     let drawn = frame.chosen.messages.iter().map(|i| &scene.messages[*i]);
     let drawn: BTreeSet<(NodeId, Instant)> =
-        drawn.filter(|m| !m.routine).map(|m| (m.from, m.sent_at)).collect();
+        drawn.filter(|m| !m.routine).map(|m| (m.from, m.sent_at)).into_set();
     let mut written: Vec<(NodeId, Instant, &str)> = Vec::new();
     let mut moments = Vec::new();
     for event in scene.events().filter(|event| event.node.is_some()) {

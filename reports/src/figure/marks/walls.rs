@@ -5,6 +5,7 @@ use sim_engine::NodeId;
 use crate::figure::layout::{
     Frame, Home, Label, Mark, Rank, Stripe, Tag, Wall, along, group_of, mid,
 };
+use crate::sort::Sort;
 use crate::story::{Condition, Sides, group_names, named, sides, words};
 use crate::svg::{Font, Px, Rect, Token};
 
@@ -154,7 +155,7 @@ fn short_sides(frame: &Frame<'_>, sides: &Sides) -> Option<String> {
         group.iter().copied().filter(|id| !frame.scene.is_client(*id)).collect()
     };
     let mut by_size: Vec<Vec<NodeId>> = sides.groups.iter().map(nodes).collect();
-    by_size.sort_by_key(Vec::len);
+    by_size.order_by(Vec::len);
     let least =
         by_size.into_iter().find(|group| !group.is_empty()).filter(|group| group.len() <= 2)?;
     let names = words::names(&frame.scene.trace.node_list, &least).join(", ");

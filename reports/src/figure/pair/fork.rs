@@ -17,6 +17,7 @@ use crate::figure::layout::{
 };
 use crate::figure::legend::hues;
 use crate::figure::marks::clients::ending;
+use crate::sort::{IntoSet, Sort};
 use crate::story::{Scene, StoryStep, sides, words};
 use crate::svg::{Font, Px, Segment, Token, count_px, wrap};
 
@@ -124,7 +125,7 @@ impl<'s> Fork<'s> {
         let groups = sides.map(|sides| sides.groups).unwrap_or_default();
         let mut nodes = self.pair.servers.clone();
         let is_beside = |a: NodeId, b: NodeId| group_of(&groups, a) == group_of(&groups, b);
-        nodes.sort_by_key(|node| self.pair.servers.iter().position(|it| is_beside(*it, *node)));
+        nodes.order_by(|node| self.pair.servers.iter().position(|it| is_beside(*it, *node)));
         let mut lanes: Vec<(NodeId, Px)> = Vec::new();
         for node in nodes.into_iter().chain(client) {
             let is_close = |last: NodeId| is_beside(last, node) && Some(node) != client;
@@ -280,10 +281,10 @@ fn legend(pair: &Pair<'_>, layout: &Layout) -> Vec<(LegendMark, String)> {
     let mut marks = Vec::new();
     for bar in [BarStyle::Solid, BarStyle::Hatched, BarStyle::Thin] {
         let states = scene.states.iter().filter(|state| BarStyle::of(state) == bar);
-        let roles: BTreeSet<&str> = states.map(|state| state.standing.role).collect();
+        let roles: BTreeSet<&str> = states.map(|state| state.standing.role).into_set();
         marks.push((LegendMark::Bar(bar), Vec::from_iter(roles).join(", ")));
     }
-    let epochs = layout.plot.bars.iter().map(|bar| bar.epoch).filter(|epoch| *epoch > 0).collect();
+    let epochs = layout.plot.bars.iter().map(|bar| bar.epoch).filter(|epoch| *epoch > 0).into_set();
     marks.push(hues(&epochs, scene.trace.lexicon.epoch));
     marks.push((LegendMark::Committed, "committed, uncommitted".to_owned()));
     marks.push((LegendMark::Removed, "removed".to_owned()));

@@ -9,6 +9,7 @@ use super::panel::Panel;
 use super::runs::Pair;
 use crate::figure::layout::{Anchor, EntryState, Layout, Shape};
 use crate::figure::tables::snapshots::{Entry, cells, committed, entry};
+use crate::sort::{IntoSet, Sort};
 use crate::story::Scene;
 use crate::svg::{Font, Px, Rect, Token};
 
@@ -36,7 +37,7 @@ impl Histories {
     /// Returns `None` if there is no entry in question, or if the logs are long.
     pub(super) fn of(pair: &Pair<'_>) -> Option<Self> {
         let all = |scene: &Scene<'_>, at: Instant| -> BTreeSet<Entry> {
-            pair.servers.iter().flat_map(|node| log(scene, *node, at)).collect()
+            pair.servers.iter().flat_map(|node| log(scene, *node, at)).into_set()
         };
         let mut entries = all(&pair.scenes[0], pair.fork.0);
         let common_width = entries.iter().map(width).sum();
@@ -46,7 +47,7 @@ impl Histories {
         holders.retain(|node| log(&pair.scenes[0], *node, pair.fork.0).contains(&subject));
         entries.extend(pair.scenes.iter().flat_map(|scene| all(scene, scene.trace.end)));
         let mut columns: Vec<Entry> = entries.into_iter().collect();
-        columns.sort_by_key(|(index, _, epoch)| (*epoch, *index));
+        columns.order_by(|(index, _, epoch)| (*epoch, *index));
         // An entry follows the one in question in one run, and takes its index in the other.
         let mut seen = BTreeSet::new();
         columns.retain(|(_, value, epoch)| seen.insert((value.clone(), *epoch)));

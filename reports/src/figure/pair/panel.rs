@@ -8,6 +8,7 @@ use crate::figure::layout::{
     Anchor, Band, Bar, BarStyle, Disc, Head, Home, Layout, OP_HALF, OpBox, OpEnd, Tag, Wall,
     group_of, pill,
 };
+use crate::sort::Sort;
 use crate::story::{Op, Scene, StoryStep, named, sides, words};
 use crate::svg::{Font, Px, Rect, Segment, Token, clamp_px};
 
@@ -31,7 +32,7 @@ impl<'s> Panel<'s> {
         for (fan, x) in fans {
             knots.extend([(fan.first().sent_at, *x), (fan.settled(scene), *x)]);
         }
-        knots.sort_by_key(|(_, x)| *x);
+        knots.order_by(|(_, x)| *x);
         for i in (1..knots.len()).rev() {
             knots[i - 1].0 = knots[i - 1].0.min(knots[i].0);
         }
@@ -177,7 +178,7 @@ impl<'s> Panel<'s> {
         }
         let gaps = self.lanes.windows(2).map(|two| two[0].1.midpoint(two[1].1));
         let mut gaps: Vec<Px> = gaps.filter(|y| reach.0 < *y && *y < reach.1).collect();
-        gaps.sort_by_key(|y| (y - start).abs());
+        gaps.order_by(|y| (y - start).abs());
         let nearest = missed.iter().filter_map(|id| self.y(*id)).min_by_key(|y| (y - start).abs());
         let before = |y: Px| gaps.iter().rfind(|gap| (start.min(y)..start.max(y)).contains(gap));
         let mut reached = fan.0.iter().filter(|it| arrival(self.scene, it).is_some());
@@ -190,7 +191,7 @@ impl<'s> Panel<'s> {
                 arrow(layout, line_to(y, 0), (Head::Cross, hue), first.label);
             }
         } else if let Some(&y) = nearest.and_then(before) {
-            missed.sort_unstable();
+            missed.order();
             let names = words::ranges(&words::names(&self.scene.trace.node_list, &missed));
             let to = format!("to {}", names.join(", "));
             arrow(layout, line_to(y, 0), (Head::Cross, hue), &format!("{} {to}", first.label));

@@ -7,6 +7,7 @@ use sim_engine::{Cell, Meaning, NodeId};
 use super::replaced::{first_lost, replaced};
 use super::snapshots::{Entry, Shot, entry, is_tangled};
 use crate::figure::layout::{Snapshot, SnapshotCell, SnapshotRow, epoch_sign};
+use crate::sort::IntoSet;
 use crate::story::{Scene, words};
 use crate::svg::{Font, Px, cut};
 
@@ -51,7 +52,7 @@ pub(super) fn fill(
     let shot = &shots[which];
     let first_replaced = |(id, _): &(NodeId, _)| Some(replaced(shots, which, *id).first()?.0);
     let indices =
-        indices(shot, &shot.nodes.iter().filter_map(first_replaced).collect(), size.entries);
+        indices(shot, &shot.nodes.iter().filter_map(first_replaced).into_set(), size.entries);
     let simple = shots.iter().filter(|shot| !is_tangled(&shot.logs()));
     let mentioned: Vec<u64> = simple.filter_map(|shot| shot.difference).collect();
     let has_epoch = scene.is_declared(&Meaning::EntriesShowEpoch);
@@ -104,7 +105,7 @@ fn cell_width(cell: &SnapshotCell) -> Px {
 /// difference on.
 fn indices(shot: &Shot, replaced: &BTreeSet<u64>, fit: usize) -> Vec<Option<u64>> {
     let all: BTreeSet<u64> =
-        shot.logs().iter().flat_map(|log| log.iter().map(|cell| cell.index)).collect();
+        shot.logs().iter().flat_map(|log| log.iter().map(|cell| cell.index)).into_set();
     let all: Vec<u64> = all.into_iter().collect();
     if all.len() <= fit {
         return all.into_iter().map(Some).collect();
@@ -117,7 +118,7 @@ fn indices(shot: &Shot, replaced: &BTreeSet<u64>, fit: usize) -> Vec<Option<u64>
     let differs = shot.difference.and_then(position);
     let last = all.len() - keep;
     let from = differs.or(replaced.first().copied()).map_or(last, |place| place.min(last)).max(1);
-    let mut places: BTreeSet<usize> = replaced.into_iter().chain(differs).collect();
+    let mut places: BTreeSet<usize> = replaced.into_iter().chain(differs).into_set();
     places.extend(with_first.then_some(0));
     let most = keep + usize::from(with_first);
     for place in from..all.len() {

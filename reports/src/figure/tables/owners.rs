@@ -5,6 +5,7 @@ use sim_engine::{Instant, NodeId, Tone};
 use super::snapshots::{Shot, first_fault_word, just_before};
 use crate::figure::choose::Chosen;
 use crate::figure::layout::{RowCell, RowLine};
+use crate::sort::Sort;
 use crate::story::holdings::Slots;
 use crate::story::{Scene, words};
 
@@ -23,7 +24,7 @@ fn ranges(claims: &[Claim<'_>]) -> Vec<String> {
     let owned = claims.iter().map(|(_, slots)| slots).filter(|slots| slots.is_owner());
     let mut ranges: Vec<_> =
         owned.filter_map(|slots| Some((slots.first?, &slots.row.value))).collect();
-    ranges.sort_unstable();
+    ranges.order();
     ranges.dedup();
     ranges.into_iter().map(|(_, range)| range.clone()).collect()
 }

@@ -9,6 +9,7 @@ use super::replaced::{first_lost, replaced, replaced_before};
 use super::{owners, rows};
 use crate::figure::choose::Chosen;
 use crate::figure::layout::epoch_sign;
+use crate::sort::{IntoSet, Sort};
 use crate::story::{Scene, episode, sides, words};
 
 /// A log entry: index, value, epoch.
@@ -328,10 +329,10 @@ pub(super) fn sentence(
         }
     }
     let n = logs.len();
-    groups.sort_by_key(|(content, _)| content.is_none());
+    groups.order_by(|(content, _)| content.is_none());
     // Equal values with different epochs are different entries.
     let values: BTreeSet<&str> =
-        groups.iter().flat_map(|(content, _)| content).map(|entry| entry.1.as_str()).collect();
+        groups.iter().flat_map(|(content, _)| content).map(|entry| entry.1.as_str()).into_set();
     let is_clear = values.len() == groups.iter().filter(|(content, _)| content.is_some()).count();
     let named = |entry: &Entry| match epoch_sign(scene, entry.2) {
         sign if is_clear || sign.is_empty() => entry.1.clone(),
@@ -351,8 +352,8 @@ pub(super) fn sentence(
 /// True if the logs conflict at too many indices to name the entries.
 pub(super) fn is_tangled(logs: &[&Vec<Cell>]) -> bool {
     let cells = || logs.iter().copied().flatten();
-    let entries: BTreeSet<_> = cells().map(|cell| (cell.index, cell.epoch)).collect();
-    entries.len() > cells().map(|cell| cell.index).collect::<BTreeSet<_>>().len() + 3
+    let entries = cells().map(|cell| (cell.index, cell.epoch)).into_set();
+    entries.len() > cells().map(|cell| cell.index).into_set().len() + 3
 }
 
 /// The most relevant index at which the logs differ.
