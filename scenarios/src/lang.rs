@@ -3,12 +3,12 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use partitura::check::read;
+use partitura::document::{Document, Path, Problem};
+use partitura::file::{Lang, table};
 use reports::lang::{self, Language, Scope, Table, Translator};
 use serde_json::Value;
 
-use crate::check::read;
-use crate::document::{Document, Path, Problem};
-use crate::file::{Lang, table};
 use crate::scenario::Scenario;
 
 macro_rules! embed {

@@ -32,5 +32,3 @@ pub use partitura::document::{Part, Path, Position, Problem};
 pub use partitura::file::Lang;
 pub use partitura::run::{Expectation, Prepared, Run, judge, report, run};
 pub use scenario::{Randomized, Scenario, concrete, prepare, randomized, schema};
-
-use partitura::{check, document, failure, file, sweep};

@@ -69,7 +69,7 @@ where
 
 /// True if the engine of the player has this protocol.
 pub(crate) fn runs_in_browser(name: &str) -> bool {
-    name != crate::file::EXTERNAL && PROTOCOLS.iter().any(|entry| entry.name == name)
+    name != partitura::file::EXTERNAL && PROTOCOLS.iter().any(|entry| entry.name == name)
 }
 
 /// The protocol called `name`.

@@ -15,8 +15,8 @@
 //! `protocols/GUIDE.md` in the repository explains a complete protocol. This crate contains none of
 //! the shipped protocols; those and the command line are in the crate `scenarios`.
 //!
-//! For a single run, [`prepare`] types and checks one system of a [`Scenario`], [`run()`] executes a
-//! seed, and [`report`] turns it into the input of [`reports`].
+//! For a single run, [`prepare`] types and checks one system of a [`Scenario`], [`run()`] executes
+//! a seed, and [`report`] turns it into the input of [`reports`].
 
 // The hidden modules serve the crate `scenarios`. They can change in any release.
 #[doc(hidden)]
@@ -50,8 +50,8 @@ pub use run::{Entry, Expectation, Prepared, Registry, Run, judge, prepare, repor
 pub use test::{Test, TestError};
 pub use {history_checkers, reports, serde, sim_engine};
 
-/// Parts that protocols share: clients, logs, stores, quorums, invariants, and the derives of facts,
-/// messages and timers.
+/// Parts that protocols share: clients, logs, stores, quorums, invariants, and the derives of
+/// facts, messages and timers.
 pub mod kit {
     pub use protocols_derive::{
         PartituraFact as Fact, PartituraMessage as Message, PartituraTimer as Timer,

@@ -1,6 +1,6 @@
 //! What a command returns: its output and its exit code.
 
-use crate::document::Problem;
+use partitura::document::Problem;
 
 /// The expectation is met, or the question is answered.
 pub(super) const MET: u8 = 0;

@@ -3,6 +3,8 @@
 use std::fmt::Write;
 use std::path::Path;
 
+use partitura::document::Problem;
+use partitura::sweep::{Sweep, Workers};
 use reports::Report;
 use reports::charts::{Declared, Series};
 use reports::lang::translate;
@@ -13,9 +15,7 @@ use super::comparison::SEEDS_MAX;
 use super::files::Files;
 use super::{folder, output};
 use crate::compare::{charts, sample};
-use crate::document::Problem;
 use crate::scenario::Randomized;
-use crate::sweep::{Sweep, Workers};
 
 /// The folder of charts in the output.
 pub(super) const FOLDER: &str = "charts";

@@ -2,6 +2,8 @@
 
 use std::path::Path;
 
+use partitura::document::Problem;
+use partitura::sweep::{Sweep, Workers};
 use reports::charts::{self, Series};
 use reports::comparison::{Compared, Comparison};
 use reports::sweep::{SweepSummary, count};
@@ -10,8 +12,6 @@ use super::answer::io_problem;
 use super::files::Files;
 use super::output;
 use crate::compare::measure_sweep;
-use crate::document::Problem;
-use crate::sweep::{Sweep, Workers};
 
 /// Charts show at most this number of seeds: each one is run again and recorded.
 pub(super) const SEEDS_MAX: u64 = 200;

@@ -2,9 +2,9 @@
 
 use std::path::{Path, PathBuf};
 
+use partitura::document::Problem;
 use serde_json::Value;
 
-use crate::document::Problem;
 use crate::scenario::Scenario;
 
 /// The folder for all output without `--out`.

@@ -1,9 +1,10 @@
 //! The scenarios of the catalog with their variants, for lists, searches and explanations.
 
+use partitura::document::{Problem, nearest, suggest};
+use partitura::file::ExpectFile;
+
 use super::terms;
 use crate::catalog;
-use crate::document::{Problem, nearest, suggest};
-use crate::file::ExpectFile;
 use crate::registry;
 use crate::scenario::Scenario;
 

@@ -6,13 +6,13 @@
 use std::cell::RefCell;
 use std::collections::BTreeSet;
 
+use partitura::check::{is_path, read};
+use partitura::document::Problem;
+use partitura::failure::{Failure, replay};
+use partitura::file::is_outdated;
 use reports::sweep::Replayed;
 
 use super::command::quoted;
-use crate::check::{is_path, read};
-use crate::document::Problem;
-use crate::failure::{Failure, replay};
-use crate::file::is_outdated;
 use crate::registry::shipped;
 use crate::scenario::Scenario;
 

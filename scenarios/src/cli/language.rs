@@ -1,7 +1,8 @@
 //! The options that choose a language.
 
-use crate::document::Problem;
-use crate::file::Lang;
+use partitura::document::Problem;
+use partitura::file::Lang;
+
 use crate::lang::Translations;
 
 #[derive(Clone, Debug, Default, clap::Args)]

@@ -5,11 +5,11 @@ use std::path::PathBuf;
 
 use clap::{Args, CommandFactory};
 use clap_complete::{Shell, generate};
+use partitura::document::Problem;
 
 use super::answer::{Answer, io_problem};
 use super::args::Arguments;
 use crate::catalog;
-use crate::document::Problem;
 
 #[derive(Debug, Args)]
 pub(super) struct CompletionsArguments {

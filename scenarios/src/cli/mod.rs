@@ -31,15 +31,15 @@ use std::io::Write;
 
 use clap::error::{ContextKind, ContextValue, ErrorKind};
 use clap::{CommandFactory, FromArgMatches};
+use partitura::document::{Problem, nearest};
+use partitura::file::{Named, RENAMED};
 use partitura::output::{command, files};
+use partitura::run::Entry;
 
 use crate::catalog;
-use crate::document::{Problem, nearest};
-use crate::file::{Named, RENAMED};
 use crate::registry;
 use answer::Answer;
 use args::{Arguments, Command};
-use partitura::run::Entry;
 
 /// The input is invalid.
 const BAD_INPUT: u8 = 2;

@@ -1,12 +1,12 @@
 //! Converts the summary of a sweep from format 1.
 
+use partitura::file::{
+    Named, OLD_PROTOCOLS, current_command, current_key, current_name, current_variant,
+};
 use reports::sweep::FORMAT;
 use serde_json::{Value, json};
 use sim_engine::InvariantKind;
 
-use crate::file::{
-    Named, OLD_PROTOCOLS, current_command, current_key, current_name, current_variant,
-};
 use crate::registry;
 
 pub(super) const OLD_FORMAT: &str = "partitura-sweep/1";

@@ -1,13 +1,12 @@
 //! Formats that are printed or written.
 
+use partitura::document::{Problem, suggest};
 use reports::figure::Preset;
 use reports::formats::Format;
 use reports::lang::wrap_columns;
 use reports::sweep::SweepSummary;
 use reports::{OutcomeJson, Report, formats};
 use serde::Serialize;
-
-use crate::document::{Problem, suggest};
 
 /// The formats that every run writes.
 const KEPT: [&str; 3] = ["svg", "html", "outcome"];

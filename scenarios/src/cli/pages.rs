@@ -2,13 +2,13 @@
 
 use std::fmt::Write;
 
+use partitura::run::Entry;
 use sim_engine::{MutantClass, MutantInfo};
 
 use super::index;
 use super::index::Indexed;
 use crate::cli::commands::explain::{capitalized, shown_mutant, violated_in};
 use crate::registry;
-use partitura::run::Entry;
 
 const NOTE: &str = "<!-- Generated: `REWRITE=1 cargo test -p scenarios readme` -->\n";
 
@@ -28,7 +28,9 @@ fn scenarios(all: &[Indexed]) -> String {
          `partitura NAME@VARIANT`.\n\
          `partitura show NAME` prints the lesson, the nodes and the steps.\n"
     );
-    for protocol in registry::ALL.iter().filter(|protocol| protocol.name != crate::file::EXTERNAL) {
+    for protocol in
+        registry::ALL.iter().filter(|protocol| protocol.name != partitura::file::EXTERNAL)
+    {
         let row = |one: &Indexed| {
             let variants = all.iter().filter_map(|other| {
                 let variant = other.name.strip_prefix(&one.name)?.strip_prefix('@')?;

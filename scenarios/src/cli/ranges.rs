@@ -3,9 +3,8 @@
 use std::str::FromStr;
 use std::time::Duration;
 
+use partitura::document::Problem;
 use reports::sweep::Whole;
-
-use crate::document::Problem;
 
 /// The seeds from `from` to `to - 1`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

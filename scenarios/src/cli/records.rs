@@ -6,12 +6,12 @@ use std::io::{self, BufRead, BufReader, BufWriter, Write};
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
+use partitura::document::Problem;
+use partitura::sweep::{FailingSeed, Sweep};
 use serde_json::json;
 
 use super::answer::io_problem;
 use super::files::Drafts;
-use crate::document::Problem;
-use crate::sweep::{FailingSeed, Sweep};
 
 /// A file of records that is being written.
 pub(super) struct Records {

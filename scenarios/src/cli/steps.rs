@@ -5,13 +5,13 @@ use std::fmt::Display;
 use std::path::Path;
 use std::sync::Arc;
 
+use partitura::document::Problem;
 use pdf_writer::{Content, Finish, Name, Pdf, Rect, Ref};
 use reports::Report;
 use svg2pdf::usvg::fontdb::{Database, Family, Query};
 use svg2pdf::{ConversionOptions, usvg};
 
 use super::files::Files;
-use crate::document::Problem;
 
 pub(super) const PDF: &str = "steps.pdf";
 /// The size of a page in points.

@@ -1,9 +1,9 @@
 //! The terms and faults that the program's output uses, one sentence each.
 
+use partitura::file::RECOVERY_ACTIONS;
 use sim_engine::Fault;
 
 use super::index::plain;
-use crate::file::RECOVERY_ACTIONS;
 
 /// A term of the field.
 #[derive(Clone, Copy, Debug)]

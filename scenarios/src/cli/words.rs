@@ -1,6 +1,6 @@
 //! Describes the steps of a scenario.
 
-use crate::file::{ActionFile, StepFile, WhenFile};
+use partitura::file::{ActionFile, StepFile, WhenFile};
 
 /// Describes when a step is executed.
 pub(super) fn when(step: &StepFile) -> String {

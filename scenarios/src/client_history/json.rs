@@ -16,10 +16,10 @@
 //! another one begins is concurrent with it.
 
 use history_checkers::{Answer, Call, ClientHistory, KeyId, Model, Value};
+use partitura::document::{Position, Problem, suggest};
 use serde::Deserialize;
 
 use super::Recorded;
-use crate::document::{Position, Problem, suggest};
 
 #[derive(Debug, Deserialize)]
 struct File {
@@ -62,7 +62,7 @@ pub(super) fn read(text: &str, model: Model) -> Result<Recorded, Problem> {
     let mut recorded = Recorded::default();
     for (at, line) in file.operations.iter().enumerate() {
         operation(&mut recorded.history, line, model).map_err(|problem| Problem {
-            path: crate::document::Path::root().key("operations").index(at),
+            path: partitura::document::Path::root().key("operations").index(at),
             ..problem
         })?;
     }

@@ -10,8 +10,8 @@ mod log;
 mod tests;
 
 use history_checkers::{ClientHistory, Model};
+use partitura::document::{Position, Problem};
 
-use crate::document::{Position, Problem};
 use edn::{Edn, Fault, Node};
 use events::Event;
 

@@ -2,13 +2,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use partitura::document::{Complaint, Path, Problem};
+use partitura::file::{ChartFile, Plot, Take};
+use partitura::run::{Prepared, Run, run};
 use reports::charts::{Declared, Points, Series, Shape};
 use sim_engine::{Detail, EventKind, FactView, Instant, NodeId, Recording};
 
-use crate::document::{Complaint, Path, Problem};
-use crate::file::{ChartFile, Plot, Take};
 use crate::scenario::Scenario;
-use partitura::run::{Prepared, Run, run};
 
 /// Larger values are cut off, so that sums and scales cannot overflow.
 const VALUE_MAX: u64 = 1 << 40;

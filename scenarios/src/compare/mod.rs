@@ -4,15 +4,15 @@ mod charts;
 
 pub use charts::{Sampled, charts, sample};
 
+use partitura::document::Problem;
+use partitura::run::{Prepared, READ_BACK, Run, run};
+use partitura::sweep::{Sweep, Workers};
 use reports::Report;
 use reports::comparison::Compared;
 use reports::measure::Measured;
 use sim_engine::{Instant, Recording};
 
-use crate::document::Problem;
 use crate::scenario::Scenario;
-use crate::sweep::{Sweep, Workers};
-use partitura::run::{Prepared, READ_BACK, Run, run};
 
 /// Runs with more recorded events are not measured.
 const RECORDED_MAX: usize = 2_000_000;

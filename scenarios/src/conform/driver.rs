@@ -1,10 +1,11 @@
 //! The actions of the driver of a recording, parsed from its list of faults.
 
+use partitura::document::{Complaint, Path, Problem, quoted};
+
 use super::micros::Micros;
 use super::recording::{DriverActionFile, Recording};
 use super::replayed::{await_migrations, listed_commands};
 use super::words::{Links, count_in, every_in, links, timeout_in};
-use crate::document::{Complaint, Path, Problem, quoted};
 
 /// The time between two attempts of a driver.
 const BETWEEN_ATTEMPTS: Micros = Micros::millis(8);

@@ -40,10 +40,11 @@ pub(crate) use verdict::{Conformity, Verdict};
 
 use std::ops::Range;
 
-use crate::document::Problem;
-use crate::sweep::Workers;
-use observed::{Observed, first_write};
+use partitura::document::Problem;
 use partitura::run::Prepared;
+use partitura::sweep::Workers;
+
+use observed::{Observed, first_write};
 use stage::{Stage, Written};
 
 /// Simulates a recording with many seeds and compares the runs with it.

@@ -1,12 +1,12 @@
 //! Recordings of real systems in the format `partitura-recording/1`.
 
+use partitura::check::read;
+use partitura::document::{Complaint, Document, Path, Problem, quoted};
 use serde::{Deserialize, Deserializer};
 use serde_json::{Map, Value};
 use sim_engine::Recorded;
 
 use super::micros::Micros;
-use crate::check::read;
-use crate::document::{Complaint, Document, Path, Problem, quoted};
 use crate::registry;
 
 /// The supported format.

@@ -1,6 +1,8 @@
 //! Converts a recording to a scenario with the same members, settings and driver actions. Their
 //! times are set for each run.
 
+use partitura::document::{Complaint, Path, Problem};
+use partitura::run::Prepared;
 use serde_json::{Value, json};
 
 use super::driver::EventKind;
@@ -10,9 +12,7 @@ use super::replayed::is_flood;
 use super::settings::role;
 use super::stage::{AFTERWARDS, Stage};
 use super::words::{Links, interval_in};
-use crate::document::{Complaint, Path, Problem};
 use crate::scenario::{Scenario, prepare};
-use partitura::run::Prepared;
 
 /// The median and the 99th percentile of the delays and disk syncs on one machine.
 const NETWORK: (&str, &str) = ("1ms", "25ms");

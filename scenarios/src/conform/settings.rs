@@ -1,12 +1,12 @@
 //! Converts options of the recorded system to settings of the protocol.
 
+use partitura::document::{Complaint, Path};
 use serde_json::{Map, Value, json};
 use sim_engine::{RecordedNode, Scale};
 
 use super::recording::{MemberFile, Recording};
 use super::replayed::stops_within_write;
 use super::scene::read;
-use crate::document::{Complaint, Path};
 
 pub(super) fn settings(recording: &Recording) -> Result<Value, Complaint> {
     let mut config = Map::new();

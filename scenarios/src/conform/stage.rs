@@ -3,6 +3,8 @@
 //! The recorded leader leads in the run, too: its timers fire first. Driver actions that follow the
 //! first successful write wait for that write in the run.
 
+use partitura::document::{Complaint, Path, Problem};
+use partitura::run::Timetable;
 use serde_json::Value;
 use sim_engine::{Key, NodeId, PlannedOperation, Rng, RngPurpose};
 
@@ -13,8 +15,6 @@ use super::recording::Recording;
 use super::scene::Cue;
 use super::settings::settings;
 use super::words::completion_in;
-use crate::document::{Complaint, Path, Problem};
-use partitura::run::Timetable;
 
 /// The only register that is written and read.
 const KEY: &str = "x";

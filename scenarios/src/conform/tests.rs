@@ -1,12 +1,12 @@
 //! Recordings of etcd conform; modified recordings do not.
 
+use partitura::sweep::Workers;
 use serde_json::{Value, json};
 
 use super::conform;
 use super::micros::Micros;
 use super::recording::Recording;
 use super::verdict::Conformity;
-use crate::sweep::Workers;
 
 /// The folder of the recordings.
 const FOLDER: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/testdata/recordings/etcd");

@@ -2,14 +2,14 @@
 
 use std::collections::BTreeMap;
 
+use partitura::document::{Complaint, Path, typed};
+use partitura::file::ActionFile;
 use partitura::run::{Built, Draft, Logs, build_with};
 
 use super::call::Call;
 use super::client::keep_clients_connected;
 use super::driver::drive;
 use super::{Config, External};
-use crate::document::{Complaint, Path, typed};
-use crate::file::ActionFile;
 
 pub(crate) fn build(draft: &Draft<'_>) -> Result<Built, Complaint> {
     let logs = Logs::default();

@@ -4,12 +4,12 @@ use std::fmt;
 
 use clap::ValueEnum;
 use history_checkers::Isolation;
+use partitura::document::quoted;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use sim_engine::{Duration, NodeId, NodeList};
 
 use super::node::SharedSession;
-use crate::document::quoted;
 
 /// The settings of an external program.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]

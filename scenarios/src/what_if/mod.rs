@@ -5,16 +5,16 @@ mod exports;
 
 use std::collections::BTreeSet;
 
+use partitura::document::{Problem, compact};
+use partitura::file::Lang;
+use partitura::run::{Prepared, prepare, recorded, run, without};
 use reports::Report;
 use serde::Deserialize;
 use serde_json::{Value, json};
 use sim_engine::{EventKind, Outcome, Recording, Trace};
 
-use crate::document::{Problem, compact};
-use crate::file::Lang;
 use crate::lang::Translations;
 use crate::scenario::Scenario;
-use partitura::run::{Prepared, prepare, recorded, run, without};
 
 /// The name under which the player saves the changed scenario.
 const FILE: &str = "what-if.json";

@@ -28,7 +28,7 @@ const LAYERS: [(&str, &str); 6] = [
     ),
     (
         "scenarios/harness/src",
-        "document file run/protocol run/registry check fake run output sweep failure test tests \
+        "document file run/registry check fake run/protocol run output sweep failure test tests \
          step_tests",
     ),
     (

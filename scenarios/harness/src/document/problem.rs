@@ -81,6 +81,7 @@ impl Complaint {
         Self { path: path.clone(), what: what.into(), hint: None }
     }
 
+    #[must_use]
     pub fn hint(self, hint: impl Into<Option<String>>) -> Self {
         Self { hint: hint.into(), ..self }
     }

@@ -20,7 +20,8 @@ pub fn failure_files(folder: &Path) -> Result<Vec<String>, Problem> {
     Ok(files.iter().map(|file| file.display().to_string()).collect())
 }
 
-/// Replays a failure file. One with a mutant must violate its invariant again, one without must not.
+/// Replays a failure file. One with a mutant must violate its invariant again, one without
+/// must not.
 pub fn replay(registry: &Registry, file: &str) -> Result<Replayed, Problem> {
     let failure = Failure::load(registry, file)?;
     let Ready { prepared, seed } = failure.ready().map_err(|it| in_file(it, file))?;

@@ -3,6 +3,8 @@
 
 use std::time::Duration;
 
+use partitura::document::Problem;
+use partitura::run::{Prepared, prepare, run};
 use reports::sweep::count;
 use serde::Serialize;
 use sim_engine::Recording;
@@ -10,9 +12,7 @@ use sim_engine::Recording;
 use crate::cli::answer::Answer;
 use crate::cli::args::{BenchArguments, Format};
 use crate::cli::{input, output, panic};
-use crate::document::Problem;
 use crate::scenario::Scenario;
-use partitura::run::{Prepared, prepare, run};
 
 #[expect(clippy::disallowed_types, reason = "a benchmark measures real time")]
 type Clock = std::time::Instant;

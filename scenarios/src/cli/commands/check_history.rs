@@ -6,6 +6,7 @@ use std::thread;
 
 use clap::Args;
 use history_checkers::{Check, Consistency, Finding, Model, Verdict};
+use partitura::document::{Problem, suggest};
 use reports::history::HistoryReport;
 
 use crate::cli::answer::{Answer, MET, UNDECIDED, UNMET, io_problem};
@@ -13,7 +14,6 @@ use crate::cli::args::Format;
 use crate::cli::files;
 use crate::cli::ranges::budget;
 use crate::client_history::{InputFormat, Recorded, read};
-use crate::document::{Problem, suggest};
 
 #[expect(clippy::disallowed_types, reason = "the time limit is real time")]
 type Clock = std::time::Instant;

@@ -2,12 +2,13 @@
 
 use std::fmt::Write;
 
+use partitura::document::Problem;
+use partitura::sweep::Workers;
+
 use crate::cli::answer::{Answer, MET, UNDECIDED, UNMET};
 use crate::cli::args::{ConformArguments, Format};
 use crate::cli::output;
 use crate::conform::{Conformity, Recording, Verdict, conform, judge_together};
-use crate::document::Problem;
-use crate::sweep::Workers;
 
 /// The most seeds: all runs are kept in memory until they are compared.
 const SEEDS_MAX: u64 = 100_000;

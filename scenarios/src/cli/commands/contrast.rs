@@ -1,13 +1,13 @@
 //! The second run of a poster: the same seed with or without one change.
 
+use partitura::document::Problem;
+use partitura::run::{Prepared, prepare};
 use reports::{Change, Contrast};
 use serde_json::Value;
 
 use crate::cli::args::RunArguments;
 use crate::cli::commands::run::report;
-use crate::document::Problem;
 use crate::scenario::Scenario;
-use partitura::run::{Prepared, prepare};
 
 /// Runs the scenario to compare with: the unchanged scenario if this run has changes, otherwise the
 /// first variant.

@@ -3,6 +3,8 @@
 use std::fmt::Write;
 
 use clap::Args;
+use partitura::document::{Problem, suggest};
+use partitura::file::{Named, current_name};
 use sim_engine::{InvariantInfo, MutantClass, MutantInfo};
 
 use crate::cli::answer::Answer;
@@ -10,8 +12,6 @@ use crate::cli::index::{Indexed, plain};
 use crate::cli::output::wrapped;
 use crate::cli::program::localize;
 use crate::cli::{index, terms};
-use crate::document::{Problem, suggest};
-use crate::file::{Named, current_name};
 use crate::registry;
 
 #[derive(Debug, Args)]

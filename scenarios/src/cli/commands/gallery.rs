@@ -5,6 +5,8 @@ use std::path::{Path, PathBuf};
 
 use clap::Args;
 use indicatif::ProgressIterator;
+use partitura::document::Problem;
+use partitura::run::{Prepared, prepare};
 use reports::Report;
 use reports::comparison::Comparison;
 use reports::lang::translate;
@@ -17,10 +19,8 @@ use crate::cli::files::Files;
 use crate::cli::language::LanguageArguments;
 use crate::cli::{charts, command, engine, index, output};
 use crate::compare::compared;
-use crate::document::Problem;
 use crate::scenario::Randomized;
 use crate::scenario::Scenario;
-use partitura::run::{Prepared, prepare};
 
 /// A scenario that allows this many events is included only by its name.
 const EVENTS_MAX: u64 = 100_000_000;

@@ -2,6 +2,7 @@
 
 use std::fmt::Write;
 
+use partitura::document::Problem;
 use reports::lang::translate;
 use serde::Serialize;
 
@@ -9,7 +10,6 @@ use crate::cli::answer::Answer;
 use crate::cli::args::{Format, ListArguments};
 use crate::cli::index::Indexed;
 use crate::cli::{index, output};
-use crate::document::Problem;
 use crate::registry;
 
 #[derive(Serialize)]

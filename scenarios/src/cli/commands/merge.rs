@@ -3,6 +3,8 @@
 use std::fmt::Write;
 use std::path::{Component, Path, PathBuf};
 
+use partitura::document::Problem;
+use partitura::sweep::{Extent, Workers, judge_sweep};
 use reports::sweep::{SweepSummary, Whole, append};
 
 use crate::cli::answer::{Answer, UNDECIDED, io_problem};
@@ -13,8 +15,6 @@ use crate::cli::commands::sweep_report::write_report;
 use crate::cli::files::Files;
 use crate::cli::folder::check_path;
 use crate::cli::records::Records;
-use crate::document::Problem;
-use crate::sweep::{Extent, Workers, judge_sweep};
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct MergeArguments {

@@ -3,6 +3,11 @@
 use std::fmt::Write;
 
 use indicatif::{ProgressBar, ProgressStyle};
+use partitura::Scenario;
+use partitura::document::{Problem, suggest};
+use partitura::failure::{Failure, Stage, Verdict, hunt, stages};
+use partitura::run::Entry;
+use partitura::sweep::{Workers, panics_are_results};
 use reports::sweep::count;
 use serde::Serialize;
 
@@ -13,12 +18,7 @@ use crate::cli::command::{changes, command};
 use crate::cli::files::Files;
 use crate::cli::ranges::SeedRange;
 use crate::cli::{folder, input, output};
-use crate::document::{Problem, suggest};
-use crate::failure::{Failure, Stage, Verdict, hunt, stages};
 use crate::registry;
-use crate::sweep::{Workers, panics_are_results};
-use partitura::Scenario;
-use partitura::run::Entry;
 
 #[derive(Serialize)]
 struct Mutants<'v> {

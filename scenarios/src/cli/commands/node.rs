@@ -7,6 +7,9 @@ use std::path::{Path, PathBuf};
 use clap::builder::PossibleValuesParser;
 use clap::value_parser;
 use history_checkers::Isolation;
+use partitura::document::{Problem, compact};
+use partitura::file::EXTERNAL;
+use partitura::run::prepare;
 use serde_json::{Value, json};
 use sim_engine::Duration;
 
@@ -14,11 +17,8 @@ use crate::cli::answer::{Answer, UNMET, io_problem};
 use crate::cli::args::{Format, RunArguments};
 use crate::cli::commands::run;
 use crate::cli::{command, files, folder};
-use crate::document::{Problem, compact};
 use crate::external::{Clock, SERVICES, Workload, of_workload};
-use crate::file::EXTERNAL;
 use crate::scenario::Scenario;
-use partitura::run::prepare;
 
 /// The kinds of random faults that affect any program.
 const FAULTS: [&str; 9] =

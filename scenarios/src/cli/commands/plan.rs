@@ -6,6 +6,12 @@ use std::time::Duration;
 
 use clap::Args;
 use indicatif::{ProgressBar, ProgressDrawTarget, ProgressStyle};
+use partitura::document::Problem;
+use partitura::failure::Failure;
+use partitura::run::Prepared;
+use partitura::sweep::{
+    Clock, Extent, Kept, Sweep, Workers, judge_sweep, panics_are_results, run_all,
+};
 use reports::Report;
 use reports::sweep::{Replayed, SweepSummary};
 
@@ -16,11 +22,7 @@ use crate::cli::commands::sweep_report::write_report;
 use crate::cli::ranges::{SeedRange, Shard, budget};
 use crate::cli::records::{self, Records};
 use crate::cli::{command, files, folder};
-use crate::document::Problem;
-use crate::failure::Failure;
 use crate::scenario::Scenario;
-use crate::sweep::{Clock, Extent, Kept, Sweep, Workers, judge_sweep, panics_are_results, run_all};
-use partitura::run::Prepared;
 
 // The options that `sweep` and `test` share.
 #[derive(Clone, Copy, Debug, Args)]

@@ -2,6 +2,8 @@
 
 use std::path::{Path, PathBuf};
 
+use partitura::document::Problem;
+use partitura::failure::{Failure, in_file};
 use reports::Report;
 use sim_engine::{Status, Stopped};
 
@@ -12,8 +14,6 @@ use crate::cli::files::Files;
 use crate::cli::language::LanguageArguments;
 use crate::cli::program::localize;
 use crate::cli::{command, folder, input, output};
-use crate::document::Problem;
-use crate::failure::{Failure, in_file};
 use crate::scenario::Scenario;
 
 #[derive(Debug, clap::Args)]

@@ -3,6 +3,8 @@
 use std::fmt::Write;
 use std::path::{Path, PathBuf};
 
+use partitura::document::Problem;
+use partitura::run::{Prepared, prepare, recorded};
 use reports::comparison::{Compared, Comparison};
 use reports::formats::Format;
 use reports::lang::translate;
@@ -17,10 +19,8 @@ use crate::cli::{
     charts, command, comparison, engine, files, folder, input, output, panic, steps, trace,
 };
 use crate::compare::{compared, read_back};
-use crate::document::Problem;
 use crate::scenario::Scenario;
 use crate::scenario::{Randomized, randomized};
-use partitura::run::{Prepared, prepare, recorded};
 
 pub(crate) fn answer(arguments: &RunArguments) -> Result<Answer, Problem> {
     let Some(argument) = arguments.argument() else {
@@ -122,7 +122,7 @@ fn text(
 /// Suggests a command if the name of an unknown scenario resembles one.
 fn suggest_command(word: &str, problem: Problem) -> Problem {
     let commands = crate::cli::commands();
-    match crate::document::nearest(word, commands.iter().map(String::as_str)) {
+    match partitura::document::nearest(word, commands.iter().map(String::as_str)) {
         Some(command) if problem.origin.is_none() => {
             problem.hint(Some(format!("did you mean the command `{command}`?")))
         }

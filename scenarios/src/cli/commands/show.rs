@@ -2,18 +2,18 @@
 
 use std::fmt::Write;
 
+use partitura::check::nodes_of;
+use partitura::document::Problem;
+use partitura::file::{Holds, ScenarioFile, StepFile, SystemFile, VariantFile};
+use partitura::run::prepare;
 use reports::lang::{padded, template, translate};
 
-use crate::check::nodes_of;
 use crate::cli::answer::Answer;
 use crate::cli::args::ShowArguments;
 use crate::cli::output::wrapped;
 use crate::cli::words::{action, lasting, when};
 use crate::cli::{input, output};
-use crate::document::Problem;
-use crate::file::{Holds, ScenarioFile, StepFile, SystemFile, VariantFile};
 use crate::scenario::Scenario;
-use partitura::run::prepare;
 
 pub(crate) fn answer(arguments: &ShowArguments) -> Result<Answer, Problem> {
     let scenario = input::scenario(&arguments.name)?;
@@ -202,10 +202,10 @@ mod tests {
                 "at 1 ms: crash n1, for 5 ms, 3 times, every 9 ms",
             ),
             (
-                r#"{"when": {"delivered": {"kind": "Request", "from": "c1", "count": 3}}, "after": "2ms",
-                "repeat": {"times": 2}, "do": {"crash": {"node": "n1"}}}"#,
-                "2 ms after Request from c1 to a node is delivered for the 3rd time: crash n1, the first 2 \
-             times",
+                r#"{"when": {"delivered": {"kind": "Request", "from": "c1", "count": 3}},
+                    "after": "2ms", "repeat": {"times": 2}, "do": {"crash": {"node": "n1"}}}"#,
+                "2 ms after Request from c1 to a node is delivered for the 3rd time: crash n1, \
+                 the first 2 times",
             ),
         ] {
             let scenario = Scenario::load("raft-chaos")

@@ -4,23 +4,23 @@ use std::collections::BTreeMap;
 use std::fmt::Write;
 use std::path::{Path, PathBuf};
 
+use partitura::check::read;
+use partitura::document::{Problem, suggest};
+use partitura::failure::{Failure, Shrunk, Small, shrink};
+use partitura::file::{Named, current_name, is_failure_file};
+use partitura::run::{Prepared, prepare, run};
+use partitura::sweep::{Clock, Workers, panics_are_results};
 use serde::Serialize;
 use sim_engine::{Recording, ViolationRecord};
 
-use crate::check::read;
 use crate::cli::answer::{Answer, MET, UNMET, io_problem};
 use crate::cli::args::{Format, ShrinkArguments};
 use crate::cli::commands::replay::report_of_failure;
 use crate::cli::program::localize;
 use crate::cli::words::{action, when};
 use crate::cli::{command, files, folder, input, output};
-use crate::document::{Problem, suggest};
-use crate::failure::{Failure, Shrunk, Small, shrink};
-use crate::file::{Named, current_name, is_failure_file};
 use crate::scenario::Scenario;
 use crate::scenario::randomized;
-use crate::sweep::{Clock, Workers, panics_are_results};
-use partitura::run::{Prepared, prepare, run};
 
 #[derive(Serialize)]
 struct Printed<'f> {

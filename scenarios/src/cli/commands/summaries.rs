@@ -4,18 +4,18 @@ use std::ffi::OsString;
 use std::io::Write;
 use std::path::{Path, PathBuf};
 
+use partitura::check::read_at_most;
+use partitura::document::Problem;
 use reports::sweep;
 use reports::sweep::{FORMAT, Judgment, Seeds, SweepSummary, replayed};
 use serde_json::Value;
 
-use crate::check::read_at_most;
 use crate::cli::answer::{Answer, MET, UNDECIDED, UNMET, io_problem};
 use crate::cli::args::Format;
 use crate::cli::commands::verdict::Verdict;
 use crate::cli::old_summary::OLD_FORMAT;
 use crate::cli::program::localize;
 use crate::cli::{files, input, old_summary, output, records};
-use crate::document::Problem;
 
 /// A bug in this program.
 const OUR_BUG: u8 = 101;

@@ -3,6 +3,8 @@
 use std::path::PathBuf;
 
 use clap::Args;
+use partitura::document::Problem;
+use partitura::sweep::{Workers, variations};
 
 use crate::cli::answer::Answer;
 use crate::cli::commands::plan::{Case, Limits, Plan, label, sweeps};
@@ -10,8 +12,6 @@ use crate::cli::commands::summaries::{Printing, printed};
 use crate::cli::names::{MutantName, ScenarioName};
 use crate::cli::ranges::SeedRange;
 use crate::cli::{charts, comparison, folder, input};
-use crate::document::Problem;
-use crate::sweep::{Workers, variations};
 
 /// More sweeps than this are printed as one verdict.
 const PRINTED_MAX: usize = 32;

@@ -4,6 +4,9 @@ use std::fmt::Write;
 use std::path::Path;
 use std::time::Duration;
 
+use partitura::document::Problem;
+use partitura::failure::{Failure, Shrunk, shrink_until};
+use partitura::sweep::{Clock, Workers, panics_are_results};
 use reports::player::{self, ShownFailure, SweepPictures};
 use reports::sweep::SweepSummary;
 
@@ -13,9 +16,6 @@ use crate::cli::commands::summaries::chart_name;
 use crate::cli::engine::Location;
 use crate::cli::files::Files;
 use crate::cli::{command, engine, output};
-use crate::document::Problem;
-use crate::failure::{Failure, Shrunk, shrink_until};
-use crate::sweep::{Clock, Workers, panics_are_results};
 
 /// The time for minimizing all failures of a report.
 const SHRINK_TIME: Duration = Duration::from_secs(20);

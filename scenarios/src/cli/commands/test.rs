@@ -4,9 +4,11 @@
 use std::path::{Path, PathBuf};
 
 use clap::Args;
+use partitura::check::is_path;
+use partitura::document::Problem;
+use partitura::failure::failure_files;
 use reports::sweep::Replayed;
 
-use crate::check::is_path;
 use crate::cli::answer::Answer;
 use crate::cli::args::Format;
 use crate::cli::commands::plan::{Case, Limits, Plan};
@@ -15,8 +17,6 @@ use crate::cli::commands::verdict::Verdict;
 use crate::cli::program::localize;
 use crate::cli::ranges::SeedRange;
 use crate::cli::{folder, index, input, output};
-use crate::document::Problem;
-use crate::failure::failure_files;
 use crate::scenario::Scenario;
 
 #[derive(Debug, Args)]

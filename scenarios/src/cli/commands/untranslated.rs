@@ -2,6 +2,9 @@
 
 use std::collections::BTreeSet;
 
+use partitura::document::Problem;
+use partitura::file::Lang;
+use partitura::run::prepare;
 use reports::figure::{self, Detail};
 use reports::{Report, lang, player};
 use serde_json::json;
@@ -12,10 +15,7 @@ use crate::cli::commands::run::report_of;
 use crate::cli::language::LanguageArguments;
 use crate::cli::{command, comparison, index, input, output};
 use crate::compare::compared;
-use crate::document::Problem;
-use crate::file::Lang;
 use crate::scenario::Scenario;
-use partitura::run::prepare;
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct UntranslatedArguments {

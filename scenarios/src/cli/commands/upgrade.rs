@@ -4,15 +4,15 @@ use std::fmt::Write;
 use std::fs;
 
 use clap::Args;
+use partitura::check::read;
+use partitura::document::{Document, Problem};
+use partitura::file::upgrade;
 use reports::sweep::FORMAT;
 
-use crate::check::read;
 use crate::cli::answer::{Answer, io_problem};
 use crate::cli::commands::summaries::{has_format, json, parse_summaries};
 use crate::cli::files::Drafts;
 use crate::cli::old_summary::OLD_FORMAT;
-use crate::document::{Document, Problem};
-use crate::file::upgrade;
 
 #[derive(Debug, Args)]
 pub(crate) struct UpgradeArguments {

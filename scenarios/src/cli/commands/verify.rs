@@ -5,6 +5,8 @@ use std::fmt::Write;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Output, Stdio};
 
+use partitura::document::Problem;
+use partitura::run::prepare;
 use reports::sweep::count;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -12,8 +14,6 @@ use serde_json::Value;
 use crate::cli::answer::{Answer, MET, UNDECIDED, UNMET, io_problem};
 use crate::cli::args::{Format, VerifyArguments};
 use crate::cli::{input, output};
-use crate::document::Problem;
-use partitura::run::prepare;
 
 /// The exit code of a program that has a bug.
 const PANICKED: u8 = 101;

@@ -2,14 +2,15 @@
 
 use std::path::{Path, PathBuf};
 
+use partitura::document::Problem;
+use partitura::failure::curve;
+use partitura::sweep::Workers;
+
 use crate::cli::answer::{Answer, MET, UNMET, io_problem};
 use crate::cli::args::Format;
 use crate::cli::commands::replay::report_of_failure;
 use crate::cli::files::Files;
 use crate::cli::{command, folder, input, output};
-use crate::document::Problem;
-use crate::failure::curve;
-use crate::sweep::Workers;
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct WhyArguments {

@@ -1,5 +1,6 @@
 //! The actions of the driver: faults, and its own writes.
 
+use partitura::document::{Complaint, Path};
 use serde_json::json;
 
 use super::plan::{Plan, When, log_normal};
@@ -8,7 +9,6 @@ use crate::conform::driver::{members, target_links};
 use crate::conform::micros::Micros;
 use crate::conform::recording::DriverActionFile;
 use crate::conform::words::count_in;
-use crate::document::{Complaint, Path};
 
 /// The client that writes as soon as a server serves again.
 pub(super) const PROBE: &str = "driver-probe";

@@ -2,13 +2,13 @@
 
 use std::collections::BTreeSet;
 
+use partitura::document::Problem;
 use protocols::zab::{Change, CommittedLog, Entry, Log, Txn, ZabConfig, Zxid, decide};
 use serde::Deserialize;
 
 use crate::conform::recording::Recording;
 use crate::conform::results::ResultLine;
 use crate::conform::verdict::{Conformity, Verdict};
-use crate::document::Problem;
 
 #[derive(Deserialize)]
 struct File {

@@ -10,15 +10,15 @@ mod servers;
 
 use std::ops::Range;
 
+use partitura::document::Problem;
+use partitura::run::Prepared;
+use partitura::sweep::Workers;
 use protocols::zab::Zab;
 use sim_engine::Protocol;
 
 use super::observed::simulated_events;
 use super::recording::Recording;
 use super::verdict::{Conformity, Subject, judge};
-use crate::document::Problem;
-use crate::sweep::Workers;
-use partitura::run::Prepared;
 use plan::Plan;
 
 /// The events of the main thread of a server. The others have no order among them.

@@ -3,6 +3,8 @@
 //! The set-up is played first: the recorded leader is elected in the recorded epoch, and clients
 //! open their sessions. Phases of timers that the recording does not show are drawn.
 
+use partitura::document::{Complaint, Problem};
+use partitura::run::{Prepared, Timetable};
 use protocols::zab::mutants::FAILED_WRITE_KEPT;
 use serde_json::{Value, json};
 use sim_engine::{Rng, RngPurpose};
@@ -12,9 +14,7 @@ use crate::conform::micros::Micros;
 use crate::conform::observed::{Seen, recorded_events};
 use crate::conform::recording::Recording;
 use crate::conform::settings::settings;
-use crate::document::{Complaint, Problem};
 use crate::scenario::{Scenario, prepare};
-use partitura::run::{Prepared, Timetable};
 
 /// The times of the set-up: the leader serves, all servers serve, the initial nodes exist, the end.
 const ELECTED: Micros = Micros::millis(340);
