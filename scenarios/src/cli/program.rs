@@ -56,9 +56,30 @@ fn is_run_by_cargo(program: &str) -> bool {
 }
 
 fn cargo_run(program: &str) -> String {
-    let profile = Path::new(program).parent().and_then(Path::file_name);
-    let release = if profile.is_some_and(|name| name == "release") { " --release" } else { "" };
-    format!("cargo run{release} --")
+    let program = Path::new(program);
+    let example = example_option(program);
+    let folder = program.ancestors().nth(if example.is_empty() { 1 } else { 2 });
+    let profile = match folder.and_then(Path::file_name).and_then(|name| name.to_str()) {
+        Some("debug") | None => String::new(),
+        Some("release") => " --release".to_owned(),
+        Some(other) => format!(" --profile {}", quoted(other)),
+    };
+    format!("cargo run{profile}{example} --")
+}
+
+/// The option of Cargo that selects the program if it is an example; otherwise empty.
+fn example_option(program: &Path) -> String {
+    let is_example = program.parent().is_some_and(|folder| folder.ends_with("examples"));
+    let name = program.file_stem().filter(|_| is_example);
+    name.map(|name| format!(" --example {}", quoted(&name.to_string_lossy()))).unwrap_or_default()
+}
+
+/// The command that builds this program with optimization, and runs it with the same arguments.
+pub(super) fn optimized_command() -> String {
+    let mut words = std::env::args_os();
+    let example = example_option(Path::new(&words.next().unwrap_or_default()));
+    let arguments: Vec<String> = words.map(|word| quoted(&word.to_string_lossy())).collect();
+    format!("cargo run --release{example} -- {}", arguments.join(" "))
 }
 
 #[cfg(test)]
@@ -79,5 +100,7 @@ mod tests {
     fn cargo_run_keeps_the_profile() {
         assert_eq!(cargo_run("target/debug/partitura"), "cargo run --");
         assert_eq!(cargo_run("/t/release/partitura"), "cargo run --release --");
+        assert_eq!(cargo_run("target/quick/partitura"), "cargo run --profile quick --");
+        assert_eq!(cargo_run("target/debug/examples/store"), "cargo run --example store --");
     }
 }

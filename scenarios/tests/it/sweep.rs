@@ -365,3 +365,12 @@ fn shrink_writes_a_smaller_failure_file() {
         );
     }
 }
+
+#[test]
+fn only_an_unoptimized_long_search_prints_the_optimized_command() {
+    let folder = with_chaos("advice");
+    let long = "sweep chaos.json --seeds 900000 --no-files --budget 10ms";
+    let command = format!("\n  cargo run --release -- {long}\n");
+    assert_eq!(folder.texts(long).2.contains(&command), cfg!(unoptimized));
+    assert!(!folder.texts("sweep chaos.json --seeds 2 --no-files").2.contains("optimized"));
+}

@@ -9,6 +9,7 @@ use reports::sweep::count;
 use serde::Serialize;
 use sim_engine::Recording;
 
+use crate::cli::advice;
 use crate::cli::answer::Answer;
 use crate::cli::args::{BenchArguments, Format};
 use crate::cli::{input, output, panic};
@@ -42,6 +43,7 @@ pub(crate) fn answer(arguments: &BenchArguments) -> Result<Answer, Problem> {
     };
     let systems: Vec<Prepared> =
         systems.into_iter().map(|s| prepare(&scenario, s, None)).collect::<Result<_, _>>()?;
+    advice::before_long_work();
     // The systems share the time.
     let share = Duration::from_secs(arguments.seconds) / u32::try_from(systems.len()).unwrap_or(1);
     let benches: Vec<Bench> =

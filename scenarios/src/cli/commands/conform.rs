@@ -5,6 +5,7 @@ use std::fmt::Write;
 use partitura::document::Problem;
 use partitura::sweep::Workers;
 
+use crate::cli::advice;
 use crate::cli::answer::{Answer, MET, UNDECIDED, UNMET};
 use crate::cli::args::{ConformArguments, Format};
 use crate::cli::output;
@@ -21,6 +22,8 @@ pub(crate) fn answer(arguments: &ConformArguments) -> Result<Answer, Problem> {
     // Invalid files are reported before any run.
     let recordings: Vec<Recording> =
         arguments.files.iter().map(|file| Recording::load(file)).collect::<Result<_, _>>()?;
+    let files = u64::try_from(recordings.len()).unwrap_or(u64::MAX);
+    advice::before_runs((seeds.end - seeds.start).saturating_mul(files));
     let workers = Workers::new(arguments.jobs);
     let mutant = arguments.mutant.as_deref();
     let compare = |recording| conform(recording, seeds.clone(), mutant, &workers);

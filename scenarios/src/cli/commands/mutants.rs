@@ -12,6 +12,7 @@ use reports::sweep::count;
 use serde::Serialize;
 
 use crate::catalog;
+use crate::cli::advice;
 use crate::cli::answer::{Answer, MET, UNMET, io_problem};
 use crate::cli::args::{MutantsArguments, MutantsFormat};
 use crate::cli::command::{changes, command};
@@ -35,7 +36,10 @@ pub(crate) fn answer(arguments: &MutantsArguments) -> Result<Answer, Problem> {
     panics_are_results();
     arguments.out.as_deref().map(folder::check_path).transpose()?;
     let selection = selection(arguments)?;
-    let bar = progress(selection.iter().map(|(entry, _)| entry.mutants.len()).sum());
+    let mutants: usize = selection.iter().map(|(entry, _)| entry.mutants.len()).sum();
+    let runs = u64::try_from(mutants).unwrap_or(u64::MAX).saturating_mul(seeds.to - seeds.from);
+    advice::before_runs(runs);
+    let bar = progress(mutants);
     let mut verdicts = Vec::new();
     for (entry, stages) in selection {
         for info in entry.mutants {

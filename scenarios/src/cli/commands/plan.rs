@@ -15,6 +15,7 @@ use partitura::sweep::{
 use reports::Report;
 use reports::sweep::{Replayed, SweepSummary};
 
+use crate::cli::advice;
 use crate::cli::answer::io_problem;
 use crate::cli::commands::replay::report_of_failure;
 use crate::cli::commands::summaries::{add_files, remove_results};
@@ -95,6 +96,7 @@ impl Plan<'_> {
     ) -> Result<(Vec<SweepSummary>, String), Problem> {
         let (sweeps, suffix, is_whole) =
             (sweeps(self)?, self.limits.suffix(), self.limits.is_whole());
+        advice::before_runs(seed_count(&sweeps));
         let (workers, bar) = (Workers::new(self.limits.jobs), progress(&sweeps));
         folder.map_or(Ok(()), |folder| remove_results(folder, &suffix))?;
         let kept = folder.map(|folder| Kept::in_folder(folder.join("blocks"))).unwrap_or_default();
@@ -185,10 +187,14 @@ pub(super) fn label(sweep: &Sweep<'_>) -> String {
     std::iter::once(&name).chain(&sweep.changes).cloned().collect::<Vec<_>>().join(" ")
 }
 
+/// The number of seeds of all sweeps.
+fn seed_count(sweeps: &[(Sweep<'_>, &[String])]) -> u64 {
+    sweeps.iter().map(|(sweep, _)| sweep.to - sweep.from).fold(0, u64::saturating_add)
+}
+
 /// A progress bar on stderr, if that is a terminal.
 fn progress(sweeps: &[(Sweep<'_>, &[String])]) -> ProgressBar {
-    let n = sweeps.iter().map(|(sweep, _)| sweep.to - sweep.from).fold(0, u64::saturating_add);
-    let bar = ProgressBar::with_draw_target(Some(n), ProgressDrawTarget::stderr());
+    let bar = ProgressBar::with_draw_target(Some(seed_count(sweeps)), ProgressDrawTarget::stderr());
     let style =
         ProgressStyle::with_template("{bar:32} {pos} of {len} seeds, {per_sec}, {eta} left");
     if let Ok(style) = style {

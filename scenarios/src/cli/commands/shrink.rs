@@ -13,6 +13,7 @@ use partitura::sweep::{Clock, Workers, panics_are_results};
 use serde::Serialize;
 use sim_engine::{Recording, ViolationRecord};
 
+use crate::cli::advice;
 use crate::cli::answer::{Answer, MET, UNMET, io_problem};
 use crate::cli::args::{Format, ShrinkArguments};
 use crate::cli::commands::replay::report_of_failure;
@@ -50,6 +51,9 @@ pub(crate) fn answer(arguments: &ShrinkArguments) -> Result<Answer, Problem> {
     }
     let file = arguments.out.clone().unwrap_or_else(|| usual_file(&found, arguments));
     check_file(&file)?;
+    // Minimizing takes several runs for each step and operation.
+    let size = found.size();
+    advice::before_runs(u64::try_from(4 * (size.steps + size.operations)).unwrap_or(u64::MAX));
     let began = Clock::now();
     panics_are_results();
     let Small { failure, runs } = shrink(&found, &Workers::new(arguments.jobs))?;

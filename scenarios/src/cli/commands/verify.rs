@@ -11,6 +11,7 @@ use reports::sweep::count;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
+use crate::cli::advice;
 use crate::cli::answer::{Answer, MET, UNDECIDED, UNMET, io_problem};
 use crate::cli::args::{Format, VerifyArguments};
 use crate::cli::{input, output};
@@ -90,6 +91,7 @@ pub(crate) fn answer(arguments: &VerifyArguments) -> Result<Answer, Problem> {
     for system in &systems {
         prepare(&scenario, system, arguments.mutant.as_deref())?;
     }
+    advice::before_runs((arguments.seeds.to - arguments.seeds.from).saturating_mul(2));
     let own =
         std::env::current_exe().map_err(|error| io_problem(Path::new("partitura"), &error))?;
     let other = arguments.against.clone().unwrap_or_else(|| own.clone());

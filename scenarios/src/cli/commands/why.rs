@@ -6,6 +6,7 @@ use partitura::document::Problem;
 use partitura::failure::curve;
 use partitura::sweep::Workers;
 
+use crate::cli::advice;
 use crate::cli::answer::{Answer, MET, UNMET, io_problem};
 use crate::cli::args::Format;
 use crate::cli::commands::replay::report_of_failure;
@@ -46,6 +47,8 @@ pub(crate) fn answer(arguments: &WhyArguments) -> Result<Answer, Problem> {
     };
     let command = format!("partitura why {}", command::quoted(&arguments.file));
     let report = report_of_failure(&failure, command)?;
+    // The curve has about ten points.
+    advice::before_runs(arguments.runs.saturating_mul(10));
     let workers = Workers::new(arguments.jobs);
     let curve = curve(&failure, (&report.trace, violation.at), arguments.runs, &workers)?;
     let (json, mut notes) = (output::pretty(&curve.json()), String::new());
