@@ -173,6 +173,13 @@ fn harness_compiles_no_shipped_protocol() {
 }
 
 #[test]
+fn lock_file_has_no_crates_for_variable_fonts() {
+    let lock = fs::read_to_string(root().join("Cargo.lock")).unwrap();
+    let hint = "they slow the first build; run `cargo update subsetter --precise 0.2.2`";
+    assert!(!lock.contains("name = \"write-fonts\""), "{hint}");
+}
+
+#[test]
 fn engine_and_reports_are_independent_of_protocols() {
     let mut breaches = Vec::new();
     let names = protocol_names();
