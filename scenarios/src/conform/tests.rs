@@ -55,6 +55,7 @@ fn changed(name: &str, change: impl Fn(&mut Value)) -> String {
 }
 
 #[test]
+#[cfg_attr(unoptimized, ignore = "many seeds: cargo test --release")]
 fn recordings_of_every_case_conform() {
     let names = [
         "kill-leader-n3-prevote-3",
@@ -75,6 +76,7 @@ fn recordings_of_every_case_conform() {
 }
 
 #[test]
+#[cfg_attr(unoptimized, ignore = "many seeds: cargo test --release")]
 fn recorded_times_are_not_all_outliers() {
     let cases = [
         ("kill-leader-n3-prevote", 8),
@@ -261,7 +263,7 @@ fn invalid_recordings_are_refused_with_position_and_hint() {
         refused("{"),
         refused("{}"),
         refused(r#"{"format": "partitura-recording/2"}"#),
-        change(&|recording| recording["system"] = json!("redis 7.0.15")),
+        change(&|recording| recording["system"] = json!("kafka 3.7.0")),
         change(&|recording| recording["faults"][1]["target"] = json!("m9")),
         change(&|recording| recording["faults"][1]["action"] = json!("explode")),
         change(&|recording| recording["events"][3]["t_ms"] = json!(-5)),

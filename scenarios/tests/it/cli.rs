@@ -656,6 +656,7 @@ fn the_same_run_replaces_its_folder_and_another_one_does_not() {
 }
 
 #[test]
+#[cfg_attr(unoptimized, ignore = "a long run: cargo test --release")]
 fn a_long_trace_is_cut_with_a_hint() {
     let folder = Folder::new("long");
     assert_eq!(folder.run("raft-steady --set duration=5s --out here").status.code(), Some(0));

@@ -61,9 +61,10 @@ fn the_readme_is_short_and_its_links_exist() {
 fn the_guide_quotes_the_example() {
     let guide = read("protocols/GUIDE.md");
     let example = include_str!("../../examples/store/protocol.rs");
+    let program = include_str!("../../examples/store/main.rs");
     let quotes = guide.split("```rust\n").skip(1).filter_map(|rest| rest.split("```").next());
     for quote in quotes {
-        assert!(example.contains(quote), "not in the example:\n{quote}");
+        assert!(example.contains(quote) || program.contains(quote), "not in the example:\n{quote}");
     }
     let lines = example.lines().count() + include_str!("../../examples/store.json").lines().count();
     assert!(lines <= 150, "{lines} lines");

@@ -8,6 +8,8 @@ use jsonschema::Validator;
 use scenarios::{Scenario, catalog, prepare};
 use serde_json::Value;
 
+use crate::selection::scaled;
+
 fn validator() -> Validator {
     let schema: Value = serde_json::from_str(&scenarios::schema()).unwrap();
     assert!(jsonschema::meta::is_valid(&schema), "the schema is no schema");
@@ -87,7 +89,8 @@ fn is_accepted(file: &Value) -> bool {
 fn unknown_field_is_rejected_everywhere() {
     let validator = validator();
     let mut tried = 0;
-    for (name, file) in every_file() {
+    let stride = scaled(10, 1);
+    for (name, file) in every_file().step_by(usize::try_from(stride).unwrap()) {
         let mut pointers = Vec::new();
         objects(&file, "", &mut pointers);
         for place in pointers {
@@ -101,7 +104,7 @@ fn unknown_field_is_rejected_everywhere() {
             tried += 1;
         }
     }
-    assert!(tried > 500, "only {tried} objects");
+    assert!(tried > 500 / stride, "only {tried} objects");
 }
 
 #[test]

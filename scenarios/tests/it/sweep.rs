@@ -74,6 +74,7 @@ fn results_do_not_depend_on_the_number_of_threads() {
 }
 
 #[test]
+#[cfg_attr(unoptimized, ignore = "many seeds: cargo test --release")]
 fn shards_merge_into_the_whole() {
     let folder = with_chaos("shards");
     let whole = folder.summary(&format!("{VIOLATING} --out whole"));

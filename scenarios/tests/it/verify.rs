@@ -112,6 +112,7 @@ fn invalid_input_is_refused_before_the_first_run() {
 }
 
 #[test]
+#[cfg_attr(unoptimized, ignore = "many runs: cargo test --release")]
 fn the_output_depends_on_neither_environment_nor_directory() {
     let commands = [
         "raft-chaos --seed 3 --no-files --format json",
