@@ -181,7 +181,7 @@ mod tests {
                 0..3 => assert_eq!(map.insert(key, value), tree.insert(key, value)),
                 3..5 => assert_eq!(map.remove(&key), tree.remove(&key)),
                 5..7 => {
-                    assert_eq!(map.entry(key).or_insert(value), tree.entry(key).or_insert(value))
+                    assert_eq!(map.entry(key).or_insert(value), tree.entry(key).or_insert(value));
                 }
                 _ => {
                     map.retain(|known, _| known % 7 != key);

@@ -55,59 +55,6 @@ fn changed(name: &str, change: impl Fn(&mut Value)) -> String {
 }
 
 #[test]
-#[cfg_attr(unoptimized, ignore = "many seeds: cargo test --release")]
-fn recordings_of_every_case_conform() {
-    let names = [
-        "kill-leader-n3-prevote-3",
-        "kill-leader-n3-noprevote-5",
-        "minority-n3-noprevote-1",
-        "onelink-n3-noprevote-1",
-        "partition-follower-n3-prevote-1",
-        "partition-leader-n3-prevote-1",
-        "partition-leader-n3-noprevote-1",
-        "stop-leader-n3-noprevote-2",
-        "transfer-n3-noprevote-2",
-    ];
-    for name in names {
-        let one = compared(&text(name), 200, None);
-        assert!(one.conforms, "{name}: {:#?}", differences(&one));
-        assert!(one.runs_with_the_same_orders > 0, "{name}");
-    }
-}
-
-#[test]
-#[cfg_attr(unoptimized, ignore = "many seeds: cargo test --release")]
-fn recorded_times_are_not_all_outliers() {
-    let cases = [
-        ("kill-leader-n3-prevote", 8),
-        ("kill-leader-n3-noprevote", 8),
-        ("partition-follower-n3-prevote", 2),
-        ("partition-leader-n3-noprevote", 2),
-        ("stop-leader-n3-noprevote", 2),
-        ("transfer-n3-noprevote", 3),
-    ];
-    for (case, runs) in cases {
-        let all: Vec<Conformity> =
-            (1..=runs).map(|run| compared(&text(&format!("{case}-{run}")), 80, None)).collect();
-        let windows = all.iter().flat_map(|one| &one.windows);
-        let mut names: Vec<&str> = windows.map(|window| window.event.as_str()).collect();
-        names.sort_unstable();
-        names.dedup();
-        assert!(names.len() >= 4, "{case}: {names:?}");
-        // The longest gap between writes depends on the load of the real machine.
-        for name in names.into_iter().filter(|name| *name != "max-write-gap") {
-            let own =
-                || all.iter().flat_map(|one| &one.windows).filter(|window| window.event == name);
-            assert!(
-                own().any(|window| !window.outer),
-                "{case}: {name}: {:#?}",
-                own().collect::<Vec<_>>()
-            );
-        }
-    }
-}
-
-#[test]
 fn another_winner_does_not_conform() {
     // The killed leader wins the election.
     let why = changed("kill-leader-n3-prevote-3", |recording| {

@@ -4,8 +4,6 @@
 //! `catalog.rs` checks that every scenario meets its expectation, and `mutant_seeds.rs` that
 //! every mutant is caught.
 
-#![expect(clippy::unwrap_used, reason = "a test that cannot be set up must fail")]
-
 use std::collections::{BTreeMap, BTreeSet};
 
 use scenarios::registry::{self, Entry};

@@ -2,7 +2,10 @@
 
 #![expect(clippy::unwrap_used, reason = "a test that cannot be set up must fail")]
 
+use std::collections::BTreeMap;
 use std::process::{Command, Output};
+
+use serde_json::Value;
 
 fn run(words: &str) -> Output {
     let folder = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/testdata/recordings");
@@ -15,7 +18,7 @@ fn a_conforming_recording_is_reported_as_json() {
     let words = "conform etcd/etcd-transfer-n3-noprevote-3.json --seeds 10..60 --format json";
     let output = run(words);
     assert_eq!(output.status.code(), Some(0));
-    let one: serde_json::Value = serde_json::from_slice(&output.stdout).unwrap();
+    let one: Value = serde_json::from_slice(&output.stdout).unwrap();
     assert_eq!(one["format"], "partitura-conform/1");
     assert_eq!(one["recording"], "etcd-transfer-n3-noprevote-3");
     assert_eq!(one["seeds"]["from"], "10");
@@ -29,6 +32,61 @@ fn a_conforming_recording_is_reported_as_json() {
     assert!(window["simulated_ms"]["p50"].is_number());
     let again = run(words);
     assert_eq!(output.stdout, again.stdout, "the same seeds give the same output");
+}
+
+/// The comparison with a recording of etcd.
+fn etcd(name: &str, seeds: u64) -> Value {
+    let output = run(&format!("conform etcd/etcd-{name}.json --seeds {seeds} --format json"));
+    serde_json::from_slice(&output.stdout).unwrap()
+}
+
+#[test]
+#[cfg_attr(unoptimized, ignore = "many seeds: cargo test --release")]
+fn etcd_recordings_of_every_case_conform() {
+    let names = [
+        "kill-leader-n3-prevote-3",
+        "kill-leader-n3-noprevote-5",
+        "minority-n3-noprevote-1",
+        "onelink-n3-noprevote-1",
+        "partition-follower-n3-prevote-1",
+        "partition-leader-n3-prevote-1",
+        "partition-leader-n3-noprevote-1",
+        "stop-leader-n3-noprevote-2",
+        "transfer-n3-noprevote-2",
+    ];
+    for name in names {
+        let result = etcd(name, 200);
+        assert_eq!(result["conforms"], true, "{name}: {result:#}");
+        assert!(result["runs_with_the_same_orders"].as_u64().unwrap() > 0, "{name}");
+    }
+}
+
+#[test]
+#[cfg_attr(unoptimized, ignore = "many seeds: cargo test --release")]
+fn recorded_times_are_not_all_outliers() {
+    let cases = [
+        ("kill-leader-n3-prevote", 8),
+        ("kill-leader-n3-noprevote", 8),
+        ("partition-follower-n3-prevote", 2),
+        ("partition-leader-n3-noprevote", 2),
+        ("stop-leader-n3-noprevote", 2),
+        ("transfer-n3-noprevote", 3),
+    ];
+    for (case, runs) in cases {
+        let results: Vec<Value> =
+            (1..=runs).map(|run| etcd(&format!("{case}-{run}"), 80)).collect();
+        let mut events = BTreeMap::<&str, Vec<&Value>>::new();
+        for window in results.iter().flat_map(|result| result["windows"].as_array().unwrap()) {
+            events.entry(window["event"].as_str().unwrap()).or_default().push(window);
+        }
+        assert!(events.len() >= 4, "{case}: {:?}", events.keys());
+        // The longest gap between writes depends on the load of the real machine.
+        events.remove("max-write-gap");
+        for (event, windows) in events {
+            let is_usual = |window: &&Value| window["outer"] == false;
+            assert!(windows.iter().any(is_usual), "{case}: {event}: {windows:#?}");
+        }
+    }
 }
 
 #[test]
@@ -105,12 +163,12 @@ fn too_few_seeds_are_undecided() {
 }
 
 /// Compares copies of a recording as the runs of one case.
-fn copies(count: u64, change: impl Fn(&mut serde_json::Value)) -> String {
+fn copies(count: u64, change: impl Fn(&mut Value)) -> String {
     let text = include_str!("../testdata/recordings/zookeeper/zk-kill-leader-n3-2.json");
     let mut command = Command::new(env!("CARGO_BIN_EXE_partitura"));
     command.args(["conform", "--seeds", "30"]);
     for number in 0..count {
-        let mut recording: serde_json::Value = serde_json::from_str(text).unwrap();
+        let mut recording: Value = serde_json::from_str(text).unwrap();
         recording["run"] = number.into();
         change(&mut recording);
         let path = format!("{}/copy-{number}-of-{count}.json", env!("CARGO_TARGET_TMPDIR"));
