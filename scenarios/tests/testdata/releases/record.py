@@ -13,7 +13,9 @@ import shutil
 import subprocess
 import sys
 import tempfile
+from collections.abc import Iterator, Mapping
 from pathlib import Path
+from typing import Any
 
 PROGRAM, CHECKOUT, FOLDER = (Path(argument).resolve() for argument in sys.argv[1:4])
 TESTDATA = CHECKOUT / "scenarios/tests/testdata"
@@ -57,7 +59,7 @@ OUTPUTS = [
 MAPS = {"milestones": 1, "invariant_by_fault": 2, "details": 1, "args": 1}
 
 
-def run(words, codes=(0, 1, 3), folder=FOLDER):
+def run(words: str, codes: tuple[int, ...] = (0, 1, 3), folder: Path = FOLDER) -> subprocess.CompletedProcess[str]:
     environment = {"PATH": os.environ["PATH"], "GIT_DIR": os.devnull}
     done = subprocess.run(
         ["partitura", *words.split()],
@@ -67,22 +69,22 @@ def run(words, codes=(0, 1, 3), folder=FOLDER):
     return done
 
 
-def printed(words):
+def printed(words: str) -> Any:
     return json.loads(run(f"{words} --format json").stdout)
 
 
-def write(name, text):
+def write(name: str, text: str) -> None:
     (FOLDER / name).parent.mkdir(parents=True, exist_ok=True)
     (FOLDER / name).write_text(text)
 
 
-def write_table(name, table):
+def write_table(name: str, table: Mapping[str, object]) -> None:
     """One entry a line."""
     lines = (f"  {json.dumps(key)}: {json.dumps(value, ensure_ascii=False)}" for key, value in table.items())
     write(name, "{\n" + ",\n".join(lines) + "\n}\n")
 
 
-def accepted(words):
+def accepted(words: str) -> list[str]:
     """The values that the refusal of `?` lists."""
     refusal = run(words, codes=(0, 1, 2, 3)).stderr
     if listed := re.search(r"possible values: ([^\]]*)\]", refusal):
@@ -90,7 +92,7 @@ def accepted(words):
     return re.findall(r"`([^`]+)`", refusal.partition("hint: there is")[2])
 
 
-def record_commands():
+def record_commands() -> dict[str, dict[str, list[str]]]:
     """For each command its flags, each with all values if they are enumerated, or else a sample."""
     names = re.findall(r"^  ([a-z-]+) ", run("--help").stdout.split("Commands:")[1].split("\n\n")[0], re.M)
     commands = {}
@@ -99,7 +101,7 @@ def record_commands():
         for short, flag, kind in re.findall(r"^ +(?:(-\w), )?(--[a-z-]+)(?: \[?<(.+?)>)?", run(f"{name} --help").stdout, re.M):
             if flag in ("--help", "--version"):
                 continue
-            values = []
+            values: list[str] = []
             if kind:
                 probe = f"{name} {flag} ? --help"
                 if kind in ("MODEL", "LEVEL", "FORMAT") and name == "check-history":
@@ -112,7 +114,7 @@ def record_commands():
     return commands
 
 
-def mutants_of(protocol):
+def mutants_of(protocol: str) -> list[str]:
     """From the generated table of the release: `mutants` itself takes minutes."""
     page = CHECKOUT / "docs/mutants.md"
     if page.exists():
@@ -122,10 +124,10 @@ def mutants_of(protocol):
     return re.findall(rf"^\| {protocol} \| `([^`]+)`", pages, re.M)
 
 
-def record_names():
+def record_names() -> list[str]:
     listed = printed("list")["scenarios"]
     write_table("catalog.json", {one["name"]: one["systems"] for one in listed})
-    users = {}
+    users: dict[str, list[str]] = {}
     for name in (one["name"] for one in listed if "@" not in one["name"]):
         source = json.loads(run(f"show {name} --source").stdout)
         if len(source["systems"]) == 1 or source["systems"][0]["protocol"] not in users:
@@ -147,7 +149,7 @@ def record_names():
     return [one["name"] for one in listed]
 
 
-def record_scenarios(catalog):
+def record_scenarios(catalog: list[str]) -> None:
     """The files, and what the release made of each variant."""
     runs = {}
     for name in (name for name in SCENARIOS if name in catalog):
@@ -164,7 +166,7 @@ def record_scenarios(catalog):
     write_table("runs.json", runs)
 
 
-def record_failures_and_summaries(scratch):
+def record_failures_and_summaries(scratch: Path) -> None:
     run(f"sweep {FAILING} --seeds 1 --out {scratch}/failing")
     write("failures/found.json", sorted(scratch.glob("failing/failures/*.json"))[0].read_text())
     run(f"shrink {SHRUNK} --seed 0 --out {scratch}/shrunk.json")
@@ -177,7 +179,7 @@ def record_failures_and_summaries(scratch):
     write("summaries/merged.json", merged.stdout)
 
 
-def keys(value, path="", levels=0):
+def keys(value: object, path: str = "", levels: int = 0) -> Iterator[str]:
     """The paths of all values, each with its JSON type."""
     # The scenario in a failure file is an input.
     if isinstance(value, dict) and path != ".run":
@@ -186,12 +188,12 @@ def keys(value, path="", levels=0):
     elif isinstance(value, list):
         for inner in value:
             yield from keys(inner, f"{path}[]")
-    kinds = {dict: "object", list: "array", str: "string", bool: "boolean", type(None): "null"}
+    kinds: dict[type, str] = {dict: "object", list: "array", str: "string", bool: "boolean", type(None): "null"}
     if path:
         yield f"{path}: {kinds.get(type(value), 'number')}"
 
 
-def record_outputs(scratch):
+def record_outputs(scratch: Path) -> None:
     source = json.loads((FOLDER / "scenarios/split-brain.json").read_text())
     source["systems"] = [{**source["systems"][0], "name": name} for name in ("one", "two")]
     del source["variants"]
@@ -210,7 +212,7 @@ def record_outputs(scratch):
     write("outputs.json", "[\n" + ",\n".join(f"  {json.dumps(output)}" for output in outputs) + "\n]\n")
 
 
-def record_translation():
+def record_translation() -> None:
     """A scenario with a title of its own, and the entries that `untranslated` asks for."""
     source = json.loads(run("show raft-elect --source").stdout)
     source.update(title="Five servers choose one of them", lesson="A majority decides.", variants=[])
