@@ -4,9 +4,10 @@
 //! the field of a variant such as `Vote(VoteReply)` is called `it`. Fields are references. An
 //! attribute on the enum has the defaults of all variants.
 //!
-//! A macro cannot name the crate that exports it, so each derive exists twice: the code of `Fact`
-//! refers to `protocols::kit`, that of `PartituraFact` to `partitura::kit`, which exports it as
-//! `Fact`. Either crate is then enough as a dependency.
+//! A macro cannot name the crate that exports it, so each derive has three names. The code of
+//! `Fact` refers to `sim_engine`, and to `protocols::kit` if it needs the kit. That module
+//! exports `KitFact` as `Fact`, and `partitura::kit` exports `PartituraFact`. Their code refers to
+//! the exporting module alone, so one dependency is enough.
 
 mod fact;
 mod message;
@@ -14,6 +15,7 @@ mod timer;
 mod variant;
 
 use proc_macro::TokenStream;
+use proc_macro2::TokenTree;
 use quote::quote;
 use syn::DeriveInput;
 
@@ -38,7 +40,7 @@ use syn::DeriveInput;
 /// `names("a", "b")` or `names = Other::NAMES` lists them.
 #[proc_macro_derive(Fact, attributes(fact))]
 pub fn derive_fact(input: TokenStream) -> TokenStream {
-    expand(fact::derive, input, &quote!(::protocols::kit))
+    expand(fact::derive, input, Exporter::Direct)
 }
 
 /// Derives `sim_engine::Payload`, `Display` and the constant `KINDS` for an enum.
@@ -59,7 +61,7 @@ pub fn derive_fact(input: TokenStream) -> TokenStream {
 /// `kit::ClientMessage`; the label of these variants is their content.
 #[proc_macro_derive(Message, attributes(message))]
 pub fn derive_message(input: TokenStream) -> TokenStream {
-    expand(message::derive, input, &quote!(::protocols::kit))
+    expand(message::derive, input, Exporter::Direct)
 }
 
 /// Derives `sim_engine::Timer` and the constant `NAMES` for an enum.
@@ -71,40 +73,59 @@ pub fn derive_message(input: TokenStream) -> TokenStream {
 /// `#[timer(means = Meaning::Workload)]` on a variant declares a `Meaning`.
 #[proc_macro_derive(Timer, attributes(timer))]
 pub fn derive_timer(input: TokenStream) -> TokenStream {
-    expand(timer::derive, input, &quote!(::protocols::kit))
+    expand(timer::derive, input, Exporter::Direct)
 }
 
-/// The derive [`Fact`](derive@Fact) for programs that depend on `partitura`.
-#[proc_macro_derive(PartituraFact, attributes(fact))]
-pub fn derive_partitura_fact(input: TokenStream) -> TokenStream {
-    expand(fact::derive, input, &quote!(::partitura::kit))
+/// Defines a derive of the crates that re-export it.
+macro_rules! reexported {
+    ($function:ident: $name:ident, $module:ident, $exporter:ident $(, $attribute:ident)?) => {
+        /// The derive of the same name without the prefix, for a crate that re-exports it.
+        #[proc_macro_derive($name $(, attributes($attribute))?)]
+        pub fn $function(input: TokenStream) -> TokenStream {
+            expand($module::derive, input, Exporter::$exporter)
+        }
+    };
 }
 
-/// The derive [`Message`](derive@Message) for programs that depend on `partitura`.
-#[proc_macro_derive(PartituraMessage, attributes(message))]
-pub fn derive_partitura_message(input: TokenStream) -> TokenStream {
-    expand(message::derive, input, &quote!(::partitura::kit))
-}
+reexported!(kit_fact: KitFact, fact, Protocols, fact);
+reexported!(kit_message: KitMessage, message, Protocols, message);
+reexported!(kit_timer: KitTimer, timer, Protocols);
+reexported!(partitura_fact: PartituraFact, fact, Partitura, fact);
+reexported!(partitura_message: PartituraMessage, message, Partitura, message);
+reexported!(partitura_timer: PartituraTimer, timer, Partitura);
 
-/// The derive [`Timer`](derive@Timer) for programs that depend on `partitura`.
-#[proc_macro_derive(PartituraTimer, attributes(timer))]
-pub fn derive_partitura_timer(input: TokenStream) -> TokenStream {
-    expand(timer::derive, input, &quote!(::partitura::kit))
+/// The crate from which the user has imported a derive.
+#[derive(Clone, Copy)]
+enum Exporter {
+    Direct,
+    Protocols,
+    Partitura,
 }
 
 /// Generates the implementations for an enum. They refer to `__kit` and `__engine`.
 type Derive = fn(&DeriveInput) -> syn::Result<proc_macro2::TokenStream>;
 
-/// Runs a derive, and binds the names that its code uses to the path `kit`.
-fn expand(derive: Derive, input: TokenStream, kit: &proc_macro2::TokenStream) -> TokenStream {
-    match syn::parse(input).and_then(|input| derive(&input)) {
-        Ok(implementations) => quote! {
-            const _: () = {
-                use #kit::{self as __kit, __engine};
-                #implementations
-            };
-        },
-        Err(error) => error.into_compile_error(),
-    }
-    .into()
+/// Runs a derive, and binds the names that its code uses to dependencies of the user.
+fn expand(derive: Derive, input: TokenStream, exporter: Exporter) -> TokenStream {
+    let implementations = match syn::parse(input).and_then(|input| derive(&input)) {
+        Ok(implementations) => implementations,
+        Err(error) => return error.into_compile_error().into(),
+    };
+    let imports = match exporter {
+        Exporter::Direct if uses_kit(implementations.clone()) => {
+            quote!(::sim_engine as __engine, ::protocols::kit as __kit)
+        }
+        Exporter::Direct => quote!(::sim_engine as __engine),
+        Exporter::Protocols => quote!(::protocols::kit::{self as __kit, __engine}),
+        Exporter::Partitura => quote!(::partitura::kit::{self as __kit, __engine}),
+    };
+    quote!(const _: () = { use {#imports}; #implementations };).into()
+}
+
+fn uses_kit(code: proc_macro2::TokenStream) -> bool {
+    code.into_iter().any(|token| match token {
+        TokenTree::Ident(name) => name == "__kit",
+        TokenTree::Group(group) => uses_kit(group.stream()),
+        TokenTree::Punct(_) | TokenTree::Literal(_) => false,
+    })
 }

@@ -1,0 +1,14 @@
+//! The derives of the kit, without a dependency on the engine.
+
+use protocols::kit::{Message, Timer};
+
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Message)]
+pub enum Message {
+    #[message(label = "ping {round}", routine)]
+    Ping { round: u64 },
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Timer)]
+pub enum Timer {
+    Tick,
+}
