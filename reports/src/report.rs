@@ -156,9 +156,8 @@ impl Report {
         let violations =
             results.filter_map(|result| Some((result.name, result.violation.as_ref()?)));
         let is_unmet = |name: &str| {
-            let quoted = format!("`{name}`");
             self.subject.as_deref().is_none_or(|subject| subject == name)
-                && self.unmet.iter().any(|sentence| sentence.starts_with(&quoted))
+                && self.unmet.iter().any(|sentence| is_about(sentence, name))
         };
         violations.filter(|(name, _)| is_unmet(name)).min_by_key(|(_, violation)| violation.event)
     }
@@ -190,6 +189,12 @@ pub(crate) fn violations(trace: &Trace) -> impl Iterator<Item = (&TraceEvent, &'
         .filter(move |(event, name)| !all.clone().any(|it| it.1 == *name && it.0.id > event.id))
 }
 
+/// True if an unmet expectation is about an invariant. Reports and summaries list them as texts, in
+/// which the first quoted identifier is the subject; the words around it do not matter.
+pub(crate) fn is_about(unmet: &str, invariant: &str) -> bool {
+    unmet.split('`').nth(1) == Some(invariant)
+}
+
 #[cfg(test)]
 mod tests {
     use sim_engine::{EventId, ViolationRecord};
@@ -208,7 +213,7 @@ mod tests {
         violate(0, 20, "n3 and n1 both became leader in term 2");
         violate(1, 10, "n2 differs");
         assert_eq!(report.headline(), report.title, "both violations are expected");
-        report.unmet = vec!["`election-safety` was violated".to_owned()];
+        report.unmet = vec!["the invariant `election-safety` was violated".to_owned()];
         let title = "Violated: at most one leader per term; n3 and n1 both became leader in term 2";
         assert_eq!(report.headline(), title);
         report.unmet.push("`log-matching` was violated".to_owned());

@@ -3,6 +3,7 @@
 use std::fmt::Write;
 
 use super::summary::{Judgment, SweepSummary, replayed};
+use crate::report::is_about;
 
 /// The maximum number of annotations.
 const SHOWN_MAX: usize = 10;
@@ -29,8 +30,7 @@ pub fn annotations(sweeps: &[SweepSummary]) -> String {
 
 /// An unmet expectation with the command of its seed, if it has one.
 fn text(sweep: &SweepSummary, why: &str) -> String {
-    let violation =
-        sweep.violated.iter().find(|it| why.starts_with(&format!("`{}`", it.invariant)));
+    let violation = sweep.violated.iter().find(|violated| is_about(why, &violated.invariant));
     match (violation, sweep.timed_out.as_ref().filter(|it| why.ends_with(&it.message))) {
         (Some(violation), _) => format!("{why}\n{}\n{}", violation.why, violation.command),
         (None, Some(timeout)) => format!("{why}\n{}", timeout.command),

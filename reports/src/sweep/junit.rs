@@ -3,6 +3,7 @@
 use quick_junit::{NonSuccessKind, Report, TestCase, TestCaseStatus, TestSuite};
 
 use super::summary::{InvariantTally, Judgment, Replayed, SweepSummary, replayed};
+use crate::report::is_about;
 
 /// The JUnit report.
 pub fn junit(sweeps: &[SweepSummary]) -> String {
@@ -45,9 +46,10 @@ fn suite(sweep: &SweepSummary) -> TestSuite {
         }
         suite.add_test_case(case);
     }
-    let others = sweep.unmet.iter().filter(|why| {
-        !sweep.invariants.iter().any(|invariant| why.starts_with(&format!("`{}`", invariant.name)))
-    });
+    let others = sweep
+        .unmet
+        .iter()
+        .filter(|why| !sweep.invariants.iter().any(|invariant| is_about(why, &invariant.name)));
     let mut rest = match others.cloned().collect::<Vec<_>>() {
         unmet if sweep.is_undecided() => {
             let mut status = TestCaseStatus::skipped();
@@ -73,9 +75,8 @@ fn suite(sweep: &SweepSummary) -> TestSuite {
 }
 
 fn status(sweep: &SweepSummary, invariant: &InvariantTally) -> TestCaseStatus {
-    let subject = format!("`{}`", invariant.name);
     let violation = sweep.violated.iter().find(|violation| violation.invariant == invariant.name);
-    if let Some(why) = sweep.unmet.iter().find(|why| why.starts_with(&subject)) {
+    if let Some(why) = sweep.unmet.iter().find(|why| is_about(why, &invariant.name)) {
         if sweep.is_undecided() {
             let mut status = TestCaseStatus::skipped();
             status.set_message(why.clone());

@@ -44,10 +44,10 @@ const ALLOWED: [(&str, &str); 20] = [
     ("story/fault_words.rs", "declared"),
     ("story/why.rs", "fact"),
     ("story/words.rs", "first_clauses fmt has_verb_of ranges rounded serialize two"),
-    // `nodes_in` finds the nodes that a caption names, and `unexpected_violation` the invariant
+    // `nodes_in` finds the nodes that a caption names, and `is_about` the invariant
     // that an unmet expectation names. Both are identifiers from the scenario.
     ("story/draft.rs", "full_stop nodes_in predicate"),
-    ("report.rs", "finding unexpected_violation"),
+    ("report.rs", "finding is_about"),
     // Decimal numbers for JSON, headings, and a keyword of scenario files.
     ("comparison/holders.rs", "from"),
     ("comparison/table.rs", "from heading text"),

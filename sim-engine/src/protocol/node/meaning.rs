@@ -6,8 +6,10 @@ use crate::time::Duration;
 
 /// What a fact, a message, a timer, a state or a violation means to figures and measurements.
 ///
-/// Names, labels and captions are for people: no arrow, lens or measurement depends on their
-/// wording. A protocol gets the marks below by returning meanings from the method `meanings` of
+/// Names, labels and captions are for people: no arrow, lens or measurement depends on the
+/// words in them. A figure only avoids equal captions, and labels without room.
+///
+/// A protocol gets the marks below by returning meanings from the method `meanings` of
 /// [`Fact`](super::Fact), [`Payload`](super::Payload), [`Timer`](super::Timer),
 /// [`Node`](super::Node) or [`Invariant`](crate::Invariant). All of them are optional, and none
 /// changes a run or its digest. [`Trace::meanings`](crate::Trace::meanings) returns those of an
