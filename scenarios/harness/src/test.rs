@@ -32,7 +32,7 @@ pub struct Test {
 /// function can return it.
 #[non_exhaustive]
 pub enum TestError {
-    /// A scenario, an option or a failure file is invalid, or a file cannot be written.
+    /// A scenario, an option or a failure file is invalid.
     Invalid(Problem),
     /// An expectation is not met.
     #[non_exhaustive]
@@ -84,6 +84,10 @@ impl Test {
 
     /// Runs the seeds. For the first unexpected violation of each invariant, it writes a minimized
     /// failure file, and its figure with the extension `svg`. A test that passes writes nothing.
+    ///
+    /// # Errors
+    ///
+    /// Any result but a pass is an error, so that `?` fails the test.
     pub fn run(&self) -> Result<(), TestError> {
         static HOOK: Once = Once::new();
         if self.seeds.is_empty() {
@@ -100,7 +104,11 @@ impl Test {
             judge_sweep(&mut summary, Extent::Whole);
             results.add(summary.expectation, sentences(&summary));
             for violated in summary.violated.iter().filter(|violated| !violated.expected) {
-                results.failures.push(self.save(&sweep, violated, &workers)?);
+                // The violation counts even if it does not recur, or cannot be written.
+                match self.save(&sweep, violated, &workers) {
+                    Ok(path) => results.failures.push(path),
+                    Err(problem) => results.sentences.push(format!("no failure file: {problem}")),
+                }
             }
         }
         results.verdict()
@@ -165,7 +173,7 @@ impl Test {
         let path = self.out.join(format!("{name}.json"));
 
         let Ready { prepared, seed } = failure.ready()?;
-        let command = format!("partitura replay {}", command::quoted(&path.to_string_lossy()));
+        let command = format!("Test::regressions replays {name}.json");
         let subject = Some(failure.invariant.clone());
         let report = Report { subject, ..recorded(&prepared, seed, command) };
         let svg = reports::formats::find("svg").expect("figures are a format");
@@ -250,3 +258,63 @@ impl fmt::Debug for TestError {
 }
 
 impl std::error::Error for TestError {}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::fake;
+
+    /// A test of two seeds that writes to a new folder.
+    fn votes(name: &str) -> Test {
+        let out = std::env::temp_dir().join(format!("partitura-{name}-{}", std::process::id()));
+        Test::new(&fake::shipped("raft-vote-survives-crash").unwrap()).seeds(3..5).out(out)
+    }
+
+    #[test]
+    fn passing_test_writes_nothing() {
+        let test = votes("passing");
+        test.run().unwrap();
+        assert!(!test.out.exists());
+    }
+
+    #[test]
+    fn failure_is_saved_with_its_figure_and_replayed() {
+        let test = votes("failing").mutant("vote-not-durable");
+        let Err(TestError::Failed { unmet, failures }) = test.run() else { panic!("no failure") };
+        assert!(unmet[0].contains("in 2 of 2 seeds, first in seed 3"), "{unmet:?}");
+        assert!(failures[0].with_extension("svg").is_file(), "{failures:?}");
+        Test::regressions(&fake::registry(), &test.out).unwrap();
+
+        let mut failure = Failure::load(&fake::registry(), &failures[0].to_string_lossy()).unwrap();
+        failure.run["steps"] = serde_json::json!([]);
+        std::fs::write(&failures[0], failure.text()).unwrap();
+        let error = Test::regressions(&fake::registry(), &test.out).unwrap_err();
+        assert!(error.to_string().contains("no longer violates"), "{error}");
+        std::fs::remove_dir_all(&test.out).unwrap();
+    }
+
+    #[test]
+    fn violation_is_reported_if_its_file_cannot_be_written() {
+        let test = votes("unwritable").mutant("vote-not-durable").out("Cargo.toml/failures");
+        let Err(TestError::Failed { unmet, failures }) = test.run() else { panic!("no failure") };
+        assert!(unmet[0].contains("first in seed 3") && failures.is_empty(), "{unmet:?}");
+        assert!(unmet.last().unwrap().starts_with("no failure file: cannot write"), "{unmet:?}");
+    }
+
+    #[test]
+    fn test_that_would_check_nothing_is_invalid() {
+        let no_seeds = votes("empty").seeds(5..5).run();
+        let no_chaos = votes("fixed").randomize().run();
+        let no_files = Test::regressions(&fake::registry(), "src");
+        for result in [no_seeds, no_chaos, no_files] {
+            assert!(matches!(result, Err(TestError::Invalid(_))), "{result:?}");
+        }
+    }
+
+    #[test]
+    fn panic_of_the_protocol_fails_the_test() {
+        let scenario = fake::registry().parse("f.json", fake::SCENARIO).unwrap();
+        let error = Test::new(&scenario).seeds(0..40).mutant("blunder").run().unwrap_err();
+        assert!(error.to_string().contains("a blunder"), "{error}");
+    }
+}
