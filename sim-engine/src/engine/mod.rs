@@ -283,7 +283,7 @@ impl<N: Node> Simulation<N> {
             }
             return false;
         };
-        debug_assert!(at >= self.now, "time does not run backward");
+        assert!(at >= self.now, "time does not run backward");
         self.now = at;
         // Most events are messages: they skip the jump table below.
         if kind == Kind::Mail {

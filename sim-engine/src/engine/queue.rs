@@ -150,7 +150,7 @@ impl Queue {
     #[inline(always)]
     #[expect(clippy::inline_always, reason = "a call for each message costs several percent")]
     pub(crate) fn push_now(&mut self, at: Instant, kind: Kind, index: u32) {
-        debug_assert!(index < INDEX_LIMIT, "index out of range: {index}");
+        assert!(index < INDEX_LIMIT, "index out of range");
         self.sequence += 1;
         assert!(self.sequence < 1 << SEQUENCE_BITS, "a run has fewer than 2^36 events");
         let low = self.sequence << (KIND_BITS + INDEX_BITS)
