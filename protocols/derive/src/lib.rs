@@ -76,22 +76,22 @@ pub fn derive_timer(input: TokenStream) -> TokenStream {
     expand(timer::derive, input, Exporter::Direct)
 }
 
-/// Defines a derive of the crates that re-export it.
+/// Defines a derive for a crate that re-exports it. Its attribute has the name of its module.
 macro_rules! reexported {
-    ($function:ident: $name:ident, $module:ident, $exporter:ident $(, $attribute:ident)?) => {
+    ($function:ident: $name:ident, $module:ident, $exporter:ident) => {
         /// The derive of the same name without the prefix, for a crate that re-exports it.
-        #[proc_macro_derive($name $(, attributes($attribute))?)]
+        #[proc_macro_derive($name, attributes($module))]
         pub fn $function(input: TokenStream) -> TokenStream {
             expand($module::derive, input, Exporter::$exporter)
         }
     };
 }
 
-reexported!(kit_fact: KitFact, fact, Protocols, fact);
-reexported!(kit_message: KitMessage, message, Protocols, message);
+reexported!(kit_fact: KitFact, fact, Protocols);
+reexported!(kit_message: KitMessage, message, Protocols);
 reexported!(kit_timer: KitTimer, timer, Protocols);
-reexported!(partitura_fact: PartituraFact, fact, Partitura, fact);
-reexported!(partitura_message: PartituraMessage, message, Partitura, message);
+reexported!(partitura_fact: PartituraFact, fact, Partitura);
+reexported!(partitura_message: PartituraMessage, message, Partitura);
 reexported!(partitura_timer: PartituraTimer, timer, Partitura);
 
 /// The crate from which the user has imported a derive.
