@@ -30,16 +30,13 @@ pub(super) fn comparison(now: &SweepSummary, baseline: &[SweepSummary]) -> (Stri
         now.invariants.iter().chain(removed).filter_map(|InvariantTally { name, .. }| {
             let [old, new] = [earlier, now].map(|it| it.tally(name).map(cell).unwrap_or_default());
             let change = change(old, new)?;
-            Some((
-                change.starts_with('✕'),
-                vec![name.clone(), rate(old), rate(new), change.to_owned()],
-            ))
+            Some((is_worse(old, new), vec![name.clone(), rate(old), rate(new), change.to_owned()]))
         });
     let is_reached = |fact| now.milestones.get(fact).is_some_and(|n| *n > 0);
     let lost = earlier.milestones.iter().filter(|(fact, n)| **n > 0 && !is_reached(*fact));
     let lost: String =
         lost.map(|it| paragraph(&format!("`{}` is no longer reached.", it.0))).collect();
-    let is_worse = !lost.is_empty() || rows.clone().any(|(is_worse, _)| is_worse);
+    let has_worsened = !lost.is_empty() || rows.clone().any(|(is_worse, _)| is_worse);
     let speeds = speed(earlier).zip(speed(now));
     let speeds = speeds.map(|(old, new)| format!(" Seeds per CPU second: {old} then, {new} now."));
     let html = format!(
@@ -54,7 +51,13 @@ pub(super) fn comparison(now: &SweepSummary, baseline: &[SweepSummary]) -> (Stri
         speeds.unwrap_or_default(),
         table(&["invariant", "violated in the baseline", "now", "change"], rows)
     );
-    (html, is_worse)
+    (html, has_worsened)
+}
+
+/// True if an invariant is no longer exercised, or violated more often.
+fn is_worse(old: Cell, new: Cell) -> bool {
+    let is_lost = old.seeds() > 0 && new.seeds() == 0;
+    is_lost || (new.violated > 0 && (old.violated == 0 || new.exceeds(old)))
 }
 
 fn change(old: Cell, new: Cell) -> Option<&'static str> {
