@@ -48,9 +48,7 @@ impl<'t> OldDefaults<'t> {
         is_change: bool,
     ) -> Option<Edit> {
         match path {
-            ["config"] if self.systems.iter().all(|system| self.is_affected(system)) => {
-                self.state_default(&found.value)
-            }
+            ["config"] if self.is_shared_config_affected() => self.state_default(&found.value),
             ["systems", name, "config"] if is_change => {
                 let named = || self.systems.iter().find(|system| system["name"] == *name);
                 let system =
@@ -79,6 +77,14 @@ impl<'t> OldDefaults<'t> {
 
     fn is_affected(&self, system: &Value) -> bool {
         system["protocol"] == PROTOCOL || (self.has_switch && system["protocol"] == SIBLING)
+    }
+
+    /// True if a configuration for all systems needs the old default, and all of them accept it.
+    fn is_shared_config_affected(&self) -> bool {
+        let has_setting =
+            |system: &Value| system["protocol"] == PROTOCOL || system["protocol"] == SIBLING;
+        self.systems.iter().all(has_setting)
+            && self.systems.iter().any(|system| self.is_affected(system))
     }
 
     fn state_default(&self, config: &Range<usize>) -> Option<Edit> {

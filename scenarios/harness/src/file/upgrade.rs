@@ -429,6 +429,16 @@ mod tests {
     }
 
     #[test]
+    fn old_default_is_stated_for_a_variant_that_configures_both_protocols() {
+        let file = upgraded_value(&json!({
+            "cast": [],
+            "systems": [{"protocol": "two-phase-commit"}, {"protocol": "three-phase-commit"}],
+            "variants": [{"set": {"config": {}}}],
+        }));
+        assert_eq!(file["variants"][0]["set"]["config"]["doubt_timeout"], "100ms");
+    }
+
+    #[test]
     fn file_that_only_lacks_its_number_keeps_defaults_and_own_invariants() {
         let mut file = json!({
             "nodes": [],
