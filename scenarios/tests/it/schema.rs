@@ -117,7 +117,7 @@ fn invalid_values_are_rejected() {
         ("/events_max", 0.into()),
         ("/events_max", 1_000_000_001.into()),
         ("/seed", (-1).into()),
-        ("/format", 1.into()),
+        ("/format", 3.into()),
         ("/nodes/0/count", 4_001.into()),
         ("/nodes/0/role", serde_json::json!({ "sever": {} })),
         ("/systems/0/protocol", "rafft".into()),
