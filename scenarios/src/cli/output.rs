@@ -1,6 +1,6 @@
 //! Formats that are printed or written.
 
-use partitura::document::{Problem, suggest};
+use partitura::document::{Problem, quoted, suggest};
 use reports::figure::Preset;
 use reports::formats::Format;
 use reports::lang::wrap_columns;
@@ -16,8 +16,10 @@ const TRACED_MAX: usize = 4;
 /// The format of an `--export`.
 pub(super) fn find(name: &str) -> Result<&'static Format, Problem> {
     formats::find(name).ok_or_else(|| {
-        Problem::new(format!("unknown export kind `{name}`"))
-            .hint(suggest(name, formats::ALL.iter().map(|format| format.name)))
+        let kinds: Vec<&str> = formats::ALL.iter().map(|format| format.name).collect();
+        let hint = suggest(name, kinds.clone());
+        let hint = hint.unwrap_or_else(|| format!("there is {}", quoted(&kinds)));
+        Problem::new(format!("unknown export kind `{name}`")).hint(hint)
     })
 }
 

@@ -82,6 +82,10 @@ pub(crate) struct Change {
 impl Change {
     /// The change without names of format 1, unless `scenario` may give them a meaning of its own.
     pub(crate) fn in_current_format(self, scenario: &Value) -> Self {
+        // This action has no key any more: its step has no action.
+        if let Some(step) = self.path.strip_suffix(".do.look") {
+            return Self { path: format!("{step}.do"), value: Value::Null };
+        }
         let file = json!({ "format": FORMAT, "variants": [{ "set": { &self.path: self.value } }] });
         let text = file.to_string();
         let mut upgrade = Upgrade::of(&text, &file);
@@ -195,9 +199,8 @@ impl<'t> Upgrade<'t> {
         let scenario = self.known_names;
         self.replace_string(found, |name| {
             let new = current_name(Named::Selector, name);
-            let mentions =
-                |scenario: &Value| scenario.to_string().contains(&json!(name).to_string());
-            if new == name || scenario.is_some_and(mentions) { name } else { new }.to_owned()
+            let is_own = new != name && scenario.is_some_and(|scenario| defines(scenario, name));
+            if is_own { name } else { new }.to_owned()
         });
     }
 
@@ -295,6 +298,16 @@ impl<'t> Upgrade<'t> {
     fn json(&self, range: &Range<usize>) -> Value {
         serde_json::from_str(&self.text[range.clone()]).unwrap_or_default()
     }
+}
+
+/// True if a node, a place or a bound name of a scenario may be called `name`.
+fn defines(scenario: &Value, name: &str) -> bool {
+    let each = |list: &str, field: &'static str| {
+        scenario[list].as_array().into_iter().flatten().map(move |entry| &entry[field])
+    };
+    let shared = [&scenario["nodes"], &scenario["topology"]];
+    let mut parts = shared.into_iter().chain(each("systems", "nodes")).chain(each("steps", "bind"));
+    parts.any(|part| part.to_string().contains(&json!(name).to_string()))
 }
 
 /// True for the path of a change in a variant.
@@ -470,7 +483,11 @@ mod tests {
         let change = |path: &str, value: Value| Change { path: path.to_owned(), value };
         let invariant = change("expect.breaks", json!(["finality"]));
         let selector = change("steps[0].do.calm-cpu.node", json!("everybody"));
+        let look = change("steps.4.do.look", json!({}));
+        let keyed = json!({"systems": [], "workload": [{"keys": ["everybody"]}]});
         let cases = [
+            (&look, &old, change("steps.4.do", Value::Null)),
+            (&selector, &keyed, change("steps.0.do.clear-cpu.node", json!("all nodes"))),
             (&invariant, &old, change("expect.violates", json!(["integrity"]))),
             (&invariant, &own, change("expect.violates", json!(["finality"]))),
             (&selector, &old, change("steps.0.do.clear-cpu.node", json!("all nodes"))),

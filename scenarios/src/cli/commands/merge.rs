@@ -64,8 +64,11 @@ pub(crate) fn answer(arguments: &MergeArguments) -> Result<Answer, Problem> {
         for (_, file, failing) in files {
             if records.add_shard(file)? < failing {
                 let file = file.display();
-                let _infallible =
-                    writeln!(note, "warning: records of the failing seeds of `{file}` are missing");
+                let _infallible = writeln!(
+                    note,
+                    "warning: records of the failing seeds of `{file}` are missing\n\
+                     hint: the verdict does not need them; they lie beside a summary since format 2"
+                );
             }
         }
         records.keep()?;
