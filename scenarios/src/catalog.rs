@@ -1,5 +1,6 @@
 //! The scenarios that are embedded in the program.
 
+#[doc(inline)]
 pub use partitura::run::CatalogEntry;
 
 macro_rules! embed {

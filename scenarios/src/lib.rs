@@ -28,7 +28,10 @@ pub mod what_if;
 
 pub use compare::{Sampled, charts, compared, measure, sample};
 pub use lang::Translations;
+#[doc(inline)]
 pub use partitura::document::{Part, Path, Position, Problem};
+#[doc(inline)]
 pub use partitura::file::Lang;
+#[doc(inline)]
 pub use partitura::run::{Expectation, Prepared, Run, judge, report, run};
 pub use scenario::{Randomized, Scenario, concrete, prepare, randomized, schema};

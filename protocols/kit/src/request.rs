@@ -99,7 +99,7 @@ impl fmt::Display for Answer {
     }
 }
 
-/// Messages that contain requests and responses; derived with [`Message`](super::Message).
+/// Messages that contain requests and responses; the derive `Message` implements it.
 pub trait ClientMessage: Payload {
     /// Creates the message of a client.
     fn request(request: Request) -> Self;
@@ -114,7 +114,8 @@ pub fn message_bytes(header: u32, n: usize, each: u32) -> u32 {
     u32::try_from(n).unwrap_or(u32::MAX).saturating_mul(each).saturating_add(header)
 }
 
-/// The timers of clients; derived with [`Timer`](super::Timer).
+/// The timers of clients; the derive `Timer` implements it.
+#[diagnostic::on_unimplemented(note = "a derived timer needs the variants `Retry` and `GiveUp`")]
 pub trait ClientTimers: sim_engine::Timer {
     /// The client repeats its request.
     const RETRY: Self;

@@ -68,6 +68,9 @@ pub mod kit {
 
 /// The names that a small protocol and its tests need: `use partitura::prelude::*`.
 pub mod prelude {
+    pub use sim_engine::Duration;
+
     pub use crate::kit::prelude::*;
+    pub use crate::kit::servers;
     pub use crate::{Registry, Test, TestError};
 }

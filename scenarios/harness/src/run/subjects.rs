@@ -38,7 +38,10 @@ fn named(name: &str, names: &Names<'_>, path: &Path) -> Result<Meaning, Complain
     }
     let of_protocol = names.entry.messages.iter().chain(names.entry.facts).copied();
     let known = of_protocol.chain(OTHERS.map(|(word, _)| word));
-    Err(Complaint::unknown(path, "message, fact or subject", name, known))
+    let complaint = Complaint::unknown(path, "message, fact or subject", name, known);
+    let accepted = "`about` accepts kinds of messages, names of facts, `crash` and `disk`";
+    let hint = complaint.hint.clone().unwrap_or_else(|| accepted.to_owned());
+    Err(complaint.hint(hint))
 }
 
 /// Adds the subjects of each step, in the order of the engine, to its caption in a trace.
