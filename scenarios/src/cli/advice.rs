@@ -18,7 +18,8 @@ pub(super) fn before_runs(runs: u64) {
 pub(super) fn before_long_work() {
     if cfg!(unoptimized) {
         let command = optimized_command();
-        let note = "this build is not optimized; an optimized one is about ten times faster";
+        let note = "this build is not optimized; an optimized one compiles in minutes, and runs \
+                    about ten times faster";
         // The search does not depend on the note.
         let _ignored = writeln!(anstream::stderr(), "note: {note}:\n  {command}");
     }

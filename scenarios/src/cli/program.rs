@@ -79,7 +79,17 @@ pub(super) fn optimized_command() -> String {
     let mut words = std::env::args_os();
     let example = example_option(Path::new(&words.next().unwrap_or_default()));
     let arguments: Vec<String> = words.map(|word| quoted(&word.to_string_lossy())).collect();
-    format!("cargo run --release{example} -- {}", arguments.join(" "))
+    let manifest = manifest_option().unwrap_or_default();
+    format!("cargo run --release{manifest}{example} -- {}", arguments.join(" "))
+}
+
+/// The option of Cargo that finds the source of this program, if the current folder is outside it.
+fn manifest_option() -> Option<String> {
+    let program = std::env::current_exe().ok()?;
+    let project = program.ancestors().find(|folder| folder.join("Cargo.toml").is_file())?;
+    let is_outside = !std::env::current_dir().ok()?.starts_with(project);
+    let manifest = project.join("Cargo.toml");
+    is_outside.then(|| format!(" --manifest-path {}", quoted(&manifest.to_string_lossy())))
 }
 
 #[cfg(test)]

@@ -371,7 +371,9 @@ fn shrink_writes_a_smaller_failure_file() {
 fn only_an_unoptimized_long_search_prints_the_optimized_command() {
     let folder = with_chaos("advice");
     let long = "sweep chaos.json --seeds 900000 --no-files --budget 10ms";
-    let command = format!("\n  cargo run --release -- {long}\n");
-    assert_eq!(folder.texts(long).2.contains(&command), cfg!(unoptimized));
+    let notes = folder.texts(long).2;
+    let is_command =
+        |line: &str| line.starts_with("  cargo run --release ") && line.ends_with(long);
+    assert_eq!(notes.lines().any(is_command), cfg!(unoptimized), "{notes}");
     assert!(!folder.texts("sweep chaos.json --seeds 2 --no-files").2.contains("optimized"));
 }

@@ -12,6 +12,7 @@ use reports::comparison::Comparison;
 use reports::lang::translate;
 use reports::player::{self, Exhibit};
 
+use crate::cli::advice;
 use crate::cli::answer::{Answer, io_problem};
 use crate::cli::commands::run::report_of;
 use crate::cli::engine::Location;
@@ -43,9 +44,12 @@ pub(crate) struct GalleryArguments {
 pub(crate) fn answer(arguments: &GalleryArguments) -> Result<Answer, Problem> {
     let folder = &arguments.folder;
     let translations = arguments.language.load()?;
+    let matching = index::matching(&arguments.words, arguments.family.as_deref())?;
+    // A figure with its player costs about as much as twenty runs.
+    advice::before_runs(u64::try_from(20 * matching.len()).unwrap_or(u64::MAX));
     let (mut exhibits, mut notes) = (Vec::new(), String::new());
     let _language = translations.enter(None);
-    for found in index::matching(&arguments.words, arguments.family.as_deref())?.iter().progress() {
+    for found in matching.iter().progress() {
         let scenario = Scenario::load(&found.name)?;
         let _language = translations.enter(Some(&scenario));
         let name = &found.name;
