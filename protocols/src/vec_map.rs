@@ -1,6 +1,6 @@
 //! A map as a sorted vector, for few entries or for keys that arrive almost in order.
 //!
-//! It iterates, compares and hashes like a B-tree, and compiles to a fifth of the code. Insertion and
+//! It iterates, compares and hashes like a B-tree, and compiles to far less code. Insertion and
 //! removal are linear, so a map that grows with the keys or operations of a run stays a B-tree.
 
 use std::fmt;

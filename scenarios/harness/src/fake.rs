@@ -12,7 +12,7 @@ use sim_engine::{
 
 use crate::check::Scenario;
 use crate::document::Problem;
-use crate::run::Registry;
+use crate::run::registry::Registry;
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(crate) struct Fake {

@@ -184,8 +184,10 @@ fn timeout_is_a_failure_and_an_exhausted_budget_is_not() {
 fn why_finds_the_step_that_makes_a_violation_inevitable() {
     let folder = Folder::new("why");
     folder.run("shrink raft-vote-survives-crash --seed 0 --mutant vote-not-durable --out f.json");
-    let why = |jobs| folder.texts(&format!("why f.json --runs 30 --out . --jobs {jobs}"));
-    assert_eq!(why(1), why(3));
+    let why = |jobs| folder.run(&format!("why f.json --runs 30 --out . --jobs {jobs}"));
+    let [serial, parallel] = [1, 3].map(why);
+    assert!(serial.status.success(), "{serial:?}");
+    assert_eq!((serial.status, serial.stdout), (parallel.status, parallel.stdout));
     let curve: Value = serde_json::from_str(&folder.read("why.json")).unwrap();
     assert!(curve["points"][0]["violated"].as_u64().unwrap() < 15, "{curve}");
     // The mutant omits a write; only the later crash and the second election make that a violation.
@@ -200,5 +202,5 @@ fn why_finds_the_step_that_makes_a_violation_inevitable() {
     assert!(folder.read("why.svg").contains("80 ms · step of the scenario: "));
 
     folder.file("f.json", &folder.read("f.json").replace(r#", "mutant": "vote-not-durable""#, ""));
-    assert_eq!(why(1).0, 1);
+    assert_eq!(why(1).status.code(), Some(1));
 }

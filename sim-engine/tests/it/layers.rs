@@ -17,8 +17,8 @@ const LAYERS: [(&str, &str); 6] = [
     ),
     (
         "protocols/src",
-        "kit vec_map echo raft atomic_commit multi_raft paxos quorum quorum_primary dynamo zab redis \
-         primary_backup lease locks sharding chord gossip compiled",
+        "kit vec_map echo raft atomic_commit multi_raft paxos quorum quorum_primary dynamo zab \
+         redis primary_backup lease locks sharding chord gossip compiled",
     ),
     (
         "reports/src",
@@ -28,8 +28,8 @@ const LAYERS: [(&str, &str); 6] = [
     ),
     (
         "scenarios/harness/src",
-        "document file run/registry check fake run/protocol run output sweep failure test tests \
-         step_tests",
+        "document file check/nodes run/protocol run/registry check fake run output sweep failure \
+         test tests step_tests",
     ),
     (
         "scenarios/src",

@@ -1,7 +1,7 @@
 //! Loads scenarios from the catalog or from files, with variants and changes.
 
 mod charts;
-mod nodes;
+pub(crate) mod nodes;
 mod rules;
 mod set;
 mod topology;
@@ -19,7 +19,7 @@ use crate::document::{BYTES_MAX, Document, Editor, Path, Problem, suggest};
 use crate::file::{
     ScenarioFile, VariantFile, current_variant, in_current_format, is_failure_file, or_old_fields,
 };
-use crate::run::Registry;
+use crate::run::registry::Registry;
 use rules::check;
 use set::{set, set_words};
 

@@ -14,7 +14,7 @@ pub enum Part {
 /// A path in a document; the empty path is the document itself.
 ///
 /// ```
-/// use scenarios::Path;
+/// use partitura::Path;
 /// assert_eq!(Path::root().key("steps").index(2).key("do").to_string(), "steps[2].do");
 /// ```
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

@@ -7,7 +7,7 @@ mod names;
 mod prepared;
 mod protocol;
 mod randomize;
-mod registry;
+pub(crate) mod registry;
 mod report;
 mod schema;
 mod standalone;

@@ -9,7 +9,7 @@ use sim_engine::{
 };
 
 use super::judge::Line;
-use crate::check::NodeFile;
+use crate::check::nodes::NodeFile;
 use crate::document::Complaint;
 use crate::file::{OperationAtFile, ScenarioFile, StepFile};
 
