@@ -25,7 +25,7 @@ type Execute<N> = Box<dyn Fn(Spec<N>, Option<(Instant, u64)>) -> (Outcome, Trace
 /// Changes a random fault.
 type Adjust<N> = fn(&mut Action<<N as Node>::Admin>, &NodeList<<N as Node>::Role>);
 
-/// Like [`build`], with other ways to execute runs and to draw faults.
+/// Like `build`, with other ways to execute runs and to draw faults.
 pub fn build_with<P: Protocol + 'static>(
     draft: &Draft<'_>,
     execute: Execute<P::Node>,
