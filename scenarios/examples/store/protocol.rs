@@ -77,7 +77,7 @@ impl FactInvariant<StoreNode> for DurableReplies {
         let Fact::Replied { request, .. } = fact;
         match look.durable(look.node).answered(request) {
             Some(_) => Ok(true),
-            None => Err(Violation::new(format!("`{request}` is not on disk"), [event])),
+            None => Err(Violation::new(format!("{request} is not on disk"), [event])),
         }
     }
 }
