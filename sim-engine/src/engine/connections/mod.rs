@@ -235,6 +235,10 @@ impl<N: Node> Simulation<N> {
         let Some(connections) = &mut self.connections else { return };
         let Some(connection) = connections.get(index) else { return };
         let (id, link) = (connection.nodes[end], connection.link(end));
+        if end == ACCEPTOR && !connections.accept(index) {
+            // Its handshake was overtaken by that of a later dial.
+            return self.close_end(index, end, Closing::ByPeer(Disconnection::Superseded), cause);
+        }
         if let Some((older, _)) = connections.find(id, link).filter(|(older, _)| *older != index) {
             self.deliver_link_down(older, end, Disconnection::Superseded, cause);
         }

@@ -61,6 +61,8 @@ pub(super) struct Connection<P> {
     pub(super) streams: [Stream; 2],
     /// The number of segments deferred because their node is suspended.
     pub(super) undelivered: u32,
+    /// Its position among all dials of the run.
+    serial: u64,
 }
 
 impl<P: Copy> Connection<P> {
@@ -92,18 +94,29 @@ pub(crate) struct Connections<P> {
     free: Vec<u32>,
     /// The current connection of each link.
     links: BTreeMap<(NodeId, LinkId<P>), u32>,
+    /// The serial of the newest connection that has been accepted for each link, open or not.
+    accepted: BTreeMap<(NodeId, LinkId<P>), u64>,
+    dials: u64,
 }
 
 impl<P: Copy + Ord> Connections<P> {
     pub(super) const fn new() -> Self {
-        Self { slots: Vec::new(), free: Vec::new(), links: BTreeMap::new() }
+        Self {
+            slots: Vec::new(),
+            free: Vec::new(),
+            links: BTreeMap::new(),
+            accepted: BTreeMap::new(),
+            dials: 0,
+        }
     }
 
     /// Adds a connection; `None` if there are too many.
     pub(super) fn open(&mut self, nodes: [NodeId; 2], port: P) -> Option<u32> {
         let ends = [End::Opening, End::Closed(DropCause::NoLink)];
         let streams = [Stream::new(), Stream::new()];
-        let connection = Connection { nodes, port, ends, streams, undelivered: 0 };
+        self.dials += 1;
+        let serial = self.dials;
+        let connection = Connection { nodes, port, ends, streams, undelivered: 0, serial };
         let new = u32::try_from(self.slots.len()).ok().filter(|new| *new < INDEX_LIMIT >> 1);
         let index = self.free.pop().or(new)?;
         if Some(index) == new {
@@ -139,6 +152,16 @@ impl<P: Copy + Ord> Connections<P> {
     pub(super) fn find(&self, node: NodeId, link: LinkId<P>) -> Option<(u32, usize)> {
         let end = if link.is_dialed() { DIALER } else { ACCEPTOR };
         self.links.get(&(node, link)).map(|index| (*index, end))
+    }
+
+    /// Notes that a connection is accepted. Returns false if a newer one of its link has been.
+    pub(super) fn accept(&mut self, index: u32) -> bool {
+        let Some(connection) = self.get(index) else { return false };
+        let serial = connection.serial;
+        let key = (connection.nodes[ACCEPTOR], connection.link(ACCEPTOR));
+        let newest = self.accepted.entry(key).or_default();
+        *newest = serial.max(*newest);
+        *newest == serial
     }
 
     /// Binds the link of a node to this connection. Returns the previous one.

@@ -227,6 +227,28 @@ fn messages_queued_on_superseded_link_are_lost() {
 }
 
 #[test]
+fn older_connection_does_not_supersede_newer_one() {
+    // The last segment of the first handshake is lost, and retransmitted after the second one.
+    for closes_newer in [false, true] {
+        let close = Act::Close(to(1));
+        let mut steps = vec![
+            dial(10),
+            partition(22, &[&["n0"], &["n1"]]),
+            tell(23, "n0", [Act::Transmit(to(1), 1), close]),
+            inject(30, Fault::Heal),
+            dial(40),
+            transmit(60, "n0", to(1), &[2]),
+        ];
+        steps.extend(closes_newer.then(|| tell(70, "n0", [Act::Close(to(1))])));
+        let lines = lines(&play(2, steps).1);
+        let of_acceptor = |word: &str| lines.iter().filter(|line| line.contains(word)).count();
+        assert_eq!((of_acceptor("n1 up"), of_acceptor("n1 gets")), (1, 1), "{lines:?}");
+        assert!(lines.contains(&"65 n1 gets 2".to_owned()), "{lines:?}");
+        assert_eq!(of_acceptor("n0 loses 1: link superseded"), 1, "{lines:?}");
+    }
+}
+
+#[test]
 fn dial_after_restart_supersedes_old_link_of_peer() {
     let (_, lines) = connected(vec![crash(30, "n0"), restart(40, "n0"), dial(50)]);
     let expected = [
