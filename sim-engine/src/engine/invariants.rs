@@ -3,9 +3,10 @@
 use std::collections::BTreeMap;
 
 use super::Simulation;
+use super::in_flight::Envelope;
 use crate::id::{EventId, NodeId};
 use crate::protocol::invariants::{
-    Bits, Invariant, Look, Moment, Reads, Violation, known, there_is,
+    Bits, Delivery, Invariant, Look, Moment, Reads, Violation, known, there_is,
 };
 use crate::protocol::node::Node;
 use crate::time::Instant;
@@ -24,6 +25,8 @@ pub(super) struct InvariantChecks<N: Node> {
     /// those already violated. Limits the checks after each step to invariants that can be
     /// affected.
     readers: Box<[u64; Reads::PARTS]>,
+    /// The invariants that read deliveries.
+    delivery_readers: Bits,
 }
 
 impl<N: Node> InvariantChecks<N> {
@@ -33,16 +36,25 @@ impl<N: Node> InvariantChecks<N> {
             "a run has at most {INVARIANTS_MAX} invariants"
         );
         let mut readers = Box::new([0; Reads::PARTS]);
+        let mut delivery_readers = Bits::default();
         for (index, invariant) in invariants.iter().enumerate() {
+            if invariant.reads_deliveries() {
+                delivery_readers.set(index);
+            }
             for part in invariant.reads(config).parts() {
                 readers[part] |= 1 << index;
             }
         }
-        Self { violated: vec![None; invariants.len()], invariants, readers }
+        Self { violated: vec![None; invariants.len()], invariants, readers, delivery_readers }
     }
 
     pub(super) fn is_empty(&self) -> bool {
         self.invariants.is_empty()
+    }
+
+    #[inline]
+    pub(super) fn read_deliveries(&self) -> bool {
+        !self.delivery_readers.is_empty()
     }
 
     /// The invariants that read any of these parts.
@@ -150,6 +162,23 @@ impl<N: Node> Simulation<N> {
         };
         for index in self.invariants.check(readers, &look) {
             self.record_violation(Some(id), Some(event), index);
+        }
+    }
+
+    /// Shows a message to the invariants that read deliveries.
+    pub(super) fn show_delivery(&mut self, envelope: &Envelope<N::Message>, event: EventId) {
+        let delivery = Delivery {
+            at: self.now,
+            event,
+            from: envelope.from,
+            to: envelope.to,
+            message: &envelope.message,
+            nodes: &self.hosts,
+            node_list: &self.node_list,
+            config: &self.config,
+        };
+        for index in self.invariants.delivery_readers.clone() {
+            self.invariants.invariants[index].delivered(&delivery);
         }
     }
 

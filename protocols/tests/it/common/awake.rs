@@ -3,8 +3,8 @@
 use std::fmt::Debug;
 
 use sim_engine::{
-    End, Invariant, InvariantResult, Look, Node, Outcome, Reads, Recovery, Simulation, Spec,
-    Violation,
+    Delivery, End, Invariant, InvariantResult, Look, Node, Outcome, Reads, Recovery, Simulation,
+    Spec, Violation,
 };
 
 /// An invariant that is checked after every step, whatever it declares.
@@ -23,6 +23,14 @@ impl<N: Node> Invariant<N> for EveryStep<N> {
     fn reads(&self, config: &N::Config) -> Reads {
         let is_checked = self.0.reads(config) != Reads::NOTHING;
         if is_checked { Reads::STEPS } else { Reads::NOTHING }
+    }
+
+    fn reads_deliveries(&self) -> bool {
+        self.0.reads_deliveries()
+    }
+
+    fn delivered(&mut self, delivery: &Delivery<'_, N>) {
+        self.0.delivered(delivery);
     }
 
     fn recovery(&mut self, recovery: &Recovery<'_, N>) -> Result<(), Violation> {

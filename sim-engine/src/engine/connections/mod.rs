@@ -294,6 +294,7 @@ impl<N: Node> Simulation<N> {
         self.digest.word(id.0);
         self.messages.delivered += 1;
         self.record(event, to, Some(id), |_| EventKind::Delivered { message: id, from });
+        self.show_delivery(&envelope, event);
         let kind = envelope.message.kind();
         self.step(to, Event::Received { link, message: envelope.message }, event);
         if self.plan.has_waiting_steps() {

@@ -97,6 +97,7 @@ impl<N: Node> Simulation<N> {
             open.into_iter().partition(|(change, began)| fits(*change, *began));
         self.rare(id).clock_changes = open;
         for (ended, began) in &ended {
+            self.rare(id).clock_fault_ended = Some(self.now);
             let event = self.next_id();
             let (began, fault) = (*began, view(id, *ended));
             self.record(event, id, Some(cause), |_| EventKind::FaultEnded { began, fault });

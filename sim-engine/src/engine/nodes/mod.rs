@@ -12,7 +12,7 @@ pub(crate) use processor::DeferredInput;
 use std::collections::VecDeque;
 
 use crate::id::{EventId, NodeId, OpId, Ticket};
-use crate::protocol::invariants::Nodes;
+use crate::protocol::invariants::{Machine, Nodes};
 use crate::protocol::node::{Clock, Node, NodeView, Operation, Standing};
 use crate::rng::{Rng, RngPurpose, RngSet};
 use crate::scenario::faults::ClockChange;
@@ -83,6 +83,8 @@ pub(crate) struct Rare<N: Node> {
     pub(crate) clock: Clock,
     /// The active changes of the clock, at most one of each kind.
     clock_changes: Vec<(ClockChange, EventId)>,
+    /// When the last change of the clock ended.
+    clock_fault_ended: Option<Instant>,
     pub(super) pending_crash: Option<PendingCrash>,
 }
 
@@ -92,6 +94,7 @@ impl<N: Node> Rare<N> {
             processor: Processor::new(seed, id),
             clock: Clock::default(),
             clock_changes: Vec::new(),
+            clock_fault_ended: None,
             pending_crash: None,
         })
     }
@@ -101,6 +104,21 @@ impl<N: Node> Rare<N> {
         !self.processor.is_impaired()
             && self.clock_changes.is_empty()
             && self.pending_crash.is_none()
+    }
+
+    fn machine(&self, now: Instant) -> Machine {
+        let clock = self.clock.observed();
+        let has_clock_fault = !self.clock_changes.is_empty();
+        Machine {
+            time_of_day: clock.wall(now),
+            monotonic: clock.monotonic(now),
+            last_stalled: self
+                .processor
+                .is_impaired()
+                .then_some(now)
+                .or(self.processor.fault_ended),
+            last_clock_fault: has_clock_fault.then_some(now).or(self.clock_fault_ended),
+        }
     }
 }
 
@@ -125,6 +143,10 @@ impl<N: Node> Nodes<N> for Vec<Host<N>> {
         host.node.is_some()
             && host.condition.as_ref().is_none_or(|condition| condition.is_over())
             && host.rare.as_ref().is_none_or(|rare| rare.is_as_usual())
+    }
+
+    fn machine(&self, id: NodeId, now: Instant) -> Machine {
+        self[id.index()].rare.as_ref().map_or(Machine::faultless(now), |rare| rare.machine(now))
     }
 }
 

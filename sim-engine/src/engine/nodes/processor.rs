@@ -30,6 +30,8 @@ pub(crate) struct Processor<N: Node> {
     slow: Option<(Delay, EventId)>,
     /// When a slow processor completes the first input. Events at other times are stale.
     done_at: Instant,
+    /// When the last pause or slowness ended.
+    pub(super) fault_ended: Option<Instant>,
     pub(super) rng: Rng,
 }
 
@@ -60,6 +62,7 @@ impl<N: Node> Processor<N> {
             paused: None,
             slow: None,
             done_at: Instant::NEVER,
+            fault_ended: None,
             rng: Rng::new(seed, RngPurpose::Processor, id.number()),
         }
     }
@@ -145,6 +148,7 @@ impl<N: Node> Simulation<N> {
         (began, condition): (EventId, HostCondition),
         cause: EventId,
     ) {
+        self.processor(id).fault_ended = Some(self.now);
         let event = self.next_id();
         let fault = view(id, condition);
         self.record(event, id, Some(cause), |_| EventKind::FaultEnded { began, fault });

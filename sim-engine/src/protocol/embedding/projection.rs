@@ -6,9 +6,11 @@ use std::fmt::{Debug, Display};
 use super::DeltaOf;
 use crate::id::NodeId;
 use crate::protocol::invariants::{
-    End, Invariant, Look, Moment, Nodes, Reads, Recovery, Violation, known, there_is,
+    Delivery, End, Invariant, Look, Machine, Moment, Nodes, Reads, Recovery, Violation, known,
+    there_is,
 };
 use crate::protocol::node::{Effect, History, Meaning, Node, NodeList, Operation, Released};
+use crate::time::Instant;
 
 /// Extracts the embedded nodes of one kind from their hosts, for [`PerEmbedded`]. `Display` is the
 /// name of the kind in messages: `g2`.
@@ -73,6 +75,7 @@ pub trait Projection: Debug + Display + Sized + 'static {
 pub struct PerEmbedded<P: Projection> {
     make: fn() -> Box<dyn Invariant<P::Embedded>>,
     name: &'static str,
+    reads_deliveries: bool,
     checks: Vec<Check<P>>,
 }
 
@@ -94,8 +97,9 @@ struct Check<P: Projection> {
 impl<P: Projection> PerEmbedded<P> {
     /// Creates one invariant per kind with `make`.
     pub fn new(make: fn() -> Box<dyn Invariant<P::Embedded>>) -> Self {
-        let name = make().name();
-        Self { make, name, checks: Vec::new() }
+        let sample = make();
+        let reads_deliveries = sample.reads_deliveries();
+        Self { make, name: sample.name(), reads_deliveries, checks: Vec::new() }
     }
 
     /// Creates the invariants at the first check, when the settings are known.
@@ -225,6 +229,27 @@ impl<P: Projection> Invariant<P::Host> for PerEmbedded<P> {
         self.check_parts(look, &parts)
     }
 
+    fn reads_deliveries(&self) -> bool {
+        self.reads_deliveries
+    }
+
+    fn delivered(&mut self, delivery: &Delivery<'_, P::Host>) {
+        self.prepare(delivery.config, delivery.node_list);
+        for Check { projection, invariant } in &mut self.checks {
+            let Some(message) = projection.message(delivery.message) else { continue };
+            invariant.delivered(&Delivery {
+                at: delivery.at,
+                event: delivery.event,
+                from: delivery.from,
+                to: delivery.to,
+                message: &message,
+                nodes: &ProjectedNodes { hosts: delivery.nodes, projection },
+                node_list: projection.node_list(),
+                config: projection.config(delivery.config),
+            });
+        }
+    }
+
     fn recovery(&mut self, recovery: &Recovery<'_, P::Host>) -> Result<(), Violation> {
         self.prepare(recovery.config, recovery.node_list);
         for check in &mut self.checks {
@@ -310,5 +335,9 @@ impl<P: Projection> Nodes<P::Embedded> for ProjectedNodes<'_, P> {
 
     fn is_well(&self, id: NodeId) -> bool {
         self.hosts.is_well(id)
+    }
+
+    fn machine(&self, id: NodeId, now: Instant) -> Machine {
+        self.hosts.machine(id, now)
     }
 }

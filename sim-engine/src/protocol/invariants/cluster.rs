@@ -2,9 +2,11 @@
 
 use std::fmt::Debug;
 
+use super::machine::Machine;
 use crate::conditions::Link;
 use crate::id::NodeId;
 use crate::protocol::node::Node;
+use crate::time::Instant;
 
 /// All nodes of a run, or all embedded nodes of one kind.
 pub(crate) trait Nodes<N: Node>: Debug {
@@ -19,6 +21,9 @@ pub(crate) trait Nodes<N: Node>: Debug {
 
     /// Returns `true` if the node itself, or the host of an embedded node, has no fault.
     fn is_well(&self, id: NodeId) -> bool;
+
+    /// Returns the processor and the clocks of the node, or of the host of an embedded node.
+    fn machine(&self, id: NodeId, now: Instant) -> Machine;
 }
 
 /// The links between the nodes of a run.

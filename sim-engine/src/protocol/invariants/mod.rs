@@ -1,10 +1,14 @@
 //! Invariants, which are checked after every step.
 
 mod cluster;
+mod delivery;
+mod machine;
 mod reads;
 mod recovery;
 
 pub(crate) use cluster::{Links, Nodes};
+pub use delivery::Delivery;
+pub use machine::Machine;
 pub use reads::Reads;
 pub(crate) use reads::{Bits, known, there_is};
 pub use recovery::{Phase, Recovery, Window};
@@ -34,6 +38,15 @@ pub trait Invariant<N: Node>: Debug {
     fn reads(&self, _config: &N::Config) -> Reads {
         Reads::STEPS
     }
+
+    /// Returns `true` if [`delivered`](Self::delivered) is to be called.
+    fn reads_deliveries(&self) -> bool {
+        false
+    }
+
+    /// Notes a message before its receiver processes it. What a node has received is evidence that
+    /// does not depend on its own tables.
+    fn delivered(&mut self, _delivery: &Delivery<'_, N>) {}
 
     /// Checks a recovery. Called when the faults of the recovering nodes end, whenever another
     /// fault or crash happens before the time limit, and at the time limit. Liveness properties are
@@ -148,6 +161,11 @@ impl<'a, N: Node> Look<'a, N> {
         self.nodes.durable(id)
     }
 
+    /// Returns the processor and the clocks of a node.
+    pub fn machine(&self, id: NodeId) -> Machine {
+        self.nodes.machine(id, self.at)
+    }
+
     /// Returns `true` if the step contains anything in `reads`.
     pub fn has(&self, reads: Reads) -> bool {
         self.there_is.has(reads)
@@ -204,6 +222,11 @@ impl<'a, N: Node> End<'a, N> {
     /// Returns the durable state of a node.
     pub fn durable(&self, id: NodeId) -> &'a N::Durable {
         self.nodes.durable(id)
+    }
+
+    /// Returns the processor and the clocks of a node.
+    pub fn machine(&self, id: NodeId) -> Machine {
+        self.nodes.machine(id, self.at)
     }
 
     /// Returns the settings of the system.

@@ -1,6 +1,7 @@
 //! Recoveries: the state of a run after its faults have ended, for liveness properties.
 
 use super::cluster::{Links, Nodes};
+use super::machine::Machine;
 use crate::conditions::{DiskSpec, Link};
 use crate::id::{EventId, NodeId};
 use crate::protocol::node::{History, Node, NodeList};
@@ -57,6 +58,11 @@ impl<'a, N: Node> Recovery<'a, N> {
     /// Returns the durable state of a node.
     pub fn durable(&self, id: NodeId) -> &'a N::Durable {
         self.nodes.durable(id)
+    }
+
+    /// Returns the processor and the clocks of a node.
+    pub fn machine(&self, id: NodeId) -> Machine {
+        self.nodes.machine(id, self.at)
     }
 
     /// Returns the nodes of the run.

@@ -41,6 +41,11 @@ impl Clock {
         self.show(now, self.elapsed(now) + self.ahead)
     }
 
+    /// A copy whose readings do not count as those of the node.
+    pub(crate) fn observed(&self) -> Self {
+        self.clone()
+    }
+
     fn show(&self, now: Instant, nanos: i128) -> Instant {
         let shown = Instant::from_nanos(u64::try_from(nanos.max(0)).unwrap_or(u64::MAX));
         if shown != now {

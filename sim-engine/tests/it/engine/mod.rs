@@ -11,6 +11,7 @@ mod cuts;
 mod disk_faults;
 mod disks;
 mod embed;
+mod evidence;
 mod faults;
 mod filters;
 mod idle;

@@ -1,0 +1,33 @@
+//! What has happened to the processor and the clocks of a node, as invariants see it.
+
+use crate::time::Instant;
+
+/// The processor and the clocks of a node, or of the host of an embedded node. An invariant finds
+/// here whether a fault that excuses a violation has really happened.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Machine {
+    /// What its time of day shows.
+    pub time_of_day: Instant,
+    /// What its monotonic clock shows.
+    pub monotonic: Instant,
+    pub(crate) last_stalled: Option<Instant>,
+    pub(crate) last_clock_fault: Option<Instant>,
+}
+
+impl Machine {
+    /// A machine that has never had such a fault.
+    pub(crate) const fn faultless(now: Instant) -> Self {
+        Self { time_of_day: now, monotonic: now, last_stalled: None, last_clock_fault: None }
+    }
+
+    /// Returns `true` if the process was paused, or the processor slow, at `since` or later.
+    pub fn was_stalled(&self, since: Instant) -> bool {
+        self.last_stalled.is_some_and(|last| since <= last)
+    }
+
+    /// Returns `true` if a clock had an offset or drifted at `since` or later.
+    pub fn had_clock_fault(&self, since: Instant) -> bool {
+        self.last_clock_fault.is_some_and(|last| since <= last)
+    }
+}
