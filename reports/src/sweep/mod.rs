@@ -2,6 +2,7 @@
 
 mod annotations;
 mod chart;
+mod judged;
 mod junit;
 mod merge;
 mod rates;
@@ -13,6 +14,7 @@ mod text;
 
 pub use annotations::{annotations, markdown};
 pub use chart::chart;
+pub use judged::Judged;
 pub use junit::junit;
 pub use merge::append;
 pub(crate) use rates::FaultEffect;

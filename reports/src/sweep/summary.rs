@@ -5,8 +5,9 @@
 
 use std::collections::BTreeMap;
 
-use serde::{Deserialize, Serialize};
+use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
+use super::judged::Judged;
 use super::text::Seconds;
 use crate::sweep::text::as_text;
 
@@ -15,6 +16,7 @@ pub const FORMAT: &str = "partitura-sweep/2";
 
 /// The result of a sweep of one system.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(remote = "Self")]
 pub struct SweepSummary {
     /// [`FORMAT`].
     pub format: String,
@@ -85,6 +87,28 @@ pub struct SweepSummary {
     pub digest: String,
     /// Time measurements: the only nondeterministic part.
     pub timing: Timing,
+}
+
+/// A summary as it is written: with the shares that follow from its counts.
+#[derive(Serialize)]
+struct Written<'s> {
+    #[serde(flatten, serialize_with = "SweepSummary::serialize")]
+    counts: &'s SweepSummary,
+    judged: BTreeMap<&'s str, Judged>,
+}
+
+impl Serialize for SweepSummary {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        let judged = self.invariants.iter().map(|tally| (tally.name.as_str(), self.judged(tally)));
+        Written { counts: self, judged: judged.collect() }.serialize(serializer)
+    }
+}
+
+impl<'de> Deserialize<'de> for SweepSummary {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        // The derived function: `remote = "Self"` makes it an inherent one.
+        Self::deserialize(deserializer)
+    }
 }
 
 /// Whether an expectation is met, from the worst to the best.
@@ -219,7 +243,7 @@ pub struct InvariantTally {
     /// Exercised, but the check ran out of budget.
     #[serde(default)]
     pub undecided: u64,
-    /// The faults exceed what the protocol tolerates.
+    /// Not judged: the faults exceed what the protocol tolerates, or the settings are exempt.
     pub suspended: u64,
 }
 

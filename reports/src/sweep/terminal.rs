@@ -32,9 +32,7 @@ pub fn terminal(sweep: &SweepSummary, styled: bool) -> String {
     line(&mut out, "");
     let width = sweep.invariants.iter().map(|invariant| invariant.name.len()).max().unwrap_or(0);
     for invariant in &sweep.invariants {
-        let is_own = |violation: &&Violated| violation.invariant == invariant.name;
-        let violations: Vec<&Violated> = sweep.violated.iter().filter(is_own).collect();
-        invariant_line(&mut out, (invariant, &violations), width, styled);
+        invariant_line(&mut out, sweep, invariant, width, styled);
     }
     line(&mut out, "");
     numbers(&mut out, sweep);
@@ -52,18 +50,24 @@ fn line(out: &mut String, text: &str) {
 
 fn invariant_line(
     out: &mut String,
-    (invariant, violations): (&InvariantTally, &[&Violated]),
+    sweep: &SweepSummary,
+    invariant: &InvariantTally,
     width: usize,
     styled: bool,
 ) {
     let InvariantTally { name, held, violated, not_exercised, undecided, suspended, .. } =
         invariant;
+    let judged = sweep.judged(invariant);
+    let exempt = sweep.exempt.iter().filter(|exempt| exempt.invariant == *name);
+    let exempt: u64 = exempt.map(|exempt| exempt.seeds.saturating_sub(exempt.violated)).sum();
+    let exempt = exempt.min(*suspended);
     let mut counts = vec![format!("held {held}")];
     for (n, word) in [
         (violated, "violated"),
         (not_exercised, "not exercised"),
         (undecided, "undecided"),
-        (suspended, "suspended"),
+        (&(suspended - exempt), "suspended"),
+        (&exempt, "exempt"),
     ] {
         if *n > 0 {
             counts.push(format!("{word} {n}"));
@@ -74,8 +78,12 @@ fn invariant_line(
         (0, _) => paint("32", "✓", styled),
         (_, _) => paint("1;31", "✕", styled),
     };
-    line(out, &format!("  {sign} {name:<width$}  {}", counts.join(", ")));
-    for violation in violations {
+    let mut counts = counts.join(", ");
+    if let Some(percent) = judged.percent.filter(|percent| *percent < 100) {
+        let _infallible = write!(counts, " · judged in {percent} %");
+    }
+    line(out, &format!("  {sign} {name:<width$}  {counts}"));
+    for violation in sweep.violated.iter().filter(|violation| violation.invariant == *name) {
         violation_lines(out, violation, &" ".repeat(width + 6));
     }
 }

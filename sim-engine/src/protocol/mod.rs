@@ -9,9 +9,11 @@ mod recorded;
 pub use random::{Exemption, SURVIVED, Setting};
 pub use recorded::{EdgeBy, Recorded, RecordedEdge, RecordedNode, RecordedOption, Replay, Scale};
 
+use crate::conditions::{DiskSpec, Link};
 use crate::id::NodeId;
 use crate::protocol::invariants::Invariant;
 use crate::protocol::node::{Lexicon, Mutant, Node, NodeList};
+use crate::time::Duration;
 
 /// A protocol.
 pub trait Protocol {
@@ -78,7 +80,21 @@ pub trait Protocol {
         Ok(())
     }
 
-    /// Returns what these settings may violate under faults of these kinds.
+    /// Returns how long the system needs after faults until its liveness properties hold, or why
+    /// these settings guarantee no progress. `--randomize` allows that time, but at least that of
+    /// the scenario.
+    fn recovery_time(
+        _config: &<Self::Node as Node>::Config,
+        _node_list: &NodeList<<Self::Node as Node>::Role>,
+        _link: &Link,
+        _disk: DiskSpec,
+    ) -> Result<Duration, &'static str> {
+        Ok(Duration::ZERO)
+    }
+
+    /// Returns what these settings may violate under faults of these kinds. If only a fault can
+    /// cause a violation, prefer [`Violation::exempt_if`](crate::Violation::exempt_if): it excuses
+    /// only the runs in which that fault was the cause.
     fn exemptions(_config: &<Self::Node as Node>::Config, _faults: &[&str]) -> Vec<Exemption> {
         Vec::new()
     }

@@ -3,10 +3,12 @@
 use std::collections::BTreeSet;
 
 use serde_json::Value;
-use sim_engine::{Exemption, InvariantInfo, Meaning, Mutant, Outcome, Recording, Topology, Trace};
+use sim_engine::{
+    Duration, Exemption, InvariantInfo, Meaning, Mutant, Outcome, Recording, Topology, Trace,
+};
 
 use super::judge::{Expectation, judge};
-use super::protocol::{Built, Draft, Drawn, Entry, Facts, Fork, Logs, Runner, Timetable};
+use super::protocol::{Built, Delays, Draft, Drawn, Entry, Facts, Fork, Logs, Runner, Timetable};
 use super::subjects;
 use crate::check::{Scenario, nodes_of, topology};
 use crate::document::{Complaint, Path, Problem, suggest};
@@ -42,6 +44,8 @@ pub struct Prepared {
     pub facts: &'static [&'static str],
     /// What random settings may violate.
     pub(crate) exemptions: Vec<Exemption>,
+    /// Why random settings guarantee no progress, if they do not.
+    pub(crate) no_progress: Option<&'static str>,
     /// The file, with the variant and the changes applied.
     pub(super) value: Value,
     /// What the caption of each step is about.
@@ -104,6 +108,7 @@ pub fn prepare(
         topology,
         facts: entry.facts,
         exemptions,
+        no_progress: None,
         value: scenario.value().clone(),
         subjects,
         logs,
@@ -148,6 +153,11 @@ impl Prepared {
     #[doc(hidden)]
     pub fn drawn(&self, seed: u64) -> Drawn {
         self.runner.drawn(seed)
+    }
+
+    /// How long a recovery takes with these delays, or why progress is not guaranteed.
+    pub(crate) fn recovery_time(&self, delays: Delays) -> Result<Duration, &'static str> {
+        self.runner.recovery_time(delays)
     }
 
     /// Runs `seed` with another continuation.

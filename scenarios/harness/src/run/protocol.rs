@@ -4,8 +4,8 @@ use std::sync::{Arc, Mutex};
 
 use schemars::{JsonSchema, Schema, SchemaGenerator};
 use sim_engine::{
-    Durable, Exemption, Instant, InvariantInfo, Meaning, Mutant, MutantInfo, Node, Operation,
-    Outcome, PlannedOperation, Protocol, Recorded, Recording, Setting, Topology, Trace,
+    Delay, Durable, Duration, Exemption, Instant, InvariantInfo, Meaning, Mutant, MutantInfo, Node,
+    Operation, Outcome, PlannedOperation, Protocol, Recorded, Recording, Setting, Topology, Trace,
 };
 
 use super::judge::Line;
@@ -57,6 +57,21 @@ pub(crate) trait Runner: std::fmt::Debug {
     fn drawn(&self, seed: u64) -> Drawn;
     /// Runs a scenario without random faults as `seed` does, and differently after the fork.
     fn forked(&self, seed: u64, fork: Fork<'_>) -> Outcome;
+    /// [`Protocol::recovery_time`] with these durations of messages and syncs.
+    fn recovery_time(&self, delays: Delays) -> Result<Duration, &'static str>;
+}
+
+/// How long messages and disk syncs take without faults.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Delays {
+    pub(crate) message: Delay,
+    pub(crate) sync: Delay,
+}
+
+impl Delays {
+    pub(crate) const fn of(file: &ScenarioFile) -> Self {
+        Self { message: file.network.delay, sync: file.disk.sync }
+    }
 }
 
 /// Another continuation of a run.

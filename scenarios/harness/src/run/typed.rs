@@ -7,7 +7,7 @@ use sim_engine::{
 };
 
 use super::names::Names;
-use super::protocol::{Built, Draft, Drawn, Facts, Fork, Runner, Timetable};
+use super::protocol::{Built, Delays, Draft, Drawn, Facts, Fork, Runner, Timetable};
 use super::steps::{AdminFile, Planned, plan_chaos, plan_steps};
 use super::workload::Workloads;
 use crate::check::{NodeFile, nodes_path};
@@ -150,6 +150,11 @@ impl<P: Protocol> Runner for Typed<P> {
         let invariants = P::invariants();
         let spec = Spec { steps, operations, invariants, ..self.spec(seed, fork.until) };
         (self.execute)(spec, Some((fork.at, fork.seed))).0
+    }
+
+    fn recovery_time(&self, delays: Delays) -> Result<Duration, &'static str> {
+        let link = Link { delay: delays.message, ..self.link };
+        P::recovery_time(&self.config, &self.node_list, &link, DiskSpec { sync: delays.sync })
     }
 
     fn drawn(&self, seed: u64) -> Drawn {

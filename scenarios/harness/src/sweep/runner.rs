@@ -71,7 +71,7 @@ impl Source {
         };
         let mut result = run_seed(&drawn, seed);
         if let Ok(ended) = &mut result.end {
-            ended.set_exempt(drawn.exemptions);
+            ended.set_exempt(drawn.exemptions, drawn.no_progress);
         }
         result
     }

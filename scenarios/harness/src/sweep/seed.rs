@@ -137,14 +137,19 @@ impl Ended {
             .or_else(|| any(Reason::Undecided, with(Status::Undecided).collect()))
     }
 
-    /// An invariant that may be violated does not leave the verdict undecided.
-    pub(crate) fn set_exempt(&mut self, exempt: Vec<Exemption>) {
-        for (name, status) in &mut self.invariants {
-            if *status == Status::Undecided && exempt.iter().any(|it| it.invariant == *name) {
-                *status = Status::Suspended;
+    /// Adds what the settings do not guarantee. Such an invariant is not judged: it cannot count as
+    /// held, nor leave the verdict undecided.
+    pub(crate) fn set_exempt(&mut self, exempt: Vec<Exemption>, no_progress: Option<&'static str>) {
+        self.exempt.retain(|own| exempt.iter().all(|it| it.invariant != own.invariant));
+        for (invariant, status) in &mut self.invariants {
+            if exempt.iter().any(|exemption| exemption.invariant == *invariant) {
+                if *status != Status::Violated {
+                    *status = Status::Suspended;
+                }
+            } else if let (Status::Suspended, Some(reason)) = (*status, no_progress) {
+                self.exempt.push(Exemption { invariant, reason });
             }
         }
-        self.exempt.retain(|own| exempt.iter().all(|it| it.invariant != own.invariant));
         self.exempt.extend(exempt);
     }
 

@@ -1,10 +1,11 @@
 //! Random settings: each seed draws the configuration, the number of nodes, delays, the workload,
 //! the kinds of faults and the commands of administrators.
 
+mod recovery;
 mod steps;
 
 use serde_json::{Value, json};
-use sim_engine::{Duration, Rng, RngPurpose};
+use sim_engine::{Rng, RngPurpose};
 
 use super::prepared::{Prepared, prepare};
 use super::protocol::Entry;
@@ -54,9 +55,14 @@ pub fn randomized(
     let index = scenario.system(system)?;
     let mut draw = Draw { scenario, chaos, system: index, entry, rng, changes: Vec::new() };
     let mut attempt = || {
-        let changes = draw.all();
+        draw.all();
+        // The protocol can tell its recovery time only from settings that it has read.
+        let drawn = scenario.clone().with_values(&draw.changes)?;
+        let no_progress = draw.recovery(&drawn, &prepare(&drawn, system, mutant)?);
+        let changes = std::mem::take(&mut draw.changes);
         let scenario = scenario.clone().with_values(&changes)?;
         let mut prepared = prepare(&scenario, system, mutant)?;
+        prepared.no_progress = no_progress;
         prepared.expectation = prepared.expectation.with_random_settings(&prepared.exemptions);
         Ok(Randomized { scenario, prepared, changes })
     };
@@ -73,8 +79,9 @@ struct Draw<'s> {
 }
 
 impl Draw<'_> {
-    /// Returns the changed fields with their values.
-    fn all(&mut self) -> Vec<(String, Value)> {
+    /// Draws everything but the recovery.
+    fn all(&mut self) {
+        self.changes.clear();
         self.settings();
         let servers = self.nodes();
         self.span("network.delay", DELAYS, true);
@@ -83,9 +90,7 @@ impl Draw<'_> {
         let survives = |kind| self.entry.survives.contains(kind);
         let aims = steps::AIMED.iter().all(survives) && self.is(50);
         self.faults(aims);
-        self.recovery();
         self.steps(&servers, aims);
-        std::mem::take(&mut self.changes)
     }
 
     fn is(&mut self, percent: u32) -> bool {
@@ -98,7 +103,13 @@ impl Draw<'_> {
     }
 
     fn change(&mut self, path: impl Into<String>, value: Value) {
-        self.changes.push((path.into(), value));
+        let path = path.into();
+        self.undo(&path);
+        self.changes.push((path, value));
+    }
+
+    fn undo(&mut self, path: &str) {
+        self.changes.retain(|(changed, _)| changed != path);
     }
 
     /// A third of the fields of the configuration.
@@ -178,18 +189,6 @@ impl Draw<'_> {
         if self.is(50) {
             let most = self.rng.between(1, 3);
             self.change("chaos.down_max", json!(most));
-        }
-    }
-
-    /// The time for liveness properties. With long timeouts or delays they need more than that of
-    /// the file.
-    fn recovery(&mut self) {
-        let (until, duration) = (self.chaos.until, self.scenario.file.duration);
-        let rest = Duration::nanos(duration.as_nanos().saturating_sub(until.as_nanos()));
-        let factor = if self.is(50) { 3 } else { 1 };
-        if rest > Duration::ZERO && (factor > 1 || self.chaos.within.is_none()) {
-            self.change("chaos.within", json!(rest.times(factor)));
-            self.change("duration", json!(until + rest.times(factor) + Duration::millis(100)));
         }
     }
 

@@ -1,0 +1,88 @@
+//! The recovery after random faults: as long as the settings need, and with delays under which the
+//! protocol promises progress.
+//!
+//! Delays beyond the timeouts are the hardest test of safety, but no protocol makes progress with
+//! them. They therefore become a fault that ends with the others, as in the partial synchrony of
+//! Dwork, Lynch and Stockmeyer (1988).
+
+use serde_json::{Value, json};
+use sim_engine::Duration;
+
+use super::Draw;
+use crate::check::Scenario;
+use crate::run::prepared::Prepared;
+use crate::run::protocol::Delays;
+
+/// The longest recovery, as a multiple of the duration of the scenario.
+const DURATIONS_MAX: u64 = 10;
+
+/// The time between the end of the recovery and that of the run.
+const AFTERWARDS: Duration = Duration::millis(100);
+
+impl Draw<'_> {
+    /// Sets the recovery for the drawn scenario. Returns why it guarantees no progress, if so.
+    pub(super) fn recovery(&mut self, drawn: &Scenario, system: &Prepared) -> Option<&'static str> {
+        let slowest = Delays::of(&drawn.file);
+        let tolerated = |delays| Some((delays, system.recovery_time(delays).ok()?));
+        let Some((delays, need)) = self.faster_delays(drawn).into_iter().find_map(tolerated) else {
+            self.allow(Duration::ZERO);
+            return system.recovery_time(slowest).err();
+        };
+        let mut need = need;
+        if delays != slowest {
+            self.end_with_faults(drawn, delays);
+            // The last slow message and the last slow sync reach into the recovery.
+            need = need + slowest.message.longest() + slowest.sync.longest();
+        }
+        self.allow(need);
+        None
+    }
+
+    /// The drawn delays, then those with more and more values of the file.
+    fn faster_delays(&self, drawn: &Scenario) -> Vec<Delays> {
+        let (slowest, own) = (Delays::of(&drawn.file), Delays::of(&self.scenario.file));
+        let mut all = vec![slowest, Delays { message: own.message, ..slowest }];
+        // A random `slow-disk` would replace the lasting one, and leave a fast disk behind.
+        let kinds = drawn.file.chaos.iter().flat_map(|chaos| &chaos.kinds);
+        if kinds.into_iter().all(|kind| kind != "slow-disk") {
+            all.extend([Delays { sync: own.sync, ..slowest }, own]);
+        }
+        all
+    }
+
+    /// Turns the drawn delays that differ from `afterwards` into faults.
+    fn end_with_faults(&mut self, drawn: &Scenario, afterwards: Delays) {
+        let slowest = Delays::of(&drawn.file);
+        let mut faults = Vec::new();
+        if slowest.message != afterwards.message {
+            self.undo("network.delay");
+            faults.push(json!({ "delay": { "takes": slowest.message } }));
+        }
+        if slowest.sync != afterwards.sync {
+            self.undo("disk.sync");
+            faults.push(json!({ "slow-disk": { "node": "all nodes", "takes": slowest.sync } }));
+        }
+        let lasts = self.chaos.until;
+        let step =
+            |fault: Value| json!({ "at": "0s", "lasts": lasts, "may_miss": true, "do": fault });
+        let earlier = drawn.value()["steps"].as_array().into_iter().flatten().cloned();
+        self.change("steps", earlier.chain(faults.into_iter().map(step)).collect());
+    }
+
+    /// Sets the time for liveness properties: at least that of the file.
+    fn allow(&mut self, need: Duration) {
+        let (until, duration) = (self.chaos.until, self.scenario.file.duration);
+        let rest = Duration::nanos(duration.as_nanos().saturating_sub(until.as_nanos()));
+        if rest == Duration::ZERO {
+            return;
+        }
+        // If the protocol does not know its time, half of the seeds get more.
+        let is_guess = need == Duration::ZERO && self.is(50);
+        let need = if is_guess { rest.times(3) } else { need.min(duration.times(DURATIONS_MAX)) };
+        if self.chaos.within.is_none_or(|own| own < need) {
+            let within = need.max(rest);
+            self.change("chaos.within", json!(within));
+            self.change("duration", json!(until + within + AFTERWARDS));
+        }
+    }
+}
