@@ -6,7 +6,7 @@ use std::path::Path;
 
 use serde_json::{Value, json};
 
-use crate::folder::Folder;
+use crate::folder::{Folder, assert_result};
 
 fn read(path: &str) -> Value {
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join(path);
@@ -15,14 +15,6 @@ fn read(path: &str) -> Value {
 
 fn finding(name: &str) -> Value {
     read(&format!("../docs/findings/{name}.json"))["run"].take()
-}
-
-/// Checks the exit code and a part of the output of a command.
-#[track_caller]
-fn assert_result(folder: &Folder, words: &str, code: i32, part: &str) {
-    let (found, out, err) = folder.texts(&format!("{words} --no-files"));
-    let text = (out + &err).split_whitespace().collect::<Vec<_>>().join(" ");
-    assert!(found == code && text.contains(part), "{words}: {found}: {text}");
 }
 
 #[test]

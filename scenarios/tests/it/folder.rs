@@ -53,3 +53,11 @@ impl Drop for Folder {
         let _ignored = std::fs::remove_dir_all(&self.0);
     }
 }
+
+/// Checks the exit code and a part of the output of a command.
+#[track_caller]
+pub(crate) fn assert_result(folder: &Folder, words: &str, code: i32, part: &str) {
+    let (found, out, err) = folder.texts(&format!("{words} --no-files"));
+    let text = (out + &err).split_whitespace().collect::<Vec<_>>().join(" ");
+    assert!(found == code && text.contains(part), "{words}: {found}: {text}");
+}

@@ -32,4 +32,5 @@ mod report;
 mod schema;
 mod sweep;
 mod topology;
+mod verdicts;
 mod verify;

@@ -1,0 +1,1 @@
+//! Raft, Multi-Raft, Paxos and ZAB.

@@ -1,0 +1,1 @@
+//! Locks, leases, primary-backup and atomic commit.

@@ -1,0 +1,7 @@
+//! What the invariants of each family report, excuse and leave alone.
+
+mod cluster;
+mod consensus;
+mod leases;
+mod redis;
+mod stores;

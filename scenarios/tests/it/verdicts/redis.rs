@@ -1,0 +1,1 @@
+//! Redis replication and Sentinel.

@@ -1,0 +1,1 @@
+//! Quorum stores, Dynamo, sharding, Chord and gossip.
