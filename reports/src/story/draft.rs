@@ -52,6 +52,9 @@ pub(super) struct Draft {
     pub(super) repeat_cost: i32,
     /// True if it describes two events.
     pub(super) is_merged: bool,
+    /// A shorter sentence for two events. It replaces the sentence only after the story is
+    /// selected, which therefore does not depend on the length of captions.
+    pub(super) shortened: Option<String>,
 }
 
 impl Draft {
@@ -219,6 +222,7 @@ impl<'a> Drafts<'_, 'a> {
             sources: vec![event.id],
             repeat_cost,
             is_merged: false,
+            shortened: None,
         });
     }
 

@@ -113,6 +113,7 @@ impl Story {
         rank(scene, &mut drafts);
         let untold = outside + drafts.len().saturating_sub(STEPS_MAX);
         drafts.truncate(STEPS_MAX);
+        shorten_merged(&mut drafts);
         drafts.order_by(Draft::order);
         let steps = drafts.into_iter().zip(1..).map(|(draft, number)| StoryStep {
             number,
@@ -219,7 +220,7 @@ fn merge_simultaneous(scene: &Scene<'_>, drafts: &mut Vec<Draft>) {
             {
                 let is_fact = |draft: &Draft| draft.sign.is_none() && !draft.is_from_scenario();
                 let are_facts = is_fact(last) && is_fact(&draft);
-                last.sentence = joined(scene, last, &draft, are_facts);
+                join_captions(scene, last, &draft, are_facts);
                 // The step is that of the more important fact, however long the captions are.
                 if are_facts && draft.score > last.score {
                     last.event = draft.event;
@@ -237,20 +238,27 @@ fn merge_simultaneous(scene: &Scene<'_>, drafts: &mut Vec<Draft>) {
     *drafts = merged;
 }
 
-/// The caption of two simultaneous events. Of two facts that repeat each other, or are too long
+/// Adds the caption of a simultaneous event. Of two facts that repeat each other, or are too long
 /// together, the more important one is enough.
-fn joined(scene: &Scene<'_>, first: &Draft, second: &Draft, are_facts: bool) -> String {
+fn join_captions(scene: &Scene<'_>, first: &mut Draft, second: &Draft, are_facts: bool) {
     // After "The disk of n1 …", "It" would be the disk.
     let predicate = second.predicate(scene).filter(|_| !first.is_side_fault());
     let rest = predicate.map_or_else(|| second.sentence.clone(), |rest| format!("It {rest}"));
     let is_too_much = first.sentence.len() + rest.len() > MERGED_MAX
         || predicate.is_some_and(|predicate| words::has_verb_of(&first.sentence, predicate));
-    if !(is_too_much && are_facts) {
-        format!("{} {rest}", first.sentence)
-    } else if second.score > first.score {
-        second.sentence.clone()
-    } else {
-        first.sentence.clone()
+    let important = if second.score > first.score { &second.sentence } else { &first.sentence };
+    first.shortened = (is_too_much && are_facts).then(|| important.clone());
+    first.sentence = format!("{} {rest}", first.sentence);
+}
+
+/// Uses the shorter captions of merged events, unless another step has the same one.
+fn shorten_merged(drafts: &mut [Draft]) {
+    for index in 0..drafts.len() {
+        let shortened = drafts[index].shortened.take();
+        let is_new = |short: &String| drafts.iter().all(|other| other.sentence != *short);
+        if let Some(short) = shortened.filter(is_new) {
+            drafts[index].sentence = short;
+        }
     }
 }
 

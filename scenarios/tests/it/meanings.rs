@@ -11,11 +11,13 @@ use sim_engine::{Fact, Meaning, NodeId, Payload, Recording, Timer};
 
 use crate::figures::report_of;
 use crate::rewording::reworded;
-use crate::selection::systems;
+use crate::selection::{every_system, only, systems};
 
 /// Scenarios whose figures need meanings, each other ones.
-const FIGURES: [&str; 11] = [
+const FIGURES: [&str; 13] = [
     "split-brain",
+    "raft-crash-4-some-followers@vanishes",
+    "zab-sync-strategies@trunc",
     "raft-joint-consensus",
     "raft-elect@split-vote",
     "raft-multi-group-sharded-kv",
@@ -62,6 +64,8 @@ fn marks(report: &Report) -> Vec<String> {
         marks.push(format!("step {} {:?} {:?}", step.event, step.node, step.sign));
     }
     marks.sort();
+    // A line is interrupted where it would cross a word.
+    marks.dedup_by(|one, other| one == other && one.starts_with("line"));
     marks
 }
 
@@ -93,6 +97,22 @@ fn marks_depend_on_meanings_and_not_on_words() {
         assert_eq!(difference(&original, &marks(&other)), [""; 0], "{name} reworded");
         assert_ne!(original, marks(&without_meanings(&report)), "{name} without meanings");
     }
+}
+
+#[test]
+#[cfg_attr(unoptimized, ignore = "draws the catalog twice: cargo test --release")]
+fn rewording_changes_no_mark_in_the_catalog() {
+    let mut changed = Vec::new();
+    // Variants repeat the words of their scenario; `PARTITURA_ONLY=` adds them.
+    let is_drawn = |scenario: &Scenario| scenario.variant.is_none() || only().is_some();
+    for (scenario, prepared) in every_system().filter(|(scenario, _)| is_drawn(scenario)) {
+        let report = report_of(&prepared, run(&prepared, scenario.seed(), Recording::Everything));
+        let difference = difference(&marks(&report), &marks(&reworded(&report)));
+        if !difference.is_empty() {
+            changed.push(format!("{} {}: {difference:?}", report.scenario, report.system));
+        }
+    }
+    assert!(changed.is_empty(), "{changed:#?}");
 }
 
 /// All numbers that a comparison measures.

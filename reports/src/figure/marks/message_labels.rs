@@ -22,6 +22,9 @@ pub(super) fn contents(frame: &Frame<'_>, lines: &[(&Message<'_>, Segment)]) -> 
     for pair in lines.iter().filter(|(message, _)| is_labeled(frame, message)) {
         by_text.entry(text_of(frame, pair.0)).or_default().push(pair);
     }
+    // In the order of the messages, not in that of their words.
+    let mut by_text: Vec<_> = by_text.into_iter().collect();
+    by_text.order_by(|(_, lines)| lines[0].0.id);
     let mut labels = Vec::new();
     for (text, mut lines) in by_text {
         lines.order_by(|(_, line)| line.length());

@@ -20,7 +20,10 @@ pub(super) fn marks(frame: &Frame<'_>) -> Vec<Mark> {
         rounds.entry((message.sent_at, message.from, message.kind)).or_default().push(message);
     }
     let (mut arrows, mut texts) = (Vec::new(), Vec::new());
-    for round in rounds.into_values() {
+    // Labels compete for room in this order, which must not depend on the names of the kinds.
+    let mut rounds: Vec<_> = rounds.into_values().collect();
+    rounds.order_by(|round| (round[0].sent_at, round[0].from, round[0].id));
+    for round in rounds {
         let mut lines = Vec::new();
         for &message in &round {
             if !join_exchange(frame, &mut arrows, message)
