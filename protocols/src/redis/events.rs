@@ -327,6 +327,7 @@ pub enum SentinelEvent {
         topics = Topics::OTHER,
         details = reply_details(command, reply)
     )]
+    #[fact(means = Meaning::Replies { command: command.clone(), reply: reply.clone() })]
     Reply {
         /// The command.
         command: String,

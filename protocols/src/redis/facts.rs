@@ -1,6 +1,6 @@
 //! What servers report: one fact for each line in the log of Redis that concerns replication.
 
-use sim_engine::{NodeId, Topics};
+use sim_engine::{Meaning, NodeId, Topics};
 
 use super::cluster::ClusterFact;
 use super::events::SentinelEvent;
@@ -269,6 +269,7 @@ pub enum Fact {
     },
     /// The reply to an administrator.
     #[fact(weight = 20, topics = Topics::OTHER)]
+    #[fact(meanings = replies(text))]
     Reply {
         /// The command and the reply: `SET x 1 => "OK"`.
         text: String,
@@ -300,6 +301,7 @@ pub enum Fact {
         topics = Topics::OTHER,
         caption = "{node} refuses the command of an administrator: {why}"
     )]
+    #[fact(meanings = replies(text))]
     CommandRefused {
         /// The command and the reply.
         text: String,
@@ -344,4 +346,12 @@ fn id_change(cause: &str) -> &'static str {
         "restart" => "position-restored",
         _ => "id-change",
     }
+}
+
+/// The meaning of `COMMAND => REPLY`, the notation of recordings.
+fn replies(text: &str) -> Vec<Meaning> {
+    let parts = text.split_once(" => ").into_iter();
+    parts
+        .map(|(command, reply)| Meaning::Replies { command: command.into(), reply: reply.into() })
+        .collect()
 }

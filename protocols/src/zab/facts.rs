@@ -184,6 +184,7 @@ pub enum Fact {
     ReplyReceived { from: NodeId, zxid: Zxid },
     /// The result of a command.
     #[fact(weight = 64, caption = "{node} calls {call}: {result}.", topics = Topics::OTHER)]
+    #[fact(means = Meaning::Replies { command: call.clone(), reply: result.clone() })]
     ClientReply { call: String, result: String },
     /// A server has opened or continued the session of the client.
     #[fact(topics = Topics::OTHER)]

@@ -6,7 +6,7 @@ use serde::Serialize;
 use sim_engine::{Instant, InvariantKind, InvariantResult};
 
 use crate::comparison::MeasurementsJson;
-use crate::measure::{Measured, two_leaders};
+use crate::measure::Measured;
 use crate::report::Report;
 use crate::story::{Millis, Story};
 
@@ -81,7 +81,7 @@ struct Times {
     #[serde(rename = "unavailable_ms")]
     unavailable: Millis,
     #[serde(rename = "two_leaders_ms")]
-    two_leaders: Option<Millis>,
+    two_leaders: Millis,
     #[serde(rename = "leaderless_ms")]
     leaderless: Millis,
     forced_writes: u64,
@@ -156,7 +156,7 @@ pub fn outcome_json(report: &Report) -> OutcomeJson {
         measurements: Times {
             compared: None,
             unavailable: Millis::from(measured.unavailable),
-            two_leaders: two_leaders(outcome, &report.trace).map(Millis::from),
+            two_leaders: Millis::from(measured.two_leaders),
             leaderless: Millis::from(measured.leaderless),
             forced_writes: measured.forced_writes,
             spans: measured.spans.iter().map(|(name, sum)| (*name, Millis::from(*sum))).collect(),

@@ -2,10 +2,10 @@
 
 use std::fmt::Write;
 
-use sim_engine::{CauseGraph, Chain, InvariantResult, Status};
+use sim_engine::{CauseGraph, Chain, Duration, Instant, InvariantResult, Outage, Status};
 
 use crate::lang::{fragment, padded, translate, wrap_columns};
-use crate::measure::{Holders, two_leaders};
+use crate::measure::Holders;
 use crate::report::Report;
 use crate::story::{Story, reasons, words};
 
@@ -222,20 +222,25 @@ impl Writer {
 
     fn times(&mut self, report: &Report) {
         let measured = &report.outcome.measurements;
-        let two = two_leaders(&report.outcome, &report.trace).unwrap_or_default();
+        let two = measured.two_leaders;
         let times = match Holders::of(&report.trace) {
             Some(holders) => [(two, "two holders"), (holders.stalled(), "stalled")],
             None => [(two, "two leaders"), (measured.leaderless, "no leader")],
         };
         let spans = measured.spans.iter();
         let spans = spans.map(|(name, sum)| (*sum, name.strip_suffix("_ms").unwrap_or(name)));
-        let times: Vec<String> = times
-            .into_iter()
-            .chain([(measured.unavailable, "unavailable")])
-            .chain(spans)
-            .filter(|(length, _)| length.as_nanos() > 0)
-            .map(|(length, words)| format!("{words} {}", words::short_ms(length.as_nanos())))
-            .collect();
+        let in_words = |(length, name): (Duration, &str)| {
+            let time = words::short_ms(length.as_nanos());
+            (length > Duration::ZERO).then(|| format!("{name} {time}"))
+        };
+        let mut times: Vec<String> = times.into_iter().filter_map(in_words).collect();
+        if let Some(outage) = in_words((measured.unavailable, "unavailable")) {
+            times.push(match worst_served(report) {
+                Some(client) => format!("{outage} for {client}"),
+                None => outage,
+            });
+        }
+        times.extend(spans.filter_map(in_words));
         if !times.is_empty() {
             self.entry("times", &times.join(", "));
         }
@@ -259,6 +264,15 @@ impl Writer {
         let head = self.paint(Style::Dim, &format!("  {}", padded(name, 11)));
         self.wrapped(&format!("{head} "), 14, text);
     }
+}
+
+/// The client with the longest outage, if there are several clients.
+fn worst_served(report: &Report) -> Option<&str> {
+    let history = &report.outcome.history;
+    let outages = history.outages(Instant::ZERO + report.outcome.simulated, report.refusals);
+    let client = outages.into_iter().max_by_key(Outage::length)?.client;
+    let has_others = history.operations.iter().any(|record| record.client != client);
+    has_others.then(|| report.trace.node_list.name(client))
 }
 
 #[cfg(test)]

@@ -15,8 +15,8 @@ pub use writes::{ClientWrites, Period, WriteState};
 use std::ops::Range;
 
 use sim_engine::{
-    Duration, Ending, EventKind, FaultView, Instant, Meaning, NodePart, Operation, OperationRecord,
-    Outcome, Trace,
+    Duration, Ending, EventKind, FaultView, History, Instant, Meaning, NodePart, Operation,
+    OperationRecord, Outcome, Trace,
 };
 
 use crate::sort::IntoSet;
@@ -87,22 +87,32 @@ impl Measured {
     /// Measures a run whose clients read all keys back from the time `read_back` on. Returns `None`
     /// if the trace has discarded events.
     pub fn of(outcome: &Outcome, trace: &Trace, read_back: Option<Instant>) -> Option<Self> {
+        Self::with_refusals(outcome, trace, read_back, &[])
+    }
+
+    /// Like [`of`](Self::of), with the failures that are regular replies of the protocol.
+    pub fn with_refusals(
+        outcome: &Outcome,
+        trace: &Trace,
+        read_back: Option<Instant>,
+        refusals: &[&str],
+    ) -> Option<Self> {
         if trace.forgotten > 0 {
             return None;
         }
-        let all = &outcome.history.operations;
-        let is_workload =
-            |it: &OperationRecord| is_write(it) || read_back.is_none_or(|at| it.invoked_at < at);
-        let (workload, checks) =
-            all.split_at(all.iter().rposition(is_workload).map_or(0, |i| i + 1));
+        let Parts { workload, checks } = Parts::of(&outcome.history, read_back);
+        let mut outages = outcome.history.outages(Instant::ZERO + outcome.simulated, refusals);
+        outages
+            .retain(|outage| workload.last().is_some_and(|it| outage.time.start <= it.invoked_at));
         let ends = workload.iter().map(|it| it.ended.as_ref().map_or(trace.end, |ended| ended.at));
+        let ends = ends.chain(outages.iter().map(|outage| outage.time.end));
         let start = workload.first().map_or(Instant::ZERO, |it| it.invoked_at);
         let window = start..ends.max().unwrap_or(trace.end);
         let lost = read_back.and_then(|_| reads::lost(workload, checks));
         let fault = first_fault(trace);
         let split = fault.as_ref().map_or(window.end, |it| it.from.clamp(start, window.end));
         let writers = workload.iter().filter(|it| is_write(it)).map(|it| it.client).into_set();
-        let client = |id| ClientWrites::of(id, trace, workload, lost.as_ref());
+        let client = |id| ClientWrites::of(id, trace, workload, &outages, lost.as_ref());
         let is_unknown = |it: &&_| matches!(ending(it), None | Some(Ending::Unknown(_)));
         Some(Self {
             seed: outcome.seed,
@@ -124,16 +134,33 @@ impl Measured {
     }
 }
 
-/// The time with more leaders than shards. The engine counts the leaders of all shards together, so
-/// the time is unknown if there are several and the trace has discarded events.
-pub(crate) fn two_leaders(outcome: &Outcome, trace: &Trace) -> Option<Duration> {
-    let counted = outcome.measurements.two_leaders;
-    if trace.forgotten > 0 {
-        return (counted < outcome.simulated).then_some(counted);
+/// The operations of a run.
+struct Parts<'h> {
+    workload: &'h [OperationRecord],
+    /// The final reads, which reveal lost writes.
+    checks: &'h [OperationRecord],
+}
+
+impl<'h> Parts<'h> {
+    fn of(history: &'h History, read_back: Option<Instant>) -> Self {
+        let all = &history.operations;
+        let is_workload =
+            |it: &OperationRecord| is_write(it) || read_back.is_none_or(|at| it.invoked_at < at);
+        let length = all.iter().rposition(is_workload).map_or(0, |last| last + 1);
+        let (workload, checks) = all.split_at(length);
+        Self { workload, checks }
     }
-    let start = trace.events.iter().take_while(|event| event.at == Instant::ZERO);
-    let shards = start.filter(|it| matches!(&it.what, EventKind::StateChanged(now) if now.leads));
-    Some(if shards.count() > 1 { Leadership::of(trace).two_leaders() } else { counted })
+}
+
+/// Returns [`Measured::lost`], which needs no trace.
+pub fn lost_writes(history: &History, read_back: Option<Instant>) -> Option<u64> {
+    let Parts { workload, checks } = Parts::of(history, read_back);
+    read_back.and_then(|_| reads::lost(workload, checks)).map(|lost| count(lost.iter()))
+}
+
+/// Returns [`Measured::stale_reads`], which needs no trace.
+pub fn stale_reads(history: &History, read_back: Option<Instant>) -> u64 {
+    reads::stale(Parts::of(history, read_back).workload)
 }
 
 fn first_fault(trace: &Trace) -> Option<FirstFault> {

@@ -45,7 +45,10 @@ fn losses_are_counted_only_if_every_write_is_checked() {
 #[test]
 fn a_stalled_write_is_an_outage_and_an_idle_client_is_not() {
     let writes = [write(0..1, "a", 1), write(500..501, "b", 2), write(600..900, "c", 3)];
-    let client = ClientWrites::of(NodeId::new(0), &sample::split_brain().trace, &writes, None);
+    let outages =
+        History { operations: writes.to_vec(), initial: Vec::new() }.outages(ms(900), &[]);
+    let trace = sample::split_brain().trace;
+    let client = ClientWrites::of(NodeId::new(0), &trace, &writes, &outages, None);
     assert_eq!(client.time(WriteState::Acknowledged), Duration::millis(600));
     assert_eq!(client.recovery(), Some(Duration::millis(300)));
 }

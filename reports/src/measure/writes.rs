@@ -3,12 +3,9 @@
 use std::collections::BTreeSet;
 use std::ops::Range;
 
-use sim_engine::{Duration, Ending, Instant, NodeId, OpId, Operation, OperationRecord, Trace};
+use sim_engine::{Duration, Instant, NodeId, OpId, OperationRecord, Outage, Trace};
 
-use super::{acknowledged, ending, is_write, total};
-
-/// An operation that takes this long is an outage, even if it succeeds.
-const STALL: Duration = Duration::millis(100);
+use super::{acknowledged, is_write, total};
 
 /// The writes of one client.
 #[derive(Clone, Debug)]
@@ -26,7 +23,7 @@ pub struct ClientWrites {
 pub enum WriteState {
     /// They are acknowledged, and not known to be lost.
     Acknowledged,
-    /// From an operation that fails or stalls until the next acknowledged write.
+    /// An [`Outage`].
     Unavailable,
     /// They are acknowledged, then lost.
     Lost,
@@ -50,31 +47,38 @@ impl ClientWrites {
         id: NodeId,
         trace: &Trace,
         workload: &[OperationRecord],
+        outages: &[Outage],
         lost: Option<&BTreeSet<OpId>>,
     ) -> Self {
         let mut client =
             Self { id, name: trace.node_list.name(id).to_owned(), periods: Vec::new() };
-        for record in workload.iter().filter(|it| it.client == id) {
-            let end = record.ended.as_ref().map_or(trace.end, |ended| ended.at);
-            let is_ok = acknowledged(record).is_some();
-            // A failed comparison or lock is a regular reply.
-            let refusal = match (record.operation, ending(record)) {
-                (Operation::Write { .. }, Some(Ending::Failed(why))) => Some(*why),
-                _ => None,
-            };
-            let is_unknown = matches!(ending(record), Some(Ending::Unknown(_)));
-            let mut time = record.invoked_at..end;
-            if refusal.is_some() || is_unknown || end - time.start >= STALL {
+        let mut outages = outages.iter().filter(|outage| outage.client == id).peekable();
+        let mut served_from = Instant::ZERO;
+        let mut previous: Option<&Outage> = None;
+        for record in workload.iter().filter(|record| record.client == id) {
+            while let Some(outage) = outages.next_if(|next| next.time.start <= record.invoked_at) {
+                client.end_outage(previous.replace(outage));
+                let (time, refusal) = (outage.time.clone(), outage.error);
+                served_from = time.end;
                 client.push(Period { state: WriteState::Unavailable, time, writes: 0, refusal });
-                time = end..end;
             }
-            if is_ok && is_write(record) {
-                let is_lost = lost.is_some_and(|lost| lost.contains(&record.op));
-                let state = if is_lost { WriteState::Lost } else { WriteState::Acknowledged };
-                client.push(Period { state, time, writes: 1, refusal: None });
-            }
+            let Some(end) = acknowledged(record).filter(|_| is_write(record)) else { continue };
+            let time = record.invoked_at.max(served_from)..end;
+            client.end_outage(previous.take().filter(|outage| outage.time.end < time.start));
+            let is_lost = lost.is_some_and(|lost| lost.contains(&record.op));
+            let state = if is_lost { WriteState::Lost } else { WriteState::Acknowledged };
+            client.push(Period { state, time, writes: 1, refusal: None });
         }
+        client.end_outage(previous.filter(|outage| outage.has_ended));
         client
+    }
+
+    /// Marks the end of an outage that no write has ended.
+    fn end_outage(&mut self, outage: Option<&Outage>) {
+        if let Some(outage) = outage {
+            let time = outage.time.end..outage.time.end;
+            self.push(Period { state: WriteState::Acknowledged, time, writes: 0, refusal: None });
+        }
     }
 
     fn push(&mut self, next: Period) {

@@ -5,28 +5,27 @@ mod charts;
 pub use charts::{Sampled, charts, sample};
 
 use partitura::document::Problem;
-use partitura::run::{Prepared, READ_BACK, Run, run};
+use partitura::run::{Prepared, Run, run};
 use partitura::sweep::{Sweep, Workers};
 use reports::Report;
 use reports::comparison::Compared;
 use reports::measure::Measured;
-use sim_engine::{Instant, Recording};
+use sim_engine::Recording;
 
 use crate::scenario::Scenario;
 
 /// Runs with more recorded events are not measured.
 const RECORDED_MAX: usize = 2_000_000;
 
-/// The time from which the clients of a scenario read all keys back.
-pub(crate) fn read_back(scenario: &Scenario) -> Option<Instant> {
-    let loads = scenario.file.workload.iter().filter(|load| load.mix.contains_key(READ_BACK));
-    loads.map(|load| Instant::ZERO + load.from).min()
-}
-
 /// Runs one seed and measures it, unless it is too long to be recorded.
 pub fn measure(scenario: &Scenario, prepared: &Prepared, seed: u64) -> Option<(Run, Measured)> {
     let run = run(prepared, seed, Recording::Ring(RECORDED_MAX));
-    let measured = Measured::of(&run.outcome, &run.trace, read_back(scenario))?;
+    let measured = Measured::with_refusals(
+        &run.outcome,
+        &run.trace,
+        scenario.file.read_back(),
+        prepared.refusals,
+    )?;
     Some((run, measured))
 }
 
@@ -35,7 +34,12 @@ pub fn compared<'r>(scenario: &Scenario, reports: &'r [Report]) -> Option<Vec<Co
     let one = |report: &'r Report| {
         let system = scenario.file.systems.iter().find(|it| it.name == report.system)?;
         let title = system.title.as_ref().unwrap_or(&system.name).clone();
-        let measured = Measured::of(&report.outcome, &report.trace, read_back(scenario))?;
+        let measured = Measured::with_refusals(
+            &report.outcome,
+            &report.trace,
+            scenario.file.read_back(),
+            report.refusals,
+        )?;
         let prepared = partitura::run::prepare(scenario, &system.name, None).ok()?;
         let reaction = prepared.expectation.reaches().last().cloned();
         Some(Compared { title, report, measured, reaction })

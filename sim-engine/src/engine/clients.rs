@@ -8,7 +8,7 @@ use crate::engine::nodes::DeferredInput;
 use crate::engine::step::code;
 use crate::id::{EventId, NodeId, OpId};
 use crate::protocol::node::{
-    ClientCommand, Ended, Ending, Event, Node, Operation, OperationRecord,
+    CLIENT_CRASHED, ClientCommand, Ended, Ending, Event, Node, Operation, OperationRecord,
 };
 use crate::scenario::PlannedOperation;
 use crate::time::Instant;
@@ -69,7 +69,6 @@ impl<N: Node> Simulation<N> {
             invoked: event,
             ended: None,
         });
-        self.meter.invoked(self.now);
         self.record(event, client, None, |_| EventKind::Invoked { op, operation });
         self.step(client, Event::Command { op, command }, event);
     }
@@ -93,7 +92,6 @@ impl<N: Node> Simulation<N> {
             return;
         };
         record.ended = Some(Ended { at, event, ending: ending.clone() });
-        self.meter.finished(at, matches!(ending, Ending::Ok(_)));
         self.record(event, client, Some(cause), |_| EventKind::Finished { op, ending });
         let operations = &mut self.hosts[client.index()].operations;
         if operations.open == Some(op) {
@@ -102,10 +100,10 @@ impl<N: Node> Simulation<N> {
         }
     }
 
-    /// A client crashed: its open operation never ends, so its outcome is unknown.
-    pub(super) fn abandon_operation(&mut self, client: NodeId) {
-        if self.hosts[client.index()].operations.open.take().is_some() {
-            self.meter.finished(self.now, false);
-        }
+    /// A client crashes in `event`: the outcome of its open operation stays unknown.
+    pub(super) fn abandon_operation(&mut self, client: NodeId, event: EventId) {
+        let Some(op) = self.hosts[client.index()].operations.open.take() else { return };
+        let record = &mut self.history.operations[usize::try_from(op.0).unwrap_or(usize::MAX)];
+        record.ended = Some(Ended { at: self.now, event, ending: Ending::Unknown(CLIENT_CRASHED) });
     }
 }

@@ -78,12 +78,14 @@ impl<N: Node> Simulation<N> {
         let end = self.now;
         let mut messages = self.messages;
         messages.in_flight = u64::try_from(self.mail.len()).unwrap_or(u64::MAX);
+        let simulated = simulated(self.stopped, end, self.until);
+        let unavailable = self.history.longest_outage(Instant::ZERO + simulated, &[]);
         Outcome {
             seed: self.seed,
             digest: self.digest.digest(),
             events: self.events,
             messages,
-            simulated: simulated(self.stopped, end, self.until),
+            simulated,
             stopped: self.stopped,
             invariants: self.invariants.results(),
             milestones: self.milestones.sums(),
@@ -92,6 +94,7 @@ impl<N: Node> Simulation<N> {
             steps_without_effect,
             history: std::mem::take(&mut self.history),
             measurements: Measurements {
+                unavailable,
                 counts: self.invariants.counts(),
                 ..std::mem::take(&mut self.meter).finish(end)
             },

@@ -33,20 +33,16 @@ impl Milestones {
     }
 }
 
-/// Adds up the durations of leadership, of unavailability and of measured states.
+/// Adds up the durations of leadership and of measured states.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Meter {
     since: Instant,
     leaders: u32,
     had_leader: bool,
+    /// The nodes that start as leaders: one for each shard.
+    shards: u32,
     two_leaders: Duration,
     leaderless: Duration,
-    open: u32,
-    /// Since when at least one operation has been open, without a gap or a success.
-    waiting_since: Option<Instant>,
-    /// How long operations were open before that, since the last success.
-    waited: Duration,
-    unavailable: Duration,
     forced_writes: u64,
     /// The measured states that are active, with their start times.
     on: Vec<(NodeId, FactSpan, Instant)>,
@@ -58,41 +54,19 @@ impl Meter {
         self.add_up(now);
         self.leaders = leaders;
         self.had_leader |= leaders > 0;
+        if now == Instant::ZERO {
+            self.shards = self.shards.max(leaders);
+        }
     }
 
     fn add_up(&mut self, now: Instant) {
         let length = now - self.since;
         self.since = now;
-        if self.leaders > 1 {
+        if self.leaders > self.shards.max(1) {
             self.two_leaders = self.two_leaders + length;
         }
         if self.leaders == 0 && self.had_leader {
             self.leaderless = self.leaderless + length;
-        }
-    }
-
-    pub(super) fn invoked(&mut self, now: Instant) {
-        self.open += 1;
-        self.waiting_since.get_or_insert(now);
-    }
-
-    /// An operation ended. The time of a failed one is added to the next: a client that retries is
-    /// as unavailable as one that waits.
-    pub(super) fn finished(&mut self, now: Instant, ok: bool) {
-        self.open = self.open.saturating_sub(1);
-        self.add_waiting_time(now);
-        if ok {
-            self.waited = Duration::ZERO;
-        }
-        if self.open == 0 {
-            self.waiting_since = None;
-        }
-    }
-
-    fn add_waiting_time(&mut self, now: Instant) {
-        if let Some(since) = self.waiting_since.replace(now) {
-            self.waited = self.waited + (now - since);
-            self.unavailable = self.unavailable.max(self.waited);
         }
     }
 
@@ -125,16 +99,12 @@ impl Meter {
         for (_, span, since) in std::mem::take(&mut self.on) {
             self.add_span(span.name, now - since);
         }
-        if self.open > 0 {
-            self.add_waiting_time(now);
-        }
         Measurements {
             two_leaders: self.two_leaders,
             leaderless: self.leaderless,
-            unavailable: self.unavailable,
             forced_writes: self.forced_writes,
             spans: self.spans,
-            counts: BTreeMap::new(),
+            ..Measurements::default()
         }
     }
 }
@@ -153,12 +123,9 @@ mod tests {
         meter.leaders_changed(at(10), 1);
         meter.leaders_changed(at(50), 2);
         meter.leaders_changed(at(80), 0);
-        meter.invoked(at(60));
-        meter.finished(at(95), true);
         let measured = meter.finish(at(100));
         assert_eq!(measured.two_leaders, Duration::millis(30));
         assert_eq!(measured.leaderless, Duration::millis(20));
-        assert_eq!(measured.unavailable, Duration::millis(35));
     }
 
     #[test]
@@ -177,24 +144,11 @@ mod tests {
     }
 
     #[test]
-    fn failed_operations_add_up_until_one_succeeds() {
+    fn leaders_at_the_start_are_those_of_different_shards() {
         let mut meter = Meter::default();
-        meter.invoked(at(0));
-        meter.finished(at(100), false);
-        // No operation is open in these 50 ms.
-        meter.invoked(at(150));
-        meter.finished(at(250), false);
-        meter.invoked(at(250));
-        meter.finished(at(260), true);
-        meter.invoked(at(300));
-        assert_eq!(meter.finish(at(400)).unavailable, Duration::millis(210));
-    }
-
-    #[test]
-    fn time_after_last_operation_does_not_count() {
-        let mut meter = Meter::default();
-        meter.invoked(at(0));
-        meter.finished(at(100), false);
-        assert_eq!(meter.finish(at(9_000)).unavailable, Duration::millis(100));
+        meter.leaders_changed(at(0), 3);
+        meter.leaders_changed(at(50), 4);
+        meter.leaders_changed(at(80), 3);
+        assert_eq!(meter.finish(at(100)).two_leaders, Duration::millis(30));
     }
 }

@@ -154,11 +154,11 @@ pub struct FaultCount {
 /// Durations and counts of a run.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Measurements {
-    /// How long two or more running nodes led at the same time, in any epochs.
+    /// How long more running nodes led, in any epochs, than at the start, and at least two.
     pub two_leaders: Duration,
     /// How long no running node led, counted from the first leader.
     pub leaderless: Duration,
-    /// The longest period in which operations were open but none succeeded.
+    /// The longest [`Outage`](crate::Outage) of any client.
     pub unavailable: Duration,
     /// The number of forced writes.
     pub forced_writes: u64,

@@ -31,6 +31,7 @@ pub enum Upkeep {
     MembersChanged { members: Arc<Membership> },
     /// The server rejected an administrator's command.
     #[fact(weight = 76, caption = "{node} rejects the command `{what}`: {why}.")]
+    #[fact(means = Meaning::Replies { command: what.clone(), reply: (*why).to_owned() })]
     AdminRefused { what: String, why: &'static str },
     /// The server took a snapshot of its state at `index`.
     #[fact(weight = 64, details = details![index, term])]

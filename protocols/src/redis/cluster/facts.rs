@@ -325,6 +325,7 @@ pub enum ClusterFact {
         details = vec![("", Detail::Text(format!("{command} => {reply}")))],
         caption = "{node} replies to `{command}`: {reply}"
     )]
+    #[fact(means = Meaning::Replies { command: command.clone(), reply: reply.clone() })]
     Reply { command: String, reply: String },
 }
 

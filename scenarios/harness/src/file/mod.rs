@@ -4,6 +4,7 @@ mod bounds;
 mod chaos;
 mod chart;
 mod concrete;
+mod expect;
 mod formats;
 mod old_defaults;
 mod renamed;
@@ -23,6 +24,8 @@ pub use chaos::ChaosFile;
 pub(crate) use chaos::{KnobsFile, SpanFile};
 pub use chart::{ChartFile, Plot, Take};
 pub(crate) use concrete::step_of_fault;
+pub use expect::ExpectFile;
+pub(crate) use expect::{OutcomeFile, ReplyFile};
 pub use formats::is_failure_file;
 pub(crate) use formats::{FAILURE_FORMAT, FORMAT, check_newer_failure, is_failure};
 pub use renamed::{
@@ -31,7 +34,7 @@ pub use renamed::{
 };
 pub(crate) use scenario::FIELDS;
 pub use scenario::{
-    ExpectFile, NetworkFile, NodeListFile, OperationAtFile, ScenarioFile, SystemFile, VariantFile,
+    NetworkFile, NodeListFile, OperationAtFile, READ_BACK, ScenarioFile, SystemFile, VariantFile,
     WorkloadFile,
 };
 pub use step::{

@@ -7,16 +7,16 @@ use serde::de::IgnoredAny;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use sim_engine::faults::Selectors;
-use sim_engine::{Delay, Duration, Operation, PerMillion};
+use sim_engine::{Delay, Duration, Instant, Operation, PerMillion};
 
 use super::bounds::{EVENTS_MAX, NODES_MAX, OPERATIONS_MAX, STEPS_MAX, SYSTEMS_MAX, VARIANTS_MAX};
 use super::chaos::ChaosFile;
 use super::chart::ChartFile;
+use super::expect::ExpectFile;
 use super::schema;
 use super::step::StepFile;
 use super::topology::TopologyFile;
 use super::translations::{Entries, Lang};
-use super::values::Holds;
 
 /// A scenario file.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
@@ -75,6 +75,17 @@ pub struct ScenarioFile {
     /// For each language: titles, lessons and captions of this file with their translations.
     #[serde(default)]
     pub translations: BTreeMap<Lang, Entries>,
+}
+
+/// The operation of a workload that reads each inserted key once.
+pub const READ_BACK: &str = "read-back";
+
+impl ScenarioFile {
+    /// The time from which the clients read all keys back.
+    pub fn read_back(&self) -> Option<Instant> {
+        let loads = self.workload.iter().filter(|load| load.mix.contains_key(READ_BACK));
+        loads.map(|load| Instant::ZERO + load.from).min()
+    }
 }
 
 /// The top-level fields of a file, for hints. A test compares them with [`ScenarioFile`].
@@ -228,40 +239,6 @@ pub struct OperationAtFile {
     pub at: Duration,
     pub client: String,
     pub operation: Operation,
-}
-
-/// The expected result of a run.
-#[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
-#[serde(rename_all = "kebab-case", deny_unknown_fields)]
-pub struct ExpectFile {
-    #[serde(default)]
-    pub holds: Holds,
-    #[serde(default)]
-    pub violates: Vec<String>,
-    #[serde(default)]
-    pub may_violate: Vec<String>,
-    /// Accepts a violation whose cause is a known limit of the real system, as `--randomize` does.
-    #[serde(default)]
-    pub(crate) exemptions: bool,
-    #[serde(default)]
-    pub reaches: Vec<String>,
-    /// Facts that no node may emit.
-    #[serde(default)]
-    pub never: Vec<String>,
-    #[serde(default)]
-    pub(crate) operations: OperationsFile,
-}
-
-/// The expected number of operations by outcome; any number if absent.
-#[derive(Clone, Copy, Debug, Default, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
-pub(crate) struct OperationsFile {
-    #[serde(default)]
-    pub(crate) ok: Option<u64>,
-    #[serde(default)]
-    pub(crate) failed: Option<u64>,
-    #[serde(default)]
-    pub(crate) unknown: Option<u64>,
 }
 
 /// The scenario with changes.

@@ -49,6 +49,25 @@ impl JsonSchema for Holds {
     }
 }
 
+/// The final states of nodes.
+pub(super) fn final_states(_: &mut SchemaGenerator) -> Schema {
+    json_schema!({
+        "type": "object",
+        "additionalProperties": { "type": ["string", "array", "object"] }
+    })
+}
+
+/// The bounds of measurements.
+pub(super) fn bounds(_: &mut SchemaGenerator) -> Schema {
+    let amount = json_schema!({ "type": ["integer", "string"] });
+    let range = json_schema!({
+        "type": "object",
+        "properties": { "min": amount, "max": amount },
+        "additionalProperties": false
+    });
+    json_schema!({ "type": "object", "additionalProperties": { "anyOf": [amount, range] } })
+}
+
 /// The current format.
 pub(crate) fn format(_: &mut SchemaGenerator) -> Schema {
     json_schema!({ "description": "The format of the file.", "const": FORMAT })

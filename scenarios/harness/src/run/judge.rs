@@ -115,7 +115,8 @@ impl Expectation {
     }
 }
 
-/// The unmet expectations of a run, one sentence each.
+/// The unmet expectations of a run, one sentence each. [`run`](super::run) adds those on replies,
+/// final states and measurements.
 pub fn judge(expectation: &Expectation, outcome: &Outcome) -> Vec<String> {
     let mut unmet = Vec::new();
     match outcome.stopped {

@@ -2,6 +2,7 @@
 
 mod custom;
 mod entry;
+mod incident;
 mod judge;
 mod names;
 mod prepared;
@@ -28,4 +29,3 @@ pub use registry::{CatalogEntry, Registry};
 pub use report::{recorded, report};
 pub use standalone::without;
 pub use typed::build_with;
-pub use workload::READ_BACK;

@@ -4,9 +4,11 @@ use std::collections::BTreeSet;
 
 use serde_json::Value;
 use sim_engine::{
-    Duration, Exemption, InvariantInfo, Meaning, Mutant, Outcome, Recording, Topology, Trace,
+    Duration, Exemption, Instant, InvariantInfo, Meaning, Mutant, Outcome, Recording, Topology,
+    Trace,
 };
 
+use super::incident::{Deviation, Incident, Observer};
 use super::judge::{Expectation, judge};
 use super::protocol::{Built, Delays, Draft, Drawn, Entry, Facts, Fork, Logs, Runner, Timetable};
 use super::subjects;
@@ -44,6 +46,8 @@ pub struct Prepared {
     pub facts: &'static [&'static str],
     /// What random settings may violate.
     pub(crate) exemptions: Vec<Exemption>,
+    /// The expected replies, final states and measurements.
+    pub(crate) incident: Incident,
     /// Why random settings guarantee no progress, if they do not.
     pub(crate) no_progress: Option<&'static str>,
     /// The file, with the variant and the changes applied.
@@ -90,10 +94,15 @@ pub fn prepare(
         let is_override = mutant.is_some_and(|(_, is_override)| is_override);
         let (expect, path) = expected(scenario, index, is_override);
         let expectation = Expectation::new(expect, &path, entry, std::mem::take(&mut built.lines))?;
-        Ok((built, expectation, topology))
+        let incident = Incident::new(expect, &path, &draft)?;
+        Ok((built, expectation, incident, topology))
     };
-    let (Built { runner, subtitle, subjects, exemptions, logs, .. }, expectation, topology) =
-        complete().map_err(|complaint: Complaint| scenario.document.problem(complaint))?;
+    let (
+        Built { runner, subtitle, subjects, exemptions, logs, .. },
+        expectation,
+        incident,
+        topology,
+    ) = complete().map_err(|complaint: Complaint| scenario.document.problem(complaint))?;
     Ok(Prepared {
         scenario: scenario.label(),
         system: system.to_owned(),
@@ -108,6 +117,7 @@ pub fn prepare(
         topology,
         facts: entry.facts,
         exemptions,
+        incident,
         no_progress: None,
         value: scenario.value().clone(),
         subjects,
@@ -174,10 +184,30 @@ impl Prepared {
 
 /// Runs one seed.
 pub fn run(prepared: &Prepared, seed: u64, recording: Recording) -> Run {
-    let (outcome, mut trace) = prepared.runner.run(seed, recording);
+    run_with_deviations(prepared, seed, recording).0
+}
+
+/// Runs one seed. Also returns those of its unmet expectations that state an incident.
+pub(crate) fn run_with_deviations(
+    prepared: &Prepared,
+    seed: u64,
+    recording: Recording,
+) -> (Run, Vec<Deviation>) {
+    let (observer, receiver) = prepared.incident.needs_observer().then(Observer::new).unzip();
+    let (mut outcome, mut trace) = prepared.runner.run(seed, recording, observer);
+    let evidence = receiver.and_then(|receiver| receiver.try_recv().ok());
+    if evidence.is_some() {
+        outcome.invariants.pop();
+    }
+    // The engine does not know which failures are regular replies.
+    let end = Instant::ZERO + outcome.simulated;
+    outcome.measurements.unavailable = outcome.history.longest_outage(end, prepared.refusals);
     subjects::declare(&prepared.subjects, &mut trace);
-    let unmet = judge(&prepared.expectation, &outcome);
-    Run { outcome, trace, unmet }
+    let evidence = evidence.unwrap_or_default();
+    let deviations = prepared.incident.deviations(&outcome, &evidence, &trace.node_list);
+    let mut unmet = judge(&prepared.expectation, &outcome);
+    unmet.extend(deviations.iter().map(|deviation| deviation.why.clone()));
+    (Run { outcome, trace, unmet }, deviations)
 }
 
 /// A mutant, and whether it overrides that of the file.

@@ -8,6 +8,7 @@ use sim_engine::{
     Operation, Outcome, PlannedOperation, Protocol, Recorded, Recording, Setting, Topology, Trace,
 };
 
+use super::incident::Observer;
 use super::judge::Line;
 use crate::check::nodes::NodeFile;
 use crate::document::Complaint;
@@ -51,7 +52,8 @@ impl Words {
 
 /// A system without the types of its protocol.
 pub(crate) trait Runner: std::fmt::Debug {
-    fn run(&self, seed: u64, recording: Recording) -> (Outcome, Trace);
+    /// Runs with all invariants. The observer is the last one of the outcome.
+    fn run(&self, seed: u64, recording: Recording, observer: Option<Observer>) -> (Outcome, Trace);
     /// Runs with other times. Checks no invariant and records only `facts`.
     fn emitted(&self, seed: u64, facts: Facts, timetable: &Timetable) -> (Outcome, Trace);
     fn drawn(&self, seed: u64) -> Drawn;

@@ -6,6 +6,7 @@ use sim_engine::{
     SetupPart, Simulation, Spec, Step, Topology, Trace, Trigger,
 };
 
+use super::incident::Observer;
 use super::names::Names;
 use super::protocol::{Built, Delays, Draft, Drawn, Facts, Fork, Runner, Timetable};
 use super::steps::{AdminFile, Planned, plan_chaos, plan_steps};
@@ -103,13 +104,17 @@ impl<P: Protocol> std::fmt::Debug for Typed<P> {
 }
 
 impl<P: Protocol> Runner for Typed<P> {
-    fn run(&self, seed: u64, recording: Recording) -> (Outcome, Trace) {
+    fn run(&self, seed: u64, recording: Recording, observer: Option<Observer>) -> (Outcome, Trace) {
         let mut steps = self.steps.clone();
         steps.extend(self.chaos(seed));
+        let mut invariants = P::invariants();
+        if let Some(observer) = observer {
+            invariants.push(Box::new(observer));
+        }
         let spec = Spec {
             steps,
             operations: self.workloads.draw(seed),
-            invariants: P::invariants(),
+            invariants,
             recording,
             ..self.spec(seed, self.until)
         };

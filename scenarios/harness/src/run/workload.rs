@@ -7,10 +7,10 @@ use sim_engine::{Delay, Instant, Key, NodeId, Operation, PlannedOperation, Rng, 
 use super::custom;
 use super::names::Names;
 use crate::document::{Complaint, Path};
-use crate::file::{ActionFile, OPERATIONS_MAX, OperationAtFile, ScenarioFile, WorkloadFile};
+use crate::file::{
+    ActionFile, OPERATIONS_MAX, OperationAtFile, READ_BACK, ScenarioFile, WorkloadFile,
+};
 
-/// The name of the operation that reads each inserted key once.
-pub const READ_BACK: &str = "read-back";
 /// The longest prefix of inserted keys: the rest of a key is its number.
 const PREFIX_MAX: usize = 7;
 

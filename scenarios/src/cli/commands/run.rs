@@ -18,7 +18,7 @@ use crate::cli::program::localize;
 use crate::cli::{
     charts, command, comparison, engine, files, folder, input, output, panic, steps, trace,
 };
-use crate::compare::{compared, read_back};
+use crate::compare::compared;
 use crate::scenario::Scenario;
 use crate::scenario::{Randomized, randomized};
 
@@ -107,7 +107,7 @@ fn text(
     let comparison = Comparison::new(measured);
     let table = comparison.as_ref().map(Comparison::text);
     let has_reports =
-        comparison.is_none_or(|it| !it.has_holders() && read_back(scenario).is_none());
+        comparison.is_none_or(|it| !it.has_holders() && scenario.file.read_back().is_none());
     let mut files = String::new();
     for (name, systems) in [("comparison.svg", 2), ("charts", 1)] {
         if let Some(folder) = folder.filter(|_| measured.len() >= systems) {

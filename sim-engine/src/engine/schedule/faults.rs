@@ -159,8 +159,8 @@ impl<N: Node> Simulation<N> {
         let led = host.standing.take().is_some_and(|standing| standing.leads);
         let writes_lost = self.crash_disk(id, death, cause);
         self.timers.cancel_all(id);
-        self.abandon_operation(id);
         let event = self.next_id();
+        self.abandon_operation(id, event);
         self.hosts[id.index()].last_crash = Some(event);
         self.count(id, code::CRASH);
         self.record(event, id, Some(cause), |_| EventKind::Crashed { death, writes_lost });

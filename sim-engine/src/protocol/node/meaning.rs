@@ -147,6 +147,13 @@ pub enum Meaning {
     AboutCrashes,
 
     // Others.
+    /// Fact: the reply to a command of an administrator, which `expect.replies` can state.
+    Replies {
+        /// The command, as it is typed.
+        command: String,
+        /// The reply, as plain text or as JSON.
+        reply: String,
+    },
     /// Violation: the client history is inconsistent from the last witness on, which is a reply.
     InconsistentHistory,
     /// Violation: this many acknowledged writes are lost. They are marked on the client's lane.

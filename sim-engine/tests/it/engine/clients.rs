@@ -63,7 +63,11 @@ fn operation_of_crashed_client_stays_unknown() {
     spec.steps = vec![crash(12, "c0"), restart(30, "c0")];
     let (outcome, _) = Simulation::new(spec).run();
     let [first, second] = outcome.history.operations.as_slice() else { panic!("two operations") };
-    assert_eq!(first.ended, None);
+    let ended = first.ended.clone().unwrap();
+    assert_eq!(
+        (ended.at, ended.ending),
+        (at(12), sim_engine::Ending::Unknown("the client crashed"))
+    );
     // The next operation starts after the restart.
     assert_eq!((second.invoked_at, second.ended.as_ref().unwrap().at), (at(30), at(40)));
     assert_eq!(outcome.history.counts(), OperationCounts { ok: 1, failed: 0, unknown: 1 });
@@ -78,12 +82,12 @@ fn step_can_invoke_client_operation() {
 }
 
 #[test]
-fn unavailability_is_the_longest_wait_without_success() {
+fn unavailability_is_the_longest_outage_of_a_client() {
     let mut spec = spec(1, 1);
     spec.operations = vec![planned(10, 1, write(1)), planned(100, 1, write(2))];
-    spec.steps = vec![crash(90, "n0")];
+    spec.steps = vec![crash(90, "n0"), restart(400, "n0")];
     let (outcome, _) = Simulation::new(spec).run();
-    // The second request is lost and not retried, so the run ends when its last event is processed.
-    assert_eq!(outcome.measurements.unavailable, sim_engine::Duration::millis(10));
+    // The second request is lost and not retried, so the run ends with the restart.
+    assert_eq!(outcome.measurements.unavailable, sim_engine::Duration::millis(300));
     assert_eq!(outcome.history.counts().unknown, 1);
 }

@@ -7,6 +7,7 @@ mod steps;
 use serde_json::{Value, json};
 use sim_engine::{Rng, RngPurpose};
 
+use super::incident::Incident;
 use super::prepared::{Prepared, prepare};
 use super::protocol::Entry;
 use crate::check::Scenario;
@@ -63,6 +64,8 @@ pub fn randomized(
         let scenario = scenario.clone().with_values(&changes)?;
         let mut prepared = prepare(&scenario, system, mutant)?;
         prepared.no_progress = no_progress;
+        // They describe the settings of the file.
+        prepared.incident = Incident::default();
         prepared.expectation = prepared.expectation.with_random_settings(&prepared.exemptions);
         Ok(Randomized { scenario, prepared, changes })
     };

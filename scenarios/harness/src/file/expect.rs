@@ -1,0 +1,98 @@
+//! What a scenario file expects of a run.
+
+use std::collections::BTreeMap;
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Deserializer};
+use serde_json::Value;
+use sim_engine::Duration;
+
+use super::schema;
+use super::values::Holds;
+
+/// The expected result of a run.
+#[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
+#[serde(rename_all = "kebab-case", deny_unknown_fields)]
+pub struct ExpectFile {
+    #[serde(default)]
+    pub holds: Holds,
+    #[serde(default)]
+    pub violates: Vec<String>,
+    #[serde(default)]
+    pub may_violate: Vec<String>,
+    /// Accepts a violation whose cause is a known limit of the real system, as `--randomize` does.
+    #[serde(default)]
+    pub(crate) exemptions: bool,
+    #[serde(default)]
+    pub reaches: Vec<String>,
+    /// Facts that no node may emit.
+    #[serde(default)]
+    pub never: Vec<String>,
+    #[serde(default)]
+    pub(crate) operations: OperationsFile,
+    /// Replies to operations, and to the commands of administrators.
+    #[serde(default)]
+    pub(crate) replies: Vec<ReplyFile>,
+    /// For each node, what it shows at the end: its `state`, such as `follower` or `down`, and
+    /// other values of its row in a figure or of captions. A list accepts any of its values.
+    #[serde(default)]
+    #[schemars(schema_with = "schema::final_states")]
+    pub(crate) nodes: BTreeMap<String, Value>,
+    /// For measurements such as `unavailable` or `acknowledged_writes_lost`: a value, or `min` and
+    /// `max`.
+    #[serde(default)]
+    #[schemars(schema_with = "schema::bounds")]
+    pub(crate) measurements: BTreeMap<String, Value>,
+}
+
+/// The expected number of operations by outcome; any number if absent.
+#[derive(Clone, Copy, Debug, Default, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct OperationsFile {
+    #[serde(default)]
+    pub(crate) ok: Option<u64>,
+    #[serde(default)]
+    pub(crate) failed: Option<u64>,
+    #[serde(default)]
+    pub(crate) unknown: Option<u64>,
+}
+
+/// What is true of every reply to some requests. There must be at least one such request.
+#[derive(Clone, Debug, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct ReplyFile {
+    /// The first words of the requests: `read x`, `write`, `PING`, `create -s /a`.
+    pub(crate) to: String,
+    /// Only the requests of this client, or the commands for this node.
+    #[serde(default)]
+    pub(crate) node: Option<String>,
+    /// Only operations that begin, and commands that are answered, from this time on.
+    #[serde(default)]
+    pub(crate) from: Duration,
+    /// Only those before this time.
+    #[serde(default)]
+    pub(crate) until: Option<Duration>,
+    /// The whole reply: a number, a text, a list, or `null` for a missing key.
+    #[serde(default, deserialize_with = "present")]
+    pub(crate) is: Option<Value>,
+    /// A part of the reply, such as the code of an error.
+    #[serde(default)]
+    pub(crate) contains: Option<String>,
+    /// The outcome of an operation.
+    #[serde(default)]
+    pub(crate) outcome: Option<OutcomeFile>,
+}
+
+/// The outcome of an operation.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+pub(crate) enum OutcomeFile {
+    Ok,
+    Failed,
+    Unknown,
+}
+
+/// Reads `null` as a value instead of its absence.
+fn present<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<Value>, D::Error> {
+    Value::deserialize(deserializer).map(Some)
+}

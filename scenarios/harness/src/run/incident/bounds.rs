@@ -1,0 +1,139 @@
+//! `expect.measurements`: bounds on the times and the counts of a run.
+
+use std::collections::BTreeMap;
+use std::fmt;
+
+use reports::measure::{lost_writes, stale_reads};
+use serde_json::Value;
+use sim_engine::{Duration, Instant, Outcome};
+
+use crate::document::{Complaint, Path, nearest, quoted, typed};
+
+/// The times that every run has.
+const TIMES: [&str; 3] = ["unavailable", "two_leaders", "leaderless"];
+/// The counts that every run has.
+const COUNTS: [&str; 4] = ["forced_writes", "messages", "unknown_outcomes", "stale_reads"];
+/// Counted by an invariant, or else by reading all keys back.
+const LOST: &str = "acknowledged_writes_lost";
+
+/// The value of a measurement.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+enum Amount {
+    Time(Duration),
+    Count(u64),
+}
+
+impl Amount {
+    const fn is_time(self) -> bool {
+        matches!(self, Self::Time(_))
+    }
+}
+
+impl fmt::Display for Amount {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Time(time) => time.fmt(f),
+            Self::Count(count) => count.fmt(f),
+        }
+    }
+}
+
+/// The bounds of one measurement, both included.
+#[derive(Clone, Debug)]
+pub(super) struct Bound {
+    /// Without the `_ms` that times have in `outcome.json`.
+    name: String,
+    min: Option<Amount>,
+    max: Option<Amount>,
+    read_back: Option<Instant>,
+}
+
+impl Bound {
+    pub(super) fn new(
+        key: &str,
+        value: &Value,
+        path: &Path,
+        read_back: Option<Instant>,
+    ) -> Result<Self, Complaint> {
+        let key = key.replace('-', "_");
+        let name = key.strip_suffix("_ms").unwrap_or(&key);
+        let common = TIMES.into_iter().chain(COUNTS).chain([LOST]);
+        // Protocols measure more, which is known only after a run.
+        if let Some(near) = nearest(name, common.clone()).filter(|near| *near != name) {
+            return Err(Complaint::unknown(path, "measurement", name, [near]));
+        }
+        let amount = |value: &Value, path: &Path| match value {
+            Value::Number(_) if name != key => {
+                typed(value, path).map(|ms| Amount::Time(Duration::millis(1).times(ms)))
+            }
+            Value::Number(_) if !TIMES.contains(&name) => typed(value, path).map(Amount::Count),
+            _ if COUNTS.contains(&name) || name == LOST => typed(value, path).map(Amount::Count),
+            _ => typed(value, path).map(Amount::Time),
+        };
+        let (min, max) = if let Value::Object(range) = value {
+            if let Some(other) = range.keys().find(|key| !["min", "max"].contains(&key.as_str())) {
+                return Err(Complaint::unknown(&path.key(other), "bound", other, ["min", "max"]));
+            }
+            let end = |key| range.get(key).map(|value| amount(value, &path.key(key))).transpose();
+            (end("min")?, end("max")?)
+        } else {
+            let exact = amount(value, path)?;
+            (Some(exact), Some(exact))
+        };
+        match (min, max) {
+            (None, None) => Err(Complaint::new(path, "a bound requires `min` or `max`")),
+            (Some(min), Some(max)) if min.is_time() != max.is_time() => {
+                Err(Complaint::new(path, "`min` and `max` must both be times or both be counts"))
+            }
+            (Some(min), Some(max)) if min > max => {
+                Err(Complaint::new(path, "`min` must not be greater than `max`"))
+            }
+            _ => Ok(Self { name: name.to_owned(), min, max, read_back }),
+        }
+    }
+
+    /// How the measurement is out of bounds. One that was not taken meets no bound.
+    pub(super) fn unmet(&self, outcome: &Outcome) -> Option<String> {
+        let name = &self.name;
+        let all = measurements(outcome, self.read_back);
+        let Some(found) = all.get(name.as_str()).copied() else {
+            let known = quoted(&all.into_keys().collect::<Vec<_>>());
+            return Some(format!("`{name}` was not measured; the run has {known}"));
+        };
+        let is_comparable = |bound: Amount| bound.is_time() == found.is_time();
+        let is_met = self.min.is_none_or(|min| is_comparable(min) && min <= found)
+            && self.max.is_none_or(|max| is_comparable(max) && found <= max);
+        let expected = match (self.min, self.max) {
+            _ if is_met => return None,
+            (Some(min), Some(max)) if min == max => format!("expected {min}"),
+            (Some(min), Some(max)) => format!("expected {min} to {max}"),
+            (Some(min), None) => format!("expected at least {min}"),
+            (None, max) => format!("expected at most {}", max?),
+        };
+        Some(format!("the measurement `{name}` is {found}; {expected}"))
+    }
+}
+
+/// All measurements of a run, by name.
+fn measurements(outcome: &Outcome, read_back: Option<Instant>) -> BTreeMap<&'static str, Amount> {
+    let (own, history) = (&outcome.measurements, &outcome.history);
+    let times = [own.unavailable, own.two_leaders, own.leaderless];
+    let stale = stale_reads(history, read_back);
+    let counts = [own.forced_writes, outcome.messages.sent, history.counts().unknown, stale];
+    let mut all = BTreeMap::new();
+    all.extend(TIMES.into_iter().zip(times.map(Amount::Time)));
+    all.extend(COUNTS.into_iter().zip(counts.map(Amount::Count)));
+    for (name, time) in &own.spans {
+        all.insert(name.strip_suffix("_ms").unwrap_or(name), Amount::Time(*time));
+    }
+    for (name, count) in &own.counts {
+        match name.strip_suffix("_ms") {
+            Some(name) => all.insert(name, Amount::Time(Duration::millis(*count))),
+            None => all.insert(name, Amount::Count(*count)),
+        };
+    }
+    if let Some(lost) = lost_writes(history, read_back) {
+        all.insert(LOST, Amount::Count(lost));
+    }
+    all
+}

@@ -1,0 +1,86 @@
+//! Expectations that state an incident: replies, the final states of nodes, and measurements.
+
+mod bounds;
+mod observer;
+mod replies;
+mod states;
+
+pub(crate) use observer::Observer;
+
+use sim_engine::{NodeList, Outcome};
+
+use super::protocol::Draft;
+use crate::document::{Complaint, Path};
+use crate::file::ExpectFile;
+use bounds::Bound;
+use observer::Observed;
+use replies::ExpectedReply;
+use states::ExpectedValue;
+
+/// The checked expectations of these kinds.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Incident {
+    replies: Vec<ExpectedReply>,
+    states: Vec<ExpectedValue>,
+    bounds: Vec<Bound>,
+}
+
+/// An expectation that a run does not meet.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Deviation {
+    /// Its field in the file, such as `expect.replies`.
+    pub(crate) field: &'static str,
+    pub(crate) why: String,
+}
+
+impl Incident {
+    pub(crate) fn new(
+        expect: &ExpectFile,
+        path: &Path,
+        draft: &Draft<'_>,
+    ) -> Result<Self, Complaint> {
+        let mut incident = Self::default();
+        for (index, reply) in expect.replies.iter().enumerate() {
+            let path = path.key("replies").index(index);
+            incident.replies.push(ExpectedReply::new(reply, &path, draft)?);
+        }
+        for (node, values) in &expect.nodes {
+            let path = path.key("nodes").key(node);
+            incident.states.extend(ExpectedValue::of_node(node, values, &path, draft)?);
+        }
+        for (name, bounds) in &expect.measurements {
+            let path = path.key("measurements").key(name);
+            incident.bounds.push(Bound::new(name, bounds, &path, draft.file.read_back())?);
+        }
+        Ok(incident)
+    }
+
+    /// True if the outcome of a run is not enough to judge it.
+    pub(crate) fn needs_observer(&self) -> bool {
+        !self.replies.is_empty() || !self.states.is_empty()
+    }
+
+    /// The expectations that a run does not meet.
+    pub(crate) fn deviations(
+        &self,
+        outcome: &Outcome,
+        observed: &Observed,
+        nodes: &NodeList<()>,
+    ) -> Vec<Deviation> {
+        let of = |field| move |why| Deviation { field, why };
+        let replies = self.replies.iter().filter_map(|reply| reply.unmet(outcome, observed, nodes));
+        let states = self.states.iter().filter_map(|value| value.unmet(observed, nodes));
+        let bounds = self.bounds.iter().filter_map(|bound| bound.unmet(outcome));
+        let replies = replies.map(of("expect.replies"));
+        let states = states.map(of("expect.nodes"));
+        replies.chain(states).chain(bounds.map(of("expect.measurements"))).collect()
+    }
+}
+
+/// The node with this name.
+fn node_named(name: &str, path: &Path, draft: &Draft<'_>) -> Result<sim_engine::NodeId, Complaint> {
+    let names = draft.node_specs.iter().map(|node| node.name.as_str());
+    let found = (0..).zip(names.clone()).find(|(_, known)| *known == name);
+    let (number, _) = found.ok_or_else(|| Complaint::unknown(path, "node", name, names))?;
+    Ok(sim_engine::NodeId::new(number))
+}

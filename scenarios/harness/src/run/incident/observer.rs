@@ -1,0 +1,106 @@
+//! Collects what an outcome does not contain: the replies to commands, and the final states.
+//!
+//! The engine shows a run to invariants, whatever it records. The observer is therefore one, which
+//! is never violated and is removed from the outcome.
+
+use std::sync::mpsc::{Receiver, Sender, channel};
+
+use sim_engine::{
+    End, Fact, Instant, Invariant, Look, Meaning, Node, NodeId, NodeList, Reads, Violation,
+};
+
+/// What the observer has seen in a run.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Observed {
+    pub(super) replies: Vec<CommandReply>,
+    /// The state of each node at the end; `None` if it is down.
+    pub(super) nodes: Vec<Option<FinalState>>,
+}
+
+/// The reply to a command of an administrator.
+#[derive(Clone, Debug)]
+pub(super) struct CommandReply {
+    pub(super) at: Instant,
+    pub(super) node: NodeId,
+    pub(super) command: String,
+    pub(super) reply: String,
+}
+
+/// A running node at the end.
+#[derive(Clone, Debug)]
+pub(super) struct FinalState {
+    pub(super) role: &'static str,
+    /// Its details and the rows of its view, by name.
+    pub(super) values: Vec<(&'static str, String)>,
+}
+
+impl FinalState {
+    fn of<N: Node>(node: &N, nodes: &NodeList<N::Role>) -> Self {
+        let mut values = Vec::new();
+        for (name, detail) in node.details() {
+            values.push((name, detail.text(nodes)));
+        }
+        for row in node.view().rows {
+            let owner = row.of.map_or("", |owner| nodes.name(owner));
+            values.push((row.name, format!("{owner}{}", row.value)));
+        }
+        Self { role: node.standing().role, values }
+    }
+}
+
+/// Sends what it has seen at the end of the run.
+#[derive(Debug)]
+pub(crate) struct Observer {
+    observed: Observed,
+    sender: Sender<Observed>,
+}
+
+impl Observer {
+    pub(crate) fn new() -> (Self, Receiver<Observed>) {
+        let (sender, receiver) = channel();
+        (Self { observed: Observed::default(), sender }, receiver)
+    }
+
+    fn note(&mut self, at: Instant, node: NodeId, meanings: Vec<Meaning>) {
+        for meaning in meanings {
+            if let Meaning::Replies { command, reply } = meaning {
+                self.observed.replies.push(CommandReply { at, node, command, reply });
+            }
+        }
+    }
+
+    fn send(&mut self) {
+        let sent = self.sender.send(std::mem::take(&mut self.observed));
+        assert!(sent.is_ok(), "the receiver outlives the run");
+    }
+}
+
+impl<N: Node> Invariant<N> for Observer {
+    fn name(&self) -> &'static str {
+        "observer"
+    }
+
+    fn reads(&self, _: &N::Config) -> Reads {
+        Reads::FACTS
+    }
+
+    fn look(&mut self, look: &Look<'_, N>) -> Result<(), Violation> {
+        for (_, fact) in look.facts() {
+            self.note(look.at, look.node, fact.meanings());
+        }
+        Ok(())
+    }
+
+    fn at_end(&mut self, end: &End<'_, N>) -> Result<(), Violation> {
+        let nodes = end.node_list();
+        for id in nodes.ids() {
+            self.observed.nodes.push(end.memory(id).map(|node| FinalState::of(node, nodes)));
+        }
+        self.send();
+        Ok(())
+    }
+
+    fn exercised(&self) -> u64 {
+        0
+    }
+}

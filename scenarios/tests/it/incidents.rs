@@ -1,0 +1,97 @@
+//! Expectations that state an incident: replies, final states and measurements.
+
+use serde_json::{Value, json};
+
+use crate::folder::{Folder, assert_result};
+
+/// A master stops for good at 1 s.
+fn scenario(expect: &Value) -> String {
+    let operation = |at, operation| json!({"at": at, "client": "app", "operation": operation});
+    let ping = |at| json!({"at": at, "do": {"admin": {"node": "a", "command": {"run": "PING"}}}});
+    let mut expect = expect.clone();
+    expect["may-violate"] = json!(["acknowledged-writes-survive"]);
+    let write = json!({"write": {"key": "x", "value": 7}});
+    json!({
+        "format": 2, "name": "s", "family": "redis", "title": "T", "lesson": "L",
+        "systems": [{"name": "s", "protocol": "redis-replication"}],
+        "nodes": [
+            {"name": "a", "role": {"server": {}}},
+            {"name": "b", "role": {"server": {"replica_of": "a"}}},
+            {"name": "app", "role": {"client": {}}}
+        ],
+        "duration": "4s",
+        "operations": [
+            operation("100ms", json!({"read": {"key": "x"}})),
+            operation("200ms", write.clone()),
+            operation("300ms", json!({"read": {"key": "x"}})),
+            operation("1100ms", write)
+        ],
+        "steps": [
+            ping("500ms"),
+            {"at": "600ms", "do": {"admin": {"node": "b", "command": {"run": "SET y 1"}}}},
+            {"at": "1s", "do": {"crash": {"node": "a"}}}
+        ],
+        "expect": expect
+    })
+    .to_string()
+}
+
+#[track_caller]
+fn assert_expects(expect: &Value, code: i32, part: &str) {
+    let folder = Folder::new("incident");
+    assert_result(folder.file("s.json", &scenario(expect)), "s.json", code, part);
+}
+
+#[test]
+fn a_true_statement_of_the_incident_is_met() {
+    let expect = json!({
+        "replies": [
+            {"to": "read x", "until": "200ms", "is": null},
+            {"to": "read", "node": "app", "from": "200ms", "is": 7},
+            {"to": "write", "from": "1s", "outcome": "unknown"},
+            {"to": "ping", "is": "PONG"},
+            {"to": "SET y", "node": "b", "contains": "READONLY"}
+        ],
+        "nodes": {"a": "down", "b": {"state": ["master", "replica"]}, "app": "up"},
+        "measurements": {"unavailable": {"min": "100ms", "max": "3s"}, "unknown_outcomes": 1}
+    });
+    assert_expects(&expect, 0, "unavailable 1000 ms");
+}
+
+#[test]
+fn each_false_statement_is_named() {
+    let reply = |reply| json!({ "replies": [reply] });
+    for (expect, part) in [
+        (reply(json!({"to": "read x", "is": 7})), "at 100 ms is `nothing`; expected `7`"),
+        (reply(json!({"to": "PING", "contains": "DOWN"})), "`PONG`; expected a reply with `DOWN`"),
+        (reply(json!({"to": "write", "outcome": "ok"})), "with the outcome `ok`"),
+        (reply(json!({"to": "read y", "is": 7})), "there is no reply to `read y`"),
+        (reply(json!({"to": "PING", "node": "b", "is": "PONG"})), "there is no reply to `PING`"),
+        (json!({"nodes": {"a": "up"}}), "`state` of a is `down` at the end; expected `up`"),
+        (json!({"nodes": {"b": "master"}}), "at the end; expected `master`"),
+        (json!({"nodes": {"a": {"keys": 1}}}), "a is down at the end and has no `keys`"),
+        (json!({"nodes": {"b": {"color": 1}}}), "b has no `color` at the end; it has `state`"),
+        (json!({"measurements": {"unavailable_ms": {"max": 99}}}), "expected at most 99 ms"),
+        (json!({"measurements": {"messages": 0}}), "expected 0"),
+        (json!({"measurements": {"blocked": {"max": "1s"}}}), "`blocked` was not measured"),
+    ] {
+        assert_expects(&expect, 1, part);
+    }
+}
+
+#[test]
+fn an_invalid_statement_is_refused_with_its_place() {
+    let bound = |bound| json!({"measurements": {"unavailable": bound}});
+    for (expect, part) in [
+        (json!({"replies": [{"to": "read"}]}), "requires `is`, `contains` or `outcome`"),
+        (json!({"replies": [{"to": "read", "node": "appp", "is": 1}]}), "did you mean `app`?"),
+        (json!({"nodes": {"b": "mastr"}}), "did you mean `master`?"),
+        (json!({"nodes": {"b": {}}}), "expect.nodes.b"),
+        (json!({"measurements": {"unavailible": "1s"}}), "did you mean `unavailable`?"),
+        (bound(json!({"max": 5})), "expect.measurements.unavailable.max"),
+        (bound(json!({"min": "2s", "max": "1s"})), "`min` must not be greater than `max`"),
+        (bound(json!({"most": "1s"})), "no bound is called `most`"),
+    ] {
+        assert_expects(&expect, 2, part);
+    }
+}

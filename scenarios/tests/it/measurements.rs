@@ -1,0 +1,243 @@
+//! Each printed measurement, against a value that is computed anew from the recorded events.
+
+#![expect(clippy::unwrap_used, reason = "a test that cannot run its scenario must fail")]
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use reports::measure::{Measured, WriteState};
+use scenarios::{Prepared, Run, Scenario, measure, prepare, run};
+use sim_engine::{
+    Duration, Ending, EventKind, Instant, Key, NodeId, Operation, Recording, Reply, Trace,
+};
+
+use crate::selection::{sampled_systems, systems};
+
+/// An operation as the events of a trace show it.
+#[derive(Clone, Debug)]
+struct Call {
+    client: NodeId,
+    operation: Operation,
+    sent: Instant,
+    /// The time of its result, of the crash of its client, or of the end of the run.
+    over: Instant,
+    ending: Option<Ending>,
+    is_abandoned: bool,
+}
+
+impl Call {
+    fn is_ok(&self) -> bool {
+        matches!(self.ending, Some(Ending::Ok(_)))
+    }
+
+    fn is_write(&self) -> bool {
+        !matches!(self.operation, Operation::Read { .. })
+    }
+
+    fn is_slow(&self) -> bool {
+        self.over - self.sent >= Duration::millis(100)
+    }
+
+    fn read(&self) -> Option<(Key, Option<i64>)> {
+        match (self.operation, &self.ending) {
+            (Operation::Read { key }, Some(Ending::Ok(Reply::Value(value)))) => Some((key, *value)),
+            _ => None,
+        }
+    }
+}
+
+fn calls(run: &Run) -> Vec<Call> {
+    let over = Instant::ZERO + run.outcome.simulated;
+    let mut calls: Vec<Call> = Vec::new();
+    for event in &run.trace.events {
+        let is_open = |call: &&mut Call| {
+            Some(call.client) == event.node && call.ending.is_none() && !call.is_abandoned
+        };
+        match &event.what {
+            &EventKind::Invoked { operation, .. } => {
+                let (client, sent) = (event.node.unwrap(), event.at);
+                calls.push(Call {
+                    client,
+                    operation,
+                    sent,
+                    over,
+                    ending: None,
+                    is_abandoned: false,
+                });
+            }
+            EventKind::Finished { op, ending } => {
+                let call = &mut calls[usize::try_from(op.0).unwrap()];
+                (call.over, call.ending) = (event.at, Some(ending.clone()));
+            }
+            EventKind::Crashed { .. } => {
+                if let Some(call) = calls.iter_mut().rev().find(is_open) {
+                    (call.over, call.is_abandoned) = (event.at, true);
+                }
+            }
+            _ => {}
+        }
+    }
+    calls
+}
+
+/// From each call that went wrong, looks ahead for the one that ends the outage.
+fn longest_outage(calls: &[&Call], refusals: &[&str], end: Instant) -> Duration {
+    let is_served = |call: &Call| match call.ending {
+        Some(Ending::Failed(why)) => refusals.contains(&why),
+        _ => call.is_ok(),
+    };
+    let is_plain =
+        |call: &Call| ["read", "write", "append", "increment"].contains(&call.operation.name());
+    let went_wrong = |call: &Call| match call.ending {
+        _ if call.is_slow() => true,
+        Some(Ending::Failed(_)) => !is_served(call) && (is_plain(call) || !refusals.is_empty()),
+        Some(Ending::Unknown(_)) => true,
+        Some(Ending::Ok(_)) | None => false,
+    };
+    let length = |first: usize| {
+        let ahead = &calls[first..];
+        let ends = |index: &usize| {
+            let needs_write =
+                ahead[..*index].iter().any(|call| call.is_write() && went_wrong(call));
+            let call = ahead[*index];
+            call.is_abandoned || is_served(call) && (call.is_write() || !needs_write)
+        };
+        let until = match (0..ahead.len()).find(ends).map(|index| ahead[index]) {
+            Some(call) if call.is_slow() || call.is_abandoned => call.over,
+            Some(call) => call.sent,
+            None => {
+                let last = ahead.iter().rfind(|call| went_wrong(call) || call.ending.is_none());
+                let last = last.unwrap().over;
+                let interval = calls.windows(2).last().map(|pair| pair[1].sent - pair[0].sent);
+                if end - last <= interval.unwrap_or_default() { end } else { last }
+            }
+        };
+        until - ahead[0].sent
+    };
+    let begins = |index: &usize| {
+        // A longer outage contains it otherwise.
+        let follows_error =
+            *index > 0 && went_wrong(calls[index - 1]) && !is_served(calls[index - 1]);
+        went_wrong(calls[*index]) && (!follows_error || calls[index - 1].is_abandoned)
+    };
+    (0..calls.len()).filter(begins).map(length).max().unwrap_or_default()
+}
+
+/// The time with more leaders than at the start and at least two, and the time without any.
+fn leadership(trace: &Trace) -> [Duration; 2] {
+    let mut leaders = BTreeSet::new();
+    let mut counts = Vec::new();
+    for event in &trace.events {
+        match &event.what {
+            EventKind::StateChanged(now) if now.leads => leaders.insert(event.node),
+            EventKind::StateChanged(_) | EventKind::Crashed { .. } => leaders.remove(&event.node),
+            _ => continue,
+        };
+        counts.push((event.at, leaders.len()));
+    }
+    counts.push((trace.end, 0));
+    let at_start = counts.iter().filter(|(at, _)| *at == Instant::ZERO).map(|(_, count)| *count);
+    let shards = at_start.max().unwrap_or(0).max(1);
+    let since_first = counts.windows(2).skip_while(|pair| pair[0].1 == 0);
+    let time = |fits: &dyn Fn(usize) -> bool| {
+        let periods = since_first.clone().filter(|pair| fits(pair[0].1));
+        periods.fold(Duration::ZERO, |sum, pair| sum + (pair[1].0 - pair[0].0))
+    };
+    [time(&|count| count > shards), time(&|count| count == 0)]
+}
+
+fn count(items: impl Iterator) -> u64 {
+    u64::try_from(items.count()).unwrap()
+}
+
+/// Compares the numbers of one run.
+fn check_run(prepared: &Prepared, run: &Run) {
+    let name = format!("{} {}", prepared.scenario, prepared.system);
+    let (outcome, calls) = (&run.outcome, calls(run));
+    let own = &outcome.measurements;
+    let ok = count(calls.iter().filter(|call| call.is_ok()));
+    let failed = count(calls.iter().filter(|call| matches!(call.ending, Some(Ending::Failed(_)))));
+    let counts = outcome.history.counts();
+    let unknown = count(calls.iter()) - ok - failed;
+    assert_eq!([counts.ok, counts.failed, counts.unknown], [ok, failed, unknown], "{name}");
+    let events =
+        |fits: fn(&EventKind) -> bool| count(run.trace.events.iter().filter(|e| fits(&e.what)));
+    let sent = events(|what| matches!(what, EventKind::Sent { .. } | EventKind::Duplicated { .. }));
+    let delivered = events(|what| matches!(what, EventKind::Delivered { .. }));
+    let dropped = events(|what| matches!(what, EventKind::Dropped { .. }));
+    let messages = outcome.messages;
+    let printed = [messages.sent, messages.delivered, messages.dropped, messages.in_flight];
+    assert_eq!(printed, [sent, delivered, dropped, sent - delivered - dropped], "{name}");
+    let forced = events(|what| matches!(what, EventKind::Written { forced: true, .. }));
+    assert_eq!(own.forced_writes, forced, "{name}");
+    assert_eq!([own.two_leaders, own.leaderless], leadership(&run.trace), "{name}");
+    let mut clients: BTreeMap<NodeId, Vec<&Call>> = BTreeMap::new();
+    calls.iter().for_each(|call| clients.entry(call.client).or_default().push(call));
+    let end = Instant::ZERO + outcome.simulated;
+    let outages = clients.values().map(|calls| longest_outage(calls, prepared.refusals, end));
+    assert_eq!(own.unavailable, outages.max().unwrap_or_default(), "{name}");
+}
+
+#[test]
+fn numbers_of_runs_follow_from_their_events() {
+    for (scenario, prepared) in sampled_systems() {
+        check_run(&prepared, &run(&prepared, scenario.seed(), Recording::Ring(usize::MAX)));
+    }
+}
+
+/// Compares the numbers of a comparison whose workload writes each key once.
+fn check_comparison(name: &str, run: &Run, measured: &Measured) {
+    let calls = calls(run);
+    let written = |call: &Call| match call.operation {
+        Operation::Write { key, value } => Some((key, (value, call.over, call.is_ok()))),
+        _ => None,
+    };
+    let writes: BTreeMap<Key, _> = calls.iter().filter_map(written).collect();
+    let workload = || calls.iter().filter(|call| call.sent < measured.window.end);
+    let last_reads: BTreeMap<Key, Option<i64>> = calls.iter().filter_map(Call::read).collect();
+    let lost = writes.iter().filter(|(key, (value, _, ok))| *ok && last_reads[key] != Some(*value));
+    assert_eq!(measured.lost, Some(count(lost)), "{name}");
+    let is_unknown = |call: &&Call| matches!(call.ending, None | Some(Ending::Unknown(_)));
+    assert_eq!(measured.unknown, count(workload().filter(is_unknown)), "{name}");
+    let is_stale = |call: &&Call| {
+        let Some((key, None)) = call.read() else { return false };
+        let was_read = |other: &Call| other.read().is_some_and(|it| it.0 == key && it.1.is_some());
+        writes.get(&key).is_some_and(|(_, at, ok)| *ok && *at <= call.sent)
+            || calls.iter().any(|other| other.over <= call.sent && was_read(other))
+    };
+    assert_eq!(measured.stale_reads, count(workload().filter(is_stale)), "{name}");
+    let fault = measured.fault.as_ref().unwrap().from;
+    let before = measured.window.start..fault;
+    let operations = calls.iter().filter(|call| call.is_ok() && call.over <= fault);
+    let sizes = run.trace.events.iter().filter_map(|event| match event.what {
+        EventKind::Sent { bytes, .. } if before.contains(&event.at) => Some(u64::from(bytes)),
+        _ => None,
+    });
+    let cost = &measured.costs[0];
+    let expected = [count(operations), count(sizes.clone()), sizes.sum()];
+    assert_eq!([cost.operations, cost.messages, cost.bytes], expected, "{name}");
+    let periods = measured.clients.iter().flat_map(|client| &client.periods);
+    let outages = periods.filter(|period| period.state == WriteState::Unavailable);
+    let longest = outages.map(|period| period.time.end - period.time.start).max();
+    assert_eq!(longest.unwrap_or_default(), run.outcome.measurements.unavailable, "{name}");
+}
+
+#[test]
+fn numbers_of_comparisons_follow_from_their_events() {
+    let scenario = Scenario::load("one-partition-six-systems").unwrap();
+    for prepared in systems(&scenario) {
+        let (run, measured) = measure(&scenario, &prepared, 3).unwrap();
+        check_run(&prepared, &run);
+        check_comparison(&prepared.system, &run, &measured);
+    }
+}
+
+#[test]
+fn quick_refusals_are_an_outage() {
+    let scenario = Scenario::load("sen-min-replicas-guard").unwrap();
+    let prepared = prepare(&scenario, scenario.systems()[0], None).unwrap();
+    let outcome = run(&prepared, scenario.seed(), Recording::Nothing).outcome;
+    // One write every 200 ms.
+    let expected = outcome.history.counts().failed * 200;
+    let found = outcome.measurements.unavailable.as_millis();
+    assert!(expected > 10_000 && found.abs_diff(expected) < 1_000, "{found} and {expected} ms");
+}
