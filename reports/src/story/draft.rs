@@ -52,9 +52,9 @@ pub(super) struct Draft {
     pub(super) repeat_cost: i32,
     /// True if it describes two events.
     pub(super) is_merged: bool,
-    /// A shorter sentence for two events. It replaces the sentence only after the story is
-    /// selected, which therefore does not depend on the length of captions.
-    pub(super) shortened: Option<String>,
+    /// The caption of two merged facts, of which `sentence` has the more important one. It is used
+    /// only after the story is selected, which therefore does not depend on its length.
+    pub(super) of_both: Option<String>,
 }
 
 impl Draft {
@@ -222,7 +222,7 @@ impl<'a> Drafts<'_, 'a> {
             sources: vec![event.id],
             repeat_cost,
             is_merged: false,
-            shortened: None,
+            of_both: None,
         });
     }
 

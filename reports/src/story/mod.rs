@@ -113,14 +113,13 @@ impl Story {
         rank(scene, &mut drafts);
         let untold = outside + drafts.len().saturating_sub(STEPS_MAX);
         drafts.truncate(STEPS_MAX);
-        shorten_merged(&mut drafts);
         drafts.order_by(Draft::order);
         let steps = drafts.into_iter().zip(1..).map(|(draft, number)| StoryStep {
             number,
             at: draft.at,
             event: draft.event,
             node: draft.node,
-            sentence: draft.sentence,
+            sentence: draft.of_both.unwrap_or(draft.sentence),
             score: draft.score,
             sign: draft.sign.map(Sign::word),
             fault: draft.sign,
@@ -246,19 +245,14 @@ fn join_captions(scene: &Scene<'_>, first: &mut Draft, second: &Draft, are_facts
     let rest = predicate.map_or_else(|| second.sentence.clone(), |rest| format!("It {rest}"));
     let is_too_much = first.sentence.len() + rest.len() > MERGED_MAX
         || predicate.is_some_and(|predicate| words::has_verb_of(&first.sentence, predicate));
-    let important = if second.score > first.score { &second.sentence } else { &first.sentence };
-    first.shortened = (is_too_much && are_facts).then(|| important.clone());
-    first.sentence = format!("{} {rest}", first.sentence);
-}
-
-/// Uses the shorter captions of merged events, unless another step has the same one.
-fn shorten_merged(drafts: &mut [Draft]) {
-    for index in 0..drafts.len() {
-        let shortened = drafts[index].shortened.take();
-        let is_new = |short: &String| drafts.iter().all(|other| other.sentence != *short);
-        if let Some(short) = shortened.filter(is_new) {
-            drafts[index].sentence = short;
-        }
+    let both = format!("{} {rest}", first.sentence);
+    if !are_facts {
+        first.sentence = both;
+        return;
+    }
+    first.of_both = (!is_too_much).then_some(both);
+    if second.score > first.score {
+        first.sentence.clone_from(&second.sentence);
     }
 }
 

@@ -58,6 +58,6 @@ fn draft(
         sources: vec![event],
         repeat_cost: 12,
         is_merged: false,
-        shortened: None,
+        of_both: None,
     }
 }
