@@ -15,14 +15,18 @@ fn read(path: &str) -> String {
 }
 
 #[test]
-fn the_scenario_in_the_readme_meets_its_expectation() {
-    let start = README.find("```json\n").unwrap() + 8;
-    let end = start + README[start..].find("```").unwrap();
-    let scenario = Scenario::parse("README.md", &README[start..end])
-        .unwrap_or_else(|problem| panic!("{problem}"));
-    let prepared = prepare(&scenario, "raft", None).unwrap_or_else(|problem| panic!("{problem}"));
-    for seed in 0..20 {
-        assert_eq!(run(&prepared, seed, Recording::Nothing).unmet, Vec::<String>::new(), "{seed}");
+fn the_scenarios_in_the_pages_meet_their_expectations() {
+    for (page, seeds) in [("README.md", 20), ("docs/expectations.md", 2)] {
+        let text = read(page);
+        let start = text.find("```json\n").unwrap() + 8;
+        let end = start + text[start..].find("```").unwrap();
+        let scenario =
+            Scenario::parse(page, &text[start..end]).unwrap_or_else(|problem| panic!("{problem}"));
+        let prepared = prepare(&scenario, scenario.systems()[0], None)
+            .unwrap_or_else(|problem| panic!("{problem}"));
+        for seed in 0..seeds {
+            assert_eq!(run(&prepared, seed, Recording::Nothing).unmet, [""; 0], "{page} {seed}");
+        }
     }
 }
 
