@@ -22,6 +22,12 @@
 //!
 //! With W = N and R = 1 this is write-all-read-one: reads tolerate N - 1 crashes, writes none.
 //!
+//! # Known limits
+//!
+//! An inconsistent history is exempt only if the messages show a cause for each operation that
+//! falls behind an earlier one: it has missed all replicas of that one, or a clock or an own
+//! counter has given it a lower version.
+//!
 //! # What is left out
 //!
 //! Votes with weights, changes of the replicas, and operations that depend on the old value, such
@@ -47,11 +53,12 @@ pub use server::Replica;
 pub use state::{Record, Register, Registers, Version};
 
 use sim_engine::{
-    Exemption, Invariant, InvariantInfo, Lexicon, MutantInfo, NodeList, Protocol, Setting,
-    SetupError,
+    DiskSpec, Duration, Exemption, Invariant, InvariantInfo, Lexicon, Link, MutantInfo, NodeList,
+    Protocol, Setting, SetupError,
 };
 
-use crate::kit::{ClientTimer, LINEARIZABILITY, REGULARITY, ServiceNode};
+use crate::kit::{ClientTimer, REQUESTS_ANSWERED, ServiceNode};
+use crate::time_bounds::Delays;
 
 /// A replica or a client.
 pub type QuorumNode = ServiceNode<Replica>;
@@ -99,19 +106,26 @@ impl Protocol for Quorum {
         roles::check_disks(node_list, disks)
     }
 
-    fn exemptions(config: &QuorumConfig, faults: &[&str]) -> Vec<Exemption> {
-        let has_wrong_clocks = faults.iter().any(|kind| kind.starts_with("clock-"));
-        let (reason, invariants): (_, &[_]) =
-            if config.versions == Versions::Clock && has_wrong_clocks {
-                let reason = "clocks can give a later write a lower version (Lamport 1978)";
-                (reason, &[LINEARIZABILITY, REGULARITY])
-            } else if config.reads == Reads::Plain {
-                let reason = "reads do not write back (Attiya, Bar-Noy and Dolev 1995)";
-                (reason, &[LINEARIZABILITY])
-            } else {
-                return Vec::new();
-            };
-        invariants.iter().map(|it| Exemption { invariant: it.name, reason }).collect()
+    fn recovery_time(
+        config: &QuorumConfig,
+        _: &NodeList<QuorumRole>,
+        link: &Link,
+        disk: DiskSpec,
+    ) -> Result<Duration, &'static str> {
+        invariants::replies(config, Delays::of(link, disk)).recovery_time()
+    }
+
+    fn exemptions(config: &QuorumConfig, _: &[&str]) -> Vec<Exemption> {
+        let mut exemptions = Vec::new();
+        if config.reads == Reads::Confirmed {
+            let reason = "after a partial write, a read that waits for W equal copies never ends";
+            exemptions.push(Exemption { invariant: REQUESTS_ANSWERED.name, reason });
+        }
+        if !config.read_repair {
+            let reason = "without read repair, a replica that has missed a write stays behind";
+            exemptions.push(Exemption { invariant: invariants::CONVERGENCE.name, reason });
+        }
+        exemptions
     }
 
     fn subtitle(config: &QuorumConfig) -> Vec<String> {

@@ -1,11 +1,14 @@
 //! The invariants.
 
+mod causes;
+mod transcript;
+
 use std::collections::BTreeMap;
 
 use history_checkers::Model;
 use sim_engine::{
-    Duration, End, Ended, Ending, EventId, Invariant, InvariantInfo, InvariantKind, Key, Look,
-    Meaning, NodeId, Operation, Reads, Recovery, Violation,
+    Duration, Ended, Ending, EventId, Invariant, InvariantInfo, InvariantKind, Key, Look, NodeId,
+    Operation, Recovery, Violation,
 };
 
 use super::QuorumNode;
@@ -16,12 +19,14 @@ use super::state::{Registers, Version};
 use crate::kit::{
     Checked, FactInvariant, LINEARIZABILITY, LinearizableHistory, REGULARITY, REQUESTS_ANSWERED,
     RecoveringService, RecoveryInvariant, RegularHistory, RequestsAnswered, each_fact,
-    each_recovery, impairment, slow_operations, to_u64,
+    each_recovery, impairment, to_u64,
 };
 use crate::quorum::server::Replica;
+use crate::time_bounds::{Delays, Replies};
+use causes::{Binding, WithCauses};
 
 /// The description of [`Convergence`].
-const CONVERGENCE: InvariantInfo = InvariantInfo {
+pub(super) const CONVERGENCE: InvariantInfo = InvariantInfo {
     name: "convergence",
     kind: InvariantKind::Liveness,
     statement: "with read repair, all replicas get the latest version of a register that is read",
@@ -40,51 +45,15 @@ pub(super) const INFO: &[InvariantInfo] = &[
 
 /// Creates all invariants for a run.
 pub(super) fn all() -> Vec<Box<dyn Invariant<QuorumNode>>> {
+    let linearizable = LinearizableHistory::new(Model::Register, &[]);
     vec![
         each_fact::<_, Durability>(),
         each_fact::<_, VersionUniqueness>(),
-        Box::new(NeedsOverlap(RegularHistory::default())),
-        Box::new(NeedsOverlap(LinearizableHistory::new(Model::Register, &[]))),
+        Box::new(WithCauses::new(RegularHistory::default(), Binding::Writes)),
+        Box::new(WithCauses::new(linearizable, Binding::WritesAndReads)),
         Box::<RequestsAnswered<QuorumNode>>::default(),
         each_recovery::<_, Convergence>(),
     ]
-}
-
-/// A check of the client history whose violations are exempt unless W + R > N.
-#[derive(Debug)]
-struct NeedsOverlap<I>(I);
-
-impl<I: Invariant<QuorumNode>> Invariant<QuorumNode> for NeedsOverlap<I> {
-    fn name(&self) -> &'static str {
-        self.0.name()
-    }
-
-    fn reads(&self, config: &QuorumConfig) -> Reads {
-        self.0.reads(config)
-    }
-
-    fn look(&mut self, look: &Look<'_, QuorumNode>) -> Result<(), Violation> {
-        self.0.look(look)
-    }
-
-    fn at_end(&mut self, end: &End<'_, QuorumNode>) -> Result<(), Violation> {
-        let quorums = end.config().quorums(to_u64(replicas(end.node_list()).count()));
-        let can_miss = quorums.write + quorums.read <= quorums.replicas;
-        let reason = "read and write quorums need not overlap (Gifford 1979)";
-        self.0.at_end(end).map_err(|it| it.exempt_if(can_miss, reason))
-    }
-
-    fn meanings(&self) -> Vec<Meaning> {
-        self.0.meanings()
-    }
-
-    fn exercised(&self) -> u64 {
-        self.0.exercised()
-    }
-
-    fn is_undecided(&self) -> bool {
-        self.0.is_undecided()
-    }
 }
 
 /// A complete write is on the disks of W replicas.
@@ -100,12 +69,13 @@ impl FactInvariant<QuorumNode> for Durability {
     };
 
     fn check(&mut self, fact: &Fact, event: EventId, look: &Look<'_, QuorumNode>) -> Checked {
-        let Fact::WriteCompleted { register, version, replicas: n, .. } = fact else {
+        let Fact::WriteCompleted { register, version, .. } = fact else {
             return Ok(false);
         };
         let has_copy = |disk: &Registers| disk.get(register.key).version >= *version;
         let copies = replicas(look.node_list()).filter(|id| has_copy(look.durable(*id))).count();
-        let needed = look.config().quorums(*n).write;
+        let n = to_u64(replicas(look.node_list()).count());
+        let needed = look.config().quorums(n).write;
         if u64::try_from(copies).is_ok_and(|copies| copies < needed) {
             let client = look.node_list().name(look.node);
             let why = format!(
@@ -146,6 +116,11 @@ impl FactInvariant<QuorumNode> for VersionUniqueness {
     }
 }
 
+/// Returns the time that replies need: each operation has at most two phases.
+pub(super) fn replies(config: &QuorumConfig, delays: Delays) -> Replies {
+    Replies::of_two_round_trips(config.client_times(), delays)
+}
+
 /// Progress requires that quorums of both kinds run and reach the clients.
 impl RecoveringService for Replica {
     fn suspension(recovery: &Recovery<'_, QuorumNode>) -> Option<String> {
@@ -158,8 +133,8 @@ impl RecoveringService for Replica {
                 "only {recovered} of {replicas} replicas recovered, and quorums need {needed}"
             ));
         }
-        impairment(recovery, &core)
-            .or_else(|| slow_operations(recovery, recovery.config().client_times()))
+        let replies = replies(recovery.config(), Delays::usual(recovery));
+        impairment(recovery, &core).or_else(|| replies.suspension(recovery))
     }
 }
 

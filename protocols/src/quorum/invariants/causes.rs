@@ -1,0 +1,177 @@
+//! Known limits as causes of inconsistent histories.
+//!
+//! If versions follow the order of real time, they are a linearization. An inconsistent history
+//! therefore contains an *inversion*: an operation with a lower version than one that had completed
+//! before it began. The history is exempt if the messages explain every inversion by a known limit.
+
+use std::collections::BTreeMap;
+
+use sim_engine::{Delivery, End, Instant, Invariant, Key, Look, Meaning, Violation};
+
+use super::transcript::{Access, Transcript};
+use crate::kit::to_u64;
+use crate::quorum::QuorumNode;
+use crate::quorum::config::{QuorumConfig, Quorums, Reads, Versions};
+use crate::quorum::roles::replicas;
+use crate::quorum::state::Version;
+
+const NO_OVERLAP: &str = "read and write quorums need not overlap (Gifford 1979)";
+const NO_WRITE_BACK: &str = "reads do not write back (Attiya, Bar-Noy and Dolev 1995)";
+const CLOCKS: &str = "clocks can give a later write a lower version (Lamport 1978)";
+const COUNTERS: &str = "own counters order the writes of one client only";
+
+/// The completed operations that later ones must not fall behind.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Binding {
+    /// As in a regular register.
+    Writes,
+    /// As in a linearizable register.
+    WritesAndReads,
+}
+
+/// A check of the client history whose violations are exempt if they have known causes.
+#[derive(Debug)]
+pub(super) struct WithCauses<I> {
+    check: I,
+    binding: Binding,
+    transcript: Transcript,
+}
+
+impl<I> WithCauses<I> {
+    pub(super) fn new(check: I, binding: Binding) -> Self {
+        Self { check, binding, transcript: Transcript::default() }
+    }
+
+    /// Returns `false` if the settings exclude all causes, so that no message needs to be noted.
+    fn can_have_cause(&self, config: &QuorumConfig) -> bool {
+        config.write_quorum.or(config.read_quorum).is_some()
+            || config.versions != Versions::Read
+            || config.reads == Reads::Plain && self.binding == Binding::WritesAndReads
+    }
+
+    /// Returns the cause of the first inversion, if all of them have one.
+    fn cause(&self, end: &End<'_, QuorumNode>) -> Option<&'static str> {
+        let config = end.config();
+        let quorums = config.quorums(to_u64(replicas(end.node_list()).count()));
+        let accesses = self.transcript.accesses(end.history);
+        if accesses.iter().any(|access| !follows_protocol(access, quorums)) {
+            return None;
+        }
+        let binds = |access: &&Access| access.is_write || self.binding == Binding::WritesAndReads;
+        let mut completed: Vec<&Access> = accesses.iter().filter(binds).collect();
+        completed.retain(|access| access.completed.is_some());
+        completed.sort_by_key(|access| access.completed);
+        let mut completed = completed.into_iter().peekable();
+        let mut past = BTreeMap::<Key, BTreeMap<Version, Vec<&Access>>>::new();
+        let mut first = None;
+        for later in &accesses {
+            while let Some(access) = completed.next_if(|next| next.completed < Some(later.invoked))
+            {
+                let versions = past.entry(access.key).or_default();
+                versions.entry(access.record.version).or_default().push(access);
+            }
+            let Some(versions) = past.get(&later.key) else { continue };
+            for (version, earlier) in versions.range(later.record.version..) {
+                if *version == later.record.version && !later.is_write {
+                    continue;
+                }
+                for earlier in earlier {
+                    let cause = cause_of_inversion(earlier, later, config, quorums)?;
+                    first.get_or_insert(cause);
+                }
+            }
+        }
+        first
+    }
+}
+
+/// Returns `true` if a read has returned the latest of R replies, and if a completed write has W
+/// acknowledgments.
+fn follows_protocol(access: &Access, quorums: Quorums) -> bool {
+    if access.is_write {
+        return access.completed.is_none() || to_u64(access.holders.len()) >= quorums.write;
+    }
+    access.reply_count() >= quorums.read
+        && access.record == access.latest_reply()
+        && access.returned == access.record.value
+}
+
+/// Returns why `later` has no higher version than `earlier`, if that is a known limit.
+fn cause_of_inversion(
+    earlier: &Access,
+    later: &Access,
+    config: &QuorumConfig,
+    quorums: Quorums,
+) -> Option<&'static str> {
+    let version = later.record.version;
+    if version == earlier.record.version {
+        return None;
+    }
+    if later.is_write {
+        match config.versions {
+            Versions::Clock => {
+                let clock = later.clock.since(Instant::ZERO).as_millis();
+                return (version.counter >= clock).then_some(CLOCKS);
+            }
+            Versions::Counted => {
+                return (version.writer != earlier.record.version.writer).then_some(COUNTERS);
+            }
+            Versions::Read if later.reply_count() < quorums.version() => return None,
+            Versions::Read if version <= later.latest_reply().version => return None,
+            Versions::Read => {}
+        }
+    }
+    if earlier.holders.iter().any(|replica| later.replies.has_reply(*replica)) {
+        return None;
+    }
+    if to_u64(earlier.holders.len()) >= quorums.write {
+        return Some(NO_OVERLAP);
+    }
+    (config.reads == Reads::Plain).then_some(NO_WRITE_BACK)
+}
+
+impl<I: Invariant<QuorumNode>> Invariant<QuorumNode> for WithCauses<I> {
+    fn name(&self) -> &'static str {
+        self.check.name()
+    }
+
+    fn reads(&self, config: &QuorumConfig) -> sim_engine::Reads {
+        if self.can_have_cause(config) {
+            sim_engine::Reads::MESSAGES
+        } else {
+            sim_engine::Reads::NOTHING
+        }
+    }
+
+    fn look(&mut self, look: &Look<'_, QuorumNode>) -> Result<(), Violation> {
+        self.transcript.note_sent(look);
+        Ok(())
+    }
+
+    fn reads_deliveries(&self) -> bool {
+        true
+    }
+
+    fn delivered(&mut self, delivery: &Delivery<'_, QuorumNode>) {
+        if self.can_have_cause(delivery.config()) {
+            self.transcript.note_delivery(delivery);
+        }
+    }
+
+    fn at_end(&mut self, end: &End<'_, QuorumNode>) -> Result<(), Violation> {
+        let result = self.check.at_end(end);
+        result.map_err(|violation| Violation { exemption: self.cause(end), ..violation })
+    }
+
+    fn meanings(&self) -> Vec<Meaning> {
+        self.check.meanings()
+    }
+
+    fn exercised(&self) -> u64 {
+        self.check.exercised()
+    }
+
+    fn is_undecided(&self) -> bool {
+        self.check.is_undecided()
+    }
+}
