@@ -36,9 +36,13 @@ pub use message::{Admin, Alarm, Fact, Message};
 pub use server::Server;
 pub use state::{Change, Copies, Copy, Disk, Version};
 
-use sim_engine::{Invariant, InvariantInfo, Lexicon, Mutant, MutantInfo, Protocol, Setting};
+use sim_engine::{
+    DiskSpec, Duration, Invariant, InvariantInfo, Lexicon, Link, Mutant, MutantInfo, NodeList,
+    Protocol, Setting,
+};
 
-use crate::kit::{ServiceNode, bug};
+use crate::kit::{Role, ServiceNode, bug};
+use crate::time_bounds::Delays;
 
 /// A new primary serves requests before a majority has its copies.
 pub const SERVE_EARLY: Mutant = Mutant("serve-early");
@@ -46,6 +50,10 @@ pub const SERVE_EARLY: Mutant = Mutant("serve-early");
 pub const SHARED_EPOCH: Mutant = Mutant("shared-epoch");
 /// Versions do not contain the epoch.
 pub const NO_EPOCH: Mutant = Mutant("no-epoch");
+/// An acknowledgment of a round that has ended counts for the next one.
+const COUNT_LATE_ACKS: Mutant = Mutant("count-late-acks");
+/// A primary writes only to the servers whose copies it has read.
+const MAJORITY_ONLY: Mutant = Mutant("write-to-majority-only");
 
 /// A server or a client.
 pub type PrimaryNode = ServiceNode<Server>;
@@ -65,17 +73,27 @@ impl Protocol for QuorumPrimary {
         bug(
             SERVE_EARLY,
             "a new primary serves requests before a majority has its copies",
-            &["linearizability"],
+            &["durability", "linearizability"],
         ),
         bug(
             SHARED_EPOCH,
             "two servers can become primary of the same epoch",
-            &["primary-uniqueness", "version-uniqueness", "linearizability"],
+            &["primary-uniqueness", "version-uniqueness", "durability", "linearizability"],
         ),
         bug(
             NO_EPOCH,
             "versions do not contain the epoch of the primary",
-            &["version-uniqueness", "linearizability"],
+            &["version-uniqueness", "durability", "linearizability"],
+        ),
+        bug(
+            COUNT_LATE_ACKS,
+            "an acknowledgment of a round that has ended counts for the next one",
+            &["durability", "linearizability"],
+        ),
+        bug(
+            MAJORITY_ONLY,
+            "a primary writes only to the servers whose copies it has read",
+            &["servers-rejoin", "requests-answered"],
         ),
     ];
     const FACTS: &'static [&'static str] = Fact::NAMES;
@@ -95,6 +113,15 @@ impl Protocol for QuorumPrimary {
 
     fn check(config: &PrimaryConfig) -> Result<(), String> {
         config.check()
+    }
+
+    fn recovery_time(
+        config: &PrimaryConfig,
+        _: &NodeList<Role>,
+        link: &Link,
+        disk: DiskSpec,
+    ) -> Result<Duration, &'static str> {
+        invariants::replies(config, Delays::of(link, disk)).recovery_time()
     }
 
     fn subtitle(config: &PrimaryConfig) -> Vec<String> {

@@ -8,7 +8,7 @@ use sim_engine::{
 use super::config::PrimaryConfig;
 use super::message::{Admin, Alarm, Fact, Message};
 use super::state::{Change, Copies, Copy, Disk, Version};
-use super::{NO_EPOCH, SERVE_EARLY, SHARED_EPOCH};
+use super::{COUNT_LATE_ACKS, MAJORITY_ONLY, NO_EPOCH, SERVE_EARLY, SHARED_EPOCH};
 use crate::kit::{
     Answer, ClientOptions, Cx, EventOf, Only, Out, READ, Request, RequestId, Role, Round, Servers,
     Service, WRITE, quorum, servers,
@@ -40,6 +40,8 @@ enum State {
 struct Primary {
     /// Whether a majority has the chosen copies.
     serves: bool,
+    /// The servers that receive its writes.
+    replicas: Vec<NodeId>,
     /// The copies that are on a majority.
     complete: Copies,
     pending: Vec<Pending>,
@@ -155,10 +157,15 @@ impl Server {
             Message::Write { epoch, round, copies } => {
                 self.enter(cx, epoch, out);
                 self.primary = Some(from);
+                // A rival has won the epoch.
+                if let State::Choosing(_) = self.state {
+                    self.state = State::Replica;
+                }
                 self.store(&copies, out);
                 out.send(from, Message::WriteReply { epoch, round });
             }
             Message::WriteReply { epoch, round } if epoch == self.disk.epoch => {
+                let round = if cx.mutant(COUNT_LATE_ACKS) { self.open_round(round) } else { round };
                 self.on_acknowledgment(from, round, out);
             }
             Message::Rejection { epoch } if epoch > self.disk.epoch => self.enter(cx, epoch, out),
@@ -179,7 +186,7 @@ impl Server {
     }
 
     /// Begins a new epoch and reads the copies of all servers.
-    fn take_over(&mut self, cx: &Cx<'_, Self>, out: &mut Out<Self>) {
+    fn take_over(&mut self, cx: &mut Cx<'_, Self>, out: &mut Out<Self>) {
         let epoch = self.disk.epoch + 1;
         self.enter(cx, epoch, out);
         out.emit(Fact::TakeoverBegan { epoch });
@@ -198,11 +205,12 @@ impl Server {
     /// write. They get the new epoch, so that copies which were not found can never replace them.
     fn on_copies(
         &mut self,
-        cx: &Cx<'_, Self>,
+        cx: &mut Cx<'_, Self>,
         epoch: u64,
         (from, copies): (NodeId, Copies),
         out: &mut Out<Self>,
     ) {
+        let mut replicas = self.others();
         let State::Choosing(round) = &mut self.state else { return };
         let is_new = round.record(epoch, from, copies);
         if !is_new || !quorum::is_majority(&self.servers, |id| round.has_reply(id)) {
@@ -216,17 +224,20 @@ impl Server {
             copy.version.epoch = version_epoch(cx, epoch);
         }
         out.emit(Fact::CopiesChosen { epoch, copies: chosen.clone(), replies });
+        if cx.mutant(MAJORITY_ONLY) {
+            replicas.retain(|server| round.has_reply(*server));
+        }
         let serves = cx.mutant(SERVE_EARLY);
         let complete = chosen.clone();
-        self.state = State::Primary(Primary { serves, complete, pending: Vec::new() });
+        self.state = State::Primary(Primary { serves, replicas, complete, pending: Vec::new() });
         self.primary = Some(self.id);
         out.cancel_timer(Alarm::Takeover);
         out.set_timer(Alarm::Heartbeat, cx.config().heartbeat_interval);
-        // The number of the first round is that of the epoch.
-        self.write(epoch, chosen, None, out);
+        self.write(cx.nonce(), chosen, None, out);
     }
 
-    /// Writes copies to all servers. Empty ones confirm that the epoch is still the latest.
+    /// Writes copies to all servers. Empty ones confirm that the epoch is still the latest. `number`
+    /// is a nonce, so that no late acknowledgment of another round counts.
     fn write(
         &mut self,
         number: u64,
@@ -235,11 +246,11 @@ impl Server {
         out: &mut Out<Self>,
     ) {
         self.store(&copies, out);
-        for server in self.others() {
-            let (epoch, copies) = (self.disk.epoch, copies.clone());
-            out.send(server, Message::Write { epoch, round: number, copies });
-        }
         if let State::Primary(primary) = &mut self.state {
+            let epoch = self.disk.epoch;
+            for server in &primary.replicas {
+                out.send(*server, Message::Write { epoch, round: number, copies: copies.clone() });
+            }
             primary.pending.push(Pending { round: Round::new(number), copies, request });
         }
         self.on_acknowledgment(self.id, number, out);
@@ -260,6 +271,13 @@ impl Server {
         for fact in facts {
             out.emit(fact);
         }
+    }
+
+    /// Returns the first round from `number` on that still waits for acknowledgments.
+    fn open_round(&self, number: u64) -> u64 {
+        let State::Primary(primary) = &self.state else { return number };
+        let mut open = primary.pending.iter().map(|pending| pending.round.number());
+        open.find(|open| *open >= number).unwrap_or(number)
     }
 
     fn on_acknowledgment(&mut self, from: NodeId, number: u64, out: &mut Out<Self>) {
@@ -290,7 +308,7 @@ impl Server {
     fn on_heartbeat(&self, cx: &Cx<'_, Self>, out: &mut Out<Self>) {
         let State::Primary(primary) = &self.state else { return };
         let epoch = self.disk.epoch;
-        for server in self.others() {
+        for server in primary.replicas.iter().copied() {
             for pending in primary.pending.iter().filter(|it| !it.round.has_reply(server)) {
                 let (round, copies) = (pending.round.number(), pending.copies.clone());
                 out.send(server, Message::Write { epoch, round, copies });
@@ -310,7 +328,7 @@ impl Server {
         out: &mut Out<Self>,
     ) {
         let (id, key) = (request.id(client), request.key());
-        let State::Primary(Primary { serves: true, complete, pending }) = &self.state else {
+        let State::Primary(Primary { serves: true, complete, pending, .. }) = &self.state else {
             let other = self.primary.filter(|primary| *primary != self.id);
             out.send(client, Message::Response(request.respond(Answer::Redirect(other))));
             return;

@@ -1,5 +1,8 @@
 //! The invariants.
 
+mod durability;
+mod rejoin;
+
 use std::collections::BTreeMap;
 
 use history_checkers::Model;
@@ -8,27 +11,36 @@ use sim_engine::{
 };
 
 use super::PrimaryNode;
+use super::config::PrimaryConfig;
 use super::message::Fact;
 use super::state::Version;
 use crate::kit::{
     Checked, FactInvariant, LINEARIZABILITY, LinearizableHistory, REQUESTS_ANSWERED,
-    RecoveringService, RequestsAnswered, each_fact, impairment, reply_limit, round_trip, servers,
-    too_slow,
+    RecoveringService, RequestsAnswered, boxed, each_fact, impairment, servers,
 };
 use crate::quorum_primary::server::Server;
+use crate::time_bounds::{Delays, Replies, Timeout};
 use crate::vec_map::VecMap;
 
 /// The descriptions of all invariants.
-pub(super) const INFO: &[InvariantInfo] =
-    &[PrimaryUniqueness::INFO, VersionUniqueness::INFO, LINEARIZABILITY, REQUESTS_ANSWERED];
+pub(super) const INFO: &[InvariantInfo] = &[
+    PrimaryUniqueness::INFO,
+    VersionUniqueness::INFO,
+    durability::INFO,
+    LINEARIZABILITY,
+    REQUESTS_ANSWERED,
+    rejoin::INFO,
+];
 
 /// Creates all invariants for a run.
 pub(super) fn all() -> Vec<Box<dyn Invariant<PrimaryNode>>> {
     vec![
         each_fact::<_, PrimaryUniqueness>(),
         each_fact::<_, VersionUniqueness>(),
+        boxed::<_, durability::Durability>(),
         Box::new(LinearizableHistory::new(Model::Register, &[])),
         Box::<RequestsAnswered<PrimaryNode>>::default(),
+        boxed::<_, rejoin::ServersRejoin>(),
     ]
 }
 
@@ -85,6 +97,21 @@ impl FactInvariant<PrimaryNode> for VersionUniqueness {
     }
 }
 
+/// Returns the time that replies need.
+pub(super) fn replies(config: &PrimaryConfig, delays: Delays) -> Replies {
+    let round = delays.round_trip();
+    let heartbeat = Timeout {
+        what: "a heartbeat",
+        need: round + config.heartbeat_interval,
+        limit: config.takeover_timeout,
+        reason: "a heartbeat can arrive after the takeover timeout",
+    };
+    let operation = Timeout::of_operation(round.times(3), config.client_times());
+    // Two takeovers can fail because of a rival, and the client must then find the primary.
+    let wait = config.takeover().max.times(3) + config.client_retry.times(2) + round.times(4);
+    Replies { timeouts: vec![heartbeat, operation], wait }
+}
+
 /// Progress requires a connected majority, and replies that are faster than the timeouts.
 impl RecoveringService for Server {
     fn suspension(recovery: &Recovery<'_, PrimaryNode>) -> Option<String> {
@@ -93,13 +120,7 @@ impl RecoveringService for Server {
         if core.len() <= others.len() {
             return Some(format!("only {} servers recovered, not a majority", core.len()));
         }
-        let (config, round) = (recovery.config(), round_trip(recovery));
-        // Two takeovers can fail because of a rival, and the client must then find the primary.
-        let reply = config.takeover().max.times(3) + config.client_retry.times(2) + round.times(4);
-        let heartbeat = round + config.heartbeat_interval;
-        impairment(recovery, &core)
-            .or_else(|| too_slow("a heartbeat", heartbeat, config.takeover_timeout))
-            .or_else(|| too_slow("an operation", round.times(3), config.client_give_up))
-            .or_else(|| too_slow("a reply", reply, reply_limit(recovery)))
+        let replies = replies(recovery.config(), Delays::usual(recovery));
+        impairment(recovery, &core).or_else(|| replies.suspension(recovery))
     }
 }
