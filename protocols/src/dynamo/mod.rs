@@ -20,6 +20,12 @@
 //! context covers their dots. Read repair and anti-entropy update the homes that missed a put. A
 //! deletion is a put without a value, a tombstone.
 //!
+//! # Known limits
+//!
+//! With sloppy quorums, or unless W + R > N, a get can miss a complete put. Such a stale read is
+//! exempt only if W servers have acknowledged the put, and the get has used the replies of R others
+//! or of servers that had handed their hints off.
+//!
 //! # What is left out
 //!
 //! Partitioning: all keys have the same homes, the first N servers. Also membership by gossip, and
@@ -48,11 +54,12 @@ pub use server::Server;
 pub use state::{Change, Context, Disk, Dot, Replacement, Siblings, Version};
 
 use sim_engine::{
-    Exemption, Invariant, InvariantInfo, Lexicon, MutantInfo, NodeList, Protocol, Setting,
-    SetupError,
+    DiskSpec, Duration, Invariant, InvariantInfo, Lexicon, Link, MutantInfo, NodeList, Protocol,
+    Setting, SetupError,
 };
 
 use crate::kit::{Role, ServiceNode};
+use crate::time_bounds::Delays;
 
 /// A server or a client.
 pub type DynamoNode = ServiceNode<Server>;
@@ -105,15 +112,13 @@ impl Protocol for Dynamo {
         config.check_servers(node_list)
     }
 
-    fn exemptions(config: &DynamoConfig, _: &[&str]) -> Vec<Exemption> {
-        let reason = if config.sloppy_quorum {
-            "sloppy quorums need not overlap (Dynamo 4.6)"
-        } else if config.write_quorum + config.read_quorum <= config.replicas {
-            "quorums overlap only if W + R > N (Dynamo 4.5)"
-        } else {
-            return Vec::new();
-        };
-        vec![Exemption { invariant: "no-stale-reads", reason }]
+    fn recovery_time(
+        config: &DynamoConfig,
+        _: &NodeList<Role>,
+        link: &Link,
+        disk: DiskSpec,
+    ) -> Result<Duration, &'static str> {
+        invariants::recovery_time(config, Delays::of(link, disk))
     }
 
     fn subtitle(config: &DynamoConfig) -> Vec<String> {

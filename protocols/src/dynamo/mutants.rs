@@ -16,6 +16,10 @@ pub const COUNT_HINTS: Mutant = Mutant("count-hints");
 pub const IGNORE_TOMBSTONES: Mutant = Mutant("ignore-tombstones");
 /// Tombstones are removed without a grace time.
 pub const NO_GRACE: Mutant = Mutant("no-grace");
+/// A repair replaces the versions of a home instead of being merged with them.
+pub(super) const REPAIR_OVERWRITES: Mutant = Mutant("repair-overwrites");
+/// A server does not deliver its hints after a restart.
+pub(super) const FORGET_HANDOFF: Mutant = Mutant("no-handoff-after-restart");
 
 /// All mutants.
 pub(super) const ALL: &[MutantInfo] = &[
@@ -41,4 +45,10 @@ pub(super) const ALL: &[MutantInfo] = &[
         &["convergence"],
     ),
     bug(NO_GRACE, "tombstones are removed at once", &["no-resurrection"]),
+    bug(
+        REPAIR_OVERWRITES,
+        "a repair replaces the versions of a home instead of being merged with them",
+        &["no-lost-updates", "no-stale-reads", "no-resurrection", "hinted-handoff"],
+    ),
+    bug(FORGET_HANDOFF, "a server does not deliver its hints after a restart", &["convergence"]),
 ];

@@ -1,17 +1,22 @@
 //! The invariants.
 
 mod convergence;
+mod disks;
+mod quorums;
 mod reads;
 mod versions;
 
 pub use convergence::Convergence;
+pub(super) use convergence::recovery_time;
 pub use reads::NoStaleReads;
 pub use versions::{HintedHandoff, NoLostUpdates, NoResurrection, VersionUniqueness};
 
 use sim_engine::{Invariant, InvariantInfo};
 
 use super::DynamoNode;
-use crate::kit::{FactInvariant, REQUESTS_ANSWERED, RequestsAnswered, each_fact, each_recovery};
+use crate::kit::{
+    FactInvariant, REQUESTS_ANSWERED, RequestsAnswered, boxed, each_fact, each_recovery,
+};
 
 /// The descriptions of all invariants.
 pub(super) const INFO: &[InvariantInfo] = &[
@@ -27,12 +32,12 @@ pub(super) const INFO: &[InvariantInfo] = &[
 /// Creates all invariants for a run.
 pub(super) fn all() -> Vec<Box<dyn Invariant<DynamoNode>>> {
     vec![
-        each_fact::<_, NoLostUpdates>(),
+        boxed::<_, disks::VersionsStayOnDisk>(),
         each_fact::<_, VersionUniqueness>(),
-        each_fact::<_, NoStaleReads>(),
+        boxed::<_, reads::StaleReadCauses>(),
         each_fact::<_, HintedHandoff>(),
         each_fact::<_, NoResurrection>(),
         Box::<RequestsAnswered<DynamoNode>>::default(),
-        each_recovery::<_, Convergence>(),
+        each_recovery::<_, convergence::HomesCatchUp>(),
     ]
 }

@@ -2,22 +2,22 @@
 
 use std::collections::BTreeMap;
 
-use sim_engine::{EventId, InvariantInfo, Key, Look, Violation};
+use sim_engine::{Delivery, EventId, Invariant, InvariantInfo, Key, Look, Reads, Violation};
 
+use super::quorums::{CompletePut, ObservedQuorums};
 use crate::dynamo::DynamoNode;
+use crate::dynamo::config::DynamoConfig;
 use crate::dynamo::facts::Fact;
-use crate::dynamo::state::Dot;
 use crate::kit::{Checked, FactInvariant, safety};
-
-/// The complete puts that no other complete put has replaced, with their events.
-type Puts = Vec<(Dot, EventId)>;
 
 /// A get returns every put that was complete before, or a version that replaced it.
 #[derive(Clone, Debug, Default)]
 pub struct NoStaleReads {
-    complete: BTreeMap<Key, Puts>,
+    /// The complete puts that no other complete put has replaced.
+    complete: BTreeMap<Key, Vec<CompletePut>>,
     /// The puts that were complete when a get began.
-    due: BTreeMap<u64, Puts>,
+    due: BTreeMap<u64, Vec<CompletePut>>,
+    quorums: ObservedQuorums,
 }
 
 impl FactInvariant<DynamoNode> for NoStaleReads {
@@ -31,8 +31,8 @@ impl FactInvariant<DynamoNode> for NoStaleReads {
         match fact {
             Fact::PutCompleted { key, version, .. } => {
                 let puts = self.complete.entry(*key).or_default();
-                puts.retain(|(dot, _)| !version.context.covers(*dot));
-                puts.push((version.dot, event));
+                puts.retain(|put| !version.context.covers(put.dot));
+                puts.push(self.quorums.complete_put(look, *key, version.dot, event));
                 Ok(false)
             }
             // Nothing is left of a deleted key that a get could return.
@@ -42,17 +42,22 @@ impl FactInvariant<DynamoNode> for NoStaleReads {
             }
             Fact::GetBegan { round, key } => {
                 self.due.insert(*round, self.complete.get(key).cloned().unwrap_or_default());
+                self.quorums.begin_get(*round);
                 Ok(false)
             }
             Fact::GetCompleted { round, key, siblings, .. } => {
-                let (due, seen) = (self.due.remove(round).unwrap_or_default(), siblings.context());
-                if let Some((_, put)) = due.iter().find(|(dot, _)| !seen.covers(*dot)) {
-                    let name = look.node_list().name(look.node);
-                    let why =
-                        format!("{name} returned {key}={siblings} without an earlier complete put");
-                    return Err(Violation::new(why, [*put, event]));
-                }
-                Ok(!due.is_empty())
+                let due = self.due.remove(round).unwrap_or_default();
+                let replies = self.quorums.complete_get(*round);
+                let missed = due.iter().filter(|put| !siblings.covers(put.dot));
+                let causes = missed.map(|put| (put, self.quorums.cause(look, put, &replies)));
+                // A put that was missed without a known cause comes first.
+                let Some((put, exemption)) = causes.min_by_key(|(_, cause)| cause.is_some()) else {
+                    return Ok(!due.is_empty());
+                };
+                let name = look.node_list().name(look.node);
+                let why =
+                    format!("{name} returned {key}={siblings} without an earlier complete put");
+                Err(Violation { exemption, ..Violation::new(why, [put.completed, event]) })
             }
             Fact::Stored { .. }
             | Fact::Replaced { .. }
@@ -61,5 +66,47 @@ impl FactInvariant<DynamoNode> for NoStaleReads {
             | Fact::ReplicaRepaired { .. }
             | Fact::TreesDiffered { .. } => Ok(false),
         }
+    }
+}
+
+/// [`NoStaleReads`] with the messages and disks that show why a read is stale.
+#[derive(Debug, Default)]
+pub(super) struct StaleReadCauses {
+    check: NoStaleReads,
+    exercised: u64,
+}
+
+impl Invariant<DynamoNode> for StaleReadCauses {
+    fn name(&self) -> &'static str {
+        NoStaleReads::INFO.name
+    }
+
+    fn reads(&self, _: &DynamoConfig) -> Reads {
+        Reads::FACTS.and(Reads::MESSAGES).and(Reads::DISKS)
+    }
+
+    fn look(&mut self, look: &Look<'_, DynamoNode>) -> Result<(), Violation> {
+        self.check.quorums.note_step(look);
+        // The check goes on after an exempt violation, so it needs all facts of the step.
+        let mut violations = Vec::new();
+        for (event, fact) in look.facts() {
+            let result = self.check.check(fact, event, look);
+            self.exercised += u64::from(result != Ok(false));
+            violations.extend(result.err());
+        }
+        let worst = violations.into_iter().min_by_key(|violation| violation.exemption.is_some());
+        worst.map_or(Ok(()), Err)
+    }
+
+    fn reads_deliveries(&self) -> bool {
+        true
+    }
+
+    fn delivered(&mut self, delivery: &Delivery<'_, DynamoNode>) {
+        self.check.quorums.note_delivery(delivery);
+    }
+
+    fn exercised(&self) -> u64 {
+        self.exercised
     }
 }

@@ -1,6 +1,6 @@
 //! Invariants of stored versions.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use sim_engine::{EventId, InvariantInfo, Key, Look, NodeId, Violation};
 
@@ -72,8 +72,8 @@ impl FactInvariant<DynamoNode> for HintedHandoff {
     fn check(&mut self, fact: &Fact, event: EventId, look: &Look<'_, DynamoNode>) -> Checked {
         let Fact::HintDeleted { home, key, siblings } = fact else { return Ok(false) };
         let stored = look.durable(*home).keys.get(key);
-        let seen = stored.map(Siblings::context).unwrap_or_default();
-        if let Some(version) = siblings.iter().find(|version| !seen.covers(version.dot)) {
+        let is_stored = |dot| stored.is_some_and(|stored| stored.covers(dot));
+        if let Some(version) = siblings.iter().find(|version| !is_stored(version.dot)) {
             let (name, home) = (look.node_list().name(look.node), look.node_list().name(*home));
             let why =
                 format!("{name} deleted the hint {key}={version}, but {home} has not stored it");
@@ -87,7 +87,7 @@ impl FactInvariant<DynamoNode> for HintedHandoff {
 #[derive(Clone, Debug, Default)]
 struct Stored {
     /// The current versions.
-    dots: BTreeSet<Dot>,
+    current: Siblings,
     /// The versions until now.
     seen: Context,
 }
@@ -108,15 +108,18 @@ impl FactInvariant<DynamoNode> for NoResurrection {
     fn check(&mut self, fact: &Fact, event: EventId, look: &Look<'_, DynamoNode>) -> Checked {
         let Fact::Stored { key, siblings } = fact else { return Ok(false) };
         let stored = self.stored.entry((look.node, *key)).or_default();
-        let has_returned = |dot: &Dot| stored.seen.covers(*dot) && !stored.dots.contains(dot);
+        let has_returned = |dot: &Dot| !stored.current.contains(*dot) && stored.seen.covers(*dot);
         if let Some(version) = siblings.iter().find(|version| has_returned(&version.dot)) {
             let name = look.node_list().name(look.node);
             let why = format!("{name} stored {key}={version} again after it had been replaced");
             return Err(Violation::new(why, [event]));
         }
-        let is_first = stored.dots.is_empty();
-        stored.dots = siblings.iter().map(|version| version.dot).collect();
-        stored.seen.merge(&siblings.context());
+        let is_first = stored.current.iter().next().is_none();
+        for version in siblings.iter().filter(|version| !stored.current.contains(version.dot)) {
+            stored.seen.merge(&version.context);
+            stored.seen.add(version.dot);
+        }
+        stored.current = siblings.clone();
         Ok(!is_first)
     }
 }

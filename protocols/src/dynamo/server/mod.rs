@@ -63,6 +63,9 @@ impl Service for Server {
                 let context = self.versions(key).context();
                 self.put(cx, None, (key, None, context), out);
             }
+            Event::Started if cx.mutant(mutants::FORGET_HANDOFF) => {
+                self.schedule_comparison(cx, out);
+            }
             Event::Started => {
                 self.schedule_handoff(cx, out);
                 self.schedule_comparison(cx, out);
@@ -123,6 +126,9 @@ impl Server {
             }
             Message::StoreReply { round } => {
                 self.on_reply(cx, round, (from, Siblings::default()), out);
+            }
+            Message::Repair { key, siblings } if cx.mutant(mutants::REPAIR_OVERWRITES) => {
+                out.persist(&mut self.disk, Change::Key(key, Some(siblings)));
             }
             Message::Repair { key, siblings } => self.store(cx, (None, key), &siblings, out),
             Message::Handoff { key, siblings } => {

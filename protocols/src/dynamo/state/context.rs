@@ -1,8 +1,8 @@
 //! What a client has seen of a key: the dots of all puts whose effect is in a value that it read.
 
-use std::collections::{BTreeMap, BTreeSet};
-
 use sim_engine::NodeId;
+
+use crate::vec_map::VecMap;
 
 /// Identifies a put of a key: the server that coordinated it, and its number there, from 1.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -17,38 +17,41 @@ pub struct Dot {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Context {
     /// All dots of a server up to this number are in the set.
-    vector: BTreeMap<NodeId, u64>,
-    /// The other dots in the set. Each of them follows a gap.
-    dots: BTreeSet<Dot>,
+    vector: VecMap<NodeId, u64>,
+    /// The other dots in the set, in ascending order. Each of them follows a gap.
+    dots: Vec<Dot>,
 }
 
 impl Context {
     /// Returns `true` if the dot is in the set.
     pub fn covers(&self, dot: Dot) -> bool {
         self.vector.get(&dot.server).is_some_and(|count| dot.count <= *count)
-            || self.dots.contains(&dot)
+            || self.dots.binary_search(&dot).is_ok()
     }
 
     /// Adds a dot.
     pub fn add(&mut self, dot: Dot) {
-        self.dots.insert(dot);
+        if let Err(position) = self.dots.binary_search(&dot) {
+            self.dots.insert(position, dot);
+        }
         self.compact();
     }
 
     /// Adds all dots of another set.
     pub fn merge(&mut self, other: &Self) {
-        for (server, count) in &other.vector {
+        for (server, count) in other.vector.iter() {
             let own = self.vector.entry(*server).or_default();
             *own = (*own).max(*count);
         }
-        self.dots.extend(&other.dots);
+        self.dots = union(&self.dots, &other.dots);
         self.compact();
     }
 
     /// Returns the highest number of a put at this server, which is the entry of a vector clock.
     pub fn last(&self, server: NodeId) -> u64 {
-        let (first, last) = (Dot { server, count: 0 }, Dot { server, count: u64::MAX });
-        let beyond = self.dots.range(first..=last).next_back().map_or(0, |dot| dot.count);
+        let end = self.dots.partition_point(|dot| dot.server <= server);
+        let last = self.dots[..end].last().filter(|dot| dot.server == server);
+        let beyond = last.map_or(0, |dot| dot.count);
         self.vector.get(&server).copied().unwrap_or(0).max(beyond)
     }
 
@@ -61,15 +64,39 @@ impl Context {
 
     /// Moves the dots without a gap before them into the vector.
     fn compact(&mut self) {
-        let Self { vector, dots } = self;
-        dots.retain(|dot| {
-            let count = vector.get(&dot.server).copied().unwrap_or(0);
-            if dot.count == count + 1 {
-                vector.insert(dot.server, dot.count);
+        let mut start = 0;
+        while let Some(&Dot { server, .. }) = self.dots.get(start) {
+            let known = self.vector.get(&server).copied().unwrap_or(0);
+            let mut count = known;
+            let mut end = start;
+            while let Some(dot) = self.dots.get(end)
+                && dot.server == server
+                && dot.count <= count + 1
+            {
+                count = count.max(dot.count);
+                end += 1;
             }
-            dot.count > count + 1
-        });
+            if count > known {
+                self.vector.insert(server, count);
+            }
+            self.dots.drain(start..end);
+            start = self.dots.partition_point(|dot| dot.server <= server);
+        }
     }
+}
+
+/// Merges two ascending lists.
+fn union(mut one: &[Dot], mut two: &[Dot]) -> Vec<Dot> {
+    let mut all = Vec::with_capacity(one.len().max(two.len()) + 1);
+    while let (Some(first), Some(second)) = (one.first(), two.first()) {
+        let least = *first.min(second);
+        one = &one[usize::from(*first == least)..];
+        two = &two[usize::from(*second == least)..];
+        all.push(least);
+    }
+    all.extend_from_slice(one);
+    all.extend_from_slice(two);
+    all
 }
 
 #[cfg(test)]
@@ -89,6 +116,19 @@ mod tests {
         context.add(dot(1, 2));
         assert_eq!((context.vector.len(), context.dots.len()), (1, 0));
         assert_eq!(context.last(NodeId::new(1)), 3);
+    }
+
+    #[test]
+    fn merging_fills_the_gaps_of_each_server() {
+        let context = |dots: &[Dot]| {
+            let mut context = Context::default();
+            dots.iter().for_each(|dot| context.add(*dot));
+            context
+        };
+        let mut merged = context(&[dot(1, 2), dot(1, 5), dot(2, 3), dot(3, 2)]);
+        merged.merge(&context(&[dot(1, 1), dot(1, 3), dot(1, 5), dot(3, 1), dot(3, 2)]));
+        assert_eq!(merged.dots, [dot(1, 5), dot(2, 3)]);
+        assert_eq!([1, 2, 3, 4].map(|server| merged.last(NodeId::new(server))), [5, 3, 2, 0]);
     }
 
     #[test]

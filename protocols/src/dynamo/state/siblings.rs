@@ -63,20 +63,28 @@ impl Siblings {
         self.0.iter()
     }
 
+    /// Returns `true` if this put is one of the versions.
+    pub(crate) fn contains(&self, dot: Dot) -> bool {
+        self.0.binary_search_by_key(&dot, |version| version.dot).is_ok()
+    }
+
+    /// Returns `true` if this put is one of the versions, or was seen by the client of one.
+    pub(crate) fn covers(&self, dot: Dot) -> bool {
+        self.contains(dot) || self.0.iter().any(|version| version.context.covers(dot))
+    }
+
     /// Adds a version, unless another one replaces it. Returns what was replaced.
     pub fn add(&mut self, new: &Version, versions: Versions) -> Vec<Replacement> {
-        if self.0.iter().any(|own| own.dot == new.dot) {
+        if self.contains(new.dot) {
             return Vec::new();
         }
         if let Some(own) = self.0.iter().find(|own| own.replaces(new, versions)) {
             return vec![Replacement { old: new.clone(), new: own.clone() }];
         }
-        let (old, mut kept): (Vec<_>, Vec<_>) =
-            std::mem::take(&mut self.0).into_iter().partition(|own| new.replaces(own, versions));
-        kept.push(new.clone());
-        kept.sort_by_key(|version| version.dot);
-        self.0 = kept;
-        old.into_iter().map(|old| Replacement { old, new: new.clone() }).collect()
+        let old = self.0.extract_if(.., |own| new.replaces(own, versions));
+        let replaced = old.map(|old| Replacement { old, new: new.clone() }).collect();
+        self.0.insert(self.0.partition_point(|own| own.dot < new.dot), new.clone());
+        replaced
     }
 
     /// Adds all versions of another replica. Returns what was replaced.
