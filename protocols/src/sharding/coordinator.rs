@@ -113,7 +113,8 @@ impl Coordinator {
             return Err("the members would not change");
         }
         let change = if cx.mutant(REBUILD_TABLE) { Map::rebuilt } else { Map::with_members };
-        let mut plan = next(plan, change(&plan.new, members, &|id| position(cx, id)));
+        // The keys are still where the committed map has them, whatever was announced since.
+        let mut plan = next(plan, change(plan.committed(), members, &|id| position(cx, id)));
         plan.failed.extend(servers.iter().filter(|_| is_failure));
         out.emit(Fact::MapAnnounced { version: plan.stage.version, command: command.to_string() });
         self.adopt(cx, &plan, out);

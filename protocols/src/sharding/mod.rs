@@ -46,11 +46,12 @@ pub use server::Server;
 pub use state::{Change, Disk, Plan, Record, Stage};
 
 use sim_engine::{
-    Exemption, Invariant, InvariantInfo, Lexicon, MutantInfo, NodeList, Protocol, SURVIVED,
-    Setting, SetupError, SetupPart,
+    DiskSpec, Duration, Exemption, Invariant, InvariantInfo, Lexicon, Link, MutantInfo, NodeList,
+    Protocol, SURVIVED, Setting, SetupError, SetupPart,
 };
 
 use crate::kit::{ServiceNode, without};
+use crate::time_bounds::Delays;
 
 /// The coordinator, a server or a client.
 pub type ShardingNode = ServiceNode<Host>;
@@ -117,6 +118,15 @@ impl Protocol for Sharding {
             return Err(SetupError::new(SetupPart::Config, what));
         }
         Ok(())
+    }
+
+    fn recovery_time(
+        config: &ShardingConfig,
+        _: &NodeList<Role>,
+        link: &Link,
+        disk: DiskSpec,
+    ) -> Result<Duration, &'static str> {
+        Ok(invariants::recovery_time(config, Delays::of(link, disk)))
     }
 
     fn exemptions(config: &ShardingConfig, _: &[&str]) -> Vec<Exemption> {

@@ -59,6 +59,11 @@ impl Plan {
         all.copied().filter(|id| !self.failed.contains(id)).collect()
     }
 
+    /// Returns `true` if all servers that had a key before this change are written off.
+    pub(super) fn loses(&self, key: Key) -> bool {
+        self.old.owners(key).iter().all(|owner| self.failed.contains(owner))
+    }
+
     /// Returns the servers to which `source` copies a key. An owner that loses the key is preferred
     /// as the source.
     pub(super) fn targets(&self, source: NodeId, key: Key) -> Vec<NodeId> {

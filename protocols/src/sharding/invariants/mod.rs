@@ -1,0 +1,62 @@
+//! The invariants.
+
+mod history;
+mod owners;
+mod rebalancing;
+
+pub(super) use rebalancing::recovery_time;
+
+use sim_engine::{EventId, Invariant, InvariantInfo, Look, NodeId, Violation};
+
+use super::ShardingNode;
+use super::facts::Fact;
+use crate::kit::{
+    Checked, FactInvariant, LINEARIZABILITY, boxed, each_fact, each_recovery, safety,
+};
+
+/// The known limit of a write-off: it restores keys only from the servers that remain.
+const ALL_COPIES_FAILED: &str = "a key is lost if all its servers are written off";
+
+pub(super) const INFO: &[InvariantInfo] =
+    &[MinimalMovement::INFO, owners::INFO, LINEARIZABILITY, rebalancing::INFO];
+
+pub(super) fn all() -> Vec<Box<dyn Invariant<ShardingNode>>> {
+    vec![
+        each_fact::<_, MinimalMovement>(),
+        boxed::<_, owners::KeysAtOwners>(),
+        boxed::<_, history::Linearizable>(),
+        each_recovery::<_, rebalancing::RebalancingEnds>(),
+    ]
+}
+
+#[derive(Debug, Default)]
+struct MinimalMovement;
+
+impl FactInvariant<ShardingNode> for MinimalMovement {
+    const INFO: InvariantInfo = safety(
+        "minimal-movement",
+        "no key moves between old servers",
+        "when servers join or leave, no key moves between two servers that stay (Karger et al. \
+         1997: monotonicity)",
+    );
+
+    fn check(&mut self, fact: &Fact, event: EventId, look: &Look<'_, ShardingNode>) -> Checked {
+        let (to, disk) = (look.node, look.durable(look.node));
+        let (Fact::KeysReceived { from, .. }, Some(plan)) = (fact, &disk.plan) else {
+            return Ok(false);
+        };
+        let (old, new) = (&plan.old, &plan.new);
+        // A split moves keys on purpose, and a failure can replace a change that is under way.
+        let includes = |all: &[NodeId], some: &[NodeId]| some.iter().all(|id| all.contains(id));
+        if includes(&old.members, &new.members) == includes(&new.members, &old.members) {
+            return Ok(false);
+        }
+        let both_stay = old.members.contains(&to) && new.members.contains(from);
+        let has_moved = |key| !old.owns(to, key) && old.owns(*from, key) && !new.owns(*from, key);
+        let Some(key) = disk.keys.keys().find(|key| both_stay && has_moved(**key)) else {
+            return Ok(true);
+        };
+        let [from, to] = [*from, to].map(|id| look.node_list().name(id));
+        Err(Violation::new(format!("{key} moves from {from} to {to}, two old servers"), [event]))
+    }
+}
