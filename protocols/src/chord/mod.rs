@@ -5,7 +5,8 @@
 //!
 //! Lookups are recursive, and the owner replies to the origin. One message is both `notify` and the
 //! request of `stabilize`. Beyond the paper, each node repeats its join in every round: otherwise
-//! the rings of a partition never merge. Values are left out; `sharding` moves them.
+//! the rings of a partition never merge. It also discards a finger that lies between itself and the
+//! key of that finger. Values are left out; `sharding` moves them.
 
 mod config;
 mod invariants;
@@ -20,11 +21,12 @@ pub use server::Server;
 pub use state::Peer;
 
 use sim_engine::{
-    Invariant, InvariantInfo, Lexicon, MutantInfo, NodeList, Protocol, Setting, SetupError,
-    SetupPart,
+    DiskSpec, Duration, Invariant, InvariantInfo, Lexicon, Link, MutantInfo, NodeList, Protocol,
+    Setting, SetupError, SetupPart,
 };
 
 use crate::kit::{check_count, check_interval};
+use crate::time_bounds::Delays;
 
 /// The protocol.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -80,6 +82,15 @@ impl Protocol for Chord {
             }
         }
         Ok(())
+    }
+
+    fn recovery_time(
+        config: &ChordConfig,
+        nodes: &NodeList<Role>,
+        link: &Link,
+        disk: DiskSpec,
+    ) -> Result<Duration, &'static str> {
+        invariants::recovery_time(config, nodes, Delays::of(link, disk))
     }
 
     fn subtitle(config: &ChordConfig) -> Vec<String> {

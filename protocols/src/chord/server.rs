@@ -6,7 +6,7 @@ use sim_engine::{
 
 use super::config::{Admin, ChordConfig, Role};
 use super::message::{Alarm, Fact, Lookup, Message, Purpose};
-use super::mutants::{JUMP_BEYOND, NO_REJOIN, NO_RETRY};
+use super::mutants::{FORGET_LOOKUP, JUMP_BEYOND, NO_REJOIN, NO_RETRY};
 use super::state::{CONTACT, Peer, Ring};
 use crate::kit::to_u64;
 use crate::vec_map::VecMap;
@@ -67,6 +67,9 @@ impl Node for Server {
             Event::Started | Event::Timer(Alarm::Stabilize) => self.stabilize(cx, out),
             Event::Timer(Alarm::Predecessor) => self.predecessor = None,
             Event::Timer(Alarm::Successor) => self.drop_successor(cx, out),
+            Event::Timer(Alarm::Lookup(key)) if cx.mutant(FORGET_LOOKUP) => {
+                self.open.remove(&key);
+            }
             Event::Timer(Alarm::Lookup(key)) => self.look_up(cx, key, out),
             Event::Admin(Admin::Lookup { key }) => {
                 let key = key.unwrap_or_else(|| cx.choose(config.size()));
@@ -185,7 +188,12 @@ impl Server {
             }
             Purpose::Command => {}
             Purpose::Join => self.consider(cx, owner, out),
-            Purpose::Finger(finger) => self.fingers[usize::from(finger)] = owner,
+            Purpose::Finger(finger) => {
+                // Another ring can name an owner beyond this node. That finger would precede its
+                // own key, so each refresh would pass through it and confirm it.
+                let is_beyond = self.own.order(owner.id) < self.own.order(key);
+                self.fingers[usize::from(finger)] = if is_beyond { self.own } else { owner };
+            }
         }
     }
 

@@ -1,0 +1,52 @@
+//! The invariants.
+
+mod lookups;
+mod ring;
+
+pub(super) use lookups::recovery_time;
+
+use sim_engine::{EventId, Invariant, InvariantInfo, Look, Violation};
+
+use super::message::Fact;
+use super::server::Server;
+use super::state::{Peer, Ring};
+use crate::kit::{Checked, FactInvariant, boxed, each_fact, each_recovery, safety};
+
+pub(super) const INFO: &[InvariantInfo] = &[LookupEndsAtOwner::INFO, ring::INFO, lookups::INFO];
+
+pub(super) fn all() -> Vec<Box<dyn Invariant<Server>>> {
+    vec![
+        each_fact::<_, LookupEndsAtOwner>(),
+        each_recovery::<_, ring::RingConvergence>(),
+        boxed::<_, lookups::LookupsComplete>(),
+    ]
+}
+
+#[derive(Debug, Default)]
+struct LookupEndsAtOwner {
+    all: Option<Ring>,
+}
+
+impl FactInvariant<Server> for LookupEndsAtOwner {
+    const INFO: InvariantInfo = safety(
+        "lookup-ends-at-owner",
+        "correct successors give correct lookups",
+        "a lookup ends at the first running node at or after its key, with any fingers, if the \
+         node before the last hop has the right successor",
+    );
+
+    fn check(&mut self, fact: &Fact, event: EventId, look: &Look<'_, Server>) -> Checked {
+        let Fact::LookupResolved { key, owner } = *fact else { return Ok(false) };
+        let (config, nodes) = (look.config(), look.node_list());
+        let all = self.all.get_or_insert_with(|| Ring::of(config, nodes, |_| true));
+        let owner_of = |key| all.clockwise(key).find(|peer| look.memory(peer.node).is_some());
+        let next = owner_of(Peer::of(look.node, config, nodes).id + 1);
+        if look.memory(look.node).map(Server::successor) != next {
+            return Ok(false);
+        }
+        let Some(right) = owner_of(key).filter(|it| it.node != owner) else { return Ok(true) };
+        let (found, right) = (nodes.name(owner), nodes.name(right.node));
+        let why = format!("the lookup of key {key} ends at {found}, but {right} owns it");
+        Err(Violation::new(why, [event]))
+    }
+}

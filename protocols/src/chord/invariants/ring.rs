@@ -1,0 +1,75 @@
+//! The liveness property of the ring, and the time that stabilization needs.
+
+use sim_engine::{Duration, InvariantInfo, NodeList, Recovery, Violation};
+
+use crate::chord::config::{ChordConfig, Role};
+use crate::chord::server::Server;
+use crate::chord::state::{CONTACT, Ring};
+use crate::kit::{RecoveryInvariant, liveness, node_fault, to_u64, unsettled};
+use crate::time_bounds::{Delays, Timeout};
+
+pub(super) const INFO: InvariantInfo = liveness(
+    "ring-convergence",
+    "one ring forms after recovery",
+    "after faults end, the successor of each node becomes the next running node",
+);
+
+/// A node drops a successor whose reply takes too long.
+pub(super) fn reply_timeout(config: &ChordConfig, delays: Delays) -> Timeout {
+    Timeout {
+        what: "a round trip",
+        need: delays.message.times(2),
+        limit: config.timeout,
+        reason: "a round trip can take longer than the timeout",
+    }
+}
+
+/// Returns the time until the ring is stable, if `down` nodes do not recover. Each of them can cost
+/// a timeout and a round for each finger; then one node joins in each round.
+pub(super) fn stabilization(
+    config: &ChordConfig,
+    nodes: &NodeList<Role>,
+    delays: Delays,
+    down: u64,
+) -> Duration {
+    let round = config.stabilize_interval + delays.message.times(4);
+    let rounds = to_u64(nodes.len()) + 2 + down * u64::from(config.bits);
+    config.timeout.times(2 + down) + round.times(rounds)
+}
+
+/// Returns a reason for suspension unless the ring can be stable `margin` before the time limit.
+pub(super) fn unstable(recovery: &Recovery<'_, Server>, margin: Duration) -> Option<String> {
+    let config = recovery.config();
+    let nodes = recovery.node_list();
+    let delays = Delays::usual(recovery);
+    let down = to_u64(nodes.len() - recovery.window.core.len());
+    let need = stabilization(config, nodes, delays, down);
+    node_fault(recovery, &[CONTACT])
+        .or_else(|| reply_timeout(config, delays).suspension())
+        .or_else(|| unsettled(recovery, "stabilization", need + margin))
+}
+
+#[derive(Debug, Default)]
+pub(super) struct RingConvergence;
+
+impl RecoveryInvariant<Server> for RingConvergence {
+    const NAME: &'static str = INFO.name;
+
+    fn suspension(recovery: &Recovery<'_, Server>) -> Option<String> {
+        unstable(recovery, Duration::ZERO)
+    }
+
+    fn check(&self, recovery: &Recovery<'_, Server>) -> Result<u64, Violation> {
+        let nodes = recovery.node_list();
+        let Ring(ring) = Ring::of(recovery.config(), nodes, |id| recovery.is_up(*id));
+        for (peer, next) in ring.iter().zip(ring.iter().cycle().skip(1)) {
+            let successor = recovery.memory(peer.node).map(Server::successor);
+            if let Some(wrong) = successor.filter(|it| it != next) {
+                let [peer, wrong, next] = [peer, &wrong, next].map(|it| nodes.name(it.node));
+                let why = format!("the successor of {peer} is {wrong} instead of {next}");
+                return Err(Violation::new(why, [recovery.event]));
+            }
+        }
+        Ok(to_u64(ring.len()))
+    }
+}
