@@ -23,7 +23,12 @@ pub use facts::Fact;
 pub use message::{Alarm, Message, Probe, Status};
 pub use node::Member;
 
-use sim_engine::{Exemption, Invariant, InvariantInfo, Lexicon, MutantInfo, Protocol, Setting};
+use sim_engine::{
+    DiskSpec, Duration, Exemption, Invariant, InvariantInfo, Lexicon, Link, MutantInfo, NodeList,
+    Protocol, Setting,
+};
+
+use crate::time_bounds::Delays;
 
 /// The protocol.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -65,10 +70,26 @@ impl Protocol for Gossip {
         config.check()
     }
 
+    fn recovery_time(
+        config: &GossipConfig,
+        nodes: &NodeList<Role>,
+        link: &Link,
+        disk: DiskSpec,
+    ) -> Result<Duration, &'static str> {
+        invariants::recovery_time(config, nodes.len(), Delays::of(link, disk))
+    }
+
     fn exemptions(config: &GossipConfig, _: &[&str]) -> Vec<Exemption> {
-        let reason = "without anti-entropy, a rumor can miss nodes (Demers et al. 1.4)";
-        let exemption = Exemption { invariant: "dissemination", reason };
-        Vec::from_iter((config.anti_entropy == AntiEntropy::Off).then_some(exemption))
+        let mut exemptions = Vec::new();
+        if config.anti_entropy == AntiEntropy::Off {
+            let reason = "without anti-entropy, a rumor can miss nodes (Demers et al. 1.4)";
+            exemptions.push(Exemption { invariant: "dissemination", reason });
+        }
+        if !config.swim {
+            let reason = "without SWIM, nodes have no member lists";
+            exemptions.push(Exemption { invariant: "membership-convergence", reason });
+        }
+        exemptions
     }
 
     fn subtitle(config: &GossipConfig) -> Vec<String> {

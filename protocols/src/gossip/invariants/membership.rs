@@ -2,14 +2,14 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use sim_engine::{EventId, InvariantInfo, Look, NodeId, Recovery, Violation};
+use sim_engine::{Duration, EventId, InvariantInfo, Look, NodeId, Recovery, Violation};
 
+use crate::gossip::config::GossipConfig;
 use crate::gossip::facts::Fact;
 use crate::gossip::message::Health;
 use crate::gossip::node::Member;
-use crate::kit::{
-    Checked, FactInvariant, RecoveryInvariant, liveness, safety, to_u64, too_slow, unsettled,
-};
+use crate::kit::{Checked, FactInvariant, RecoveryInvariant, liveness, safety, to_u64, unsettled};
+use crate::time_bounds::{Delays, Timeout};
 
 /// `incarnation-order` excludes a death in an incarnation before a received refutation; this
 /// invariant excludes one in the incarnation of the refutation.
@@ -56,19 +56,33 @@ pub(super) const INFO: InvariantInfo = liveness(
     "after faults end, each node lists the running members as alive and all others as dead",
 );
 
+/// A member is suspected if its ack misses the round of the ping.
+pub(super) fn ping_timeout(config: &GossipConfig, delays: Delays) -> Timeout {
+    Timeout {
+        what: "a ping",
+        need: delays.message.times(2),
+        limit: config.round,
+        reason: "a ping can take longer than a round",
+    }
+}
+
+/// Returns the time until the member lists of `n` nodes are accurate. A node probes each member
+/// within 2n rounds (SWIM 4.3): once to deliver a suspicion, and once more for the refutation.
+pub(super) fn detection_time(config: &GossipConfig, n: usize) -> Duration {
+    config.round.times(4 * to_u64(n) + u64::from(config.suspicion_rounds))
+}
+
 #[derive(Debug, Default)]
 pub(super) struct MembershipConvergence;
 
 impl RecoveryInvariant<Member> for MembershipConvergence {
     const NAME: &'static str = INFO.name;
 
-    /// A node probes each member within 2n rounds (SWIM 4.3): once to deliver a suspicion, and once
-    /// more for the refutation.
     fn suspension(recovery: &Recovery<'_, Member>) -> Option<String> {
         let config = Some(recovery.config()).filter(|config| config.swim)?;
-        let rounds = 4 * to_u64(recovery.node_list().len()) + u64::from(config.suspicion_rounds);
-        too_slow("a ping", recovery.usual_link().delay.longest().times(2), config.round)
-            .or_else(|| unsettled(recovery, "failure detection", config.round.times(rounds)))
+        let need = detection_time(config, recovery.node_list().len());
+        let timeout = ping_timeout(config, Delays::usual(recovery));
+        timeout.suspension().or_else(|| unsettled(recovery, "failure detection", need))
     }
 
     fn check(&self, recovery: &Recovery<'_, Member>) -> Result<u64, Violation> {

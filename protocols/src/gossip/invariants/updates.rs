@@ -1,10 +1,12 @@
 //! The liveness property of updates.
 
-use sim_engine::{InvariantInfo, NodeId, Recovery, Violation};
+use sim_engine::{Duration, InvariantInfo, NodeId, Recovery, Violation};
 
+use crate::gossip::config::GossipConfig;
 use crate::gossip::message::Versions;
 use crate::gossip::node::Member;
 use crate::kit::{RecoveryInvariant, liveness, to_u64, unsettled};
+use crate::time_bounds::Delays;
 
 pub(super) const INFO: InvariantInfo = liveness(
     "dissemination",
@@ -14,6 +16,21 @@ pub(super) const INFO: InvariantInfo = liveness(
 
 /// Rounds beyond twice log2 n. Push misses a node in all of them with probability e^-20.
 const SPARE_ROUNDS: u64 = 20;
+
+/// Returns the time until an update has reached all `running` of `n` nodes.
+pub(super) fn spreading_time(
+    config: &GossipConfig,
+    delays: Delays,
+    n: usize,
+    running: usize,
+) -> Duration {
+    let hops = 2 * u64::from(n.checked_ilog2().unwrap_or(0));
+    // Contacts with nodes that are down are wasted.
+    let peers = to_u64(running).max(2) - 1;
+    let exchanges = (hops + SPARE_ROUNDS) * to_u64(n.saturating_sub(1)) / peers;
+    let rounds = exchanges * u64::from(config.anti_entropy_every);
+    config.round.times(rounds) + delays.message.times(2 * hops)
+}
 
 #[derive(Debug, Default)]
 pub(super) struct Dissemination {
@@ -30,13 +47,9 @@ impl RecoveryInvariant<Member> for Dissemination {
 
     fn suspension(recovery: &Recovery<'_, Member>) -> Option<String> {
         running(recovery).find(|versions| !versions.is_empty())?;
-        let (config, n) = (recovery.config(), to_u64(recovery.node_list().len()));
-        let hops = 2 * u64::from(n.ilog2());
-        // Contacts with nodes that are down are wasted.
-        let peers = to_u64(recovery.window.core.len()).max(2) - 1;
-        let rounds = (hops + SPARE_ROUNDS) * (n - 1) / peers * u64::from(config.anti_entropy_every);
-        let need =
-            config.round.times(rounds) + recovery.usual_link().delay.longest().times(2 * hops);
+        let n = recovery.node_list().len();
+        let running = recovery.window.core.len();
+        let need = spreading_time(recovery.config(), Delays::usual(recovery), n, running);
         unsettled(recovery, "dissemination", need)
     }
 

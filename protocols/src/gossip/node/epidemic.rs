@@ -8,7 +8,7 @@ use super::{Cx, Member, Out};
 use crate::gossip::config::{Admin, AntiEntropy};
 use crate::gossip::facts::Fact;
 use crate::gossip::message::{Alarm, Message, Versions};
-use crate::gossip::mutants::{ACCEPT_OLDER, DIGEST_WITHOUT_VERSIONS};
+use crate::gossip::mutants::{ACCEPT_OLDER, DIGEST_WITHOUT_VERSIONS, PUSH_REPLACES};
 use crate::kit::to_u64;
 
 /// The updates of a node.
@@ -82,6 +82,9 @@ impl Epidemic {
                 if !versions.is_empty() {
                     out.send(from, Message::Push { versions });
                 }
+            }
+            Message::Push { ref versions } if cx.mutant(PUSH_REPLACES) => {
+                self.versions.retain(|origin, _| versions.contains_key(origin));
             }
             Message::Rumor { origin, version } if self.versions.get(&origin) >= Some(&version) => {
                 out.send(from, Message::Known { origin, version });
