@@ -1,1 +1,209 @@
 //! Quorum stores, Dynamo, sharding, Chord and gossip.
+
+use serde_json::{Value, json};
+
+use crate::folder::{Folder, assert_result};
+
+/// Accepts known limits, and nothing else.
+const ONLY_LIMITS: &str = "--set expect={\"exemptions\":true}";
+
+/// A folder with `s.json`: a scenario of one system that accepts known limits.
+fn story(protocol: &str, config: &Value, nodes: &Value, steps: &Value) -> Folder {
+    let scenario = json!({
+        "format": 2,
+        "name": "story",
+        "family": "stores",
+        "title": "A story",
+        "lesson": "None.",
+        "systems": [{"name": "s", "protocol": protocol, "config": config}],
+        "nodes": nodes,
+        "duration": "2s",
+        "steps": steps,
+        "expect": {"exemptions": true}
+    });
+    let folder = Folder::new("verdicts-stores");
+    folder.file("s.json", &scenario.to_string());
+    folder
+}
+
+fn servers(count: u32) -> Value {
+    json!({"count": count, "prefix": "n", "role": {"server": {}}})
+}
+
+fn write(at: &str, client: &str, key: &str, value: i64) -> Value {
+    let operation = json!({"write": {"key": key, "value": value}});
+    json!({"at": at, "do": {"client": {"client": client, "operation": operation}}})
+}
+
+fn read(at: &str, client: &str, key: &str) -> Value {
+    json!({"at": at, "do": {"client": {"client": client, "operation": {"read": {"key": key}}}}})
+}
+
+fn admin(at: &str, node: &str, command: &Value) -> Value {
+    json!({"at": at, "do": {"admin": {"node": node, "command": command}}})
+}
+
+#[test]
+fn inconsistent_reads_name_their_cause() {
+    let folder = Folder::new("verdicts-causes");
+    for (scenario, cause) in [
+        ("quorum-nwr-basic@no-overlap", "quorums need not overlap"),
+        ("quorum-new-old-inversion", "reads do not write back"),
+        ("quorum-concurrent-writers", "clocks can give a later write a lower version"),
+        ("quorum-chaos --set config.versions=counted", "own counters"),
+        ("dyn-sloppy-quorum-hinted-handoff@stale-read", "sloppy quorums need not overlap"),
+    ] {
+        assert_result(&folder, &format!("{scenario} {ONLY_LIMITS}"), 0, cause);
+    }
+}
+
+#[test]
+fn weak_quorum_settings_do_not_excuse_a_mutant() {
+    let folder = Folder::new("verdicts-quorum-mutants");
+    for (settings, mutant) in [
+        ("config.write_quorum=2 --set config.read_quorum=2", "count-late-replies"),
+        ("config.versions=clock", "own-counter"),
+        ("config.reads=plain", "own-counter"),
+    ] {
+        let words = format!("quorum-chaos --set {settings} --mutant {mutant} {ONLY_LIMITS}");
+        assert_result(&folder, &words, 1, "`linearizability` was violated");
+    }
+}
+
+#[test]
+fn small_quorums_excuse_a_stale_get_only_if_it_has_missed_the_put() {
+    let config = json!({"sloppy_quorum": false, "write_quorum": 1, "read_quorum": 1});
+    let nodes = json!([
+        servers(3),
+        {"name": "c1", "role": {"client": {"contact": "n1"}}},
+        {"name": "c2", "role": {"client": {"contact": "n2"}}}
+    ]);
+    let cut = json!({"at": "1ms", "do": {"cut": {"from": "n1", "to": "n2"}}});
+    let steps = json!([cut, write("10ms", "c1", "x", 1), read("100ms", "c2", "x")]);
+    assert_result(&story("dynamo", &config, &nodes, &steps), "s.json", 0, "only if W + R > N");
+
+    // n1 has acknowledged x=1 and drops it for the concurrent x=2.
+    let steps =
+        json!([write("10ms", "c1", "x", 1), write("50ms", "c2", "x", 2), read("100ms", "c1", "x")]);
+    let folder = story("dynamo", &config, &nodes, &steps);
+    assert_result(&folder, "s.json", 0, "held no-stale-reads");
+    assert_result(&folder, "s.json --mutant drop-siblings", 1, "`no-stale-reads` was violated");
+}
+
+#[test]
+fn a_version_that_disappears_from_a_disk_without_a_fact_is_a_lost_update() {
+    let words = "dyn-chaos --mutant repair-overwrites";
+    assert_result(&Folder::new("verdicts-overwrite"), words, 1, "which no later put had seen");
+}
+
+#[test]
+fn hints_are_handed_off_after_recovery() {
+    let config = json!({"anti_entropy_interval": "50ms"});
+    let nodes = json!([servers(5), {"name": "c1", "role": {"client": {"contact": "n1"}}}]);
+    let steps = json!([
+        {"at": "1ms", "do": {"crash": {"nodes": ["n2", "n3"]}}},
+        write("10ms", "c1", "x", 1),
+        {"at": "200ms", "do": {"crash": {"node": "n4"}}},
+        {"at": "300ms", "do": {"recover": {"nodes": "server", "within": "1s"}}}
+    ]);
+    let folder = story("dynamo", &config, &nodes, &steps);
+    assert_result(&folder, "s.json", 0, "held convergence");
+    let words = "s.json --mutant no-handoff-after-restart";
+    assert_result(&folder, words, 1, "n4 still has a hint of x for n2");
+}
+
+#[test]
+fn a_home_catches_up_although_puts_go_on() {
+    let config = json!({"anti_entropy_interval": "50ms", "sloppy_quorum": false});
+    let nodes = json!([servers(3), {"name": "c1", "role": {"client": {"contact": "n1"}}}]);
+    let steps = json!([
+        write("10ms", "c1", "x", 1),
+        {"at": "100ms", "do": {"crash": {"node": "n3"}}},
+        admin("110ms", "n1", &json!({"delete": {"key": "x"}})),
+        {"at": "300ms", "do": {"recover": {"nodes": "server", "within": "1s"}}},
+        write("1290ms", "c1", "y", 2)
+    ]);
+    let folder = story("dynamo", &config, &nodes, &steps);
+    assert_result(&folder, "s.json", 0, "held convergence");
+    assert_result(&folder, "s.json --mutant ignore-tombstones", 1, "n3 still lacks x=deleted");
+}
+
+#[test]
+fn a_primary_must_reach_a_majority_for_a_write_and_all_servers_after_recovery() {
+    let folder = Folder::new("verdicts-primary");
+    for (mutant, invariant) in
+        [("count-late-acks", "durability"), ("write-to-majority-only", "servers-rejoin")]
+    {
+        let words = format!("quorum-primary-chaos --mutant {mutant}");
+        assert_result(&folder, &words, 1, &format!("`{invariant}` was violated"));
+    }
+}
+
+/// Three servers with one copy of each key; `k3` is on `n1`, and `k1` on `n2`.
+fn single_copies(steps: &Value) -> Folder {
+    let config = json!({"scheme": "buckets", "buckets": 3, "keys": 12, "identity_hash": true});
+    let nodes = json!([
+        {"name": "meta", "role": {"coordinator": {}}},
+        servers(3),
+        {"name": "c1", "role": {"client": {}}}
+    ]);
+    story("sharding", &config, &nodes, steps)
+}
+
+#[test]
+fn a_write_off_excuses_the_keys_that_it_loses() {
+    let folder = single_copies(&json!([
+        write("50ms", "c1", "k3", 1),
+        {"at": "100ms", "do": {"crash": {"node": "n1"}}},
+        admin("110ms", "meta", &json!({"write-off": ["n1"]})),
+        read("300ms", "c1", "k3"),
+        admin("900ms", "meta", &json!({"remove": ["n2"]}))
+    ]));
+    assert_result(&folder, "s.json", 0, "violated linearizability");
+    assert_result(&folder, "s.json", 0, "known limit: a key is lost");
+    let words = "s.json --set config.copy_time=20ms --mutant commit-map-early";
+    assert_result(&folder, words, 1, "`keys-at-owners` was violated");
+}
+
+#[test]
+fn a_write_off_does_not_excuse_the_history_of_other_keys() {
+    let folder = single_copies(&json!([
+        write("50ms", "c1", "k1", 1),
+        {"at": "100ms", "do": {"crash": {"nodes": ["n1", "n2"]}}},
+        {"at": "101ms", "do": {"wipe-disk": {"node": "n2"}}},
+        {"at": "102ms", "do": {"restart": {"node": "n2"}}},
+        admin("110ms", "meta", &json!({"write-off": ["n1"]})),
+        read("300ms", "c1", "k1")
+    ]));
+    assert_result(&folder, "s.json", 1, "`linearizability` was violated");
+}
+
+#[test]
+fn a_lookup_that_its_origin_forgets_is_not_complete() {
+    let steps = json!([
+        {"at": "1ms", "do": {"cut": {"from": "n1", "to": "rest"}}},
+        admin("10ms", "n1", &json!({"lookup": {}})),
+        {"at": "200ms", "do": {"recover": {"nodes": "server", "within": "1700ms"}}}
+    ]);
+    let folder = story("chord", &json!({}), &json!([servers(3)]), &steps);
+    assert_result(&folder, "s.json", 0, "held lookups-complete");
+    assert_result(&folder, "s.json --mutant forget-lookup", 1, "n1 has no reply to its lookup");
+}
+
+#[test]
+fn a_digest_shows_an_update_that_was_dropped_without_a_fact() {
+    let steps = json!([admin("10ms", "server", &json!({"update": {}}))]);
+    let folder = story("gossip", &json!({"anti_entropy": "pull"}), &json!([servers(2)]), &steps);
+    assert_result(&folder, "s.json", 0, "n1 receives the update of n2");
+    assert_result(&folder, "s.json --mutant push-replaces-entries", 1, "to `version 0`");
+}
+
+#[test]
+fn random_settings_leave_the_time_that_liveness_needs() {
+    let folder = Folder::new("verdicts-recovery");
+    for scenario in ["quorum-chaos", "quorum-primary-chaos", "shard-chord-chaos", "gossip-chaos"] {
+        let (code, out, _) =
+            folder.texts(&format!("sweep {scenario} --randomize --seeds 0..6 --no-files"));
+        assert!(code == 0 && !out.contains("suspended"), "{out}");
+    }
+}
