@@ -117,11 +117,11 @@ impl Protocol for QuorumPrimary {
 
     fn recovery_time(
         config: &PrimaryConfig,
-        _: &NodeList<Role>,
+        nodes: &NodeList<Role>,
         link: &Link,
         disk: DiskSpec,
     ) -> Result<Duration, &'static str> {
-        invariants::replies(config, Delays::of(link, disk)).recovery_time()
+        invariants::replies(config, nodes, Delays::of(link, disk)).recovery_time()
     }
 
     fn subtitle(config: &PrimaryConfig) -> Vec<String> {

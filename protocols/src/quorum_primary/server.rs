@@ -96,6 +96,8 @@ impl Service for Server {
     fn standing(&self) -> Standing {
         let (role, class) = match &self.state {
             State::Primary(primary) if primary.serves => ("primary", RoleClass::Leader),
+            // A rival has won the epoch.
+            State::Choosing(_) if self.primary.is_some() => ("replica", RoleClass::Follower),
             State::Primary(_) | State::Choosing(_) => ("candidate", RoleClass::Candidate),
             State::Replica => ("replica", RoleClass::Follower),
         };
@@ -157,10 +159,6 @@ impl Server {
             Message::Write { epoch, round, copies } => {
                 self.enter(cx, epoch, out);
                 self.primary = Some(from);
-                // A rival has won the epoch.
-                if let State::Choosing(_) = self.state {
-                    self.state = State::Replica;
-                }
                 self.store(&copies, out);
                 out.send(from, Message::WriteReply { epoch, round });
             }
@@ -236,8 +234,8 @@ impl Server {
         self.write(cx.nonce(), chosen, None, out);
     }
 
-    /// Writes copies to all servers. Empty ones confirm that the epoch is still the latest. `number`
-    /// is a nonce, so that no late acknowledgment of another round counts.
+    /// Writes copies to all servers. Empty ones confirm that the epoch is still the latest.
+    /// `number` is a nonce, so that no late acknowledgment of another round counts.
     fn write(
         &mut self,
         number: u64,

@@ -7,7 +7,8 @@ use std::collections::BTreeMap;
 
 use history_checkers::Model;
 use sim_engine::{
-    EventId, Invariant, InvariantInfo, InvariantKind, Key, Look, NodeId, Recovery, Violation,
+    Duration, EventId, Invariant, InvariantInfo, InvariantKind, Key, Look, NodeId, NodeList,
+    Recovery, Violation,
 };
 
 use super::PrimaryNode;
@@ -16,7 +17,7 @@ use super::message::Fact;
 use super::state::Version;
 use crate::kit::{
     Checked, FactInvariant, LINEARIZABILITY, LinearizableHistory, REQUESTS_ANSWERED,
-    RecoveringService, RequestsAnswered, boxed, each_fact, impairment, servers,
+    RecoveringService, RequestsAnswered, Role, boxed, each_fact, impairment, servers, to_u64,
 };
 use crate::quorum_primary::server::Server;
 use crate::time_bounds::{Delays, Replies, Timeout};
@@ -97,8 +98,16 @@ impl FactInvariant<PrimaryNode> for VersionUniqueness {
     }
 }
 
+/// Returns the number of takeovers that a recovery may take. Their timeouts are random, so no
+/// number is certain. Two can fail because of a rival, and two more for each server that is
+/// expected to time out within one round trip: such servers split the replies among themselves.
+fn takeovers(config: &PrimaryConfig, nodes: &NodeList<Role>, round: Duration) -> u64 {
+    let exposure = round.times(2 * to_u64(servers(nodes).count()));
+    3 + exposure.as_nanos().div_ceil(config.takeover_timeout.as_nanos())
+}
+
 /// Returns the time that replies need.
-pub(super) fn replies(config: &PrimaryConfig, delays: Delays) -> Replies {
+pub(super) fn replies(config: &PrimaryConfig, nodes: &NodeList<Role>, delays: Delays) -> Replies {
     let round = delays.round_trip();
     let heartbeat = Timeout {
         what: "a heartbeat",
@@ -107,8 +116,9 @@ pub(super) fn replies(config: &PrimaryConfig, delays: Delays) -> Replies {
         reason: "a heartbeat can arrive after the takeover timeout",
     };
     let operation = Timeout::of_operation(round.times(3), config.client_times());
-    // Two takeovers can fail because of a rival, and the client must then find the primary.
-    let wait = config.takeover().max.times(3) + config.client_retry.times(2) + round.times(4);
+    let takeovers = config.takeover().max.times(takeovers(config, nodes, round));
+    // The client must then find the primary.
+    let wait = takeovers + config.client_retry.times(2) + round.times(4);
     Replies { timeouts: vec![heartbeat, operation], wait }
 }
 
@@ -120,7 +130,7 @@ impl RecoveringService for Server {
         if core.len() <= others.len() {
             return Some(format!("only {} servers recovered, not a majority", core.len()));
         }
-        let replies = replies(recovery.config(), Delays::usual(recovery));
+        let replies = replies(recovery.config(), recovery.node_list(), Delays::usual(recovery));
         impairment(recovery, &core).or_else(|| replies.suspension(recovery))
     }
 }
