@@ -24,8 +24,22 @@ pub(super) fn reply_timeout(config: &ChordConfig, delays: Delays) -> Timeout {
     }
 }
 
+/// Returns the rounds in which every node refreshes all its fingers: one for each finger beyond its
+/// successor.
+fn finger_pass(config: &ChordConfig, nodes: &NodeList<Role>) -> u64 {
+    if !config.fingers {
+        return 0;
+    }
+    let Ring(ring) = Ring::of(config, nodes, |_| true);
+    let pairs = ring.iter().zip(ring.iter().cycle().skip(1));
+    let gaps = pairs.map(|(peer, next)| peer.order(next.id) % config.size() + 1);
+    let within = gaps.min().map_or(0, |gap| gap.ilog2() + 1);
+    u64::from(config.bits).saturating_sub(within.into())
+}
+
 /// Returns the time until the ring is stable, if `down` nodes do not recover. Each of them can cost
-/// a timeout and a round for each finger; then one node joins in each round.
+/// a timeout and a round for each finger. Stale fingers lead joins astray, and are refreshed
+/// through those of other nodes: a pass for each hop of a lookup. Then one node joins in each round.
 pub(super) fn stabilization(
     config: &ChordConfig,
     nodes: &NodeList<Role>,
@@ -33,7 +47,9 @@ pub(super) fn stabilization(
     down: u64,
 ) -> Duration {
     let round = config.stabilize_interval + delays.message.times(4);
-    let rounds = to_u64(nodes.len()) + 2 + down * u64::from(config.bits);
+    let n = to_u64(nodes.len());
+    let refresh = finger_pass(config, nodes) * u64::from(n.checked_ilog2().unwrap_or(0));
+    let rounds = n + 2 + refresh + down * u64::from(config.bits);
     config.timeout.times(2 + down) + round.times(rounds)
 }
 
