@@ -16,6 +16,14 @@ pub(super) struct Table {
 /// The number of shards of each server.
 type Loads = BTreeMap<NodeId, usize>;
 
+/// The entries of a member while a new one receives its share.
+#[derive(Default)]
+struct Holding {
+    load: usize,
+    /// The positions in the table that have not been tried.
+    candidates: Vec<usize>,
+}
+
 /// Assigns a shard to the least loaded server that does not have it. `salt` breaks ties.
 fn assign(loads: &mut Loads, owners: &[NodeId], salt: u64) -> NodeId {
     let others = loads.iter_mut().filter(|(id, _)| !owners.contains(id));
@@ -58,15 +66,21 @@ impl Table {
 
     /// Moves an equal share of whole shards from the most loaded members to a new one.
     pub(super) fn add(&mut self, new: NodeId, members: &[NodeId]) {
-        let mut held = BTreeMap::<_, Vec<_>>::new();
+        let mut held = BTreeMap::<_, Holding>::new();
         for (at, owner) in self.owners.iter().enumerate() {
-            held.entry(*owner).or_default().push(at);
+            let holding = held.entry(*owner).or_default();
+            holding.load += 1;
+            holding.candidates.push(at);
         }
         for _ in 0..self.owners.len() / members.len() {
-            let Some(most) = held.values_mut().max_by_key(|all| all.len()) else { return };
-            let is_movable = |at: &usize| !self.owners(at / self.replicas).contains(&new);
-            if let Some(found) = most.iter().rposition(is_movable) {
-                self.owners[most.remove(found)] = new;
+            let Some(most) = held.values_mut().max_by_key(|holding| holding.load) else { return };
+            // A shard that the new member has stays there, so each entry is tried once.
+            while let Some(at) = most.candidates.pop() {
+                if !self.owners(at / self.replicas).contains(&new) {
+                    self.owners[at] = new;
+                    most.load -= 1;
+                    break;
+                }
             }
         }
     }
