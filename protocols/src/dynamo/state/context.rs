@@ -122,7 +122,9 @@ mod tests {
     fn merging_fills_the_gaps_of_each_server() {
         let context = |dots: &[Dot]| {
             let mut context = Context::default();
-            dots.iter().for_each(|dot| context.add(*dot));
+            for dot in dots {
+                context.add(*dot);
+            }
             context
         };
         let mut merged = context(&[dot(1, 2), dot(1, 5), dot(2, 3), dot(3, 2)]);

@@ -64,20 +64,20 @@ impl Access {
 }
 
 impl Transcript {
-    /// Notes the requests of a step. All that it sends belong to one phase.
     pub(super) fn note_sent(&mut self, look: &Look<'_, QuorumNode>) {
-        let Some((event, _, message)) = look.sent().next() else { return };
-        let exchange = match *message {
-            Message::Read { round, .. } => Exchange::Read { round },
-            Message::Write { round, register } => {
-                let clock = look.machine(look.node).time_of_day;
-                Exchange::Write { round, record: register.record, clock }
-            }
-            Message::ReadReply { .. } | Message::WriteReply { .. } | Message::Repair { .. } => {
-                return;
-            }
-        };
-        self.0.entry(look.node).or_default().push(Line { event, exchange });
+        for (event, _, message) in look.sent() {
+            let exchange = match *message {
+                Message::Read { round, .. } => Exchange::Read { round },
+                Message::Write { round, register } => {
+                    let clock = look.machine(look.node).time_of_day;
+                    Exchange::Write { round, record: register.record, clock }
+                }
+                Message::ReadReply { .. } | Message::WriteReply { .. } | Message::Repair { .. } => {
+                    continue;
+                }
+            };
+            self.0.entry(look.node).or_default().push(Line { event, exchange });
+        }
     }
 
     pub(super) fn note_delivery(&mut self, delivery: &Delivery<'_, QuorumNode>) {
