@@ -149,6 +149,11 @@ impl RecoveryInvariant<QuorumNode> for Convergence {
     const NAME: &'static str = CONVERGENCE.name;
 
     fn suspension(recovery: &Recovery<'_, QuorumNode>) -> Option<String> {
+        // A read repairs only with the version that it returns.
+        let quorums = recovery.config().quorums(to_u64(replicas(recovery.node_list()).count()));
+        if recovery.config().read_repair && quorums.write + quorums.read <= quorums.replicas {
+            return Some("reads can miss the latest version, because W + R ≤ N".to_owned());
+        }
         Replica::suspension(recovery)
     }
 

@@ -71,6 +71,13 @@ fn weak_quorum_settings_do_not_excuse_a_mutant() {
 }
 
 #[test]
+fn read_repair_need_not_converge_without_overlap() {
+    let quorums = "--set config.write_quorum=1 --set config.read_quorum=1";
+    let words = format!("quorum-chaos {quorums} {ONLY_LIMITS}");
+    assert_result(&Folder::new("verdicts-repair"), &words, 0, "can miss the latest version");
+}
+
+#[test]
 fn small_quorums_excuse_a_stale_get_only_if_it_has_missed_the_put() {
     let config = json!({"sloppy_quorum": false, "write_quorum": 1, "read_quorum": 1});
     let nodes = json!([
