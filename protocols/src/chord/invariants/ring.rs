@@ -39,7 +39,8 @@ fn finger_pass(config: &ChordConfig, nodes: &NodeList<Role>) -> u64 {
 
 /// Returns the time until the ring is stable, if `down` nodes do not recover. Each of them can cost
 /// a timeout and a round for each finger. Stale fingers lead joins astray, and are refreshed
-/// through those of other nodes: a pass for each hop of a lookup. Then one node joins in each round.
+/// through those of other nodes: a pass for each hop of a lookup. Then one node joins in each
+/// round.
 pub(super) fn stabilization(
     config: &ChordConfig,
     nodes: &NodeList<Role>,
