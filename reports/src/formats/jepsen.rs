@@ -28,7 +28,7 @@ pub fn jepsen(report: &Report) -> String {
         let entry = |kind: &str, value: String| {
             format!(
                 ":process {process}, :type :{kind}, :f :{}, :value {value}, :client {}",
-                record.operation.name(),
+                function(&record.operation),
                 quoted(&words::name(node_list, record.client))
             )
         };
@@ -146,6 +146,18 @@ fn with_faults(report: &Report, mut lines: Vec<(EventId, Line)>) -> String {
     out
 }
 
+/// Returns the key of the custom operation `delete KEY`.
+fn deleted_key(operation: &Operation) -> Option<&str> {
+    let Operation::Custom(words) = operation else { return None };
+    let ("delete", key) = words.split() else { return None };
+    Some(key)
+}
+
+/// The `:f` of an operation. Jepsen's registers have no `delete`: it is a write of `nil`.
+fn function(operation: &Operation) -> &'static str {
+    if deleted_key(operation).is_some() { "write" } else { operation.name() }
+}
+
 fn request(operation: &Operation) -> String {
     let key = |key: &sim_engine::Key| quoted(key.as_str());
     match operation {
@@ -157,7 +169,8 @@ fn request(operation: &Operation) -> String {
         }
         Operation::Cas { key: of, old, new } => format!("[{} [{old} {new}]]", key(of)),
         Operation::Acquire { lock } | Operation::Release { lock } => format!("[{} nil]", key(lock)),
-        Operation::Custom(words) => quoted(words.as_str()),
+        Operation::Custom(words) => deleted_key(operation)
+            .map_or_else(|| quoted(words.as_str()), |of| format!("[{} nil]", quoted(of))),
         Operation::Transfer { from, to, amount } => {
             format!("{{:from {}, :to {}, :amount {amount}}}", key(from), key(to))
         }

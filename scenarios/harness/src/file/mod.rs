@@ -7,6 +7,7 @@ mod concrete;
 mod expect;
 mod formats;
 mod old_defaults;
+mod operation;
 mod renamed;
 mod scenario;
 mod schema;
@@ -28,6 +29,7 @@ pub use expect::ExpectFile;
 pub(crate) use expect::{OutcomeFile, ReplyFile};
 pub use formats::is_failure_file;
 pub(crate) use formats::{FAILURE_FORMAT, FORMAT, check_newer_failure, is_failure};
+pub(crate) use operation::{DELETE, delete, operation_name};
 pub use renamed::{
     Named, OLD_PROTOCOLS, RENAMED, Renamed, current_command, current_key, current_name,
     current_variant,

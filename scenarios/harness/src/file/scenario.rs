@@ -238,6 +238,8 @@ pub struct WorkloadFile {
 pub struct OperationAtFile {
     pub at: Duration,
     pub client: String,
+    #[serde(with = "super::operation")]
+    #[schemars(with = "super::operation::OperationFile")]
     pub operation: Operation,
 }
 

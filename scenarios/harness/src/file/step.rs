@@ -110,6 +110,8 @@ fn action_or_null<'de, D: Deserializer<'de>>(deserializer: D) -> Result<ActionFi
 pub enum ActionFile {
     Client {
         client: String,
+        #[serde(with = "super::operation")]
+        #[schemars(with = "super::operation::OperationFile")]
         operation: Operation,
     },
     Admin {

@@ -7,6 +7,7 @@ use sim_engine::{NodeId, NodeList, Operation, Selector, Topology};
 
 use super::protocol::Entry;
 use crate::document::{Complaint, Path};
+use crate::file::operation_name;
 
 /// The selectors without a name.
 const SELECTORS: [&str; 6] =
@@ -101,7 +102,8 @@ impl<'n> Names<'n> {
         if (self.serves)(operation) {
             return Ok(());
         }
-        let what = format!("`{}` does not support `{}`", self.entry.name, operation.name());
+        let what =
+            format!("`{}` does not support `{}`", self.entry.name, operation_name(operation));
         Err(Complaint::new(path, what))
     }
 

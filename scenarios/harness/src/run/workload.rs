@@ -8,7 +8,8 @@ use super::custom;
 use super::names::Names;
 use crate::document::{Complaint, Path};
 use crate::file::{
-    ActionFile, OPERATIONS_MAX, OperationAtFile, READ_BACK, ScenarioFile, WorkloadFile,
+    ActionFile, DELETE, OPERATIONS_MAX, OperationAtFile, READ_BACK, ScenarioFile, WorkloadFile,
+    delete,
 };
 
 /// The longest prefix of inserted keys: the rest of a key is its number.
@@ -46,6 +47,7 @@ enum Kind {
     Acquire,
     Release,
     Transfer,
+    Delete,
     Insert,
     ReadLatest,
     ReadBack,
@@ -54,7 +56,7 @@ enum Kind {
 }
 
 impl Kind {
-    const ALL: [Self; 11] = [
+    const ALL: [Self; 12] = [
         Self::Read,
         Self::Write,
         Self::Cas,
@@ -63,6 +65,7 @@ impl Kind {
         Self::Acquire,
         Self::Release,
         Self::Transfer,
+        Self::Delete,
         Self::Insert,
         Self::ReadLatest,
         Self::ReadBack,
@@ -71,6 +74,7 @@ impl Kind {
     /// The name in a mix.
     fn name(self, keys: (Key, Key)) -> &'static str {
         match self {
+            Self::Delete => DELETE,
             Self::Insert => "insert",
             Self::ReadLatest => "read-latest",
             Self::ReadBack => READ_BACK,
@@ -91,6 +95,7 @@ impl Kind {
             Self::Acquire => Operation::Acquire { lock: key },
             Self::Release => Operation::Release { lock: key },
             Self::Transfer => Operation::Transfer { from: key, to: other, amount: 1 },
+            Self::Delete => delete(key),
         }
     }
 }
