@@ -17,7 +17,8 @@
 //!
 //! A master replies to a write before its replicas have it. Redis guarantees that a replica has the
 //! data of its master at some earlier offset. It does not guarantee that an acknowledged write
-//! survives the loss of the master: [`invariants::AcknowledgedWrites`] names the lost writes.
+//! survives the loss of the master: [`invariants::AcknowledgedWrites`] names the lost writes, and
+//! accepts a loss as a known limit only if a failure or a snapshot has caused it.
 //!
 //! # What is implemented
 //!
@@ -54,6 +55,7 @@ pub mod invariants;
 mod message;
 pub mod mutants;
 mod nodes;
+mod operation;
 mod random;
 mod recorded;
 mod roles;
@@ -69,20 +71,19 @@ pub use config::{RedisConfig, SentinelConfig};
 pub use events::SentinelEvent;
 pub use facts::Fact;
 pub use message::Message;
+pub use operation::ClientOperation;
 pub use roles::{ClientSettings, Port, RedisRole, SentinelSettings, ServerSettings, Timer, Wait};
 pub use router::Connections;
 pub use sentinel::{RedisSentinel, Sentinel};
 pub use server::{Caller, LinkState, MasterLink, Replica, Server};
 
 use sim_engine::{
-    Invariant, InvariantInfo, Lexicon, Meaning, MutantInfo, NodeList, NodeView, Protocol, Recorded,
-    SetupError, Standing,
+    DiskSpec, Duration, Invariant, InvariantInfo, Lexicon, Link, Meaning, MutantInfo, NodeList,
+    NodeView, Protocol, Recorded, SetupError, Standing,
 };
 
 use self::state::Disk;
-use crate::kit::{
-    self, CAS, ClientOptions, INCREMENT, LOCKS, Only, READ, Service, ServiceNode, WRITE,
-};
+use crate::kit::{self, ClientOptions, Service, ServiceNode};
 
 /// A process of Redis.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -111,7 +112,7 @@ impl Service for Instance {
     type Port = Port;
     type Timer = Timer;
     type Durable = Disk;
-    type Command = Only<{ READ | WRITE | CAS | INCREMENT | LOCKS }>;
+    type Command = ClientOperation;
     type Admin = Admin;
     type Fact = Fact;
     type Router = Connections;
@@ -199,6 +200,15 @@ impl Protocol for RedisReplication {
 
     fn check_nodes(node_list: &NodeList<RedisRole>, disks: &[Disk]) -> Result<(), SetupError> {
         nodes::check(node_list, disks)
+    }
+
+    fn recovery_time(
+        config: &RedisConfig,
+        _: &NodeList<RedisRole>,
+        _: &Link,
+        _: DiskSpec,
+    ) -> Result<Duration, &'static str> {
+        Ok(invariants::time_to_catch_up(config))
     }
 
     fn subtitle(config: &RedisConfig) -> Vec<String> {

@@ -33,13 +33,21 @@ pub const SERVE_WITHOUT_MASTER: Mutant = Mutant("serve-without-master");
 pub const NO_SECOND_ATTEMPT: Mutant = Mutant("no-second-attempt");
 /// A master replies to a write long before it sends the write to its replicas.
 pub const SEND_LATE: Mutant = Mutant("send-late");
+/// `WAIT` waits for the offset before the write of its client.
+pub const WAIT_FOR_EARLIER_OFFSET: Mutant = Mutant("wait-for-earlier-offset");
+/// A replica executes the commands from the backlog of its master in reverse order.
+pub const REVERSE_BACKLOG: Mutant = Mutant("reverse-backlog");
+/// A replica deletes its data when it becomes a master.
+pub const FLUSH_ON_PROMOTION: Mutant = Mutant("flush-on-promotion");
+/// A master measures the lag of a replica from its own last ping.
+pub const LAG_FROM_PING: Mutant = Mutant("lag-from-ping");
 
 /// All mutants, with the invariants that can detect them.
 pub const ALL: &[MutantInfo] = &[
     bug(
         IGNORE_SECOND_OFFSET,
         "a master continues the stream of a former master with other writes",
-        &["equal-offset-equal-data", "replication-prefix"],
+        &["equal-offset-equal-data", "replication-prefix", "acknowledged-writes-survive"],
     ),
     bug(
         REFUSE_NEXT_BYTE,
@@ -94,7 +102,7 @@ pub const ALL: &[MutantInfo] = &[
     bug(
         FLUSH_EARLY,
         "a replica deletes its data before its master has accepted it",
-        &["equal-offset-equal-data"],
+        &["equal-offset-equal-data", "acknowledged-writes-survive"],
     ),
     bug(
         SERVE_WITHOUT_MASTER,
@@ -110,6 +118,26 @@ pub const ALL: &[MutantInfo] = &[
         SEND_LATE,
         "a master sends a write to a replica after the next acknowledgement of that replica",
         &["acknowledged-writes-survive"],
+    ),
+    bug(
+        WAIT_FOR_EARLIER_OFFSET,
+        "WAIT waits for the offset before the write of its client",
+        &["wait-means-executed"],
+    ),
+    bug(
+        REVERSE_BACKLOG,
+        "a replica executes the commands from the backlog of its master in reverse order",
+        &["replication-prefix", "equal-offset-equal-data"],
+    ),
+    bug(
+        FLUSH_ON_PROMOTION,
+        "a replica deletes its data when it becomes a master",
+        &["acknowledged-writes-survive", "equal-offset-equal-data"],
+    ),
+    bug(
+        LAG_FROM_PING,
+        "a master measures the lag of a replica from its own last ping",
+        &["bounded-replica-lag"],
     ),
 ];
 

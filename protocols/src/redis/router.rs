@@ -1,9 +1,10 @@
 //! How clients reach a master: by its address, or by asking Sentinels.
 
-use sim_engine::Row;
+use sim_engine::{Operation, Row};
 
 use super::client::SingleConnection;
 use super::cluster::ClusterConnections;
+use super::operation::deleted_key;
 use super::roles::RedisRole;
 use super::sentinel::MasterConnection;
 use super::{Cx, EventOf, Instance, Out};
@@ -45,7 +46,12 @@ impl Router<Instance> for Connections {
     }
 
     fn begin(&mut self, pending: &Pending) {
-        delegate!(self, it => it.begin(pending));
+        // Only the key selects the server, and a request has none for a custom operation.
+        let mut pending = *pending;
+        if let Some(key) = deleted_key(&pending.request.operation) {
+            pending.request.operation = Operation::Read { key };
+        }
+        delegate!(self, it => it.begin(&pending));
     }
 
     fn send(&mut self, cx: &mut Cx<'_>, pending: &Pending, out: &mut Out) {

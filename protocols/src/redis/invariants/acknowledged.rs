@@ -1,51 +1,69 @@
 //! Acknowledged writes, and what becomes of them. Redis does not guarantee that they survive.
 
-use std::collections::BTreeMap;
-
 use sim_engine::{
-    Effect, End, Ending, EventId, Instant, Invariant, Look, Meaning, Moment, NodeId, Reads,
-    Violation,
+    Delivery, Effect, End, Ending, EventId, Invariant, Look, Meaning, Moment, NodeId, Reads,
+    Released, Violation,
 };
 
+use super::histories::{Histories, Version};
+use super::holder::{Cause, Holder};
+use super::losses::{Loss, Write, last_of_keys, violation};
 use super::{server, slot, stepped};
 use crate::redis::RedisNode;
+use crate::redis::cluster::ClusterFact;
 use crate::redis::config::RedisConfig;
 use crate::redis::facts::Fact;
 use crate::redis::message::Message;
-use crate::redis::server::Server;
-use crate::redis::state::{Backlog, Entry, Position, ReplicationId, Reply};
+use crate::redis::server::{Replica, Server};
+use crate::redis::state::{Command, Entry, ReplicaState, Reply};
 use crate::vec_map::VecMap;
 
-/// The number of lost writes that a violation names for each cause.
-const NAMED: usize = 3;
-
-/// Every write that a client saw succeed is in the history of a running server at the end.
+/// Every write that a client or an administrator saw succeed is in the history of a running server
+/// at the end, and no master drops it from its keys without a command.
+///
+/// A loss is a known limit if the master sent the write to its connected replicas, and each server
+/// that had it failed or received a snapshot without it.
 #[derive(Clone, Debug, Default)]
 pub struct AcknowledgedWrites {
-    /// Where each history began: the position in an earlier one.
-    parents: VecMap<ReplicationId, Position>,
-    /// The digest of the data of each server.
-    data: Vec<u64>,
-    /// The last write that a server confirmed to each client.
-    confirmed: VecMap<NodeId, Write>,
-    /// The number of the last command of each client. Replies to earlier ones are too late.
-    awaited: VecMap<NodeId, u64>,
-    /// The writes whose confirmation the clients received.
-    acknowledged: Vec<Write>,
+    histories: Histories,
+    holders: Vec<Holder>,
+    sessions: Vec<Sessions>,
+    /// The operation of each client.
+    operations: Vec<Operation>,
+    writes: Vec<Write>,
+    acknowledged: u64,
     lost: u64,
 }
 
-/// A write.
+/// The commands that a server has received since its start.
+#[derive(Clone, Debug, Default)]
+struct Sessions {
+    /// The last write of each client, until the reply.
+    requests: VecMap<NodeId, Request>,
+    /// The number of the administrator's writes.
+    administered: usize,
+    /// Those whose reply still waits for the disk, by their index. Their event is the step.
+    unconfirmed: Vec<usize>,
+    /// The last time that it gave up writes.
+    loss: Option<Loss>,
+}
+
 #[derive(Clone, Debug)]
-struct Write {
-    position: Position,
-    /// The command; unknown if the server has no replication stream.
-    entry: Option<Entry>,
-    client: NodeId,
+struct Request {
+    number: u64,
+    command: Command,
+    /// The delivery.
     event: EventId,
-    at: Instant,
-    /// Why no running server has the write.
-    cause: Option<String>,
+    /// The replicas that received the stream at that time.
+    replicas: Vec<NodeId>,
+}
+
+#[derive(Clone, Copy, Debug, Default)]
+struct Operation {
+    /// The number of its command. Replies to earlier ones are too late.
+    number: u64,
+    /// The index of its write, once a server has confirmed it.
+    write: Option<usize>,
 }
 
 impl Invariant<RedisNode> for AcknowledgedWrites {
@@ -57,62 +75,55 @@ impl Invariant<RedisNode> for AcknowledgedWrites {
         Reads::STEPS
     }
 
+    fn reads_deliveries(&self) -> bool {
+        true
+    }
+
+    fn delivered(&mut self, delivery: &Delivery<'_, RedisNode>) {
+        let Delivery { event, from, to, .. } = *delivery;
+        match delivery.message {
+            Message::Rdb(_) => slot(&mut self.holders, to).received = Some((event, from)),
+            Message::Command { number, command } if command.is_write() => {
+                let replicas = server(delivery.memory(to)).map_or(&[][..], Server::replicas);
+                let online = replicas.iter().filter(|it| it.state() == ReplicaState::Online);
+                let replicas = online.map(Replica::node).collect();
+                let request =
+                    Request { number: *number, command: command.clone(), event, replicas };
+                slot(&mut self.sessions, to).requests.insert(from, request);
+            }
+            _ => {}
+        }
+    }
+
     fn look(&mut self, look: &Look<'_, RedisNode>) -> Result<(), Violation> {
         if let Some(server) = stepped(look) {
-            self.on_server(look, server);
-        } else if look.node_list().node_spec(look.node).is_client {
-            let is_ok = |effect| matches!(effect, &Effect::Finish { ending: Ending::Ok(_), .. });
-            if look.released.iter().any(|released| is_ok(&released.effect)) {
-                self.acknowledged.extend(self.confirmed.remove(&look.node));
-            }
-            for (_, _, message) in look.sent() {
-                if let Message::Command { number: number @ 1.., .. } = message
-                    && self.awaited.insert(look.node, *number) != Some(*number)
-                {
-                    self.confirmed.remove(&look.node);
-                }
-            }
+            return self.on_step(look, server);
         }
-        if let Some(cause) = cause(look) {
-            let servers: Vec<Position> =
-                positions(|node| look.memory(node), look.node_list().ids());
-            let has = |write: &Write| servers.iter().any(|at| self.contains(*at, write.position));
-            let lost: Vec<bool> = self.acknowledged.iter().map(|write| !has(write)).collect();
-            for (write, is_lost) in self.acknowledged.iter_mut().zip(lost) {
-                let cause = || write.cause.clone().unwrap_or_else(|| cause.clone());
-                write.cause = is_lost.then(cause);
-            }
+        if look.node_list().node_spec(look.node).is_client {
+            self.on_client(look);
+        } else if look.moment == Moment::Crash {
+            let holder = slot(&mut self.holders, look.node);
+            let before = holder.version;
+            holder.fail();
+            self.give_up(look.node, before, Cause::Failure);
+            *slot(&mut self.sessions, look.node) = Sessions::default();
+        } else if look.memory(look.node).is_none() {
+            self.on_interrupted_step(look);
         }
         Ok(())
     }
 
     fn at_end(&mut self, end: &End<'_, RedisNode>) -> Result<(), Violation> {
-        let lost: Vec<&Write> =
-            self.acknowledged.iter().filter(|write| write.cause.is_some()).collect();
+        let mut lost: Vec<&Write> = self.writes.iter().filter(|it| it.is_acknowledged).collect();
+        for holder in &self.holders {
+            let lineage = self.histories.lineage(holder.version);
+            lost.retain(|write| !lineage.contains(write.version));
+        }
         self.lost = u64::try_from(lost.len()).unwrap_or(u64::MAX);
         if lost.is_empty() {
             return Ok(());
         }
-        let mut by_cause: BTreeMap<&str, Vec<String>> = BTreeMap::new();
-        for write in &lost {
-            let client = end.node_list().name(write.client);
-            let at = write.at.nanos() / 1_000_000;
-            let cause = write.cause.as_deref().unwrap_or_default();
-            by_cause
-                .entry(cause)
-                .or_default()
-                .push(format!("{} of {client} at {at} ms", write.words()));
-        }
-        let causes = by_cause.into_iter().map(|(cause, writes)| {
-            let more = writes.len().saturating_sub(NAMED);
-            let named = writes[..writes.len() - more].join(", ");
-            let more = if more > 0 { format!(" and {more} more") } else { String::new() };
-            format!("{cause}: {named}{more}")
-        });
-        let causes: Vec<String> = causes.collect();
-        let (n, all) = (lost.len(), self.acknowledged.len());
-        let why = format!("{n} of {all} acknowledged writes are lost; {}", causes.join("; "));
-        Err(Violation::new(why, lost.iter().take(NAMED).map(|write| write.event)))
+        Err(violation(&lost, self.acknowledged, end.node_list()))
     }
 
     fn meanings(&self) -> Vec<Meaning> {
@@ -124,79 +135,209 @@ impl Invariant<RedisNode> for AcknowledgedWrites {
     }
 
     fn exercised(&self) -> u64 {
-        u64::try_from(self.acknowledged.len()).unwrap_or(u64::MAX)
+        self.acknowledged
     }
 }
 
 impl AcknowledgedWrites {
-    /// Notes new histories, and the confirmation of a write.
-    fn on_server(&mut self, look: &Look<'_, RedisNode>, server: &Server) {
+    fn on_client(&mut self, look: &Look<'_, RedisNode>) {
+        let operation = slot(&mut self.operations, look.node);
+        if look.moment != Moment::Step {
+            *operation = Operation::default();
+        }
+        for released in look.released {
+            match &released.effect {
+                Effect::Finish { ending, .. } => {
+                    let write = operation.write.take().filter(|_| matches!(ending, Ending::Ok(_)));
+                    if let Some(index) = write {
+                        self.writes[index].is_acknowledged = true;
+                        self.acknowledged += 1;
+                    }
+                }
+                Effect::Transmit {
+                    message: Message::Command { number: number @ 1.., .. }, ..
+                } if *number != operation.number => {
+                    *operation = Operation { number: *number, write: None };
+                }
+                _ => {}
+            }
+        }
+    }
+
+    fn on_step(&mut self, look: &Look<'_, RedisNode>, server: &Server) -> Result<(), Violation> {
+        let holder = slot(&mut self.holders, look.node);
+        let before = holder.version;
+        if let Some(cause) = holder.observe(look, server, &mut self.histories) {
+            self.give_up(look.node, before, cause);
+        }
+        self.on_administrator(look, server);
+        for released in look.released {
+            let version = |holder: &mut Holder| holder.version_after(released.cause);
+            let Some(request) = self.on_released(look, released, version) else { continue };
+            // Otherwise the write or its reply has waited, and the step shows something else.
+            if request.event == look.event {
+                self.check_execution(look, server, &request)?;
+            }
+        }
+        self.check_keys(look, server)
+    }
+
+    /// The memory of a server that crashes within a step is hidden, but some effects leave.
+    fn on_interrupted_step(&mut self, look: &Look<'_, RedisNode>) {
         for (_, fact) in look.facts() {
             if let Fact::IdChange { replid, before, .. } | Fact::BacklogCreated { replid, before } =
                 fact
             {
-                self.parents.entry(*replid).or_insert(*before);
+                let parent = self.histories.latest(*before);
+                self.histories.begin(*replid, Some(parent));
             }
         }
-        let data = server.keyspace().digest();
-        if std::mem::replace(slot(&mut self.data, look.node), data) == data {
-            return;
+        for released in look.released {
+            self.on_released(look, released, Holder::write_unseen);
         }
-        let is_write = |client: &NodeId, message: &Message| {
-            matches!(message, Message::Reply { reply: Reply::Ok | Reply::Number(_), number }
-                if self.awaited.get(client) == Some(number))
+    }
+
+    /// Notes the writes that a server had before, and has no longer.
+    fn give_up(&mut self, server: NodeId, before: Option<Version>, cause: Cause) {
+        let before = self.histories.lineage(before);
+        let after = self.histories.lineage(slot(&mut self.holders, server).version);
+        let loss = Loss { server, cause };
+        for write in &mut self.writes {
+            if before.contains(write.version) && !after.contains(write.version) {
+                write.lose(loss);
+            }
+        }
+        if cause != Cause::Other {
+            slot(&mut self.sessions, server).loss = Some(loss);
+        }
+    }
+
+    /// Adds a write of the server that processed the step. Returns its index.
+    fn add(&mut self, look: &Look<'_, RedisNode>, version: Version, entry: Entry) -> usize {
+        self.writes.push(Write {
+            version,
+            entry,
+            client: None,
+            event: look.event,
+            at: look.at,
+            is_acknowledged: false,
+            withheld_by: None,
+            loss: None,
+        });
+        self.writes.len() - 1
+    }
+
+    fn on_administrator(&mut self, look: &Look<'_, RedisNode>, server: &Server) {
+        let all = server.administered();
+        let known =
+            std::mem::replace(&mut slot(&mut self.sessions, look.node).administered, all.len());
+        for write in all.iter().skip(known) {
+            let version = self.histories.latest(write.position);
+            let index = self.add(look, version, write.entry.clone());
+            slot(&mut self.sessions, look.node).unconfirmed.push(index);
+        }
+    }
+
+    /// Notes a reply. Returns the request of a client if the reply confirms its write, which is
+    /// then the last one.
+    fn on_released(
+        &mut self,
+        look: &Look<'_, RedisNode>,
+        released: &Released<RedisNode>,
+        version: impl FnOnce(&mut Holder) -> Option<Version>,
+    ) -> Option<Request> {
+        let (client, number, reply) = match &released.effect {
+            Effect::Transmit {
+                link,
+                message: Message::Reply { number, reply: reply @ (Reply::Ok | Reply::Number(_)) },
+            } => (link.peer, *number, reply),
+            Effect::Emit(
+                Fact::Reply { .. }
+                | Fact::ClientReply { .. }
+                | Fact::Cluster(ClusterFact::Reply { .. }),
+            ) => {
+                self.confirm_to_administrator(look, released);
+                return None;
+            }
+            _ => return None,
         };
-        for (event, client, _) in look.sent().filter(|(_, to, message)| is_write(to, message)) {
-            let mut latest = server.backlog().into_iter().flat_map(Backlog::latest_writes);
-            let entry = latest.next().map(|(_, entry)| entry.clone());
-            let (position, at) = (server.position(), look.at);
-            let write = Write { position, entry, client, event, at, cause: None };
-            self.confirmed.insert(client, write);
+        let sessions = slot(&mut self.sessions, look.node);
+        sessions.requests.get(&client).filter(|request| request.number == number)?;
+        let request = sessions.requests.remove(&client)?;
+        // The server can give the write up while the reply waits for the disk.
+        let loss = sessions.loss.filter(|_| released.cause != look.event);
+        let entry = request.command.effects(reply).pop()?;
+        let version = version(slot(&mut self.holders, look.node))?;
+        let index = self.add(look, version, entry);
+        let write = &mut self.writes[index];
+        write.client = Some(client);
+        write.event = released.id;
+        write.loss = loss;
+        let operation = slot(&mut self.operations, client);
+        if number > 0 && operation.number == number {
+            operation.write = Some(index);
         }
+        Some(request)
     }
 
-    /// Returns `true` if a server at one position has executed the writes up to the other one.
-    fn contains(&self, mut server: Position, wanted: Position) -> bool {
-        loop {
-            if server.id == wanted.id {
-                return wanted.offset <= server.offset;
+    fn confirm_to_administrator(
+        &mut self,
+        look: &Look<'_, RedisNode>,
+        reply: &Released<RedisNode>,
+    ) {
+        slot(&mut self.sessions, look.node).unconfirmed.retain(|index| {
+            let write = &mut self.writes[*index];
+            if write.event == reply.cause {
+                write.event = reply.id;
+                write.is_acknowledged = true;
+                self.acknowledged += 1;
             }
-            let Some(parent) = self.parents.get(&server.id).filter(|it| it.id != server.id) else {
-                return false;
-            };
-            server = Position { id: parent.id, offset: parent.offset.min(server.offset) };
+            !write.is_acknowledged
+        });
+    }
+
+    /// A master executes a write and sends it to its replicas before it replies.
+    fn check_execution(
+        &mut self,
+        look: &Look<'_, RedisNode>,
+        server: &Server,
+        request: &Request,
+    ) -> Result<(), Violation> {
+        let Some(write) = self.writes.last_mut() else { return Ok(()) };
+        let is_sent = |replica: &NodeId| {
+            look.sent().any(|(_, to, message)| {
+                to == *replica && matches!(message, Message::Stream(entry) if entry.is_write())
+            })
+        };
+        if !request.replicas.iter().all(is_sent) {
+            write.withheld_by = Some(look.node);
         }
+        if write.is_in(server.keyspace()) {
+            return Ok(());
+        }
+        self.lost = 1;
+        Err(violation(&[write], self.acknowledged + 1, look.node_list()))
     }
-}
 
-impl Write {
-    fn words(&self) -> String {
-        self.entry.as_ref().map_or_else(|| "a write".to_owned(), |entry| format!("`{entry}`"))
+    /// A master whose data has changed without a command must still have the last writes.
+    fn check_keys(&mut self, look: &Look<'_, RedisNode>, server: &Server) -> Result<(), Violation> {
+        let holder = slot(&mut self.holders, look.node);
+        let Some(altered) = holder.altered.take_if(|_| server.master().is_none()) else {
+            return Ok(());
+        };
+        let lineage = self.histories.lineage(holder.version);
+        let own = self.writes.iter().filter(|write| lineage.contains(write.version));
+        let loss = Some(Loss { server: look.node, cause: Cause::Other });
+        let lost: Vec<Write> = last_of_keys(own)
+            .filter(|write| write.is_acknowledged && !write.is_in(server.keyspace()))
+            .map(|write| Write { loss, ..write.clone() })
+            .collect();
+        let lost: Vec<&Write> = lost.iter().rev().collect();
+        if lost.is_empty() {
+            return Ok(());
+        }
+        self.lost = u64::try_from(lost.len()).unwrap_or(u64::MAX);
+        let Violation { why, witness, .. } = violation(&lost, self.acknowledged, look.node_list());
+        Err(Violation::new(why, witness.into_iter().chain([altered])))
     }
-}
-
-/// The positions of all servers that run and have data.
-fn positions<'a>(
-    memory: impl Fn(NodeId) -> Option<&'a RedisNode>,
-    nodes: impl Iterator<Item = NodeId>,
-) -> Vec<Position> {
-    let servers = nodes.filter_map(|node| server(memory(node)));
-    servers.filter(|server| !server.is_loading()).map(Server::position).collect()
-}
-
-/// Returns what happened to the data of a server in this step, if others may lack it.
-fn cause(look: &Look<'_, RedisNode>) -> Option<String> {
-    let name = look.node_list().name(look.node);
-    if look.moment == Moment::Crash {
-        return Some(format!("{name}, the last server with them, failed"));
-    }
-    let has_loaded = look.facts().any(|(_, fact)| matches!(fact, Fact::RdbLoaded { .. }));
-    let is_ready = || look.facts().any(|(_, fact)| *fact == Fact::Ready);
-    if look.moment == Moment::Boot || has_loaded && is_ready() {
-        // A snapshot on disk can bring writes back.
-        return Some(format!("{name} started without them"));
-    }
-    let master = stepped(look).and_then(Server::master).filter(|_| has_loaded)?;
-    let master = look.node_list().name(master.node());
-    Some(format!("{name}, the last server with them, loaded a snapshot of {master}"))
 }

@@ -20,8 +20,10 @@ impl RecoveryInvariant<RedisNode> for ReplicasCatchUp {
     const NAME: &'static str = "replicas-catch-up";
 
     fn suspension(recovery: &Recovery<'_, RedisNode>) -> Option<String> {
-        let (time, need) =
-            (recovery.window.until.since(recovery.window.since), time_needed(recovery.config()));
+        let (time, need) = (
+            recovery.window.until.since(recovery.window.since),
+            time_to_catch_up(recovery.config()),
+        );
         if time < need {
             return Some(format!("a replica may need {need}, but the time limit is {time}"));
         }
@@ -31,7 +33,7 @@ impl RecoveryInvariant<RedisNode> for ReplicasCatchUp {
 
     fn check(&self, recovery: &Recovery<'_, RedisNode>) -> Result<u64, Violation> {
         let mut exercised = 0;
-        let need = time_needed(recovery.config());
+        let need = time_to_catch_up(recovery.config());
         for node in recovery.node_list().ids() {
             let Some(link) = server(recovery.memory(node)).and_then(|server| server.master())
             else {
@@ -57,7 +59,7 @@ impl RecoveryInvariant<RedisNode> for ReplicasCatchUp {
 }
 
 /// A side notices a silent link after `repl_timeout`, in the worst case one after the other.
-fn time_needed(config: &RedisConfig) -> Duration {
+pub(in crate::redis) fn time_to_catch_up(config: &RedisConfig) -> Duration {
     config.repl_timeout.times(2) + ATTEMPTS
 }
 

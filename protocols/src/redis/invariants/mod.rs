@@ -6,15 +6,24 @@
 mod acknowledged;
 mod catch_up;
 mod data;
+mod histories;
+mod holder;
+mod lag;
+mod losses;
 mod offsets;
-mod replies;
+mod prefix;
+mod self_reported;
 mod synchronization;
+mod wait;
 
 pub use acknowledged::AcknowledgedWrites;
 pub use catch_up::ReplicasCatchUp;
-pub use data::{EqualData, ReplicationPrefix};
+pub(super) use catch_up::time_to_catch_up;
+pub use data::EqualData;
+pub use lag::BoundedLag;
 pub use offsets::OffsetMonotonicity;
-pub use replies::{BoundedLag, WaitMeansExecuted};
+pub use prefix::ReplicationPrefix;
+pub use self_reported::WaitMeansExecuted;
 pub use synchronization::{NoNeedlessFullSync, NoSyncWithoutMaster};
 
 use sim_engine::{EventId, Invariant, InvariantInfo, InvariantKind, Look, NodeId};
@@ -26,8 +35,9 @@ use crate::kit::{FactInvariant, each_fact, each_recovery};
 pub(super) const ACKNOWLEDGED_WRITES: InvariantInfo = InvariantInfo {
     name: "acknowledged-writes-survive",
     kind: InvariantKind::Safety,
-    statement: "a write that a client saw succeed is in the history of a running server at the \
-                    end; Redis does not guarantee it",
+    statement: "a write that a client or an administrator saw succeed is in the history of a \
+                running server at the end; Redis does not guarantee it after a failure or a full \
+                synchronization",
     short: "acknowledged writes survive",
 };
 
@@ -60,7 +70,7 @@ pub const INFO: &[InvariantInfo] = &[
                     exceed min-replicas-max-lag",
         short: "no writes without recent replicas",
     },
-    WaitMeansExecuted::INFO,
+    wait::WAIT_MEANS_EXECUTED,
     ACKNOWLEDGED_WRITES,
     InvariantInfo {
         name: "replicas-catch-up",
@@ -79,7 +89,7 @@ pub fn all() -> Vec<Box<dyn Invariant<RedisNode>>> {
         each_fact::<_, NoNeedlessFullSync>(),
         each_fact::<_, NoSyncWithoutMaster>(),
         Box::new(BoundedLag::default()),
-        each_fact::<_, WaitMeansExecuted>(),
+        Box::new(wait::WaitReplies::default()),
         Box::new(AcknowledgedWrites::default()),
         each_recovery::<_, ReplicasCatchUp>(),
     ]

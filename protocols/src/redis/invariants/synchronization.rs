@@ -7,14 +7,20 @@ use crate::kit::{Checked, FactInvariant};
 use crate::redis::RedisNode;
 use crate::redis::config::RedisConfig;
 use crate::redis::facts::{Fact, HISTORY, SYNC};
-use crate::redis::state::Position;
+use crate::redis::state::{Position, ReplicationId};
 use crate::vec_map::VecMap;
 
 /// A replica whose missing bytes are in the backlog gets these, and no snapshot.
 #[derive(Debug, Default)]
 pub struct NoNeedlessFullSync {
-    /// The position at which each server changed its replication ID last.
-    earlier: VecMap<NodeId, Position>,
+    /// The last change of the replication ID of each server.
+    earlier: VecMap<NodeId, IdChange>,
+}
+
+#[derive(Clone, Copy, Debug)]
+struct IdChange {
+    before: Position,
+    after: ReplicationId,
 }
 
 impl FactInvariant<RedisNode> for NoNeedlessFullSync {
@@ -32,8 +38,8 @@ impl FactInvariant<RedisNode> for NoNeedlessFullSync {
 
     fn check(&mut self, fact: &Fact, event: EventId, look: &Look<'_, RedisNode>) -> Checked {
         match fact {
-            Fact::IdChange { replid2: Some(_), before, .. } => {
-                self.earlier.insert(look.node, *before);
+            Fact::IdChange { replid, replid2: Some(_), before, .. } => {
+                self.earlier.insert(look.node, IdChange { before: *before, after: *replid });
                 Ok(false)
             }
             Fact::IdChange { .. } | Fact::BacklogCreated { .. } | Fact::RdbLoaded { .. } => {
@@ -42,11 +48,13 @@ impl FactInvariant<RedisNode> for NoNeedlessFullSync {
             }
             Fact::FullResync { to, asked: Some(id), offset: Some(next), .. } => {
                 let Some(server) = emitter(look, event) else { return Ok(false) };
-                let is_shared = *id == server.position().id
-                    || self
-                        .earlier
-                        .get(&look.node)
-                        .is_some_and(|earlier| earlier.id == *id && *next <= earlier.offset + 1);
+                let current = server.position().id;
+                // A restart without a snapshot begins a history that shares nothing.
+                let change = self.earlier.get(&look.node).filter(|change| change.after == current);
+                let is_earlier = |change: &IdChange| {
+                    change.before.id == *id && *next <= change.before.offset + 1
+                };
+                let is_shared = *id == current || change.is_some_and(is_earlier);
                 let is_kept = server.backlog().is_some_and(|backlog| backlog.reaches(*next));
                 if is_shared && is_kept {
                     let name = look.node_list().name(*to);

@@ -3,6 +3,7 @@
 use super::Sentinel;
 use super::failover::Phase;
 use super::instance::about;
+use super::mutants::VANISHED_SENTINELS;
 use crate::kit::quorum::majority;
 use crate::redis::admin::{Admin, SentinelAdmin};
 use crate::redis::events::SentinelEvent;
@@ -40,10 +41,12 @@ impl Sentinel {
     fn forget_all(&mut self, cx: &Cx<'_>, out: &mut Out) -> String {
         let master = self.master.node;
         self.reset(cx, master, out);
-        for peer in &mut self.sentinels {
-            peer.instance.link.close(out);
+        if !cx.mutant(VANISHED_SENTINELS) {
+            for peer in &mut self.sentinels {
+                peer.instance.link.close(out);
+            }
+            self.sentinels.clear();
         }
-        self.sentinels.clear();
         self.save(out);
         out.emit(about("+reset-master", self.master.subject(master)));
         "1".to_owned()

@@ -4,7 +4,9 @@ use sim_engine::{Duration, Instant, NodeId};
 
 use super::instance::about;
 use super::link::number;
-use super::mutants::{ANNOUNCE_EARLY, IGNORE_PARALLEL_SYNCS, NEVER_RETRY, SAME_RANDOM_NUMBERS};
+use super::mutants::{
+    ANNOUNCE_EARLY, EQUAL_CONFIG_EPOCHS, IGNORE_PARALLEL_SYNCS, NEVER_RETRY, SAME_RANDOM_NUMBERS,
+};
 use super::{Reconfiguration, Replica, Sentinel};
 use crate::redis::events::SentinelEvent;
 use crate::redis::facts::Fact;
@@ -155,7 +157,7 @@ impl Sentinel {
         self.enter(Phase::SendSlaveofNoone, now);
         out.emit(about("+failover-state-send-slaveof-noone", of));
         if cx.mutant(ANNOUNCE_EARLY) {
-            self.announce();
+            self.announce(cx);
         }
     }
 
@@ -200,8 +202,8 @@ impl Sentinel {
     }
 
     /// The promoted replica has reported that it is a master.
-    pub(super) fn on_promoted(&mut self, node: NodeId, now: Instant, out: &mut Out) {
-        self.announce();
+    pub(super) fn on_promoted(&mut self, cx: &Cx<'_>, node: NodeId, now: Instant, out: &mut Out) {
+        self.announce(cx);
         self.enter(Phase::ReconfSlaves, now);
         self.save(out);
         let (of, epoch) = (self.slave(node), self.failover.epoch);
@@ -211,8 +213,10 @@ impl Sentinel {
     }
 
     /// Publishes the new master with the epoch of the failover, so that all Sentinels switch to it.
-    fn announce(&mut self) {
-        self.config_epoch = self.failover.epoch;
+    fn announce(&mut self, cx: &Cx<'_>) {
+        if !cx.mutant(EQUAL_CONFIG_EPOCHS) {
+            self.config_epoch = self.failover.epoch;
+        }
         self.failover.is_announced = true;
         self.publish_soon();
     }

@@ -26,7 +26,8 @@
 //! - A failed master is replaced: `sen-no-failover` has the usual obstacles. The violation of
 //!   `failed-master-replaced` names the rule that decided.
 //! - Sentinels agree if their configurations have the same epoch: `sen-different-masters`. This can
-//!   also happen if a second failover begins before the first leader has finished.
+//!   also happen if a second failover begins before the first leader has finished, or if two
+//!   failovers by command have one epoch. `sentinels-agree` names these known limits.
 //!
 //! # What is left out
 //!
@@ -62,6 +63,7 @@ use std::collections::BTreeSet;
 use sim_engine::{Event, Instant, LinkId, NodeId};
 
 use self::link::number;
+use self::mutants::ANY_ANSWER_AGREES;
 use super::events::SentinelEvent;
 use super::facts::Fact;
 use super::message::Message;
@@ -220,6 +222,9 @@ impl Sentinel {
         instance.link.on_reply(now, number, reply);
         match reply {
             Reply::Info(info) if number == number::INFO => self.on_info(cx, from, info, out),
+            Reply::MasterDown { vote, .. } if cx.mutant(ANY_ANSWER_AGREES) => {
+                self.on_master_down_reply(now, from, (true, *vote), out);
+            }
             Reply::MasterDown { is_down, vote } => {
                 self.on_master_down_reply(now, from, (*is_down, *vote), out);
             }

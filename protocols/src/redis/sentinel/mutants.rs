@@ -48,6 +48,18 @@ pub const SAME_RANDOM_NUMBERS: Mutant = Mutant("same-random-numbers");
 pub const ODOWN_FOR_REPLICAS: Mutant = Mutant("odown-for-replicas");
 /// A Sentinel that is listed twice has two votes.
 pub const COUNT_TWICE: Mutant = Mutant("count-twice");
+/// A master restarts without the keys of its snapshot.
+pub const EMPTY_RESTART: Mutant = Mutant("empty-restart");
+/// A leader announces the new master in the old configuration epoch.
+pub const EQUAL_CONFIG_EPOCHS: Mutant = Mutant("equal-config-epochs");
+/// `SENTINEL RESET` keeps the other Sentinels.
+pub const VANISHED_SENTINELS: Mutant = Mutant("vanished-sentinels");
+/// Each answer of another Sentinel counts as agreement.
+pub const ANY_ANSWER_AGREES: Mutant = Mutant("any-answer-agrees");
+/// A Sentinel does not read the offset of a replica from `INFO`.
+pub const IGNORE_OFFSET: Mutant = Mutant("ignore-offset");
+/// A Sentinel forgets other Sentinels that are down.
+pub const FORGET_DOWN_SENTINELS: Mutant = Mutant("forget-down-sentinels");
 
 /// All mutants, with the invariants that can detect them.
 pub const ALL: &[MutantInfo] = &[
@@ -146,31 +158,37 @@ pub const ALL: &[MutantInfo] = &[
         &["odown-needs-quorum"],
     ),
     bug(COUNT_TWICE, "a Sentinel that is listed twice has two votes", &["leader-has-majority"]),
-    finding(
-        "empty-restart",
-        "a master that restarts empty wipes its replicas: `sen-no-failover@empty-restart`",
-        &["acknowledged-writes-survive"],
+    bug(
+        EMPTY_RESTART,
+        "a master restarts without the keys of its snapshot",
+        &["acknowledged-writes-survive", "equal-offset-equal-data"],
     ),
-    finding(
-        "equal-config-epochs",
-        "Sentinels with equal configuration epochs keep their masters: `sen-different-masters`",
-        &["sentinels-agree"],
+    bug(
+        EQUAL_CONFIG_EPOCHS,
+        "a leader announces the new master in the old configuration epoch",
+        &["sentinels-agree", "config-epoch-order", "failed-master-replaced"],
     ),
-    finding(
-        "vanished-sentinels",
-        "Sentinels that are gone count for the majority: `sen-no-failover@vanished`",
+    bug(
+        VANISHED_SENTINELS,
+        "Sentinels that are gone still count for the majority after SENTINEL RESET",
         &["failed-master-replaced"],
     ),
+    bug(
+        ANY_ANSWER_AGREES,
+        "each answer of another Sentinel counts for ODOWN, also that the master is up",
+        &["odown-needs-quorum"],
+    ),
+    bug(
+        IGNORE_OFFSET,
+        "a Sentinel does not read the offset of a replica from INFO",
+        &["replica-selection"],
+    ),
+    bug(
+        FORGET_DOWN_SENTINELS,
+        "a Sentinel forgets other Sentinels that are down, which lowers the majority",
+        &["leader-has-majority", "one-leader-per-epoch"],
+    ),
 ];
-
-/// What Redis 7.0 does without any change. The description names the scenario that shows it.
-const fn finding(
-    name: &'static str,
-    about: &'static str,
-    violates: &'static [&'static str],
-) -> MutantInfo {
-    MutantInfo { mutant: Mutant(name), about, class: MutantClass::ExpectedFinding, violates }
-}
 
 const fn bug(mutant: Mutant, about: &'static str, violates: &'static [&'static str]) -> MutantInfo {
     MutantInfo { mutant, about, class: MutantClass::Bug, violates }

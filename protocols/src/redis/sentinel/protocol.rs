@@ -1,8 +1,8 @@
 //! The protocol `redis-sentinel`: replication with automatic failover.
 
 use sim_engine::{
-    Invariant, InvariantInfo, Lexicon, MutantInfo, NodeList, Protocol, Recorded, SetupError,
-    SetupPart,
+    DiskSpec, Duration, Invariant, InvariantInfo, Lexicon, Link, MutantInfo, NodeList, Protocol,
+    Recorded, SetupError, SetupPart,
 };
 
 use super::{invariants, mutants, recorded};
@@ -51,6 +51,15 @@ impl Protocol for RedisSentinel {
             return Err(SetupError::new(SetupPart::NodeList, what));
         }
         nodes::check(node_list, disks)
+    }
+
+    fn recovery_time(
+        config: &RedisConfig,
+        _: &NodeList<RedisRole>,
+        link: &Link,
+        disk: DiskSpec,
+    ) -> Result<Duration, &'static str> {
+        invariants::recovery_time(config, link, disk)
     }
 
     fn subtitle(config: &RedisConfig) -> Vec<String> {

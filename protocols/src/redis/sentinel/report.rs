@@ -4,7 +4,7 @@ use sim_engine::{Duration, Instant, NodeId};
 
 use super::failover::Phase;
 use super::instance::{INFO_PERIOD, about, tenths};
-use super::mutants::CONVERT_EARLY;
+use super::mutants::{CONVERT_EARLY, IGNORE_OFFSET};
 use super::{Reconfiguration, Sentinel};
 use crate::redis::events::SentinelEvent;
 use crate::redis::facts::Fact;
@@ -65,6 +65,9 @@ impl Sentinel {
         }
         report.link_down_for = info.master.and_then(|master| master.down_for).map(whole_seconds);
         (report.priority, report.offset) = (info.priority, info.position.offset);
+        if cx.mutant(IGNORE_OFFSET) {
+            report.offset = 0;
+        }
     }
 
     /// Returns `true` if the master reports its role and is up, so that others can be corrected.
@@ -78,7 +81,7 @@ impl Sentinel {
     fn on_second_master(&mut self, cx: &mut Cx<'_>, node: NodeId, now: Instant, out: &mut Out) {
         let is_promoted = self.failover.promoted == Some(node);
         if is_promoted && self.failover.phase == Phase::WaitPromotion {
-            self.on_promoted(node, now, out);
+            self.on_promoted(cx, node, now, out);
             return;
         }
         let master = self.master.node;

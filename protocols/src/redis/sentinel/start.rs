@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use sim_engine::{Duration, NodeId};
+use sim_engine::{Duration, NodeId, NodeList};
 
 use super::failover::Failover;
 use super::instance::Monitored;
@@ -17,7 +17,7 @@ impl Sentinel {
     /// Creates a Sentinel from its disk.
     pub fn boot(cx: &Cx<'_>, disk: &Disk) -> Self {
         let now = cx.local_now();
-        let monitor = disk.monitor.clone().unwrap_or_else(|| configured(cx));
+        let monitor = disk.monitor.clone().unwrap_or_else(|| configured(cx.node_list(), cx.id()));
         let instance = |kind| move |node| Monitored::new(node, kind, now);
         let replicas = monitor.replicas.into_iter().map(instance(SubjectKind::Slave));
         let sentinels = monitor.sentinels.into_iter().map(instance(SubjectKind::Sentinel));
@@ -63,21 +63,32 @@ impl Peer {
     }
 }
 
-/// The initial `sentinel.conf`. Unless the Sentinel is to discover them, it lists all replicas and
-/// Sentinels, as after some time of operation.
-fn configured(cx: &Cx<'_>) -> Monitor {
-    let node_list = cx.node_list();
-    let settings = match &cx.node_spec().role {
+fn settings(node_list: &NodeList<RedisRole>, sentinel: NodeId) -> SentinelSettings {
+    match &node_list.node_spec(sentinel).role {
         RedisRole::Sentinel(settings) => settings.clone(),
         RedisRole::Server(_) | RedisRole::Client(_) => SentinelSettings::default(),
-    };
-    let replica_of = |node: NodeId| match &node_list.node_spec(node).role {
+    }
+}
+
+fn replica_of(node_list: &NodeList<RedisRole>, server: NodeId) -> Option<&str> {
+    match &node_list.node_spec(server).role {
         RedisRole::Server(settings) => settings.replica_of.as_deref(),
         RedisRole::Sentinel(_) | RedisRole::Client(_) => None,
-    };
-    let first = || servers(node_list).find(|node| replica_of(*node).is_none());
-    let named = settings.monitor.as_deref().and_then(|name| node_list.find(name));
-    let master = named.or_else(first).unwrap_or(cx.id());
+    }
+}
+
+/// The master that a Sentinel monitors at its first start.
+pub(super) fn first_master(node_list: &NodeList<RedisRole>, sentinel: NodeId) -> NodeId {
+    let first = || servers(node_list).find(|node| replica_of(node_list, *node).is_none());
+    let named = settings(node_list, sentinel).monitor.and_then(|name| node_list.find(&name));
+    named.or_else(first).unwrap_or(sentinel)
+}
+
+/// The initial `sentinel.conf`. Unless the Sentinel is to discover them, it lists all replicas and
+/// Sentinels, as after some time of operation.
+pub(super) fn configured(node_list: &NodeList<RedisRole>, sentinel: NodeId) -> Monitor {
+    let settings = settings(node_list, sentinel);
+    let master = first_master(node_list, sentinel);
     let is_known = |_: &NodeId| !settings.discovers;
     let name = node_list.name(master);
     Monitor {
@@ -86,9 +97,9 @@ fn configured(cx: &Cx<'_>) -> Monitor {
         leader_epoch: 0,
         current_epoch: 0,
         replicas: servers(node_list)
-            .filter(|node| replica_of(*node) == Some(name))
+            .filter(|node| replica_of(node_list, *node) == Some(name))
             .filter(is_known)
             .collect(),
-        sentinels: sentinels(node_list).filter(|it| *it != cx.id()).filter(is_known).collect(),
+        sentinels: sentinels(node_list).filter(|it| *it != sentinel).filter(is_known).collect(),
     }
 }

@@ -10,7 +10,7 @@ use super::instance::{Tick, tenths};
 use crate::redis::events::SentinelEvent;
 use crate::redis::facts::Fact;
 use crate::redis::roles::Timer;
-use crate::redis::sentinel::mutants::{IGNORE_TILT, SAME_RANDOM_NUMBERS};
+use crate::redis::sentinel::mutants::{FORGET_DOWN_SENTINELS, IGNORE_TILT, SAME_RANDOM_NUMBERS};
 use crate::redis::{Cx, Out};
 
 /// The time between two ticks from which on a Sentinel does not trust its clock.
@@ -40,6 +40,9 @@ impl Sentinel {
         }
         for peer in &mut self.sentinels {
             peer.instance.on_tick(&tick, out);
+        }
+        if cx.mutant(FORGET_DOWN_SENTINELS) {
+            self.sentinels.retain(|peer| !peer.instance.is_down());
         }
         if self.failover.phase == Phase::UpdateConfig {
             let promoted = self.failover.promoted.unwrap_or(self.master.node);

@@ -8,9 +8,9 @@ use super::administration::report;
 use super::{Replica, Server};
 use crate::redis::facts::Fact;
 use crate::redis::message::Message;
-use crate::redis::mutants::WAIT_COUNTS_ALL;
+use crate::redis::mutants::{WAIT_COUNTS_ALL, WAIT_FOR_EARLIER_OFFSET};
 use crate::redis::roles::{Port, Timer};
-use crate::redis::state::{Command, Entry, Hello, Item, Refusal, Reply, Value};
+use crate::redis::state::{Command, Entry, Hello, Item, Position, Refusal, Reply, Value};
 use crate::redis::{Cx, Out};
 
 /// The connection that sent a command, and the number of the command on it.
@@ -30,6 +30,14 @@ pub(super) struct Waiting {
     offset: u64,
     replicas: u32,
     timeout: Duration,
+}
+
+/// A write of the administrator.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub(in crate::redis) struct Administered {
+    pub(in crate::redis) entry: Entry,
+    /// The position after the command.
+    pub(in crate::redis) position: Position,
 }
 
 impl Server {
@@ -52,8 +60,15 @@ impl Server {
         }
         let before = self.position.offset;
         let reply = self.run(cx, caller.link, command, out);
-        if self.position.offset != before {
+        if cx.mutant(WAIT_FOR_EARLIER_OFFSET) {
+            self.written.insert(caller.link.peer, before);
+        } else if self.position.offset != before {
             self.written.insert(caller.link.peer, self.position.offset);
+        }
+        if caller.link.peer == cx.id() {
+            let position = self.position;
+            let writes = command.effects(&reply).into_iter();
+            self.administered.extend(writes.map(|entry| Administered { entry, position }));
         }
         Some(reply)
     }

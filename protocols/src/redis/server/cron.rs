@@ -7,7 +7,7 @@ use super::replicas::seconds;
 use super::{LinkState, Replica, Server};
 use crate::redis::facts::Fact;
 use crate::redis::message::Message;
-use crate::redis::mutants::{IGNORE_LAG, KEEP_ID, REPLICA_PINGS};
+use crate::redis::mutants::{IGNORE_LAG, KEEP_ID, LAG_FROM_PING, REPLICA_PINGS};
 use crate::redis::roles::Timer;
 use crate::redis::state::{Change, Entry, ReplicaState};
 use crate::redis::{Cx, Out};
@@ -27,6 +27,9 @@ impl Server {
             && !self.replicas.is_empty()
         {
             self.append(cx, Entry::Ping, out);
+            if cx.mutant(LAG_FROM_PING) {
+                self.replicas.iter_mut().for_each(|replica| replica.acked_at = cx.monotonic());
+            }
         }
         self.check_replicas(cx, out);
         self.free_backlog(cx, out);

@@ -2,10 +2,11 @@
 
 use sim_engine::{Cell, Meaning, NodeView, RoleClass, Row, Standing};
 
+use super::commands::Administered;
 use super::{MasterLink, Replica, Server};
 use crate::redis::Cx;
 use crate::redis::state::{
-    Backlog, Entry, Info, Keyspace, MasterInfo, Position, ReplicaInfo, ReplicationId,
+    Backlog, Entry, Info, Keyspace, MasterInfo, Position, Rdb, ReplicaInfo, ReplicationId,
 };
 
 /// The number of commands in a snapshot of a figure.
@@ -70,6 +71,16 @@ impl Server {
     /// The end of the replication stream.
     pub const fn backlog(&self) -> Option<&Backlog> {
         self.backlog.as_ref()
+    }
+
+    /// The snapshot that the server has read, received or saved last.
+    pub(in crate::redis) const fn saved(&self) -> Option<&Rdb> {
+        self.disk.rdb.as_ref()
+    }
+
+    /// The writes of the administrator since the start.
+    pub(in crate::redis) fn administered(&self) -> &[Administered] {
+        &self.administered
     }
 
     /// Returns the role. The epoch is the node that began the current history: a replica has the

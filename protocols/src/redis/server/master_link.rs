@@ -113,6 +113,20 @@ impl Server {
         self.is_starting || matches!(state, Some(LinkState::Loading(_)))
     }
 
+    /// Returns `true` for an event of a link to a master that this server has closed. Redis frees
+    /// the connection at once (`replicationSetMaster`); here the close can wait for the disk.
+    pub(super) fn is_abandoned(&self, link: LinkId<Port>, is_message: bool) -> bool {
+        if !link.is_dialed() {
+            return false;
+        }
+        match self.master.as_ref().filter(|master| master.link() == link).map(MasterLink::state) {
+            None | Some(LinkState::Connect) => true,
+            // The new link is not up yet.
+            Some(LinkState::Connecting) => is_message,
+            Some(_) => false,
+        }
+    }
+
     /// Connects to the master, unless a connection exists.
     pub(super) fn connect(&mut self, cx: &Cx<'_>, out: &mut Out) {
         let Some(master) = &mut self.master else { return };

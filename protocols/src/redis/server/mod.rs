@@ -24,11 +24,11 @@ use std::sync::Arc;
 use sim_engine::{Event, Instant, LinkId, NodeId};
 
 use self::clients::Clients;
-use self::commands::Waiting;
+use self::commands::{Administered, Waiting};
 use self::failover::Failover;
 use self::full_sync::Save;
 use crate::redis::message::{Message, PART};
-use crate::redis::mutants::SEND_LATE;
+use crate::redis::mutants::{REVERSE_BACKLOG, SEND_LATE};
 use crate::redis::roles::{Port, Timer};
 use crate::redis::state::{Backlog, Disk, Entry, Keyspace, Position, ReplicaState, ReplicationId};
 use crate::redis::{Cx, EventOf, Out};
@@ -64,6 +64,8 @@ pub struct Server {
     buffer_limit: u64,
     /// The number of the next key in an administrator's series of writes.
     series_next: u32,
+    /// The writes of the administrator since the start. No client history contains them.
+    administered: Vec<Administered>,
     /// Whether the server has started and still loads its snapshot.
     is_starting: bool,
     /// Whether a script runs for longer than `busy-reply-threshold`.
@@ -77,6 +79,8 @@ impl Server {
     /// Processes an event. Commands of clients are executed, and their replies are sent.
     pub fn step(&mut self, cx: &mut Cx<'_>, event: EventOf, out: &mut Out) {
         match event {
+            Event::Received { link, .. } | Event::LinkUp(link) | Event::LinkDown { link, .. }
+                if self.is_abandoned(link, matches!(event, Event::Received { .. })) => {}
             Event::Received { link, message } => self.on_message(cx, link, message, out),
             Event::Timer(timer) => self.on_timer(cx, timer, out),
             Event::LinkUp(link) if link.is_dialed() => self.on_master_connected(cx, out),
@@ -107,7 +111,10 @@ impl Server {
                     out.transmit(link, Message::Reply { number, reply });
                 }
             }
-            Message::Backlog(entries) => {
+            Message::Backlog(mut entries) => {
+                if cx.mutant(REVERSE_BACKLOG) {
+                    entries.reverse();
+                }
                 for entry in entries {
                     self.on_stream(cx, entry, out);
                 }

@@ -1,11 +1,13 @@
 //! `REPLICAOF`: a master becomes a replica, and a replica a master.
 
+use std::sync::Arc;
+
 use sim_engine::NodeId;
 
 use super::full_sync::new_id;
 use super::{MasterLink, Server};
 use crate::redis::facts::Fact;
-use crate::redis::mutants::TRIM_PINGS;
+use crate::redis::mutants::{FLUSH_ON_PROMOTION, TRIM_PINGS};
 use crate::redis::roles::Timer;
 use crate::redis::state::{Backlog, Change, Entry};
 use crate::redis::{Cx, Out};
@@ -18,6 +20,9 @@ impl Server {
         self.on_loaded(cx, out);
         let Some(master) = self.master.take() else { return };
         close(&master, out);
+        if cx.mutant(FLUSH_ON_PROMOTION) {
+            self.keyspace = Arc::default();
+        }
         let (replid2, offset) = (self.position.id, self.position.offset);
         let replid = new_id(cx);
         self.change_id(cx, replid, "promotion", out);

@@ -1,5 +1,7 @@
 //! The start of a server, with the data and the position on its disk.
 
+use std::sync::Arc;
+
 use sim_engine::Duration;
 
 use super::clients::Clients;
@@ -8,6 +10,7 @@ use super::{MasterLink, Server};
 use crate::redis::config::transfer_time;
 use crate::redis::facts::Fact;
 use crate::redis::roles::{RedisRole, ServerSettings, Timer};
+use crate::redis::sentinel::mutants::EMPTY_RESTART;
 use crate::redis::state::{Backlog, Disk, Position, ReplicationId};
 use crate::redis::{Cx, Out};
 use crate::vec_map::VecMap;
@@ -43,6 +46,7 @@ impl Server {
             is_starting: false,
             is_busy: false,
             series_next: 0,
+            administered: Vec::new(),
         }
     }
 
@@ -56,6 +60,9 @@ impl Server {
         let master = self.disk.replica_of.unwrap_or(configured);
         let has_position = self.saved_position().is_some();
         self.master = master.map(|node| MasterLink::new(node, has_position, cx.monotonic()));
+        if cx.mutant(EMPTY_RESTART) && self.master.is_none() {
+            self.keyspace = Arc::default();
+        }
         let length = transfer_time(self.keyspace.bytes(), cx.config().rdb_load_rate);
         self.is_starting = true;
         if length < LOADING_MIN {

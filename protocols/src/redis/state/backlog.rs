@@ -113,6 +113,15 @@ impl Backlog {
         rest
     }
 
+    /// Returns the commands that end after an offset, with the offsets of their last bytes.
+    pub(in crate::redis) fn commands_after(
+        &self,
+        offset: u64,
+    ) -> impl Iterator<Item = &(u64, Entry)> {
+        let later = self.entries.iter().rev().take_while(|(end, _)| *end > offset).count();
+        self.entries.range(self.entries.len() - later..)
+    }
+
     /// Returns the writes with the offsets of their last bytes, newest first.
     pub fn latest_writes(&self) -> impl Iterator<Item = (u64, &Entry)> {
         let find = |at: &u64| self.entries.get(self.entries.partition_point(|(end, _)| end < at));

@@ -6,8 +6,10 @@ use std::sync::Arc;
 
 use sim_engine::{Duration, Key, NodeId};
 
+use super::entry::Entry;
 use super::hello::Hello;
-use super::keyspace::Value;
+use super::keyspace::{Item, Value};
+use super::reply::Reply;
 use super::sentinel::Query;
 use crate::redis::state::cluster::ClusterCommand;
 
@@ -91,6 +93,30 @@ impl Command {
             | Self::Publish(_)
             | Self::Sentinel(_) => false,
         }
+    }
+
+    /// Returns the changes that a reply to this command confirms, without times of expiry.
+    pub(in crate::redis) fn effects(&self, reply: &Reply) -> Vec<Entry> {
+        let set = |key, value| Entry::Set { key, item: Item { value, expires_at: None } };
+        let entry = match (self, reply) {
+            (Self::Set { key, value, .. }, Reply::Ok)
+            | (Self::CompareAndSet(key, _, value), Reply::Number(1)) => set(*key, *value),
+            (Self::Del(key) | Self::CompareAndDelete(key, _), Reply::Number(1)) => Entry::Del(*key),
+            (Self::Incr(key), Reply::Number(_)) => Entry::Incr(*key),
+            (Self::Expire(key, _) | Self::CompareAndExpire(key, ..), Reply::Number(1)) => {
+                Entry::ExpireAt(*key, 0)
+            }
+            (Self::Transaction(commands), Reply::List(replies)) => {
+                let parts = commands.iter().zip(replies);
+                return parts.flat_map(|(command, reply)| command.effects(reply)).collect();
+            }
+            (Self::Cluster(inner), _) => {
+                let ClusterCommand::Asking(command) = &**inner else { return Vec::new() };
+                return command.effects(reply);
+            }
+            _ => return Vec::new(),
+        };
+        vec![entry]
     }
 
     /// Returns the key of the command; for a transaction, that of its first command with a key.

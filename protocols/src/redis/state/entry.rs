@@ -71,6 +71,16 @@ impl Entry {
         matches!(self, Self::Set { .. } | Self::ExpireAt(..) | Self::Del(_) | Self::Incr(_))
     }
 
+    /// Returns the key that the command changes.
+    pub(in crate::redis) const fn key(&self) -> Option<Key> {
+        match self {
+            Self::Set { key, .. } | Self::ExpireAt(key, _) | Self::Del(key) | Self::Incr(key) => {
+                Some(*key)
+            }
+            _ => None,
+        }
+    }
+
     /// Executes the command.
     pub fn apply(&self, keyspace: &mut Keyspace) {
         match self {

@@ -1,17 +1,21 @@
 //! At rest, all Sentinels and servers agree on the master.
 
-use sim_engine::{Duration, Invariant, Look, NodeId, Reads, Recovery, Violation};
+use sim_engine::{
+    Delivery, DiskSpec, Duration, End, EventId, Instant, Invariant, Link, Look, NodeId, NodeList,
+    Reads, Recovery, Violation,
+};
 
-use super::overlap::Promotions;
-use super::sentinel;
+use super::overlap::{Failovers, View};
 use crate::kit::{RecoveryWatch, connection_fault, node_fault};
 use crate::redis::MasterLink;
 use crate::redis::RedisNode;
 use crate::redis::config::RedisConfig;
 use crate::redis::events::FAILOVERS;
-use crate::redis::invariants::server;
-use crate::redis::roles::{sentinels, servers};
-use crate::redis::sentinel::Sentinel;
+use crate::redis::invariants::{server, time_to_catch_up};
+use crate::redis::message::Message;
+use crate::redis::roles::{RedisRole, sentinels, servers};
+use crate::redis::state::{Command, Hello};
+use crate::vec_map::VecMap;
 
 /// TILT, the correction of a second master, and connection attempts.
 const DELAYS: Duration = Duration::secs(30 + 28 + 8);
@@ -19,48 +23,67 @@ const DELAYS: Duration = Duration::secs(30 + 28 + 8);
 const ATTEMPTS: u64 = 3;
 
 /// After a recovery all Sentinels name the same master, and all servers follow it.
+///
+/// No hello message corrects two masters in one configuration epoch, so they are a violation
+/// without a recovery, too: at once if a failover has created the epoch, otherwise at the end.
 #[derive(Clone, Debug, Default)]
 pub struct SentinelsAgree {
     watch: RecoveryWatch,
-    promotions: Promotions,
+    failovers: Failovers,
+    /// The last hello message of each Sentinel.
+    announced: VecMap<NodeId, (View, EventId)>,
+    /// When a known limit has last caused two masters in one epoch, and which one.
+    last_limit: Option<(Instant, &'static str)>,
     exercised: u64,
 }
 
-impl Invariant<RedisNode> for SentinelsAgree {
-    fn name(&self) -> &'static str {
-        "sentinels-agree"
+impl SentinelsAgree {
+    fn disagreement(&self, views: [View; 2], node_list: &NodeList<RedisRole>) -> Violation {
+        let epochs = format!("{} and {}", views[0].epoch, views[1].epoch);
+        let [first, other] = views.map(|view| node_list.name(view.sentinel));
+        let [master, another] = views.map(|view| node_list.name(view.master));
+        let why = format!(
+            "{first} names {master} as the master, and {other} names {another}: the configuration \
+             epochs are {epochs}, and only a greater one wins"
+        );
+        let exemption = self.failovers.known_limit(views, node_list);
+        Violation { exemption, ..Violation::new(why, []) }
     }
 
-    fn reads(&self, _: &RedisConfig) -> Reads {
-        Reads::facts(FAILOVERS)
+    /// Checks that these Sentinels name the same master.
+    fn check(&self, views: &[View], node_list: &NodeList<RedisRole>) -> Result<(), Violation> {
+        let Some(first) = views.first() else { return Ok(()) };
+        let other = views.iter().find(|view| view.master != first.master);
+        other.map_or(Ok(()), |other| Err(self.disagreement([*first, *other], node_list)))
     }
 
-    fn look(&mut self, look: &Look<'_, RedisNode>) -> Result<(), Violation> {
-        look.facts().for_each(|(_, fact)| self.promotions.record(fact, look));
-        Ok(())
-    }
-
-    fn recovery(&mut self, recovery: &Recovery<'_, RedisNode>) -> Result<(), Violation> {
-        let all = sentinels(recovery.node_list()).filter_map(|it| sentinel(recovery.memory(it)));
-        let overlap = || self.promotions.overlap(all);
-        if !self.watch.is_due_unless(recovery, |it| suspension(it).or_else(overlap)) {
+    /// Compares a hello message with the last ones of the other Sentinels.
+    fn on_hello(
+        &mut self,
+        look: &Look<'_, RedisNode>,
+        event: EventId,
+        hello: &Hello,
+    ) -> Result<(), Violation> {
+        let view = View { sentinel: look.node, master: hello.master, epoch: hello.config_epoch };
+        self.announced.insert(look.node, (view, event));
+        let differs = |other: &View| other.epoch == view.epoch && other.master != view.master;
+        let Some(&(other, earlier)) = self.announced.values().find(|(other, _)| differs(other))
+        else {
             return Ok(());
-        }
-        let name = |node| recovery.node_list().name(node);
-        let view = |node| Some((node, sentinel(recovery.memory(node))?.current_master()));
-        let mut views = sentinels(recovery.node_list()).filter_map(view);
-        let Some((first, master)) = views.next() else { return Ok(()) };
+        };
         self.exercised += 1;
-        if let Some((other, another)) = views.find(|(_, other)| *other != master) {
-            let epoch = |node| sentinel(recovery.memory(node)).map_or(0, Sentinel::config_epoch);
-            let epochs = format!("{} and {}", epoch(first), epoch(other));
-            let [first, other, master, another] = [first, other, master, another].map(name);
-            let why = format!(
-                "{first} names {master} as the master, and {other} names {another}: the \
-                 configuration epochs are {epochs}, and only a greater one wins"
-            );
-            return Err(Violation::new(why, []));
-        }
+        let violation = self.disagreement([other, view], look.node_list());
+        self.last_limit = violation.exemption.map(|limit| (look.at, limit));
+        Err(Violation { witness: vec![earlier, event], ..violation })
+    }
+
+    /// Checks the end of a recovery.
+    fn check_all(&mut self, recovery: &Recovery<'_, RedisNode>) -> Result<(), Violation> {
+        let name = |node| recovery.node_list().name(node);
+        let views = View::all(recovery.node_list(), |node| recovery.memory(node));
+        let Some(View { master, .. }) = views.first().copied() else { return Ok(()) };
+        self.exercised += 1;
+        self.check(&views, recovery.node_list())?;
         for node in servers(recovery.node_list()) {
             let follows = server(recovery.memory(node)).map(|it| it.master().map(MasterLink::node));
             let expected = (node != master).then_some(master);
@@ -73,6 +96,58 @@ impl Invariant<RedisNode> for SentinelsAgree {
             }
         }
         Ok(())
+    }
+}
+
+impl Invariant<RedisNode> for SentinelsAgree {
+    fn name(&self) -> &'static str {
+        "sentinels-agree"
+    }
+
+    fn reads(&self, _: &RedisConfig) -> Reads {
+        Reads::facts(FAILOVERS).and(Reads::MESSAGES)
+    }
+
+    fn reads_deliveries(&self) -> bool {
+        true
+    }
+
+    fn delivered(&mut self, delivery: &Delivery<'_, RedisNode>) {
+        self.failovers.note(delivery);
+    }
+
+    fn look(&mut self, look: &Look<'_, RedisNode>) -> Result<(), Violation> {
+        look.facts().for_each(|(_, fact)| self.failovers.record(fact));
+        for (event, _, message) in look.sent() {
+            if let Message::Command { command: Command::Publish(hello), .. } = message
+                && hello.config_epoch > 0
+            {
+                self.on_hello(look, event, hello)?;
+            }
+        }
+        Ok(())
+    }
+
+    fn recovery(&mut self, recovery: &Recovery<'_, RedisNode>) -> Result<(), Violation> {
+        if !self.watch.is_due_unless(recovery, suspension) {
+            return Ok(());
+        }
+        // Only another failover ends two masters, and the time for an agreement begins after it.
+        let need = time_needed(recovery.config());
+        let limit = self.last_limit.filter(|(at, _)| recovery.at.since(*at) < need);
+        self.check_all(recovery).map_err(|violation| match limit {
+            Some((_, limit)) => violation.exempt_if(true, limit),
+            None => violation,
+        })
+    }
+
+    fn at_end(&mut self, end: &End<'_, RedisNode>) -> Result<(), Violation> {
+        let mut views = View::all(end.node_list(), |node| end.memory(node));
+        let last = views.iter().map(|view| view.epoch).max();
+        views.retain(|view| Some(view.epoch) == last);
+        let result = self.check(&views, end.node_list());
+        self.exercised += u64::from(result.is_err());
+        result
     }
 
     fn suspension_reason(&self) -> Option<&str> {
@@ -90,6 +165,23 @@ fn time_needed(config: &RedisConfig) -> Duration {
     DELAYS + (sentinel.down_after + sentinel.failover_timeout.times(3)).times(ATTEMPTS)
 }
 
+/// A connection, a ping, and a change of the configuration on each side.
+fn reply_time(link: &Link, disk: DiskSpec) -> Duration {
+    link.delay.longest().times(4) + disk.sync.longest().times(2)
+}
+
+/// The time after which Sentinels agree and replicas have caught up, or why there is none.
+pub(in crate::redis::sentinel) fn recovery_time(
+    config: &RedisConfig,
+    link: &Link,
+    disk: DiskSpec,
+) -> Result<Duration, &'static str> {
+    if reply_time(link, disk) >= config.sentinel.down_after {
+        return Err("a reply may need longer than down-after");
+    }
+    Ok(time_needed(config).max(time_to_catch_up(config)))
+}
+
 /// Why the nodes may not agree, if so.
 fn suspension(recovery: &Recovery<'_, RedisNode>) -> Option<String> {
     let time = recovery.window.until.since(recovery.window.since);
@@ -97,9 +189,7 @@ fn suspension(recovery: &Recovery<'_, RedisNode>) -> Option<String> {
     if time < need {
         return Some(format!("an agreement may need {need}, but the time limit is {time}"));
     }
-    // A connection, a ping, and a change of the configuration on each side.
-    let reply = recovery.usual_link().delay.longest().times(4)
-        + recovery.usual_disk().sync.longest().times(2);
+    let reply = reply_time(recovery.usual_link(), recovery.usual_disk());
     let down_after = recovery.config().sentinel.down_after;
     if reply >= down_after {
         return Some(format!("a reply may need {reply}, but down-after is {down_after}"));

@@ -1,8 +1,8 @@
 //! Why a failed master was not replaced.
 
-use sim_engine::{Duration, End, Invariant, Look, Meaning, NodeId, Reads, Violation};
+use sim_engine::{Delivery, Duration, End, Invariant, Look, Meaning, NodeId, Reads, Violation};
 
-use super::overlap::Promotions;
+use super::overlap::{Failovers, OVERLAP, View};
 use super::sentinel;
 use crate::kit::quorum::majority;
 use crate::redis::RedisNode;
@@ -17,16 +17,13 @@ use crate::vec_map::VecMap;
 /// A failover without obstacles is shorter.
 const PATIENCE: Duration = Duration::secs(4);
 
-const OVERLAP: &str = "overlapping failovers leave two masters in one epoch (Redis, sentinel.c, \
-                       sentinelProcessHelloMessage)";
-
 /// At the end no Sentinel waits for the replacement of a failed master. A violation names the rule
 /// that prevented the failover.
 #[derive(Clone, Debug, Default)]
 pub struct FailedMasterReplaced {
     /// Why a Sentinel found no replica at its last attempt.
     exclusions: VecMap<NodeId, String>,
-    promotions: Promotions,
+    failovers: Failovers,
     exercised: u64,
 }
 
@@ -39,9 +36,17 @@ impl Invariant<RedisNode> for FailedMasterReplaced {
         Reads::facts(OPINIONS.and(FAILOVERS))
     }
 
+    fn reads_deliveries(&self) -> bool {
+        true
+    }
+
+    fn delivered(&mut self, delivery: &Delivery<'_, RedisNode>) {
+        self.failovers.note(delivery);
+    }
+
     fn look(&mut self, look: &Look<'_, RedisNode>) -> Result<(), Violation> {
         for (_, fact) in look.facts() {
-            self.promotions.record(fact, look);
+            self.failovers.record(fact);
             match fact {
                 Fact::Sentinel(SentinelEvent::SubjectivelyDown { of, .. }) => {
                     self.exercised += u64::from(of.kind == SubjectKind::Master);
@@ -86,7 +91,10 @@ impl Invariant<RedisNode> for FailedMasterReplaced {
         let why = obstacle(sentinel, end.config(), exclusions);
         // Both masters run, but each group of Sentinels makes the other's master a replica.
         let is_running = end.memory(sentinel.master().node).is_some();
-        let overlap = self.promotions.overlap(running().map(|(_, it)| it)).filter(|_| is_running);
+        let views = View::all(end.node_list(), |node| end.memory(node));
+        let overlap = self.failovers.overlap(&views).filter(|_| is_running);
+        let overlap =
+            overlap.map(|epoch| format!("failovers overlapped: epoch {epoch} has two masters"));
         let why = format!("no failover of {master}: {}{tilt}", overlap.as_ref().unwrap_or(&why));
         Err(Violation::new(why, []).exempt_if(overlap.is_some(), OVERLAP))
     }

@@ -4,13 +4,13 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use sim_engine::{EventId, InvariantInfo, InvariantKind, Look, NodeId, Reads, Violation};
 
-use super::stepped;
 use crate::kit::quorum::majority;
 use crate::kit::{Checked, FactInvariant};
 use crate::redis::RedisNode;
 use crate::redis::config::RedisConfig;
 use crate::redis::events::{FAILOVERS, SentinelEvent};
 use crate::redis::facts::Fact;
+use crate::redis::sentinel::start::configured;
 use crate::vec_map::VecMap;
 
 /// Two leaders of one epoch could promote two replicas, and neither configuration would win.
@@ -94,6 +94,8 @@ impl FactInvariant<RedisNode> for OneVotePerEpoch {
 pub struct LeaderHasMajority {
     /// The Sentinels that voted for a candidate in an epoch.
     votes: BTreeMap<(NodeId, u64), BTreeSet<NodeId>>,
+    /// The other Sentinels that each one has read from its file or has discovered since.
+    known: VecMap<NodeId, BTreeSet<NodeId>>,
 }
 
 impl LeaderHasMajority {
@@ -117,20 +119,33 @@ impl FactInvariant<RedisNode> for LeaderHasMajority {
     };
 
     fn reads(_: &RedisConfig) -> Reads {
-        Reads::facts(FAILOVERS)
+        Reads::FACTS
     }
 
     fn check(&mut self, fact: &Fact, event: EventId, look: &Look<'_, RedisNode>) -> Checked {
         match fact {
+            Fact::Sentinel(SentinelEvent::Monitor { .. }) => {
+                let saved = look.durable(look.node).monitor.clone();
+                let monitor = saved.unwrap_or_else(|| configured(look.node_list(), look.node));
+                self.known.insert(look.node, monitor.sentinels);
+                Ok(false)
+            }
+            Fact::Sentinel(SentinelEvent::About { name: "+sentinel", of }) => {
+                self.known.entry(look.node).or_default().insert(of.node);
+                Ok(false)
+            }
+            Fact::Sentinel(SentinelEvent::About { name: "+reset-master", .. }) => {
+                self.known.remove(&look.node);
+                Ok(false)
+            }
             Fact::Sentinel(SentinelEvent::VoteForLeader { leader, epoch, .. }) => {
                 self.votes.entry((*leader, *epoch)).or_default().insert(look.node);
                 Ok(false)
             }
             Fact::Sentinel(SentinelEvent::ElectedLeader { epoch, is_forced: false, .. }) => {
-                let Some(sentinel) = stepped(look) else { return Ok(false) };
                 let votes = self.count(look.node, *epoch);
                 let quorum = usize::try_from(look.config().sentinel.quorum).unwrap_or(usize::MAX);
-                let known = sentinel.peers().len() + 1;
+                let known = self.known.get(&look.node).map_or(0, BTreeSet::len) + 1;
                 let needed = majority(known).max(quorum);
                 if votes >= needed {
                     return Ok(true);

@@ -5,15 +5,21 @@ mod availability;
 mod configuration;
 mod election;
 mod failover;
+mod odown;
 mod opinions;
 mod overlap;
+mod replies;
+mod selection;
+mod self_reported;
 
 pub use agreement::SentinelsAgree;
+pub(super) use agreement::recovery_time;
 pub use availability::FailedMasterReplaced;
 pub use configuration::{ConfigEpochOrder, PatientConversion, PromotedBeforeAnnounced};
 pub use election::{LeaderHasMajority, OneLeaderPerEpoch, OneVotePerEpoch};
-pub use failover::{FailoverInterval, ParallelSyncs, ReplicaSelection};
-pub use opinions::{OdownNeedsQuorum, TiltDecidesNothing};
+pub use failover::{FailoverInterval, ParallelSyncs};
+pub use opinions::TiltDecidesNothing;
+pub use self_reported::{OdownNeedsQuorum, ReplicaSelection};
 
 use sim_engine::{EventId, Invariant, InvariantInfo, InvariantKind, Look};
 
@@ -26,8 +32,8 @@ const OWN: [InvariantInfo; 13] = [
     OneLeaderPerEpoch::INFO,
     OneVotePerEpoch::INFO,
     LeaderHasMajority::INFO,
-    OdownNeedsQuorum::INFO,
-    ReplicaSelection::INFO,
+    odown::ODOWN_NEEDS_QUORUM,
+    selection::REPLICA_SELECTION,
     PromotedBeforeAnnounced::INFO,
     ConfigEpochOrder::INFO,
     PatientConversion::INFO,
@@ -43,7 +49,8 @@ const OWN: [InvariantInfo; 13] = [
     InvariantInfo {
         name: "sentinels-agree",
         kind: InvariantKind::Liveness,
-        statement: "after a recovery all Sentinels name the same master, and all servers follow it",
+        statement: "after a recovery all Sentinels name the same master, and all servers follow \
+                    it; no two of them name different masters in one configuration epoch",
         short: "all agree on the master",
     },
     InvariantInfo {
@@ -75,8 +82,8 @@ pub fn all() -> Vec<Box<dyn Invariant<RedisNode>>> {
         each_fact::<_, OneLeaderPerEpoch>(),
         each_fact::<_, OneVotePerEpoch>(),
         each_fact::<_, LeaderHasMajority>(),
-        each_fact::<_, OdownNeedsQuorum>(),
-        each_fact::<_, ReplicaSelection>(),
+        Box::new(odown::OdownAnswers::default()),
+        Box::new(selection::SelectedReplicas::default()),
         each_fact::<_, PromotedBeforeAnnounced>(),
         each_fact::<_, ConfigEpochOrder>(),
         each_fact::<_, PatientConversion>(),

@@ -1,54 +1,124 @@
-//! Failovers that overlap and leave two masters in one configuration epoch.
+//! The known ways to two masters in one configuration epoch.
 
-use std::collections::BTreeMap;
+use std::collections::BTreeSet;
 
-use sim_engine::{Look, NodeId};
+use sim_engine::{Delivery, NodeId, NodeList};
 
 use super::sentinel;
 use crate::redis::RedisNode;
 use crate::redis::events::SentinelEvent;
 use crate::redis::facts::Fact;
-use crate::redis::roles::sentinels;
-use crate::redis::sentinel::Sentinel;
-use crate::redis::state::Subject;
+use crate::redis::message::Message;
+use crate::redis::roles::{RedisRole, sentinels};
+use crate::redis::sentinel::start::first_master;
+use crate::redis::state::Command;
 
-#[derive(Clone, Debug)]
-struct Promotion {
-    /// The replica, with the master that it replaced.
-    of: Subject,
-    leader: NodeId,
-    /// The Sentinels for which this replica was still the address of the master.
-    behind: Vec<NodeId>,
+pub(super) const OVERLAP: &str = "overlapping failovers leave two masters in one epoch (Redis, \
+                                  sentinel.c, sentinelProcessHelloMessage)";
+const CONFIGURED: &str = "Sentinels that start with different masters keep them (Redis, \
+                          sentinel.c, sentinelProcessHelloMessage)";
+const FORCED: &str = "a failover by command needs no votes, so two can have one epoch (Redis, \
+                      sentinel.c, sentinelFailoverWaitStart)";
+
+/// The configuration that a Sentinel announces.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct View {
+    pub(super) sentinel: NodeId,
+    pub(super) master: NodeId,
+    pub(super) epoch: u64,
 }
 
-/// The promotion of each epoch.
-#[derive(Clone, Debug, Default)]
-pub(super) struct Promotions(BTreeMap<u64, Promotion>);
+impl View {
+    /// Returns the views of all Sentinels that run.
+    pub(super) fn all<'a>(
+        node_list: &NodeList<RedisRole>,
+        memory: impl Fn(NodeId) -> Option<&'a RedisNode>,
+    ) -> Vec<Self> {
+        let view = |node| {
+            let running = sentinel(memory(node))?;
+            let master = running.current_master();
+            Some(Self { sentinel: node, master, epoch: running.config_epoch() })
+        };
+        sentinels(node_list).filter_map(view).collect()
+    }
+}
 
-impl Promotions {
-    pub(super) fn record(&mut self, fact: &Fact, look: &Look<'_, RedisNode>) {
-        if let Fact::Sentinel(SentinelEvent::PromotedSlave { of, epoch }) = fact {
-            let is_behind = |id: &NodeId| {
-                sentinel(look.memory(*id)).is_some_and(|it| it.master().node == of.node)
-            };
-            let behind = sentinels(look.node_list()).filter(is_behind).collect();
-            self.0.insert(*epoch, Promotion { of: *of, leader: look.node, behind });
+/// The failovers of a run, as far as they can explain two masters in one epoch.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Failovers {
+    promoted: BTreeSet<Configuration>,
+    /// The epochs in which a failover began by command.
+    forced: BTreeSet<u64>,
+    /// The choice of a leader, with the epoch of a later failover that it has adopted.
+    overlapping: BTreeSet<Configuration>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+struct Configuration {
+    epoch: u64,
+    master: NodeId,
+}
+
+impl View {
+    const fn configuration(&self) -> Configuration {
+        Configuration { epoch: self.epoch, master: self.master }
+    }
+}
+
+impl Failovers {
+    pub(super) fn record(&mut self, fact: &Fact) {
+        match fact {
+            Fact::Sentinel(SentinelEvent::PromotedSlave { of, epoch }) => {
+                self.promoted.insert(Configuration { epoch: *epoch, master: of.node });
+            }
+            Fact::Sentinel(SentinelEvent::TryFailover { epoch, is_forced: true, .. }) => {
+                self.forced.insert(*epoch);
+            }
+            _ => {}
         }
     }
 
-    /// Redis has no remedy if a failover restores the old master before the leader of the last one
-    /// has finished: that leader adopts the new epoch, and then switches to its own choice
-    /// (`sentinelProcessHelloMessage` in `sentinel.c`). Other disagreements are violations.
-    pub(super) fn overlap<'a>(&self, all: impl Iterator<Item = &'a Sentinel>) -> Option<String> {
-        let views: Vec<_> = all.map(|it| (it.config_epoch(), it.current_master())).collect();
-        let (epoch, _) = *views.iter().max()?;
-        let last = self.0.get(&epoch)?;
-        let had_replaced = |node: NodeId| {
-            let mut unfinished =
-                self.0.range(..epoch).filter(|(_, it)| last.behind.contains(&it.leader));
-            unfinished.any(|(_, it)| it.of.master == last.of.node && it.of.node == node)
+    /// Notes a failover that restores the old master before the leader of the last one has
+    /// finished. That leader adopts the new epoch, but does not switch: the old master is still its
+    /// address (`sentinelProcessHelloMessage` in `sentinel.c`).
+    pub(super) fn note(&mut self, delivery: &Delivery<'_, RedisNode>) {
+        let (Message::Hello(hello) | Message::Command { command: Command::Publish(hello), .. }) =
+            delivery.message
+        else {
+            return;
         };
-        let differs = views.iter().any(|(own, master)| *own == epoch && had_replaced(*master));
-        differs.then(|| format!("failovers overlapped: epoch {epoch} has two masters"))
+        let Some(leader) = sentinel(delivery.memory(delivery.to)) else { return };
+        let choice = leader.current_master();
+        let is_restored = hello.master == leader.master().node && hello.master != choice;
+        if is_restored && hello.config_epoch > leader.config_epoch() {
+            self.overlapping.insert(Configuration { epoch: hello.config_epoch, master: choice });
+        }
+    }
+
+    /// Returns the last epoch of these views if it has two masters because failovers overlapped.
+    pub(super) fn overlap(&self, views: &[View]) -> Option<u64> {
+        let epoch = views.iter().map(|view| view.epoch).max()?;
+        let mut last = views.iter().filter(|view| view.epoch == epoch);
+        last.any(|view| self.overlapping.contains(&view.configuration())).then_some(epoch)
+    }
+
+    /// Returns the known limit that explains why two views differ. Other disagreements are bugs.
+    pub(super) fn known_limit(
+        &self,
+        views: [View; 2],
+        node_list: &NodeList<RedisRole>,
+    ) -> Option<&'static str> {
+        let [View { epoch, .. }, other] = views;
+        let is_configured = |view: &View| first_master(node_list, view.sentinel) == view.master;
+        let is_promoted = |view: &View| self.promoted.contains(&view.configuration());
+        if other.epoch != epoch {
+            None
+        } else if self.overlap(&views).is_some() {
+            Some(OVERLAP)
+        } else if epoch == 0 && views.iter().all(is_configured) {
+            Some(CONFIGURED)
+        } else {
+            (self.forced.contains(&epoch) && views.iter().all(is_promoted)).then_some(FORCED)
+        }
     }
 }

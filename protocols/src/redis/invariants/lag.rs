@@ -1,16 +1,13 @@
-//! What `min-replicas-to-write` and `WAIT` guarantee.
+//! What `min-replicas-to-write` guarantees.
 
-use sim_engine::{
-    Duration, EventId, Instant, Invariant, InvariantInfo, InvariantKind, Look, Reads, Violation,
-};
+use sim_engine::{Delivery, Duration, Instant, Invariant, Look, NodeId, Reads, Violation};
 
-use super::{emitter, slot, stepped};
-use crate::kit::{Checked, FactInvariant};
+use super::{slot, stepped};
 use crate::redis::RedisNode;
 use crate::redis::config::RedisConfig;
-use crate::redis::facts::{Fact, WAIT};
 use crate::redis::message::Message;
 use crate::redis::state::Reply;
+use crate::vec_map::VecMap;
 
 /// The time between two counts of the replicas, and the rounding of lags to whole seconds.
 const COUNT_AGE: Duration = Duration::secs(2);
@@ -24,12 +21,15 @@ pub struct BoundedLag {
 }
 
 /// The recent steps of a server.
-#[derive(Clone, Copy, Debug, Default)]
+#[derive(Clone, Debug, Default)]
 struct Activity {
     /// Since when the process has run without a pause. After one, its count of replicas is old.
     since: Instant,
     last: Instant,
     data: u64,
+    /// When the lag of each replica began, by the monotonic clock of the server: at its last
+    /// acknowledgement or `PSYNC`, or when it was sent a snapshot.
+    contacts: VecMap<NodeId, Instant>,
 }
 
 impl Invariant<RedisNode> for BoundedLag {
@@ -41,6 +41,17 @@ impl Invariant<RedisNode> for BoundedLag {
         if config.min_replicas_to_write == 0 { Reads::NOTHING } else { Reads::STEPS }
     }
 
+    fn reads_deliveries(&self) -> bool {
+        true
+    }
+
+    fn delivered(&mut self, delivery: &Delivery<'_, RedisNode>) {
+        if matches!(delivery.message, Message::Ack(_) | Message::Psync { .. }) {
+            let now = delivery.machine(delivery.to).monotonic;
+            slot(&mut self.activity, delivery.to).contacts.insert(delivery.from, now);
+        }
+    }
+
     fn look(&mut self, look: &Look<'_, RedisNode>) -> Result<(), Violation> {
         let Some(server) = stepped(look) else { return Ok(()) };
         let activity = slot(&mut self.activity, look.node);
@@ -48,6 +59,11 @@ impl Invariant<RedisNode> for BoundedLag {
             activity.since = look.at;
         }
         activity.last = look.at;
+        for (_, replica, message) in look.sent() {
+            if let Message::Rdb(_) = message {
+                activity.contacts.insert(replica, look.machine(look.node).monotonic);
+            }
+        }
         let data = server.keyspace().digest();
         let has_changed = std::mem::replace(&mut activity.data, data) != data;
         let is_current = look.at.since(activity.since) > COUNT_AGE;
@@ -61,7 +77,10 @@ impl Invariant<RedisNode> for BoundedLag {
         self.exercised += 1;
         let config = look.config();
         let limit = config.min_replicas_max_lag + COUNT_AGE;
-        let recent = server.replicas().iter().filter(|it| look.at.since(it.acked_at()) <= limit);
+        let now = look.machine(look.node).monotonic;
+        let connected = server.replicas().iter();
+        let contacts = connected.filter_map(|replica| activity.contacts.get(&replica.node()));
+        let recent = contacts.filter(|contact| now.since(**contact) <= limit);
         let needed = usize::try_from(config.min_replicas_to_write).unwrap_or(usize::MAX);
         if recent.count() >= needed {
             return Ok(());
@@ -73,36 +92,5 @@ impl Invariant<RedisNode> for BoundedLag {
 
     fn exercised(&self) -> u64 {
         self.exercised
-    }
-}
-
-/// `WAIT` returns the number of replicas that have acknowledged the writes of the client. These
-/// replicas may still lose them, or not be promoted.
-#[derive(Debug, Default)]
-pub struct WaitMeansExecuted;
-
-impl FactInvariant<RedisNode> for WaitMeansExecuted {
-    const INFO: InvariantInfo = InvariantInfo {
-        name: "wait-means-executed",
-        kind: InvariantKind::Safety,
-        statement: "WAIT counts only replicas that have acknowledged the write",
-        short: "WAIT counts replicas with the write",
-    };
-
-    fn reads(_: &RedisConfig) -> Reads {
-        Reads::facts(WAIT)
-    }
-
-    fn check(&mut self, fact: &Fact, event: EventId, look: &Look<'_, RedisNode>) -> Checked {
-        let (Fact::WaitReply { replicas, offset, .. }, Some(server)) = (fact, emitter(look, event))
-        else {
-            return Ok(false);
-        };
-        let having = server.replicas().iter().filter(|replica| replica.acked() >= *offset).count();
-        if usize::try_from(*replicas).is_ok_and(|replicas| replicas <= having) {
-            return Ok(*replicas > 0);
-        }
-        let why = format!("WAIT returned {replicas}, but {having} replicas have the write");
-        Err(Violation::new(why, [event]))
     }
 }

@@ -1,0 +1,163 @@
+//! The data of one server over time, and how the server gives up writes.
+
+use sim_engine::{EventId, Look, Moment, NodeId};
+
+use super::histories::{Histories, Version};
+use crate::redis::RedisNode;
+use crate::redis::server::{LinkState, MasterLink, Server};
+use crate::redis::state::{Keyspace, Position};
+
+/// A server, as a holder of writes.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Holder {
+    /// What it has; while it loads, what its snapshot has. `None` while it is down.
+    pub(super) version: Option<Version>,
+    /// What the last step has left; `None` while it is down.
+    seen: Option<Seen>,
+    /// The step in which a snapshot reached it last, and the sender.
+    pub(super) received: Option<(EventId, NodeId)>,
+    /// The step in which its data changed without a command, until it loads a snapshot.
+    pub(super) altered: Option<EventId>,
+    /// The versions of a master after its steps: a reply can wait for the disk.
+    steps: Vec<(EventId, Version)>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+struct Seen {
+    position: Position,
+    digest: u64,
+    is_loading: bool,
+    /// Whether each write increases the offset.
+    is_streamed: bool,
+}
+
+/// The way in which a server has given up writes.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Cause {
+    /// Its process ended.
+    Failure,
+    /// It loaded a snapshot that this master had sent.
+    Snapshot(NodeId),
+    /// Redis has no other way.
+    Other,
+}
+
+impl Seen {
+    fn of(server: &Server) -> Self {
+        let state = server.master().map(MasterLink::state);
+        match state {
+            Some(LinkState::Loading(position)) => {
+                Self { position, digest: saved_digest(server), is_loading: true, is_streamed: true }
+            }
+            _ => Self {
+                position: server.position(),
+                digest: server.keyspace().digest(),
+                is_loading: server.is_loading(),
+                is_streamed: server.backlog().is_some(),
+            },
+        }
+    }
+}
+
+impl Holder {
+    /// Notes the end of the process.
+    pub(super) fn fail(&mut self) {
+        *self = Self::default();
+    }
+
+    /// Notes a step. Returns a cause if the new data need not contain the earlier data.
+    pub(super) fn observe(
+        &mut self,
+        look: &Look<'_, RedisNode>,
+        server: &Server,
+        histories: &mut Histories,
+    ) -> Option<Cause> {
+        let now = Seen::of(server);
+        let before = self.seen.replace(now);
+        if before == Some(now) {
+            return None;
+        }
+        let saved = || saved_version(server, histories);
+        let earlier = if look.moment == Moment::Boot { saved() } else { self.version };
+        self.note_alteration(look, server, before, now);
+        self.version = if now.is_loading {
+            saved()
+        } else {
+            histories.begin(now.position.id, earlier.map(|version| origin(server, version)));
+            let has_changed = before.is_some_and(|before| before.digest != now.digest);
+            if has_changed && !now.is_streamed && server.master().is_none() {
+                histories.change(now.position.id, now.digest);
+            }
+            Some(histories.latest(now.position))
+        };
+        if server.master().is_none() {
+            self.steps.extend(self.version.map(|version| (look.event, version)));
+        }
+        let before = before?;
+        match self.received {
+            Some((event, master)) if event == look.event => Some(Cause::Snapshot(master)),
+            _ => (before.position.id != now.position.id).then_some(Cause::Other),
+        }
+    }
+
+    /// Data changes only with the stream or a snapshot, and a start restores the snapshot.
+    fn note_alteration(
+        &mut self,
+        look: &Look<'_, RedisNode>,
+        server: &Server,
+        before: Option<Seen>,
+        now: Seen,
+    ) {
+        let expected = match before {
+            None => saved_digest(server),
+            Some(_) if now.is_loading => {
+                self.altered.take_if(|_| now.is_streamed);
+                return;
+            }
+            Some(before) if before.is_streamed && before.position.offset == now.position.offset => {
+                before.digest
+            }
+            Some(_) => return,
+        };
+        if now.digest != expected && (now.is_streamed || before.is_none()) {
+            self.altered = Some(look.event);
+        }
+    }
+
+    /// Returns the version of a master after the step of an event.
+    pub(super) fn version_after(&self, event: EventId) -> Option<Version> {
+        let steps = self.steps.partition_point(|(step, _)| *step <= event);
+        Some(self.steps[..steps].last()?.1)
+    }
+
+    /// Notes that a master has executed a write in the step in which it crashed.
+    pub(super) fn write_unseen(&mut self) -> Option<Version> {
+        let version = self.version.as_mut()?;
+        if self.seen?.is_streamed {
+            version.position.offset += 1;
+        } else {
+            version.unstreamed += 1;
+        }
+        self.version
+    }
+}
+
+/// The version at which a server has begun a history. It can execute the rest of the stream in the
+/// same step.
+fn origin(server: &Server, mut version: Version) -> Version {
+    if let Some((id, next)) = server.earlier()
+        && id == version.position.id
+    {
+        version.position.offset = version.position.offset.max(next.saturating_sub(1));
+    }
+    version
+}
+
+fn saved_digest(server: &Server) -> u64 {
+    server.saved().map_or_else(|| Keyspace::default().digest(), |rdb| rdb.keyspace.digest())
+}
+
+fn saved_version(server: &Server, histories: &Histories) -> Option<Version> {
+    let rdb = server.saved()?;
+    Some(histories.saved(rdb.position?, rdb.keyspace.digest()))
+}

@@ -1,0 +1,128 @@
+//! Lost writes: their causes, and the words of a violation.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use sim_engine::{EventId, Instant, NodeId, NodeList, Violation};
+
+use super::histories::Version;
+use super::holder::Cause;
+use crate::redis::roles::RedisRole;
+use crate::redis::state::{Entry, Keyspace};
+
+/// The number of lost writes that a violation names for each cause.
+const NAMED: usize = 3;
+
+const FAILURE: &str = "a master replies before it saves or replicates a write (Redis \
+                       documentation, Replication)";
+const SNAPSHOT: &str = "a replica replaces its data with that of its master, also if its own is \
+                        newer (Redis, replication.c, readSyncBulkPayload)";
+
+/// A write that a master has executed.
+#[derive(Clone, Debug)]
+pub(super) struct Write {
+    pub(super) version: Version,
+    pub(super) entry: Entry,
+    /// `None` for an administrator.
+    pub(super) client: Option<NodeId>,
+    /// The reply, and its time.
+    pub(super) event: EventId,
+    pub(super) at: Instant,
+    /// Whether its client has received the reply.
+    pub(super) is_acknowledged: bool,
+    /// The master, if it has replied without sending the write to a replica that was connected.
+    pub(super) withheld_by: Option<NodeId>,
+    /// The last server that gave it up, or the first one that did so as Redis never does.
+    pub(super) loss: Option<Loss>,
+}
+
+/// A server has given up writes.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Loss {
+    pub(super) server: NodeId,
+    pub(super) cause: Cause,
+}
+
+impl Write {
+    pub(super) fn lose(&mut self, loss: Loss) {
+        if self.loss.is_none_or(|earlier| earlier.cause != Cause::Other) {
+            self.loss = Some(loss);
+        }
+    }
+
+    /// Returns `true` if the keys can be the result of this write.
+    pub(super) fn is_in(&self, keyspace: &Keyspace) -> bool {
+        match &self.entry {
+            Entry::Set { key, item } => {
+                keyspace.get(*key).is_some_and(|found| found.value == item.value)
+            }
+            Entry::Del(key) => keyspace.get(*key).is_none(),
+            other => other.key().is_some_and(|key| keyspace.get(key).is_some()),
+        }
+    }
+
+    /// The known limit of Redis by which the write is lost, if there is one.
+    fn exemption(&self) -> Option<&'static str> {
+        match self.loss?.cause {
+            _ if self.withheld_by.is_some() => None,
+            Cause::Failure => Some(FAILURE),
+            Cause::Snapshot(_) => Some(SNAPSHOT),
+            Cause::Other => None,
+        }
+    }
+
+    fn cause(&self, node_list: &NodeList<RedisRole>) -> String {
+        if let Some(master) = self.withheld_by {
+            let name = node_list.name(master);
+            return format!("{name} did not send them to a connected replica");
+        }
+        let Some(Loss { server, cause }) = self.loss else {
+            return "no server has them".to_owned();
+        };
+        let name = node_list.name(server);
+        match cause {
+            Cause::Failure => format!("{name}, the last server with them, failed"),
+            Cause::Snapshot(master) => {
+                let master = node_list.name(master);
+                format!("{name}, the last server with them, loaded a snapshot of {master}")
+            }
+            Cause::Other => format!("{name} gave them up without a failure or a snapshot"),
+        }
+    }
+
+    fn words(&self, node_list: &NodeList<RedisRole>) -> String {
+        let client = self.client.map_or("an administrator", |client| node_list.name(client));
+        format!("`{}` of {client} at {} ms", self.entry, self.at.nanos() / 1_000_000)
+    }
+}
+
+/// Returns the last write of each key, newest first.
+pub(super) fn last_of_keys<'a>(
+    writes: impl DoubleEndedIterator<Item = &'a Write>,
+) -> impl Iterator<Item = &'a Write> {
+    let mut keys = BTreeSet::new();
+    writes.rev().filter(move |write| keys.insert(write.entry.key()))
+}
+
+/// Names the lost writes among `all` by their causes. The violation is exempt only if each of them
+/// has a known limit as its cause.
+pub(super) fn violation(lost: &[&Write], all: u64, node_list: &NodeList<RedisRole>) -> Violation {
+    let mut by_cause: BTreeMap<String, Vec<&Write>> = BTreeMap::new();
+    for write in lost {
+        by_cause.entry(write.cause(node_list)).or_default().push(write);
+    }
+    let causes = by_cause.into_iter().map(|(cause, writes)| {
+        let named: Vec<_> = writes.iter().take(NAMED).map(|write| write.words(node_list)).collect();
+        let more = writes.len() - named.len();
+        let more = if more > 0 { format!(" and {more} more") } else { String::new() };
+        format!("{cause}: {}{more}", named.join(", "))
+    });
+    let causes: Vec<String> = causes.collect();
+    let n = lost.len();
+    let why = format!("{n} of {all} acknowledged writes are lost; {}", causes.join("; "));
+    let unexplained = || lost.iter().filter(|write| write.exemption().is_none());
+    if unexplained().next().is_some() {
+        return Violation::new(why, unexplained().take(NAMED).map(|write| write.event));
+    }
+    let violation = Violation::new(why, lost.iter().take(NAMED).map(|write| write.event));
+    Violation { exemption: lost.first().and_then(|write| write.exemption()), ..violation }
+}

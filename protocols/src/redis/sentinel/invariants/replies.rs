@@ -1,0 +1,81 @@
+//! The replies to `PING` and `INFO` that have reached each Sentinel.
+
+use sim_engine::{Delivery, Duration, EventId, Instant, NodeId};
+
+use crate::redis::RedisNode;
+use crate::redis::invariants::slot;
+use crate::redis::message::Message;
+use crate::redis::sentinel::link::number;
+use crate::redis::state::{Refusal, Reply};
+
+/// The last replies, by Sentinel and sender.
+#[derive(Debug, Default)]
+pub(super) struct Replies(Vec<Vec<Heard>>);
+
+/// The last replies of one instance to one Sentinel.
+#[derive(Clone, Copy, Debug, Default)]
+pub(super) struct Heard {
+    /// The last valid reply to a ping.
+    pub(super) pong: Option<Stamp>,
+    pub(super) report: Option<Report>,
+}
+
+/// When a reply arrived.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Stamp {
+    pub(super) event: EventId,
+    pub(super) at: Instant,
+    /// The time by the clock of the Sentinel.
+    pub(super) local: Instant,
+}
+
+/// A reply to `INFO`.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Report {
+    pub(super) stamp: Stamp,
+    pub(super) is_master: bool,
+    pub(super) priority: u32,
+    pub(super) offset: u64,
+    pub(super) run_id: u64,
+    /// For how long a replica has been without its master, in whole seconds.
+    pub(super) link_down_for: Duration,
+}
+
+impl Replies {
+    pub(super) fn note(&mut self, delivery: &Delivery<'_, RedisNode>) {
+        let Message::Reply { number, reply } = delivery.message else { return };
+        let stamp = || Stamp {
+            event: delivery.event,
+            at: delivery.at,
+            local: delivery.machine(delivery.to).time_of_day,
+        };
+        match reply {
+            Reply::Pong | Reply::Error(Refusal::Loading | Refusal::MasterDown)
+                if *number == number::PING =>
+            {
+                self.of(delivery.to, delivery.from).pong = Some(stamp());
+            }
+            Reply::Info(info) => {
+                let down_for = info.master.and_then(|master| master.down_for).unwrap_or_default();
+                self.of(delivery.to, delivery.from).report = Some(Report {
+                    stamp: stamp(),
+                    is_master: info.master.is_none(),
+                    priority: info.priority,
+                    offset: info.position.offset,
+                    run_id: info.run_id,
+                    link_down_for: Duration::secs(down_for.as_millis() / 1000),
+                });
+            }
+            _ => {}
+        }
+    }
+
+    pub(super) fn of(&mut self, sentinel: NodeId, instance: NodeId) -> &mut Heard {
+        slot(slot(&mut self.0, sentinel), instance)
+    }
+
+    /// A Sentinel that restarts has heard nothing.
+    pub(super) fn forget(&mut self, sentinel: NodeId) {
+        slot(&mut self.0, sentinel).clear();
+    }
+}
