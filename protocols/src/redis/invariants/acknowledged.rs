@@ -327,10 +327,10 @@ impl AcknowledgedWrites {
         };
         let lineage = self.histories.lineage(holder.version);
         let own = self.writes.iter().filter(|write| lineage.contains(write.version));
-        let loss = Some(Loss { server: look.node, cause: Cause::Other });
+        let discarded = Some(Loss { server: look.node, cause: Cause::Other });
         let lost: Vec<Write> = last_of_keys(own)
             .filter(|write| write.is_acknowledged && !write.is_in(server.keyspace()))
-            .map(|write| Write { loss, ..write.clone() })
+            .map(|write| Write { loss: discarded, ..write.clone() })
             .collect();
         let lost: Vec<&Write> = lost.iter().rev().collect();
         if lost.is_empty() {
