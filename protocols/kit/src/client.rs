@@ -46,7 +46,8 @@ impl<S: Service> Client<S> {
         Self {
             router: S::Router::boot(cx, &options),
             session: u64::from(cx.id().number()) + 1 + (u64::from(cx.incarnation()) << 16),
-            seq: 0,
+            // A reply names no session, so a late one must not fit a request after a restart.
+            seq: u64::from(cx.incarnation()) << 32,
             pending: None,
             times: options.times,
         }
