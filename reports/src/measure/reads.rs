@@ -48,7 +48,8 @@ struct Effect {
 }
 
 /// Counts the reads that return a value which was certainly overwritten before they began. Keys
-/// whose values do not identify one `write` are not judged.
+/// whose values do not identify one `write` are not judged, nor is a missing key if a
+/// custom operation may have deleted it.
 pub(super) fn stale(workload: &[OperationRecord]) -> u64 {
     let mut keys: BTreeMap<Key, BTreeMap<i64, Effect>> = BTreeMap::new();
     let mut ambiguous = BTreeSet::new();
@@ -75,8 +76,12 @@ pub(super) fn stale(workload: &[OperationRecord]) -> u64 {
             effect.visible = effect.visible.min(at);
         }
     }
+    let may_delete = workload.iter().any(|record| matches!(record.operation, Operation::Custom(_)));
     count(reads().filter(|(record, (key, value), _)| {
         let Some(writes) = keys.get(key) else { return false };
+        if value.is_none() && may_delete {
+            return false;
+        }
         let source = value.and_then(|value| writes.get(&value));
         writes.values().any(|newer| {
             newer.visible < record.invoked && source.is_none_or(|it| it.visible < newer.invoked)

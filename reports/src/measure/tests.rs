@@ -34,6 +34,13 @@ fn a_read_is_stale_once_a_newer_value_was_acknowledged_or_read() {
 }
 
 #[test]
+fn a_missing_key_is_not_stale_after_a_delete() {
+    let delete = Operation::Custom("delete x".to_owned().try_into().unwrap());
+    let delete = record(2..3, delete, Ending::Ok(Reply::Done));
+    assert_eq!(reads::stale(&[write(0..1, "x", 1), delete, read(4..5, "x", None)]), 0);
+}
+
+#[test]
 fn losses_are_counted_only_if_every_write_is_checked() {
     let writes = [write(0..1, "a", 1), write(2..3, "b", 2)];
     let checks = [read(4..5, "a", Some(1)), read(6..7, "b", None)];
