@@ -11,6 +11,9 @@ pub(super) const FAILURES: Topics = Topics::one(18);
 /// Facts about `MOVED` and `ASK`.
 pub(super) const REDIRECTS: Topics = Topics::one(19);
 
+/// The `cause` of an epoch that a command has given to a master.
+pub(super) const BUMP: &str = "bump-without-consensus";
+
 /// A fact. `peer` is the node that it is about, and `masters` the number of masters with slots.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, kit::Fact)]
 #[expect(missing_docs, reason = "the captions describe the fields")]

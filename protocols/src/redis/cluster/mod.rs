@@ -5,6 +5,8 @@
 //! requests their votes in a new epoch, and claims the slots with it. For each slot, the claim with
 //! the greatest epoch wins. Replication is asynchronous, so acknowledged writes can be lost.
 //!
+//! `nodes.conf` is written as a whole, so a crash never leaves a part of a change of roles.
+//!
 //! # Large clusters
 //!
 //! Up to 40 servers are connected by links, and gossip is drawn as in Redis. More servers exchange

@@ -34,6 +34,14 @@ pub(super) const DEMOTE_WITH_SLOTS: Mutant = Mutant("demote-with-slots");
 pub(super) const FOLLOW_ITSELF: Mutant = Mutant("follow-itself");
 pub(super) const FUTURE_PONGS: Mutant = Mutant("future-pongs");
 pub(super) const CLOSE_EARLY: Mutant = Mutant("close-early");
+pub(super) const DATA_AGE_RESET: Mutant = Mutant("data-age-reset");
+pub(super) const IGNORE_OFFSETS: Mutant = Mutant("ignore-offsets");
+pub(super) const VOTE_DELAY_PER_REPLICA: Mutant = Mutant("vote-delay-per-replica");
+pub(super) const WIN_AMONG_REACHABLE: Mutant = Mutant("win-among-reachable");
+pub(super) const FAIL_AMONG_REACHABLE: Mutant = Mutant("fail-among-reachable");
+pub(super) const KEEP_FAIL: Mutant = Mutant("keep-fail");
+pub(super) const KEEP_OLD_LINK: Mutant = Mutant("keep-old-link");
+pub(super) const REDIAL_ENDS_SILENCE: Mutant = Mutant("redial-ends-silence");
 
 /// All mutants, with the invariants that can detect them.
 pub const ALL: &[MutantInfo] = &[
@@ -46,7 +54,7 @@ pub const ALL: &[MutantInfo] = &[
     bug(COUNT_REPLICA_REPORTS, "failure reports of replicas count", &["fail-needs-majority"]),
     bug(KEEP_REPORTS, "failure reports never expire", &["fail-needs-majority"]),
     bug(ONE_REPORT, "one failure report is enough for FAIL", &["fail-needs-majority"]),
-    bug(FORGET_VOTE, "a master does not write the epoch of its vote to disk", &["vote-uniqueness"]),
+    bug(FORGET_VOTE, "a restarted master has lost the epoch of its vote", &["vote-uniqueness"]),
     bug(
         VOTE_AGAIN_AT_ONCE,
         "a master votes about the same master again without a delay",
@@ -138,5 +146,41 @@ pub const ALL: &[MutantInfo] = &[
         CLOSE_EARLY,
         "the resharding tool assigns the slot after the first batch of keys",
         &["resharding-keeps-keys"],
+    ),
+    bug(
+        DATA_AGE_RESET,
+        "the data of a replica counts as recent after a change of its master",
+        &["freshest-replica-first"],
+    ),
+    bug(
+        IGNORE_OFFSETS,
+        "a candidate disregards the offsets that other replicas have sent",
+        &["freshest-replica-first"],
+    ),
+    bug(
+        VOTE_DELAY_PER_REPLICA,
+        "the delay after a vote does not apply to other replicas of the same master",
+        &["no-vote-after-failover"],
+    ),
+    bug(
+        WIN_AMONG_REACHABLE,
+        "a majority of the reachable masters is enough for an election",
+        &["winner-has-majority"],
+    ),
+    bug(
+        FAIL_AMONG_REACHABLE,
+        "a majority of the reachable masters is enough for FAIL",
+        &["fail-needs-majority"],
+    ),
+    bug(
+        REDIAL_ENDS_SILENCE,
+        "the timeout of a ping begins again with each new connection",
+        &["minority-stops", "failure-detected"],
+    ),
+    bug(KEEP_FAIL, "a node keeps FAIL when it replies again", &["members-rejoin"]),
+    bug(
+        KEEP_OLD_LINK,
+        "a replica changes its master only in its table of nodes",
+        &["members-rejoin"],
     ),
 ];

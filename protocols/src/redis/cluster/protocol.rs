@@ -1,8 +1,8 @@
 //! The protocol `redis-cluster`.
 
 use sim_engine::{
-    Duration, Exemption, Invariant, InvariantInfo, Lexicon, MutantInfo, NodeList, Protocol,
-    Recorded, Setting, SetupError,
+    DiskSpec, Duration, Exemption, Invariant, InvariantInfo, Lexicon, Link, MutantInfo, NodeList,
+    Protocol, Recorded, Setting, SetupError,
 };
 
 use super::{invariants, layout, mutants, recorded};
@@ -68,6 +68,15 @@ impl Protocol for RedisCluster {
     fn check_nodes(node_list: &NodeList<RedisRole>, disks: &[Disk]) -> Result<(), SetupError> {
         layout::check(node_list)?;
         nodes::check(node_list, disks)
+    }
+
+    fn recovery_time(
+        config: &RedisConfig,
+        _: &NodeList<RedisRole>,
+        link: &Link,
+        disk: DiskSpec,
+    ) -> Result<Duration, &'static str> {
+        invariants::recovery_time(config, link, disk)
     }
 
     fn exemptions(_: &RedisConfig, _: &[&str]) -> Vec<Exemption> {

@@ -4,13 +4,13 @@ use std::collections::BTreeMap;
 
 use sim_engine::{Duration, InvariantInfo, NodeId, Recovery, Violation};
 
-use super::member;
-use crate::kit::{RecoveryInvariant, connection_fault, liveness, node_fault, too_slow};
+use super::Findings;
+use super::recovery::{Times, instability, suspension, views};
+use super::settling::{BORROWED_EPOCH, BorrowedEpochs, Condition};
+use crate::kit::{RecoveryInvariant, liveness};
 use crate::redis::RedisNode;
-use crate::redis::cluster::node::{Member, count};
-use crate::redis::roles::servers;
+use crate::redis::cluster::node::count;
 use crate::redis::state::cluster::SLOTS;
-use crate::vec_map::VecMap;
 
 pub(super) const VIEWS_CONVERGE: InvariantInfo = liveness(
     "views-converge",
@@ -30,68 +30,59 @@ pub(super) const FAILURE_DETECTED: InvariantInfo = liveness(
     "while a majority of the masters is connected, a crashed master is marked FAIL",
 );
 
-/// The nodes that run.
-fn views<'a>(recovery: &Recovery<'a, RedisNode>) -> VecMap<NodeId, &'a Member> {
-    recovery.node_list().ids().filter_map(|id| Some((id, member(recovery.memory(id))?))).collect()
-}
-
-fn suspension(recovery: &Recovery<'_, RedisNode>) -> Option<String> {
-    let window = recovery.window;
-    let need = recovery.config().cluster.node_timeout.times(2) + Duration::secs(1);
-    let counts = |id: &NodeId| recovery.is_up(*id) || window.core.contains(id);
-    let nodes: Vec<NodeId> = servers(recovery.node_list()).filter(counts).collect();
-    too_slow("gossip", need, window.until.since(window.since))
-        .or_else(|| node_fault(recovery, &nodes))
-        .or_else(|| connection_fault(recovery, &nodes))
-}
-
-/// A node reconnects if a pong takes half the node timeout (`clusterCron`). In a slower network
-/// nodes fail without a fault, and failovers do not end.
-fn unstable(recovery: &Recovery<'_, RedisNode>) -> Option<String> {
-    let limit = Duration::nanos(recovery.config().cluster.node_timeout.as_nanos() / 2);
-    let round_trip = recovery.usual_link().delay.longest().times(2);
-    suspension(recovery).or_else(|| too_slow("a round trip", round_trip, limit))
-}
-
 #[derive(Debug, Default)]
 pub(super) struct ViewsConverge;
 
-impl RecoveryInvariant<RedisNode> for ViewsConverge {
+impl Condition for ViewsConverge {
     const NAME: &'static str = VIEWS_CONVERGE.name;
 
     fn suspension(recovery: &Recovery<'_, RedisNode>) -> Option<String> {
-        unstable(recovery)
+        instability(recovery)
     }
 
-    fn check(&self, recovery: &Recovery<'_, RedisNode>) -> Result<u64, Violation> {
+    fn settling_time(recovery: &Recovery<'_, RedisNode>) -> Duration {
+        Times::of(recovery).gossip()
+    }
+
+    fn check(
+        &self,
+        recovery: &Recovery<'_, RedisNode>,
+        epochs: &BorrowedEpochs,
+    ) -> Result<u64, Violation> {
         let views = views(recovery);
         let name = |id: &NodeId| recovery.node_list().name(*id);
+        let mut findings = Findings::default();
         for (id, node) in views.iter() {
             let slots = node.conf().map.slots(*id);
             if !node.is_master() && slots.len() > 0 {
-                return Err(Violation::new(
-                    format!("{} is a replica, but owns slots {slots}", name(id)),
-                    [],
-                ));
+                let why = format!("{} is a replica, but owns slots {slots}", name(id));
+                return Err(Violation::new(why, []));
             }
             for (other, view) in views.iter().filter(|(other, _)| node.conf().knows(**other)) {
                 let conf = view.conf();
-                let what = if !conf.knows(*id) || conf.master(*id) != node.master() {
-                    "role"
-                } else if conf.slot_count(*id) != slots.len()
-                    || conf.map.owners(&slots).any(|it| it != Some(*id))
-                {
-                    "slots"
-                } else {
-                    continue;
+                let wrong = |what| {
+                    let why =
+                        format!("{} has a wrong view of the {what} of {}", name(other), name(id));
+                    Violation::new(why, [])
                 };
-                return Err(Violation::new(
-                    format!("{} has a wrong view of the {what} of {}", name(other), name(id)),
-                    [],
-                ));
+                if !conf.knows(*id) || conf.master(*id) != node.master() {
+                    return Err(wrong("role"));
+                }
+                let parts = slots.ranges().flat_map(|range| conf.map.parts(range));
+                let agreed = parts.filter(|(_, owner)| *owner == Some(*id));
+                if conf.slot_count(*id) > agreed.map(|(part, _)| part.len()).sum() {
+                    return Err(wrong("slots"));
+                }
+                for owner in conf.map.owners(&slots).filter(|owner| *owner != Some(*id)) {
+                    let is_misled = owner.is_some_and(|owner| {
+                        epochs.misleads(conf, owner, recovery)
+                            && conf.config_epoch(owner) >= node.conf().config_epoch(*id)
+                    });
+                    findings.extend([wrong("slots").exempt_if(is_misled, BORROWED_EPOCH)]);
+                }
             }
         }
-        Ok(u64::from(views.len() > 1))
+        findings.result().map(|()| u64::from(views.len() > 1))
     }
 }
 
@@ -102,7 +93,7 @@ impl RecoveryInvariant<RedisNode> for EpochsDiffer {
     const NAME: &'static str = EPOCHS_DIFFER.name;
 
     fn suspension(recovery: &Recovery<'_, RedisNode>) -> Option<String> {
-        unstable(recovery)
+        instability(recovery)
     }
 
     fn check(&self, recovery: &Recovery<'_, RedisNode>) -> Result<u64, Violation> {

@@ -1,185 +1,270 @@
-//! Candidates, votes and winners.
+//! New masters: their votes and their epochs.
 
 use std::collections::BTreeSet;
 
-use sim_engine::{EventId, InvariantInfo, NodeId, Violation};
+use sim_engine::{Delivery, EventId, Invariant, InvariantInfo, NodeId, Reads, Violation};
 
-use super::{Step, violation};
-use crate::kit::{Checked, FactInvariant, safety};
-use crate::redis::RedisNode;
+use super::evidence::files;
+use super::{Findings, Step, violation};
+use crate::kit::safety;
+use crate::redis::cluster::facts::BUMP;
 use crate::redis::cluster::facts::ClusterFact::{
-    ElectionScheduled, ElectionStarted, ElectionWon, EpochCollision, Takeover, VoteGranted,
+    ConfigEpoch, ElectionWon, EpochCollision, ImportClosed, Takeover,
 };
 use crate::redis::cluster::node::count;
-use crate::redis::facts::Fact::{self, Cluster};
+use crate::redis::facts::Fact::Cluster;
+use crate::redis::invariants::slot;
+use crate::redis::message::Message;
+use crate::redis::{RedisConfig, RedisNode};
 use crate::vec_map::VecMap;
-
-#[derive(Debug, Default)]
-pub(super) struct VoteUniqueness(BTreeSet<(NodeId, u32)>);
-
-impl FactInvariant<RedisNode> for VoteUniqueness {
-    const INFO: InvariantInfo = safety(
-        "vote-uniqueness",
-        "one vote per master and epoch",
-        "a master votes at most once in an epoch, also across restarts",
-    );
-
-    fn check(&mut self, fact: &Fact, event: EventId, look: &Step<'_>) -> Checked {
-        let Cluster(VoteGranted { epoch, .. }) = fact else { return Ok(false) };
-        if self.0.insert((look.node, *epoch)) {
-            return Ok(true);
-        }
-        violation(look, event, &format!("votes twice in epoch {epoch}"))
-    }
-}
 
 const VOTERS_CHANGE: &str = "majorities need not overlap while the masters change (Redis, \
                              cluster.c, clusterSendFailoverAuthIfNeeded)";
 const UNELECTED_EPOCH: &str = "a master resolves an epoch collision without votes (Redis, \
                                cluster.c, clusterHandleConfigEpochCollision)";
+const BUMPED_EPOCH: &str = "a command gives a master an epoch without votes (Redis, cluster.c, \
+                            clusterBumpConfigEpochWithoutConsensus)";
+
+/// The elections of a run, from the votes that were delivered and from the disks.
+#[derive(Debug, Default)]
+struct Ballots {
+    nodes: Vec<History>,
+    /// The unused votes that each candidate has received in each epoch.
+    received: VecMap<(NodeId, u32), BTreeSet<NodeId>>,
+}
+
+/// What the versions of the `nodes.conf` of a node have shown.
+#[derive(Clone, Debug, Default)]
+struct History {
+    is_replica: bool,
+    last_vote_epoch: u32,
+    /// The epochs in which the node has voted although it had no slots.
+    slotless_votes: Vec<u32>,
+    /// The last promotion, until it is judged.
+    promotion: Option<Promotion>,
+}
+
+#[derive(Clone, Copy, Debug)]
+struct Promotion {
+    epoch: u32,
+    /// The number of masters with slots.
+    masters: u32,
+}
+
+/// A promotion with its votes.
+#[derive(Debug)]
+struct Tally {
+    epoch: u32,
+    masters: u32,
+    voters: BTreeSet<NodeId>,
+}
+
+impl Tally {
+    fn has_majority(&self) -> bool {
+        count(&self.voters) > self.masters / 2
+    }
+}
+
+impl Ballots {
+    fn delivered(&mut self, delivery: &Delivery<'_, RedisNode>) {
+        if let Message::AuthAck(epoch) = *delivery.message
+            && !slot(&mut self.nodes, delivery.from).slotless_votes.contains(&epoch)
+        {
+            self.received.entry((delivery.to, epoch)).or_default().insert(delivery.from);
+        }
+    }
+
+    fn read_disk(&mut self, look: &Step<'_>) {
+        for file in files(look) {
+            let history = slot(&mut self.nodes, look.node);
+            if file.last_vote_epoch > history.last_vote_epoch && !file.has_slots(look.node) {
+                history.slotless_votes.push(file.last_vote_epoch);
+            }
+            history.last_vote_epoch = file.last_vote_epoch;
+            let is_replica = file.master(look.node).is_some();
+            if std::mem::replace(&mut history.is_replica, is_replica) != is_replica {
+                let epoch = file.config_epoch(look.node);
+                history.promotion =
+                    (!is_replica).then_some(Promotion { epoch, masters: file.size });
+            }
+        }
+    }
+
+    /// Uses up the votes for the last promotion. Returns `None` if the disk does not show one.
+    fn tally(&mut self, winner: NodeId) -> Option<Tally> {
+        let Promotion { epoch, masters } = slot(&mut self.nodes, winner).promotion.take()?;
+        let voters = self.received.remove(&(winner, epoch)).unwrap_or_default();
+        Some(Tally { epoch, masters, voters })
+    }
+}
 
 #[derive(Debug, Default)]
+pub(super) struct WinnerHasMajority {
+    ballots: Ballots,
+    exercised: u64,
+}
+
+impl WinnerHasMajority {
+    pub(super) const INFO: InvariantInfo = safety(
+        "winner-has-majority",
+        "a majority elects each new master",
+        "each promotion has its own votes, in its epoch, from a majority of the masters with slots",
+    );
+}
+
+impl Invariant<RedisNode> for WinnerHasMajority {
+    fn name(&self) -> &'static str {
+        Self::INFO.name
+    }
+
+    fn reads(&self, _: &RedisConfig) -> Reads {
+        Reads::FACTS.and(Reads::DISKS)
+    }
+
+    fn reads_deliveries(&self) -> bool {
+        true
+    }
+
+    fn delivered(&mut self, delivery: &Delivery<'_, RedisNode>) {
+        self.ballots.delivered(delivery);
+    }
+
+    fn look(&mut self, look: &Step<'_>) -> Result<(), Violation> {
+        self.ballots.read_disk(look);
+        for (event, _) in
+            look.facts().filter(|(_, fact)| matches!(fact, Cluster(ElectionWon { .. })))
+        {
+            let Some(tally) = self.ballots.tally(look.node) else { continue };
+            self.exercised += 1;
+            if !tally.has_majority() {
+                let Tally { epoch, masters, voters } = tally;
+                let what = format!("wins epoch {epoch} with {} of {masters} votes", voters.len());
+                return Err(violation(look, event, &what));
+            }
+        }
+        Ok(())
+    }
+
+    fn exercised(&self) -> u64 {
+        self.exercised
+    }
+}
+
+/// Compares the disks when a master has gained slots or resolved a collision.
+#[derive(Debug, Default)]
 pub(super) struct OneOwnerPerEpoch {
-    /// The masters with slots that voted for each candidate and epoch.
-    voters: VecMap<(NodeId, u32), BTreeSet<NodeId>>,
-    /// The number of masters that each winner of an epoch knew.
-    masters: VecMap<(NodeId, u32), u32>,
-    /// The epochs that masters took to resolve a collision.
-    unelected: BTreeSet<(NodeId, u32)>,
+    ballots: Ballots,
+    /// The epoch on the disk of each master.
+    epochs: Vec<Option<u32>>,
+    /// The epochs that masters took without votes, with the limit of Redis that allows it.
+    unelected: VecMap<(NodeId, u32), &'static str>,
+    exercised: u64,
 }
 
 impl OneOwnerPerEpoch {
-    fn record(&mut self, node: NodeId, fact: &Fact) {
-        match *fact {
-            Cluster(VoteGranted { to, epoch, has_slots: true, .. }) => {
-                self.voters.entry((to, epoch)).or_default().insert(node);
-            }
-            Cluster(ElectionWon { epoch, masters, .. }) => {
-                self.masters.insert((node, epoch), masters);
-            }
-            Cluster(EpochCollision { epoch, .. }) => {
-                self.unelected.insert((node, epoch));
-            }
-            _ => {}
-        }
-    }
-
-    /// The voters of a winner, if they are a majority of the masters that it knew.
-    fn majority(&self, winner: NodeId, epoch: u32) -> Option<&BTreeSet<NodeId>> {
-        let masters = self.masters.get(&(winner, epoch))?;
-        self.voters.get(&(winner, epoch)).filter(|it| count(it.iter()) > masters / 2)
-    }
-
-    fn exemption(&self, winner: NodeId, other: NodeId, epoch: u32) -> Option<&'static str> {
-        let voters = self.majority(winner, epoch)?;
-        if self.unelected.contains(&(other, epoch)) {
-            return Some(UNELECTED_EPOCH);
-        }
-        self.majority(other, epoch)?.is_disjoint(voters).then_some(VOTERS_CHANGE)
-    }
-}
-
-impl FactInvariant<RedisNode> for OneOwnerPerEpoch {
-    const INFO: InvariantInfo = safety(
+    pub(super) const INFO: InvariantInfo = safety(
         "one-owner-per-epoch",
         "one owner per slot and epoch",
         "a new master claims no slot that another master claims with the same epoch",
     );
 
-    fn check(&mut self, fact: &Fact, event: EventId, look: &Step<'_>) -> Checked {
-        self.record(look.node, fact);
-        let Cluster(ElectionWon { epoch, slots, .. } | Takeover { epoch, slots }) = fact else {
-            return Ok(false);
-        };
-        for other in look.node_list().ids().filter(|id| *id != look.node) {
-            let conf = &look.durable(other).nodes;
-            if conf.map.owners(slots).any(|it| it == Some(other))
-                && conf.config_epoch(other) == *epoch
+    /// Notes the epochs that a node takes while it is a master. Only its disk shows all of them: a
+    /// crash can discard the fact.
+    fn note_unelected(&mut self, look: &Step<'_>) {
+        for file in files(look) {
+            let epoch = file.master(look.node).is_none().then(|| file.config_epoch(look.node));
+            let before = std::mem::replace(slot(&mut self.epochs, look.node), epoch);
+            if let Some((before, epoch)) = before.zip(epoch)
+                && before < epoch
             {
-                let exemption = self.exemption(look.node, other, *epoch);
+                self.unelected.insert((look.node, epoch), UNELECTED_EPOCH);
+            }
+        }
+    }
+
+    /// The voters that have elected a master in an epoch.
+    fn majority(&self, master: NodeId, epoch: u32) -> Option<BTreeSet<NodeId>> {
+        let promotion = self.ballots.nodes.get(master.index())?.promotion?;
+        let voters = self.ballots.received.get(&(master, epoch))?.clone();
+        let tally = Tally { epoch, masters: promotion.masters, voters };
+        (promotion.epoch == epoch && tally.has_majority()).then_some(tally.voters)
+    }
+
+    /// Each of the two masters must have come by the epoch in a way that Redis allows.
+    fn exemption(&self, masters: [NodeId; 2], epoch: u32) -> Option<&'static str> {
+        let reasons = masters.map(|master| self.unelected.get(&(master, epoch)).copied());
+        match (masters.map(|master| self.majority(master, epoch)), reasons) {
+            ([Some(one), Some(two)], _) => one.is_disjoint(&two).then_some(VOTERS_CHANGE),
+            ([Some(_), None], [_, reason])
+            | ([None, Some(_)], [reason, _])
+            | ([None, None], [reason, Some(_)]) => reason,
+            ([None, None], [_, None]) => None,
+        }
+    }
+
+    fn check(&self, event: EventId, look: &Step<'_>, findings: &mut Findings) {
+        let own = &look.durable(look.node).nodes;
+        if !own.exists() {
+            return;
+        }
+        let slots = own.map.slots(look.node);
+        let epoch = own.config_epoch(look.node);
+        for other in look.node_list().ids().filter(|id| *id != look.node) {
+            let file = &look.durable(other).nodes;
+            if file.map.owners(&slots).any(|owner| owner == Some(other))
+                && file.config_epoch(other) == epoch
+            {
+                let exemption = self.exemption([look.node, other], epoch);
                 let other = look.node_list().name(other);
                 let what = format!("and {other} claim slots {slots} in epoch {epoch}");
-                return violation(look, event, &what).map_err(|it| Violation { exemption, ..it });
+                findings.extend([Violation { exemption, ..violation(look, event, &what) }]);
             }
         }
-        Ok(true)
     }
 }
 
-/// The unused votes for each candidate and epoch.
-#[derive(Debug, Default)]
-pub(super) struct WinnerHasMajority(VecMap<(NodeId, u32), u32>);
-
-impl FactInvariant<RedisNode> for WinnerHasMajority {
-    const INFO: InvariantInfo = safety(
-        "winner-has-majority",
-        "a majority elects each new master",
-        "each promotion has its own votes, in its epoch, from a majority of the masters with slots",
-    );
-
-    fn check(&mut self, fact: &Fact, event: EventId, look: &Step<'_>) -> Checked {
-        if let Cluster(VoteGranted { to, epoch, has_slots: true, .. }) = fact {
-            *self.0.entry((*to, *epoch)).or_default() += 1;
-        }
-        let Cluster(ElectionWon { epoch, masters, .. }) = fact else { return Ok(false) };
-        let votes = self.0.remove(&(look.node, *epoch)).unwrap_or(0);
-        if votes > masters / 2 {
-            return Ok(true);
-        }
-        violation(look, event, &format!("wins epoch {epoch} with {votes} of {masters} votes"))
+impl Invariant<RedisNode> for OneOwnerPerEpoch {
+    fn name(&self) -> &'static str {
+        Self::INFO.name
     }
-}
 
-#[derive(Debug, Default)]
-pub(super) struct VoteRules;
-
-impl FactInvariant<RedisNode> for VoteRules {
-    const INFO: InvariantInfo = safety(
-        "no-vote-after-failover",
-        "no vote undoes a failover",
-        "a master votes for no outdated claim, and about one master once in two node timeouts",
-    );
-
-    fn check(&mut self, fact: &Fact, event: EventId, look: &Step<'_>) -> Checked {
-        let Cluster(VoteGranted { since_last, newer_owner, .. }) = fact else { return Ok(false) };
-        let what = match (since_last, newer_owner) {
-            (_, Some(owner)) => format!(
-                "votes for an outdated claim to the slots of {}",
-                look.node_list().name(*owner)
-            ),
-            (Some(time), _) if *time < look.config().cluster.node_timeout.times(2) => {
-                format!("votes about the same master again after {time}")
-            }
-            _ => return Ok(true),
-        };
-        violation(look, event, &what)
+    fn reads(&self, _: &RedisConfig) -> Reads {
+        Reads::FACTS.and(Reads::DISKS)
     }
-}
 
-#[derive(Debug, Default)]
-pub(super) struct CandidateRules;
+    fn reads_deliveries(&self) -> bool {
+        true
+    }
 
-impl FactInvariant<RedisNode> for CandidateRules {
-    const INFO: InvariantInfo = safety(
-        "freshest-replica-first",
-        "the freshest replica starts first",
-        "a candidate has recent data, and waits 1 s longer for each replica known to have more",
-    );
+    fn delivered(&mut self, delivery: &Delivery<'_, RedisNode>) {
+        self.ballots.delivered(delivery);
+    }
 
-    fn check(&mut self, fact: &Fact, event: EventId, look: &Step<'_>) -> Checked {
-        let what = match fact {
-            Cluster(ElectionScheduled { delay_ms, offset, rivals, is_manual: false, .. }) => {
-                let ahead = count(rivals.iter().filter(|rival| *rival > offset));
-                (delay_ms / 1000 != u64::from(ahead))
-                    .then(|| format!("waits {delay_ms} ms, but its rank is {ahead}"))
+    fn look(&mut self, look: &Step<'_>) -> Result<(), Violation> {
+        self.note_unelected(look);
+        self.ballots.read_disk(look);
+        let mut findings = Findings::default();
+        for (event, fact) in look.facts() {
+            match fact {
+                Cluster(ConfigEpoch { epoch, cause: BUMP }) => {
+                    self.unelected.insert((look.node, *epoch), BUMPED_EPOCH);
+                    continue;
+                }
+                Cluster(
+                    ElectionWon { .. }
+                    | EpochCollision { .. }
+                    | Takeover { .. }
+                    | ImportClosed { .. },
+                ) => {}
+                _ => continue,
             }
-            Cluster(ElectionStarted { age, is_manual: false, .. }) => {
-                let limit = look.config().cluster.age_limit(look.config().repl_ping_replica_period);
-                let exceeded = limit.filter(|limit| age.is_none_or(|age| age > *limit));
-                exceeded.map(|limit| format!("starts an election with data older than {limit}"))
-            }
-            _ => return Ok(false),
-        };
-        what.map_or(Ok(true), |what| violation(look, event, &what))
+            self.exercised += 1;
+            self.check(event, look, &mut findings);
+        }
+        findings.result()
+    }
+
+    fn exercised(&self) -> u64 {
+        self.exercised
     }
 }

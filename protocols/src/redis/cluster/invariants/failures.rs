@@ -1,23 +1,118 @@
-//! FAIL, and when a node refuses commands.
+//! FAIL: the reports that it needs, and its broadcast.
 
-use sim_engine::{EventId, Instant, Invariant, InvariantInfo, NodeId, Reads, Violation};
+use std::collections::VecDeque;
 
-use super::{Step, member, violation};
-use crate::kit::{Checked, FactInvariant, safety};
-use crate::redis::cluster::facts::{ClusterFact, FAILURES};
-use crate::redis::cluster::node::{Health, count};
-use crate::redis::facts::Fact;
+use sim_engine::{
+    Delivery, Duration, Effect, EventId, Instant, Invariant, InvariantInfo, LinkId, Moment, NodeId,
+    Reads, Violation,
+};
+
+use super::evidence::{NodeSet, Output, files, packet};
+use super::{Step, violation};
+use crate::kit::safety;
+use crate::redis::cluster::facts::ClusterFact;
+use crate::redis::cluster::node::count;
+use crate::redis::invariants::slot;
 use crate::redis::message::Message;
-use crate::redis::{RedisConfig, RedisNode};
+use crate::redis::{Port, RedisConfig, RedisNode};
 use crate::vec_map::VecMap;
 
+/// Counts the reports in the gossip that was delivered, and the masters on the disk.
 #[derive(Debug, Default)]
 pub(super) struct FailNeedsMajority {
-    /// For each node, whether it has sent a report about each other node as a master.
-    reports: VecMap<NodeId, Vec<bool>>,
+    nodes: Vec<Receiver>,
     /// A measurement: the size of all pings and pongs.
     gossip_bytes: u64,
     exercised: u64,
+}
+
+#[derive(Clone, Debug, Default)]
+struct Receiver {
+    inbox: Inbox,
+    /// The changes of the quorum on the disk, oldest first.
+    quorums: Vec<(EventId, Quorum)>,
+}
+
+/// The reports that a process has received.
+#[derive(Clone, Debug, Default)]
+struct Inbox {
+    /// The sections whose effects can still wait for the disk. A decision is judged without those
+    /// that came after it.
+    unread: VecDeque<Section>,
+    /// The reports of each master, by their time.
+    reports: VecMap<NodeId, Vec<Reports>>,
+    /// All nodes that were ever reported. Entries about other nodes withdraw nothing.
+    suspects: NodeSet,
+    has_suspects: bool,
+    /// The monotonic clock at the last section that was read.
+    now: Instant,
+}
+
+/// A gossip section of a master that makes or withdraws reports.
+#[derive(Clone, Debug)]
+struct Section {
+    event: EventId,
+    from: NodeId,
+    /// The nodes about which it replaces earlier reports.
+    described: NodeSet,
+    reports: Reports,
+}
+
+#[derive(Clone, Debug)]
+struct Reports {
+    /// The monotonic clock of the receiver.
+    at: Instant,
+    about: NodeSet,
+}
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+struct Quorum {
+    masters: u32,
+    /// 1 if the node is a master: its own suspicion counts.
+    own: u32,
+}
+
+impl Quorum {
+    /// The number of reports that other masters must send.
+    const fn needed(self) -> u32 {
+        self.masters / 2 + 1 - self.own
+    }
+}
+
+impl Inbox {
+    fn read_up_to(&mut self, event: EventId, validity: Duration) {
+        let due = self.unread.partition_point(|section| section.event <= event);
+        for section in self.unread.drain(..due) {
+            self.now = section.reports.at;
+            let earlier = self.reports.entry(section.from).or_default();
+            earlier.retain_mut(|reports| {
+                reports.about.remove_all(&section.described);
+                !reports.about.is_empty() && self.now.since(reports.at) <= validity
+            });
+            earlier.push(section.reports);
+        }
+    }
+
+    fn has(&self, reporter: NodeId, suspect: NodeId, validity: Duration) -> bool {
+        let is_valid = |reports: &Reports| {
+            reports.about.contains(suspect) && self.now.since(reports.at) <= validity
+        };
+        self.reports.get(&reporter).is_some_and(|reports| reports.iter().any(is_valid))
+    }
+
+    fn count(&self, suspect: NodeId, validity: Duration) -> u32 {
+        count(self.reports.keys().filter(|reporter| self.has(**reporter, suspect, validity)))
+    }
+}
+
+impl Receiver {
+    /// The least quorum that can have applied in a step whose effects leave now. The disk lags
+    /// behind the step, and has overtaken it by now.
+    fn quorum(&self, step: EventId) -> Quorum {
+        let first = self.quorums.partition_point(|(event, _)| *event < step).saturating_sub(1);
+        let quorums = self.quorums[first..].iter().map(|(_, quorum)| *quorum);
+        quorums.min_by_key(|quorum| quorum.needed()).unwrap_or_default()
+    }
 }
 
 impl FailNeedsMajority {
@@ -34,48 +129,86 @@ impl Invariant<RedisNode> for FailNeedsMajority {
     }
 
     fn reads(&self, _: &RedisConfig) -> Reads {
-        Reads::facts(FAILURES).and(Reads::MESSAGES)
+        Reads::FACTS.and(Reads::MESSAGES).and(Reads::DISKS).and(Reads::INCARNATIONS)
+    }
+
+    fn reads_deliveries(&self) -> bool {
+        true
+    }
+
+    fn delivered(&mut self, delivery: &Delivery<'_, RedisNode>) {
+        let Some(packet) = packet(delivery.message).filter(|packet| packet.header.is_master) else {
+            return;
+        };
+        let inbox = &mut slot(&mut self.nodes, delivery.to).inbox;
+        inbox.has_suspects |= !packet.gossip.failing.is_empty();
+        if !inbox.has_suspects {
+            return;
+        }
+        let about: NodeSet = packet.gossip.failing.iter().copied().collect();
+        inbox.suspects.insert_all(&about);
+        let drawn = packet.gossip.drawn.iter().cloned().flatten().map(NodeId::new);
+        let mut described: NodeSet = drawn.filter(|node| inbox.suspects.contains(*node)).collect();
+        described.insert_all(&about);
+        if !described.is_empty() {
+            let reports = Reports { at: delivery.machine(delivery.to).monotonic, about };
+            let Delivery { event, from, .. } = *delivery;
+            inbox.unread.push_back(Section { event, from, described, reports });
+        }
     }
 
     fn look(&mut self, look: &Step<'_>) -> Result<(), Violation> {
-        for (.., message) in look.sent() {
-            if let Message::BusPing(packet)
-            | Message::BusPong(packet)
-            | Message::Meet(packet)
-            | Message::Announcement(packet) = message
-            {
-                self.gossip_bytes += u64::from(packet.bytes());
-                if packet.header.is_master && !packet.gossip.failing.is_empty() {
-                    let reports = self.reports.entry(look.node).or_default();
-                    reports.resize(look.node_list().len(), false);
-                    for peer in &packet.gossip.failing {
-                        reports[peer.index()] = true;
-                    }
-                }
+        let receiver = slot(&mut self.nodes, look.node);
+        if look.moment == Moment::Boot {
+            receiver.inbox = Inbox::default();
+        }
+        for file in files(look) {
+            let own = file.master(look.node).is_none().into();
+            let quorum = Quorum { masters: file.size, own };
+            if receiver.quorums.last().is_none_or(|(_, last)| *last != quorum) {
+                receiver.quorums.push((look.event, quorum));
             }
         }
-        for (event, fact) in look.facts() {
-            let Fact::Cluster(ClusterFact::Fail { peer, reporters, masters, oldest, .. }) = fact
+        let validity = look.config().cluster.node_timeout.times(2);
+        let mut judged = None;
+        let mut unfounded = None;
+        for released in look.released {
+            let output = Output::of(released);
+            if let Output::Sent(_, message) = output {
+                self.gossip_bytes += packet(message).map_or(0, |packet| u64::from(packet.bytes()));
+                receiver.inbox.read_up_to(released.cause, validity);
+            }
+            let (Output::Sent(_, Message::Fail(peer))
+            | Output::Fact(ClusterFact::Fail { peer, .. })) = output
             else {
                 continue;
             };
-            self.exercised += 1;
-            let has_reported =
-                |node: NodeId| self.reports.get(&node).is_some_and(|it| it[peer.index()]);
-            let valid =
-                count(reporters.iter().filter(|it| **it == look.node || has_reported(**it)));
-            if valid <= masters / 2 {
-                return violation(
-                    look,
-                    event,
-                    &format!("marks FAIL with reports from {valid} of {masters} masters"),
-                );
+            if let Output::Fact(ClusterFact::Fail { reporters, .. }) = output {
+                receiver.inbox.read_up_to(released.cause, validity);
+                let is_unfounded = |reporter: &&NodeId| {
+                    **reporter != look.node && !receiver.inbox.has(**reporter, *peer, validity)
+                };
+                // Also if the valid reports would have been enough.
+                unfounded = unfounded
+                    .or(reporters.iter().find(is_unfounded).map(|node| (released.id, *node)));
             }
-            if *oldest > look.config().cluster.node_timeout.times(2) {
-                return violation(look, event, &format!("counts a report that is {oldest} old"));
+            if judged.replace((released.cause, peer)) == Some((released.cause, peer)) {
+                continue;
+            }
+            self.exercised += 1;
+            receiver.inbox.read_up_to(released.cause, validity);
+            let reports = receiver.inbox.count(*peer, validity);
+            let quorum = receiver.quorum(released.cause);
+            if reports < quorum.needed() {
+                let valid = reports + quorum.own;
+                let what =
+                    format!("marks FAIL with reports from {valid} of {} masters", quorum.masters);
+                return Err(violation(look, released.id, &what));
             }
         }
-        Ok(())
+        let Some((event, reporter)) = unfounded else { return Ok(()) };
+        let reporter = look.node_list().name(reporter);
+        Err(violation(look, event, &format!("counts {reporter} without a valid report")))
     }
 
     fn measured(&self) -> Option<(&'static str, u64)> {
@@ -87,102 +220,98 @@ impl Invariant<RedisNode> for FailNeedsMajority {
     }
 }
 
+/// A peer was connected at a decision if one connection has carried a pong before and after it.
 #[derive(Debug, Default)]
-pub(super) struct FailIsBroadcast;
+pub(super) struct FailIsBroadcast {
+    senders: Vec<Sender>,
+    /// The omission that the pong of this step proves.
+    proven: Option<Omission>,
+    exercised: u64,
+}
 
-impl FactInvariant<RedisNode> for FailIsBroadcast {
-    const INFO: InvariantInfo = safety(
+#[derive(Clone, Debug, Default)]
+struct Sender {
+    /// The peers that have replied on their current connection.
+    connected: NodeSet,
+    /// The receivers of the last broadcast, which its fact ends.
+    notified: NodeSet,
+    omissions: Vec<Omission>,
+}
+
+/// A FAIL that a peer did not get.
+#[derive(Clone, Copy, Debug)]
+struct Omission {
+    decision: EventId,
+    failed: NodeId,
+    peer: NodeId,
+}
+
+impl Sender {
+    fn disconnect(&mut self, peer: NodeId) {
+        self.connected.remove(peer);
+        self.omissions.retain(|omission| omission.peer != peer);
+    }
+
+    fn on_decision(&mut self, failed: NodeId, decision: EventId, look: &Step<'_>) {
+        let notified = std::mem::take(&mut self.notified);
+        let peers = look.durable(look.node).nodes.nodes();
+        let omitted =
+            peers.filter(|peer| self.connected.contains(*peer) && !notified.contains(*peer));
+        self.omissions.extend(omitted.map(|peer| Omission { decision, failed, peer }));
+    }
+}
+
+impl FailIsBroadcast {
+    pub(super) const INFO: InvariantInfo = safety(
         "fail-is-broadcast",
         "FAIL is sent to all nodes",
         "a node that finds a majority for FAIL sends FAIL to all connected nodes",
     );
-
-    fn check(&mut self, fact: &Fact, event: EventId, look: &Step<'_>) -> Checked {
-        let Fact::Cluster(ClusterFact::Fail { peer, .. }) = fact else { return Ok(false) };
-        // Links can change while messages wait for the disk.
-        let node = member(look.memory(look.node)).filter(|_| look.synced.is_empty());
-        let Some(node) = node else { return Ok(false) };
-        let links =
-            count(node.conf().nodes().filter(|it| *it != look.node && node.is_connected(*it)));
-        let sent =
-            count(look.sent().filter(|(.., it)| matches!(it, Message::Fail(node) if node == peer)));
-        if sent >= links {
-            return Ok(true);
-        }
-        violation(look, event, &format!("sends FAIL to {sent} of {links} connected nodes"))
-    }
 }
 
-/// Also measures the time from the first crash until the last survivor has changed an owner.
-#[derive(Debug, Default)]
-pub(super) struct ClusterState {
-    /// The last time at which each master was seen in a minority.
-    minority: VecMap<NodeId, Instant>,
-    crashes: VecMap<NodeId, Instant>,
-    failover_ms: Option<u64>,
-    exercised: u64,
-}
-
-impl ClusterState {
-    pub(super) const INFO: InvariantInfo = safety(
-        "minority-stops",
-        "a minority stops serving",
-        "a node stops in a minority and rejoins after a delay; one PFAIL does not stop a majority",
-    );
-
-    fn measure(&mut self, look: &Step<'_>) {
-        if look.memory(look.node).is_none() && !look.node_list().node_spec(look.node).is_client {
-            self.crashes.entry(look.node).or_insert(look.at);
-        }
-        if !self.crashes.contains_key(&look.node)
-            && look
-                .facts()
-                .any(|(_, it)| matches!(it, Fact::Cluster(ClusterFact::SlotOwner { .. })))
-        {
-            self.failover_ms = self.crashes.values().min().map(|&at| look.at.since(at).as_millis());
-        }
-    }
-}
-
-impl Invariant<RedisNode> for ClusterState {
+impl Invariant<RedisNode> for FailIsBroadcast {
     fn name(&self) -> &'static str {
         Self::INFO.name
     }
 
-    fn reads(&self, _: &RedisConfig) -> Reads {
-        Reads::facts(FAILURES).and(Reads::INCARNATIONS)
+    fn reads_deliveries(&self) -> bool {
+        true
+    }
+
+    fn delivered(&mut self, delivery: &Delivery<'_, RedisNode>) {
+        if let Message::BusPong(_) = delivery.message {
+            let sender = slot(&mut self.senders, delivery.to);
+            sender.connected.insert(delivery.from);
+            self.proven =
+                sender.omissions.iter().find(|omission| omission.peer == delivery.from).copied();
+        }
     }
 
     fn look(&mut self, look: &Step<'_>) -> Result<(), Violation> {
-        self.measure(look);
-        let last = self.minority.remove(&look.node);
-        let Some(node) = member(look.memory(look.node)) else { return Ok(()) };
-        let conf = node.conf();
-        let failing =
-            count(node.pfail.iter().chain(node.fail.keys()).filter(|it| conf.has_slots(**it)));
-        let is_minority = failing > 0 && failing * 2 >= conf.size;
-        self.exercised += u64::from(failing > 0);
-        if node.is_master() && !node.is_ok {
-            self.minority.extend(is_minority.then_some(look.at).or(last).map(|at| (look.node, at)));
+        if let Some(Omission { decision, failed, peer }) = self.proven.take() {
+            let [failed, peer] = [failed, peer].map(|node| look.node_list().name(node));
+            let what = format!("marks {failed} FAIL, but does not send this to {peer}");
+            return Err(violation(look, decision, &what));
         }
-        // Half of the delay allows for a clock that runs fast.
-        let is_recent = |at| look.at.since(at).times(2) < look.config().cluster.rejoin_delay();
-        let is_served = |slot| conf.map.owner(slot).is_some_and(|it| !node.fail.contains_key(&it));
-        let what = match node.health {
-            _ if node.is_ok && is_minority => "serves commands in a minority",
-            _ if node.is_ok && node.is_master() && last.is_some_and(is_recent) => {
-                "serves commands directly after it was in a minority"
+        let sender = slot(&mut self.senders, look.node);
+        if look.moment == Moment::Boot {
+            *sender = Sender::default();
+        }
+        for released in look.released {
+            match (&released.effect, Output::of(released)) {
+                (Effect::Dial { to, port: Port::Bus }, _) => sender.disconnect(*to),
+                (Effect::Close(link), _) if *link == LinkId::dialed(link.peer, Port::Bus) => {
+                    sender.disconnect(link.peer);
+                }
+                (_, Output::Sent(to, Message::Fail(_))) => sender.notified.insert(to),
+                (_, Output::Fact(ClusterFact::Fail { peer, .. })) => {
+                    self.exercised += 1;
+                    sender.on_decision(*peer, released.id, look);
+                }
+                _ => {}
             }
-            Some(Health::Uncovered(slot)) if is_served(slot) => {
-                "refuses commands because of a master without FAIL"
-            }
-            _ => return Ok(()),
-        };
-        violation(look, look.event, what)
-    }
-
-    fn measured(&self) -> Option<(&'static str, u64)> {
-        self.failover_ms.map(|time| ("failover_known_ms", time))
+        }
+        Ok(())
     }
 
     fn exercised(&self) -> u64 {

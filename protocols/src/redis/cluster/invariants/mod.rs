@@ -1,20 +1,37 @@
 //! The invariants of a cluster.
 
+mod candidates;
 mod convergence;
 mod elections;
+mod evidence;
 mod failures;
+mod health;
 mod keys;
+mod recovery;
+mod redirects;
+mod rejoin;
+mod resharding;
+mod settling;
+mod silence;
+mod votes;
+
+pub(super) use recovery::recovery_time;
 
 use sim_engine::{EventId, Invariant, InvariantInfo, Look, Violation};
 
+use self::candidates::CandidateRules;
 use self::convergence::{EpochsDiffer, FailureDetected, ViewsConverge};
-use self::elections::{
-    CandidateRules, OneOwnerPerEpoch, VoteRules, VoteUniqueness, WinnerHasMajority,
-};
-use self::failures::{ClusterState, FailIsBroadcast, FailNeedsMajority};
-use self::keys::{AskKeepsMap, KeysAtOwner, ReshardingKeepsKeys};
+use self::elections::{OneOwnerPerEpoch, WinnerHasMajority};
+use self::failures::{FailIsBroadcast, FailNeedsMajority};
+use self::health::ClusterState;
+use self::keys::KeysAtOwner;
+use self::redirects::AskKeepsMap;
+use self::rejoin::MembersRejoin;
+use self::resharding::ReshardingKeepsKeys;
+use self::settling::Settled;
+use self::votes::{VoteRules, VoteUniqueness};
 use super::node::Member;
-use crate::kit::{FactInvariant, each_fact, each_recovery};
+use crate::kit::each_recovery;
 use crate::redis::invariants::{ACKNOWLEDGED_WRITES, AcknowledgedWrites};
 use crate::redis::{Instance, RedisNode};
 
@@ -35,26 +52,28 @@ pub const INFO: &[InvariantInfo] = &[
     convergence::VIEWS_CONVERGE,
     convergence::EPOCHS_DIFFER,
     convergence::FAILURE_DETECTED,
+    rejoin::MEMBERS_REJOIN,
 ];
 
 /// Creates the invariants for a run.
 pub fn all() -> Vec<Box<dyn Invariant<RedisNode>>> {
     vec![
-        each_fact::<_, VoteUniqueness>(),
-        each_fact::<_, OneOwnerPerEpoch>(),
-        each_fact::<_, WinnerHasMajority>(),
-        each_fact::<_, VoteRules>(),
-        each_fact::<_, CandidateRules>(),
+        Box::new(VoteUniqueness::default()),
+        Box::new(OneOwnerPerEpoch::default()),
+        Box::new(WinnerHasMajority::default()),
+        Box::new(VoteRules::default()),
+        Box::new(CandidateRules::default()),
         Box::new(FailNeedsMajority::default()),
-        each_fact::<_, FailIsBroadcast>(),
+        Box::new(FailIsBroadcast::default()),
         Box::new(ClusterState::default()),
         Box::new(KeysAtOwner::default()),
-        each_fact::<_, ReshardingKeepsKeys>(),
+        Box::new(ReshardingKeepsKeys::default()),
         Box::new(AskKeepsMap::default()),
         Box::new(AcknowledgedWrites::default()),
-        each_recovery::<_, ViewsConverge>(),
+        Box::new(Settled::<ViewsConverge>::default()),
         each_recovery::<_, EpochsDiffer>(),
         each_recovery::<_, FailureDetected>(),
+        Box::new(Settled::<MembersRejoin>::default()),
     ]
 }
 
@@ -65,6 +84,25 @@ fn member(node: Option<&RedisNode>) -> Option<&Member> {
 }
 
 /// A violation by the node of this step.
-fn violation<T>(look: &Step<'_>, event: EventId, what: &str) -> Result<T, Violation> {
-    Err(Violation::new(format!("{} {what}", look.node_list().name(look.node)), [event]))
+fn violation(look: &Step<'_>, event: EventId, what: &str) -> Violation {
+    Violation::new(format!("{} {what}", look.node_list().name(look.node)), [event])
+}
+
+/// The violation to report of several. A known limit must not hide a bug.
+#[derive(Debug, Default)]
+struct Findings(Option<Violation>);
+
+impl Findings {
+    fn extend(&mut self, violations: impl IntoIterator<Item = Violation>) {
+        for violation in violations {
+            let is_bug = violation.exemption.is_none();
+            if self.0.as_ref().is_none_or(|first| first.exemption.is_some() && is_bug) {
+                self.0 = Some(violation);
+            }
+        }
+    }
+
+    fn result(self) -> Result<(), Violation> {
+        self.0.map_or(Ok(()), Err)
+    }
 }

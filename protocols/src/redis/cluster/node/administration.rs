@@ -34,8 +34,8 @@ impl Member {
         match command {
             ClusterCommand::Meet(name) => self.begin_handshake(cx, address(cx, name)?, true),
             ClusterCommand::Replicate(name) => self.replicate(cx, name, out)?,
-            ClusterCommand::AddSlots(slots) => self.assign(slots, Some(self.id), out)?,
-            ClusterCommand::DelSlots(slots) => self.assign(slots, None, out)?,
+            ClusterCommand::AddSlots(slots) => self.assign(slots, Some(self.id))?,
+            ClusterCommand::DelSlots(slots) => self.assign(slots, None)?,
             ClusterCommand::SetConfigEpoch(epoch) => self.set_first_epoch((*epoch).into(), out)?,
             ClusterCommand::BumpEpoch => {
                 let word = if self.bump_epoch(out) { "BUMPED" } else { "STILL" };
@@ -45,7 +45,7 @@ impl Member {
             ClusterCommand::SetSlot(slot, state, name) => {
                 self.set_slot(cx, (*slot, *state), name, out)?;
             }
-            ClusterCommand::Stable(slot) => self.edit(Edit::Open(*slot, None), out),
+            ClusterCommand::Stable(slot) => self.edit(&Edit::Open(*slot, None)),
             ClusterCommand::KeySlot(key) => reply = Reply::Number(key_slot(key).into()),
             ClusterCommand::CountKeys(slot) => {
                 reply = Reply::Number(count(self.keys_in(&Slots::one(*slot))).into());
@@ -67,6 +67,7 @@ impl Member {
             }
             ClusterCommand::Asking(_) | ClusterCommand::ReadOnly(_) => {}
         }
+        self.save(out);
         Ok(Some(reply))
     }
 
@@ -92,12 +93,7 @@ impl Member {
     }
 
     /// Changes all slots or none.
-    fn assign(
-        &mut self,
-        slots: &Slots,
-        owner: Option<NodeId>,
-        out: &mut Out,
-    ) -> Result<(), String> {
+    fn assign(&mut self, slots: &Slots, owner: Option<NodeId>) -> Result<(), String> {
         let mut seen = BTreeSet::new();
         for slot in slots.ranges().flatten() {
             let why = match (self.conf().map.owner(slot), owner) {
@@ -108,7 +104,7 @@ impl Member {
             };
             return Err(format!("Slot {slot} {why}"));
         }
-        self.edit(Edit::Assign(slots.clone(), owner), out);
+        self.edit(&Edit::Assign(slots.clone(), owner));
         Ok(())
     }
 
@@ -120,7 +116,8 @@ impl Member {
         if self.claim.epoch != 0 {
             return Err("Node config epoch is already non-zero");
         }
-        self.set_config_epoch(epoch, out);
+        self.set_config_epoch(epoch);
+        self.save(out);
         ClusterFact::ConfigEpoch { epoch, cause: "command" }.emit(out);
         Ok(())
     }

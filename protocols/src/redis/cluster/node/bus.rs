@@ -120,9 +120,9 @@ impl Member {
     }
 
     fn on_header(&mut self, from: NodeId, header: &Header, out: &mut Out) {
-        self.raise_current_epoch(header.current_epoch, out);
+        self.raise_current_epoch(header.current_epoch);
         if header.claim.epoch > self.conf().config_epoch(from) {
-            self.edit(Edit::ConfigEpoch(from, header.claim.epoch), out);
+            self.edit(&Edit::ConfigEpoch(from, header.claim.epoch));
         }
         if header.claim.owner == self.claim.owner {
             self.offsets.insert(from, header.offset);
@@ -132,16 +132,17 @@ impl Member {
         }
     }
 
-    pub(super) fn raise_current_epoch(&mut self, epoch: u32, out: &mut Out) {
+    pub(super) fn raise_current_epoch(&mut self, epoch: u32) {
         if epoch > self.conf().current_epoch {
-            self.edit(Edit::CurrentEpoch(epoch), out);
+            self.edit(&Edit::CurrentEpoch(epoch));
         }
     }
 
     fn on_packet(&mut self, cx: &mut Cx<'_>, from: NodeId, packet: &Packet, out: &mut Out) {
-        self.update_role(cx, from, &packet.header, out);
+        self.update_role(cx, from, &packet.header);
         self.compare_slots(cx, from, &packet.header, out);
         self.resolve_collision(cx, from, &packet.header, out);
+        self.save(out);
         self.on_gossip(cx, from, packet, out);
     }
 }

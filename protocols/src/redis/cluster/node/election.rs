@@ -8,8 +8,9 @@ use super::{Member, count, node_timeout};
 use crate::redis::cluster::facts::ClusterFact;
 use crate::redis::cluster::layout::settings;
 use crate::redis::cluster::mutants::{
-    EPOCH_AFTER_ELECTION, EPOCH_OF_OLD_MASTER, FORGET_VOTE, IGNORE_DATA_AGE, IGNORE_RANK,
-    RANK_COUNTS_TIES, REUSE_VOTES, SLOTLESS_VOTES, VOTE_AGAIN_AT_ONCE, VOTE_FOR_OLD_CLAIM,
+    EPOCH_AFTER_ELECTION, EPOCH_OF_OLD_MASTER, IGNORE_DATA_AGE, IGNORE_OFFSETS, IGNORE_RANK,
+    RANK_COUNTS_TIES, REUSE_VOTES, SLOTLESS_VOTES, VOTE_AGAIN_AT_ONCE, VOTE_DELAY_PER_REPLICA,
+    VOTE_FOR_OLD_CLAIM, WIN_AMONG_REACHABLE,
 };
 use crate::redis::message::Message;
 use crate::redis::state::cluster::{Edit, Header};
@@ -60,7 +61,7 @@ impl Member {
                 self.election.starts_at.map(|at| at + Duration::secs(more.into()));
         }
         let Some(start) = self.election.starts_at.filter(|at| now >= *at) else { return };
-        let (votes, masters) = (count(&self.election.votes), self.conf().size);
+        let (votes, masters) = (count(&self.election.votes), self.electorate(cx));
         match self.election.epoch {
             _ if now.since(start) > timeout => {
                 if std::mem::take(&mut self.election.is_open) {
@@ -68,15 +69,24 @@ impl Member {
                 }
             }
             None => self.request_votes(cx, out),
-            Some(epoch) if votes >= self.conf().majority() => self.win(cx, epoch, out),
+            Some(epoch) if votes > masters / 2 => self.win(cx, epoch, out),
             Some(_) => {}
         }
     }
 
-    /// The time without data of the master, less the time to detect its failure.
+    /// The number of masters of which a majority elects.
+    fn electorate(&self, cx: &Cx<'_>) -> u32 {
+        if cx.mutant(WIN_AMONG_REACHABLE) {
+            return self.reachable_masters();
+        }
+        self.conf().size
+    }
+
+    /// The time without data of a master, less the time to detect its failure. A change of the
+    /// master does not reset it (`replicationSetMaster`).
     fn data_age(&self, cx: &Cx<'_>) -> Option<Duration> {
-        let link = self.server.master().filter(|_| self.has_replicated)?;
-        let last = if link.is_up() { link.heard_at() } else { link.down_since() };
+        let link = self.server.master()?;
+        let last = if link.is_up() { link.heard_at() } else { self.stream_lost_at? };
         let seconds = |at: Instant| at.nanos() / 1_000_000_000;
         let age = seconds(cx.monotonic()).saturating_sub(seconds(last)) * 1000;
         let timeout = node_timeout(cx).as_millis();
@@ -99,6 +109,9 @@ impl Member {
 
     /// The offsets of the other candidates.
     fn rivals(&self, cx: &Cx<'_>, master: NodeId) -> Vec<u64> {
+        if cx.mutant(IGNORE_OFFSETS) {
+            return Vec::new();
+        }
         let is_rival =
             |node| self.conf().master(node) == Some(master) && !has_no_failover(cx, node);
         self.offsets.iter().filter(|(node, _)| is_rival(**node)).map(|it| *it.1).collect()
@@ -123,7 +136,8 @@ impl Member {
 
     fn request_votes(&mut self, cx: &Cx<'_>, out: &mut Out) {
         let epoch = self.conf().current_epoch + 1;
-        self.raise_current_epoch(epoch, out);
+        self.raise_current_epoch(epoch);
+        self.save(out);
         (self.election.epoch, self.election.is_open) = (Some(epoch), true);
         ClusterFact::ElectionStarted { epoch, age: self.data_age(cx), is_manual: self.is_forced() }
             .emit(out);
@@ -154,16 +168,14 @@ impl Member {
             Err(reason) => return ClusterFact::VoteDenied { to, reason }.emit(out),
         };
         let epoch = self.conf().current_epoch;
-        if cx.mutant(FORGET_VOTE) {
-            self.disk.nodes.last_vote_epoch = epoch;
-        } else {
-            self.edit(Edit::Vote(epoch), out);
-        }
+        self.edit(&Edit::Vote(epoch));
+        self.save(out);
+        let about = if cx.mutant(VOTE_DELAY_PER_REPLICA) { to } else { master };
         let now = cx.monotonic();
         let fact = ClusterFact::VoteGranted {
             to,
             epoch,
-            since_last: self.voted_at.insert(master, now).map(|at| now.since(at)),
+            since_last: self.voted_at.insert(about, now).map(|at| now.since(at)),
             newer_owner: self.conf().newer_owner(&request.claim),
             has_slots: self.conf().has_slots(self.id),
         };
@@ -214,20 +226,27 @@ impl Member {
         } else if cx.mutant(EPOCH_OF_OLD_MASTER) {
             epoch = self.claim.epoch;
         }
-        self.set_config_epoch(epoch, out);
-        let (votes, masters) = (count(&self.election.votes), self.conf().size);
-        ClusterFact::ElectionWon { epoch, votes, masters, slots: self.claim.slots.clone() }
-            .emit(out);
+        self.set_config_epoch(epoch);
+        let (votes, masters) = (count(&self.election.votes), self.electorate(cx));
+        let slots = self.claim.slots.clone();
+        self.take_slots();
+        self.save(out);
+        ClusterFact::ElectionWon { epoch, votes, masters, slots }.emit(out);
         ClusterFact::ConfigEpoch { epoch, cause: "failover" }.emit(out);
         self.replace_master(cx, out);
     }
 
-    pub(super) fn replace_master(&mut self, cx: &mut Cx<'_>, out: &mut Out) {
+    /// Makes this replica the master of its slots in the table.
+    pub(super) fn take_slots(&mut self) {
         let slots = self.claim.slots.clone();
-        self.edit(Edit::Role(self.id, None), out);
-        self.edit(Edit::Assign(slots, Some(self.id)), out);
+        self.edit(&Edit::Role(self.id, None));
+        self.edit(&Edit::Assign(slots, Some(self.id)));
+    }
+
+    /// Completes a promotion whose table is saved.
+    pub(super) fn replace_master(&mut self, cx: &mut Cx<'_>, out: &mut Out) {
         self.server.promote(cx, out);
-        (self.manual, self.has_replicated, self.election.is_open) = (None, false, false);
+        (self.manual, self.stream_lost_at, self.election.is_open) = (None, None, false);
         if !cx.mutant(REUSE_VOTES) {
             self.election = Election::default();
         }

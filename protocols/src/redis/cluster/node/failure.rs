@@ -5,7 +5,9 @@ use sim_engine::{Duration, NodeId};
 use super::gossip::ids;
 use super::{Member, node_timeout};
 use crate::redis::cluster::facts::ClusterFact;
-use crate::redis::cluster::mutants::{KEEP_REPORTS, ONE_REPORT, SILENT_REPLICA};
+use crate::redis::cluster::mutants::{
+    FAIL_AMONG_REACHABLE, KEEP_FAIL, KEEP_REPORTS, ONE_REPORT, SILENT_REPLICA,
+};
 use crate::redis::message::Message;
 use crate::redis::state::cluster::Gossip;
 use crate::redis::{Cx, Out};
@@ -90,8 +92,16 @@ impl Member {
         }
     }
 
+    /// The number of masters of which a majority must suspect a node.
+    fn reporters_total(&self, cx: &Cx<'_>) -> u32 {
+        if cx.mutant(FAIL_AMONG_REACHABLE) {
+            return self.reachable_masters();
+        }
+        self.conf().size
+    }
+
     fn has_quorum(&self, cx: &Cx<'_>, peer: NodeId) -> bool {
-        let needed = if cx.mutant(ONE_REPORT) { 1 } else { self.conf().majority() };
+        let needed = if cx.mutant(ONE_REPORT) { 1 } else { self.reporters_total(cx) / 2 + 1 };
         self.reports.count(peer) + u32::from(self.is_master()) >= needed
             && self.pfail.contains(&peer)
     }
@@ -108,7 +118,7 @@ impl Member {
             by: "quorum",
             reporters: reporters.chain(self.is_master().then_some(self.id)).collect(),
             agree: self.agreement(peer),
-            masters: self.conf().size,
+            masters: self.reporters_total(cx),
             oldest: ages.max().unwrap_or(Duration::ZERO),
             has_slots: self.conf().has_slots(peer),
         };
@@ -133,6 +143,9 @@ impl Member {
         if self.pfail.remove(&peer) {
             self.health = None;
             ClusterFact::PfailCleared { peer }.emit(out);
+        }
+        if cx.mutant(KEEP_FAIL) {
+            return;
         }
         let Some(since) = self.fail.get(&peer) else { return };
         let reason = if self.conf().master(peer).is_some() {

@@ -17,10 +17,15 @@ pub(in crate::redis::cluster) enum Health {
 }
 
 impl Member {
+    /// The number of masters with slots that have neither PFAIL nor FAIL.
+    pub(super) fn reachable_masters(&self) -> u32 {
+        let failing = self.pfail.iter().chain(self.fail.keys());
+        self.conf().size - count(failing.filter(|node| self.conf().has_slots(**node)))
+    }
+
     fn assess(&self, cx: &Cx<'_>) -> Health {
         let conf = self.conf();
-        let failing = self.pfail.iter().chain(self.fail.keys());
-        let reachable = conf.size - count(failing.filter(|node| conf.has_slots(**node)));
+        let reachable = self.reachable_masters();
         if reachable < conf.majority() && !cx.mutant(MINORITY_SERVES) {
             return Health::Minority(reachable);
         }

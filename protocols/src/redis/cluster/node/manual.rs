@@ -54,8 +54,9 @@ impl Member {
         let phase = match mode {
             FailoverMode::Takeover => {
                 let (epoch, slots) = (self.bumped_epoch(), self.claim.slots.clone());
-                ClusterFact::Takeover { epoch, slots }.emit(out);
+                self.take_slots();
                 self.bump_epoch(out);
+                ClusterFact::Takeover { epoch, slots }.emit(out);
                 self.replace_master(cx, out);
                 return Ok(());
             }

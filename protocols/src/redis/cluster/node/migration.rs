@@ -46,7 +46,7 @@ impl Member {
             SlotState::Importing => Migration::Importing,
             SlotState::Node => return self.set_owner(cx, slot, node, out),
         };
-        self.edit(Edit::Open(slot, Some(migration)), out);
+        self.edit(&Edit::Open(slot, Some(migration)));
         Ok(())
     }
 
@@ -68,14 +68,14 @@ impl Member {
                  this hash slot."
             ));
         }
-        self.edit(Edit::Assign(slots, Some(owner)), out);
+        self.edit(&Edit::Assign(slots, Some(owner)));
         if is_importing && owner == self.id {
-            self.edit(Edit::Open(slot, None), out);
+            self.edit(&Edit::Open(slot, None));
             self.bump_epoch(out);
             ClusterFact::ImportClosed { slot: slot.into(), epoch: self.claim.epoch }.emit(out);
             self.announce(cx, self.peers(), out);
         } else if !is_importing && !has_keys {
-            self.edit(Edit::Open(slot, None), out);
+            self.edit(&Edit::Open(slot, None));
         }
         if gives_away
             && !self.conf().has_slots(self.id)

@@ -30,15 +30,16 @@ use self::pings::{Handshake, Link, Ping};
 use self::suspicions::Reports;
 use super::facts::ClusterFact;
 use super::layout;
+use super::mutants::FORGET_VOTE;
 use crate::redis::message::Message;
 use crate::redis::roles::{Port, Timer, servers};
-use crate::redis::server::{Caller, MasterLink, Server};
+use crate::redis::server::{Caller, LinkState, MasterLink, Server};
 use crate::redis::state::cluster::{Claim, Edit, NodesConf, SlotMap};
 use crate::redis::state::{Change, Disk};
 use crate::redis::{Cx, EventOf, Out};
 
 /// The period of `clusterCron`. The work of the process adds up to 2 ms.
-const TICK: Duration = Duration::millis(100);
+pub(super) const TICK: Duration = Duration::millis(100);
 /// The greatest number of servers whose bus consists of links.
 const SMALL: u32 = 40;
 
@@ -48,6 +49,8 @@ pub struct Member {
     id: NodeId,
     pub(in crate::redis) server: Server,
     disk: Disk,
+    /// Whether `nodes.conf` has changes that are not yet written.
+    is_edited: bool,
     /// The claim in the headers of this node; derived from `nodes.conf`.
     claim: Claim,
     /// The known nodes, with this one.
@@ -73,8 +76,9 @@ pub struct Member {
     writable_at: Instant,
     /// The offsets of the other replicas of the same master.
     offsets: BTreeMap<NodeId, u64>,
-    /// Whether the process has received a stream since it became a replica.
-    has_replicated: bool,
+    /// `repl_down_since`: when this replica last lost the stream of a master. `None` if it has
+    /// had none since it started or was a master.
+    stream_lost_at: Option<Instant>,
     election: Election,
     /// The last vote for a replica of each master.
     voted_at: BTreeMap<NodeId, Instant>,
@@ -99,11 +103,15 @@ impl Member {
             conf = NodesConf::new(cx.node_list().len());
             conf.apply(&Edit::Role(id, None));
         }
+        if cx.mutant(FORGET_VOTE) {
+            conf.last_vote_epoch = 0;
+        }
         let data =
             Disk { rdb: disk.rdb.clone(), replica_of: Some(conf.master(id)), ..Disk::default() };
         Self {
             id,
             server: Server::boot(cx, &data),
+            is_edited: true,
             claim: conf.claim(id),
             nodes: conf.nodes().collect(),
             servers: count(servers(cx.node_list())),
@@ -120,7 +128,7 @@ impl Member {
             is_ok: is_running,
             writable_at: cx.monotonic() + Duration::secs(if is_running { 0 } else { 2 }),
             offsets: BTreeMap::new(),
-            has_replicated: false,
+            stream_lost_at: None,
             election: Election::default(),
             voted_at: BTreeMap::new(),
             manual: None,
@@ -134,6 +142,7 @@ impl Member {
 
     /// Processes an event.
     pub fn step(&mut self, cx: &mut Cx<'_>, event: EventOf, out: &mut Out) {
+        let was_replicating = self.is_replicating();
         match event {
             Event::Message { from, message } => self.on_bus(cx, from, &message, out),
             Event::Received { link, message } if link.port == Port::Bus => {
@@ -157,18 +166,25 @@ impl Member {
             // Redis exits if it cannot write `nodes.conf`.
             Event::DiskFailed => out.halt(),
             Event::Started => self.start(cx, out),
-            _ => {
-                self.server.step(cx, event, out);
-                self.has_replicated |= self.server.master().is_some_and(MasterLink::is_up);
-            }
+            _ => self.server.step(cx, event, out),
+        }
+        if was_replicating && !self.is_replicating() && !self.is_master() {
+            self.stream_lost_at = Some(cx.monotonic());
         }
         self.continue_manual_failover(cx, out);
         self.update_state(cx, out);
         self.unblock(cx, out);
+        self.save(out);
+    }
+
+    /// Returns `true` if the node receives the stream of a master, or loads its snapshot.
+    fn is_replicating(&self) -> bool {
+        let state = self.server.master().map(MasterLink::state);
+        matches!(state, Some(LinkState::Connected | LinkState::Loading(_)))
     }
 
     fn start(&mut self, cx: &mut Cx<'_>, out: &mut Out) {
-        self.edit(Edit::Create(Box::new(self.conf().clone())), out);
+        self.save(out);
         self.server.step(cx, Event::Started, out);
         if cx.incarnation() == 0 {
             self.ticks = cx.choose(10);
@@ -198,20 +214,35 @@ impl Member {
         &self.disk.nodes
     }
 
-    /// Changes `nodes.conf`. Later messages wait until the change is on disk.
-    fn edit(&mut self, edit: Edit, out: &mut Out) {
-        if let Edit::Assign(slots, _) = &edit {
+    /// Changes the table in memory. [`save`](Self::save) must precede the effects that rely on it.
+    fn edit(&mut self, edit: &Edit) {
+        if let Edit::Assign(slots, _) = edit {
             self.unclaimed.assign(slots, None);
         }
         let is_layout = matches!(edit, Edit::Assign(..) | Edit::Role(..) | Edit::ConfigEpoch(..));
-        out.persist(&mut self.disk, Change::Nodes(edit));
+        self.disk.nodes.apply(edit);
+        self.is_edited = true;
         if is_layout {
             (self.claim, self.health) = (self.conf().claim(self.id), None);
         }
     }
 
+    /// Writes `nodes.conf` as a whole (`clusterSaveConfig`), so that no crash leaves half of a
+    /// change. Later messages wait until it is on disk.
+    fn save(&mut self, out: &mut Out) {
+        if std::mem::take(&mut self.is_edited) {
+            let file = Box::new(self.conf().clone());
+            out.persist(&mut self.disk, Change::Nodes(Edit::Create(file)));
+        }
+    }
+
     pub(super) fn master(&self) -> Option<NodeId> {
         self.conf().master(self.id)
+    }
+
+    /// The master of this node, or the node itself.
+    pub(super) const fn shard(&self) -> NodeId {
+        self.claim.owner
     }
 
     pub(super) fn is_master(&self) -> bool {
@@ -235,9 +266,10 @@ impl Member {
     }
 
     fn add_node(&mut self, node: NodeId, out: &mut Out) {
-        self.edit(Edit::Role(node, None), out);
+        self.edit(&Edit::Role(node, None));
         self.nodes.push(node);
         self.pongs.set(node, 0);
+        self.save(out);
         ClusterFact::NodeKnown { peer: node }.emit(out);
     }
 }

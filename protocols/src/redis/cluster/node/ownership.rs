@@ -3,10 +3,11 @@
 use sim_engine::{Key, NodeId};
 
 use super::{Member, count};
-use crate::redis::cluster::facts::ClusterFact;
+use crate::redis::cluster::facts::{BUMP, ClusterFact};
 use crate::redis::cluster::layout::node_id;
 use crate::redis::cluster::mutants::{
-    DEMOTE_WITH_SLOTS, FOLLOW_ITSELF, KEEP_COLLISION, KEEP_LOST_KEYS, KEEP_UNCLAIMED,
+    DATA_AGE_RESET, DEMOTE_WITH_SLOTS, FOLLOW_ITSELF, KEEP_COLLISION, KEEP_LOST_KEYS,
+    KEEP_OLD_LINK, KEEP_UNCLAIMED,
 };
 use crate::redis::message::Message;
 use crate::redis::state::Entry;
@@ -14,23 +15,17 @@ use crate::redis::state::cluster::{Claim, Edit, Header, Slots, slot_of};
 use crate::redis::{Cx, Out};
 
 impl Member {
-    pub(super) fn update_role(
-        &mut self,
-        cx: &mut Cx<'_>,
-        from: NodeId,
-        header: &Header,
-        out: &mut Out,
-    ) {
+    pub(super) fn update_role(&mut self, cx: &Cx<'_>, from: NodeId, header: &Header) {
         let master = (!header.is_master).then_some(header.claim.owner);
         if self.conf().master(from) == master || !self.conf().knows(header.claim.owner) {
             return;
         }
         if master.is_some() && self.conf().has_slots(from) {
-            self.edit(Edit::Assign(self.conf().map.slots(from), None), out);
+            self.edit(&Edit::Assign(self.conf().map.slots(from), None));
         }
-        self.edit(Edit::Role(from, master), out);
+        self.edit(&Edit::Role(from, master));
         if master == Some(self.id) && cx.mutant(FOLLOW_ITSELF) {
-            self.edit(Edit::Role(self.id, master), out);
+            self.edit(&Edit::Role(self.id, master));
         }
     }
 
@@ -61,10 +56,10 @@ impl Member {
 
     pub(super) fn on_update(&mut self, cx: &mut Cx<'_>, claim: &Claim, out: &mut Out) {
         let Claim { owner, epoch, .. } = *claim;
-        self.raise_current_epoch(epoch, out);
+        self.raise_current_epoch(epoch);
         if owner != self.id && self.conf().knows(owner) && self.conf().config_epoch(owner) < epoch {
-            self.edit(Edit::Role(owner, None), out);
-            self.edit(Edit::ConfigEpoch(owner, epoch), out);
+            self.edit(&Edit::Role(owner, None));
+            self.edit(&Edit::ConfigEpoch(owner, epoch));
             self.adopt(cx, claim, out);
         }
     }
@@ -85,7 +80,7 @@ impl Member {
         let lost = won.filter(|slot| self.claim.slots.contains(slot));
         if won.len() > 0 {
             ClusterFact::SlotOwner { slots: won.clone(), owner, epoch: claim.epoch }.emit(out);
-            self.edit(Edit::Assign(won, Some(owner)), out);
+            self.edit(&Edit::Assign(won, Some(owner)));
         }
         let is_empty = !self.conf().has_slots(own) || cx.mutant(DEMOTE_WITH_SLOTS);
         let may_follow =
@@ -101,6 +96,7 @@ impl Member {
     }
 
     fn delete_slots(&mut self, cx: &Cx<'_>, slots: &Slots, owner: NodeId, out: &mut Out) {
+        self.save(out);
         let keys = self.keys_in(slots);
         if !keys.is_empty() {
             ClusterFact::KeysDeleted { slots: slots.clone(), keys: count(&keys), owner }.emit(out);
@@ -123,10 +119,17 @@ impl Member {
 
     pub(super) fn follow(&mut self, cx: &mut Cx<'_>, master: NodeId, out: &mut Out) {
         for slot in self.conf().open.clone().into_keys() {
-            self.edit(Edit::Open(slot, None), out);
+            self.edit(&Edit::Open(slot, None));
         }
-        self.edit(Edit::Role(self.id, Some(master)), out);
-        self.server.follow(cx, master, out);
+        self.edit(&Edit::Role(self.id, Some(master)));
+        self.save(out);
+        if cx.mutant(DATA_AGE_RESET) && self.stream_lost_at.is_some() {
+            self.stream_lost_at = Some(cx.monotonic());
+        }
+        let keeps_link = cx.mutant(KEEP_OLD_LINK) && self.server.master().is_some();
+        if !keeps_link {
+            self.server.follow(cx, master, out);
+        }
         self.manual = None;
         self.election.is_open = false;
     }
@@ -143,7 +146,8 @@ impl Member {
         let collides = is_equal && header.is_master && self.is_master();
         if collides && node_id(cx, self.id) < node_id(cx, peer) && !cx.mutant(KEEP_COLLISION) {
             let (old, epoch) = (self.claim.epoch, self.conf().current_epoch + 1);
-            self.set_config_epoch(epoch, out);
+            self.set_config_epoch(epoch);
+            self.save(out);
             ClusterFact::EpochCollision { peer, old, epoch }.emit(out);
         }
     }
@@ -154,19 +158,22 @@ impl Member {
         if own == current && own > 0 { own } else { current + 1 }
     }
 
-    /// Returns whether the epoch has changed.
+    /// Saves the new epoch together with earlier edits. Returns whether the epoch has changed.
     pub(super) fn bump_epoch(&mut self, out: &mut Out) -> bool {
         let epoch = self.bumped_epoch();
         let is_needed = epoch != self.conf().config_epoch(self.id);
         if is_needed {
-            self.set_config_epoch(epoch, out);
-            ClusterFact::ConfigEpoch { epoch, cause: "bump-without-consensus" }.emit(out);
+            self.set_config_epoch(epoch);
+        }
+        self.save(out);
+        if is_needed {
+            ClusterFact::ConfigEpoch { epoch, cause: BUMP }.emit(out);
         }
         is_needed
     }
 
-    pub(super) fn set_config_epoch(&mut self, epoch: u32, out: &mut Out) {
-        self.raise_current_epoch(epoch, out);
-        self.edit(Edit::ConfigEpoch(self.id, epoch), out);
+    pub(super) fn set_config_epoch(&mut self, epoch: u32) {
+        self.raise_current_epoch(epoch);
+        self.edit(&Edit::ConfigEpoch(self.id, epoch));
     }
 }

@@ -5,6 +5,7 @@ use sim_engine::{Duration, Instant, LinkId, NodeId};
 use super::gossip::wall_clock;
 use super::{Member, node_timeout};
 use crate::redis::cluster::facts::ClusterFact;
+use crate::redis::cluster::mutants::REDIAL_ENDS_SILENCE;
 use crate::redis::message::Message;
 use crate::redis::roles::Port;
 use crate::redis::{Cx, Out};
@@ -33,7 +34,7 @@ pub(super) struct Ping {
 }
 
 impl Member {
-    pub(in crate::redis::cluster) fn is_connected(&self, peer: NodeId) -> bool {
+    pub(super) fn is_connected(&self, peer: NodeId) -> bool {
         !self.is_small() || self.links.get(&peer).is_some_and(|link| link.is_up)
     }
 
@@ -72,6 +73,9 @@ impl Member {
             if self.pings.get(&peer).is_some_and(is_silent) && now.since(link.dialed_at) > timeout {
                 out.close(LinkId::dialed(peer, Port::Bus));
                 self.links.remove(&peer);
+                if cx.mutant(REDIAL_ENDS_SILENCE) {
+                    self.pings.insert(peer, Ping { silent_since: now, sent_at: now });
+                }
             }
         }
     }

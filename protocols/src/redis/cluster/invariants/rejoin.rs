@@ -1,0 +1,118 @@
+//! After a recovery, each running node takes part in the cluster again.
+
+use sim_engine::{Delivery, Duration, Instant, InvariantInfo, NodeId, Recovery, Violation};
+
+use super::Findings;
+use super::recovery::{Times, instability, snapshot_time, time_limit, views};
+use super::settling::{BORROWED_EPOCH, BorrowedEpochs, Condition};
+use crate::kit::{liveness, too_slow};
+use crate::redis::cluster::node::{Member, count};
+use crate::redis::invariants::slot;
+use crate::redis::message::Message;
+use crate::redis::state::cluster::SLOTS;
+use crate::redis::{MasterLink, RedisNode};
+
+pub(super) const MEMBERS_REJOIN: InvariantInfo = liveness(
+    "members-rejoin",
+    "all nodes rejoin after recovery",
+    "after a recovery, no running node is suspected, masters serve, and replicas receive a stream",
+);
+
+#[derive(Debug, Default)]
+pub(super) struct MembersRejoin {
+    /// The last part of a replication stream that each node has received.
+    streams: Vec<Option<Stream>>,
+}
+
+#[derive(Clone, Copy, Debug)]
+struct Stream {
+    from: NodeId,
+    at: Instant,
+}
+
+impl MembersRejoin {
+    fn check_replica(
+        &self,
+        id: NodeId,
+        node: &Member,
+        recovery: &Recovery<'_, RedisNode>,
+        epochs: &BorrowedEpochs,
+    ) -> Option<Violation> {
+        let master = node.master()?;
+        let [name, master_name] = [id, master].map(|node| recovery.node_list().name(node));
+        if !recovery.is_up(master) {
+            // It may wait for a master that is down, unless another one has taken the slots.
+            let slots = node.conf().map.slots(master);
+            let claims = |other: NodeId, view: &Member| {
+                view.conf().map.owners(&slots).any(|owner| owner == Some(other))
+            };
+            views(recovery).iter().find(|(other, view)| claims(**other, view))?;
+            let why = format!("{name} still follows {master_name}, which was replaced");
+            let is_misled = epochs.misleads(node.conf(), master, recovery);
+            return Some(Violation::new(why, []).exempt_if(is_misled, BORROWED_EPOCH));
+        }
+        let is_current = |stream: Stream| {
+            stream.from == master
+                && recovery.at.since(stream.at) <= Times::of(recovery).stream_gap()
+        };
+        let has_stream = self.streams.get(id.index()).copied().flatten().is_some_and(is_current);
+        if has_stream && node.server.master().is_some_and(MasterLink::is_up) {
+            return None;
+        }
+        let time = time_limit(recovery);
+        let why = format!(
+            "{name} does not receive the stream of {master_name} {time} after the recovery"
+        );
+        Some(Violation::new(why, []))
+    }
+}
+
+/// A node suspects no running node, and serves commands if each slot has a running owner.
+fn check_state(id: NodeId, node: &Member, recovery: &Recovery<'_, RedisNode>) -> Option<Violation> {
+    let name = recovery.node_list().name(id);
+    let is_served =
+        |(_, owner): (_, Option<NodeId>)| owner.is_some_and(|owner| recovery.is_up(owner));
+    let why = match node.pfail.iter().chain(node.fail.keys()).find(|peer| recovery.is_up(**peer)) {
+        Some(peer) => format!("{name} still suspects {}", recovery.node_list().name(*peer)),
+        None if !node.is_ok && node.conf().map.parts(0..SLOTS).all(is_served) => {
+            format!("{name} refuses commands, although each slot has a running master")
+        }
+        None => return None,
+    };
+    Some(Violation::new(why, []))
+}
+
+impl Condition for MembersRejoin {
+    const NAME: &'static str = MEMBERS_REJOIN.name;
+
+    fn suspension(recovery: &Recovery<'_, RedisNode>) -> Option<String> {
+        let need = Times::of(recovery).rejoin(snapshot_time(recovery));
+        instability(recovery).or_else(|| too_slow("rejoining", need, time_limit(recovery)))
+    }
+
+    fn settling_time(recovery: &Recovery<'_, RedisNode>) -> Duration {
+        let times = Times::of(recovery);
+        times.gossip() + times.synchronization(snapshot_time(recovery))
+    }
+
+    fn delivered(&mut self, delivery: &Delivery<'_, RedisNode>) {
+        if let Message::Stream(_) | Message::Backlog(_) = delivery.message {
+            let stream = Stream { from: delivery.from, at: delivery.at };
+            *slot(&mut self.streams, delivery.to) = Some(stream);
+        }
+    }
+
+    fn check(
+        &self,
+        recovery: &Recovery<'_, RedisNode>,
+        epochs: &BorrowedEpochs,
+    ) -> Result<u64, Violation> {
+        let views = views(recovery);
+        let mut findings = Findings::default();
+        for (id, node) in views.iter() {
+            findings.extend(self.check_replica(*id, node, recovery, epochs));
+            findings.extend(check_state(*id, node, recovery));
+        }
+        findings.result().map(|()| count(views.keys()).into())
+    }
+}

@@ -1,0 +1,153 @@
+//! The keys that a master deletes when it loses their slot.
+
+use sim_engine::{Delivery, Invariant, InvariantInfo, Key, Moment, NodeId, Violation};
+
+use super::evidence::packet;
+use super::{Findings, Step, member, violation};
+use crate::kit::safety;
+use crate::redis::RedisNode;
+use crate::redis::cluster::facts::ClusterFact;
+use crate::redis::facts::Fact;
+use crate::redis::message::Message;
+use crate::redis::state::cluster::{ClusterCommand, Slots, slot_of};
+use crate::redis::state::{Command, Item, Keyspace};
+use crate::vec_map::VecMap;
+
+pub(super) const OLD_SNAPSHOT: &str = "a restart brings back the keys that have moved since the \
+                                       last snapshot (Redis, server.c, loadDataFromDisk)";
+
+/// The keys that a message of `MIGRATE` carries.
+pub(super) fn restored(message: &Message) -> &[(Key, Item)] {
+    if let Message::Command { command: Command::Cluster(command), .. } = message
+        && let ClusterCommand::Restore(items, _) = &**command
+    {
+        return items;
+    }
+    &[]
+}
+
+/// Compares the keys of a master before and after it has received a claim to its slots. It may
+/// delete the copies of keys that the target of a migration has stored.
+#[derive(Debug, Default)]
+pub(super) struct ReshardingKeepsKeys {
+    /// The keys that each source has moved.
+    moved: VecMap<(NodeId, Key), Moved>,
+    /// The message of this step.
+    arrival: Option<Arrival>,
+    exercised: u64,
+}
+
+#[derive(Clone, Copy, Debug)]
+struct Moved {
+    /// What the target has stored.
+    item: Item,
+    /// The copy with which the source has restarted since.
+    old_copy: Option<Item>,
+}
+
+#[derive(Debug)]
+enum Arrival {
+    /// Keys of a source.
+    Keys { source: NodeId, items: Vec<(Key, Item)> },
+    /// A claim of another master, and the keys of the receiver in its slots.
+    Claim { items: Vec<(Key, Item)> },
+}
+
+impl ReshardingKeepsKeys {
+    pub(super) const INFO: InvariantInfo = safety(
+        "resharding-keeps-keys",
+        "resharding loses no key",
+        "a migrated slot changes its owner only after all of its keys have moved",
+    );
+
+    fn check(&mut self, items: &[(Key, Item)], keys: &Keyspace, look: &Step<'_>) -> Findings {
+        let mut never_moved = Vec::new();
+        let mut rewritten = Vec::new();
+        for (key, item) in items.iter().filter(|(key, _)| keys.get(*key).is_none()) {
+            self.exercised += 1;
+            match self.moved.get(&(look.node, *key)) {
+                Some(moved) if moved.item == *item || moved.old_copy == Some(*item) => {}
+                Some(Moved { old_copy: Some(_), .. }) => rewritten.push(slot_of(*key)),
+                _ => never_moved.push(slot_of(*key)),
+            }
+        }
+        let mut findings = Findings::default();
+        findings.extend(loss(never_moved, look));
+        findings.extend(loss(rewritten, look).map(|loss| loss.exempt_if(true, OLD_SNAPSHOT)));
+        findings
+    }
+}
+
+/// The violation for lost keys, given the slot of each.
+fn loss(mut slots: Vec<u16>, look: &Step<'_>) -> Option<Violation> {
+    let keys = Some(slots.len()).filter(|keys| *keys > 0)?;
+    slots.sort_unstable();
+    slots.dedup();
+    let slots: Slots = slots.into_iter().map(|slot| slot..slot + 1).collect();
+    let is_deletion = |fact: &Fact| matches!(fact, Fact::Cluster(ClusterFact::KeysDeleted { .. }));
+    let event = look.facts().find(|(_, fact)| is_deletion(fact)).map_or(look.event, |(id, _)| id);
+    Some(violation(look, event, &format!("loses slots {slots} and deletes their keys: {keys}")))
+}
+
+impl Invariant<RedisNode> for ReshardingKeepsKeys {
+    fn name(&self) -> &'static str {
+        Self::INFO.name
+    }
+
+    fn reads_deliveries(&self) -> bool {
+        true
+    }
+
+    fn delivered(&mut self, delivery: &Delivery<'_, RedisNode>) {
+        let claim = match (delivery.message, packet(delivery.message)) {
+            (Message::Update(claim), _) => claim,
+            (_, Some(packet)) if packet.header.is_master => &packet.header.claim,
+            (message, _) => {
+                let items = restored(message).to_vec();
+                let source = delivery.from;
+                self.arrival = (!items.is_empty()).then_some(Arrival::Keys { source, items });
+                return;
+            }
+        };
+        let Some(node) = member(delivery.memory(delivery.to)) else { return };
+        let keys = node.server.keyspace();
+        if !keys.is_empty()
+            && node.conf().map.owners(&claim.slots).any(|owner| owner == Some(delivery.to))
+        {
+            let claimed = keys.iter().filter(|(key, _)| claim.slots.contains(slot_of(*key)));
+            let items = claimed.map(|(key, item)| (key, *item)).collect();
+            self.arrival = Some(Arrival::Claim { items });
+        }
+    }
+
+    fn look(&mut self, look: &Step<'_>) -> Result<(), Violation> {
+        let is_import =
+            |fact: &Fact| matches!(fact, Fact::Cluster(ClusterFact::ImportClosed { .. }));
+        self.exercised += u64::from(look.facts().any(|(_, fact)| is_import(fact)));
+        let arrival = self.arrival.take();
+        if arrival.is_none() && look.moment != Moment::Boot {
+            return Ok(());
+        }
+        let Some(node) = member(look.memory(look.node)) else { return Ok(()) };
+        let keys = node.server.keyspace();
+        match arrival {
+            None => {
+                let own = self.moved.iter_mut().filter(|((source, _), _)| *source == look.node);
+                own.for_each(|((_, key), moved)| moved.old_copy = keys.get(*key).copied());
+            }
+            Some(Arrival::Keys { source, items }) => {
+                for (key, item) in
+                    items.into_iter().filter(|(key, item)| keys.get(*key) == Some(item))
+                {
+                    self.moved.insert((source, key), Moved { item, old_copy: None });
+                }
+            }
+            Some(Arrival::Claim { items }) => return self.check(&items, keys, look).result(),
+        }
+        Ok(())
+    }
+
+    fn exercised(&self) -> u64 {
+        self.exercised
+    }
+}

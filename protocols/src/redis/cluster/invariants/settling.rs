@@ -1,0 +1,147 @@
+//! Liveness properties that hold once the roles have settled.
+
+use std::fmt::Debug;
+
+use sim_engine::{Delivery, Duration, Instant, Invariant, NodeId, Reads, Recovery, Violation};
+
+use super::Step;
+use super::evidence::header;
+use crate::kit::{RecoveryWatch, too_slow};
+use crate::redis::cluster::facts::ClusterFact::{ElectionWon, ReplicaMigration};
+use crate::redis::facts::Fact;
+use crate::redis::invariants::slot;
+use crate::redis::roles::servers;
+use crate::redis::state::cluster::NodesConf;
+use crate::redis::{RedisConfig, RedisNode};
+
+pub(super) const BORROWED_EPOCH: &str = "a node takes the epoch in the packet of a replica for \
+                                         that of its sender (Redis, cluster.c, \
+                                         clusterProcessPacket)";
+
+/// A condition on the end of a recovery. [`Settled`] turns it into an invariant.
+pub(super) trait Condition: Debug + Default {
+    const NAME: &'static str;
+
+    /// Returns the reason why progress is not guaranteed, if there is one.
+    fn suspension(recovery: &Recovery<'_, RedisNode>) -> Option<String>;
+
+    /// The time from a failover until the condition holds again.
+    fn settling_time(recovery: &Recovery<'_, RedisNode>) -> Duration;
+
+    fn delivered(&mut self, _delivery: &Delivery<'_, RedisNode>) {}
+
+    /// Returns how often the condition applied.
+    fn check(
+        &self,
+        recovery: &Recovery<'_, RedisNode>,
+        epochs: &BorrowedEpochs,
+    ) -> Result<u64, Violation>;
+}
+
+/// The epochs of masters that each node has sent as a replica, in ascending order.
+#[derive(Debug, Default)]
+pub(super) struct BorrowedEpochs(Vec<Vec<u32>>);
+
+impl BorrowedEpochs {
+    fn delivered(&mut self, delivery: &Delivery<'_, RedisNode>) {
+        if let Some(header) = header(delivery.message).filter(|header| !header.is_master) {
+            let epochs = slot(&mut self.0, delivery.from);
+            if let Err(index) = epochs.binary_search(&header.claim.epoch) {
+                epochs.insert(index, header.claim.epoch);
+            }
+        }
+    }
+
+    /// Returns `true` if a view has a crashed node with an epoch that this node has sent as a
+    /// replica, and never had. If it also has slots there, because its last packets overtook each
+    /// other, the claim of their real owner is not newer. Only its restart corrects that.
+    pub(super) fn misleads(
+        &self,
+        view: &NodesConf,
+        node: NodeId,
+        recovery: &Recovery<'_, RedisNode>,
+    ) -> bool {
+        let epoch = view.config_epoch(node);
+        let own = &recovery.durable(node).nodes;
+        !recovery.is_up(node)
+            && view.has_slots(node)
+            && self.0.get(node.index()).is_some_and(|epochs| epochs.contains(&epoch))
+            && (!own.exists() || own.config_epoch(node) < epoch)
+    }
+}
+
+#[derive(Debug, Default)]
+pub(super) struct Settled<C> {
+    condition: C,
+    watch: RecoveryWatch,
+    epochs: BorrowedEpochs,
+    /// The last failover or migration of a replica.
+    changed_at: Option<Instant>,
+    /// Why the last recovery was not judged, although its conditions were met.
+    unsettled: Option<String>,
+    exercised: u64,
+}
+
+impl<C: Condition> Settled<C> {
+    /// Votes can split any number of times, so no time limit covers the replacement of a node that
+    /// stays down. Without such a node, a late change of roles is no excuse.
+    fn late_change(&self, recovery: &Recovery<'_, RedisNode>) -> Option<String> {
+        servers(recovery.node_list()).find(|id| !recovery.is_up(*id))?;
+        let changed_at = self.changed_at.filter(|at| *at > recovery.window.since)?;
+        let left = recovery.at.since(changed_at);
+        too_slow("the last change of roles", C::settling_time(recovery), left)
+    }
+}
+
+impl<C: Condition> Invariant<RedisNode> for Settled<C> {
+    fn name(&self) -> &'static str {
+        C::NAME
+    }
+
+    fn reads(&self, _: &RedisConfig) -> Reads {
+        Reads::FACTS
+    }
+
+    fn reads_deliveries(&self) -> bool {
+        true
+    }
+
+    fn delivered(&mut self, delivery: &Delivery<'_, RedisNode>) {
+        self.epochs.delivered(delivery);
+        self.condition.delivered(delivery);
+    }
+
+    fn look(&mut self, look: &Step<'_>) -> Result<(), Violation> {
+        let is_change = |fact: &Fact| {
+            matches!(fact, Fact::Cluster(ElectionWon { .. } | ReplicaMigration { .. }))
+        };
+        if look.facts().any(|(_, fact)| is_change(fact)) {
+            self.changed_at = Some(look.at);
+        }
+        Ok(())
+    }
+
+    fn recovery(&mut self, recovery: &Recovery<'_, RedisNode>) -> Result<(), Violation> {
+        self.unsettled = None;
+        if !self.watch.is_due_unless(recovery, C::suspension) {
+            return Ok(());
+        }
+        let result = self.condition.check(recovery, &self.epochs);
+        if result.is_err() {
+            self.unsettled = self.late_change(recovery);
+        }
+        if self.unsettled.is_some() {
+            return Ok(());
+        }
+        self.exercised += result.as_ref().unwrap_or(&1);
+        result.map(drop)
+    }
+
+    fn suspension_reason(&self) -> Option<&str> {
+        self.watch.suspension_reason().or(self.unsettled.as_deref())
+    }
+
+    fn exercised(&self) -> u64 {
+        self.exercised
+    }
+}

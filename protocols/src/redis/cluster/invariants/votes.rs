@@ -1,0 +1,188 @@
+//! The votes of masters.
+
+use sim_engine::{
+    Delivery, EventId, Instant, Invariant, InvariantInfo, Moment, NodeId, Reads, Violation,
+};
+
+use super::evidence::{Vote, files, votes};
+use super::{Findings, Step, violation};
+use crate::kit::safety;
+use crate::redis::invariants::slot;
+use crate::redis::message::Message;
+use crate::redis::state::cluster::{Claim, NodesConf};
+use crate::redis::{RedisConfig, RedisNode};
+use crate::vec_map::VecMap;
+
+const VOTE_TIME_LOST: &str = "the time of a vote does not survive a restart (Redis, cluster.c, \
+                              clusterGenNodesDescription)";
+
+#[derive(Debug, Default)]
+pub(super) struct VoteUniqueness {
+    /// For each master and epoch, the request that got the vote.
+    requests: VecMap<(NodeId, u32), EventId>,
+}
+
+impl VoteUniqueness {
+    pub(super) const INFO: InvariantInfo = safety(
+        "vote-uniqueness",
+        "one vote per master and epoch",
+        "a master votes at most once in an epoch, also across restarts",
+    );
+}
+
+impl Invariant<RedisNode> for VoteUniqueness {
+    fn name(&self) -> &'static str {
+        Self::INFO.name
+    }
+
+    fn reads(&self, _: &RedisConfig) -> Reads {
+        Reads::FACTS.and(Reads::MESSAGES)
+    }
+
+    fn look(&mut self, look: &Step<'_>) -> Result<(), Violation> {
+        for Vote { event, cause, epoch } in votes(look) {
+            if *self.requests.entry((look.node, epoch)).or_insert(cause) != cause {
+                return Err(violation(look, event, &format!("votes twice in epoch {epoch}")));
+            }
+        }
+        Ok(())
+    }
+
+    fn exercised(&self) -> u64 {
+        u64::try_from(self.requests.len()).unwrap_or(u64::MAX)
+    }
+}
+
+/// Compares each vote with the request that was delivered, the clock of the voter at that time,
+/// and the `nodes.conf` that records the vote.
+#[derive(Debug, Default)]
+pub(super) struct VoteRules {
+    voters: Vec<Voter>,
+    exercised: u64,
+}
+
+#[derive(Clone, Debug, Default)]
+struct Voter {
+    /// The requests that can still get a vote.
+    requests: Vec<Request>,
+    /// The last vote about each master.
+    last_votes: VecMap<NodeId, LastVote>,
+}
+
+#[derive(Clone, Debug)]
+struct Request {
+    event: EventId,
+    /// The monotonic clock of the voter.
+    at: Instant,
+    candidate: NodeId,
+    epoch: u32,
+    claim: Claim,
+    recorded: Option<Recorded>,
+}
+
+/// What the first file with a vote in the epoch of a request says about it.
+#[derive(Clone, Copy, Debug)]
+struct Recorded {
+    /// Redis goes by its own table, in which the candidate can still have an earlier master.
+    master: Option<NodeId>,
+    newer_owner: Option<NodeId>,
+}
+
+#[derive(Clone, Copy, Debug)]
+struct LastVote {
+    at: Instant,
+    has_restarted: bool,
+}
+
+impl Voter {
+    fn on_file(&mut self, file: &NodesConf) {
+        self.requests.retain_mut(|request| {
+            if request.recorded.is_none() && request.epoch == file.last_vote_epoch {
+                request.recorded = Some(Recorded {
+                    master: file.master(request.candidate),
+                    newer_owner: file.newer_owner(&request.claim),
+                });
+            }
+            request.recorded.is_some() || request.epoch >= file.current_epoch
+        });
+    }
+
+    /// Removes the request that a vote answers, and the earlier ones.
+    fn answered(&mut self, vote: Vote) -> Option<Request> {
+        let index = self.requests.iter().position(|request| request.event == vote.cause)?;
+        self.requests.drain(..=index).next_back()
+    }
+
+    fn check(&mut self, request: &Request, vote: Vote, look: &Step<'_>) -> Option<Violation> {
+        let Recorded { master, newer_owner } = request.recorded?;
+        if let Some(owner) = newer_owner {
+            let owner = look.node_list().name(owner);
+            let what = format!("votes for an outdated claim to the slots of {owner}");
+            return Some(violation(look, vote.event, &what));
+        }
+        let this = LastVote { at: request.at, has_restarted: false };
+        let last = self.last_votes.insert(master.unwrap_or(request.claim.owner), this)?;
+        let time = request.at.since(last.at);
+        (time < look.config().cluster.node_timeout.times(2)).then(|| {
+            violation(look, vote.event, &format!("votes about the same master again after {time}"))
+                .exempt_if(last.has_restarted, VOTE_TIME_LOST)
+        })
+    }
+}
+
+impl VoteRules {
+    pub(super) const INFO: InvariantInfo = safety(
+        "no-vote-after-failover",
+        "no vote undoes a failover",
+        "a master votes for no outdated claim, and about one master once in two node timeouts",
+    );
+}
+
+impl Invariant<RedisNode> for VoteRules {
+    fn name(&self) -> &'static str {
+        Self::INFO.name
+    }
+
+    fn reads(&self, _: &RedisConfig) -> Reads {
+        Reads::FACTS.and(Reads::MESSAGES).and(Reads::DISKS).and(Reads::INCARNATIONS)
+    }
+
+    fn reads_deliveries(&self) -> bool {
+        true
+    }
+
+    fn delivered(&mut self, delivery: &Delivery<'_, RedisNode>) {
+        let Message::AuthRequest(header) = delivery.message else { return };
+        slot(&mut self.voters, delivery.to).requests.push(Request {
+            event: delivery.event,
+            at: delivery.machine(delivery.to).monotonic,
+            candidate: delivery.from,
+            epoch: header.current_epoch,
+            claim: header.claim.clone(),
+            recorded: None,
+        });
+    }
+
+    fn look(&mut self, look: &Step<'_>) -> Result<(), Violation> {
+        let voter = slot(&mut self.voters, look.node);
+        if look.moment == Moment::Boot {
+            voter.requests.clear();
+            voter.last_votes.iter_mut().for_each(|(_, last)| last.has_restarted = true);
+        }
+        if voter.requests.is_empty() {
+            return Ok(());
+        }
+        files(look).for_each(|file| voter.on_file(file));
+        let mut findings = Findings::default();
+        for vote in votes(look) {
+            let Some(request) = voter.answered(vote) else { continue };
+            self.exercised += u64::from(request.recorded.is_some());
+            findings.extend(voter.check(&request, vote, look));
+        }
+        findings.result()
+    }
+
+    fn exercised(&self) -> u64 {
+        self.exercised
+    }
+}
