@@ -1,1 +1,80 @@
-//! Redis Cluster.
+//! Redis Cluster: known limits, and bugs that the tables of a node do not show.
+
+#![expect(clippy::unwrap_used, reason = "a test that cannot be set up must fail")]
+
+use serde_json::{Value, json};
+
+use crate::folder::{Folder, assert_result};
+
+/// A folder with a regression file as `s.json`, in which any violation needs a known limit.
+fn with_case(name: &str) -> Folder {
+    let path = format!("{}/tests/testdata/regressions", env!("CARGO_MANIFEST_DIR"));
+    let text = std::fs::read_to_string(format!("{path}/cluster-{name}.json")).unwrap();
+    let mut run: Value = text.parse().unwrap();
+    run["expect"] = json!({"exemptions": true, "may-violate": ["acknowledged-writes-survive"]});
+    let folder = Folder::new("verdicts-cluster");
+    folder.file("s.json", &run.to_string());
+    folder
+}
+
+#[test]
+fn a_limit_of_redis_is_reported_with_its_source() {
+    for (name, source) in [
+        ("borrowed-epoch", "clusterProcessPacket"),
+        ("foreign-key-is-reported", "clusterSetMaster"),
+        ("late-disconnection", "clusterHandleSlaveFailover"),
+        ("migrate-times-out", "migrateCommand"),
+        ("old-copy-is-rewritten", "loadDataFromDisk"),
+        ("vote-after-restart", "clusterGenNodesDescription"),
+    ] {
+        assert_result(&with_case(name), "s.json", 0, source);
+    }
+    assert_result(
+        &Folder::new("verdicts-cluster"),
+        "rcl-config-epoch-collision",
+        0,
+        "WithoutConsensus",
+    );
+}
+
+#[test]
+fn a_known_limit_does_not_hide_a_mutant_in_the_same_run() {
+    let folder = with_case("vote-after-restart");
+    let why = "`no-vote-after-failover` was violated";
+    assert_result(&folder, "s.json --mutant vote-again-at-once", 1, why);
+}
+
+/// The facts and the flags of each of these mutants are consistent with its decision.
+#[test]
+fn a_decision_is_judged_by_messages_disks_and_time() {
+    let folder = Folder::new("verdicts-cluster");
+    for (scenario, mutant, why) in [
+        ("rcl-no-failover@other-master", "data-age-reset", "with data older than 5000 ms"),
+        ("rcl-replica-rank-delay", "ignore-offsets", "but its rank is 1"),
+        ("rcl-vote-conditions", "vote-delay-per-replica", "about the same master again"),
+        ("rcl-no-failover", "win-among-reachable", "with 1 of 3 votes"),
+        ("rcl-no-failover", "fail-among-reachable", "with reports from 1 of 3 masters"),
+        (
+            "rcl-async-failover-loses-writes@minority",
+            "redial-ends-silence",
+            "serves commands in a minority",
+        ),
+    ] {
+        assert_result(&folder, &format!("{scenario} --mutant {mutant}"), 1, why);
+    }
+}
+
+#[test]
+fn each_node_must_rejoin() {
+    let folder = with_case("rejoin");
+    assert_result(&folder, "s.json", 0, "held members-rejoin");
+    assert_result(&folder, "s.json --mutant keep-fail", 1, "still suspects node1");
+    assert_result(&folder, "s.json --mutant keep-old-link", 1, "does not receive the stream");
+}
+
+#[test]
+fn random_settings_allow_the_time_to_rejoin() {
+    // This seed draws delays beyond the node timeout.
+    let words = "redis-cluster-chaos --randomize --seed 4";
+    assert_result(&Folder::new("verdicts-cluster"), words, 0, "held members-rejoin");
+}
