@@ -1,12 +1,11 @@
 //! The protocol `redis-cluster`.
 
 use sim_engine::{
-    DiskSpec, Duration, Exemption, Invariant, InvariantInfo, Lexicon, Link, MutantInfo, NodeList,
-    Protocol, Recorded, Setting, SetupError,
+    DiskSpec, Duration, Invariant, InvariantInfo, Lexicon, Link, MutantInfo, NodeList, Protocol,
+    Recorded, Setting, SetupError,
 };
 
 use super::{invariants, layout, mutants, recorded};
-use crate::redis::invariants::ACKNOWLEDGED_WRITES;
 use crate::redis::state::Disk;
 use crate::redis::{RedisConfig, RedisNode, RedisReplication, RedisRole, nodes, random};
 
@@ -77,14 +76,6 @@ impl Protocol for RedisCluster {
         disk: DiskSpec,
     ) -> Result<Duration, &'static str> {
         invariants::recovery_time(config, link, disk)
-    }
-
-    fn exemptions(_: &RedisConfig, _: &[&str]) -> Vec<Exemption> {
-        vec![Exemption {
-            invariant: ACKNOWLEDGED_WRITES.name,
-            reason: "A master replies before it replicates or saves a write (Redis cluster \
-                     specification, Write safety).",
-        }]
     }
 
     fn subtitle(config: &RedisConfig) -> Vec<String> {
