@@ -41,7 +41,7 @@ pub enum Release {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum OwnerId {
-    /// A value that no other job has.
+    /// A value that no other job has. In Redis, each attempt has its own.
     Unique,
     /// The id of the thread, which is the same on all clients.
     Thread,
@@ -134,6 +134,11 @@ const TIME_MAX: Duration = Duration::secs(86_400);
 impl LockConfig {
     pub(super) fn expires(&self) -> bool {
         self.ttl > Duration::ZERO
+    }
+
+    /// Returns `true` if a release can delete the key or the row of another client.
+    pub(super) fn deletes_blindly(&self) -> bool {
+        self.release != Release::CompareAndDelete || self.owner_id != OwnerId::Unique
     }
 
     pub(super) fn renewals(&self) -> Option<Renewals> {

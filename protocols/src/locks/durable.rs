@@ -4,7 +4,7 @@ use std::fmt;
 
 use sim_engine::{Durable, Instant, Never, NodeId};
 
-use super::state::Owner;
+use super::state::{Owner, StoredKey};
 use crate::{redis, zab};
 
 /// The row of the lock in the database.
@@ -16,6 +16,12 @@ pub struct LockRow {
     /// The client that inserted it.
     pub(super) client: NodeId,
     pub(super) expires: Option<Instant>,
+}
+
+impl LockRow {
+    pub(super) const fn key(self) -> StoredKey {
+        StoredKey { client: self.client, owner: self.owner, expires: self.expires }
+    }
 }
 
 /// The last write that the store has accepted.

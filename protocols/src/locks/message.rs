@@ -2,7 +2,7 @@
 
 use sim_engine::{Duration, Payload};
 
-use super::state::{Owner, Request};
+use super::state::{Asked, Owner, Request, granted};
 use crate::redis::state::{Command, Entry, Reply};
 use crate::zab::{Call, Outcome, Path};
 use crate::{kit, redis, zab};
@@ -37,6 +37,32 @@ pub enum Message {
     )]
     #[message(meanings = it.meanings())]
     Zookeeper(zab::Message),
+}
+
+impl Message {
+    /// Returns the request for a key or a row in this message.
+    pub(super) fn asked(&self) -> Option<Asked> {
+        match *self {
+            Self::Command { number, request, owner } => {
+                Some(Asked { number, request, owner: Some(owner) })
+            }
+            Self::Redis(redis::Message::Command { number, ref command }) => {
+                Asked::of(number, command)
+            }
+            _ => None,
+        }
+    }
+
+    /// Returns `true` for a positive reply to this request of an owner.
+    pub(super) fn grants(&self, request: u64, owner: Owner) -> bool {
+        match self {
+            Self::Reply { number, row } => *number == request && row.is_some(),
+            Self::Redis(redis::Message::Reply { number, reply }) => {
+                *number == request && granted(reply, owner).is_some()
+            }
+            _ => false,
+        }
+    }
 }
 
 fn redis_kind(message: &redis::Message) -> &'static str {

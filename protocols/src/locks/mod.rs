@@ -43,8 +43,9 @@ pub use server::Server;
 pub use state::{Owner, Request};
 
 use sim_engine::{
-    Effects, Event, Exemption, Invariant, InvariantInfo, Lexicon, Meaning, MutantInfo, Never, Node,
-    NodeList, NodeView, Protocol, Setting, SetupError, Standing, StepContext,
+    DiskSpec, Duration, Effects, Event, Invariant, InvariantInfo, Lexicon, Link, Meaning,
+    MutantInfo, Never, Node, NodeList, NodeView, Protocol, Setting, SetupError, Standing,
+    StepContext,
 };
 
 use self::server::store;
@@ -147,8 +148,13 @@ impl Protocol for Locks {
         nodes::check(config.design, node_list)
     }
 
-    fn exemptions(config: &LockConfig, faults: &[&str]) -> Vec<Exemption> {
-        random::exemptions(config, faults)
+    fn recovery_time(
+        config: &LockConfig,
+        node_list: &NodeList<LockRole>,
+        link: &Link,
+        disk: DiskSpec,
+    ) -> Result<Duration, &'static str> {
+        invariants::Timing::new(config, node_list, link, disk).recovery_time()
     }
 
     fn subtitle(config: &LockConfig) -> Vec<String> {

@@ -12,6 +12,8 @@ pub(super) const NO_UNLOCK: Mutant = Mutant("redlock-partial-no-unlock");
 pub(super) const WATCH_ALL: Mutant = Mutant("zklock-watch-all");
 pub(super) const EVENT_MEANS_HELD: Mutant = Mutant("zklock-event-means-held");
 pub(super) const TOKEN_NOT_TRACKED: Mutant = Mutant("fence-geq-not-tracked");
+pub(super) const SHORT_SESSION: Mutant = Mutant("zklock-short-session");
+pub(super) const NO_REDIAL: Mutant = Mutant("lock-no-redial");
 
 const OF_OWNER: &[&str] = &["owner-release", "mutual-exclusion"];
 
@@ -23,7 +25,11 @@ pub(super) const ALL: &[MutantInfo] = &[
         &["lock-liveness", "owner-release"],
     ),
     bug(RENEW_UNCHECKED, "a watchdog extends the lock without comparing the owner", OF_OWNER),
-    bug(NO_ELAPSED, "the validity begins with the reply, not the request", &["mutual-exclusion"]),
+    bug(
+        NO_ELAPSED,
+        "the validity begins with the reply, not the request",
+        &["mutual-exclusion", "lock-validity"],
+    ),
     bug(NO_UNLOCK, "a failed attempt leaves its keys on the masters", &["lock-liveness"]),
     bug(WATCH_ALL, "each waiting client watches the lowest znode", &["no-herd-effect"]),
     bug(
@@ -35,5 +41,15 @@ pub(super) const ALL: &[MutantInfo] = &[
         TOKEN_NOT_TRACKED,
         "the store does not record the highest fencing token",
         &["fencing-order", "no-interleaved-writes"],
+    ),
+    bug(
+        SHORT_SESSION,
+        "a server expires sessions before the timeout that its client assumes",
+        &["mutual-exclusion"],
+    ),
+    bug(
+        NO_REDIAL,
+        "a client does not connect again to a server that it has lost",
+        &["clients-reconnect", "lock-liveness"],
     ),
 ];

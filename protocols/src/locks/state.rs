@@ -1,6 +1,6 @@
 //! The requests of a client for a key or a row, and their form in Redis and in SQL.
 
-use sim_engine::{Duration, Key, NodeId};
+use sim_engine::{Duration, Instant, Key, NodeId};
 
 use crate::redis::state::{Command, Reply, Value};
 
@@ -19,6 +19,40 @@ impl Owner {
     /// The client that drew this nonce.
     pub(super) fn client(self) -> Option<NodeId> {
         u16::try_from(self.0 >> 48).ok().filter(|_| self != Self::THREAD).map(NodeId::new)
+    }
+}
+
+/// The key or the row at a server.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) struct StoredKey {
+    /// The client that created it.
+    pub(super) client: NodeId,
+    pub(super) owner: Owner,
+    /// The time of day at which it expires.
+    pub(super) expires: Option<Instant>,
+}
+
+/// A request as it travels to a server.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Asked {
+    pub(super) number: u64,
+    pub(super) request: Request,
+    /// `None` if the command contains no owner.
+    pub(super) owner: Option<Owner>,
+}
+
+impl Asked {
+    /// Returns the request in a command of Redis that changes the lock.
+    pub(super) fn of(number: u64, command: &Command) -> Option<Self> {
+        let (request, value) = match *command {
+            Command::Set { value, expires, .. } => (Request::Create(expires), Some(value)),
+            Command::Expire(_, ttl) => (Request::Expire(ttl), None),
+            Command::CompareAndExpire(_, value, ttl) => (Request::ExpireOwn(ttl), Some(value)),
+            Command::Del(_) => (Request::Delete, None),
+            Command::CompareAndDelete(_, value) => (Request::DeleteOwn, Some(value)),
+            _ => return None,
+        };
+        Some(Self { number, request, owner: value.map(Owner::of) })
     }
 }
 

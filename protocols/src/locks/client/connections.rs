@@ -5,6 +5,7 @@ use sim_engine::{Event, Instant, NodeId};
 use crate::kit::{Connection, Servers};
 use crate::locks::config::Design;
 use crate::locks::message::Message;
+use crate::locks::mutants::NO_REDIAL;
 use crate::locks::roles::{Port, of_kind};
 use crate::locks::state::{Granted, Owner, Request, granted};
 use crate::locks::{Cx, LockNode, Out};
@@ -69,6 +70,9 @@ impl Connections {
 
     /// A link that has been silent for the whole timeout is replaced.
     fn send(&mut self, cx: &Cx<'_>, to: NodeId, message: Message, out: &mut Out) {
+        if cx.mutant(NO_REDIAL) && self.masters.contains(&to) && !self.links.contains_key(&to) {
+            return;
+        }
         let now = cx.monotonic();
         let (link, since) = self.links.entry(to).or_insert_with(|| (dial(cx, to, out), None));
         if since.take_if(|since| now.since(*since) >= cx.config().timeout).is_some() {

@@ -67,7 +67,7 @@ impl ExpiringLock {
 
     pub(super) fn step(
         &mut self,
-        cx: &Cx<'_>,
+        cx: &mut Cx<'_>,
         event: &Event<LockNode>,
         out: &mut Out,
     ) -> Option<Progress> {
@@ -79,7 +79,7 @@ impl ExpiringLock {
             return (result != Tally::Pending).then(|| self.conclude(cx, result, out))?;
         };
         match (alarm, self.phase) {
-            (Alarm::Retry, Phase::Acquire) => self.attempt(cx, out),
+            (Alarm::Retry, Phase::Acquire) => self.retry(cx, out),
             (Alarm::Watchdog, Phase::Hold) => self.renew(cx, out),
             (Alarm::Validity, _) => {
                 return Some(Progress::Lost { reason: "the validity has ended" });
@@ -105,6 +105,15 @@ impl ExpiringLock {
         let is_atomic = config.design != Design::SetnxExpire && !cx.mutant(TWO_STEP);
         self.began = cx.monotonic();
         self.send(cx, Request::Create((is_atomic && config.expires()).then_some(config.ttl)), out);
+    }
+
+    /// The `DEL` of a failed attempt can arrive late, so the next one has another value. A client
+    /// of the database deletes nothing, and recognizes its row by the same value.
+    fn retry(&mut self, cx: &mut Cx<'_>, out: &mut Out) {
+        if cx.config().owner_id == OwnerId::Unique && cx.config().design != Design::Database {
+            self.owner = Owner(cx.nonce());
+        }
+        self.attempt(cx, out);
     }
 
     fn renew(&mut self, cx: &Cx<'_>, out: &mut Out) {

@@ -152,11 +152,6 @@ impl Client {
         matches!(self.state, State::Holder { .. })
     }
 
-    /// The session, while the client is connected to ZooKeeper.
-    pub(super) fn session(&self) -> Option<crate::zab::Session> {
-        if let Lock::Queued(lock) = &self.lock { lock.session() } else { None }
-    }
-
     pub(super) fn standing(&self) -> Standing {
         let (role, class) = match self.state {
             State::Idle | State::Releasing => ("idle", RoleClass::Client),

@@ -14,7 +14,7 @@ use crate::locks::mutants::{EVENT_MEANS_HELD, WATCH_ALL};
 use crate::locks::server::Embedded;
 use crate::locks::state::key;
 use crate::locks::{Cx, LockNode, Out};
-use crate::zab::{Call, Command, Connector, Message, Outcome, Path, Session, WatchKind, ZabNode};
+use crate::zab::{Call, Command, Connector, Message, Outcome, Path, WatchKind, ZabNode};
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) struct QueuedLock {
@@ -83,11 +83,6 @@ impl QueuedLock {
             self.phase = Phase::Delete(own);
             self.call(cx, out);
         }
-    }
-
-    /// The session, while the client is connected.
-    pub(super) fn session(&self) -> Option<Session> {
-        self.connector().session().filter(|_| self.connector().is_connected())
     }
 
     fn connector(&self) -> &Connector {

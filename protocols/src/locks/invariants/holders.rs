@@ -1,106 +1,103 @@
-//! Which clients hold the lock, and which ones change it.
+//! At most one client holds the lock.
 
-use std::collections::BTreeSet;
+use sim_engine::{EventId, Invariant, InvariantInfo, Moment, NodeId, Violation};
 
-use sim_engine::{EventId, InvariantInfo, NodeId, Violation};
-
-use super::Look;
-use super::queue::Queue;
-use crate::kit::{Checked, FactInvariant, safety};
+use super::expiring::ExpiringLocks;
+use super::sessions::Sessions;
+use super::{Delivery, Look};
+use crate::kit::safety;
 use crate::locks::LockNode;
+use crate::locks::config::Design;
 use crate::locks::facts::Fact;
 use crate::vec_map::VecMap;
-use crate::zab::{self, Change, Session};
 
-const LATE_EXPIRY: &str = "the leader expires a session before its client notices a disconnection \
-                           (ZooKeeper, Programmer's Guide, Sessions)";
+pub(super) const INFO: InvariantInfo = safety(
+    "mutual-exclusion",
+    "at most one client holds the lock",
+    "no two clients believe at the same time that they hold the lock, even if one is paused",
+);
 
+/// Exercised whenever the lock passes to another client.
 #[derive(Debug, Default)]
 pub(super) struct MutualExclusion {
-    last: Option<(NodeId, EventId)>,
-    expired: BTreeSet<Session>,
+    /// The holders, with their acquisitions.
+    holders: VecMap<NodeId, EventId>,
+    latest: Option<NodeId>,
+    expiring: ExpiringLocks,
+    sessions: Sessions,
+    exercised: u64,
 }
 
 impl MutualExclusion {
-    /// Returns true if a client considers itself connected with a session that has expired.
-    fn has_missed_expiry(&self, node: Option<&LockNode>) -> bool {
-        let Some(LockNode::Client(client)) = node else { return false };
-        client.session().is_some_and(|session| self.expired.contains(&session))
-    }
-}
-
-impl FactInvariant<LockNode> for MutualExclusion {
-    const INFO: InvariantInfo = safety(
-        "mutual-exclusion",
-        "at most one client holds the lock",
-        "no two clients believe at the same time that they hold the lock, even if one is paused",
-    );
-
-    fn check(&mut self, fact: &Fact, event: EventId, look: &Look<'_>) -> Checked {
-        if let Fact::Zookeeper(zab::Fact::SessionExpired { client, session }) = *fact {
-            self.expired.insert(Session { client, number: session });
+    fn acquire(&mut self, event: EventId, look: &Look<'_>) -> Result<(), Violation> {
+        let new = look.node;
+        let has_sessions = look.config().design == Design::Zookeeper;
+        if has_sessions {
+            self.sessions.note_acquisition(new);
+        } else {
+            self.expiring.note_acquisition(look);
+            self.holders.keys().for_each(|holder| self.expiring.note_holder(*holder, look));
         }
-        let Fact::LockAcquired { .. } = fact else { return Ok(false) };
-        let earlier = self.last.replace((look.node, event));
-        let Some((other, acquired)) = earlier.filter(|(id, _)| *id != look.node) else {
-            return Ok(false);
-        };
-        if matches!(look.memory(other), Some(LockNode::Client(client)) if client.holds()) {
-            let [new, old] = [look.node, other].map(|id| look.node_list().name(id));
+        let is_passed = self.latest.replace(new).is_some_and(|latest| latest != new);
+        self.exercised += u64::from(is_passed || !self.holders.is_empty());
+        let violations = self.holders.iter().map(|(old, acquired)| {
+            let exemption = if has_sessions {
+                self.sessions.limit([*old, new], look)
+            } else {
+                self.expiring.limit([*old, new], look)
+            };
+            let [new, old] = [new, *old].map(|id| look.node_list().name(id));
             let why = format!("{new} acquires the lock while {old} holds it");
-            let is_late =
-                [look.node, other].iter().any(|id| self.has_missed_expiry(look.memory(*id)));
-            return Err(Violation::new(why, [acquired, event]).exempt_if(is_late, LATE_EXPIRY));
+            (*acquired, Violation { exemption, ..Violation::new(why, [*acquired, event]) })
+        });
+        // A known limit must not hide another cause. Otherwise the latest holder is named.
+        let worst = violations.max_by_key(|(acquired, it)| (it.exemption.is_none(), *acquired));
+        self.holders.insert(new, event);
+        worst.map_or(Ok(()), |(_, violation)| Err(violation))
+    }
+}
+
+impl Invariant<LockNode> for MutualExclusion {
+    fn name(&self) -> &'static str {
+        INFO.name
+    }
+
+    fn reads_deliveries(&self) -> bool {
+        true
+    }
+
+    fn delivered(&mut self, delivery: &Delivery<'_>) {
+        if delivery.config().design == Design::Zookeeper {
+            self.sessions.note_delivery(delivery);
+        } else {
+            self.expiring.note_delivery(delivery);
         }
-        Ok(true)
     }
-}
 
-#[derive(Debug, Default)]
-pub(super) struct OwnerRelease {
-    /// For each server, the client that created its key or row.
-    stored: VecMap<NodeId, (NodeId, EventId)>,
-    queue: Queue,
-}
-
-impl OwnerRelease {
-    /// The client that requested the deletion of a znode which is proposed in this step, and the
-    /// owner of that znode.
-    fn proposed_deletion(&self, fact: &Fact, look: &Look<'_>) -> Option<(NodeId, NodeId)> {
-        let Fact::Zookeeper(zab::Fact::Proposed { zxid, change: Change::Delete { path } }) = fact
-        else {
-            return None;
-        };
-        let LockNode::Server(server) = look.memory(look.node)? else { return None };
-        Some((server.zookeeper()?.client_of(*zxid)?, *self.queue.owners.get(path)?))
-    }
-}
-
-impl FactInvariant<LockNode> for OwnerRelease {
-    const INFO: InvariantInfo = safety(
-        "owner-release",
-        "only the owner changes a lock",
-        "only the client that created a key, a row or a znode deletes or extends it",
-    );
-
-    fn check(&mut self, fact: &Fact, event: EventId, look: &Look<'_>) -> Checked {
-        self.queue.update(fact, look);
-        let (by, (owner, stored)) = match (fact, self.stored.get(&look.node)) {
-            (Fact::LockStored { owner }, _) => {
-                self.stored.insert(look.node, (*owner, event));
-                return Ok(false);
+    fn look(&mut self, look: &Look<'_>) -> Result<(), Violation> {
+        if look.moment == Moment::Crash {
+            self.holders.remove(&look.node);
+        }
+        if look.config().design == Design::Zookeeper {
+            self.sessions.note_step(look);
+        } else {
+            self.expiring.note_step(look);
+        }
+        let mut result = Ok(());
+        for (event, fact) in look.facts() {
+            match fact {
+                Fact::LockAcquired { .. } => result = self.acquire(event, look),
+                Fact::LockReleased | Fact::LockLost { .. } => drop(self.holders.remove(&look.node)),
+                Fact::LockExpired { owner } if self.holders.contains_key(owner) => {
+                    self.expiring.note_holder(*owner, look);
+                }
+                _ => {}
             }
-            (Fact::LockDeleted { by, .. } | Fact::LockExtended { by, .. }, Some(it)) => (*by, *it),
-            _ => match self.proposed_deletion(fact, look) {
-                Some((by, owner)) => (by, (owner, event)),
-                None => return Ok(false),
-            },
-        };
-        if by == owner {
-            return Ok(true);
         }
-        let verb = if matches!(fact, Fact::LockExtended { .. }) { "extends" } else { "deletes" };
-        let [by, owner] = [by, owner].map(|id| look.node_list().name(id));
-        Err(Violation::new(format!("{by} {verb} the lock of {owner}"), [stored, event]))
+        result
+    }
+
+    fn exercised(&self) -> u64 {
+        self.exercised
     }
 }

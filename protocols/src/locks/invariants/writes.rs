@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use sim_engine::{EventId, InvariantInfo, NodeId, Violation};
 
 use super::Look;
+use super::limits::LATE_WRITE;
 use crate::kit::{Checked, FactInvariant, safety};
 use crate::locks::LockNode;
 use crate::locks::facts::Fact;
@@ -57,7 +58,9 @@ impl FactInvariant<LockNode> for NoInterleavedWrites {
             Some((_, other, earlier)) if !is_first => {
                 let [client, other] = [client, other].map(|id| look.node_list().name(id));
                 let why = format!("{client} overwrites what {other} wrote during its job");
-                Err(Violation::new(why, [earlier, event]))
+                // The write is late, or `mutual-exclusion` reports two holders.
+                let is_unfenced = !look.config().fencing;
+                Err(Violation::new(why, [earlier, event]).exempt_if(is_unfenced, LATE_WRITE))
             }
             other => Ok(other.is_some()),
         }

@@ -6,7 +6,7 @@ use super::Embedded;
 use crate::locks::durable::Disk;
 use crate::locks::facts::Fact;
 use crate::locks::message::Message;
-use crate::locks::state::{LOCK, Owner, key};
+use crate::locks::state::{LOCK, Owner, StoredKey, key};
 use crate::locks::{Cx, LockNode, Out};
 use crate::redis::state::{Item, Refusal, Reply};
 use crate::redis::{self, Instance, RedisNode};
@@ -35,8 +35,9 @@ impl RedisHost {
         self.redis.node.server()
     }
 
-    pub(super) fn lock(&self) -> Option<(NodeId, Option<Instant>)> {
-        self.known.map(|(owner, item)| (owner, expiry(item)))
+    pub(super) fn key(&self) -> Option<StoredKey> {
+        let (client, item) = self.known?;
+        Some(StoredKey { client, owner: Owner::of(item.value), expires: expiry(item) })
     }
 
     pub(super) fn step(&mut self, cx: &mut Cx<'_>, event: Event<LockNode>, out: &mut Out) {

@@ -7,12 +7,14 @@ pub(super) mod store;
 
 pub(super) use embedded::Embedded;
 
-use sim_engine::{Event, Instant, NodeId, RoleClass, Row, Standing, Tone};
+use sim_engine::{Duration, Event, Instant, NodeId, RoleClass, Row, Standing, Tone};
 
 use self::keys::RedisHost;
-use super::durable::Disk;
+use super::durable::{Disk, LockRow};
 use super::message::znode;
+use super::mutants::SHORT_SESSION;
 use super::roles::{LockRole, hue};
+use super::state::StoredKey;
 use super::{Cx, LockNode, Out};
 use crate::redis::Instance;
 use crate::zab::{self, Path, Tree, ZabNode};
@@ -47,7 +49,10 @@ impl Server {
             System::Database(disk) => database::step(disk, cx, &event, out),
             System::Redis(host) => host.step(cx, event, out),
             System::Zookeeper(server) => {
-                if let Some(event) = Embedded::<ZabNode>::event(event) {
+                if let Some(mut event) = Embedded::<ZabNode>::event(event) {
+                    if cx.mutant(SHORT_SESSION) {
+                        shorten_session(&mut event);
+                    }
                     server.step(cx, event, out);
                 }
             }
@@ -57,10 +62,15 @@ impl Server {
 
     /// The owner of the lock at this server, and the time of day at which it expires.
     pub(super) fn lock(&self) -> Option<(NodeId, Option<Instant>)> {
+        let of_key = self.key().map(|key| (key.client, key.expires));
+        of_key.or_else(|| self.queue().next().map(|(_, owner)| (owner, None)))
+    }
+
+    pub(super) fn key(&self) -> Option<StoredKey> {
         match &self.system {
-            System::Database(disk) => disk.row.map(|row| (row.client, row.expires)),
-            System::Redis(host) => host.lock(),
-            System::Zookeeper(_) => self.queue().next().map(|(_, owner)| (owner, None)),
+            System::Database(disk) => disk.row.map(LockRow::key),
+            System::Redis(host) => host.key(),
+            System::Zookeeper(_) => None,
         }
     }
 
@@ -105,5 +115,11 @@ impl Server {
             Row::plain("expires", time.as_deref().unwrap_or("never"))
         };
         vec![Row { tone: Tone::Settled(self.hue), ..Row::of_node("owner", owner, "") }, detail]
+    }
+}
+
+fn shorten_session(event: &mut Event<ZabNode>) {
+    if let Event::Received { message: zab::Message::Connect { timeout, .. }, .. } = event {
+        *timeout = Duration::nanos(timeout.as_nanos() * 2 / 5);
     }
 }

@@ -1,0 +1,107 @@
+//! What the servers have granted to each client, and until when, by the messages between them.
+
+use sim_engine::{Duration, Instant, Machine, NodeId};
+
+use super::{Delivery, Look};
+use crate::locks::config::Design;
+use crate::locks::state::{Owner, Request};
+use crate::vec_map::VecMap;
+
+/// Redis rounds both the time and the time to live down to milliseconds.
+const PRECISION: Duration = Duration::millis(2);
+
+/// A request that creates or extends the lock at one server.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Grant {
+    number: u64,
+    /// The true time at which it was sent.
+    pub(super) sent: Instant,
+    /// The monotonic clock of the client at that time.
+    clock: Instant,
+    /// The earliest end of the lock on that clock.
+    until: Instant,
+}
+
+/// The latest attempt of a client, and its renewals.
+#[derive(Debug)]
+pub(super) struct Claim {
+    /// The number of its first request.
+    attempt: u64,
+    pub(super) owner: Owner,
+    /// The latest request to each server.
+    requested: VecMap<NodeId, Grant>,
+    /// The latest request that each server has granted.
+    pub(super) granted: VecMap<NodeId, Grant>,
+}
+
+impl Claim {
+    /// The number of servers whose grants have not ended on the clock of the client.
+    fn valid_grants(&self, client: Machine) -> usize {
+        self.granted.keys().filter(|server| self.valid_grant(**server, client).is_some()).count()
+    }
+
+    pub(super) fn valid_grant(&self, server: NodeId, client: Machine) -> Option<Grant> {
+        self.granted.get(&server).copied().filter(|grant| client.monotonic < grant.until)
+    }
+
+    /// Returns `true` if the monotonic clock of the client has drifted since a granted request.
+    pub(super) fn has_drifted(&self, client: Machine, now: Instant) -> bool {
+        let differs = |grant: &Grant| client.monotonic.since(grant.clock) != now.since(grant.sent);
+        self.granted.values().any(differs)
+    }
+}
+
+#[derive(Debug, Default)]
+pub(super) struct Claims(VecMap<NodeId, Claim>);
+
+impl Claims {
+    pub(super) fn of(&self, client: NodeId) -> Option<&Claim> {
+        self.0.get(&client)
+    }
+
+    /// Returns `true` if too few grants of a client are valid on its own clock.
+    pub(super) fn is_overdue(&self, client: NodeId, look: &Look<'_>) -> bool {
+        let valid = self.of(client).map_or(0, |it| it.valid_grants(look.machine(client)));
+        let masters = || look.node_list().iter().filter(|(_, node)| node.role.is_master()).count();
+        valid == 0 || look.config().design == Design::Redlock && 2 * valid <= masters()
+    }
+
+    /// A restarted client numbers its requests from the beginning.
+    pub(super) fn forget(&mut self, client: NodeId) {
+        self.0.remove(&client);
+    }
+
+    pub(super) fn note_requests(&mut self, look: &Look<'_>) {
+        for (_, server, message) in look.sent() {
+            let Some(asked) = message.asked() else { continue };
+            let ttl = match asked.request {
+                Request::Create(_) => look.config().ttl,
+                Request::Expire(ttl) | Request::ExpireOwn(ttl) => ttl,
+                Request::Token | Request::Get | Request::Delete | Request::DeleteOwn => continue,
+            };
+            let number = asked.number;
+            if let (Request::Create(_), Some(owner)) = (asked.request, asked.owner)
+                && self.of(look.node).is_none_or(|claim| claim.attempt < number)
+            {
+                let (requested, granted) = Default::default();
+                self.0.insert(look.node, Claim { attempt: number, owner, requested, granted });
+            }
+            // A request of an earlier attempt can have waited for its link.
+            let claim = self.0.get_mut(&look.node).filter(|claim| claim.attempt <= number);
+            let Some(claim) = claim else { continue };
+            let clock = look.machine(look.node).monotonic;
+            let lasts = Duration::nanos(ttl.as_nanos().saturating_sub(PRECISION.as_nanos()));
+            let until = if look.config().expires() { clock + lasts } else { Instant::NEVER };
+            claim.requested.insert(server, Grant { number, sent: look.at, clock, until });
+        }
+    }
+
+    pub(super) fn note_reply(&mut self, delivery: &Delivery<'_>) {
+        if let Some(claim) = self.0.get_mut(&delivery.to)
+            && let Some(request) = claim.requested.get(&delivery.from)
+            && delivery.message.grants(request.number, claim.owner)
+        {
+            claim.granted.insert(delivery.from, *request);
+        }
+    }
+}

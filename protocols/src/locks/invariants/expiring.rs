@@ -1,0 +1,108 @@
+//! The cause of two holders of a lock that is a key or a row.
+//!
+//! Either one of them has outlasted its grants, or a server has lost a key that it had granted.
+
+use std::collections::BTreeSet;
+
+use sim_engine::{Moment, NodeId};
+
+use super::claims::Claims;
+use super::keys::{Keys, Removal};
+use super::limits::{CLOCK, FAILOVER, IGNORED_END, NO_OWNER_CHECK, PAUSE, RESTART};
+use super::{Delivery, Look};
+use crate::locks::config::Design;
+
+#[derive(Debug, Default)]
+pub(super) struct ExpiringLocks {
+    claims: Claims,
+    keys: Keys,
+    /// The holders that could have noticed the end of their grants.
+    negligent: BTreeSet<NodeId>,
+}
+
+impl ExpiringLocks {
+    pub(super) fn note_delivery(&mut self, delivery: &Delivery<'_>) {
+        self.claims.note_reply(delivery);
+        self.keys.note_command(delivery);
+    }
+
+    pub(super) fn note_step(&mut self, look: &Look<'_>) {
+        if look.moment == Moment::Crash {
+            self.claims.forget(look.node);
+        }
+        self.claims.note_requests(look);
+        self.keys.note_step(look);
+    }
+
+    /// Notes whether a client acquires the lock with grants that have ended.
+    pub(super) fn note_acquisition(&mut self, look: &Look<'_>) {
+        self.negligent.remove(&look.node);
+        if self.claims.is_overdue(look.node, look) {
+            self.negligent.insert(look.node);
+        }
+    }
+
+    /// Notes whether a holder runs after its grants have ended: a later pause does not excuse it.
+    pub(super) fn note_holder(&mut self, holder: NodeId, look: &Look<'_>) {
+        if self.claims.is_overdue(holder, look) && !look.machine(holder).was_stalled(look.at) {
+            self.negligent.insert(holder);
+        }
+    }
+
+    /// Returns the known limit that explains these two holders.
+    pub(super) fn limit(&self, holders: [NodeId; 2], look: &Look<'_>) -> Option<&'static str> {
+        let mut limit = None;
+        for holder in holders.into_iter().filter(|holder| self.claims.is_overdue(*holder, look)) {
+            limit = Some(self.limit_of_overdue(holder, look)?);
+        }
+        limit.or_else(|| self.limit_of_servers(holders, look))
+    }
+
+    fn limit_of_overdue(&self, holder: NodeId, look: &Look<'_>) -> Option<&'static str> {
+        if !look.config().stops_when_lost {
+            return Some(IGNORED_END);
+        }
+        if !self.negligent.contains(&holder) {
+            return Some(PAUSE);
+        }
+        // A timer keeps the rate that the clock had when it was set.
+        self.claims.of(holder)?.has_drifted(look.machine(holder), look.at).then_some(CLOCK)
+    }
+
+    /// Each server with valid grants for both holders must have had a cause to lose a key.
+    fn limit_of_servers(&self, holders: [NodeId; 2], look: &Look<'_>) -> Option<&'static str> {
+        let mut limit = None;
+        for server in look.node_list().ids() {
+            let has_granted = |holder: &NodeId| {
+                let claim = self.claims.of(*holder);
+                claim.and_then(|claim| claim.valid_grant(server, look.machine(*holder))).is_some()
+            };
+            if holders.iter().all(has_granted) {
+                let of_holder = |holder| self.limit_of_removal(server, holder, look);
+                limit = Some(holders.into_iter().find_map(of_holder)?);
+            }
+        }
+        // Otherwise different masters have granted the lock.
+        limit.or((look.config().design == Design::Replicated).then_some(FAILOVER))
+    }
+
+    fn limit_of_removal(
+        &self,
+        server: NodeId,
+        holder: NodeId,
+        look: &Look<'_>,
+    ) -> Option<&'static str> {
+        let config = look.config();
+        let claim = self.claims.of(holder)?;
+        let requested = claim.granted.get(&server)?.sent;
+        let has_wrong_clock = look.machine(server).had_clock_fault(requested)
+            || claim.has_drifted(look.machine(holder), look.at);
+        match self.keys.removal(server, holder, claim.owner)? {
+            Removal::Deleted => config.deletes_blindly().then_some(NO_OWNER_CHECK),
+            Removal::Replaced => (config.design == Design::Replicated).then_some(FAILOVER),
+            Removal::Crashed if config.design == Design::Database => None,
+            Removal::Crashed if config.restart_delay < config.longest_ttl() => Some(RESTART),
+            Removal::Crashed | Removal::Expired => has_wrong_clock.then_some(CLOCK),
+        }
+    }
+}

@@ -1,0 +1,104 @@
+//! How the key or the row of each client has left each server.
+
+use sim_engine::NodeId;
+
+use super::{Delivery, Look, server};
+use crate::locks::durable::LockRow;
+use crate::locks::roles::LockRole;
+use crate::locks::server::Server;
+use crate::locks::state::{Asked, Owner, Request, StoredKey};
+use crate::vec_map::VecMap;
+
+/// The reason why a server no longer has a key.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Removal {
+    /// The time of day of the server has passed its expiry.
+    Expired,
+    /// The command of a client has deleted it.
+    Deleted,
+    /// The server has crashed.
+    Crashed,
+    /// The data of a master has replaced it.
+    Replaced,
+}
+
+#[derive(Debug, Default)]
+pub(super) struct Keys {
+    /// The key of each server after its latest step.
+    stored: VecMap<NodeId, Option<StoredKey>>,
+    /// By server and client, the first removal since a command of that client changed the key.
+    removed: VecMap<(NodeId, NodeId), (Owner, Removal)>,
+    /// The command of the step that is about to be checked.
+    command: Option<Command>,
+}
+
+#[derive(Clone, Copy, Debug)]
+struct Command {
+    client: NodeId,
+    server: NodeId,
+    asked: Asked,
+}
+
+impl Keys {
+    pub(super) fn removal(&self, server: NodeId, client: NodeId, owner: Owner) -> Option<Removal> {
+        let (removed, how) = *self.removed.get(&(server, client))?;
+        (removed == owner).then_some(how)
+    }
+
+    pub(super) fn note_command(&mut self, delivery: &Delivery<'_>) {
+        self.command = delivery.message.asked().map(|asked| Command {
+            client: delivery.from,
+            server: delivery.to,
+            asked,
+        });
+    }
+
+    pub(super) fn note_step(&mut self, look: &Look<'_>) {
+        let id = look.node;
+        let command = self.command.take().filter(|command| command.server == id);
+        if !matches!(
+            look.node_list().node_spec(id).role,
+            LockRole::Redis(_) | LockRole::Database {}
+        ) {
+            return;
+        }
+        // A step that a crash interrupts can have granted a key that it never stored.
+        if look.memory(id).is_none()
+            && let Some(Command { client, asked, .. }) = command
+            && let (Request::Create(_), Some(owner)) = (asked.request, asked.owner)
+        {
+            self.removed.insert((id, client), (owner, Removal::Crashed));
+        }
+        let on_disk = || look.durable(id).row.map(LockRow::key);
+        let new = server(look.memory(id)).map_or_else(on_disk, Server::key);
+        let old = std::mem::replace(self.stored.entry(id).or_default(), new);
+        if old == new {
+            return;
+        }
+        if let Some(old) = old
+            && new.is_none_or(|new| (new.client, new.owner) != (old.client, old.owner))
+            && self.removal(id, old.client, old.owner).is_none()
+        {
+            let how = removal(old, command.map(|command| command.asked.request), look);
+            self.removed.insert((id, old.client), (old.owner, how));
+        }
+        if let Some(command) = command
+            && new.is_some_and(|new| new.client == command.client)
+        {
+            self.removed.remove(&(id, command.client));
+        }
+    }
+}
+
+fn removal(key: StoredKey, request: Option<Request>, look: &Look<'_>) -> Removal {
+    // A step that a crash interrupts has no memory either.
+    if look.memory(look.node).is_none() {
+        Removal::Crashed
+    } else if key.expires.is_some_and(|at| at <= look.machine(look.node).time_of_day) {
+        Removal::Expired
+    } else if matches!(request, Some(Request::Delete | Request::DeleteOwn)) {
+        Removal::Deleted
+    } else {
+        Removal::Replaced
+    }
+}

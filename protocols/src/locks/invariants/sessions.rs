@@ -1,0 +1,115 @@
+//! The cause of two holders in ZooKeeper: a session has expired, although both the leader and the
+//! client have kept their timeouts.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use sim_engine::{Duration, Instant, Moment, NodeId};
+
+use super::limits::{IGNORED_END, LATE_EXPIRY};
+use super::{Delivery, Look};
+use crate::locks::facts::Fact;
+use crate::locks::message::Message;
+use crate::vec_map::VecMap;
+use crate::zab::{self, PeerState, Session};
+
+#[derive(Debug, Default)]
+pub(super) struct Sessions {
+    connections: VecMap<NodeId, Connection>,
+    /// The session with which each client acquired the lock last.
+    holders: VecMap<NodeId, Session>,
+    /// The monotonic clock of each server at the last sign of life of each session.
+    signs: BTreeMap<(NodeId, Session), Instant>,
+    /// The same at its last start or election. A new leader grants each session its whole timeout.
+    elections: VecMap<NodeId, Instant>,
+    /// The sessions that a leader has expired after a whole timeout of silence.
+    expired: BTreeSet<Session>,
+}
+
+/// The last connection that a server has confirmed to a client.
+#[derive(Clone, Copy, Debug)]
+struct Connection {
+    server: NodeId,
+    session: Session,
+    /// The true time of the last message that the client has received.
+    heard: Instant,
+}
+
+impl Sessions {
+    pub(super) fn note_delivery(&mut self, delivery: &Delivery<'_>) {
+        let Message::Zookeeper(message) = delivery.message else { return };
+        let Delivery { from, to, at, .. } = *delivery;
+        if let Some(connection) = self.connections.get_mut(&to) {
+            connection.heard = at;
+        }
+        let alive = match message {
+            zab::Message::Connected { session: Some(session) } => {
+                self.connections
+                    .insert(to, Connection { server: from, session: *session, heard: at });
+                return;
+            }
+            zab::Message::PingReply { sessions } => sessions.as_slice(),
+            zab::Message::CreateSession { session, .. } | zab::Message::Revalidate { session } => {
+                std::slice::from_ref(session)
+            }
+            zab::Message::ClientPing | zab::Message::ClientRequest { .. } => {
+                let connection = self.connections.get(&from).filter(|it| it.server == to);
+                connection.map(|it| std::slice::from_ref(&it.session)).unwrap_or_default()
+            }
+            _ => return,
+        };
+        for session in alive {
+            self.signs.insert((to, *session), delivery.machine(to).monotonic);
+        }
+    }
+
+    pub(super) fn note_step(&mut self, look: &Look<'_>) {
+        let clock = || look.machine(look.node).monotonic;
+        if look.moment == Moment::Boot || look.sent().any(|(_, _, message)| is_vote(message)) {
+            self.elections.insert(look.node, clock());
+        }
+        for (_, fact) in look.facts() {
+            if let Fact::Zookeeper(zab::Fact::SessionExpired { client, session, .. }) = *fact {
+                let session = Session { client, number: session };
+                let sign = self.signs.get(&(look.node, session));
+                let since = sign.max(self.elections.get(&look.node)).copied().unwrap_or_default();
+                if clock().since(since) >= look.config().session_timeout() {
+                    self.expired.insert(session);
+                }
+            }
+        }
+    }
+
+    pub(super) fn note_acquisition(&mut self, client: NodeId) {
+        if let Some(connection) = self.connections.get(&client) {
+            self.holders.insert(client, connection.session);
+        }
+    }
+
+    /// Returns the known limit that explains these two holders.
+    pub(super) fn limit(&self, holders: [NodeId; 2], look: &Look<'_>) -> Option<&'static str> {
+        holders.into_iter().find_map(|holder| self.limit_of(holder, look))
+    }
+
+    fn limit_of(&self, holder: NodeId, look: &Look<'_>) -> Option<&'static str> {
+        self.expired.get(self.holders.get(&holder)?)?;
+        if !look.config().stops_when_lost {
+            return Some(IGNORED_END);
+        }
+        // A client gives up a server that is silent for two thirds of the timeout.
+        let patience = Duration::nanos(look.config().session_timeout().as_nanos() / 3 * 2);
+        let heard = self.connections.get(&holder)?.heard;
+        let machine = look.machine(holder);
+        let is_unaware = look.at.since(heard) <= patience
+            || machine.was_stalled(look.at)
+            || machine.had_clock_fault(heard);
+        is_unaware.then_some(LATE_EXPIRY)
+    }
+}
+
+/// Returns `true` for the vote of a server that looks for a leader.
+fn is_vote(message: &Message) -> bool {
+    matches!(
+        message,
+        Message::Zookeeper(zab::Message::Notification(vote)) if vote.state == PeerState::Looking
+    )
+}

@@ -1,0 +1,129 @@
+//! The times that a recovery needs, and the delays with which clients make progress.
+
+use std::collections::BTreeSet;
+
+use sim_engine::{DiskSpec, Duration, Link, NodeId, NodeList};
+
+use super::{Recovery, server};
+use crate::kit::{impairment, too_slow};
+use crate::locks::LockNode;
+use crate::locks::config::{Design, LockConfig};
+use crate::locks::roles::{LockRole, of_kind};
+use crate::redis::{Instance, MasterLink};
+
+/// A random offset and a random step together set a clock ahead by at most this time.
+const CLOCK_ERROR: Duration = Duration::secs(2);
+
+pub(super) const NO_LEADER: &str = "the servers have no common leader";
+
+/// The settings, with the delays after the faults.
+#[derive(Clone, Copy, Debug)]
+pub(in crate::locks) struct Timing<'a> {
+    config: &'a LockConfig,
+    clients: u64,
+    /// The longest time until a server replies.
+    trip: Duration,
+}
+
+impl<'a> Timing<'a> {
+    pub(in crate::locks) fn new(
+        config: &'a LockConfig,
+        node_list: &NodeList<LockRole>,
+        link: &Link,
+        disk: DiskSpec,
+    ) -> Self {
+        let waits_for_disk = match config.design {
+            Design::Database | Design::Replicated | Design::Zookeeper => true,
+            Design::SetnxExpire | Design::SetNxEx | Design::Redlock => {
+                config.redis.save > Duration::ZERO
+            }
+        };
+        // A sync can wait for an earlier one.
+        let sync = if waits_for_disk { disk.sync.longest() } else { Duration::ZERO };
+        let clients = of_kind(node_list, "client").map(|_| 1).sum();
+        Self { config, clients, trip: (link.delay.longest() + sync).times(2) }
+    }
+
+    pub(super) fn of(recovery: &Recovery<'a>) -> Self {
+        let link = recovery.usual_link();
+        Self::new(recovery.config(), recovery.node_list(), link, recovery.usual_disk())
+    }
+
+    /// The longest tolerated wait without a holder.
+    pub(super) fn wait_limit(self) -> Duration {
+        let attempt = self.config.retry + self.trip.times(3);
+        match self.config.design {
+            Design::Zookeeper => self.trip.times(20),
+            // Clients can split the masters among them several times in a row.
+            Design::Redlock => attempt.times(12),
+            _ => attempt.times(3) + self.config.timeout,
+        }
+    }
+
+    /// Returns the reason why the delays allow no progress, if so.
+    fn obstacle(self) -> Option<String> {
+        let Self { config, clients, trip } = self;
+        if config.design == Design::Zookeeper {
+            let third = Duration::nanos(config.session_timeout().as_nanos() / 3);
+            return too_slow("a connection", trip.times(4), third);
+        }
+        let contention = too_slow("an attempt of each client", trip.times(clients), config.retry);
+        too_slow("a request", trip.times(2), config.timeout)
+            .or(too_slow("an attempt", trip.times(4), config.ttl).filter(|_| config.expires()))
+            .or(contention.filter(|_| config.design == Design::Redlock))
+    }
+
+    /// The time for an election or a failover, for abandoned locks to expire, and for one wait.
+    pub(in crate::locks) fn recovery_time(self) -> Result<Duration, &'static str> {
+        if self.obstacle().is_some() {
+            return Err("messages or disks are too slow for the timeouts of the clients");
+        }
+        let config = self.config;
+        let sentinel = &config.redis.sentinel;
+        let change = match config.design {
+            Design::Zookeeper => config.zookeeper.sync_time() + config.zookeeper.init_time(),
+            Design::Replicated => sentinel.down_after + sentinel.failover_timeout.times(2),
+            _ => Duration::ZERO,
+        };
+        Ok(change.max(CLOCK_ERROR) + expiry_time(config) + self.wait_limit())
+    }
+}
+
+/// The time until all locks that faults have left behind are gone.
+pub(super) fn expiry_time(config: &LockConfig) -> Duration {
+    match config.design {
+        // The session of a crashed client expires, and the others connect again.
+        Design::Zookeeper => config.session_timeout().times(2),
+        _ => config.longest_ttl().max(config.restart_delay) + config.timeout.times(2),
+    }
+}
+
+/// Progress requires all servers, and delays within the timeouts.
+pub(super) fn suspension(recovery: &Recovery<'_>) -> Option<String> {
+    let all = recovery.node_list();
+    let is_needed = |id: &NodeId| {
+        recovery.is_up(*id) || !matches!(all.node_spec(*id).role, LockRole::Client(_))
+    };
+    impairment(recovery, &all.ids().filter(is_needed).collect::<Vec<_>>())
+        .or_else(|| Timing::of(recovery).obstacle())
+}
+
+/// Returns `true` during an election or a failover. Their protocols check that these end.
+pub(super) fn is_changing<'a>(
+    design: Design,
+    memories: impl Iterator<Item = (NodeId, Option<&'a LockNode>)>,
+) -> bool {
+    let mut servers = memories.filter_map(|(id, memory)| Some((id, server(memory)?)));
+    match design {
+        Design::Zookeeper => servers.any(|(_, server)| server.tree().is_none()),
+        Design::Replicated => {
+            let masters = servers.filter_map(|(id, server)| match server.redis()? {
+                Instance::Server(it) => Some(it.master().map_or(id, MasterLink::node)),
+                Instance::Sentinel(it) => Some(it.current_master()),
+                Instance::Member(_) => None,
+            });
+            masters.collect::<BTreeSet<_>>().len() > 1
+        }
+        _ => false,
+    }
+}
