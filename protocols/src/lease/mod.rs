@@ -23,14 +23,15 @@ pub use message::{Alarm, Fact, Item, Message, Miss};
 pub use server::{Cache, Issuer, Server};
 
 use sim_engine::{
-    Exemption, Invariant, InvariantInfo, Lexicon, Mutant, MutantInfo, NodeId, NodeList, Protocol,
-    Setting, SetupError, SetupPart,
+    DiskSpec, Duration, Invariant, InvariantInfo, Lexicon, Link, Mutant, MutantInfo, NodeId,
+    NodeList, Protocol, Setting, SetupError, SetupPart,
 };
 
 use crate::kit::{LeaseTerm, Machine, ServiceNode, bug, check_clients, only_node};
 
 const GRANT_AFTER_RECALL: Mutant = Mutant("lease-grant-after-recall");
 const GRANT_DURING_WRITE: Mutant = Mutant("lease-grant-during-write");
+const FIRST_INCARNATION: Mutant = Mutant("lease-cache-deaf-after-restart");
 
 /// The invariants that a stale read violates.
 const STALE: &[&str] = &["cache-consistency", "linearizability"];
@@ -58,6 +59,11 @@ impl Protocol for Lease {
             GRANT_DURING_WRITE,
             "the server grants new leases while a write waits",
             &["requests-answered"],
+        ),
+        bug(
+            FIRST_INCARNATION,
+            "a restarted cache takes all data for replies to its earlier incarnation",
+            &["caches-rejoin", "requests-answered"],
         ),
     ];
     const FACTS: &'static [&'static str] = Fact::NAMES;
@@ -89,9 +95,13 @@ impl Protocol for Lease {
         check_clients(node_list, LeaseRole::client)
     }
 
-    fn exemptions(config: &LeaseConfig, faults: &[&str]) -> Vec<Exemption> {
-        let Some(reason) = config.term().exemption(faults) else { return Vec::new() };
-        STALE.iter().map(|invariant| Exemption { invariant, reason }).collect()
+    fn recovery_time(
+        config: &LeaseConfig,
+        _: &NodeList<LeaseRole>,
+        link: &Link,
+        disk: DiskSpec,
+    ) -> Result<Duration, &'static str> {
+        invariants::progress(config, link, disk).recovery_time()
     }
 
     fn subtitle(config: &LeaseConfig) -> Vec<String> {

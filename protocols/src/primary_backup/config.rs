@@ -119,18 +119,16 @@ impl BackupConfig {
         Duration::nanos(self.lease_term.as_nanos() / 3)
     }
 
-    /// Returns the reason why a failover can lose acknowledged writes, if it can.
-    pub(super) fn loss(&self) -> Option<&'static str> {
-        match self.acknowledgment {
-            Acknowledgment::Async => Some("`async` acknowledges writes that no backup has"),
-            Acknowledgment::SemiSync if self.ack_timeout.is_some() => {
-                Some("`semi-sync` falls back to `async` (MySQL: `rpl_semi_sync_source_timeout`)")
+    /// Returns `true` if a failover can lose a write that a client has seen.
+    pub(super) fn can_lose_writes(&self) -> bool {
+        let loses_acknowledged = match self.acknowledgment {
+            Acknowledgment::Async => true,
+            Acknowledgment::SemiSync => {
+                self.ack_timeout.is_some() || self.promotion == Promotion::Reachable
             }
-            Acknowledgment::SemiSync if self.promotion == Promotion::Reachable => {
-                Some("the reachable servers need not include one that has the write")
-            }
-            Acknowledgment::SemiSync | Acknowledgment::FullSync => None,
-        }
+            Acknowledgment::FullSync => false,
+        };
+        loses_acknowledged || self.wait_point == WaitPoint::AfterCommit
     }
 
     pub(super) fn check(&self) -> Result<(), String> {

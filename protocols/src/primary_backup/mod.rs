@@ -20,7 +20,7 @@
 
 mod config;
 mod facts;
-mod invariants;
+pub(crate) mod invariants;
 mod message;
 mod mutants;
 mod server;
@@ -33,11 +33,11 @@ pub use server::{Manager, Replica, Server};
 pub use state::{Change, Disk, Position, View};
 
 use sim_engine::{
-    Exemption, Invariant, InvariantInfo, Lexicon, MutantInfo, NodeList, Protocol, Setting,
-    SetupError, SetupPart,
+    DiskSpec, Duration, Invariant, InvariantInfo, Lexicon, Link, MutantInfo, NodeList, Protocol,
+    Setting, SetupError, SetupPart,
 };
 
-use crate::kit::{LINEARIZABILITY, ServiceNode, check_clients, of_kind, only_node};
+use crate::kit::{ServiceNode, check_clients, of_kind, only_node};
 
 /// A server, the manager or a client.
 pub type BackupNode = ServiceNode<Server>;
@@ -101,18 +101,13 @@ impl Protocol for PrimaryBackup {
         check_clients(node_list, BackupRole::client)
     }
 
-    fn exemptions(config: &BackupConfig, faults: &[&str]) -> Vec<Exemption> {
-        let unlimited = "without a lease, a primary serves until it learns of its successor";
-        let overlap = if config.leases { config.term().exemption(faults) } else { Some(unlimited) };
-        let phantom = (config.wait_point == WaitPoint::AfterCommit)
-            .then_some("reads return writes that a failover can lose (MySQL: `AFTER_COMMIT`)");
-        let reasons = [
-            (invariants::SINGLE_PRIMARY.name, overlap),
-            (invariants::WRITES_SURVIVE.name, config.loss()),
-            (LINEARIZABILITY.name, overlap.or(config.loss()).or(phantom)),
-        ];
-        let exempt = |(invariant, why): (_, Option<_>)| Some(Exemption { invariant, reason: why? });
-        reasons.into_iter().filter_map(exempt).collect()
+    fn recovery_time(
+        config: &BackupConfig,
+        _: &NodeList<BackupRole>,
+        link: &Link,
+        disk: DiskSpec,
+    ) -> Result<Duration, &'static str> {
+        invariants::progress(config, link, disk).recovery_time()
     }
 
     fn subtitle(config: &BackupConfig) -> Vec<String> {

@@ -6,8 +6,8 @@ use sim_engine::{Event, Instant, Key, NodeId, Operation};
 
 use super::{Cx, Out, Server, respond};
 use crate::kit::{Answer, EventOf, Request, only_node};
-use crate::lease::GRANT_AFTER_RECALL;
 use crate::lease::message::{Alarm, Fact, Item, Message, Miss};
+use crate::lease::{FIRST_INCARNATION, GRANT_AFTER_RECALL};
 
 /// A cache.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -48,6 +48,7 @@ impl Cache {
         let Event::Message { from, message } = event else { return };
         match message {
             Message::Request(request) => self.on_request(cx, from, request, out),
+            Message::Data { .. } if cx.mutant(FIRST_INCARNATION) && cx.incarnation() > 0 => {}
             // An earlier incarnation may have released the lease.
             Message::Data { miss, item, lease } if miss.incarnation == cx.incarnation() => {
                 respond(miss.client, &miss.request, item.value.clone(), out);

@@ -2,8 +2,12 @@
 
 use std::collections::BTreeMap;
 
-use sim_engine::{End, Ending, Invariant, Look, Meaning, Operation, Reads, Recovery, Violation};
+use sim_engine::{
+    Delivery, End, Ending, EventId, Invariant, Key, Look, Meaning, Operation, Reads, Recovery,
+    Violation,
+};
 
+use super::failovers::Failovers;
 use super::{CATCH_UP, WRITES_SURVIVE};
 use crate::kit::{Recovers, RecoveryInvariant, of_kind};
 use crate::primary_backup::BackupNode;
@@ -13,8 +17,18 @@ use crate::primary_backup::state::number;
 /// Also counts the lost writes.
 #[derive(Debug, Default)]
 pub(super) struct WritesSurvive {
+    failovers: Failovers,
     acknowledged: u64,
     lost: u64,
+}
+
+/// An acknowledged write that the latest primary lacks.
+#[derive(Clone, Copy, Debug)]
+struct Lost {
+    key: Key,
+    value: i64,
+    reply: EventId,
+    limit: Option<&'static str>,
 }
 
 impl Invariant<BackupNode> for WritesSurvive {
@@ -22,11 +36,22 @@ impl Invariant<BackupNode> for WritesSurvive {
         WRITES_SURVIVE.name
     }
 
-    fn reads(&self, _: &BackupConfig) -> Reads {
-        Reads::NOTHING
+    fn reads(&self, config: &BackupConfig) -> Reads {
+        if config.can_lose_writes() { Reads::MESSAGES.and(Reads::DISKS) } else { Reads::NOTHING }
     }
 
-    fn look(&mut self, _: &Look<'_, BackupNode>) -> Result<(), Violation> {
+    fn reads_deliveries(&self) -> bool {
+        true
+    }
+
+    fn delivered(&mut self, delivery: &Delivery<'_, BackupNode>) {
+        if delivery.config().can_lose_writes() {
+            self.failovers.note_delivery(delivery);
+        }
+    }
+
+    fn look(&mut self, look: &Look<'_, BackupNode>) -> Result<(), Violation> {
+        self.failovers.note_step(look);
         Ok(())
     }
 
@@ -44,18 +69,23 @@ impl Invariant<BackupNode> for WritesSurvive {
             let reply = record.ended.as_ref().filter(|it| matches!(it.ending, Ending::Ok(_)));
             if let (Operation::Write { key, value }, Some(reply)) = (record.operation, reply) {
                 self.acknowledged += 1;
-                match stored.get_mut(&(key, value)) {
-                    Some(copies @ 1..) => *copies -= 1,
-                    _ => lost.push((key, value, reply.event)),
+                if let Some(copies @ 1..) = stored.get_mut(&(key, value)) {
+                    *copies -= 1;
+                } else {
+                    let exposed = self.failovers.exposed(record, end.config()).next();
+                    let limit = exposed.map(|write| write.limit);
+                    lost.push(Lost { key, value, reply: reply.event, limit });
                 }
             }
         }
         self.lost = number(&lost);
-        let Some((key, value, event)) = lost.first() else { return Ok(()) };
+        // A known limit must not hide another cause.
+        let first = lost.iter().min_by_key(|write| write.limit.is_some());
+        let Some(&Lost { key, value, reply, limit }) = first else { return Ok(()) };
         let (name, n, all) = (end.node_list().name(primary), self.lost, self.acknowledged);
         let more = if n > 1 { format!(" and {} more", n - 1) } else { String::new() };
         let why = format!("{name} lacks {n} of {all} acknowledged writes: {key}={value}{more}");
-        Err(Violation::new(why, [*event]))
+        Err(Violation { exemption: limit, ..Violation::new(why, [reply]) })
     }
 
     fn meanings(&self) -> Vec<Meaning> {

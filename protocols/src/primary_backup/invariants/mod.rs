@@ -1,20 +1,26 @@
 //! The invariants.
 
+pub(crate) mod drift;
+mod failovers;
+mod history;
 mod logs;
+mod mandates;
 mod primaries;
+pub(crate) mod progress;
+pub(crate) mod stale_reads;
 
-use history_checkers::Model;
-use sim_engine::{Invariant, InvariantInfo, NodeId, Recovery};
+use sim_engine::{DiskSpec, Invariant, InvariantInfo, Link, NodeId, Recovery};
 
+use self::progress::{Progress, longest_round};
 use super::BackupNode;
-use super::config::Shipping;
+use super::config::{BackupConfig, Shipping};
 use crate::kit::{
-    LINEARIZABILITY, LinearizableHistory, REQUESTS_ANSWERED, RecoveringService, RequestsAnswered,
-    boxed, each_recovery, impairment, liveness, reply_limit, round_trip, safety, servers, too_slow,
+    LINEARIZABILITY, REQUESTS_ANSWERED, RecoveringService, RequestsAnswered, boxed, each_recovery,
+    impairment, liveness, safety, servers, too_slow,
 };
 use crate::primary_backup::server::Server;
 
-pub(super) const SINGLE_PRIMARY: InvariantInfo = safety(
+const SINGLE_PRIMARY: InvariantInfo = safety(
     "single-primary",
     "at most one primary at any instant",
     "no two servers accept requests as primary at the same instant of true time",
@@ -24,7 +30,7 @@ const FENCING: InvariantInfo = safety(
     "backups reject earlier epochs",
     "a server that has sent a message of an epoch confirms no entries to an earlier primary",
 );
-pub(super) const WRITES_SURVIVE: InvariantInfo = safety(
+const WRITES_SURVIVE: InvariantInfo = safety(
     "acknowledged-writes-survive",
     "acknowledged writes survive",
     "a write that a client saw succeed is on the disk of the latest primary at the end",
@@ -43,25 +49,31 @@ pub(super) fn all() -> Vec<Box<dyn Invariant<BackupNode>>> {
         boxed::<_, primaries::SinglePrimary>(),
         boxed::<_, primaries::Fencing>(),
         boxed::<_, logs::WritesSurvive>(),
-        Box::new(LinearizableHistory::new(Model::Register, &[])),
+        boxed::<_, history::Linearizable>(),
         each_recovery::<_, logs::CatchUp>(),
         boxed::<_, RequestsAnswered<BackupNode>>(),
     ]
 }
 
-/// Progress requires the manager and all servers, and renewals that arrive within the term.
+/// Progress requires renewals that arrive within the term.
+pub(super) fn progress(config: &BackupConfig, link: &Link, disk: DiskSpec) -> Progress {
+    let round = longest_round(link, disk);
+    let renewal = config.heartbeat_interval() + round.times(2);
+    let shipping = config.shipping_interval.times(u64::from(config.shipping != Shipping::Push));
+    let write = shipping + round.times(3);
+    let failover = config.term().with_margin() + renewal.times(2) + config.shipping_interval;
+    Progress {
+        obstacle: too_slow("a renewal", renewal, config.lease_term)
+            .or_else(|| too_slow("a write", write, config.client_give_up)),
+        reply: failover + config.client_retry.times(3) + write.times(2),
+    }
+}
+
+/// Progress requires the manager and all servers.
 impl RecoveringService for Server {
     fn suspension(recovery: &Recovery<'_, BackupNode>) -> Option<String> {
         let all: Vec<NodeId> = servers(recovery.node_list()).collect();
-        let (config, round) = (recovery.config(), round_trip(recovery));
-        let renewal = config.heartbeat_interval() + round.times(2);
-        let shipping = config.shipping_interval.times(u64::from(config.shipping != Shipping::Push));
-        let write = shipping + round.times(3);
-        let failover = config.term().with_margin() + renewal.times(2) + config.shipping_interval;
-        let reply = failover + config.client_retry.times(3) + write.times(2);
-        impairment(recovery, &all)
-            .or_else(|| too_slow("a renewal", renewal, config.lease_term))
-            .or_else(|| too_slow("a write", write, config.client_give_up))
-            .or_else(|| too_slow("a reply", reply, reply_limit(recovery)))
+        let progress = progress(recovery.config(), recovery.usual_link(), recovery.usual_disk());
+        impairment(recovery, &all).or_else(|| progress.suspension(recovery))
     }
 }

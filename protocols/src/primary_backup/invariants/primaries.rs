@@ -1,9 +1,12 @@
 //! Invariants about an old and a new primary.
 
 use sim_engine::{
-    Duration, End, EventId, Instant, Invariant, Look, NodeId, NodeList, Payload, Reads, Violation,
+    Delivery, Duration, End, EventId, Instant, Invariant, Look, NodeId, NodeList, Payload, Reads,
+    Violation,
 };
 
+use super::drift::Reading;
+use super::mandates::Mandates;
 use super::{FENCING, SINGLE_PRIMARY};
 use crate::primary_backup::BackupNode;
 use crate::primary_backup::config::{BackupConfig, BackupRole};
@@ -17,8 +20,8 @@ use crate::vec_map::VecMap;
 #[derive(Debug, Default)]
 pub(super) struct SinglePrimary {
     primaries: VecMap<NodeId, Serving>,
-    /// The server that became primary last, with the true time and the event.
-    latest: Option<(NodeId, Instant, EventId)>,
+    latest: Option<Latest>,
+    mandates: Mandates,
     /// The number of requests that each server had accepted at its latest step.
     requests: VecMap<NodeId, u64>,
     exercised: u64,
@@ -43,21 +46,44 @@ impl Serving {
     }
 }
 
+/// The server that became primary last.
+#[derive(Clone, Copy, Debug)]
+struct Latest {
+    server: NodeId,
+    /// The true time.
+    since: Instant,
+    event: EventId,
+    /// The known limit that let it begin although it already had a successor.
+    limit: Option<&'static str>,
+}
+
+/// A server has acted as primary until a true time.
+#[derive(Clone, Copy, Debug)]
+struct Acted {
+    server: NodeId,
+    until: Instant,
+    witness: EventId,
+    /// The time on its clock until which it claims or uses its lease.
+    claim: Instant,
+}
+
 impl SinglePrimary {
-    /// Checks that no other server became primary before `old` stopped, at the true time `until`.
+    /// Checks that no other server became primary before `old` stopped.
     fn check(
         &self,
+        old: Acted,
         node_list: &NodeList<BackupRole>,
-        old: NodeId,
-        until: Instant,
-        witness: EventId,
+        config: &BackupConfig,
+        read: impl Fn(NodeId) -> Reading,
     ) -> Result<(), Violation> {
-        let successor = self.latest.filter(|(new, since, _)| *new != old && *since < until);
-        let Some((new, since, event)) = successor else { return Ok(()) };
-        let [old, new] = [old, new].map(|id| node_list.name(id));
-        let overlap = until - since;
+        let successor = self.latest.filter(|new| new.server != old.server && new.since < old.until);
+        let Some(new) = successor else { return Ok(()) };
+        let exemption = new.limit.or(self.mandates.limit(old.server, old.claim, config, read));
+        let overlap = old.until - new.since;
+        let witness = [new.event, old.witness];
+        let [old, new] = [old.server, new.server].map(|id| node_list.name(id));
         let why = format!("{old} is still primary {overlap} after {new} became primary");
-        Err(Violation::new(why, [event, witness]))
+        Err(Violation { exemption, ..Violation::new(why, witness) })
     }
 }
 
@@ -66,16 +92,30 @@ impl Invariant<BackupNode> for SinglePrimary {
         SINGLE_PRIMARY.name
     }
 
+    fn reads_deliveries(&self) -> bool {
+        true
+    }
+
+    fn delivered(&mut self, delivery: &Delivery<'_, BackupNode>) {
+        self.mandates.note_delivery(delivery);
+    }
+
     fn look(&mut self, look: &Look<'_, BackupNode>) -> Result<(), Violation> {
         let Look { node, at, event, .. } = *look;
+        let read = |id| Reading::new(look.at, look.machine(id));
+        let check = |all: &Self, until, claim| {
+            let acted = Acted { server: node, until, witness: event, claim };
+            all.check(acted, look.node_list(), look.config(), read)
+        };
         let Some(Server::Replica(server)) = look.memory(node).and_then(BackupNode::server) else {
             let Some(last) = self.primaries.remove(&node) else { return Ok(()) };
-            return self.check(look.node_list(), node, last.certain_until(at), event);
+            return check(self, last.certain_until(at), last.until);
         };
-        if self.requests.insert(node, server.requests()).unwrap_or(0) < server.requests() {
-            self.check(look.node_list(), node, at, event)?;
-        }
-        let (clock, last) = (server.clock, self.primaries.get(&node).copied());
+        let clock = server.clock;
+        let has_accepted =
+            self.requests.insert(node, server.requests()).unwrap_or(0) < server.requests();
+        let accepted = if has_accepted { check(self, at, clock) } else { Ok(()) };
+        let last = self.primaries.get(&node).copied();
         // A write that becomes durable does not read the clock.
         let at = last.filter(|last| last.clock == clock).map_or(at, |last| last.at);
         match server.serves_until {
@@ -83,23 +123,30 @@ impl Invariant<BackupNode> for SinglePrimary {
             None => self.primaries.remove(&node),
         };
         let Some(last) = last else {
-            if server.serves_until.is_some() {
-                let previous = self.latest.replace((node, at, event));
-                self.exercised += u64::from(previous.is_some_and(|(other, ..)| other != node));
+            if let Some(until) = server.serves_until {
+                let limit = self.mandates.limit(node, until, look.config(), read);
+                let previous =
+                    self.latest.replace(Latest { server: node, since: at, event, limit });
+                self.exercised += u64::from(previous.is_some_and(|other| other.server != node));
             }
-            return Ok(());
+            return accepted;
         };
+        accepted?;
         // The slowest possible clock has half the true rate.
         let factor = if server.serves_until.is_some() { 0 } else { 2 };
         let stopped_for = clock.since(last.until.min(clock)).times(factor);
         let until = Instant::from_nanos(at.nanos().saturating_sub(stopped_for.as_nanos()));
-        self.check(look.node_list(), node, until.max(last.certain_until(at)), event)
+        check(self, until.max(last.certain_until(at)), last.until)
     }
 
     fn at_end(&mut self, end: &End<'_, BackupNode>) -> Result<(), Violation> {
-        self.primaries.iter().try_for_each(|(old, last)| {
-            self.check(end.node_list(), *old, last.certain_until(end.at), last.event)
-        })
+        let read = |id| Reading::new(end.at, end.machine(id));
+        let violations = self.primaries.iter().filter_map(|(&server, last)| {
+            let until = last.certain_until(end.at);
+            let acted = Acted { server, until, witness: last.event, claim: last.until };
+            self.check(acted, end.node_list(), end.config(), read).err()
+        });
+        violations.min_by_key(|violation| violation.exemption.is_some()).map_or(Ok(()), Err)
     }
 
     fn exercised(&self) -> u64 {

@@ -141,6 +141,11 @@ impl Manager {
         out.send(primary, grant);
     }
 
+    /// Returns `true` during the failover to this epoch.
+    pub(in crate::primary_backup) fn is_choosing(&self, epoch: u64) -> bool {
+        self.disk.view.epoch == epoch && self.disk.view.primary.is_none()
+    }
+
     pub(super) fn standing(&self) -> Standing {
         let epoch = self.disk.view.epoch;
         Standing { role: "manager", class: RoleClass::Observer, leads: false, epoch }

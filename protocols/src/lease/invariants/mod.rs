@@ -1,0 +1,59 @@
+//! The invariants.
+
+mod hits;
+mod reads;
+mod rejoin;
+
+use sim_engine::{DiskSpec, Invariant, InvariantInfo, Link, NodeId, Recovery};
+
+use super::LeaseNode;
+use super::config::LeaseConfig;
+use crate::kit::{
+    LINEARIZABILITY, REQUESTS_ANSWERED, RecoveringService, RequestsAnswered, boxed, impairment,
+    liveness, safety, servers, too_slow,
+};
+use crate::lease::server::Server;
+use crate::primary_backup::invariants::progress::{Progress, longest_round};
+
+const CONSISTENCY: InvariantInfo = safety(
+    "cache-consistency",
+    "caches return no stale data",
+    "a value that a cache returns under a lease is on the disk of the server at that instant",
+);
+const CACHES_REJOIN: InvariantInfo = liveness(
+    "caches-rejoin",
+    "caches serve reads after recovery",
+    "after faults end, each cache that receives reads returns values",
+);
+
+pub(super) const INFO: &[InvariantInfo] =
+    &[CONSISTENCY, LINEARIZABILITY, REQUESTS_ANSWERED, CACHES_REJOIN];
+
+pub(super) fn all() -> Vec<Box<dyn Invariant<LeaseNode>>> {
+    vec![
+        boxed::<_, reads::Consistency>(),
+        boxed::<_, reads::Linearizable>(),
+        boxed::<_, RequestsAnswered<LeaseNode>>(),
+        boxed::<_, rejoin::CachesRejoin>(),
+    ]
+}
+
+/// Progress requires clients that wait until the leases on a key are recalled or have ended.
+pub(super) fn progress(config: &LeaseConfig, link: &Link, disk: DiskSpec) -> Progress {
+    let round = longest_round(link, disk);
+    let write = config.term().with_margin() + round.times(2);
+    let usual_write = if config.recalls { write.min(round.times(3)) } else { write };
+    Progress {
+        obstacle: too_slow("a redirect", round, config.client_retry)
+            .or_else(|| too_slow("a write", usual_write, config.client_give_up)),
+        reply: write.times(2) + config.client_retry,
+    }
+}
+
+impl RecoveringService for Server {
+    fn suspension(recovery: &Recovery<'_, LeaseNode>) -> Option<String> {
+        let all: Vec<NodeId> = servers(recovery.node_list()).collect();
+        let progress = progress(recovery.config(), recovery.usual_link(), recovery.usual_disk());
+        impairment(recovery, &all).or_else(|| progress.suspension(recovery))
+    }
+}

@@ -1,0 +1,77 @@
+//! The epochs and leases that have reached the servers, and why a deposed primary still serves.
+
+use std::collections::BTreeMap;
+
+use sim_engine::{Delivery, Instant, NodeId};
+
+use super::drift::{DRIFT, LeaseClocks, LeaseRequest, Reading, Readings};
+use crate::primary_backup::BackupNode;
+use crate::primary_backup::config::BackupConfig;
+use crate::primary_backup::message::Message;
+use crate::primary_backup::state::View;
+use crate::vec_map::VecMap;
+
+const NO_LEASE: &str = "without a lease, a primary serves until it learns of its successor";
+
+#[derive(Debug, Default)]
+pub(super) struct Mandates {
+    clocks: LeaseClocks,
+    /// The primary of each epoch.
+    pub(super) primaries: BTreeMap<u64, NodeId>,
+    /// The last epoch of which each server is primary.
+    epochs: VecMap<NodeId, u64>,
+    /// The granted request of each server whose lease ends last.
+    leases: VecMap<NodeId, LeaseRequest>,
+}
+
+impl Mandates {
+    pub(super) fn note_delivery(&mut self, delivery: &Delivery<'_, BackupNode>) {
+        let Delivery { from, to, at, .. } = *delivery;
+        let term = delivery.config().term();
+        let now = || Reading::new(at, delivery.machine(to));
+        match delivery.message {
+            Message::Heartbeat(status) | Message::Renew(status) | Message::Report(status) => {
+                let sent = status.sent;
+                let request = LeaseRequest { holder: from, issuer: to, sent, arrived: now() };
+                self.clocks.note_request(request, term);
+                self.clocks.note_reading(to, request.arrived, term);
+                self.clocks.note_reading(from, Reading::new(at, delivery.machine(from)), term);
+            }
+            Message::View(view) | Message::Promote(view) => self.note_view(to, view),
+            Message::Grant { view, requested } => {
+                self.note_view(to, view);
+                let is_later = self.leases.get(&to).is_none_or(|lease| lease.sent < *requested);
+                self.leases.extend(
+                    self.clocks.request(to, *requested).filter(|_| is_later).map(|it| (to, it)),
+                );
+            }
+            _ => {}
+        }
+    }
+
+    fn note_view(&mut self, server: NodeId, view: &View) {
+        if view.primary == Some(server) && self.epochs.get(&server) < Some(&view.epoch) {
+            self.epochs.insert(server, view.epoch);
+            self.primaries.insert(view.epoch, server);
+        }
+    }
+
+    /// If a server has a successor, returns the known limit that lets it serve `until` this time of
+    /// its clock. `read` returns the clock of a node.
+    pub(super) fn limit(
+        &self,
+        server: NodeId,
+        until: Instant,
+        config: &BackupConfig,
+        read: impl Fn(NodeId) -> Reading,
+    ) -> Option<&'static str> {
+        self.primaries.range(self.epochs.get(&server)? + 1..).next()?;
+        if !config.leases {
+            return Some(NO_LEASE);
+        }
+        let lease = *self.leases.get(&server)?;
+        let now = Readings { holder: read(server), issuer: read(lease.issuer) };
+        let keeps_term = until <= lease.sent + config.lease_term;
+        (keeps_term && self.clocks.has_drifted(lease, now, config.term())).then_some(DRIFT)
+    }
+}
