@@ -148,8 +148,9 @@ pub use state::{
 };
 
 use sim_engine::{
-    Detail, Effects, Event, Exemption, Invariant, InvariantInfo, Lexicon, MutantInfo, Never,
-    NodeList, NodeView, Protocol, Setting, SetupError, SetupPart, Standing, StepContext,
+    Detail, DiskSpec, Duration, Effects, Event, Exemption, Invariant, InvariantInfo, Lexicon, Link,
+    MutantInfo, Never, NodeList, NodeView, Protocol, Setting, SetupError, SetupPart, Standing,
+    StepContext,
 };
 
 use crate::kit::{APPEND, ClientOptions, ClientTimes, LOCKS, Only, Service, ServiceNode, ToDetail};
@@ -285,6 +286,15 @@ impl Protocol for TwoPhaseCommit {
         roles::check(node_list, durables)
     }
 
+    fn recovery_time(
+        config: &Config,
+        node_list: &NodeList<CommitRole>,
+        link: &Link,
+        disk: DiskSpec,
+    ) -> Result<Duration, &'static str> {
+        Ok(invariants::decision_time(config, node_list, link, disk))
+    }
+
     fn exemptions(config: &Config, _: &[&str]) -> Vec<Exemption> {
         random::exemptions(config)
     }
@@ -333,6 +343,15 @@ impl Protocol for ThreePhaseCommit {
         let participants = directory::participants(node_list).count();
         let check = config.check_quorums(participants);
         check.map_err(|what| SetupError::new(SetupPart::Config, what))
+    }
+
+    fn recovery_time(
+        config: &Config,
+        node_list: &NodeList<CommitRole>,
+        link: &Link,
+        disk: DiskSpec,
+    ) -> Result<Duration, &'static str> {
+        Ok(invariants::decision_time(config, node_list, link, disk))
     }
 
     fn exemptions(config: &Config, _: &[&str]) -> Vec<Exemption> {

@@ -42,6 +42,8 @@ pub const DISJOINT_QUORUMS: Mutant = Mutant("disjoint-quorums");
 pub const REFUSES_LATE: Mutant = Mutant("refuses-late-pre-commit");
 /// A participant that takes over decides by the state it had before a PRE-COMMIT.
 pub const OWN_STATE_BEFORE: Mutant = Mutant("own-state-before");
+/// A restarted participant answers inquiries, but votes on no new transaction.
+pub(super) const NO_VOTE_AFTER_RESTART: Mutant = Mutant("no-vote-after-restart");
 
 // The mutants of both protocols.
 const EARLY_YES: MutantInfo = bug(
@@ -63,6 +65,11 @@ const NEEDLESS_ABORT: MutantInfo =
     bug(ABORT_ANYWAY, "a coordinator aborts although all votes are yes", &["abort-validity"]);
 const SILENCE: MutantInfo =
     bug(NEVER_ASK, "a participant in doubt sends no inquiries", &["termination", "non-blocking"]);
+const ABSTENTION: MutantInfo = bug(
+    NO_VOTE_AFTER_RESTART,
+    "a restarted participant votes on no new transaction",
+    &["nodes-rejoin"],
+);
 
 /// The mutants of two-phase commit.
 pub(super) const ALL_2: &[MutantInfo] = &[
@@ -116,6 +123,7 @@ pub(super) const ALL_2: &[MutantInfo] = &[
         "a coordinator aborts if the last agent does not reply in time",
         &["agreement", "no-unilateral-decision"],
     ),
+    ABSTENTION,
 ];
 
 /// The mutants of three-phase commit.
@@ -151,4 +159,5 @@ pub(super) const ALL_3: &[MutantInfo] = &[
         "a participant that takes over decides by the state it had before a PRE-COMMIT",
         &["agreement"],
     ),
+    ABSTENTION,
 ];

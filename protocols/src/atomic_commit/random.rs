@@ -2,7 +2,7 @@
 
 use sim_engine::{Exemption, Setting};
 
-use super::config::{Config, Phases, Variant};
+use super::config::{Config, Phases};
 
 /// The fields of both protocols.
 const COMMON: [Setting; 10] = [
@@ -53,25 +53,12 @@ const fn with(own: &[Setting; 7]) -> [Setting; 17] {
     all
 }
 
-/// What the settings may violate.
+/// What the settings may violate. Three-phase commit does not block only if nodes do nothing worse
+/// than crash, and if its timeouts fit the delays.
 pub(super) fn exemptions(config: &Config) -> Vec<Exemption> {
-    let exempt = |invariant| move |reason| Exemption { invariant, reason };
-    let blocks =
-        exempt("non-blocking")("participants in doubt wait while faults last (Skeen 1982)");
-    match (config.phases, config.variant) {
-        (Phases::Two, _) => Vec::new(),
-        (Phases::Three, Variant::Quorum) => vec![blocks],
-        (Phases::Three, Variant::Skeen | Variant::Popular) => {
-            let reason = "it takes every missing reply for a crash (Skeen 1981)";
-            let broken = [
-                "agreement",
-                "integrity",
-                "total-balance",
-                "linearizability",
-                "termination",
-                "commit-validity",
-            ];
-            broken.into_iter().map(|name| exempt(name)(reason)).chain([blocks]).collect()
-        }
+    let reason = "participants in doubt wait while faults last (Skeen 1982)";
+    match config.phases {
+        Phases::Two => Vec::new(),
+        Phases::Three => vec![Exemption { invariant: "non-blocking", reason }],
     }
 }

@@ -3,16 +3,19 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use sim_engine::{End, EventId, Invariant, Key, Look, NodeId, NodeList, Reads, Violation};
+use sim_engine::{
+    Delivery, End, EventId, Invariant, Key, Look, NodeId, NodeList, Reads, Violation,
+};
 
 use super::decisions::decision;
-use super::{Table, slot};
+use super::suspicions::Suspicions;
+use super::{Table, final_log, slot};
+use crate::atomic_commit::CommitNode;
 use crate::atomic_commit::config::Config;
 use crate::atomic_commit::directory::participants;
 use crate::atomic_commit::facts::Fact;
 use crate::atomic_commit::roles::CommitRole;
 use crate::atomic_commit::state::{Action, Decision, Log, Plan};
-use crate::atomic_commit::{CommitNode, Server};
 
 /// The accounts hold what they held at the start, and what committed increments added.
 #[derive(Clone, Debug, Default)]
@@ -20,6 +23,7 @@ pub struct TotalBalance {
     transactions: Vec<Transaction>,
     /// The change of each participant's balance per transaction.
     delta: Table<Option<i64>>,
+    suspicions: Suspicions,
     exercised: u64,
 }
 
@@ -58,11 +62,20 @@ impl Invariant<CommitNode> for TotalBalance {
         "total-balance"
     }
 
-    fn reads(&self, _: &Config) -> Reads {
-        Reads::FACTS
+    fn reads(&self, config: &Config) -> Reads {
+        Reads::FACTS.and(Suspicions::reads(config))
+    }
+
+    fn reads_deliveries(&self) -> bool {
+        true
+    }
+
+    fn delivered(&mut self, delivery: &Delivery<'_, CommitNode>) {
+        self.suspicions.note_delivery(delivery);
     }
 
     fn look(&mut self, look: &Look<'_, CommitNode>) -> Result<(), Violation> {
+        self.suspicions.note_step(look);
         for (event, fact) in look.facts() {
             if let Fact::Began { plan } = fact {
                 let transaction = slot(&mut self.transactions, plan.txn);
@@ -99,7 +112,8 @@ impl Invariant<CommitNode> for TotalBalance {
             return Ok(());
         }
         let why = format!("the accounts must hold {expected} at the end, but hold {found}");
-        Err(Violation::new(why, []))
+        let exemption = self.limit(found.wrapping_sub(expected), end);
+        Err(Violation { exemption, ..Violation::new(why, []) })
     }
 
     fn exercised(&self) -> u64 {
@@ -108,12 +122,35 @@ impl Invariant<CommitNode> for TotalBalance {
 }
 
 impl TotalBalance {
+    /// Returns a known limit if the parts that such limits have dropped explain the whole `excess`.
+    fn limit(&self, excess: i64, end: &End<'_, CommitNode>) -> Option<&'static str> {
+        let mut rest = excess;
+        let mut first = None;
+        for known in &self.transactions {
+            let Some(plan) = known.plan.as_deref() else { continue };
+            let Some(limit) = self.suspicions.limit(plan.txn, end.config()) else { continue };
+            let decision = |id| final_log(end, id).decision(plan.txn);
+            let mut all = end.node_list().ids();
+            if known.is_committed || all.any(|id| decision(id) == Some(Decision::Commit)) {
+                let is_dropped = |id| {
+                    decision(id) != Some(Decision::Commit)
+                        && !final_log(end, id).doubts.contains(plan.txn)
+                };
+                let dropped =
+                    added(plan, |id, key| is_dropped(id) && is_account(end.node_list(), id, key))?;
+                rest = rest.wrapping_add(dropped);
+                first = first.or((dropped != 0).then_some(limit));
+            }
+        }
+        first.filter(|_| rest == 0)
+    }
+
     /// The total balance as committed transactions make it, and as the participants have it. `None`
     /// if a committed transaction wrote a value into an account.
     fn totals(&self, end: &End<'_, CommitNode>) -> Option<(i64, i64)> {
         let node_list = end.node_list();
         // The memory of a node that is up includes writes that are not yet on its disk.
-        let logs: Vec<&Log> = node_list.ids().map(|id| log(end, id)).collect();
+        let logs: Vec<&Log> = node_list.ids().map(|id| final_log(end, id)).collect();
         // A node can crash after its record is on disk and before it emits the fact.
         let mut committed = BTreeSet::new();
         let (mut expected, mut found) = (0_i64, 0_i64);
@@ -141,15 +178,6 @@ impl TotalBalance {
             }
         }
         Some((expected, found))
-    }
-}
-
-/// The log of a node: in memory while the node is up, else on its disk.
-fn log<'a>(end: &End<'a, CommitNode>, id: NodeId) -> &'a Log {
-    match end.memory(id).and_then(CommitNode::server) {
-        Some(Server::Participant(participant)) => &participant.log,
-        Some(Server::Coordinator(coordinator)) => &coordinator.log,
-        None => end.durable(id),
     }
 }
 

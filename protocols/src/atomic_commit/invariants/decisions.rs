@@ -28,6 +28,17 @@ pub(super) fn decision(fact: &Fact) -> Option<(Txn, Decision)> {
     }
 }
 
+/// The decision that a fact or a message states.
+pub(super) fn stated(output: &Output<'_>) -> Option<(Txn, Decision)> {
+    match output {
+        Output::Emitted(fact) => decision(fact),
+        Output::Sent(_, Message::Commit(txn)) => Some((*txn, Decision::Commit)),
+        Output::Sent(_, Message::Abort(txn)) => Some((*txn, Decision::Abort)),
+        Output::Sent(_, Message::Decided { txn, decision, .. }) => Some((*txn, *decision)),
+        Output::Sent(..) => None,
+    }
+}
+
 /// All nodes that decide a transaction decide the same (AC1).
 #[derive(Clone, Debug, Default)]
 pub struct Agreement {
@@ -97,14 +108,7 @@ impl Invariant<CommitNode> for Integrity {
 
     fn look(&mut self, look: &Look<'_, CommitNode>) -> Result<(), Violation> {
         for (event, output) in outputs(look) {
-            let stated = match output {
-                Output::Emitted(fact) => decision(fact),
-                Output::Sent(Message::Commit(txn)) => Some((*txn, Decision::Commit)),
-                Output::Sent(Message::Abort(txn)) => Some((*txn, Decision::Abort)),
-                Output::Sent(Message::Decided { txn, decision, .. }) => Some((*txn, *decision)),
-                Output::Sent(_) => None,
-            };
-            if let Some(stated) = stated {
+            if let Some(stated) = stated(&output) {
                 self.state(look, event, stated)?;
             }
         }
@@ -158,15 +162,15 @@ impl Invariant<CommitNode> for NoUnilateralDecision {
         for (event, output) in outputs(look) {
             let fact = match output {
                 // A coordinator that leaves the decision to the last agent is bound like a voter.
-                Output::Sent(Message::Decide(plan)) => {
+                Output::Sent(_, Message::Decide(plan)) => {
                     *self.bound.at(look.node, plan.txn) = Some(event);
                     continue;
                 }
-                Output::Sent(Message::Vote { txn, vote: Vote::Yes(_) }) => {
+                Output::Sent(_, Message::Vote { txn, vote: Vote::Yes(_) }) => {
                     *self.bound.at(look.node, *txn) = Some(event);
                     continue;
                 }
-                Output::Sent(_) => continue,
+                Output::Sent(..) => continue,
                 Output::Emitted(fact) => fact,
             };
             let made = if let Fact::Presumed { txn, decision, .. } = fact {

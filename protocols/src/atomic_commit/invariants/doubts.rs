@@ -1,8 +1,8 @@
 //! Invariants about participants in doubt.
 
 use sim_engine::{
-    Duration, End, EventId, Instant, Invariant, InvariantInfo, Look, Moment, NodeId, Reads,
-    Recovery, Violation,
+    DiskSpec, Duration, End, EventId, Instant, Invariant, InvariantInfo, Link, Look, Moment,
+    NodeId, NodeList, Reads, Recovery, Violation,
 };
 
 use super::{Table, participant};
@@ -10,8 +10,9 @@ use crate::atomic_commit::CommitNode;
 use crate::atomic_commit::config::Config;
 use crate::atomic_commit::facts::{Fact, Source};
 use crate::atomic_commit::participant::Doubt;
+use crate::atomic_commit::roles::CommitRole;
 use crate::atomic_commit::state::{Log, Plan, Txn};
-use crate::kit::{Checked, FactInvariant};
+use crate::kit::{Checked, FactInvariant, too_slow};
 
 /// A participant holds its locks from its yes vote to the decision.
 #[derive(Clone, Copy, Debug, Default)]
@@ -81,6 +82,21 @@ fn ends_doubt(fact: &Fact) -> bool {
 /// The number of rounds of inquiries that a decision can take.
 const ROUNDS: u64 = 4;
 
+/// The time after faults in which a participant in doubt gets the decision. Slow messages and disks
+/// make every round of inquiries longer.
+pub(in crate::atomic_commit) fn decision_time(
+    config: &Config,
+    node_list: &NodeList<CommitRole>,
+    link: &Link,
+    disk: DiskSpec,
+) -> Duration {
+    let nodes = u64::try_from(node_list.len()).unwrap_or(u64::MAX);
+    let messages = link.delay.longest().times(4);
+    let syncs = disk.sync.longest().times(3);
+    let waits = config.doubt_timeout() + config.rank_step.times(nodes) + config.collect_timeout;
+    config.doubt_max.max((waits + messages + syncs).times(ROUNDS))
+}
+
 /// When all nodes have been up for `doubt_max`, no participant is in doubt (AC5).
 ///
 /// Three-phase commit does not guarantee this after all participants have failed: only the last to
@@ -90,6 +106,9 @@ pub struct Termination {
     /// The time since which each node is up; `None` while it is down.
     up: Vec<Option<Instant>>,
     long_enough: Duration,
+    /// The begin of the last recovery.
+    recovered: Instant,
+    suspension: Option<String>,
     exercised: u64,
 }
 
@@ -152,15 +171,10 @@ impl Invariant<CommitNode> for Termination {
         Ok(())
     }
 
-    /// Slow messages and disks make every round of inquiries longer.
     fn recovery(&mut self, recovery: &Recovery<'_, CommitNode>) -> Result<(), Violation> {
-        let config = recovery.config();
-        let nodes = u64::try_from(recovery.node_list().len()).unwrap_or(u64::MAX);
-        let messages = recovery.usual_link().delay.longest().times(4);
-        let syncs = recovery.usual_disk().sync.longest().times(3);
-        let waits = config.doubt_timeout() + config.rank_step.times(nodes) + config.collect_timeout;
-        let rounds = (waits + messages + syncs).times(ROUNDS);
-        self.long_enough = config.doubt_max.max(rounds);
+        let (link, disk) = (recovery.usual_link(), recovery.usual_disk());
+        self.long_enough = decision_time(recovery.config(), recovery.node_list(), link, disk);
+        self.recovered = recovery.window.since;
         Ok(())
     }
 
@@ -169,10 +183,19 @@ impl Invariant<CommitNode> for Termination {
             let Some(participant) = participant(end.memory(id)) else { continue };
             for (txn, doubt) in participant.doubts.iter() {
                 let Some(logged) = participant.log.doubts.get(txn) else { continue };
-                self.check(end, (id, txn), (&logged.prepared.plan, doubt))?;
+                if let Err(violation) = self.check(end, (id, txn), (&logged.prepared.plan, doubt)) {
+                    // Faults of the network can have lasted until the recovery.
+                    let time = end.at.since(self.recovered);
+                    self.suspension = too_slow("a decision", self.long_enough, time);
+                    return if self.suspension.is_some() { Ok(()) } else { Err(violation) };
+                }
             }
         }
         Ok(())
+    }
+
+    fn suspension_reason(&self) -> Option<&str> {
+        self.suspension.as_deref()
     }
 
     fn exercised(&self) -> u64 {

@@ -1,66 +1,129 @@
-//! Linearizability of transactions. The search is exponential in the number of transfers with an
+//! Linearizability of transactions. The search is exponential in the number of transactions with an
 //! unknown outcome, so it first tries the outcomes that the run had.
 
 use std::collections::BTreeMap;
 
 use history_checkers::Model;
 use sim_engine::{
-    End, Ended, Ending, EventId, History, Invariant, Look, Meaning, NodeId, Operation,
+    Delivery, End, Ended, Ending, EventId, History, Invariant, Key, Look, Meaning, Operation,
     OperationRecord, Reads, Reply, Violation,
 };
 
 use super::decisions::decision;
+use super::final_log;
+use super::suspicions::Suspicions;
 use crate::atomic_commit::CommitNode;
 use crate::atomic_commit::config::Config;
-use crate::atomic_commit::facts::Fact;
 use crate::atomic_commit::state::{Decision, Txn};
 use crate::kit::{LINEARIZABILITY, LinearizableHistory};
+
+const SPLIT: &str = "a transaction has committed at only some of its participants";
 
 /// Strict serializability: locks are held to the decision, and reads wait for them.
 #[derive(Clone, Debug)]
 pub struct LinearizableTransactions {
     check: LinearizableHistory,
-    /// Each transaction with its begin, client and operation.
-    began: Vec<(Txn, EventId, NodeId, Operation)>,
-    /// The decisions to commit.
-    commits: Vec<(Txn, EventId)>,
+    decisions: Vec<(Txn, Decision, EventId)>,
+    suspicions: Suspicions,
+    /// The search has given up, but only because of the transactions of a known limit.
+    is_suspended: bool,
 }
 
 impl Default for LinearizableTransactions {
     fn default() -> Self {
-        let check = LinearizableHistory::new(Model::Bank, &[]);
-        Self { check, began: Vec::new(), commits: Vec::new() }
+        Self {
+            check: LinearizableHistory::new(Model::Bank, &[]),
+            decisions: Vec::new(),
+            suspicions: Suspicions::default(),
+            is_suspended: false,
+        }
     }
 }
 
-fn is_unknown_transfer(record: &OperationRecord) -> bool {
+fn is_unknown_change(record: &OperationRecord) -> bool {
     let ending = record.ended.as_ref().map(|ended| &ended.ending);
-    matches!(record.operation, Operation::Transfer { .. })
+    !matches!(record.operation, Operation::Read { .. })
         && matches!(ending, None | Some(Ending::Unknown(_)))
 }
 
+fn is_logged(txn: Txn, decision: Decision, end: &End<'_, CommitNode>) -> bool {
+    end.node_list().ids().any(|id| final_log(end, id).decision(txn) == Some(decision))
+}
+
+fn keys(operation: Operation) -> impl Iterator<Item = Key> {
+    let keys = match operation {
+        Operation::Transfer { from, to, .. } => [Some(from), Some(to)],
+        Operation::Read { key }
+        | Operation::Write { key, .. }
+        | Operation::Cas { key, .. }
+        | Operation::Increment { key } => [Some(key), None],
+        _ => [None, None],
+    };
+    keys.into_iter().flatten()
+}
+
 impl LinearizableTransactions {
-    /// The history in which an unknown transfer succeeds with the last commit of its transaction,
-    /// and fails if there is none.
-    fn with_outcomes(&self, history: &History) -> History {
-        let commits: BTreeMap<Txn, EventId> = self.commits.iter().copied().collect();
-        let mut committed = vec![None; history.operations.len()];
-        for (txn, began, client, operation) in &self.began {
-            let Some(commit) = commits.get(txn) else { continue };
-            let before = history.operations.partition_point(|record| record.invoked < *began);
-            let is_own = |it: &OperationRecord| it.client == *client && it.operation == *operation;
-            if let Some(index) = history.operations[..before].iter().rposition(is_own) {
-                committed[index] = Some(*commit);
+    /// The last event at which a node made this decision, by transaction.
+    fn last(&self, wanted: Decision) -> BTreeMap<Txn, EventId> {
+        let decisions = self.decisions.iter().filter(|(_, decision, _)| *decision == wanted);
+        decisions.map(|(txn, _, event)| (*txn, *event)).collect()
+    }
+
+    /// The history in which an unknown change succeeds with the last commit of its transaction, and
+    /// fails if there is none.
+    fn with_outcomes(&self, end: &End<'_, CommitNode>) -> History {
+        let commits = self.last(Decision::Commit);
+        let mut history = end.history.clone();
+        for record in history.operations.iter_mut().filter(|record| is_unknown_change(record)) {
+            let txn = Txn::of(record.op);
+            let commit = commits.get(&txn).copied();
+            // A last agent can crash between its record and its report: the time is unknown.
+            if commit.is_none() && is_logged(txn, Decision::Commit, end) {
+                continue;
             }
-        }
-        let mut history = history.clone();
-        let records = history.operations.iter_mut().zip(committed);
-        for (record, commit) in records.filter(|(record, _)| is_unknown_transfer(record)) {
             let ending = commit.map_or(Ending::Failed("aborted"), |_| Ending::Ok(Reply::Done));
             let event = commit.unwrap_or(record.invoked);
             record.ended = Some(Ended { at: record.invoked_at, event, ending });
         }
         history
+    }
+
+    /// Removes the results for the keys of each transaction that a known limit has let nodes decide
+    /// both ways, from the begin of that transaction. Returns the first of these limits.
+    fn remove_splits(
+        &self,
+        history: &mut History,
+        end: &End<'_, CommitNode>,
+    ) -> Option<&'static str> {
+        let (commits, aborts) = (self.last(Decision::Commit), self.last(Decision::Abort));
+        let mut first = None;
+        let mut damaged = BTreeMap::new();
+        for record in &history.operations {
+            let txn = Txn::of(record.op);
+            let Some(limit) = self.suspicions.limit(txn, end.config()) else { continue };
+            if (commits.contains_key(&txn) || is_logged(txn, Decision::Commit, end))
+                && (aborts.contains_key(&txn) || is_logged(txn, Decision::Abort, end))
+            {
+                first.get_or_insert(limit);
+                keys(record.operation)
+                    .for_each(|key| _ = damaged.entry(key).or_insert(record.invoked));
+            }
+        }
+        for record in &mut history.operations {
+            let Some(ended) = &mut record.ended else { continue };
+            let is_damaged = |key| damaged.get(&key).is_some_and(|since| *since <= ended.event);
+            // A transfer returns no value, and its other account still depends on it.
+            let is_transfer = matches!(record.operation, Operation::Transfer { .. });
+            if !is_transfer && keys(record.operation).any(is_damaged) {
+                ended.ending = match (&ended.ending, record.operation) {
+                    (Ending::Ok(_), Operation::Increment { .. } | Operation::Write { .. }) => {
+                        Ending::Ok(Reply::Done)
+                    }
+                    _ => Ending::Failed(SPLIT),
+                };
+            }
+        }
+        first
     }
 }
 
@@ -69,25 +132,44 @@ impl Invariant<CommitNode> for LinearizableTransactions {
         LINEARIZABILITY.name
     }
 
-    fn reads(&self, _: &Config) -> Reads {
-        Reads::FACTS
+    fn reads(&self, config: &Config) -> Reads {
+        Reads::FACTS.and(Suspicions::reads(config))
+    }
+
+    fn reads_deliveries(&self) -> bool {
+        true
+    }
+
+    fn delivered(&mut self, delivery: &Delivery<'_, CommitNode>) {
+        self.suspicions.note_delivery(delivery);
     }
 
     fn look(&mut self, look: &Look<'_, CommitNode>) -> Result<(), Violation> {
+        self.suspicions.note_step(look);
         for (event, fact) in look.facts() {
-            if let Fact::Began { plan } = fact {
-                self.began.push((plan.txn, event, plan.client, plan.operation));
-            } else if let Some((txn, Decision::Commit)) = decision(fact) {
-                self.commits.push((txn, event));
-            }
+            self.decisions.extend(decision(fact).map(|(txn, decision)| (txn, decision, event)));
         }
         Ok(())
     }
 
     fn at_end(&mut self, end: &End<'_, CommitNode>) -> Result<(), Violation> {
-        let has_unknown = end.history.operations.iter().any(is_unknown_transfer);
-        let guess = has_unknown.then(|| self.with_outcomes(end.history));
-        self.check.judge(end, guess.as_ref())
+        let has_unknown = end.history.operations.iter().any(is_unknown_change);
+        let guess = has_unknown.then(|| self.with_outcomes(end));
+        let result = self.check.judge(end, guess.as_ref());
+        if result.is_ok() && !Invariant::<CommitNode>::is_undecided(&self.check) {
+            return result;
+        }
+        let mut rest = guess.unwrap_or_else(|| end.history.clone());
+        let Some(limit) = self.remove_splits(&mut rest, end) else { return result };
+        let mut check = LinearizableHistory::new(Model::Bank, &[]);
+        let is_explained =
+            check.judge(end, Some(&rest)).is_ok() && !Invariant::<CommitNode>::is_undecided(&check);
+        self.is_suspended = is_explained && result.is_ok();
+        result.map_err(|violation| violation.exempt_if(is_explained, limit))
+    }
+
+    fn suspension_reason(&self) -> Option<&str> {
+        self.is_suspended.then_some(SPLIT)
     }
 
     fn meanings(&self) -> Vec<Meaning> {
@@ -99,6 +181,6 @@ impl Invariant<CommitNode> for LinearizableTransactions {
     }
 
     fn is_undecided(&self) -> bool {
-        Invariant::<CommitNode>::is_undecided(&self.check)
+        !self.is_suspended && Invariant::<CommitNode>::is_undecided(&self.check)
     }
 }

@@ -5,22 +5,27 @@ mod balance;
 mod decisions;
 mod doubts;
 mod history;
+mod rejoin;
+mod suspicions;
 mod votes;
 
 pub use balance::TotalBalance;
 pub use decisions::{Agreement, Integrity, NoUnilateralDecision};
+pub(super) use doubts::decision_time;
 pub use doubts::{NonBlocking, StrictTwoPhaseLocking, Termination};
 pub use history::LinearizableTransactions;
 pub use votes::{AbortValidity, CommitValidity};
 
-use sim_engine::{Effect, EventId, Invariant, InvariantInfo, Look, NodeId};
+use sim_engine::{Effect, End, EventId, Invariant, InvariantInfo, Look, NodeId};
 
+use self::rejoin::NodesRejoin;
+use self::suspicions::WithLimits;
 use super::{CommitNode, Server};
 use crate::atomic_commit::config::Phases;
 use crate::atomic_commit::facts::Fact;
 use crate::atomic_commit::message::Message;
 use crate::atomic_commit::participant::Participant;
-use crate::atomic_commit::state::Txn;
+use crate::atomic_commit::state::{Log, Txn};
 use crate::kit::{LINEARIZABILITY, each_fact, liveness, safety};
 
 const AGREEMENT: InvariantInfo = safety(
@@ -68,6 +73,11 @@ const NON_BLOCKING: InvariantInfo = liveness(
     "no participant stays in doubt",
     "no participant is in doubt for longer than `doubt_max`",
 );
+const NODES_REJOIN: InvariantInfo = liveness(
+    "nodes-rejoin",
+    "all nodes take part after recovery",
+    "after faults end, each coordinator begins new transactions and each participant votes on them",
+);
 
 /// The invariants of two-phase commit.
 pub(super) const INFO_2: &[InvariantInfo] = &[
@@ -80,6 +90,7 @@ pub(super) const INFO_2: &[InvariantInfo] = &[
     TOTAL_BALANCE,
     NON_BLOCKING,
     LINEARIZABILITY,
+    NODES_REJOIN,
     NO_UNILATERAL_DECISION,
 ];
 
@@ -89,9 +100,11 @@ pub(super) const INFO_3: &[InvariantInfo] = INFO_2.split_at(INFO_2.len() - 1).0;
 
 /// The checkers for a run.
 pub(super) fn of(phases: Phases) -> Vec<Box<dyn Invariant<CommitNode>>> {
+    let has_limits = phases == Phases::Three;
+    let with_limits = |invariant| if has_limits { WithLimits::boxed(invariant) } else { invariant };
     let mut all: Vec<Box<dyn Invariant<CommitNode>>> = vec![
-        each_fact::<_, Agreement>(),
-        Box::<Integrity>::default(),
+        with_limits(each_fact::<_, Agreement>()),
+        with_limits(Box::<Integrity>::default()),
         Box::<CommitValidity>::default(),
         Box::<AbortValidity>::default(),
         Box::<Termination>::default(),
@@ -99,6 +112,7 @@ pub(super) fn of(phases: Phases) -> Vec<Box<dyn Invariant<CommitNode>>> {
         Box::<TotalBalance>::default(),
         each_fact::<_, NonBlocking>(),
         Box::<LinearizableTransactions>::default(),
+        Box::<NodesRejoin>::default(),
     ];
     if phases == Phases::Two {
         all.push(Box::<NoUnilateralDecision>::default());
@@ -108,8 +122,8 @@ pub(super) fn of(phases: Phases) -> Vec<Box<dyn Invariant<CommitNode>>> {
 
 /// A message or fact that a step has released.
 enum Output<'a> {
-    /// A sent message.
-    Sent(&'a Message),
+    /// A sent message, with its receiver.
+    Sent(NodeId, &'a Message),
     /// An emitted fact.
     Emitted(&'a Fact),
 }
@@ -119,8 +133,8 @@ fn outputs<'a>(
     look: &Look<'a, CommitNode>,
 ) -> impl Iterator<Item = (EventId, Output<'a>)> + use<'a> {
     look.released.iter().filter_map(|released| match &released.effect {
-        Effect::Send { message, .. } | Effect::SendNow { message, .. } => {
-            Some((released.id, Output::Sent(message)))
+        Effect::Send { to, message } | Effect::SendNow { to, message } => {
+            Some((released.id, Output::Sent(*to, message)))
         }
         Effect::Emit(fact) | Effect::EmitNow(fact) => Some((released.id, Output::Emitted(fact))),
         _ => None,
@@ -133,6 +147,19 @@ fn participant(memory: Option<&CommitNode>) -> Option<&Participant> {
         Server::Participant(participant) => Some(participant),
         Server::Coordinator(_) => None,
     }
+}
+
+/// The log in the memory of a node, if that is up. It includes writes that are not yet on disk.
+fn log_of(memory: Option<&CommitNode>) -> Option<&Log> {
+    match memory?.server()? {
+        Server::Participant(participant) => Some(&participant.log),
+        Server::Coordinator(coordinator) => Some(&coordinator.log),
+    }
+}
+
+/// The log of a node at the end: in memory while the node is up, else on its disk.
+fn final_log<'a>(end: &End<'a, CommitNode>, id: NodeId) -> &'a Log {
+    log_of(end.memory(id)).unwrap_or_else(|| end.durable(id))
 }
 
 /// The entry of `table` for `txn`; grows the table as needed. Transactions are numbered without

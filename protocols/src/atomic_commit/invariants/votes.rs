@@ -43,11 +43,11 @@ impl Invariant<CommitNode> for CommitValidity {
     fn look(&mut self, look: &Look<'_, CommitNode>) -> Result<(), Violation> {
         for (event, output) in outputs(look) {
             let fact = match output {
-                Output::Sent(Message::Vote { txn, vote: Vote::Yes(_) | Vote::Read(_) }) => {
+                Output::Sent(_, Message::Vote { txn, vote: Vote::Yes(_) | Vote::Read(_) }) => {
                     *self.yes.at(look.node, *txn) = true;
                     continue;
                 }
-                Output::Sent(_) => continue,
+                Output::Sent(..) => continue,
                 Output::Emitted(Fact::Began { plan }) => {
                     *slot(&mut self.ballots, plan.txn) = Ballot::Open(Arc::clone(plan), event);
                     continue;
@@ -111,7 +111,7 @@ impl Invariant<CommitNode> for AbortValidity {
     fn look(&mut self, look: &Look<'_, CommitNode>) -> Result<(), Violation> {
         for (event, output) in outputs(look) {
             let (txn, why) = match output {
-                Output::Sent(Message::Vote { txn, vote: Vote::No(_) }) => {
+                Output::Sent(_, Message::Vote { txn, vote: Vote::No(_) }) => {
                     *self.no.at(look.node, *txn) = true;
                     continue;
                 }
@@ -122,7 +122,7 @@ impl Invariant<CommitNode> for AbortValidity {
                 Output::Emitted(Fact::Decided { txn, decision: Decision::Abort, why }) => {
                     (txn, why)
                 }
-                Output::Sent(_) | Output::Emitted(_) => continue,
+                Output::Sent(..) | Output::Emitted(_) => continue,
             };
             let (at, began) = *slot(&mut self.began, *txn);
             let is_caused = match why {

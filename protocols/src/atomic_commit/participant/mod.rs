@@ -3,6 +3,7 @@
 
 mod doubt;
 mod last_agent;
+mod state;
 mod unlocking;
 
 use std::sync::Arc;
@@ -12,15 +13,15 @@ use sim_engine::{Event, Instant, Key, NodeId};
 use super::{CommitNode, Cx, Out};
 use crate::atomic_commit::config::{Phases, Variant};
 use crate::atomic_commit::facts::{Fact, Reason, Source};
-use crate::atomic_commit::message::{Message, State, Vote};
+use crate::atomic_commit::message::{Message, Vote};
 use crate::atomic_commit::mutants::{
-    INIT_LATE_YES, RECOVERED_JOINS, UNLOCK_AT_VOTE, YES_BEFORE_FORCE,
+    INIT_LATE_YES, NO_VOTE_AFTER_RESTART, RECOVERED_JOINS, UNLOCK_AT_VOTE, YES_BEFORE_FORCE,
 };
 use crate::atomic_commit::resolution::Inquiry;
 use crate::atomic_commit::roles::{Accounts, Administration, Alarm, CommitRole};
 use crate::atomic_commit::state::{
-    Action, AtMostTwo, Branch, Change, Decision, Locks, Log, Plan, PreDecision, Prepared, Record,
-    Txn, TxnMap, Waiter,
+    Action, AtMostTwo, Branch, Change, Decision, Locks, Log, Plan, Prepared, Record, Txn, TxnMap,
+    Waiter,
 };
 
 /// A participant.
@@ -112,6 +113,8 @@ impl Participant {
 
     fn on_message(&mut self, cx: &mut Cx<'_>, from: NodeId, message: Message, out: &mut Out) {
         match message {
+            Message::Prepare(_) | Message::CanCommit(_)
+                if cx.mutant(NO_VOTE_AFTER_RESTART) && cx.incarnation() > 0 => {}
             Message::CanCommit(plan) if cx.config().locks_at_pre_commit() => {
                 self.on_can_commit(cx, &plan, out);
             }
@@ -380,21 +383,5 @@ impl Participant {
         if let Some(plan) = plan.or(pending.map(|pending| pending.plan)) {
             self.unlock(cx, txn, &plan, out);
         }
-    }
-
-    /// The state of a transaction; `None` if it has neither voted yes nor decided.
-    pub(super) fn state(&self, txn: Txn) -> Option<State> {
-        if let Some(decision) = self.log.outcomes.of(txn) {
-            return Some(State::Decided(decision));
-        }
-        let doubt = self.doubts.get(txn)?;
-        if doubt.recovering {
-            return Some(State::Recovering);
-        }
-        Some(match self.log.doubts.get(txn)?.pre_decision {
-            PreDecision::Uncertain => State::Uncertain,
-            PreDecision::PreCommitted => State::PreCommitted,
-            PreDecision::PreAborted => State::PreAborted,
-        })
     }
 }
