@@ -73,6 +73,15 @@ pub(super) fn recorded(
     result.collect()
 }
 
+/// The observation from which one of these results was derived, if there is one.
+pub(super) fn compared_observation(
+    recording: &Recording,
+    results: &[(&'static str, RequestResult)],
+) -> Option<&'static str> {
+    let is_counted = results.iter().any(|(_, result)| matches!(result, RequestResult::Behind(_)));
+    (is_counted && !is_first_incarnation(recording)).then_some(SAMPLE)
+}
+
 fn is_answer(reply: &str) -> bool {
     !reply.contains("Timeout") && !reply.contains("rror")
 }

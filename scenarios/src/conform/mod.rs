@@ -30,6 +30,7 @@ mod stage;
 #[cfg(test)]
 mod tests;
 mod verdict;
+mod violations;
 mod windows;
 mod words;
 mod zookeeper;
@@ -41,7 +42,7 @@ pub(crate) use verdict::{Conformity, Verdict};
 use std::ops::Range;
 
 use partitura::document::Problem;
-use partitura::run::Prepared;
+use partitura::run::{Prepared, Timetable};
 use partitura::sweep::Workers;
 
 use observed::{Observed, first_write};
@@ -72,7 +73,8 @@ fn perform(stage: &Stage<'_>, prepared: &Prepared, seed: u64) -> Observed {
     let written = stage.driver.probe.as_ref().map_or(Written::Never, |_| {
         let try_until = |until| {
             let play = stage.play(seed, Written::Unknown(until));
-            let (outcome, _) = prepared.emitted(seed, &[], &play.timetable);
+            let unchecked = Timetable { is_checked: false, ..play.timetable.clone() };
+            let (outcome, _) = prepared.emitted(seed, &[], &unchecked);
             first_write(stage, &play, &outcome)
         };
         let written = try_until(stage.soon()).or_else(|| try_until(micros::Micros::MAX));
@@ -80,5 +82,6 @@ fn perform(stage: &Stage<'_>, prepared: &Prepared, seed: u64) -> Observed {
     });
     let play = stage.play(seed, written);
     let (outcome, trace) = prepared.emitted(seed, kinds, &play.timetable);
-    Observed::simulated(stage, &play, written.time(), (&outcome, &trace))
+    let observed = Observed::simulated(stage, &play, written.time(), (&outcome, &trace));
+    Observed { violations: violations::of_play(stage, prepared, &play, &outcome), ..observed }
 }

@@ -11,6 +11,7 @@ use super::driver::Requester;
 use super::micros::Micros;
 use super::recording::Recording;
 use super::stage::{Play, Stage};
+use super::violations::ViolationLine;
 
 /// A fact that a member emitted.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -61,6 +62,10 @@ pub(super) struct Observed {
     pub(super) results: BTreeMap<String, String>,
     /// Further times by name: a recorded one must be in the range of the runs.
     pub(super) times: BTreeMap<String, Micros>,
+    /// Of a recording: the entries of its `observations` that are compared.
+    pub(super) compared: Vec<&'static str>,
+    /// Of a run: the invariants that it violates.
+    pub(super) violations: Vec<ViolationLine>,
 }
 
 impl Observed {
@@ -82,20 +87,26 @@ impl Observed {
     /// The observations in a recording.
     pub(super) fn recorded(recording: &Recording, stage: &Stage<'_>) -> Self {
         let file = &recording.file;
-        let number = |names: &[&str]| {
-            let value = names.iter().find_map(|name| file.observations.get(*name))?;
-            value.to_string().parse::<Micros>().ok()
-        };
         let has_writer = stage.driver.requesters.iter().any(Requester::writes_continuously);
+        let mut compared = Vec::new();
+        let mut of_writer = |names: &[&'static str]| {
+            let name = names.iter().find(|name| file.observations.contains_key(**name))?;
+            let number = file.observations[*name].to_string().parse::<Micros>().ok()?;
+            compared.extend(has_writer.then_some(*name));
+            has_writer.then_some(number)
+        };
+        let gap = of_writer(&["max_write_gap_ms"]);
+        let failed = of_writer(&["failed_puts", "put_failures"]);
+        let answers = answers::recorded(recording, &stage.driver);
+        compared.extend(answers::compared_observation(recording, &answers));
         Self {
             events: recorded_events(recording),
             actions: stage.driver.actions.iter().map(|action| action.at).collect(),
             first_write: stage.driver.probe.as_ref().map(|probe| probe.done),
-            answers: answers::recorded(recording, &stage.driver),
-            gap: number(&["max_write_gap_ms"]).filter(|_| has_writer),
-            failed: number(&["failed_puts", "put_failures"])
-                .filter(|_| has_writer)
-                .map(|failed| failed.over(Micros::millis(1))),
+            answers,
+            gap,
+            failed: failed.map(|failed| failed.over(Micros::millis(1))),
+            compared,
             ..Self::default()
         }
         .with_recorded_writes(recording)

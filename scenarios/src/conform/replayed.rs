@@ -94,7 +94,10 @@ impl Observed {
         let number = |name| observation(name).and_then(Value::as_u64);
         if let Some((acked, lost)) = number("acked").zip(number("lost")) {
             self.results.insert(LOST.to_owned(), share(lost, acked));
+            self.compared.extend(["acked", "lost"]);
         }
+        let tables = ["final_roles", "client_errors"].into_iter();
+        self.compared.extend(tables.filter(|name| observation(name).is_some_and(Value::is_object)));
         for (node, role) in entries("final_roles") {
             self.results.extend(role.as_str().map(|role| (final_role(node), own_role(role))));
         }
@@ -206,6 +209,12 @@ pub(super) fn results(recorded: &Observed, runs: &[Observed], replay: &Replay) -
             })
         });
     details.chain(replies).chain(texts(recorded, runs, replay)).collect()
+}
+
+/// True if the commands of a run got other replies than the recorded ones.
+pub(super) fn has_other_replies(recorded: &Observed, run: &Observed) -> bool {
+    let wanted = replies(recorded, "reply");
+    !wanted.is_empty() && wanted != replies(run, "reply")
 }
 
 /// The values of a detail, in the order of the events.

@@ -129,11 +129,8 @@ impl<'r> Stage<'r> {
             Written::Never | Written::At(_) => end,
         };
         let operations = self.operations(zero, written, end);
-        Play {
-            timetable: Timetable { steps, operations, until: (zero + end).in_run() },
-            zero,
-            actions,
-        }
+        let until = (zero + end).in_run();
+        Play { timetable: Timetable { steps, operations, until, is_checked: true }, zero, actions }
     }
 
     /// The driver heals links some time after a failover, whose end differs from run to run. Which

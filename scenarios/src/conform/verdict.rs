@@ -14,6 +14,7 @@ use super::recording::Recording;
 use super::results::{ResultLine, results};
 use super::settings::ignored_options;
 use super::stage::Stage;
+use super::violations::{self, ViolationLine};
 use super::windows::{self, RUNS_MIN, Window, phases, windows};
 
 /// What is compared, independent of how the recording is played.
@@ -51,6 +52,8 @@ pub(crate) struct Conformity {
     pub(crate) system: String,
     /// The options of the recording that have no effect on the runs.
     pub(crate) ignored_options: Vec<String>,
+    /// The entries of its `observations` that are not compared with the runs.
+    pub(crate) ignored_observations: Vec<String>,
     pub(crate) seeds: Seeds,
     /// The number of runs in which all members have the recorded order.
     pub(crate) runs_with_the_same_orders: usize,
@@ -58,25 +61,30 @@ pub(crate) struct Conformity {
     pub(crate) edges: Vec<EdgeLine>,
     pub(crate) windows: Vec<Window>,
     pub(crate) results: Vec<ResultLine>,
+    pub(crate) violations: Vec<ViolationLine>,
     pub(crate) not_played: Vec<String>,
     pub(crate) verdict: Verdict,
     pub(crate) conforms: bool,
 }
 
 impl Conformity {
-    /// The result before anything is compared.
-    pub(super) fn new(recording: &Recording, seeds: &Range<u64>) -> Self {
+    /// The result before anything is compared. `compared` names the observations that will be.
+    pub(super) fn new(recording: &Recording, compared: &[&str], seeds: &Range<u64>) -> Self {
+        let observations = recording.file.observations.keys();
+        let ignored = observations.filter(|name| !compared.contains(&name.as_str()));
         Self {
             format: "partitura-conform/1",
             recording: format!("{}-{}", recording.file.case, recording.file.run),
             system: recording.file.system.clone(),
             ignored_options: ignored_options(recording),
+            ignored_observations: ignored.cloned().collect(),
             seeds: Seeds { from: seeds.start, to: seeds.end, run: seeds.end - seeds.start },
             runs_with_the_same_orders: 0,
             processes: Vec::new(),
             edges: Vec::new(),
             windows: Vec::new(),
             results: Vec::new(),
+            violations: Vec::new(),
             not_played: Vec::new(),
             verdict: Verdict::NothingCompared,
             conforms: false,
@@ -140,14 +148,18 @@ pub(super) fn judge(
         edges: edges.collect(),
         windows: windows(recorded, runs, &phases(&subject.actions), table.moments),
         results: results(recorded, runs, table),
+        violations: violations::of_all(recorded, runs),
         not_played: subject.not_played.clone(),
-        ..Conformity::new(recording, seeds)
+        ..Conformity::new(recording, &recorded.compared, seeds)
     };
     let is_empty = recorded.since_fault().next().is_none()
         && recorded.results.is_empty()
         && recorded.answers.is_empty()
         && one.windows.is_empty();
-    one.decide(if is_empty {
+    // One run is enough to show a violation.
+    one.decide(if one.violations.iter().any(|line| line.exemption.is_none()) {
+        Verdict::Differs
+    } else if is_empty {
         Verdict::NothingCompared
     } else if runs.len() < RUNS_MIN {
         Verdict::Undecided

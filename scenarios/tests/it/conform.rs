@@ -110,6 +110,38 @@ fn differences_are_printed_and_exit_with_1() {
 }
 
 #[test]
+fn a_violated_invariant_does_not_conform() {
+    let words = "conform etcd/etcd-kill-leader-n3-prevote-3.json --seeds 2";
+    assert_eq!(run(words).status.code(), Some(3));
+    let output = run(&format!("{words} --mutant match-from-sent"));
+    let out = String::from_utf8(output.stdout).unwrap();
+    assert_eq!(output.status.code(), Some(1), "{out}");
+    assert!(out.contains("✕ `durability` is violated in 2 of 2 runs, first in seed 0"), "{out}");
+}
+
+#[test]
+fn what_the_real_system_does_not_guarantee_is_named() {
+    let result = etcd("partition-leader-n3-prevote-1", 1);
+    assert_eq!(result["verdict"], "undecided", "{result:#}");
+    assert_eq!(result["violations"][0]["exemption"], "a serializable read can return stale data");
+}
+
+#[test]
+#[cfg_attr(unoptimized, ignore = "many seeds: cargo test --release")]
+fn a_violation_after_other_replies_conforms() {
+    let output = run("conform redis/slot-migration-1.json --seeds 60..130");
+    assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stdout));
+}
+
+#[test]
+fn observations_that_are_not_compared_are_named() {
+    let ignored = |name| etcd(name, 1)["ignored_observations"].to_string();
+    assert!(ignored("kill-leader-n3-prevote-1").contains("first_write_ms"));
+    let ignored = ignored("transfer-n3-noprevote-1");
+    assert!(ignored.contains("command_ms") && !ignored.contains("failed_puts"), "{ignored}");
+}
+
+#[test]
 fn invalid_input_exits_with_2() {
     for words in ["conform nowhere.json", "conform etcd", "conform", "conform x.json --seeds 3..3"]
     {

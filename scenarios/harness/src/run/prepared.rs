@@ -45,7 +45,8 @@ pub struct Prepared {
     #[doc(hidden)]
     pub facts: &'static [&'static str],
     /// What random settings may violate.
-    pub(crate) exemptions: Vec<Exemption>,
+    #[doc(hidden)]
+    pub exemptions: Vec<Exemption>,
     /// The expected replies, final states and measurements.
     pub(crate) incident: Incident,
     /// Why random settings guarantee no progress, if they do not.
@@ -175,7 +176,7 @@ impl Prepared {
         self.runner.forked(seed, fork)
     }
 
-    /// Runs with other times and records only `facts`. Invariants are not checked.
+    /// Runs with other times and records only `facts`.
     #[doc(hidden)]
     pub fn emitted(&self, seed: u64, facts: Facts, timetable: &Timetable) -> (Outcome, Trace) {
         self.runner.emitted(seed, facts, timetable)

@@ -54,7 +54,7 @@ impl Words {
 pub(crate) trait Runner: std::fmt::Debug {
     /// Runs with all invariants. The observer is the last one of the outcome.
     fn run(&self, seed: u64, recording: Recording, observer: Option<Observer>) -> (Outcome, Trace);
-    /// Runs with other times. Checks no invariant and records only `facts`.
+    /// Runs with other times. Records only `facts`.
     fn emitted(&self, seed: u64, facts: Facts, timetable: &Timetable) -> (Outcome, Trace);
     fn drawn(&self, seed: u64) -> Drawn;
     /// Runs a scenario without random faults as `seed` does, and differently after the fork.
@@ -100,6 +100,8 @@ pub struct Timetable {
     pub steps: Vec<Option<Instant>>,
     pub operations: Vec<PlannedOperation>,
     pub until: Instant,
+    /// True to check the invariants.
+    pub is_checked: bool,
 }
 
 /// The steps and operations drawn for one seed, in the form of a file.

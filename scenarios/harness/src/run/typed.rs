@@ -134,6 +134,7 @@ impl<P: Protocol> Runner for Typed<P> {
         let spec = Spec {
             steps: steps.collect(),
             operations: timetable.operations.clone(),
+            invariants: if timetable.is_checked { P::invariants() } else { Vec::new() },
             recording: Recording::Facts(facts),
             ..self.spec(seed, timetable.until)
         };

@@ -73,6 +73,10 @@ fn text(one: &Conformity) -> String {
     if !one.ignored_options.is_empty() {
         let _infallible = writeln!(out, "    ignored options: {}", one.ignored_options.join(", "));
     }
+    if !one.ignored_observations.is_empty() {
+        let names = one.ignored_observations.join(", ");
+        let _infallible = writeln!(out, "    ignored observations: {names}");
+    }
     for window in &one.windows {
         let sign = if window.inside {
             " "
@@ -102,6 +106,20 @@ fn text(one: &Conformity) -> String {
         let (what, recorded) = (&line.what, &line.recorded);
         let simulated = line.simulated.join(", ");
         let _infallible = writeln!(out, "  ✕ {what}: {system} {recorded}; simulator {simulated}");
+    }
+    for line in &one.violations {
+        let sign = if line.exemption.is_some() { " " } else { "✕" };
+        let limit = line.exemption.map(|reason| format!("; exempt: {reason}"));
+        let _infallible = writeln!(
+            out,
+            "  {sign} `{}` is violated in {} of {} runs, first in seed {}: {}{}",
+            line.invariant,
+            line.runs,
+            one.seeds.run,
+            line.first_seed,
+            line.why,
+            limit.unwrap_or_default()
+        );
     }
     out
 }

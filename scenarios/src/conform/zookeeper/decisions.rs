@@ -62,7 +62,7 @@ impl Decision {
 
 pub(super) fn compare(recording: &Recording) -> Result<Conformity, Problem> {
     let file: File = recording.document.typed()?;
-    let mut one = Conformity::new(recording, &(0..0));
+    let mut one = Conformity::new(recording, &["vectors"], &(0..0));
     one.results = file.observations.vectors.into_iter().map(Decision::compare).collect();
     if !one.results.is_empty() {
         one.decide(if one.differs() { Verdict::Differs } else { Verdict::Conforms });

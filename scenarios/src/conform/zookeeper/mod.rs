@@ -16,9 +16,10 @@ use partitura::sweep::Workers;
 use protocols::zab::Zab;
 use sim_engine::Protocol;
 
-use super::observed::simulated_events;
+use super::observed::{Observed, simulated_events};
 use super::recording::Recording;
 use super::verdict::{Conformity, Subject, judge};
+use super::violations;
 use plan::Plan;
 
 /// The events of the main thread of a server. The others have no order among them.
@@ -60,8 +61,9 @@ pub(super) fn conform(
     let plan = Plan::of(recording).map_err(|complaint| recording.document.problem(complaint))?;
     let work = |prepared: &Prepared, seed| {
         let (timetable, zero) = plan.timetable(seed);
-        let (_, trace) = prepared.emitted(seed, recording.table.kinds, &timetable);
-        (plan.simulated(&simulated_events(&trace, recording.table, zero)), false)
+        let (outcome, trace) = prepared.emitted(seed, recording.table.kinds, &timetable);
+        let observed = plan.simulated(&simulated_events(&trace, recording.table, zero));
+        (Observed { violations: violations::of_run(prepared, &outcome), ..observed }, false)
     };
     let runs = workers.each(seeds.clone(), None, &|| plan.prepared(mutant), &work)?.results;
     // Votes are logged at a level that not all recordings have.

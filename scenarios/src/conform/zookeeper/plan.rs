@@ -165,7 +165,8 @@ impl<'r> Plan<'r> {
             When::Maybe(at) => (draw(Micros::whole(2)) == Micros::ZERO).then_some(zero + at),
         });
         let steps = steps.map(|at| at.map(Micros::in_run)).collect();
-        (Timetable { steps, operations: Vec::new(), until: (zero + self.until()).in_run() }, zero)
+        let until = (zero + self.until()).in_run();
+        (Timetable { steps, operations: Vec::new(), until, is_checked: true }, zero)
     }
 
     /// The end of a run: a session can expire later than in the recording.
