@@ -38,20 +38,54 @@ fn text(sweep: &SweepSummary, why: &str) -> String {
     }
 }
 
+/// A row of the job summary.
+struct Row {
+    judgment: Judgment,
+    name: String,
+    runs: u64,
+    why: String,
+    judged: String,
+}
+
 /// The table of the job summary.
 pub fn markdown(sweeps: &[SweepSummary]) -> String {
-    let mut out = String::from("| test | runs | result | reason |\n|---|---|---|---|\n");
-    let replays = replayed(sweeps).map(|it| (it.expectation, it.file.clone(), 1, it.why.clone()));
-    let rows =
-        sweeps.iter().map(|it| (it.expectation, it.label(), it.seeds.run, it.unmet.join("; ")));
+    let replays = replayed(sweeps).map(|replayed| Row {
+        judgment: replayed.expectation,
+        name: replayed.file.clone(),
+        runs: 1,
+        why: replayed.why.clone(),
+        judged: String::new(),
+    });
+    let rows = sweeps.iter().map(|sweep| Row {
+        judgment: sweep.expectation,
+        name: sweep.label(),
+        runs: sweep.seeds.run,
+        why: [sweep.unmet.clone(), sweep.notes()].concat().join("; "),
+        judged: shares(sweep),
+    });
     let mut rows: Vec<_> = replays.chain(rows).collect();
-    rows.sort_by_key(|(judgment, ..)| *judgment);
-    for (judgment, name, runs, why) in rows {
-        let [name, why] = [name, why].map(|text| text.replace('|', "\\|"));
+    rows.sort_by_key(|row| row.judgment);
+    let mut out = "| test | runs | result | reason | judged |\n|---|---|---|---|---|\n".to_owned();
+    for Row { judgment, name, runs, why, judged } in rows {
+        let [name, why] = [name, why].map(|text| text.replace('|', "\\|").replace('\n', " "));
         let (sign, word) = judgment.words();
-        let _infallible = writeln!(out, "| {name} | {runs} | {sign} {word} | {why} |");
+        let _infallible = writeln!(out, "| {name} | {runs} | {sign} {word} | {why} | {judged} |");
     }
     out
+}
+
+/// The judged shares below 100 %. Invariants that no seed exercised are only counted.
+fn shares(sweep: &SweepSummary) -> String {
+    let (idle, exercised): (Vec<_>, Vec<_>) =
+        sweep.invariants.iter().partition(|tally| tally.not_exercised == sweep.seeds.run);
+    let shares = exercised.into_iter().filter_map(|tally| match sweep.judged(tally).percent {
+        Some(100) => None,
+        Some(percent) => Some(format!("`{}` {percent} %", tally.name)),
+        None => Some(format!("`{}` exempt", tally.name)),
+    });
+    let idle = (!idle.is_empty()).then(|| format!("{} not exercised", idle.len()));
+    let parts: Vec<String> = shares.chain(idle).collect();
+    if parts.is_empty() { "100 %".to_owned() } else { parts.join(", ") }
 }
 
 fn data(text: &str) -> String {

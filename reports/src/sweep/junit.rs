@@ -27,7 +27,12 @@ fn replay(replayed: &Replayed) -> TestCase {
         Judgment::NotMet => TestCaseStatus::non_success(NonSuccessKind::Failure),
     };
     status.set_message(replayed.why.clone()).set_description(replayed.command.clone());
-    TestCase::new(replayed.file.clone(), status)
+    let mut case = TestCase::new(replayed.file.clone(), status);
+    // A success has no message.
+    if replayed.expectation == Judgment::Met {
+        case.set_system_out(replayed.why.clone());
+    }
+    case
 }
 
 fn suite(sweep: &SweepSummary) -> TestSuite {
@@ -70,6 +75,10 @@ fn suite(sweep: &SweepSummary) -> TestSuite {
     }
     let mut case = TestCase::new("expectation", rest);
     case.set_classname(name).set_time(sweep.timing.wall_s.0);
+    let notes = sweep.notes();
+    if !notes.is_empty() {
+        case.set_system_out(notes.join("\n"));
+    }
     suite.add_test_case(case);
     suite
 }

@@ -2,6 +2,7 @@
 
 mod annotations;
 mod chart;
+mod gaps;
 mod judged;
 mod junit;
 mod merge;
@@ -14,6 +15,8 @@ mod text;
 
 pub use annotations::{annotations, markdown};
 pub use chart::chart;
+#[doc(hidden)]
+pub use gaps::Gaps;
 pub use judged::Judged;
 pub use junit::junit;
 pub use merge::append;

@@ -89,18 +89,21 @@ pub struct SweepSummary {
     pub timing: Timing,
 }
 
-/// A summary as it is written: with the shares that follow from its counts.
+/// A summary as it is written: with the shares and notes that follow from its counts.
 #[derive(Serialize)]
 struct Written<'s> {
     #[serde(flatten, serialize_with = "SweepSummary::serialize")]
     counts: &'s SweepSummary,
     judged: BTreeMap<&'s str, Judged>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    notes: Vec<String>,
 }
 
 impl Serialize for SweepSummary {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         let judged = self.invariants.iter().map(|tally| (tally.name.as_str(), self.judged(tally)));
-        Written { counts: self, judged: judged.collect() }.serialize(serializer)
+        Written { counts: self, judged: judged.collect(), notes: self.notes() }
+            .serialize(serializer)
     }
 }
 
@@ -117,7 +120,7 @@ impl<'de> Deserialize<'de> for SweepSummary {
 pub enum Judgment {
     /// It is not met.
     NotMet,
-    /// A budget was used up, or seeds are missing.
+    /// A budget was used up, seeds are missing, or no run was judged.
     Undecided,
     /// It is met.
     Met,

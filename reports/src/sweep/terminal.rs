@@ -20,6 +20,9 @@ pub fn terminal(sweep: &SweepSummary, styled: bool) -> String {
     for sentence in &sweep.unmet {
         line(&mut out, &format!("  {} {sentence}", paint(code, sign, styled)));
     }
+    for note in sweep.notes() {
+        line(&mut out, &format!("  note: {note}"));
+    }
     if let Some(timeout) = &sweep.timed_out {
         line(&mut out, &format!("    {}", timeout.command));
     }

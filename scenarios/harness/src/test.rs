@@ -6,15 +6,18 @@ use std::path::{Path, PathBuf};
 use std::sync::Once;
 
 use reports::Report;
-use reports::sweep::{Judgment, SweepSummary, Violated};
+use reports::sweep::{Judgment, Replayed, SweepSummary, Violated};
 
 use crate::check::Scenario;
 use crate::document::Problem;
-use crate::failure::{Failure, Ready, failure_files, replay, shrink};
+use crate::failure::{Failure, Ready, Regression, failure_files, replay, shrink};
 use crate::output::command;
-use crate::output::files::Files;
+use crate::output::files::{Files, replace};
 use crate::run::{Registry, recorded};
-use crate::sweep::{Extent, Kept, Sweep, Workers, judge_sweep, panics_are_results};
+use crate::sweep::{Extent, Kept, Sweep, Workers, guarded, panics_are_results};
+
+/// The folder for the nearby runs that fail a regression test.
+const NEARBY: &str = "partitura-out/nearby";
 
 /// Runs all systems of a scenario with many seeds, on all cores, and compares them with its
 /// expectation, as `partitura sweep` does.
@@ -42,7 +45,7 @@ pub enum TestError {
         /// The failure files that violate an invariant.
         failures: Vec<PathBuf>,
     },
-    /// No expectation is violated, but a check used up its budget.
+    /// No expectation is violated, but a check used up its budget or judged no run.
     #[non_exhaustive]
     Undecided {
         /// What remains open, one sentence each.
@@ -89,11 +92,10 @@ impl Test {
     ///
     /// Any result but a pass is an error, so that `?` fails the test.
     pub fn run(&self) -> Result<(), TestError> {
-        static HOOK: Once = Once::new();
         if self.seeds.is_empty() {
             return Err(Problem::new(format!("the range {:?} has no seed", self.seeds)).into());
         }
-        HOOK.call_once(panics_are_results);
+        catch_panics();
         let workers = Workers::new(None);
         let mut results = Results::default();
         for system in self.scenario.systems() {
@@ -101,13 +103,17 @@ impl Test {
             // Reports invalid random settings once, not as a panic in each seed.
             sweep.of_seed(sweep.from)?;
             let mut summary = sweep.run(&workers, &Kept::default(), &|_| (), &mut |_| Ok(()))?;
-            judge_sweep(&mut summary, Extent::Whole);
+            sweep.judge(&mut summary, &self.seeds, Extent::Whole, &workers)?;
+            summary.notes().iter().for_each(|sentence| note(&summary.label(), sentence));
             results.add(summary.expectation, sentences(&summary));
             for violated in summary.violated.iter().filter(|violated| !violated.expected) {
                 // The violation counts even if it does not recur, or cannot be written.
-                match self.save(&sweep, violated, &workers) {
+                match guarded(|| self.save(&sweep, violated, &workers)) {
                     Ok(path) => results.failures.push(path),
-                    Err(problem) => results.sentences.push(format!("no failure file: {problem}")),
+                    Err(problem) => results.sentences.push(format!(
+                        "no failure file: {problem}; `{}` repeats the run",
+                        violated.command
+                    )),
                 }
             }
         }
@@ -115,22 +121,58 @@ impl Test {
     }
 
     /// Replays the failure files in a folder, as `partitura test` does. A file with a mutant must
-    /// violate its invariant again; any other file must not.
+    /// violate its invariant again; any other file must not, nor another invariant.
+    ///
+    /// If a violation does not recur, the runs near it are searched. One that fails the test is
+    /// written to `partitura-out/nearby`. If no run judged the invariant, the test is undecided
+    /// until [`Test::accept`] has accepted the file.
     pub fn regressions(registry: &Registry, folder: impl AsRef<Path>) -> Result<(), TestError> {
         let folder = folder.as_ref();
         let files = failure_files(folder)?;
         if files.is_empty() {
             return Err(Problem::new(format!("`{}` has no failure file", folder.display())).into());
         }
+        catch_panics();
+        let workers = Workers::new(None);
         let mut results = Results::default();
         for file in files {
-            let replayed = replay(registry, &file)?;
-            results.add(replayed.expectation, vec![format!("{file}: {}", replayed.why)]);
-            if replayed.expectation == Judgment::NotMet {
+            let Regression { replayed, recheck } = replay(registry, &file, &workers)?;
+            let Replayed { expectation, why, command, .. } = replayed;
+            let mut sentences = vec![format!("{file}: {why}")];
+            if expectation == Judgment::Met {
+                note(&file, &why);
+            } else if recheck.awaits_acceptance() {
+                sentences.push(format!("{file}: `Test::accept` or `{command}` accepts it"));
+            } else if let Some(nearby) = recheck.nearby() {
+                let name = Path::new(&file).file_stem().unwrap_or_default().to_string_lossy();
+                sentences.push(match write(nearby, Path::new(NEARBY), &name) {
+                    Ok(path) => format!("{file}: that run is {}", path.display()),
+                    Err(problem) => format!("{file}: `{command}` shows that run; {problem}"),
+                });
+            }
+            results.add(expectation, sentences);
+            if expectation == Judgment::NotMet {
                 results.failures.push(file.into());
             }
         }
         results.verdict()
+    }
+
+    /// Accepts the run of a failure file as fixed, as `partitura replay --accept` does: it then
+    /// passes although it no longer judges its invariant, or violates it with a known limit.
+    ///
+    /// # Errors
+    ///
+    /// A file with a mutant, or with any other violation, is not changed.
+    pub fn accept(registry: &Registry, file: impl AsRef<Path>) -> Result<(), TestError> {
+        catch_panics();
+        let path = file.as_ref();
+        let regression = replay(registry, &path.to_string_lossy(), &Workers::new(None))?;
+        let Some(accepted) = regression.recheck.accepted() else {
+            let unmet = vec![regression.replayed.why];
+            return Err(TestError::Failed { unmet, failures: vec![path.to_owned()] });
+        };
+        replace(path, &accepted.text()).map_err(|error| unwritable(path, &error).into())
     }
 
     fn sweep<'s>(&'s self, system: &'s str) -> Sweep<'s> {
@@ -166,26 +208,46 @@ impl Test {
         let (scenario, prepared) = sweep.of_seed(seed)?;
         let command = violated.command.clone();
         let failure = Failure::of(&scenario, &prepared, seed, &violated.invariant, command)?;
-        let failure = shrink(&failure, workers)?.failure;
+        let small = guarded(|| shrink(&failure, workers));
+        let failure = small.map_or(failure, |small| small.failure);
         // Tests of several mutants may share the folder.
         let mutant = sweep.mutant.map(|mutant| format!("+{mutant}")).unwrap_or_default();
-        let name = format!("{}{mutant}", failure.name());
-        let path = self.out.join(format!("{name}.json"));
+        write(&failure, &self.out, &format!("{}{mutant}", failure.name()))
+    }
+}
 
+fn catch_panics() {
+    static HOOK: Once = Once::new();
+    HOOK.call_once(panics_are_results);
+}
+
+/// Prints what a test that passes has to say. `cargo test -- --show-output` shows it.
+#[expect(clippy::print_stderr, reason = "the test harness captures this macro")]
+fn note(subject: &str, sentence: &str) {
+    eprintln!("note: {subject}: {sentence}");
+}
+
+/// Writes a failure file, and its figure if that can be drawn. Returns its path.
+fn write(failure: &Failure, folder: &Path, name: &str) -> Result<PathBuf, Problem> {
+    let figure = guarded(|| {
         let Ready { prepared, seed } = failure.ready()?;
         let command = format!("Test::regressions replays {name}.json");
         let subject = Some(failure.invariant.clone());
         let report = Report { subject, ..recorded(&prepared, seed, command) };
         let svg = reports::formats::find("svg").expect("figures are a format");
-
-        let mut files = Files::default();
-        files.add(format!("{name}.json"), failure.text());
-        files.add(format!("{name}.svg"), (svg.render)(&report));
-        files.write(&self.out).map_err(|error| {
-            Problem::new(format!("cannot write to `{}`: {error}", self.out.display()))
-        })?;
-        Ok(path)
+        Ok((svg.render)(&report))
+    });
+    let mut files = Files::default();
+    files.add(format!("{name}.json"), failure.text());
+    if let Ok(figure) = figure {
+        files.add(format!("{name}.svg"), figure);
     }
+    files.write(folder).map_err(|error| unwritable(folder, &error))?;
+    Ok(folder.join(format!("{name}.json")))
+}
+
+fn unwritable(path: &Path, error: &std::io::Error) -> Problem {
+    Problem::new(format!("cannot write to `{}`: {error}", path.display()))
 }
 
 /// What a sweep leaves unmet, and the messages of its violations and panics.
@@ -290,6 +352,25 @@ mod tests {
         std::fs::write(&failures[0], failure.text()).unwrap();
         let error = Test::regressions(&fake::registry(), &test.out).unwrap_err();
         assert!(error.to_string().contains("no longer violates"), "{error}");
+        std::fs::remove_dir_all(&test.out).unwrap();
+    }
+
+    #[test]
+    fn file_that_judges_nothing_is_undecided_until_it_is_accepted() {
+        let test = votes("accepted").mutant("vote-not-durable");
+        let Err(TestError::Failed { failures, .. }) = test.run() else { panic!("no failure") };
+        failures[1..].iter().for_each(|other| std::fs::remove_file(other).unwrap());
+        let registry = fake::registry();
+        assert!(matches!(Test::accept(&registry, &failures[0]), Err(TestError::Failed { .. })));
+
+        let mut failure = Failure::load(&registry, &failures[0].to_string_lossy()).unwrap();
+        failure.run["systems"][0]["mutant"].take();
+        failure.run["steps"] = serde_json::json!([]);
+        std::fs::write(&failures[0], failure.text()).unwrap();
+        let error = Test::regressions(&registry, &test.out).unwrap_err();
+        assert!(matches!(error, TestError::Undecided { .. }), "{error}");
+        Test::accept(&registry, &failures[0]).unwrap();
+        Test::regressions(&registry, &test.out).unwrap();
         std::fs::remove_dir_all(&test.out).unwrap();
     }
 

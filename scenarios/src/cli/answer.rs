@@ -8,7 +8,7 @@ pub(super) const MET: u8 = 0;
 /// The expectation is not met.
 pub(super) const UNMET: u8 = 1;
 
-/// A time limit was reached before there was an answer.
+/// A time limit was reached before there was an answer, or no run was judged.
 pub(super) const UNDECIDED: u8 = 3;
 
 /// The result of a command.

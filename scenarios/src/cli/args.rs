@@ -35,7 +35,7 @@ Exit codes:
   0    expectation met
   1    expectation not met
   2    invalid input
-  3    undecided: time limit reached
+  3    undecided: time limit reached, or nothing judged
   101  bug in Partitura";
 
 /// Deterministic simulator of distributed systems

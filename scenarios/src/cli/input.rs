@@ -6,10 +6,11 @@
 use std::cell::RefCell;
 use std::collections::BTreeSet;
 
-use partitura::check::{is_path, read};
+use partitura::check::{is_path, read_at_most};
 use partitura::document::Problem;
-use partitura::failure::{Failure, replay};
+use partitura::failure::{BYTES_MAX, Failure, replay};
 use partitura::file::is_outdated;
+use partitura::sweep::Workers;
 use reports::sweep::Replayed;
 
 use super::command::quoted;
@@ -35,6 +36,11 @@ pub(super) fn harness_scenario(argument: &str) -> Result<partitura::Scenario, Pr
     Ok(scenario)
 }
 
+/// Reads a file that this program may have written, which can be larger than a scenario.
+pub(super) fn read(file: &str) -> Result<String, Problem> {
+    read_at_most(file, BYTES_MAX)
+}
+
 /// Loads a failure file.
 pub(super) fn failure(file: &str) -> Result<Failure, Problem> {
     parse_failure(file, &read(file)?)
@@ -50,8 +56,8 @@ pub(super) fn parse_failure(file: &str, text: &str) -> Result<Failure, Problem> 
 }
 
 /// Replays a failure file of a directory of regressions.
-pub(super) fn replayed(file: &str) -> Result<Replayed, Problem> {
-    let replayed = replay(shipped(), file)?;
+pub(super) fn replayed(file: &str, workers: &Workers) -> Result<Replayed, Problem> {
+    let replayed = replay(shipped(), file, workers)?.replayed;
     if is_outdated(&read(file)?) {
         note_outdated(file);
     }

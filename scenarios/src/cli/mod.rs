@@ -12,6 +12,7 @@ mod index;
 mod input;
 mod language;
 mod manual;
+mod mishaps;
 mod names;
 mod old_summary;
 mod output;

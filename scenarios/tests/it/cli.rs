@@ -502,7 +502,7 @@ fn help_lists_commands_options_and_examples() {
       0    expectation met
       1    expectation not met
       2    invalid input
-      3    undecided: time limit reached
+      3    undecided: time limit reached, or nothing judged
       101  bug in Partitura
     ");
 }

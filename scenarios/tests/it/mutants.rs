@@ -1,6 +1,11 @@
 //! The command `mutants`.
 
+#![expect(clippy::unwrap_used, reason = "a test that cannot be set up must fail")]
+
+use partitura::failure::{hunt, stages};
+use partitura::sweep::Workers;
 use serde_json::{Value, json};
+use sim_engine::MutantInfo;
 
 use crate::folder::Folder;
 
@@ -33,15 +38,38 @@ fn a_violation_that_needs_no_mutant_catches_none() {
     assert!(text.contains("✕ quorum/no-write-back") && !text.contains("linearizability"), "{text}");
 }
 
-#[test]
-fn an_expected_finding_is_found_in_its_own_scenario() {
+/// The line of a mutant, after `mutants` has run a scenario of the catalog with a change.
+fn line_of(mutant: &str, name: &str, change: impl Fn(&mut Value)) -> String {
     let folder = Folder::new("mutants");
-    let source = folder.run("show sen-different-masters --source").stdout;
-    let mut scenario: Value = serde_json::from_slice(&source).unwrap();
-    scenario["duration"] = json!("1ms");
-    let unused = ["steps", "workload", "expect", "variants", "figure"];
-    scenario.as_object_mut().unwrap().retain(|key, _| !unused.contains(&key.as_str()));
-    folder.file("idle.json", &scenario.to_string());
-    let text = String::from_utf8(folder.run("mutants idle.json --seeds 1").stdout).unwrap();
-    assert!(text.contains("sentinels-agree in sen-different-masters"), "{text}");
+    let mut scenario: Value = folder.texts(&format!("show {name} --source")).1.parse().unwrap();
+    change(&mut scenario);
+    let (_, out, notes) =
+        folder.file("s.json", &scenario.to_string()).texts("mutants s.json --seeds 1");
+    let line = out.lines().find(|line| line.contains(&format!("/{mutant} ")));
+    line.unwrap_or_else(|| panic!("{out}{notes}")).to_owned()
+}
+
+#[test]
+fn an_expected_finding_is_ticked_only_if_it_is_found() {
+    let idle = |scenario: &mut Value| {
+        let set = json!({"duration": "1ms", "steps": [], "workload": [], "operations": []});
+        scenario["variants"] = json!([{"name": "idle", "set": set, "expect": {}}]);
+    };
+    let found = line_of("equal-config-epochs", "sen-different-masters", idle);
+    assert!(found.starts_with('✓') && found.contains("sentinels-agree in sen-diff"), "{found}");
+    let missed = line_of("vanished-sentinels", "sen-different-masters", idle);
+    assert!(missed.starts_with('✕') && missed.contains("not caught"), "{missed}");
+}
+
+#[test]
+fn only_a_declared_invariant_catches_a_mutant() {
+    let raft = scenarios::registry::find("raft").unwrap();
+    let info = raft.mutants.iter().find(|info| info.mutant.0 == "vote-not-durable").unwrap();
+    let scenario = scenarios::Scenario::load("raft-vote-survives-crash").unwrap();
+    let stages = stages(raft, &[(*scenario).clone()]).unwrap();
+    let wrong = MutantInfo { violates: &["log-matching"], ..*info };
+    let workers = Workers::new(Some(1));
+    let verdict =
+        hunt("raft", &wrong, &stages, (0, 1), &workers, &|_, _, _| String::new()).unwrap();
+    assert!(!verdict.is_right() && verdict.undeclared.contains(&"vote-uniqueness".to_owned()));
 }

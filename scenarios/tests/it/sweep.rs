@@ -288,7 +288,8 @@ fn violations_are_annotated_on_github() {
     let notes = String::from_utf8(output.stderr).unwrap();
     assert!(notes.starts_with("::error title=chaos"), "{notes}");
     assert!(serde_json::from_slice::<Value>(&output.stdout).is_ok(), "stdout contains only JSON");
-    assert!(folder.read("page.md").contains("| ✕ failed |"));
+    let page = folder.read("page.md");
+    assert!(page.contains("| ✕ failed |") && page.contains(" not exercised |"), "{page}");
 }
 
 #[test]

@@ -74,6 +74,7 @@ fn section(
         sweep.sweep_command()
     ))];
     parts.extend(sweep.unmet.iter().map(|why| format!("<p class=\"{class}\">{}</p>", prose(why))));
+    parts.extend(sweep.notes().iter().map(|note| paragraph(&format!("Note: {note}"))));
     parts.extend(sweep.aborted().map(|it| paragraph(&format!("`{}`: {}", it.command, it.message))));
     if !baseline.is_empty() {
         let (comparison, is_worse) = baseline::comparison(sweep, baseline);
@@ -121,9 +122,14 @@ fn gaps(sweep: &SweepSummary) -> Vec<String> {
 fn invariants(sweep: &SweepSummary) -> String {
     let rows = sweep.invariants.iter().map(|it| {
         let counts = [it.held, it.violated, it.not_exercised, it.undecided, it.suspended];
-        let cells = [it.name.clone()].into_iter().chain(counts.map(|n| n.to_string()));
+        let judged =
+            sweep.judged(it).percent.map_or("–".to_owned(), |share| format!("{share} %"));
+        let counts = counts.map(|n| n.to_string());
+        let cells = [it.name.clone()].into_iter().chain(counts).chain([judged]);
         let fails = sweep.violated.iter().any(|own| own.invariant == it.name && !own.expected);
         (fails, cells.collect())
     });
-    table(&["invariant", "held", "violated", "not exercised", "undecided", "suspended"], rows)
+    let head =
+        ["invariant", "held", "violated", "not exercised", "undecided", "suspended", "judged"];
+    table(&head, rows)
 }

@@ -69,7 +69,17 @@ impl Registry {
 
     /// Parses a scenario; errors call it `origin`. A text of format 1 is converted.
     pub fn parse(&self, origin: &str, text: &str) -> Result<Scenario, Problem> {
-        let document = in_current_format(Document::parse(origin, text)?)?;
+        self.parse_at_most(origin, text, BYTES_MAX)
+    }
+
+    /// Parses a scenario of at most `most` bytes.
+    pub(crate) fn parse_at_most(
+        &self,
+        origin: &str,
+        text: &str,
+        most: usize,
+    ) -> Result<Scenario, Problem> {
+        let document = in_current_format(Document::parse_at_most(origin, text, most)?)?;
         Scenario::typed(self.clone(), document, None, origin.to_owned())
             .map_err(|problem| or_old_fields(origin, text, problem))
     }

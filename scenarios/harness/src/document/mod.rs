@@ -49,13 +49,18 @@ pub(crate) enum Editor {
 impl Document {
     /// Parses a text as JSON.
     pub fn parse(origin: &str, text: &str) -> Result<Self, Problem> {
+        Self::parse_at_most(origin, text, BYTES_MAX)
+    }
+
+    /// Parses a text of at most `most` bytes.
+    pub fn parse_at_most(origin: &str, text: &str, most: usize) -> Result<Self, Problem> {
         let problem = |position, what: String| Problem {
             origin: Some(origin.to_owned()),
             position,
             ..Problem::new(what)
         };
-        if text.len() > BYTES_MAX {
-            let what = format!("a file can have at most {BYTES_MAX} bytes; found {}", text.len());
+        if text.len() > most {
+            let what = format!("a file can have at most {most} bytes; found {}", text.len());
             return Err(problem(None, what));
         }
         if text.starts_with('\u{feff}') {

@@ -1,10 +1,14 @@
 //! Failure files: a run that violates an invariant, in a form that stays reproducible when the code
 //! changes. Only delays are drawn from the seed; all else is listed step by step.
 
+mod allowed;
 mod fewer_nodes;
 mod mutants;
+mod nearby;
 mod pinned;
+mod recheck;
 mod regression;
+mod search;
 mod settings;
 mod shrink;
 mod simplify;
@@ -12,21 +16,32 @@ mod why;
 mod without_chance;
 
 pub use mutants::{Stage, Verdict, hunt, stages};
-pub use regression::{failure_files, in_file, replay};
+pub use recheck::{Finding, Recheck, recheck};
+pub use regression::{Regression, accept_command, failure_files, in_file, replay};
 pub use shrink::{Small, shrink, shrink_until};
 pub use why::curve;
 pub use without_chance::concrete;
 
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
-use sim_engine::{Recording, ViolationRecord};
+use sim_engine::{Duration, Outcome, Recording, ViolationRecord};
 
-use crate::check::{Scenario, read};
+use crate::check::{Scenario, read_at_most};
 use crate::document::{Document, Problem, compact};
 use crate::file::{FAILURE_FORMAT, check_newer_failure};
 use crate::file::{in_current_format, is_failure};
 use crate::run::{Prepared, Registry, prepare, run};
+use crate::sweep::Workers;
 use pinned::pinned;
+
+/// The largest failure file, in bytes. It lists every operation, and there can be a million.
+pub const BYTES_MAX: usize = 256 << 20;
+
+/// The steps of a longer run are not pinned: that needs all its events in memory.
+const PINNED_EVENTS_MAX: u64 = 1_000_000;
+
+/// The shortest time that a run continues after its violation.
+const SLACK_MIN: Duration = Duration::millis(200);
 
 /// A run that violates an invariant.
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -42,6 +57,15 @@ pub struct Failure {
     /// The time and the message of the violation, for readers.
     pub at: String,
     pub why: String,
+    /// The known limit of the real system that caused the violation, if one did.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) exemption: Option<String>,
+    /// The digest of the run with the violation. Earlier releases wrote none.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) digest: Option<String>,
+    /// The digest of the run that was accepted as fixed.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) accepted: Option<String>,
     /// The command that repeats the original run.
     pub command: String,
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -85,8 +109,7 @@ impl Failure {
         invariant: &str,
         command: String,
     ) -> Result<Self, Problem> {
-        let run = concrete(scenario, prepared, seed)?;
-        let failure = Self {
+        let mut failure = Self {
             format: FAILURE_FORMAT.to_owned(),
             scenario: prepared.scenario.clone(),
             system: prepared.system.clone(),
@@ -94,38 +117,89 @@ impl Failure {
             invariant: invariant.to_owned(),
             at: String::new(),
             why: String::new(),
+            exemption: None,
+            digest: None,
+            accepted: None,
             command,
             shrunk: None,
-            run,
+            run: concrete(scenario, prepared, seed)?,
             registry: scenario.registry.clone(),
         };
-        let violation = failure.find_violation()?;
-        if violation.is_none() && prepared.is_external() {
-            let why = "the violation did not recur in a second run of the program".to_owned();
-            return Ok(Self { why, ..failure });
+        // A seed can draw more faults than a file can list. They then stay random.
+        if !failure.is_readable() {
+            failure.run = prepared.standalone(seed);
         }
-        let violation = violation
-            .ok_or_else(|| Problem::new(format!("seed {seed} does not violate `{invariant}`")))?;
-        Ok(failure.pinned()?.unwrap_or_else(|| failure.seen(&violation)))
+        let expected = prepared.expectation.expected();
+        let allowed = expected.violates.into_iter().chain(expected.may_violate);
+        let is_known = |name: &String| prepared.invariants.iter().any(|info| info.name == name);
+        let failure = failure.allowing(allowed.filter(is_known));
+        let ready = failure.ready()?;
+        let outcome = ready.outcome();
+        match failure.clone().seen(&outcome) {
+            Some(found) if outcome.events > PINNED_EVENTS_MAX => Ok(found),
+            Some(found) => Ok(found.pinned(&ready).or_else(|| found.finished()).unwrap_or(found)),
+            None if prepared.is_external() => {
+                let why = "the violation did not recur in a second run of the program".to_owned();
+                Ok(Self { why, ..failure })
+            }
+            None => Err(Problem::new(format!("seed {seed} does not violate `{invariant}`"))),
+        }
+    }
+
+    /// True if the file can be read again.
+    fn is_readable(&self) -> bool {
+        self.ready().is_ok() && self.text().len() < BYTES_MAX / 2
     }
 
     /// The failure without selectors and conditions, if it still violates the invariant. It may
     /// not: steps with a time are executed before all other events of that time.
-    fn pinned(&self) -> Result<Option<Self>, Problem> {
-        let Ready { prepared, seed } = self.ready()?;
-        let trace = run(&prepared, seed, Recording::Everything).trace;
-        let pinned = Self { run: pinned(&self.run, &trace), ..self.clone() };
-        Ok(pinned.find_violation()?.map(|violation| pinned.seen(&violation)))
+    fn pinned(&self, ready: &Ready) -> Option<Self> {
+        let trace = run(&ready.prepared, ready.seed, Recording::Everything).trace;
+        Self { run: pinned(&self.run, &trace), ..self.clone() }.finished()
     }
 
-    /// The failure with the time and the message of its violation.
-    pub(crate) fn seen(self, violation: &ViolationRecord) -> Self {
-        Self { at: violation.at.to_string(), why: violation.why.clone(), ..self }
+    /// The failure as it is written: with its digest, and with time after the violation. `None` if
+    /// its run is invalid or has no violation.
+    fn finished(&self) -> Option<Self> {
+        let ready = self.ready().ok()?;
+        let outcome = ready.outcome();
+        let at = violation_of(&outcome, &self.invariant)?.at - sim_engine::Instant::ZERO;
+        let names = ready.prepared.invariants.iter().map(|info| info.name);
+        let exempt = names.filter(|name| ready.is_exempt(name)).map(str::to_owned);
+        let failure = self.clone().allowing(exempt).seen(&outcome)?;
+        let end = Duration::millis(at.as_millis() + 1) + slack(at);
+        if simplify::length(&self.run["duration"]).is_some_and(|duration| duration >= end) {
+            return Some(failure);
+        }
+        let mut longer = failure.clone();
+        longer.run["duration"] = json!(end);
+        let outcome = longer.ready().ok().map(|ready| ready.outcome());
+        let longer = outcome.and_then(|outcome| longer.seen(&outcome));
+        // The check of a whole history has no time after it: it moves with the end of the run.
+        Some(longer.filter(|longer| longer.at == failure.at).unwrap_or(failure))
+    }
+
+    /// The failure with the violation and the digest of a run; `None` if that has no violation.
+    fn seen(self, outcome: &Outcome) -> Option<Self> {
+        let violation = violation_of(outcome, &self.invariant)?;
+        Some(Self {
+            at: violation.at.to_string(),
+            why: violation.why.clone(),
+            exemption: violation.exemption.map(str::to_owned),
+            digest: Some(outcome.digest.to_string()),
+            accepted: None,
+            ..self
+        })
+    }
+
+    /// The same run as a failure of another invariant.
+    fn about(self, invariant: &str) -> Self {
+        Self { invariant: invariant.to_owned(), ..self }
     }
 
     /// Loads a failure file.
     pub fn load(registry: &Registry, path: &str) -> Result<Self, Problem> {
-        Self::parse(registry, path, &read(path)?)
+        Self::parse(registry, path, &read_at_most(path, BYTES_MAX)?)
     }
 
     /// Parses a failure.
@@ -159,7 +233,7 @@ impl Failure {
 
     /// The scenario to run.
     pub fn scenario(&self) -> Result<Scenario, Problem> {
-        self.registry.parse("the failure file, in `run`", &compact(&self.run))
+        self.registry.parse_at_most("the failure file, in `run`", &compact(&self.run), BYTES_MAX)
     }
 
     /// Types and checks the run.
@@ -178,6 +252,26 @@ impl Failure {
     /// The violation, if the run still has it.
     pub fn find_violation(&self) -> Result<Option<ViolationRecord>, Problem> {
         Ok(self.ready()?.find_violation(&self.invariant))
+    }
+
+    /// The failure itself if its run still violates the invariant, or else a nearby one that does.
+    pub fn recurring(self, workers: &Workers) -> Result<Option<Self>, Problem> {
+        let ready = self.ready()?;
+        let outcome = ready.outcome();
+        if let Some(again) = self.clone().seen(&outcome) {
+            return Ok(Some(again));
+        }
+        Ok(search::search(&self, &ready, outcome.events, workers)?.again)
+    }
+
+    /// The name of the mutant in its run.
+    pub fn mutant(&self) -> Option<&str> {
+        self.run["systems"][0]["mutant"].as_str()
+    }
+
+    /// Returns true if the run has a mutant, and no violation without it.
+    fn needs_mutant(&self) -> bool {
+        self.without_mutant().is_some_and(|correct| shrink::find_violation(&correct).is_none())
     }
 
     /// The same run without the mutant; `None` if it has none.
@@ -205,9 +299,21 @@ impl Ready {
         self.prepared.exemptions.iter().any(|exempt| exempt.invariant == invariant)
     }
 
+    fn outcome(&self) -> Outcome {
+        run(&self.prepared, self.seed, Recording::Nothing).outcome
+    }
+
     /// The violation of `invariant`, if there is one.
     pub(crate) fn find_violation(&self, invariant: &str) -> Option<ViolationRecord> {
-        let outcome = run(&self.prepared, self.seed, Recording::Nothing).outcome;
-        outcome.invariants.into_iter().find(|result| result.name == invariant)?.violation
+        violation_of(&self.outcome(), invariant).cloned()
     }
+}
+
+fn violation_of<'o>(outcome: &'o Outcome, invariant: &str) -> Option<&'o ViolationRecord> {
+    outcome.invariants.iter().find(|result| result.name == invariant)?.violation.as_ref()
+}
+
+/// The time that a run continues after a violation at `at`, which other code may delay.
+fn slack(at: Duration) -> Duration {
+    Duration::millis(at.as_millis() / 4).max(SLACK_MIN)
 }

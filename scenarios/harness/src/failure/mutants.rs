@@ -1,15 +1,17 @@
 //! Runs each mutant in the scenarios of its protocol until an invariant is violated.
 
+use std::collections::BTreeSet;
+
 use reports::sweep::Seconds;
 use serde::Serialize;
-use sim_engine::{MutantClass, MutantInfo};
+use sim_engine::{Mutant, MutantClass, MutantInfo};
 
 use super::Failure;
 use super::shrink::shrink;
 use crate::check::Scenario;
 use crate::document::Problem;
-use crate::run::{Entry, Prepared, Registry, prepare};
-use crate::sweep::{Clock, Workers, run_seed};
+use crate::run::{Entry, Prepared, prepare};
+use crate::sweep::{Clock, Workers, guarded, run_seed};
 
 /// The number of seeds for scenarios without random faults: nearly all of their runs are alike.
 const SEEDS_OF_STORIES: u64 = 4;
@@ -25,11 +27,14 @@ pub struct Verdict {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub reason: Option<&'static str>,
     pub(crate) caught: bool,
-    /// The violated invariants.
+    /// The violated invariants, of those that the mutant declares.
     pub by: Vec<String>,
-    pub(crate) scenario: Option<String>,
+    /// The invariants that it violates without declaring them, if it was not caught.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub undeclared: Vec<String>,
+    pub scenario: Option<String>,
     /// The seed of the violation, as a string because JavaScript would lose digits.
-    pub(crate) seed: Option<String>,
+    pub seed: Option<String>,
     /// The number of seeds up to the violation; all seeds if there was none.
     pub seeds: u64,
     pub seconds: Seconds,
@@ -37,16 +42,16 @@ pub struct Verdict {
     /// The minimized run.
     #[serde(skip)]
     pub failure: Option<Failure>,
+    /// Why a caught mutant has no minimized run.
+    #[serde(skip)]
+    pub problem: Option<Problem>,
 }
 
 impl Verdict {
     /// True if the result is that of its class.
     pub fn is_right(&self) -> bool {
-        match self.class {
-            "bug" => self.caught,
-            "equivalent" => !self.caught,
-            _ => true,
-        }
+        let is_equivalent = self.reason.is_some();
+        self.caught != is_equivalent
     }
 }
 
@@ -55,6 +60,17 @@ impl Verdict {
 pub struct Stage {
     scenario: Scenario,
     system: String,
+    /// The mutant that the scenario runs.
+    mutant: Option<Mutant>,
+    /// The violations that it expects.
+    violates: Vec<String>,
+}
+
+/// The invariants that one seed violates because of a mutant, in the order of time.
+#[derive(Debug, Default)]
+struct Violations {
+    declared: Vec<String>,
+    undeclared: Vec<String>,
 }
 
 /// The name of the class of a mutant.
@@ -66,7 +82,7 @@ pub(crate) const fn class(info: &MutantInfo) -> &'static str {
     }
 }
 
-/// The scenarios and variants that run a protocol without a mutant and expect no violation.
+/// The scenarios and variants that run a protocol.
 pub fn stages(entry: &Entry, scenarios: &[Scenario]) -> Result<Vec<Stage>, Problem> {
     let mut stages = Vec::new();
     for base in scenarios {
@@ -74,11 +90,13 @@ pub fn stages(entry: &Entry, scenarios: &[Scenario]) -> Result<Vec<Stage>, Probl
         for scenario in all.into_iter().filter(|scenario| !scenario.is_slow()) {
             for system in scenario.systems() {
                 let prepared = prepare(&scenario, system, None)?;
-                let expect = prepared.expectation.expected();
-                let is_clean = prepared.mutant.is_none() && expect.violates.is_empty();
-                if prepared.protocol == entry.name && is_clean {
-                    let (scenario, system) = (scenario.clone(), system.to_owned());
-                    stages.push(Stage { scenario, system });
+                if prepared.protocol == entry.name {
+                    stages.push(Stage {
+                        scenario: scenario.clone(),
+                        system: system.to_owned(),
+                        mutant: prepared.mutant,
+                        violates: prepared.expectation.violates().to_vec(),
+                    });
                 }
             }
         }
@@ -86,38 +104,43 @@ pub fn stages(entry: &Entry, scenarios: &[Scenario]) -> Result<Vec<Stage>, Probl
     Ok(stages)
 }
 
-/// The scenario that the description of an expected finding names.
-fn stage_of_finding(registry: &Registry, info: &MutantInfo) -> Option<Stage> {
-    let name =
-        info.about.split('`').nth(1).filter(|_| info.class == MutantClass::ExpectedFinding)?;
-    let scenario = registry.load(name).ok()?;
-    let system = (*scenario.systems().first()?).to_owned();
-    Some(Stage { scenario, system })
+/// The stages of one mutant: the clean ones. An expected finding may change no code, so scenarios
+/// that expect its violation come first: those that are named for it, or else all.
+fn stages_of<'s>(info: &MutantInfo, stages: &'s [Stage]) -> Vec<&'s Stage> {
+    let mut showing: Vec<&Stage> = stages.iter().filter(|stage| stage.shows(info)).collect();
+    if showing.iter().any(|stage| stage.is_named_for(info)) {
+        showing.retain(|stage| stage.is_named_for(info));
+    }
+    showing.into_iter().chain(stages.iter().filter(|stage| stage.is_clean())).collect()
 }
 
-/// Runs one mutant on all stages, seed by seed, until an invariant is violated. `command` returns
-/// the command that repeats a seed of a scenario and system.
+/// Runs one mutant on its stages, seed by seed, until it violates an invariant that it declares.
+/// `command` returns the command that repeats a seed of a scenario and system.
 pub fn hunt(
-    registry: &Registry,
-    (protocol, info): (&'static str, &MutantInfo),
+    protocol: &'static str,
+    info: &MutantInfo,
     stages: &[Stage],
     (from, to): (u64, u64),
     workers: &Workers,
     command: &dyn Fn(&Scenario, &str, u64) -> String,
 ) -> Result<Verdict, Problem> {
     let began = Clock::now();
-    let own = stage_of_finding(registry, info);
-    let stages = own.as_ref().map_or(stages, std::slice::from_ref);
-    let n = u64::try_from(stages.len()).unwrap_or(u64::MAX).max(1);
+    let stages = stages_of(info, stages);
+    let n = u64::try_from(stages.len()).unwrap_or(u64::MAX);
     let ready = || stages.iter().map(|s| s.prepare(info)).collect::<Result<Vec<_>, _>>();
     let done =
         workers.each(0..(to - from).saturating_mul(n), None, &ready, &|prepared, number| {
             let index = usize::try_from(number % n).unwrap_or(0);
-            let result = try_one(&stages[index], &prepared[index], from, number / n);
-            let is_found = result.is_some();
-            (result.map(|by| (index, number / n, by)), is_found)
+            let offset = number / n;
+            let stage = stages[index];
+            let is_due = stage.scenario.file.chaos.is_some() || offset < SEEDS_OF_STORIES;
+            let found = is_due.then(|| try_one(stage, info, &prepared[index], from + offset));
+            let found = found.flatten();
+            let is_caught = found.as_ref().is_some_and(|found| !found.declared.is_empty());
+            (found.map(|found| (stage, offset, found)), is_caught)
         })?;
-    let found = done.results.into_iter().last().flatten();
+    let mut found: Vec<_> = done.results.into_iter().flatten().collect();
+    let catch = found.pop_if(|(.., last)| !last.declared.is_empty());
     let reason = match info.class {
         MutantClass::Equivalent(reason) => Some(reason),
         MutantClass::Bug | MutantClass::ExpectedFinding => None,
@@ -128,59 +151,83 @@ pub fn hunt(
         class: class(info),
         about: info.about,
         reason,
-        caught: found.is_some(),
+        caught: catch.is_some(),
         by: Vec::new(),
+        undeclared: Vec::new(),
         scenario: None,
         seed: None,
         seeds: to - from,
         seconds: Seconds(began.elapsed()),
         shrunk_steps: None,
         failure: None,
+        problem: None,
     };
-    if let Some((index, offset, by)) = found {
-        let stage = &stages[index];
+    let Some((stage, offset, Violations { declared, .. })) = catch else {
+        let names: BTreeSet<_> = found.into_iter().flat_map(|(.., one)| one.undeclared).collect();
+        return Ok(Verdict { undeclared: names.into_iter().collect(), ..verdict });
+    };
+    let seed = from + offset;
+    let command = command(&stage.scenario, &stage.system, seed);
+    let minimized = guarded(|| {
         let prepared = stage.prepare(info)?;
-        let invariant = by.first().map_or("", String::as_str);
-        let seed = from + offset;
-        let command = command(&stage.scenario, &stage.system, seed);
-        let failure = Failure::of(&stage.scenario, &prepared, seed, invariant, command)?;
-        let failure = shrink(&failure, workers)?.failure;
-        verdict.shrunk_steps = Some(failure.size().steps);
-        verdict.failure = Some(failure);
-        verdict.seed = Some(seed.to_string());
-        verdict.scenario = Some(stage.scenario.label());
-        verdict.seeds = offset + 1;
-        verdict.by = by;
-    }
+        let failure = Failure::of(&stage.scenario, &prepared, seed, &declared[0], command)?;
+        Ok(shrink(&failure, workers)?.failure)
+    });
+    verdict.problem = minimized.as_ref().err().cloned();
+    verdict.failure = minimized.ok();
+    verdict.shrunk_steps = verdict.failure.as_ref().map(|failure| failure.size().steps);
+    verdict.seed = Some(seed.to_string());
+    verdict.scenario = Some(stage.scenario.label());
+    verdict.seeds = offset + 1;
+    verdict.by = declared;
     Ok(verdict)
 }
 
-/// The invariants that one seed violates because of the mutant, in the order of time; `None`
-/// without any.
-fn try_one(stage: &Stage, prepared: &Prepared, from: u64, offset: u64) -> Option<Vec<String>> {
-    if stage.scenario.file.chaos.is_none() && offset >= SEEDS_OF_STORIES {
-        return None;
-    }
-    let ended = run_seed(prepared, from + offset).end.ok()?;
+/// What one seed violates because of the mutant; `None` if nothing.
+fn try_one(stage: &Stage, info: &MutantInfo, prepared: &Prepared, seed: u64) -> Option<Violations> {
+    let ended = run_seed(prepared, seed).end.ok()?;
+    let is_shown = |name: &str| stage.violates.iter().any(|expected| expected == name);
     let mut found = ended.violation.clone();
-    found.retain(|breach| !ended.is_exempt(breach.invariant));
+    found.retain(|breach| is_shown(breach.invariant) || !ended.is_exempt(breach.invariant));
     let may_violate = &prepared.expectation.expected().may_violate;
     found.retain(|breach| !may_violate.iter().any(|name| name == breach.invariant));
     if found.is_empty() {
         return None;
     }
     let correct = prepare(&stage.scenario, &stage.system, None).ok()?;
-    let usual = run_seed(&correct, from + offset).end.ok()?.violation;
-    // Only the scenario of an expected finding expects a violation, and it needs no mutant.
+    let usual = run_seed(&correct, seed).end.ok()?.violation;
     found.retain(|breach| {
-        correct.expectation.violates().iter().any(|name| name == breach.invariant)
-            || usual.iter().all(|other| other.invariant != breach.invariant)
+        is_shown(breach.invariant) || usual.iter().all(|other| other.invariant != breach.invariant)
     });
     found.sort_by_key(|breach| breach.at);
-    (!found.is_empty()).then(|| found.iter().map(|breach| breach.invariant.to_owned()).collect())
+    // An equivalent mutant declares nothing, and any violation refutes it.
+    let is_equivalent = matches!(info.class, MutantClass::Equivalent(_));
+    let names = found.iter().map(|breach| breach.invariant.to_owned());
+    let (declared, undeclared) =
+        names.partition(|name| is_equivalent || info.violates.contains(&name.as_str()));
+    Some(Violations { declared, undeclared })
 }
 
 impl Stage {
+    /// True if it has no mutant and expects no violation.
+    pub fn is_clean(&self) -> bool {
+        self.mutant.is_none() && self.violates.is_empty()
+    }
+
+    /// True if it expects the violation of an expected finding.
+    fn shows(&self, info: &MutantInfo) -> bool {
+        info.class == MutantClass::ExpectedFinding
+            && self.mutant.is_none_or(|mutant| mutant == info.mutant)
+            && self.violates.iter().any(|name| info.violates.contains(&name.as_str()))
+    }
+
+    /// True if it runs the mutant, or is a variant with which the name of the mutant begins.
+    fn is_named_for(&self, info: &MutantInfo) -> bool {
+        let variant = self.scenario.variant.as_ref();
+        self.mutant == Some(info.mutant)
+            || variant.is_some_and(|variant| info.mutant.0.starts_with(&variant.name))
+    }
+
     fn prepare(&self, info: &MutantInfo) -> Result<Prepared, Problem> {
         prepare(&self.scenario, &self.system, Some(info.mutant.0))
     }

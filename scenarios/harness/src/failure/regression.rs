@@ -3,12 +3,19 @@
 use std::path::{Path, PathBuf};
 
 use reports::sweep::{Judgment, Replayed};
-use sim_engine::{Recording, Status, Stopped};
 
-use super::{Failure, Ready};
+use super::{Failure, Finding, Recheck, recheck};
 use crate::document::Problem;
 use crate::output::command;
-use crate::run::{Registry, run};
+use crate::run::Registry;
+use crate::sweep::Workers;
+
+/// The result of a failure file as a test.
+#[derive(Debug)]
+pub struct Regression {
+    pub replayed: Replayed,
+    pub recheck: Recheck,
+}
 
 /// The paths of the failure files in a folder, sorted.
 pub fn failure_files(folder: &Path) -> Result<Vec<String>, Problem> {
@@ -20,33 +27,56 @@ pub fn failure_files(folder: &Path) -> Result<Vec<String>, Problem> {
     Ok(files.iter().map(|file| file.display().to_string()).collect())
 }
 
-/// Replays a failure file. One with a mutant must violate its invariant again, one without
-/// must not.
-pub fn replay(registry: &Registry, file: &str) -> Result<Replayed, Problem> {
+/// Replays a failure file. One with a mutant must violate its invariant again, in its own run or a
+/// nearby one. One without must not.
+pub fn replay(registry: &Registry, file: &str, workers: &Workers) -> Result<Regression, Problem> {
     let failure = Failure::load(registry, file)?;
-    let Ready { prepared, seed } = failure.ready().map_err(|it| in_file(it, file))?;
-    let (outcome, name) = (run(&prepared, seed, Recording::Nothing).outcome, &failure.invariant);
-    let result = outcome.invariants.iter().find(|it| it.name == name);
-    let (expectation, why) = match (result.and_then(|it| it.violation.as_ref()), prepared.mutant) {
-        (Some(it), None) => {
-            (Judgment::NotMet, format!("`{name}` is violated at {}: {}", it.at, it.why))
+    let ready = failure.ready().map_err(|problem| in_file(problem, file))?;
+    let recheck = recheck(&failure, &ready, &ready.outcome(), workers)?;
+    let mut sentences = recheck.sentences();
+    let expectation = match (&recheck.finding, failure.mutant()) {
+        (Finding::Stopped, _) => Judgment::NotMet,
+        (_, None) => recheck.judgment(),
+        (finding, Some(mutant)) => {
+            let judgment = judge_mutant(&failure, finding);
+            let verb = if judgment == Judgment::Met { "violates" } else { "no longer violates" };
+            sentences.insert(0, format!("the mutant `{mutant}` {verb} `{}`", failure.invariant));
+            judgment
         }
-        (Some(_), Some(it)) => (Judgment::Met, format!("the mutant `{}` violates `{name}`", it.0)),
-        _ if matches!(outcome.stopped, Stopped::EventLimit | Stopped::MailLimit) => {
-            (Judgment::NotMet, "the run stopped at the limit of events".to_owned())
-        }
-        _ if result.is_some_and(|it| it.status() == Status::Undecided) => {
-            (Judgment::Undecided, format!("`{name}` is undecided: the budget was used up"))
-        }
-        (None, Some(it)) => {
-            (Judgment::NotMet, format!("the mutant `{}` no longer violates `{name}`", it.0))
-        }
-        (None, None) => (Judgment::Met, format!("`{name}` is no longer violated")),
     };
-    let limit = result.and_then(|it| it.violation.as_ref()?.exemption);
-    let why = why + &limit.map(|reason| format!("; known limit: {reason}")).unwrap_or_default();
-    let command = format!("partitura replay {}", command::quoted(file));
-    Ok(Replayed { file: file.to_owned(), expectation, why, command })
+    let command = if recheck.awaits_acceptance() {
+        sentences.push("if the run is right, accept it".to_owned());
+        accept_command(file)
+    } else {
+        format!("partitura replay {}", command::quoted(file))
+    };
+    let why = sentences.join("; ");
+    Ok(Regression {
+        replayed: Replayed { file: file.to_owned(), expectation, why, command },
+        recheck,
+    })
+}
+
+fn judge_mutant(failure: &Failure, finding: &Finding) -> Judgment {
+    match finding {
+        Finding::Again(_) | Finding::Nearby(_) => Judgment::Met,
+        // A limit that is new hides the mutant. Files without a digest do not state their limit.
+        Finding::KnownLimit(_) if failure.exemption.is_some() || failure.digest.is_none() => {
+            Judgment::Met
+        }
+        Finding::NotJudged(_) => Judgment::Undecided,
+        Finding::KnownLimit(_)
+        | Finding::Other(_)
+        | Finding::OtherNearby(_)
+        | Finding::PanicNearby(_)
+        | Finding::Stopped
+        | Finding::Held => Judgment::NotMet,
+    }
+}
+
+/// The command that accepts the run of a failure file as fixed.
+pub fn accept_command(file: &str) -> String {
+    format!("partitura replay {} --accept", command::quoted(file))
 }
 
 /// Adds the name of its file to a problem of a failure.

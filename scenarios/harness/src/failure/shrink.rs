@@ -52,7 +52,7 @@ pub fn shrink_until(
     let Some(violation) = failure.find_violation()? else {
         return Err(Problem::new(format!("this run does not violate `{}`", failure.invariant)));
     };
-    let (best, needs_mutant) = (failure.clone(), needs_mutant(failure));
+    let (best, needs_mutant) = (failure.clone(), failure.needs_mutant());
     let mut shrinker = Shrinker { workers, deadline, best, violation, needs_mutant, runs: 1 };
     shrinker.remove_parts()?;
     for _ in 0..ROUNDS_MAX {
@@ -65,7 +65,11 @@ pub fn shrink_until(
     }
     let Shrinker { best, violation, runs, .. } = shrinker;
     let shrunk = Some(Shrunk { before, after: best.size() });
-    Ok(Small { failure: Failure { shrunk, ..best.seen(&violation) }, runs })
+    // The run of an external program may not repeat.
+    let at = violation.at.to_string();
+    let why = violation.why;
+    let best = best.finished().unwrap_or(Failure { at, why, digest: None, ..best });
+    Ok(Small { failure: Failure { shrunk, ..best }, runs })
 }
 
 /// The run without `size` consecutive entries of a list.
@@ -96,7 +100,7 @@ impl Shrinker<'_> {
             let run = apply(&best.run, changes.get(usize::try_from(n).ok()?)?);
             let candidate = Failure { run, ..best.clone() };
             let violation = find_violation(&candidate).filter(|it| it.exemption == exemption)?;
-            let has_same_cause = !self.needs_mutant || needs_mutant(&candidate);
+            let has_same_cause = !self.needs_mutant || candidate.needs_mutant();
             has_same_cause.then_some((candidate.run, violation))
         };
         let done = self.workers.each(0..n, self.deadline, &|| Ok(()), &|(), n| {
@@ -200,13 +204,8 @@ impl Shrinker<'_> {
 }
 
 /// The violation of a failure, if there is one. An invalid run has none.
-fn find_violation(failure: &Failure) -> Option<ViolationRecord> {
+pub(super) fn find_violation(failure: &Failure) -> Option<ViolationRecord> {
     catch(|| failure.find_violation().ok().flatten()).ok().flatten()
-}
-
-/// Returns true if the run has a mutant, and no violation without it.
-fn needs_mutant(failure: &Failure) -> bool {
-    failure.without_mutant().is_some_and(|correct| find_violation(&correct).is_none())
 }
 
 #[cfg(test)]

@@ -103,6 +103,17 @@ impl Drafts {
     }
 }
 
+/// Replaces the text of a file atomically. It keeps its permissions, and a symbolic link stays one.
+pub fn replace(file: &Path, text: &str) -> Result<()> {
+    let path = fs::canonicalize(file)?;
+    let mut drafts = Drafts::default();
+    let mut draft = drafts.create(&path)?;
+    draft.write_all(text.as_bytes())?;
+    draft.set_permissions(fs::metadata(&path)?.permissions())?;
+    draft.sync_all()?;
+    drafts.keep().map_err(|(_, error)| error)
+}
+
 impl Drop for Drafts {
     /// Removes drafts that were not moved.
     fn drop(&mut self) {

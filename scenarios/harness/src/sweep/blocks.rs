@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use sim_engine::DigestHasher;
 
 use super::seed::FailingSeed;
-use crate::document::Problem;
+use crate::output::files::Drafts;
 
 /// The results of consecutive seeds.
 #[derive(Debug, Serialize, Deserialize)]
@@ -51,16 +51,13 @@ impl Kept {
     }
 
     /// Saves a complete block atomically. A timeout depends on the machine and is not saved.
-    pub(crate) fn keep(&self, block: &Block) -> Result<(), Problem> {
+    /// Neither is a block that cannot be written: the sweep needs it only to resume.
+    pub(crate) fn keep(&self, block: &Block) {
         let Seeds { from, to, run } = block.summary.seeds;
         let is_complete = run == to - from && block.summary.timed_out.is_none();
         let path = self.path(&block.summary, from, to).filter(|_| is_complete);
-        let Some(path) = path else { return Ok(()) };
-        let text = serde_json::to_string(block).unwrap_or_default();
-        write_whole(&path, &text).map_err(|error| Problem {
-            origin: Some(path.display().to_string()),
-            ..Problem::new(error.to_string())
-        })
+        let Some(path) = path else { return };
+        let _ignored = write_whole(&path, &serde_json::to_string(block).unwrap_or_default());
     }
 
     fn path(&self, sweep: &SweepSummary, from: u64, to: u64) -> Option<PathBuf> {
@@ -71,9 +68,9 @@ impl Kept {
 
 fn write_whole(path: &Path, text: &str) -> std::io::Result<()> {
     std::fs::create_dir_all(path.parent().unwrap_or(Path::new(".")))?;
-    let draft = path.with_extension(format!("draft-{}", std::process::id()));
-    std::fs::write(&draft, text)?;
-    std::fs::rename(draft, path)
+    let mut drafts = Drafts::default();
+    drafts.add(path, text)?;
+    drafts.keep().map_err(|(_, error)| error)
 }
 
 /// The fingerprint of the program file. Without it, no block can be trusted.

@@ -8,6 +8,7 @@ mod blocks;
 mod budget;
 mod panics;
 mod runner;
+mod sample;
 mod seed;
 mod tally;
 mod vary;
@@ -17,11 +18,12 @@ mod workers;
 pub use blocks::Kept;
 pub use budget::run_all;
 pub(crate) use panics::catch;
-pub use panics::panics_are_results;
+pub use panics::{guarded, panics_are_results};
+pub use sample::{demands_gaps, judge_merged};
 pub(crate) use seed::run_seed;
 pub use seed::{FailingSeed, Reason};
 pub use vary::variations;
-pub use verdict::{Extent, judge_sweep};
+pub use verdict::Extent;
 pub use workers::{Clock, Done, Workers};
 
 use std::ops::Range;
@@ -102,7 +104,7 @@ impl Sweep<'_> {
                 known
             } else {
                 let block = self.run_block(next..end, &prepared, workers, progress)?;
-                kept.keep(&block)?;
+                kept.keep(&block);
                 block
             };
             block.failing.iter().try_for_each(&mut *record)?;
@@ -158,6 +160,10 @@ mod tests {
 
     use super::*;
     use crate::fake::{self, SCENARIO};
+
+    fn judge_sweep(summary: &mut SweepSummary, extent: Extent) {
+        verdict::judge_sweep(summary, summary.gaps(), extent);
+    }
 
     #[test]
     fn panic_in_a_seed_does_not_stop_the_sweep() {

@@ -4,6 +4,8 @@
 use std::cell::Cell;
 use std::panic::{self, AssertUnwindSafe};
 
+use crate::document::Problem;
+
 thread_local! {
     /// True while this thread is inside [`catch`].
     static IS_CATCHING: Cell<bool> = const { Cell::new(false) };
@@ -21,6 +23,12 @@ pub fn panics_are_results() {
             previous(panic);
         }
     }));
+}
+
+/// Returns the result of `work`, in which a panic is a problem: a finding must survive a bug in the
+/// code that saves or draws it.
+pub fn guarded<T>(work: impl FnOnce() -> Result<T, Problem>) -> Result<T, Problem> {
+    catch(work).unwrap_or_else(|message| Err(Problem::new(message)))
 }
 
 /// Returns the result of `run`, or the message of its panic.

@@ -2,14 +2,16 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use protocols_kit::{LINEARIZABILITY, REQUESTS_ANSWERED};
 use reports::sweep::{
-    Aborted, Exempt, FORMAT, FaultTally, InvariantTally, Judgment, Operations, Seconds, Seeds,
-    StepTally, SweepSummary, Timing, Violated, append,
+    Aborted, Exempt, Expected, FORMAT, FaultTally, InvariantTally, Judgment, Operations, Seconds,
+    Seeds, StepTally, SweepSummary, Timing, Violated, append,
 };
 use sim_engine::{DigestHasher, Exemption, InvariantInfo, Status};
 
 use super::Sweep;
 use super::seed::{Abort, Breach, Ended, SeedResult, is_allowed};
+use crate::check::nodes_of;
 use crate::file::RECOVERY_ACTIONS;
 use crate::run::Prepared;
 
@@ -53,10 +55,28 @@ pub(crate) fn empty(sweep: &Sweep<'_>, prepared: &Prepared) -> SweepSummary {
         operations: Operations::default(),
         steps: steps.collect(),
         limited: 0,
-        expect: prepared.expectation.expected(),
+        expect: expected(sweep, prepared),
         digest: format!("{:016x}", 0),
         timing: Timing::default(),
     }
+}
+
+/// The expectation of the scenario. Under random faults, `"holds": "all"` also demands that the
+/// clients are judged, if there are any: the other invariants hold in an idle system, too.
+fn expected(sweep: &Sweep<'_>, prepared: &Prepared) -> Expected {
+    let mut expected = prepared.expectation.expected();
+    let file = &sweep.scenario.file;
+    let system = sweep.scenario.system(sweep.system).ok();
+    let nodes = system.and_then(|system| nodes_of(file, system).ok()).unwrap_or_default();
+    let has_clients = nodes.iter().any(|node| !node.role["client"].is_null());
+    if file.chaos.is_some() && has_clients && expected.holds.is_empty() {
+        let is_demanded = |info: &InvariantInfo| {
+            prepared.invariants.contains(info) && !is_allowed(&expected, info.name)
+        };
+        let demanded = [LINEARIZABILITY, REQUESTS_ANSWERED].into_iter().find(is_demanded);
+        expected.holds.extend(demanded.map(|info| info.name.to_owned()));
+    }
+    expected
 }
 
 /// The summary of consecutive seeds.

@@ -2,7 +2,7 @@
 //! and `reaches` to at least one. Counts of operations apply to single runs only, and a step must
 //! have an effect in at least one seed.
 
-use reports::sweep::{InvariantTally, Judgment, SweepSummary, count};
+use reports::sweep::{Gaps, InvariantTally, Judgment, SweepSummary, count};
 
 /// The seeds of a summary.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -18,29 +18,30 @@ pub(crate) fn has_failed(sweep: &SweepSummary) -> bool {
     !in_every_seed(sweep).is_empty()
 }
 
-/// Sets the verdict of a summary.
-pub fn judge_sweep(sweep: &mut SweepSummary, extent: Extent) {
-    let reached = |name: &String| sweep.milestones.get(name).is_some_and(|n| *n > 0);
-    sweep.never_reached =
-        sweep.expect.reaches.iter().filter(|name| !reached(name)).cloned().collect();
+/// Sets the verdict of a summary. `gaps` are those of its gaps that count.
+pub(super) fn judge_sweep(sweep: &mut SweepSummary, gaps: Gaps, extent: Extent) {
+    sweep.never_reached = sweep.unreached().cloned().collect();
     let mut unmet = in_every_seed(sweep);
-    let missing = in_some_seed(sweep);
-    let is_complete =
-        sweep.timed_out.is_none() && sweep.seeds.run == sweep.seeds.to - sweep.seeds.from;
-    let is_open = !is_complete || (extent == Extent::Shard && !missing.is_empty());
+    let is_open = !is_complete(sweep) || (extent == Extent::Shard && !gaps.is_empty());
     let undecided = undecided(sweep);
-    sweep.expectation = match (unmet.is_empty(), is_open) {
-        (true, true) => Judgment::Undecided,
-        (true, false) if missing.is_empty() && !undecided.is_empty() => Judgment::Undecided,
-        (true, false) if missing.is_empty() => Judgment::Met,
-        (true | false, _) => Judgment::NotMet,
+    sweep.expectation = if !unmet.is_empty() || (!is_open && !gaps.missed.is_empty()) {
+        Judgment::NotMet
+    } else if is_open || !gaps.is_empty() || !undecided.is_empty() {
+        Judgment::Undecided
+    } else {
+        Judgment::Met
     };
     unmet.extend(not_run(sweep, !unmet.is_empty()));
     if !is_open {
-        unmet.extend(missing);
+        unmet.extend(gaps.sentences());
     }
     unmet.extend(undecided);
     sweep.unmet = unmet;
+}
+
+/// True if all seeds were run.
+pub(super) fn is_complete(sweep: &SweepSummary) -> bool {
+    sweep.timed_out.is_none() && sweep.seeds.run == sweep.seeds.to - sweep.seeds.from
 }
 
 /// The seeds that were not run. A sweep that has failed may have stopped because of that.
@@ -94,34 +95,6 @@ fn in_every_seed(sweep: &SweepSummary) -> Vec<String> {
     if sweep.limited > 0 {
         let n = sweep.limited;
         unmet.push(format!("{n} of {run} stopped at the limit of events"));
-    }
-    unmet
-}
-
-/// The unmet expectations for at least one seed.
-fn in_some_seed(sweep: &SweepSummary) -> Vec<String> {
-    let mut unmet = Vec::new();
-    for name in &sweep.expect.violates {
-        if !sweep.violated.iter().any(|violation| violation.invariant == *name) {
-            unmet.push(format!("`{name}` was violated in no seed"));
-        }
-    }
-    for name in &sweep.expect.holds {
-        let tested = |p: &&InvariantTally| p.name == *name && p.held + p.violated > 0;
-        if !sweep.invariants.iter().any(|invariant| tested(&invariant)) {
-            unmet.push(format!("`{name}` was exercised in no seed"));
-        }
-    }
-    for name in &sweep.never_reached {
-        unmet.push(format!("no node emitted `{name}` in any seed"));
-    }
-    for step in sweep.steps.iter().filter(|step| step.effective == 0) {
-        unmet.push(format!("`steps[{}]` (`{}`) had no effect in any seed", step.step, step.kind));
-    }
-    for fault in sweep.faults.iter().filter(|fault| fault.injected > 0 && fault.effective == 0) {
-        if sweep.steps.iter().any(|step| step.kind == fault.kind) {
-            unmet.push(format!("the fault `{}` took effect in no seed", fault.kind));
-        }
     }
     unmet
 }

@@ -4,7 +4,7 @@ use std::fmt::Write;
 use std::path::{Component, Path, PathBuf};
 
 use partitura::document::Problem;
-use partitura::sweep::{Extent, Workers, judge_sweep};
+use partitura::sweep::{Workers, demands_gaps, judge_merged};
 use reports::sweep::{SweepSummary, Whole, append};
 
 use crate::cli::answer::{Answer, UNDECIDED, io_problem};
@@ -14,6 +14,7 @@ use crate::cli::commands::summaries::{
 use crate::cli::commands::sweep_report::write_report;
 use crate::cli::files::Files;
 use crate::cli::folder::check_path;
+use crate::cli::mishaps::Mishaps;
 use crate::cli::records::Records;
 
 #[derive(Debug, clap::Args)]
@@ -36,6 +37,17 @@ struct Sum {
     label: String,
     summary: SweepSummary,
     ranges: Vec<(u64, u64)>,
+    /// True if a part has a gap that is not due to a small sample.
+    demands_gaps: bool,
+}
+
+/// A file of summaries, ordered by its seeds.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct SummaryFile<'p> {
+    first_seed: Option<u64>,
+    path: &'p Path,
+    /// A lower bound of the number of its failing seeds.
+    failing: u64,
 }
 
 pub(crate) fn answer(arguments: &MergeArguments) -> Result<Answer, Problem> {
@@ -50,36 +62,45 @@ pub(crate) fn answer(arguments: &MergeArguments) -> Result<Answer, Problem> {
     for file in &arguments.files {
         let parts = read_summaries(file)?;
         let failing: u64 = parts.iter().map(failing_min).sum();
-        files.push((parts.first().map(|part| part.seeds.from), Path::new(file), failing));
+        let first_seed = parts.first().map(|part| part.seeds.from);
+        files.push(SummaryFile { first_seed, path: Path::new(file), failing });
         parts.into_iter().try_for_each(|part| add(&mut sums, part))?;
     }
     files.sort_unstable();
     let wholes = sums.into_iter().map(|sum| sum.finish(arguments.allow_missing));
     let wholes = wholes.collect::<Result<Vec<_>, _>>()?;
     let mut folders: Vec<PathBuf> =
-        files.iter().filter_map(|(_, file, _)| file.parent().map(Path::to_owned)).collect();
-    let mut note = String::new();
+        files.iter().filter_map(|file| file.path.parent().map(Path::to_owned)).collect();
+    let mut mishaps = Mishaps::default();
     if let Some(folder) = &arguments.out {
-        let mut records = Records::create(folder, "")?;
-        for (_, file, failing) in files {
-            if records.add_shard(file)? < failing {
-                let file = file.display();
-                let _infallible = writeln!(
-                    note,
-                    "warning: records of the failing seeds of `{file}` are missing\n\
-                     hint: the verdict does not need them; they lie beside a summary since format 2"
-                );
-            }
-        }
-        records.keep()?;
+        let warnings = mishaps.keep(merge_records(&files, folder));
+        mishaps.note(&warnings.unwrap_or_default());
         let mut all = failures(&wholes, &folders);
         add_files(&wholes, "", &mut all);
-        all.write(folder).map_err(|error| io_problem(folder, &error))?;
-        note += &write_report(folder, &wholes, &baseline, &Workers::new(None))?;
-        folders = vec![folder.clone()];
+        if mishaps.keep(all.write(folder).map_err(|error| io_problem(folder, &error))).is_some() {
+            write_report(folder, &wholes, &baseline, &Workers::new(None), &mut mishaps);
+            folders = vec![folder.clone()];
+        }
     }
-    let Answer { out, notes, code } = printed(&wholes, &arguments.printing, &folders, 1)?;
-    Ok(Answer { out, notes: notes + &note, code })
+    Ok(printed(&wholes, &arguments.printing, &folders, 1, mishaps))
+}
+
+/// Copies the records of failing seeds into one file. Returns warnings about missing ones.
+fn merge_records(files: &[SummaryFile<'_>], folder: &Path) -> Result<String, Problem> {
+    let mut records = Records::create(folder, "")?;
+    let mut warnings = String::new();
+    for file in files {
+        if records.add_shard(file.path)? < file.failing {
+            let path = file.path.display();
+            let _infallible = writeln!(
+                warnings,
+                "warning: records of the failing seeds of `{path}` are missing\n\
+                 hint: the verdict does not need them; they lie beside a summary since format 2"
+            );
+        }
+    }
+    records.keep()?;
+    Ok(warnings)
 }
 
 /// A lower bound of the number of failing seeds: one seed can violate several invariants.
@@ -91,6 +112,7 @@ fn failing_min(part: &SweepSummary) -> u64 {
 /// Adds a part to the sum of its sweep.
 fn add(sums: &mut Vec<Sum>, mut part: SweepSummary) -> Result<(), Problem> {
     let (label, range) = (part.label(), (part.seeds.from, part.seeds.to));
+    let demands_gaps = demands_gaps(&part);
     if let Some(all) = part.whole.take() {
         (part.seeds.from, part.seeds.to) = (range.0.min(all.from), range.1.max(all.to));
     }
@@ -103,7 +125,7 @@ fn add(sums: &mut Vec<Sum>, mut part: SweepSummary) -> Result<(), Problem> {
         return Err(Problem::new(format!("`{name}` is outside of the directory of its summary")));
     }
     let Some(sum) = sums.iter_mut().find(|sum| sum.label == label) else {
-        sums.push(Sum { label, summary: part, ranges: vec![range] });
+        sums.push(Sum { label, summary: part, ranges: vec![range], demands_gaps });
         return Ok(());
     };
     if sum.summary.fingerprint != part.fingerprint {
@@ -124,13 +146,14 @@ fn add(sums: &mut Vec<Sum>, mut part: SweepSummary) -> Result<(), Problem> {
     append(&mut sum.summary, &part);
     sum.summary.commit = sum.summary.commit.take().or(part.commit);
     sum.ranges.push(range);
+    sum.demands_gaps |= demands_gaps;
     Ok(())
 }
 
 impl Sum {
     /// Checks that each seed is contained once, and judges the whole.
     fn finish(self, allows_missing: bool) -> Result<SweepSummary, Problem> {
-        let Self { label, mut summary, mut ranges } = self;
+        let Self { label, mut summary, mut ranges, demands_gaps } = self;
         ranges.sort_unstable();
         ranges.push((summary.seeds.to, summary.seeds.to));
         let mut next = summary.seeds.from;
@@ -146,7 +169,7 @@ impl Sum {
             return Err(Problem::new(format!("seeds {from}..{to} of {label} are missing"))
                 .hint("`--allow-missing` reports them as undecided".to_owned()));
         }
-        judge_sweep(&mut summary, Extent::Whole);
+        judge_merged(&mut summary, demands_gaps);
         Ok(summary)
     }
 }

@@ -5,7 +5,7 @@ use std::fmt::Write;
 use indicatif::{ProgressBar, ProgressStyle};
 use partitura::Scenario;
 use partitura::document::{Problem, suggest};
-use partitura::failure::{Failure, Stage, Verdict, hunt, stages};
+use partitura::failure::{Stage, Verdict, hunt, stages};
 use partitura::run::Entry;
 use partitura::sweep::{Workers, panics_are_results};
 use reports::sweep::count;
@@ -17,6 +17,7 @@ use crate::cli::answer::{Answer, MET, UNMET, io_problem};
 use crate::cli::args::{MutantsArguments, MutantsFormat};
 use crate::cli::command::{changes, command};
 use crate::cli::files::Files;
+use crate::cli::mishaps::Mishaps;
 use crate::cli::ranges::SeedRange;
 use crate::cli::{folder, input, output};
 use crate::registry;
@@ -49,19 +50,19 @@ pub(crate) fn answer(arguments: &MutantsArguments) -> Result<Answer, Problem> {
                 format!("{} --seed {seed}", command(scenario, &changes))
             };
             let seeds = (seeds.from, seeds.to);
-            verdicts.push(hunt(
-                registry::shipped(),
-                (entry.name, info),
-                &stages,
-                seeds,
-                &workers,
-                &repeat,
-            )?);
+            verdicts.push(hunt(entry.name, info, &stages, seeds, &workers, &repeat)?);
             bar.inc(1);
         }
     }
+    let mut mishaps = Mishaps::default();
+    for verdict in &verdicts {
+        if let Some(problem) = &verdict.problem {
+            mishaps.note(&format!("warning: no failure file for `{}`: {problem}\n", verdict.name));
+        }
+    }
     if let Some(folder) = &arguments.out {
-        failure_files(&verdicts).write(folder).map_err(|error| io_problem(folder, &error))?;
+        let written = failure_files(&verdicts).write(folder);
+        mishaps.keep(written.map_err(|error| io_problem(folder, &error)));
     }
     let out = match arguments.format {
         MutantsFormat::Text => text(&verdicts),
@@ -71,7 +72,8 @@ pub(crate) fn answer(arguments: &MutantsArguments) -> Result<Answer, Problem> {
         }
     };
     let is_right = verdicts.iter().all(Verdict::is_right);
-    Ok(Answer { out, code: if is_right { MET } else { UNMET }, ..Answer::default() })
+    let code = if is_right { MET } else { UNMET };
+    Ok(mishaps.report(Answer { out, code, ..Answer::default() }))
 }
 
 /// A progress bar on stderr, if that is a terminal.
@@ -106,7 +108,7 @@ fn selection(arguments: &MutantsArguments) -> Result<Vec<(&'static Entry, Vec<St
     let mut selection = Vec::new();
     for entry in entries(arguments.protocol.as_deref())? {
         let stages = stages(entry, &scenarios)?;
-        if !stages.is_empty() {
+        if stages.iter().any(Stage::is_clean) {
             selection.push((entry, stages));
         } else if arguments.scenarios.is_empty() || arguments.protocol.is_some() {
             return Err(missing(&format!("`{}`", entry.name)));
@@ -132,13 +134,7 @@ fn text(verdicts: &[Verdict]) -> String {
     let mut out = String::new();
     for one in verdicts {
         let sign = if one.is_right() { "✓" } else { "✕" };
-        let result = match &one.failure {
-            Some(failure @ Failure { invariant, scenario, seed, .. }) => {
-                let steps = count(u64::try_from(failure.size().steps).unwrap_or(u64::MAX), "step");
-                format!("{invariant} in {scenario}, seed {seed} ({} s), {steps}", one.seconds)
-            }
-            None => format!("not caught in {} ({} s)", count(one.seeds, "seed"), one.seconds),
-        };
+        let result = result(one);
         let _infallible = writeln!(out, "{sign} {:<width$} {:<16} {result}", name(one), one.class);
         if let Some(reason) = one.reason {
             let _infallible = writeln!(out, "    {reason}");
@@ -149,6 +145,22 @@ fn text(verdicts: &[Verdict]) -> String {
         let _infallible = writeln!(out, "\nunexpected for their class: {}", wrong.join(", "));
     }
     out
+}
+
+/// Where a mutant was caught, or that it was not.
+fn result(verdict: &Verdict) -> String {
+    let Verdict { by, scenario, seed, seconds, .. } = verdict;
+    let (Some(invariant), Some(scenario), Some(seed)) = (by.first(), scenario, seed) else {
+        let missed = format!("not caught in {} ({seconds} s)", count(verdict.seeds, "seed"));
+        return match verdict.undeclared.join(", ") {
+            names if names.is_empty() => missed,
+            names => format!("{missed}; it violates what it does not declare: {names}"),
+        };
+    };
+    let caught = format!("{invariant} in {scenario}, seed {seed} ({seconds} s)");
+    let Some(failure) = &verdict.failure else { return caught };
+    let steps = u64::try_from(failure.size().steps).unwrap_or(u64::MAX);
+    format!("{caught}, {}", count(steps, "step"))
 }
 
 /// A table without times and seeds: it changes only when a mutant or an invariant does.

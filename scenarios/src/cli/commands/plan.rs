@@ -8,18 +8,16 @@ use clap::Args;
 use indicatif::{ProgressBar, ProgressDrawTarget, ProgressStyle};
 use partitura::document::Problem;
 use partitura::failure::Failure;
-use partitura::run::Prepared;
-use partitura::sweep::{
-    Clock, Extent, Kept, Sweep, Workers, judge_sweep, panics_are_results, run_all,
-};
+use partitura::sweep::{Clock, Extent, Kept, Sweep, Workers, guarded, panics_are_results, run_all};
 use reports::Report;
-use reports::sweep::{Replayed, SweepSummary};
+use reports::sweep::{Replayed, SweepSummary, Violated};
 
 use crate::cli::advice;
 use crate::cli::answer::io_problem;
 use crate::cli::commands::replay::report_of_failure;
 use crate::cli::commands::summaries::{add_files, remove_results};
 use crate::cli::commands::sweep_report::write_report;
+use crate::cli::mishaps::Mishaps;
 use crate::cli::ranges::{SeedRange, Shard, budget};
 use crate::cli::records::{self, Records};
 use crate::cli::{command, files, folder};
@@ -88,51 +86,63 @@ impl Limits {
 }
 
 impl Plan<'_> {
-    /// Runs all cases and writes their files. Returns the summaries and a note for people.
+    /// Runs all cases and writes their files. What cannot be written becomes one of the `mishaps`.
     pub(super) fn run(
         &self,
         folder: Option<&Path>,
         baseline: &[SweepSummary],
-    ) -> Result<(Vec<SweepSummary>, String), Problem> {
+        mishaps: &mut Mishaps,
+    ) -> Result<Vec<SweepSummary>, Problem> {
         let (sweeps, suffix, is_whole) =
             (sweeps(self)?, self.limits.suffix(), self.limits.is_whole());
         advice::before_runs(seed_count(&sweeps));
         let (workers, bar) = (Workers::new(self.limits.jobs), progress(&sweeps));
-        folder.map_or(Ok(()), |folder| remove_results(folder, &suffix))?;
+        let mut records = folder.and_then(|folder| {
+            let removed = remove_results(folder, &suffix);
+            mishaps.keep(removed.and_then(|()| Records::create(folder, &suffix)))
+        });
+        let folder = folder.filter(|_| records.is_some());
         let kept = folder.map(|folder| Kept::in_folder(folder.join("blocks"))).unwrap_or_default();
-        let mut records = folder.map(|folder| Records::create(folder, &suffix)).transpose()?;
         let commit = records::commit();
         panics_are_results();
         let list: Vec<_> = sweeps.iter().map(|(sweep, _)| sweep).collect();
         let mut summaries = run_all(&list, &workers, &mut |sweep| {
             sweep.run(&workers, &kept, &|n| bar.inc(n), &mut |seed| {
-                records.as_mut().map_or(Ok(()), |it| it.add(commit.as_deref(), sweep, seed))
+                let added = records.as_mut().map(|open| open.add(commit.as_deref(), sweep, seed));
+                if added.is_some_and(|added| mishaps.keep(added).is_none()) {
+                    records = None;
+                }
+                Ok(())
             })
         })?;
-        let (mut all, mut replayed) = (files::Files::default(), self.replayed.to_vec());
-        for ((sweep, varied), summary) in sweeps.iter().zip(&mut summaries) {
-            judge_sweep(summary, if is_whole { Extent::Whole } else { Extent::Shard });
+        let mut replayed = self.replayed.to_vec();
+        let extent = if is_whole { Extent::Whole } else { Extent::Shard };
+        for ((sweep, _), summary) in sweeps.iter().zip(&mut summaries) {
+            sweep.judge(summary, &(self.seeds.from..self.seeds.to), extent, &workers)?;
             summary.file = Some(sweep.scenario.argument())
                 .filter(|it| *it != summary.scenario)
                 .map(command::quoted);
             summary.replayed = std::mem::take(&mut replayed);
             summary.whole = (!is_whole).then(|| self.seeds.into());
             summary.commit.clone_from(&commit);
-            if folder.is_some() {
-                add_failures(sweep, varied, self.saves_expected, summary, &mut all)?;
-            }
         }
         bar.finish_and_clear();
-        let mut note = String::new();
-        if let Some((folder, records)) = folder.zip(records) {
-            records.keep()?;
-            add_files(&summaries, &suffix, &mut all);
-            all.write(folder).map_err(|error| io_problem(folder, &error))?;
-            if is_whole {
-                note = write_report(folder, &summaries, baseline, &workers)?;
+        let Some(folder) = folder else { return Ok(summaries) };
+        mishaps.keep(records.map_or(Ok(()), Records::keep));
+        for ((sweep, varied), summary) in sweeps.iter().zip(&mut summaries) {
+            let saved =
+                summary.violated.iter_mut().filter(|it| self.saves_expected || !it.expected);
+            for violated in saved {
+                violated.failure = save_failure(sweep, varied, violated, folder, mishaps);
             }
         }
-        Ok((summaries, note))
+        let mut all = files::Files::default();
+        add_files(&summaries, &suffix, &mut all);
+        let written = all.write(folder).map_err(|error| io_problem(folder, &error));
+        if mishaps.keep(written).is_some() && is_whole {
+            write_report(folder, &summaries, baseline, &workers, mishaps);
+        }
+        Ok(summaries)
     }
 }
 
@@ -203,40 +213,37 @@ fn progress(sweeps: &[(Sweep<'_>, &[String])]) -> ProgressBar {
     bar
 }
 
-/// Adds a failure file with its figure for the first violation of each invariant.
-fn add_failures(
+/// Writes the first run with a violation as a failure file, with its figure. Returns its path in
+/// the folder.
+fn save_failure(
     sweep: &Sweep<'_>,
     varied: &[String],
-    saves_expected: bool,
-    summary: &mut SweepSummary,
-    all: &mut files::Files,
-) -> Result<(), Problem> {
-    for violation in summary.violated.iter_mut().filter(|it| saves_expected || !it.expected) {
-        let seed = violation.first_seed;
-        let (scenario, prepared) = sweep.of_seed(seed)?;
-        let command = violation.command.clone();
-        let failure = Failure::of(&scenario, &prepared, seed, &violation.invariant, command)?;
-        let name = folder::with_changes(&failure.name(), varied.iter().map(String::as_str));
-        let named = |ending: &str| format!("failures/{name}.{ending}");
-        add_failure(&failure, &prepared, (&named("json"), &named("svg")), all)?;
-        violation.failure = Some(named("json"));
-    }
-    Ok(())
-}
-
-/// Adds a failure file and its figure.
-fn add_failure(
-    failure: &Failure,
-    prepared: &Prepared,
-    (json, svg): (&str, &str),
-    all: &mut files::Files,
-) -> Result<(), Problem> {
-    let report = Report {
-        scenario: prepared.scenario.clone(),
-        subtitle: prepared.subtitle.clone(),
-        ..report_of_failure(failure, failure.command.clone())?
+    violated: &Violated,
+    folder: &Path,
+    mishaps: &mut Mishaps,
+) -> Option<String> {
+    let Violated { invariant, first_seed: seed, command, .. } = violated;
+    let mut warn = |what: &str, problem: Problem| {
+        mishaps.note(&format!("warning: no {what} for `{invariant}` in seed {seed}: {problem}\n"));
     };
-    all.add(svg, crate::cli::output::figure(&report));
-    all.add(json, failure.text());
-    Ok(())
+    let made = guarded(|| {
+        let (scenario, prepared) = sweep.of_seed(*seed)?;
+        Ok((Failure::of(&scenario, &prepared, *seed, invariant, command.clone())?, prepared))
+    });
+    let (failure, prepared) = made.map_err(|problem| warn("failure file", problem)).ok()?;
+    let figure = guarded(|| {
+        let report = report_of_failure(&failure, command.clone())?;
+        let report = Report { scenario: prepared.scenario, subtitle: prepared.subtitle, ..report };
+        Ok(crate::cli::output::figure(&report))
+    });
+    let name = folder::with_changes(&failure.name(), varied.iter().map(String::as_str));
+    let path = format!("failures/{name}.json");
+    let mut all = files::Files::default();
+    all.add(&path, failure.text());
+    match figure {
+        Ok(figure) => all.add(format!("failures/{name}.svg"), figure),
+        Err(problem) => warn("figure", problem),
+    }
+    mishaps.keep(all.write(folder).map_err(|error| io_problem(folder, &error)))?;
+    Some(path)
 }

@@ -1,26 +1,37 @@
-//! `partitura replay`: runs a failure file and reports whether the violation occurs again.
+//! `partitura replay`: runs a failure file and reports whether the violation occurs again, in its
+//! run or in a nearby one.
 
+use std::fmt::Write;
 use std::path::{Path, PathBuf};
 
 use partitura::document::Problem;
-use partitura::failure::{Failure, in_file};
+use partitura::failure::{Failure, Finding, Ready, Recheck, accept_command, in_file, recheck};
+use partitura::sweep::{Workers, panics_are_results};
 use reports::Report;
-use sim_engine::{Status, Stopped};
+use reports::lang::translate;
+use reports::sweep::Judgment;
 
 use crate::cli::answer::{Answer, MET, UNDECIDED, UNMET, io_problem};
 use crate::cli::args::Format;
 use crate::cli::commands::run::{draft_exports, exports, name_files, report_of, write_files};
-use crate::cli::files::Files;
+use crate::cli::files::{self, Files};
 use crate::cli::language::LanguageArguments;
+use crate::cli::mishaps::Mishaps;
 use crate::cli::program::localize;
 use crate::cli::{command, folder, input, output};
 use crate::scenario::Scenario;
+
+/// The failure file of a nearby run, in the output directory.
+const NEARBY: &str = "nearby.json";
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct ReplayArguments {
     /// Failure file written by `sweep` or `shrink`
     #[arg(value_name = "FILE")]
     file: String,
+    /// Accept the run as fixed although it judges nothing, or shows a known limit; changes FILE
+    #[arg(long)]
+    accept: bool,
     /// Output format: text or json
     #[arg(long, value_enum, hide_possible_values = true, default_value_t = Format::Text)]
     format: Format,
@@ -49,42 +60,105 @@ pub(crate) fn answer(arguments: &ReplayArguments) -> Result<Answer, Problem> {
         folder::check_run(folder, &command)?;
     }
     let report = report_of(&ready.prepared, ready.seed, command);
-    let mut reports = [Report { subject: Some(failure.invariant.clone()), ..report }];
+    panics_are_results();
+    let recheck = recheck(&failure, &ready, &report.outcome, &Workers::new(None))?;
+    let (report, mut others) = shown(&recheck, &failure, &ready, report)?;
+    let mut reports = [report];
+    let mut mishaps = Mishaps::default();
     if let Some(folder) = &folder {
         name_files(&mut reports, folder);
     }
     let (exported, drafts) = draft_exports(&exports, &reports)?;
     if let Some(folder) = &folder {
-        let mut logs = Files::default();
-        logs.add_logs(&ready.prepared);
-        write_files(&mut reports, logs, folder)?;
+        if let Some(nearby) = recheck.nearby() {
+            others.add(NEARBY, nearby.text());
+        }
+        let is_written = mishaps.keep(write_files(&mut reports, others, folder)).is_some();
+        if !is_written {
+            reports[0].files.clear();
+        } else if recheck.nearby().is_some() {
+            let file = command::quoted(&folder.join(NEARBY).display().to_string());
+            mishaps.note(&format!("hint: `partitura shrink {file}` minimizes the nearby run\n"));
+        }
     }
-    drafts.keep().map_err(|(path, error)| io_problem(&path, &error))?;
-    let [report] = &reports;
-    let found =
-        report.outcome.invariants.iter().find(|invariant| invariant.name == failure.invariant);
-    let is_undecided = found.is_some_and(|found| found.status() == Status::Undecided);
-    let is_limited = matches!(report.outcome.stopped, Stopped::EventLimit | Stopped::MailLimit);
-    let invariant = &failure.invariant;
-    let (sentence, code) = match found.and_then(|found| found.violation.as_ref()) {
-        Some(violation) => {
-            let why = &violation.why;
-            (format!("`{invariant}` is violated again at {}: {why}", violation.at), UNMET)
-        }
-        None if is_undecided || is_limited => {
-            (format!("`{invariant}` is undecided: the budget was used up"), UNDECIDED)
-        }
-        None => (format!("`{invariant}` is no longer violated"), MET),
-    };
+    mishaps.keep(drafts.keep().map_err(|(path, error)| io_problem(&path, &error)));
+    let code = conclude(arguments, &recheck, &mut mishaps)?;
+    let sentences = recheck.sentences();
     let (out, notes) = match (exported, arguments.format) {
-        (Some(exported), _) => (exported, format!("{sentence}\n")),
-        (None, Format::Json) => (output::outcomes(&reports), format!("{sentence}\n")),
+        (Some(exported), _) => (exported, sentences.join("\n") + "\n"),
+        (None, Format::Json) => (output::outcomes(&reports), sentences.join("\n") + "\n"),
         (None, Format::Text) => {
-            let sentence = reports::lang::translate(&sentence);
-            (localize(&format!("{}\n{sentence}\n", output::text(report))), String::new())
+            let mut text = output::text(&reports[0]) + "\n";
+            for sentence in &sentences {
+                let _infallible = writeln!(text, "{}", translate(sentence));
+            }
+            (localize(&text), String::new())
         }
     };
-    Ok(Answer { out, notes, code })
+    Ok(mishaps.report(Answer { out, notes, code }))
+}
+
+/// The run that shows the finding, with the logs of its programs. `own` is that of the file.
+fn shown(
+    recheck: &Recheck,
+    failure: &Failure,
+    ready: &Ready,
+    own: Report,
+) -> Result<(Report, Files), Problem> {
+    let mut logs = Files::default();
+    let (report, subject) = match &recheck.finding {
+        Finding::Nearby(nearby) | Finding::OtherNearby(nearby) => {
+            let ready = nearby.ready()?;
+            let report = report_of(&ready.prepared, ready.seed, own.command);
+            logs.add_logs(&ready.prepared);
+            (report, nearby)
+        }
+        finding => {
+            logs.add_logs(&ready.prepared);
+            (own, if let Finding::Other(other) = finding { other } else { failure })
+        }
+    };
+    Ok((Report { subject: Some(subject.invariant.clone()), ..report }, logs))
+}
+
+/// Accepts the run if that is requested, and returns the exit code.
+fn conclude(
+    arguments: &ReplayArguments,
+    recheck: &Recheck,
+    mishaps: &mut Mishaps,
+) -> Result<u8, Problem> {
+    let file = &arguments.file;
+    if arguments.accept {
+        if let Some(accepted) = recheck.accepted() {
+            let path = Path::new(file);
+            files::replace(path, &accepted.text()).map_err(|error| io_problem(path, &error))?;
+            mishaps.note(&format!("{file}: accepted\n"));
+            return Ok(MET);
+        }
+        let why = "it must run to its end, without a mutant and without a violation";
+        mishaps.keep::<()>(Err(Problem::new(format!("`{file}` is not accepted: {why}"))));
+    } else if recheck.awaits_acceptance() {
+        mishaps
+            .note(&format!("hint: if the run is right, `{}` accepts it\n", accept_command(file)));
+    }
+    Ok(match recheck.judgment() {
+        Judgment::Met => MET,
+        Judgment::NotMet => UNMET,
+        Judgment::Undecided => UNDECIDED,
+    })
+}
+
+/// The run of a failure file that has its violation: its own, or else a nearby one, with a note.
+pub(super) fn recurring(
+    failure: &Failure,
+    workers: &Workers,
+) -> Result<Option<(Failure, String)>, Problem> {
+    panics_are_results();
+    let Some(found) = failure.clone().recurring(workers)? else { return Ok(None) };
+    let note =
+        format!("note: the run has changed; a nearby one with seed {} is used\n", found.seed);
+    let note = if found.run == failure.run { String::new() } else { note };
+    Ok(Some((found, note)))
 }
 
 /// The recorded run of a failure, which explains its invariant.

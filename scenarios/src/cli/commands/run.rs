@@ -83,6 +83,7 @@ pub(super) fn answer_for(scenario: &Scenario, arguments: &RunArguments) -> Resul
         }
         (None, Printed::Text) => localize(&text(scenario, &reports, &measured, folder.as_deref())),
     };
+    let mut written = Ok(());
     if let Some(folder) = &folder {
         let mut others = comparison::files(&measured);
         for system in &systems {
@@ -90,11 +91,25 @@ pub(super) fn answer_for(scenario: &Scenario, arguments: &RunArguments) -> Resul
         }
         let subtitle = format!("One run: {}", reports[0].command);
         charts::add_files(&declared, &subtitle, Path::new(charts::FOLDER), &mut others);
-        write_files(&mut reports, others, folder)?;
+        written = write_files(&mut reports, others, folder);
     }
-    drafts.keep().map_err(|(path, error)| io_problem(&path, &error))?;
+    if let Err(problem) =
+        written.and_then(|()| drafts.keep().map_err(|(path, error)| io_problem(&path, &error)))
+    {
+        return if code == UNMET { Ok(unwritten(&reports, &problem)) } else { Err(problem) };
+    }
     let notes = drawn(&systems) + &notes(&reports, arguments) + too_long;
     Ok(Answer { out, notes, code })
+}
+
+/// What runs did not meet, if their files could not be written. Their reports would list these.
+fn unwritten(reports: &[Report], problem: &Problem) -> Answer {
+    let mut notes = String::new();
+    for report in reports.iter().filter(|report| !report.is_met()) {
+        let unmet = report.unmet.join("; ");
+        let _infallible = writeln!(notes, "{}: {unmet}\n    {}", report.system, report.command);
+    }
+    Answer { notes: format!("{notes}error: {problem}\n"), code: UNMET, ..Answer::default() }
 }
 
 /// The reports and their comparison. Of lost writes and of holders, only the latter is printed.

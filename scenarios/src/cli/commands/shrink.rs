@@ -4,19 +4,19 @@ use std::collections::BTreeMap;
 use std::fmt::Write;
 use std::path::{Path, PathBuf};
 
-use partitura::check::read;
 use partitura::document::{Problem, suggest};
 use partitura::failure::{Failure, Shrunk, Small, shrink};
 use partitura::file::{Named, current_name, is_failure_file};
 use partitura::run::{Prepared, prepare, run};
-use partitura::sweep::{Clock, Workers, panics_are_results};
+use partitura::sweep::{Clock, Workers, guarded};
 use serde::Serialize;
 use sim_engine::{Recording, ViolationRecord};
 
 use crate::cli::advice;
 use crate::cli::answer::{Answer, MET, UNMET, io_problem};
 use crate::cli::args::{Format, ShrinkArguments};
-use crate::cli::commands::replay::report_of_failure;
+use crate::cli::commands::replay::{recurring, report_of_failure};
+use crate::cli::mishaps::Mishaps;
 use crate::cli::program::localize;
 use crate::cli::words::{action, when};
 use crate::cli::{command, files, folder, input, output};
@@ -45,19 +45,21 @@ pub(crate) fn answer(arguments: &ShrinkArguments) -> Result<Answer, Problem> {
             Err(out) => return Ok(Answer { out, code: UNMET, ..Answer::default() }),
         },
     };
-    if found.find_violation()?.is_none() {
+    let workers = Workers::new(arguments.jobs);
+    let Some((found, notes)) = recurring(&found, &workers)? else {
         let out = format!("`{}` is no longer violated: nothing to shrink\n", found.invariant);
         return Ok(Answer { out, code: UNMET, ..Answer::default() });
-    }
+    };
     let file = arguments.out.clone().unwrap_or_else(|| usual_file(&found, arguments));
     check_file(&file)?;
     // Minimizing takes several runs for each step and operation.
     let size = found.size();
     advice::before_runs(u64::try_from(4 * (size.steps + size.operations)).unwrap_or(u64::MAX));
     let began = Clock::now();
-    panics_are_results();
-    let Small { failure, runs } = shrink(&found, &Workers::new(arguments.jobs))?;
-    write(&failure, &file)?;
+    let mut mishaps = Mishaps::default();
+    let small = mishaps.keep(guarded(|| shrink(&found, &workers)));
+    let Small { failure, runs } = small.unwrap_or(Small { failure: found, runs: 0 });
+    let is_written = mishaps.keep(write(&failure, &file)).is_some();
     let out = match arguments.format {
         Format::Json => output::pretty(&Printed {
             format: "partitura-shrink/2",
@@ -77,10 +79,10 @@ pub(crate) fn answer(arguments: &ShrinkArguments) -> Result<Answer, Problem> {
                 began.elapsed().as_secs(),
                 began.elapsed().subsec_millis() / 100
             );
-            localize(&in_words(&failure, &time, &file)?)
+            localize(&in_words(&failure, &time, is_written.then_some(&file))?)
         }
     };
-    Ok(Answer { out, code: MET, ..Answer::default() })
+    Ok(mishaps.report(Answer { out, notes, code: MET }))
 }
 
 /// The failure to minimize, if the argument is a failure file.
@@ -89,7 +91,7 @@ fn load_failure(arguments: &ShrinkArguments) -> Result<Option<Failure>, Problem>
     if !is_file {
         return Ok(None);
     }
-    let text = read(&arguments.name)?;
+    let text = input::read(&arguments.name)?;
     if !is_failure_file(&text) {
         return Ok(None);
     }
@@ -180,14 +182,17 @@ fn usual_file(failure: &Failure, arguments: &ShrinkArguments) -> PathBuf {
 /// The failure file and its figure beside it.
 fn write(failure: &Failure, file: &Path) -> Result<(), Problem> {
     let command = format!("partitura replay {}", command::quoted(&file.display().to_string()));
-    let report = report_of_failure(failure, command)?;
+    let figure = guarded(|| Ok(output::figure(&report_of_failure(failure, command)?)));
     let name = file.file_name().unwrap_or_default();
     let mut all = files::Files::default();
     all.add(name, failure.text());
-    all.add(Path::new(name).with_extension("svg"), output::figure(&report));
+    if let Ok(figure) = &figure {
+        all.add(Path::new(name).with_extension("svg"), figure.clone());
+    }
     let folder = file.parent().filter(|folder| !folder.as_os_str().is_empty());
     let folder = folder.unwrap_or(Path::new("."));
-    all.write(folder).map_err(|error| io_problem(folder, &error))
+    all.write(folder).map_err(|error| io_problem(folder, &error))?;
+    figure.map(drop)
 }
 
 /// What the violation needs: "`config.compact_after=1` and 1 `crash`".
@@ -207,7 +212,7 @@ fn needs(failure: &Failure, scenario: &Scenario) -> String {
     format!("{} and {}", parts.join(", "), last.as_deref().unwrap_or("no fault"))
 }
 
-fn in_words(failure: &Failure, time: &str, file: &Path) -> Result<String, Problem> {
+fn in_words(failure: &Failure, time: &str, file: Option<&Path>) -> Result<String, Problem> {
     let scenario = Scenario::from(failure.scenario()?);
     let (Failure { invariant, at, why, .. }, needs) = (failure, needs(failure, &scenario));
     let mut out = format!("`{invariant}` is violated at {at}: {why}\nIt fails with {needs}.\n\n");
@@ -230,6 +235,7 @@ fn in_words(failure: &Failure, time: &str, file: &Path) -> Result<String, Proble
             before.nodes
         );
     }
+    let Some(file) = file else { return Ok(format!("{out}  {}\n", failure.command)) };
     let _infallible = writeln!(
         out,
         "  {} {}\n  partitura replay {}",

@@ -4,7 +4,6 @@ use std::ffi::OsString;
 use std::io::Write;
 use std::path::{Path, PathBuf};
 
-use partitura::check::read_at_most;
 use partitura::document::Problem;
 use reports::sweep;
 use reports::sweep::{FORMAT, Judgment, Seeds, SweepSummary, replayed};
@@ -13,15 +12,13 @@ use serde_json::Value;
 use crate::cli::answer::{Answer, MET, UNDECIDED, UNMET, io_problem};
 use crate::cli::args::Format;
 use crate::cli::commands::verdict::Verdict;
+use crate::cli::mishaps::Mishaps;
 use crate::cli::old_summary::OLD_FORMAT;
 use crate::cli::program::localize;
 use crate::cli::{files, input, old_summary, output, records};
 
 /// A bug in this program.
 const OUR_BUG: u8 = 101;
-
-/// The summary of a whole suite has several megabytes.
-const BYTES_MAX: usize = 64 << 20;
 
 // The options for the output of `sweep`, `test` and `merge`.
 #[derive(Debug, clap::Args)]
@@ -66,18 +63,18 @@ impl Printing {
     }
 
     /// Writes the JUnit report. On GitHub, returns the annotations of the workflow.
-    pub(super) fn report_to_ci(&self, summaries: &[SweepSummary]) -> Result<String, Problem> {
+    pub(super) fn report_to_ci(&self, summaries: &[SweepSummary], mishaps: &mut Mishaps) -> String {
         if let Some(file) = &self.junit {
             let mut draft = files::Drafts::default();
-            let text = sweep::junit(summaries);
-            draft.add(file, &text).map_err(|error| io_problem(file, &error))?;
-            draft.keep().map_err(|(path, error)| io_problem(&path, &error))?;
+            let drafted = draft.add(file, &sweep::junit(summaries));
+            let written = drafted.and_then(|()| draft.keep().map_err(|(_, error)| error));
+            mishaps.keep(written.map_err(|error| io_problem(file, &error)));
         }
         if std::env::var_os("GITHUB_ACTIONS").is_none_or(|value| value != *"true") {
-            return Ok(String::new());
+            return String::new();
         }
         summarize(std::env::var_os("GITHUB_STEP_SUMMARY"), summaries);
-        Ok(sweep::annotations(&localized(summaries)))
+        sweep::annotations(&localized(summaries))
     }
 }
 
@@ -101,9 +98,10 @@ pub(super) fn printed(
     printing: &Printing,
     folders: &[PathBuf],
     printed_max: usize,
-) -> Result<Answer, Problem> {
+    mut mishaps: Mishaps,
+) -> Answer {
     let located = &locate_failures(summaries, folders);
-    let notes = printing.report_to_ci(located)?;
+    let notes = printing.report_to_ci(located, &mut mishaps);
     let out = match printing.format {
         Format::Json => json(summaries),
         Format::Text if located.len() > printed_max || replayed(located).next().is_some() => {
@@ -111,7 +109,7 @@ pub(super) fn printed(
         }
         Format::Text => localize(&located.iter().map(output::sweep).collect::<Vec<_>>().join("\n")),
     };
-    Ok(Answer { out, notes, code: code(summaries) })
+    mishaps.report(Answer { out, notes, code: code(summaries) })
 }
 
 /// The same summaries with paths of failure files from the current directory.
@@ -147,7 +145,7 @@ fn summarize(file: Option<OsString>, summaries: &[SweepSummary]) {
 
 /// The summaries in a file: one, or a list.
 pub(super) fn read_summaries(file: &str) -> Result<Vec<SweepSummary>, Problem> {
-    let value = serde_json::from_str(&read_at_most(file, BYTES_MAX)?)
+    let value = serde_json::from_str(&input::read(file)?)
         .map_err(|error| problem_in(file, format!("not JSON: {error}")))?;
     let is_outdated = has_format(&value, OLD_FORMAT);
     let summaries = parse_summaries(file, value)?;

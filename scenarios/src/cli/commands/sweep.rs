@@ -1,14 +1,16 @@
 //! `partitura sweep`: runs each system with many seeds and all combinations of varied values.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use clap::Args;
 use partitura::document::Problem;
-use partitura::sweep::{Workers, variations};
+use partitura::sweep::{Workers, guarded, variations};
+use reports::sweep::SweepSummary;
 
 use crate::cli::answer::Answer;
 use crate::cli::commands::plan::{Case, Limits, Plan, label, sweeps};
 use crate::cli::commands::summaries::{Printing, printed};
+use crate::cli::mishaps::Mishaps;
 use crate::cli::names::{MutantName, ScenarioName};
 use crate::cli::ranges::SeedRange;
 use crate::cli::{charts, comparison, folder, input};
@@ -70,21 +72,32 @@ pub(crate) fn answer(arguments: &SweepArguments) -> Result<Answer, Problem> {
         folder::check_sweep(folder, &format!("summary{}.json", limits.suffix()), &labels)?;
     }
     let baseline = arguments.printing.prepare(folder.as_deref(), limits.is_whole())?;
-    let (summaries, note) = plan.run(folder.as_deref(), &baseline)?;
-    let mut out = printed(&summaries, &arguments.printing, folder.as_slice(), PRINTED_MAX)?;
-    out.notes += &note;
+    let mut mishaps = Mishaps::default();
+    let summaries = plan.run(folder.as_deref(), &baseline, &mut mishaps)?;
     let runs_all = limits.is_whole() && limits.budget.is_none();
     if let Some(folder) = &folder
         && (arguments.charts || runs_all)
     {
-        let (sweeps, workers) = (sweeps(&plan)?, Workers::new(limits.jobs));
-        let declared = charts::write_sweeps(&sweeps, &summaries, &workers, folder)?;
-        if arguments.charts || (declared.is_empty() && !arguments.vary.is_empty()) {
-            out.notes += &comparison::write_charts(&sweeps, &summaries, &workers, folder)?;
-        }
-        out.notes += &declared;
+        let notes = mishaps.keep(guarded(|| write_charts(arguments, &plan, &summaries, folder)));
+        mishaps.note(&notes.unwrap_or_default());
     }
-    Ok(out)
+    Ok(printed(&summaries, &arguments.printing, folder.as_slice(), PRINTED_MAX, mishaps))
+}
+
+/// Writes the charts that the scenarios declare, and those of comparisons. Returns notes.
+fn write_charts(
+    arguments: &SweepArguments,
+    plan: &Plan<'_>,
+    summaries: &[SweepSummary],
+    folder: &Path,
+) -> Result<String, Problem> {
+    let sweeps = sweeps(plan)?;
+    let workers = Workers::new(plan.limits.jobs);
+    let declared = charts::write_sweeps(&sweeps, summaries, &workers, folder)?;
+    if arguments.charts || (declared.is_empty() && !arguments.vary.is_empty()) {
+        return Ok(comparison::write_charts(&sweeps, summaries, &workers, folder)? + &declared);
+    }
+    Ok(declared)
 }
 
 /// Combines each scenario with each combination of varied values.

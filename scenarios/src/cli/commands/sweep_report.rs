@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use partitura::document::Problem;
 use partitura::failure::{Failure, Shrunk, shrink_until};
-use partitura::sweep::{Clock, Workers, panics_are_results};
+use partitura::sweep::{Clock, Workers, guarded, panics_are_results};
 use reports::player::{self, ShownFailure, SweepPictures};
 use reports::sweep::SweepSummary;
 
@@ -15,24 +15,27 @@ use crate::cli::commands::replay::report_of_failure;
 use crate::cli::commands::summaries::chart_name;
 use crate::cli::engine::Location;
 use crate::cli::files::Files;
+use crate::cli::mishaps::Mishaps;
 use crate::cli::{command, engine, output};
 
 /// The time for minimizing all failures of a report.
 const SHRINK_TIME: Duration = Duration::from_secs(20);
 
-/// Adds the report to a folder with the charts and failure files. Returns a note for people.
+/// Adds the report to a folder with the charts and failure files.
 pub(super) fn write_report(
     folder: &Path,
     summaries: &[SweepSummary],
     baseline: &[SweepSummary],
     workers: &Workers,
-) -> Result<String, Problem> {
+    mishaps: &mut Mishaps,
+) {
     let deadline = Clock::now() + SHRINK_TIME;
     let (mut pictures, mut notes) = (Vec::new(), String::new());
     for (index, summary) in summaries.iter().enumerate() {
         let failures = summary.violated.iter().map(|violated| {
             let deadline = (!violated.expected).then_some(deadline);
-            let shown = show(folder, violated.failure.as_ref()?, workers, deadline);
+            let file = violated.failure.as_ref()?;
+            let shown = guarded(|| show(folder, file, workers, deadline));
             shown.map_err(|problem| writeln!(notes, "no figure in the report: {problem}")).ok()
         });
         let chart = chart_name(summaries, index, "");
@@ -43,8 +46,10 @@ pub(super) fn write_report(
         engine::add_file(&mut files, Path::new(""));
     }
     files.add("report.html", player::sweep_page(summaries, &pictures, baseline));
-    files.write(folder).map_err(|error| io_problem(folder, &error))?;
-    Ok(format!("{notes}report: {}\n", folder.join("report.html").display()))
+    mishaps.note(&notes);
+    if mishaps.keep(files.write(folder).map_err(|error| io_problem(folder, &error))).is_some() {
+        mishaps.note(&format!("report: {}\n", folder.join("report.html").display()));
+    }
 }
 
 /// Writes the player of a failure. With a deadline, it is minimized first.

@@ -7,6 +7,7 @@ use clap::Args;
 use partitura::check::is_path;
 use partitura::document::Problem;
 use partitura::failure::failure_files;
+use partitura::sweep::{Workers, panics_are_results};
 use reports::sweep::Replayed;
 
 use crate::cli::answer::Answer;
@@ -14,6 +15,7 @@ use crate::cli::args::Format;
 use crate::cli::commands::plan::{Case, Limits, Plan};
 use crate::cli::commands::summaries::{Printing, code, locate_failures};
 use crate::cli::commands::verdict::Verdict;
+use crate::cli::mishaps::Mishaps;
 use crate::cli::program::localize;
 use crate::cli::ranges::SeedRange;
 use crate::cli::{folder, index, input, output};
@@ -57,19 +59,22 @@ pub(crate) fn answer(arguments: &TestArguments) -> Result<Answer, Problem> {
     let baseline = printing.prepare(folder.as_deref(), limits.is_whole())?;
     folder::check_path(&arguments.out)?;
     let (cases, skipped) = cases(arguments)?;
-    let replayed = &replay_all(arguments.regressions.as_deref())?;
+    let replayed = &replay_all(arguments.regressions.as_deref(), &Workers::new(limits.jobs))?;
     let plan =
         Plan { cases: &cases, seeds, limits, fails_fast: false, saves_expected: false, replayed };
-    let (summaries, note) = plan.run(folder.as_deref(), &baseline)?;
+    let mut mishaps = Mishaps::default();
+    let summaries = plan.run(folder.as_deref(), &baseline, &mut mishaps)?;
     let located = locate_failures(&summaries, folder.as_slice());
-    let mut notes = printing.report_to_ci(&located)? + &note;
-    notes.extend((skipped > 0).then(|| format!("{skipped} skipped as slow; `--slow` runs them\n")));
+    let notes = printing.report_to_ci(&located, &mut mishaps);
+    if skipped > 0 {
+        mishaps.note(&format!("{skipped} skipped as slow; `--slow` runs them\n"));
+    }
     let verdict = Verdict::of(&located);
     let out = match printing.format {
         Format::Json => output::pretty(&verdict),
         Format::Text => localize(&verdict.text()),
     };
-    Ok(Answer { out, notes, code: code(&summaries) })
+    Ok(mishaps.report(Answer { out, notes, code: code(&summaries) }))
 }
 
 /// The scenarios that match, or those of the given files, with their variants. Also returns
@@ -100,10 +105,11 @@ fn cases(arguments: &TestArguments) -> Result<(Vec<Case>, usize), Problem> {
 }
 
 /// Replays the failure files in a folder. The default one need not exist.
-fn replay_all(given: Option<&Path>) -> Result<Vec<Replayed>, Problem> {
+fn replay_all(given: Option<&Path>, workers: &Workers) -> Result<Vec<Replayed>, Problem> {
     let folder = given.unwrap_or(Path::new("regressions"));
     if given.is_none() && folder.try_exists().is_ok_and(|exists| !exists) {
         return Ok(Vec::new());
     }
-    failure_files(folder)?.iter().map(|file| input::replayed(file)).collect()
+    panics_are_results();
+    failure_files(folder)?.iter().map(|file| input::replayed(file, workers)).collect()
 }

@@ -4,14 +4,15 @@ use std::fmt::Write;
 use std::fs;
 
 use clap::Args;
-use partitura::check::read;
 use partitura::document::{Document, Problem};
+use partitura::failure::BYTES_MAX;
 use partitura::file::upgrade;
 use reports::sweep::FORMAT;
 
 use crate::cli::answer::{Answer, io_problem};
 use crate::cli::commands::summaries::{has_format, json, parse_summaries};
 use crate::cli::files::Drafts;
+use crate::cli::input;
 use crate::cli::old_summary::OLD_FORMAT;
 
 #[derive(Debug, Args)]
@@ -26,7 +27,7 @@ pub(crate) fn answer(arguments: &UpgradeArguments) -> Result<Answer, Problem> {
     let (mut drafts, mut permissions) = (Drafts::default(), Vec::new());
     let mut out = String::new();
     for file in &arguments.files {
-        let text = upgraded(&Document::parse(file, &read(file)?)?)?;
+        let text = upgraded(&Document::parse_at_most(file, &input::read(file)?, BYTES_MAX)?)?;
         let result = if text.is_some() { "upgraded" } else { "up to date" };
         let _infallible = writeln!(out, "{file}: {result}");
         if let Some(text) = text {

@@ -22,6 +22,8 @@ pub(super) struct Verdict {
     seeds: u64,
     /// One entry for each failed or undecided test.
     problems: Vec<Finding>,
+    /// What became of the failure files that passed, and what a small sample did not show.
+    notes: Vec<Note>,
     #[serde(skip)]
     slowest: Vec<String>,
 }
@@ -33,6 +35,13 @@ struct Finding {
     why: Vec<String>,
     command: String,
     is_undecided: bool,
+}
+
+/// A remark on a test that passed.
+#[derive(Debug, Serialize)]
+struct Note {
+    name: String,
+    text: String,
 }
 
 impl Verdict {
@@ -55,12 +64,16 @@ impl Verdict {
             awaiting_merge: awaiting.len(),
             seeds: summaries.iter().map(|summary| summary.seeds.run).sum(),
             problems,
+            notes: notes(summaries),
             slowest: slowest.map(|it| format!("{} {} s", it.scenario, it.timing.wall_s)).collect(),
         }
     }
 
     pub(super) fn text(&self) -> String {
         let mut out = String::new();
+        for Note { name, text } in &self.notes {
+            let _infallible = writeln!(out, "✓ {name}: {text}");
+        }
         for Finding { name, why, command, is_undecided } in &self.problems {
             let sign = if *is_undecided { '?' } else { '✕' };
             let _infallible = writeln!(out, "{sign} {name}: {}\n    {command}", why.join("; "));
@@ -74,6 +87,16 @@ impl Verdict {
         }
         out + "\n"
     }
+}
+
+fn notes(summaries: &[SweepSummary]) -> Vec<Note> {
+    let passed = replayed(summaries).filter(|replayed| replayed.expectation == Judgment::Met);
+    let of_files =
+        passed.map(|passed| Note { name: passed.file.clone(), text: passed.why.clone() });
+    let of_sweeps = summaries.iter().flat_map(|summary| {
+        summary.notes().into_iter().map(|text| Note { name: summary.label(), text })
+    });
+    of_files.chain(of_sweeps).collect()
 }
 
 impl Finding {

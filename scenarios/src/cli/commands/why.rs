@@ -9,7 +9,7 @@ use partitura::sweep::Workers;
 use crate::cli::advice;
 use crate::cli::answer::{Answer, MET, UNMET, io_problem};
 use crate::cli::args::Format;
-use crate::cli::commands::replay::report_of_failure;
+use crate::cli::commands::replay::{recurring, report_of_failure};
 use crate::cli::files::Files;
 use crate::cli::{command, folder, input, output};
 
@@ -41,6 +41,8 @@ pub(crate) fn answer(arguments: &WhyArguments) -> Result<Answer, Problem> {
     let name = Path::new(&arguments.file).file_stem().unwrap_or_default().to_string_lossy();
     let folder = arguments.out.clone().unwrap_or_else(|| folder::of_run(&name, &[], None));
     folder::check_path(&folder)?;
+    let workers = Workers::new(arguments.jobs);
+    let (failure, mut notes) = recurring(&failure, &workers)?.unwrap_or((failure, String::new()));
     let Some(violation) = failure.find_violation()? else {
         let notes = format!("`{}` is no longer violated: nothing to explain\n", failure.invariant);
         return Ok(Answer { notes, code: UNMET, ..Answer::default() });
@@ -49,15 +51,14 @@ pub(crate) fn answer(arguments: &WhyArguments) -> Result<Answer, Problem> {
     let report = report_of_failure(&failure, command)?;
     // The curve has about ten points.
     advice::before_runs(arguments.runs.saturating_mul(10));
-    let workers = Workers::new(arguments.jobs);
     let curve = curve(&failure, (&report.trace, violation.at), arguments.runs, &workers)?;
-    let (json, mut notes) = (output::pretty(&curve.json()), String::new());
+    let json = output::pretty(&curve.json());
     if !arguments.no_files {
         let mut files = Files::default();
         files.add("why.svg", curve.svg(&report));
         files.add("why.json", json.clone());
         files.write(&folder).map_err(|error| io_problem(&folder, &error))?;
-        notes = format!("figure: {}\n", folder.join("why.svg").display());
+        notes = format!("{notes}figure: {}\n", folder.join("why.svg").display());
     }
     if failure.shrunk.is_none() {
         let shrink = format!("partitura shrink {}", command::quoted(&arguments.file));

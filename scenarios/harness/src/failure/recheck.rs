@@ -1,0 +1,213 @@
+//! Decides whether the bug of a failure is still there. A run without the violation does not prove
+//! that it is gone: the runs near it are searched first.
+
+use reports::sweep::Judgment;
+use serde_json::json;
+use sim_engine::{InvariantResult, Outcome, Status, Stopped};
+
+use super::search::{Search, search};
+use super::{Failure, Ready};
+use crate::document::Problem;
+use crate::sweep::Workers;
+
+/// What became of a failure.
+#[derive(Debug)]
+pub struct Recheck {
+    pub finding: Finding,
+    /// The failure as its file has it.
+    recorded: Failure,
+    /// The digest of its run today.
+    digest: String,
+    /// True if that run has been accepted.
+    is_accepted: bool,
+    /// The number of nearby runs.
+    searched: u64,
+    /// The number of them in which the invariant held.
+    held: u64,
+}
+
+/// The most important result of a run and the runs near it. Each `Failure` is a run that shows it.
+#[derive(Debug)]
+pub enum Finding {
+    /// The run violates the invariant again.
+    Again(Failure),
+    /// A nearby run does.
+    Nearby(Failure),
+    /// The run violates another invariant.
+    Other(Failure),
+    /// A nearby run does.
+    OtherNearby(Failure),
+    /// A nearby run panics.
+    PanicNearby(Failure),
+    /// The run violates the invariant again, because of a known limit of the real system.
+    KnownLimit(Failure),
+    /// The run stopped at the limit of events.
+    Stopped,
+    /// No run judged the invariant; this is its status in the recorded one.
+    NotJudged(Status),
+    /// The invariant held in a run, and none violated it.
+    Held,
+}
+
+/// Judges the `outcome` of the run of a failure.
+pub fn recheck(
+    failure: &Failure,
+    ready: &Ready,
+    outcome: &Outcome,
+    workers: &Workers,
+) -> Result<Recheck, Problem> {
+    let digest = outcome.digest.to_string();
+    // The runs of an external program may differ without a change.
+    let is_same = |accepted: &String| *accepted == digest || ready.prepared.is_external();
+    let is_accepted = failure.accepted.as_ref().is_some_and(is_same);
+    let again = failure.clone().seen(outcome);
+    let recurs = |again: &Failure| again.exemption.is_none() || failure.shows_known_limit();
+    let search = match &again {
+        Some(again) if recurs(again) => Search::default(),
+        Some(_) | None => search(failure, ready, outcome.events, workers)?,
+    };
+    let searched = search.runs;
+    let held = search.held;
+    let finding = finding(failure, outcome, again, search);
+    Ok(Recheck { finding, recorded: failure.clone(), digest, is_accepted, searched, held })
+}
+
+fn finding(failure: &Failure, outcome: &Outcome, again: Option<Failure>, near: Search) -> Finding {
+    if let Some(again) = again.clone().filter(|again| again.exemption.is_none()) {
+        return Finding::Again(again);
+    }
+    if let Some(nearby) = near.again {
+        return Finding::Nearby(nearby);
+    }
+    if let Some(again) = again.clone().filter(|_| failure.shows_known_limit()) {
+        return Finding::KnownLimit(again);
+    }
+    let other = failure.other_violations(outcome).next();
+    let other = other.and_then(|name| failure.clone().about(name).seen(outcome));
+    let problem = other
+        .map(Finding::Other)
+        .or(near.other.map(Finding::OtherNearby))
+        .or(near.panic.map(Finding::PanicNearby))
+        .or(again.map(Finding::KnownLimit));
+    let own = outcome.invariants.iter().find(|result| result.name == failure.invariant);
+    let status = own.map_or(Status::NotExercised, InvariantResult::status);
+    problem.unwrap_or(match outcome.stopped {
+        Stopped::EventLimit | Stopped::MailLimit => Finding::Stopped,
+        Stopped::Time | Stopped::Quiet if status == Status::Held || near.held > 0 => Finding::Held,
+        Stopped::Time | Stopped::Quiet => Finding::NotJudged(status),
+    })
+}
+
+impl Recheck {
+    /// `Met` if the bug is gone, and `NotMet` if a run violates an invariant.
+    pub fn judgment(&self) -> Judgment {
+        match self.finding {
+            Finding::Held => Judgment::Met,
+            Finding::KnownLimit(_) if self.recorded.accepts_limits() => Judgment::Met,
+            Finding::NotJudged(_) if self.is_accepted => Judgment::Met,
+            Finding::NotJudged(_) | Finding::Stopped => Judgment::Undecided,
+            Finding::Again(_)
+            | Finding::Nearby(_)
+            | Finding::Other(_)
+            | Finding::OtherNearby(_)
+            | Finding::PanicNearby(_)
+            | Finding::KnownLimit(_) => Judgment::NotMet,
+        }
+    }
+
+    /// The nearby run that shows the finding, if the recorded one does not.
+    pub const fn nearby(&self) -> Option<&Failure> {
+        match &self.finding {
+            Finding::Nearby(run) | Finding::OtherNearby(run) | Finding::PanicNearby(run) => {
+                Some(run)
+            }
+            Finding::Again(_)
+            | Finding::Other(_)
+            | Finding::KnownLimit(_)
+            | Finding::Stopped
+            | Finding::NotJudged(_)
+            | Finding::Held => None,
+        }
+    }
+
+    /// The failure that accepts today's run as fixed. `None` if a run shows a bug, or if the file
+    /// has a mutant, which must violate the invariant.
+    pub fn accepted(&self) -> Option<Failure> {
+        let mut accepted = Failure { accepted: Some(self.digest.clone()), ..self.recorded.clone() };
+        match self.finding {
+            _ if accepted.mutant().is_some() => return None,
+            Finding::KnownLimit(_) => accepted.run["expect"]["exemptions"] = json!(true),
+            Finding::Held | Finding::NotJudged(_) => {}
+            Finding::Again(_)
+            | Finding::Nearby(_)
+            | Finding::Other(_)
+            | Finding::OtherNearby(_)
+            | Finding::PanicNearby(_)
+            | Finding::Stopped => return None,
+        }
+        Some(accepted)
+    }
+
+    /// True if it would pass once it is accepted.
+    pub fn awaits_acceptance(&self) -> bool {
+        self.judgment() != Judgment::Met && self.accepted().is_some()
+    }
+
+    /// How the run has changed, what was searched, and the finding.
+    pub fn sentences(&self) -> Vec<String> {
+        let name = &self.recorded.invariant;
+        let Self { searched, held, .. } = self;
+        let is_exhausted = *searched > 0 && self.nearby().is_none();
+        let search = format!("`{name}` held in {held} of {searched} nearby runs");
+        let search = is_exhausted.then_some(search);
+        self.change().into_iter().chain(search).chain([self.conclusion()]).collect()
+    }
+
+    fn change(&self) -> Option<String> {
+        let is_searched = self.searched > 0;
+        let digest = &self.digest;
+        match &self.recorded.digest {
+            _ if self.is_accepted => Some("the run has been accepted as fixed".to_owned()),
+            Some(recorded) if recorded != digest => {
+                Some(format!("the run has changed: its digest is {digest}, not {recorded}"))
+            }
+            Some(_) if is_searched => {
+                Some("the run is unchanged, but the verdict of the invariant has changed".into())
+            }
+            None if is_searched => Some("the run may have changed: the file has no digest".into()),
+            Some(_) | None => None,
+        }
+    }
+
+    fn conclusion(&self) -> String {
+        let name = &self.recorded.invariant;
+        let violated = |run: &Failure, verb: &str, place: &str| {
+            let Failure { invariant, at, why, exemption, .. } = run;
+            let limit = exemption.as_ref().map(|reason| format!("; known limit: {reason}"));
+            format!("`{invariant}` is {verb} at {at}{place}: {why}{}", limit.unwrap_or_default())
+        };
+        let place = |run: &Failure| format!(" in a nearby run with seed {}", run.seed);
+        match &self.finding {
+            Finding::Again(run) | Finding::KnownLimit(run) => violated(run, "violated again", ""),
+            Finding::Nearby(run) => violated(run, "violated again", &place(run)),
+            Finding::Other(run) => format!("another invariant: {}", violated(run, "violated", "")),
+            Finding::OtherNearby(run) => {
+                format!("another invariant: {}", violated(run, "violated", &place(run)))
+            }
+            Finding::PanicNearby(run) => {
+                format!("a nearby run with seed {} panics: {}", run.seed, run.why)
+            }
+            Finding::Stopped => {
+                format!("`{name}` is undecided: the run stopped at the limit of events")
+            }
+            Finding::NotJudged(Status::Suspended) => {
+                format!("`{name}` is suspended: no run judged it")
+            }
+            Finding::NotJudged(Status::Undecided) => {
+                format!("`{name}` is undecided: the budget was used up")
+            }
+            Finding::NotJudged(_) => format!("`{name}` was not exercised: no run judged it"),
+            Finding::Held => format!("`{name}` is no longer violated"),
+        }
+    }
+}

@@ -1,0 +1,41 @@
+//! What goes wrong while a result is saved. It is reported beside the result, never in its place: a
+//! full disk must not hide a violation.
+
+use std::fmt::Write;
+
+use partitura::document::Problem;
+
+use super::BAD_INPUT;
+use super::answer::{Answer, MET, UNDECIDED};
+
+/// The errors and notes of one command.
+#[derive(Debug, Default)]
+pub(super) struct Mishaps {
+    errors: Vec<Problem>,
+    notes: String,
+}
+
+impl Mishaps {
+    /// The value of a result. An error is kept for the end.
+    pub(super) fn keep<T>(&mut self, result: Result<T, Problem>) -> Option<T> {
+        result.map_err(|problem| self.errors.push(problem)).ok()
+    }
+
+    /// Adds lines that do not change the exit code.
+    pub(super) fn note(&mut self, lines: &str) {
+        self.notes += lines;
+    }
+
+    /// The answer with the notes and errors. An error replaces its exit code unless it has failed.
+    pub(super) fn report(mut self, mut answer: Answer) -> Answer {
+        answer.notes += &self.notes;
+        self.errors.dedup();
+        for error in &self.errors {
+            let _infallible = writeln!(answer.notes, "error: {error}");
+        }
+        if !self.errors.is_empty() && [MET, UNDECIDED].contains(&answer.code) {
+            answer.code = BAD_INPUT;
+        }
+        answer
+    }
+}
