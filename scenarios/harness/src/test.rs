@@ -365,7 +365,7 @@ mod tests {
 
         let mut failure = Failure::load(&registry, &failures[0].to_string_lossy()).unwrap();
         failure.run["systems"][0]["mutant"].take();
-        failure.run["steps"] = serde_json::json!([]);
+        failure.invariant = "no-stale-reads".to_owned();
         std::fs::write(&failures[0], failure.text()).unwrap();
         let error = Test::regressions(&registry, &test.out).unwrap_err();
         assert!(matches!(error, TestError::Undecided { .. }), "{error}");
