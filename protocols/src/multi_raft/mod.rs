@@ -78,7 +78,8 @@ pub use roles::{Alarm, ClientSettings, MultiRaftRole};
 pub use server::Server;
 
 use sim_engine::{
-    Invariant, InvariantInfo, Lexicon, MutantInfo, NodeList, Protocol, Setting, SetupError,
+    DiskSpec, Duration, Exemption, Invariant, InvariantInfo, Lexicon, Link, MutantInfo, NodeList,
+    Protocol, Setting, SetupError,
 };
 
 use crate::kit::ServiceNode;
@@ -134,6 +135,22 @@ impl Protocol for MultiRaft {
         durables: &[Durable],
     ) -> Result<(), SetupError> {
         nodes::check(config, node_list, durables)
+    }
+
+    fn recovery_time(
+        config: &MultiRaftConfig,
+        node_list: &NodeList<MultiRaftRole>,
+        link: &Link,
+        disk: DiskSpec,
+    ) -> Result<Duration, &'static str> {
+        config.groups().try_fold(Duration::ZERO, |longest, group| {
+            let node_list = group::node_list_of(group, config, node_list);
+            Ok(longest.max(raft::Raft::recovery_time(&config.raft, &node_list, link, disk)?))
+        })
+    }
+
+    fn exemptions(config: &MultiRaftConfig, faults: &[&str]) -> Vec<Exemption> {
+        raft::Raft::exemptions(&config.raft, faults)
     }
 
     fn subtitle(config: &MultiRaftConfig) -> Vec<String> {

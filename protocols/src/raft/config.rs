@@ -202,8 +202,17 @@ impl RaftConfig {
     /// be nearly one tick shorter.
     pub fn lease(&self) -> Duration {
         let percent = 100 + u64::from(self.lease_drift_percent);
-        let shortest = self.election_timeout.min.as_nanos().saturating_sub(self.tick.as_nanos());
-        Duration::nanos(shortest.saturating_mul(100) / percent)
+        Duration::nanos(self.shortest_timeout().as_nanos().saturating_mul(100) / percent)
+    }
+
+    /// The shortest time after which an election timeout can elapse.
+    pub(crate) const fn shortest_timeout(&self) -> Duration {
+        Duration::nanos(self.election_timeout.min.as_nanos().saturating_sub(self.tick.as_nanos()))
+    }
+
+    /// The longest time between two heartbeats, which are sent at most once per tick.
+    pub(crate) fn heartbeat_period(&self) -> Duration {
+        self.heartbeat_interval.max(self.tick)
     }
 
     /// Checks the settings.

@@ -174,6 +174,34 @@ impl Message {
     pub fn sender_term(&self) -> Option<u64> {
         self.epoch().filter(|_| !matches!(self, Self::PreVote(_) | Self::PreVoteReply(_)))
     }
+
+    /// The term of a message with which a leader asserts its leadership.
+    pub(crate) fn leader_term(&self) -> Option<u64> {
+        match self {
+            Self::AppendEntries(append) => Some(append.term),
+            Self::Heartbeat(heartbeat) => Some(heartbeat.term),
+            Self::InstallSnapshot(chunk) => Some(chunk.term),
+            _ => None,
+        }
+    }
+
+    /// The term of a reply to such a message.
+    pub(crate) const fn reply_term(&self) -> Option<u64> {
+        match self {
+            Self::AppendEntriesReply(reply) => Some(reply.term),
+            Self::HeartbeatReply(reply) => Some(reply.term),
+            Self::InstallSnapshotReply(reply) => Some(reply.term),
+            _ => None,
+        }
+    }
+
+    /// The same, unless the reply rejects the leader's term.
+    pub(crate) const fn accepted_term(&self) -> Option<u64> {
+        match self {
+            Self::AppendEntriesReply(AppendReply { result: AppendResult::Stale, .. }) => None,
+            _ => self.reply_term(),
+        }
+    }
 }
 
 impl ClientMessage for Message {

@@ -88,8 +88,8 @@ pub use state::{
 };
 
 use sim_engine::{
-    Detail, Duration, Event, Exemption, Invariant, InvariantInfo, Lexicon, Meaning, MutantInfo,
-    Never, NodeList, NodeView, Operation, Protocol, Setting, SetupError, Standing,
+    Detail, DiskSpec, Duration, Event, Exemption, Invariant, InvariantInfo, Lexicon, Link, Meaning,
+    MutantInfo, Never, NodeList, NodeView, Operation, Protocol, Setting, SetupError, Standing,
 };
 
 use crate::kit::{ClientOptions, ClientTimes, Cx, Out, Servers, Service, ServiceNode};
@@ -188,8 +188,17 @@ impl Protocol for Raft {
         nodes::check(node_list, durables)
     }
 
-    fn exemptions(config: &RaftConfig, faults: &[&str]) -> Vec<Exemption> {
-        random::exemptions(config, faults)
+    fn recovery_time(
+        config: &RaftConfig,
+        node_list: &NodeList<RaftRole>,
+        link: &Link,
+        disk: DiskSpec,
+    ) -> Result<Duration, &'static str> {
+        invariants::Timing::new(config, node_list, link, disk).recovery_time()
+    }
+
+    fn exemptions(config: &RaftConfig, _: &[&str]) -> Vec<Exemption> {
+        random::exemptions(config)
     }
 
     fn subtitle(config: &RaftConfig) -> Vec<String> {

@@ -78,6 +78,10 @@ pub const FORGETS_COMMIT: Mutant = Mutant("forgets-commit");
 pub const VOTES_IN_LEASE: Mutant = Mutant("votes-in-lease");
 /// A server keeps writing after a failed sync.
 pub const WRITES_AFTER_FAILURE: Mutant = Mutant("writes-after-failed-sync");
+/// A follower that has replied once counts as active in every later CheckQuorum.
+pub const ACTIVE_FOREVER: Mutant = Mutant("active-forever");
+/// A pre-candidate ignores the leader of its own term.
+pub const PRE_CANDIDATE_IGNORES_LEADER: Mutant = Mutant("pre-candidate-ignores-leader");
 
 /// All mutants.
 pub(super) const ALL: &[MutantInfo] = &[
@@ -239,5 +243,15 @@ pub(super) const ALL: &[MutantInfo] = &[
         WRITES_AFTER_FAILURE,
         "a server keeps writing after a failed sync",
         &["log-matching", "durability"],
+    ),
+    bug(
+        ACTIVE_FOREVER,
+        "a follower that has replied once counts as active in every later CheckQuorum",
+        &["isolated-leader-steps-down"],
+    ),
+    bug(
+        PRE_CANDIDATE_IGNORES_LEADER,
+        "a pre-candidate ignores the leader of its own term",
+        &["followers-catch-up"],
     ),
 ];

@@ -43,29 +43,11 @@ pub(super) const COMMANDS: &[&str] = &[
 /// The invariants of reads.
 const OF_READS: [&str; 2] = ["no-stale-reads", "linearizability"];
 
-/// The largest difference between the rates of two clocks with random drift.
-const DRIFT_PERCENT: u32 = 23;
-
 /// What the settings may violate.
-pub(super) fn exemptions(config: &RaftConfig, faults: &[&str]) -> Vec<Exemption> {
-    of_reads(config, faults).into_iter().chain(of_slow_leaders(config, faults)).collect()
-}
-
-fn of_reads(config: &RaftConfig, faults: &[&str]) -> Vec<Exemption> {
-    let drifts = faults.contains(&"clock-drift") && config.lease_drift_percent < DRIFT_PERCENT;
-    let reason = match config.reads {
-        Reads::Local => "a local read can be stale (dissertation 6.4)",
-        Reads::Lease if drifts => "clocks drift by more than the lease allows (dissertation 6.4.1)",
-        Reads::Lease | Reads::ReadIndex | Reads::Log => return Vec::new(),
-    };
+pub(super) fn exemptions(config: &RaftConfig) -> Vec<Exemption> {
+    if config.reads != Reads::Local {
+        return Vec::new();
+    }
+    let reason = "a local read can be stale (dissertation 6.4)";
     OF_READS.map(|invariant| Exemption { invariant, reason }).to_vec()
-}
-
-/// A leader checks its quorum only while its process runs.
-fn of_slow_leaders(config: &RaftConfig, faults: &[&str]) -> Option<Exemption> {
-    let is_slow = faults.iter().any(|kind| ["pause", "slow-cpu"].contains(kind));
-    (config.check_quorum && is_slow).then_some(Exemption {
-        invariant: "isolated-leader-steps-down",
-        reason: "a process without CPU time cannot step down (dissertation 6.2)",
-    })
 }

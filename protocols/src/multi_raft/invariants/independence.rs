@@ -1,19 +1,20 @@
 //! The invariant that groups do not affect each other.
 
 use sim_engine::{
-    Duration, EventId, Instant, Invariant, Look, NodeId, Phase, Recovery, RoleClass, Violation,
+    Delivery, Duration, EventId, Instant, Invariant, Look, Moment, NodeId, Phase, Recovery,
+    RoleClass, Violation,
 };
 
 use crate::multi_raft::MultiRaftNode;
 use crate::multi_raft::facts::Fact;
 use crate::multi_raft::map::{GroupId, key_of};
+use crate::multi_raft::message::Message;
 use crate::multi_raft::roles::MultiRaftRole;
 use crate::raft;
 use crate::raft::facts::Upkeep;
+use crate::raft::invariants::contacts::{Contacts, keeps_time, settled_before};
 use crate::vec_map::VecMap;
 
-/// The number of maximum election timeouts without silence after which a group counts as stable.
-const STABLE_TIMEOUTS: u64 = 2;
 /// The maximum number of round trips of a command, including redirects and a map update.
 const ROUNDS: u64 = 4;
 
@@ -24,21 +25,11 @@ const ROUNDS: u64 = 4;
 /// affects their own replicas. At least one other group must have been unstable.
 #[derive(Clone, Debug, Default)]
 pub struct GroupsIndependent {
-    /// The contact of each replica to its leader.
-    contacts: VecMap<(GroupId, NodeId), Contact>,
+    /// The contacts between the replicas of each group.
+    contacts: VecMap<GroupId, Contacts>,
     /// The groups that must stay stable.
     stable_groups: VecMap<GroupId, StableGroup>,
     exercised: u64,
-}
-
-/// The contact of a replica to its leader, in simulated time.
-#[derive(Clone, Copy, Debug, Default)]
-struct Contact {
-    latest: Instant,
-    /// The local time of the server at the last contact.
-    local: Instant,
-    /// The end of the last interruption that exceeded the minimum election timeout.
-    interrupted_until: Instant,
 }
 
 /// A group that was stable at the beginning of a recovery.
@@ -51,8 +42,8 @@ struct StableGroup {
     /// The replicas that cannot send.
     others: Vec<NodeId>,
     since: EventId,
-    /// Until this time, CheckQuorum also counts replies that were lost before the recovery.
-    checked_at: Instant,
+    /// The begin of the recovery.
+    began: Instant,
 }
 
 fn replica(node: Option<&MultiRaftNode>, group: GroupId) -> Option<&raft::Server> {
@@ -68,43 +59,10 @@ fn leads(server: &raft::Server) -> bool {
 
 /// Returns the maximum interval between two heartbeats at a follower if none is lost.
 fn heartbeat_limit(recovery: &Recovery<'_, MultiRaftNode>) -> Duration {
-    recovery.config().raft.heartbeat_interval + recovery.usual_link().delay.longest()
+    recovery.config().raft.heartbeat_period() + recovery.usual_link().delay.longest()
 }
 
 impl GroupsIndependent {
-    /// Records whether the leaders of the replicas on this node contacted them.
-    fn record_contacts(&mut self, look: &Look<'_, MultiRaftNode>) {
-        let timeout = look.config().raft.election_timeout.min;
-        for group in look.config().groups() {
-            let Some(server) = replica(look.memory(look.node), group) else {
-                self.contacts.remove(&(group, look.node));
-                continue;
-            };
-            let new = Contact { interrupted_until: look.at, ..Contact::default() };
-            let contact = self.contacts.entry((group, look.node)).or_insert(new);
-            let has_contact = server.leader().is_some() && server.heard_at() != contact.local;
-            if leads(server) || has_contact {
-                if look.at.since(contact.latest) >= timeout {
-                    contact.interrupted_until = look.at;
-                }
-                (contact.latest, contact.local) = (look.at, server.heard_at());
-            }
-        }
-    }
-
-    /// Returns `true` if a replica received the latest heartbeat and had no recent interruption.
-    fn is_stable_replica(
-        &self,
-        at: (GroupId, NodeId),
-        recovery: &Recovery<'_, MultiRaftNode>,
-    ) -> bool {
-        let limit = recovery.config().raft.election_timeout.max.times(STABLE_TIMEOUTS);
-        self.contacts.get(&at).is_some_and(|contact| {
-            recovery.at.since(contact.latest) <= heartbeat_limit(recovery)
-                && contact.interrupted_until + limit < recovery.at
-        })
-    }
-
     /// Returns the leader and the replicas of a group, if the group is stable.
     fn stable_group(
         &self,
@@ -118,13 +76,21 @@ impl GroupsIndependent {
         let memory = |id: &NodeId| replica(recovery.memory(*id), group);
         let leader = *core.iter().find(|id| memory(id).is_some_and(leads))?;
         let term = memory(&leader)?.standing().epoch;
-        let follows = |id: &NodeId| {
-            memory(id).is_some_and(|server| {
-                server.standing().epoch == term && server.leader() == Some(leader)
-            }) && self.is_stable_replica((group, *id), recovery)
+        let settled = settled_before(recovery.at, &config.raft);
+        let is_in_contact = |id: NodeId| {
+            let contact = self.contacts.get(&group).and_then(|contacts| contacts.of(id, term));
+            contact.is_some_and(|contact| {
+                contact.is_steady(settled, recovery.at, &config.raft)
+                    && contact.silence(recovery.at) <= heartbeat_limit(recovery)
+            })
         };
-        let checked_at = recovery.at + config.raft.election_timeout.min;
-        let stable = StableGroup { leader, term, core, others, since: recovery.event, checked_at };
+        let follows = |id: &NodeId| {
+            memory(id).is_some_and(|server| server.standing().epoch == term)
+                && keeps_time(recovery.machine(*id), settled)
+                && (*id == leader || is_in_contact(*id))
+        };
+        let stable =
+            StableGroup { leader, term, core, others, since: recovery.event, began: recovery.at };
         // Earlier messages of the silent replicas may still arrive.
         let is_older = |id: &NodeId| {
             recovery.durable(*id).groups.get(&group).is_none_or(|durable| durable.term <= term)
@@ -181,6 +147,19 @@ fn command_limit(recovery: &Recovery<'_, MultiRaftNode>, stable: &StableGroup) -
 }
 
 impl StableGroup {
+    /// Returns `true` if the replies of a majority have reached the leader without a gap. Otherwise
+    /// CheckQuorum may depose it: replies were lost before the recovery, or wait for a slow disk.
+    fn had_replies(&self, contacts: &Contacts, look: &Look<'_, MultiRaftNode>) -> bool {
+        let config = &look.config().raft;
+        let has_replied = |id: &&NodeId| {
+            let contact = contacts.of(**id, self.term);
+            **id == self.leader
+                || contact.is_some_and(|contact| contact.has_replied(self.began, look.at, config))
+        };
+        let replied = self.core.iter().filter(has_replied).count();
+        !config.check_quorum || replied * 2 > self.core.len() + self.others.len()
+    }
+
     /// Returns `true` if the group has no fault: the healthy replicas and the clients are
     /// connected, and the others cannot send. With random message loss the result is always
     /// `false`.
@@ -195,7 +174,7 @@ impl StableGroup {
         let is_silent = |id: &NodeId| all.iter().all(|to| recovery.is_silent_for(*id, *to));
         // The last heartbeat before the faults ended may have been the last one from a silent
         // replica.
-        let timeout = recovery.config().raft.election_timeout.min;
+        let timeout = recovery.config().raft.shortest_timeout();
         are_connected
             && all.iter().all(|id| recovery.is_well(*id))
             && self.others.iter().all(is_silent)
@@ -209,8 +188,25 @@ impl Invariant<MultiRaftNode> for GroupsIndependent {
         "groups-independent"
     }
 
+    fn reads_deliveries(&self) -> bool {
+        true
+    }
+
+    fn delivered(&mut self, delivery: &Delivery<'_, MultiRaftNode>) {
+        if let Message::Raft { group, message } = delivery.message {
+            let contacts = self.contacts.entry(*group).or_default();
+            let config = &delivery.config().raft;
+            contacts.record((delivery.from, delivery.to), message, delivery.at, config);
+        }
+    }
+
     fn look(&mut self, look: &Look<'_, MultiRaftNode>) -> Result<(), Violation> {
-        self.record_contacts(look);
+        if look.moment == Moment::Crash {
+            self.contacts.iter_mut().for_each(|(_, contacts)| contacts.interrupt(look.node));
+        }
+        if self.stable_groups.is_empty() {
+            return Ok(());
+        }
         for (_, fact) in look.facts() {
             if let Fact::Raft { group, fact: raft::Fact::Upkeep(upkeep) } = fact
                 && matches!(upkeep, Upkeep::Transfer { .. } | Upkeep::MembersChanged { .. })
@@ -220,9 +216,10 @@ impl Invariant<MultiRaftNode> for GroupsIndependent {
             }
         }
         self.stable_groups.retain(|group, stable| {
-            let has_resigned = |it: &raft::Server| !leads(it) && it.standing().epoch == stable.term;
-            look.at > stable.checked_at
-                || !replica(look.memory(stable.leader), *group).is_some_and(has_resigned)
+            let has_resigned = |leader: &raft::Server| !leads(leader);
+            let contacts = self.contacts.get(group);
+            !replica(look.memory(stable.leader), *group).is_some_and(has_resigned)
+                || contacts.is_some_and(|contacts| stable.had_replies(contacts, look))
         });
         for (group, stable) in self.stable_groups.iter() {
             if !stable.core.contains(&look.node) {

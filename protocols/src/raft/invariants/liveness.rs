@@ -1,160 +1,59 @@
-//! Liveness properties: the progress of Raft after a majority has recovered (section 5.4.3 of the
-//! paper: "as long as the system satisfies the timing requirement").
+//! Liveness properties: the progress of Raft after a majority has recovered.
 
-use std::sync::Arc;
+use sim_engine::{Instant, Invariant, Look, NodeId, Phase, Reads, Violation};
 
-use sim_engine::{Duration, Invariant, Look, NodeId, Phase, Reads, Recovery, Violation};
-
-use super::server;
-use crate::kit::{RecoveringService, RecoveryWatch, impairment, too_slow, with_clients};
-use crate::raft::config::{Profile, RaftConfig};
+use super::conditions::{Recovery, common_prefix, no_election, time_limit, unstable_leader};
+use super::entry_mut;
+use super::timing::Timing;
+use crate::kit::{RecoveringService, RecoveryWatch, too_slow};
+use crate::raft::config::RaftConfig;
 use crate::raft::facts::Fact;
-use crate::raft::server::Role;
-use crate::raft::server::Server;
-use crate::raft::state::Membership;
+use crate::raft::message::{AppendReply, AppendResult, Message};
+use crate::raft::server::{Role, Server};
 use crate::raft::{RaftNode, topics};
 
-/// Time limit of an election in maximum election timeouts, including split votes.
-const ELECTIONS: u64 = 6;
-/// The tolerated message loss per million.
-const LOSS_MAX: u32 = 50_000;
-
-/// The configuration of the most up-to-date log, if it is not joint. Other servers may lag.
-pub(super) fn settled_members(recovery: &Recovery<'_, RaftNode>) -> Option<Arc<Membership>> {
-    let servers = recovery.node_list().ids().filter_map(|id| recovery.memory(id)?.server());
-    let newest = servers.max_by_key(|it| (it.durable.log.last_term(), it.durable.log.last_index()));
-    let (_, members) = newest?.configs.latest();
-    (!members.is_joint()).then(|| Arc::clone(members))
+/// A reply with which a server accepts a leader.
+#[derive(Clone, Copy, Debug)]
+struct Allegiance {
+    leader: NodeId,
+    term: u64,
+    at: Instant,
 }
 
-/// Raft requires a majority of voters that run with working disks and are connected in both
-/// directions, no other server with partial connectivity, and messages that are fast compared to
-/// election timeouts.
-impl RecoveringService for Server {
-    fn members(recovery: &Recovery<'_, RaftNode>) -> Vec<NodeId> {
-        settled_members(recovery).map_or_else(Vec::new, |members| members.all_nodes())
+/// The latest such reply that each server has sent in a recovery.
+#[derive(Clone, Debug, Default)]
+struct Allegiances(Vec<Option<Allegiance>>);
+
+impl Allegiances {
+    fn record(&mut self, look: &Look<'_, RaftNode>) {
+        for (_, leader, message) in look.sent() {
+            if let Some(term) = message.accepted_term() {
+                *entry_mut(&mut self.0, look.node) = Some(Allegiance { leader, term, at: look.at });
+            }
+        }
     }
 
-    fn suspension(recovery: &Recovery<'_, RaftNode>) -> Option<String> {
-        let Some(members) = settled_members(recovery) else {
-            return Some("the configuration is changing".to_owned());
-        };
-        removed(recovery, &members)
-            .or_else(|| disturbance(recovery, members.voters()))
-            .or_else(|| slow_timing(recovery))
-            .or_else(|| unapplied_configuration(recovery))
+    fn of(&self, id: NodeId) -> Option<Allegiance> {
+        *self.0.get(id.index())?
     }
-}
 
-/// In etcd a configuration takes effect when it is applied, and votes carry no commit index. A
-/// server that misses the commit can need the vote of a longer log that cannot win either
-/// (etcd-io/etcd#12359). Applies only if no server can win an election.
-fn unapplied_configuration(recovery: &Recovery<'_, RaftNode>) -> Option<String> {
-    if recovery.config().profile != Profile::Etcd || recovery.phase != Phase::Ends {
-        return None;
+    /// Returns true if the server is a leader, and a majority has replied to it in its term.
+    fn is_followed(&self, node: Option<&RaftNode>) -> bool {
+        let Some(server) = node.and_then(RaftNode::server) else { return false };
+        let is_own =
+            |reply: Allegiance| (reply.leader, reply.term) == (server.id, server.durable.term);
+        let follows = |id| id == server.id || self.of(id).is_some_and(is_own);
+        matches!(server.role, Role::Leader(_)) && server.members.is_quorum(follows)
     }
-    let server = |id| recovery.memory(id)?.server();
-    let core = || recovery.window.core.iter().filter_map(|id| Some((*id, server(*id)?)));
-    let can_win = core().any(|(id, candidate)| {
-        let (term, index) = (candidate.durable.log.last_term(), candidate.durable.log.last_index());
-        let votes = |voter| {
-            recovery.are_connected(id, voter)
-                && server(voter).is_some_and(|it| it.durable.log.is_up_to_date(term, index))
-        };
-        candidate.members.is_voter(id) && candidate.members.is_quorum(votes)
-    });
-    let (id, _) = core().find(|(_, it)| it.configs.latest().0 > it.commit && !can_win)?;
-    let name = recovery.node_list().name(id);
-    Some(format!(
-        "{name} has not applied its last configuration, and no server can win an election"
-    ))
-}
-
-/// A removed server that can disrupt elections.
-fn removed(recovery: &Recovery<'_, RaftNode>, members: &Membership) -> Option<String> {
-    let is_removed = |id: &NodeId| match recovery.memory(*id) {
-        Some(RaftNode::Server(server)) => server.is_promotable() && !members.is_voter(*id),
-        Some(RaftNode::Client(_)) | None => false,
-    };
-    let id = recovery.node_list().ids().find(is_removed)?;
-    let name = recovery.node_list().name(id);
-    (!recovery.config().check_quorum)
-        .then(|| format!("{name} is removed and can disrupt elections without CheckQuorum"))
-}
-
-/// What is wrong with the voters and their connections.
-fn disturbance(recovery: &Recovery<'_, RaftNode>, voters: &[NodeId]) -> Option<String> {
-    let (core, others): (Vec<NodeId>, Vec<NodeId>) =
-        voters.iter().partition(|id| recovery.window.core.contains(id));
-    if core.len() * 2 <= voters.len() {
-        let (n, of) = (core.len(), voters.len());
-        return Some(format!("only {n} of {of} servers recovered, not a majority"));
-    }
-    if let Some(why) = impairment(recovery, &core) {
-        return Some(why);
-    }
-    let core = with_clients(recovery, &core);
-    let is_impaired = |one: NodeId, two: NodeId| !recovery.are_connected(one, two);
-    let is_whole =
-        |id: NodeId| recovery.is_well(id) && core.iter().all(|member| !is_impaired(id, *member));
-    let is_silent = |id: NodeId| core.iter().all(|member| recovery.is_silent_for(id, *member));
-    let partial = others.iter().find(|id| !is_whole(**id) && !is_silent(**id))?;
-    Some(format!("{} is only partially connected", recovery.node_list().name(*partial)))
-}
-
-/// Why delays, loss or time limits are insufficient for the settings, if so.
-fn slow_timing(recovery: &Recovery<'_, RaftNode>) -> Option<String> {
-    let (config, link) = (recovery.config(), recovery.usual_link());
-    let round = link.delay.longest().times(2) + recovery.usual_disk().sync.longest();
-    if round + config.heartbeat_interval > config.election_timeout.min {
-        let least = config.election_timeout.min;
-        return Some(format!(
-            "a reply can take {round}, but the minimum election timeout is {least}"
-        ));
-    }
-    let ticks = |length: Duration| length.as_nanos().checked_div(config.tick.as_nanos());
-    if config.tick > Duration::ZERO
-        && ticks(config.election_timeout.min) == ticks(config.election_timeout.max)
-    {
-        return Some("all election timeouts have the same number of ticks".to_owned());
-    }
-    if config.client_give_up <= config.client_retry {
-        return Some("clients give up before they try a second server".to_owned());
-    }
-    let operation = round + link.delay.longest().times(2);
-    if let Some(why) = too_slow("an operation", operation, config.client_give_up) {
-        return Some(why);
-    }
-    if link.loss > LOSS_MAX {
-        return Some("the message loss is too high".to_owned());
-    }
-    let time = recovery.window.until.since(recovery.window.since);
-    let need = config.election_timeout.max.times(ELECTIONS);
-    (time < need).then(|| format!("an election can take {need}, but the time limit is {time}"))
 }
 
 /// A majority follows a leader within the time limit.
 #[derive(Clone, Debug, Default)]
 pub(super) struct ElectionLiveness {
     watch: RecoveryWatch,
+    allegiances: Allegiances,
     has_leader: bool,
     exercised: u64,
-}
-
-impl ElectionLiveness {
-    /// Returns true if a majority follows this leader.
-    fn is_followed<'a>(memory: impl Fn(NodeId) -> Option<&'a RaftNode>, leader: NodeId) -> bool {
-        let server = |id| memory(id)?.server();
-        let Some(state) = server(leader) else { return false };
-        if !matches!(state.role, Role::Leader(_)) {
-            return false;
-        }
-        let term = state.durable.term;
-        state.members.is_quorum(|id| {
-            server(id)
-                .is_some_and(|server| server.durable.term == term && server.leader == Some(leader))
-        })
-    }
 }
 
 impl Invariant<RaftNode> for ElectionLiveness {
@@ -162,26 +61,28 @@ impl Invariant<RaftNode> for ElectionLiveness {
         "election-liveness"
     }
 
-    /// A server emits a fact when it follows a new leader.
+    /// The only voter becomes leader without any reply.
     fn reads(&self, _: &RaftConfig) -> Reads {
-        Reads::facts(topics::ROLES)
+        Reads::messages(topics::ANSWERS).and(Reads::facts(topics::ROLES))
     }
 
     fn look(&mut self, look: &Look<'_, RaftNode>) -> Result<(), Violation> {
         if self.watch.is_on() && !self.has_leader {
-            let leader = server(look, look.node).and_then(|server| server.leader);
-            self.has_leader =
-                leader.is_some_and(|leader| Self::is_followed(|id| look.memory(id), leader));
+            self.allegiances.record(look);
+            let is_followed = |id| self.allegiances.is_followed(look.memory(id));
+            self.has_leader = look.node_list().ids().any(is_followed);
         }
         Ok(())
     }
 
-    fn recovery(&mut self, recovery: &Recovery<'_, RaftNode>) -> Result<(), Violation> {
-        // An established leader emits no new facts.
-        let is_followed = |id: NodeId| Self::is_followed(|id| recovery.memory(id), id);
-        let is_led = recovery.node_list().ids().any(is_followed);
-        self.has_leader = is_led || self.has_leader && recovery.phase != Phase::Begins;
-        if !self.watch.is_due(recovery) {
+    fn recovery(&mut self, recovery: &Recovery<'_>) -> Result<(), Violation> {
+        if recovery.phase == Phase::Begins {
+            self.allegiances = Allegiances::default();
+            self.has_leader = false;
+        }
+        let is_followed = |id| self.allegiances.is_followed(recovery.memory(id));
+        self.has_leader |= recovery.node_list().ids().any(is_followed);
+        if !self.watch.is_due_unless(recovery, no_election) {
             return Ok(());
         }
         self.exercised += 1;
@@ -202,14 +103,109 @@ impl Invariant<RaftNode> for ElectionLiveness {
     }
 }
 
-/// Every recovered server learns about all commits before the recovery.
+/// A recovered voter or learner on its way to the log of the leader.
+#[derive(Clone, Copy, Debug)]
+struct Member {
+    id: NodeId,
+    /// The number of committed entries that it lacked at the begin of the recovery.
+    backlog: u64,
+    /// The highest index that it has acknowledged since then.
+    matched: u64,
+    /// When it last acknowledged a higher index or a part of a snapshot.
+    advanced_at: Option<Instant>,
+}
+
+/// Every recovered member rejoins: it learns about all commits before the recovery, and it leads
+/// or replies to a leader in the second half of the recovery.
 #[derive(Clone, Debug, Default)]
 pub(super) struct FollowersCatchUp {
     watch: RecoveryWatch,
     committed: u64,
     target: u64,
-    behind: u64,
+    /// The configuration at the begin of the recovery.
+    configuration: Vec<NodeId>,
+    members: Vec<Member>,
+    allegiances: Allegiances,
+    /// Why a member that is still receiving entries cannot have all of them yet.
+    backlog: Option<String>,
     exercised: u64,
+}
+
+impl FollowersCatchUp {
+    fn begin(&mut self, recovery: &Recovery<'_>) {
+        self.target = self.committed;
+        self.configuration = Server::members(recovery);
+        self.allegiances = Allegiances::default();
+        self.backlog = None;
+        let member = |id: &NodeId| Member {
+            id: *id,
+            backlog: self.target.saturating_sub(common_prefix(recovery, *id)),
+            matched: 0,
+            advanced_at: None,
+        };
+        let recovered = self.configuration.iter().filter(|id| recovery.window.core.contains(id));
+        self.members = recovered.map(member).collect();
+    }
+
+    fn record_progress(&mut self, look: &Look<'_, RaftNode>) {
+        let Some(member) = self.members.iter_mut().find(|member| member.id == look.node) else {
+            return;
+        };
+        for (_, _, message) in look.sent() {
+            match *message {
+                Message::AppendEntriesReply(AppendReply {
+                    result: AppendResult::Matches { index, .. },
+                    ..
+                }) if index > member.matched => member.matched = index,
+                Message::InstallSnapshotReply(_) => {}
+                _ => continue,
+            }
+            member.advanced_at = Some(look.at);
+        }
+    }
+
+    /// The flow control of the settings limits the entries per round trip. A member that still
+    /// advances is not late if its backlog takes more than the half of the time limit that an
+    /// election leaves.
+    fn slow_transfer(member: &Member, recovery: &Recovery<'_>) -> Option<String> {
+        let silence = recovery.at.since(member.advanced_at?);
+        if silence > recovery.config().election_timeout.max.times(2) {
+            return None;
+        }
+        let need = Timing::of(recovery).replication(member.backlog).times(2);
+        too_slow("the transfer of the log", need, time_limit(recovery))
+    }
+
+    fn has_rejoined(&self, id: NodeId, recovery: &Recovery<'_>) -> bool {
+        let is_recent =
+            |reply: &Allegiance| recovery.at.since(reply.at).times(2) <= time_limit(recovery);
+        let mut replies = self.allegiances.0.iter().flatten().copied().filter(is_recent);
+        self.allegiances.of(id).as_ref().is_some_and(is_recent)
+            || replies.any(|reply| reply.leader == id)
+            || self.allegiances.is_followed(recovery.memory(id))
+    }
+
+    fn check(&mut self, member: &Member, recovery: &Recovery<'_>) -> Result<(), Violation> {
+        // A learner is no part of the conditions for an election.
+        let is_connected = |other: &Member| recovery.are_connected(member.id, other.id);
+        let is_well = recovery.is_well(member.id) && self.members.iter().all(is_connected);
+        let server = recovery.memory(member.id).and_then(RaftNode::server);
+        let Some(server) = server.filter(|_| is_well) else { return Ok(()) };
+        let name = recovery.node_list().name(member.id);
+        let why = if server.commit < self.target {
+            if let Some(why) = Self::slow_transfer(member, recovery) {
+                self.backlog = Some(why);
+                return Ok(());
+            }
+            format!("{name} has not learned that log index {} is committed", self.target)
+        } else if self.allegiances.0.is_empty() || self.has_rejoined(member.id, recovery) {
+            // `election-liveness` reports a recovery without any leader.
+            return Ok(());
+        } else {
+            format!("{name} follows no leader, although it recovered at {}", self.watch.since())
+        };
+        Err(Violation::new(why, [recovery.event]))
+    }
 }
 
 impl Invariant<RaftNode> for FollowersCatchUp {
@@ -218,7 +214,7 @@ impl Invariant<RaftNode> for FollowersCatchUp {
     }
 
     fn reads(&self, _: &RaftConfig) -> Reads {
-        Reads::facts(topics::COMMITS)
+        Reads::facts(topics::COMMITS).and(Reads::messages(topics::ANSWERS))
     }
 
     fn look(&mut self, look: &Look<'_, RaftNode>) -> Result<(), Violation> {
@@ -227,32 +223,32 @@ impl Invariant<RaftNode> for FollowersCatchUp {
                 self.committed = self.committed.max(*index);
             }
         }
+        if self.watch.is_on() {
+            self.allegiances.record(look);
+            self.record_progress(look);
+        }
         Ok(())
     }
 
-    fn recovery(&mut self, recovery: &Recovery<'_, RaftNode>) -> Result<(), Violation> {
-        let commit_of = |id: &NodeId| Some(recovery.memory(*id)?.server()?.commit);
-        let is_behind = |id: &&NodeId, target: u64| commit_of(id).is_some_and(|at| at < target);
-        let is_due = self.watch.is_due(recovery);
-        let is_member = |id: &NodeId| self.watch.members().contains(id);
-        let core: Vec<NodeId> = recovery.window.core.iter().copied().filter(is_member).collect();
+    fn recovery(&mut self, recovery: &Recovery<'_>) -> Result<(), Violation> {
         if recovery.phase == Phase::Begins {
-            self.target = self.committed;
-            let behind = core.iter().filter(|id| is_behind(id, self.target)).count();
-            self.behind = u64::try_from(behind).unwrap_or(u64::MAX);
+            self.begin(recovery);
         }
-        if !is_due {
+        let has_changed = Server::members(recovery) != self.configuration;
+        let change = || "the configuration changed during the recovery".to_owned();
+        let suspension =
+            |_: &Recovery<'_>| unstable_leader(recovery).or_else(|| has_changed.then(change));
+        if !self.watch.is_due_unless(recovery, suspension) {
             return Ok(());
         }
-        self.exercised += self.behind;
-        let Some(id) = core.iter().find(|id| is_behind(id, self.target)) else { return Ok(()) };
-        let (name, target) = (recovery.node_list().name(*id), self.target);
-        let why = format!("{name} has not learned that log index {target} is committed");
-        Err(Violation::new(why, [recovery.event]))
+        let result =
+            self.members.clone().iter().try_for_each(|member| self.check(member, recovery));
+        self.exercised += u64::from(result.is_err() || self.backlog.is_none());
+        result
     }
 
     fn suspension_reason(&self) -> Option<&str> {
-        self.watch.suspension_reason()
+        self.backlog.as_deref().or_else(|| self.watch.suspension_reason())
     }
 
     fn exercised(&self) -> u64 {

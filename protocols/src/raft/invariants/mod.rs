@@ -3,8 +3,13 @@
 //! Each invariant stores a bounded amount of data per server, term or index, so the cost of a check
 //! does not grow with the run.
 
+mod chance;
 mod commits;
+mod conditions;
+pub(crate) mod contacts;
 mod elections;
+mod history;
+mod leases;
 mod liveness;
 mod logs;
 mod members;
@@ -13,9 +18,14 @@ mod reads;
 mod rejoin;
 mod replicated;
 mod servers;
+mod timing;
 
+pub(crate) use timing::Timing;
+
+use chance::UnlessUnlucky;
 use commits::{CurrentTermCommit, Durability, ExactlyOnce};
 use elections::{VoteGranting, VoteUniqueness};
+use history::LinearizableLog;
 use liveness::{ElectionLiveness, FollowersCatchUp};
 use logs::{CommittedLogAppendOnly, LeaderAppendOnly, LogMatching};
 use members::QuorumOverlap;
@@ -24,14 +34,12 @@ use reads::NoStaleReads;
 use rejoin::NoDisruptiveRejoin;
 use servers::{Monotonicity, TermBeginsWithElection};
 
-use history_checkers::Model;
 use sim_engine::{Invariant, InvariantInfo, Look, NodeId};
 
 use super::RaftNode;
 use crate::kit::{
-    ElectionSafety, FactInvariant, LINEARIZABILITY, LeaderCompleteness, LinearizableHistory,
-    REFUSALS, REQUESTS_ANSWERED, RequestsAnswered, StateMachineSafety, boxed, each_fact, liveness,
-    safety,
+    ElectionSafety, FactInvariant, LINEARIZABILITY, LeaderCompleteness, REQUESTS_ANSWERED,
+    RequestsAnswered, StateMachineSafety, boxed, each_fact, liveness, safety,
 };
 use crate::raft::server::Server;
 
@@ -94,7 +102,7 @@ pub(super) const INFO: &[InvariantInfo] = &[
     liveness(
         "followers-catch-up",
         "followers catch up after recovery",
-        "after faults end, every server learns about all earlier commits",
+        "after faults end, every member follows a leader and learns about all earlier commits",
     ),
     safety(
         "no-disruptive-rejoin",
@@ -142,9 +150,9 @@ pub(crate) const OF_GROUP: &[Constructor] = &[
     boxed::<_, CommittedLogAppendOnly>,
     each_fact::<_, CurrentTermCommit>,
     each_fact::<_, ExactlyOnce>,
-    boxed::<_, ElectionLiveness>,
-    boxed::<_, RequestsAnswered<_>>,
-    boxed::<_, FollowersCatchUp>,
+    boxed::<_, UnlessUnlucky<ElectionLiveness>>,
+    boxed::<_, UnlessUnlucky<RequestsAnswered<_>>>,
+    boxed::<_, UnlessUnlucky<FollowersCatchUp>>,
     boxed::<_, NoDisruptiveRejoin>,
     boxed::<_, IsolatedLeaderStepsDown>,
     boxed::<_, TermBeginsWithElection>,
@@ -156,7 +164,7 @@ pub(crate) const OF_GROUP: &[Constructor] = &[
 /// Creates all invariants for a run.
 pub(super) fn all() -> Vec<Box<dyn Invariant<RaftNode>>> {
     let mut all: Vec<_> = OF_GROUP.iter().map(|create| create()).collect();
-    all.push(Box::new(LinearizableHistory::new(Model::Store, REFUSALS)));
+    all.push(boxed::<_, LinearizableLog>());
     all
 }
 

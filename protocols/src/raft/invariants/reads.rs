@@ -2,8 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use sim_engine::{EventId, Invariant, Look, Operation, Reads, Violation};
+use sim_engine::{Delivery, EventId, Invariant, Look, Operation, Reads, Violation};
 
+use super::leases::{DRIFT, Promises};
 use crate::raft::config::RaftConfig;
 use crate::raft::facts::{Fact, Upkeep};
 use crate::raft::message::Message;
@@ -17,6 +18,7 @@ pub(super) struct NoStaleReads {
     committed: (u64, EventId),
     /// The latest read of each session: its sequence number, and `committed` when it was sent.
     requested: BTreeMap<u64, (u64, (u64, EventId))>,
+    promises: Promises,
     exercised: u64,
 }
 
@@ -27,6 +29,14 @@ impl Invariant<RaftNode> for NoStaleReads {
 
     fn reads(&self, _: &RaftConfig) -> Reads {
         Reads::messages(topics::REQUESTS).and(Reads::facts(topics::COMMITS.and(topics::REQUESTS)))
+    }
+
+    fn reads_deliveries(&self) -> bool {
+        true
+    }
+
+    fn delivered(&mut self, delivery: &Delivery<'_, RaftNode>) {
+        self.promises.record(delivery);
     }
 
     fn look(&mut self, look: &Look<'_, RaftNode>) -> Result<(), Violation> {
@@ -60,7 +70,8 @@ impl Invariant<RaftNode> for NoStaleReads {
                     "{name} answered a read from its state at log index {index}, but index {floor} \
                      was committed before the client sent it"
                 );
-                return Err(Violation::new(why, [earlier, event]));
+                let violation = Violation::new(why, [earlier, event]);
+                return Err(violation.exempt_if(self.promises.has_drifted(look), DRIFT));
             }
         }
         Ok(())

@@ -9,7 +9,8 @@ use crate::raft::message::{
     AppendReply, AppendRequest, AppendResult, Heartbeat, HeartbeatReply, Message,
 };
 use crate::raft::mutants::{
-    ACK_BEFORE_FSYNC, COMMIT_TO_LAST_INDEX, NO_PREV_CHECK, STALE_TERM_ACCEPT, TRUNCATE_ALWAYS,
+    ACK_BEFORE_FSYNC, COMMIT_TO_LAST_INDEX, NO_PREV_CHECK, PRE_CANDIDATE_IGNORES_LEADER,
+    STALE_TERM_ACCEPT, TRUNCATE_ALWAYS,
 };
 use crate::raft::state::{Delta, Entry, Payload};
 
@@ -30,6 +31,12 @@ impl Server {
         }
         if append.term == self.durable.term && matches!(self.role, Role::Leader(_)) {
             // Two leaders in one term are possible only with a mutant.
+            return;
+        }
+        if matches!(self.role, Role::PreCandidate(_))
+            && append.term == self.durable.term
+            && cx.mutant(PRE_CANDIDATE_IGNORES_LEADER)
+        {
             return;
         }
         if !is_stale {

@@ -15,7 +15,7 @@ const LINEAR_SEARCH_MAX: usize = 8;
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Leadership {
     /// The progress of all other members, ordered by ID.
-    pub(in crate::raft) progress: Vec<Progress>,
+    pub(super) progress: Vec<Progress>,
     /// The last index that the leader's own disk has.
     pub(super) own_match: u64,
     /// Pending writes, each with its last index.
@@ -35,7 +35,7 @@ pub struct Leadership {
 /// Invariant: `matched < next`.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Progress {
-    pub(in crate::raft) peer: NodeId,
+    pub(super) peer: NodeId,
     /// The highest index known to be on the peer's disk. Never decreases.
     pub(super) matched: u64,
     /// The next index to send.
@@ -44,7 +44,7 @@ pub struct Progress {
     /// True if a probe is pending. The next one is sent after its reply or with the next heartbeat.
     pub(super) probe_sent: bool,
     /// True if the peer replied since the last CheckQuorum.
-    pub(in crate::raft) is_active: bool,
+    pub(super) is_active: bool,
     /// The last index of each unacknowledged message with entries, oldest first.
     pub(super) inflight: VecDeque<u64>,
     /// The snapshot of the last transfer to the peer.

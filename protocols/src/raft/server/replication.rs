@@ -11,8 +11,8 @@ use crate::raft::message::{
     AppendReply, AppendRequest, AppendResult, Heartbeat, HeartbeatReply, Message,
 };
 use crate::raft::mutants::{
-    COMMIT_OLD_TERM, HEARTBEAT_FULL_COMMIT, MATCH_FROM_SENT, NO_BACKTRACK, NO_STEP_DOWN,
-    SELF_COUNT_EARLY,
+    ACTIVE_FOREVER, COMMIT_OLD_TERM, HEARTBEAT_FULL_COMMIT, MATCH_FROM_SENT, NO_BACKTRACK,
+    NO_STEP_DOWN, SELF_COUNT_EARLY,
 };
 use crate::raft::roles::Alarm;
 use crate::raft::state::{Delta, Entry, Payload};
@@ -84,7 +84,9 @@ impl Server {
             id == me || leadership.progress.iter().any(|peer| peer.peer == id && peer.is_active)
         };
         let has_quorum = self.members.is_quorum(is_active);
-        leadership.progress.iter_mut().for_each(|progress| progress.is_active = false);
+        if !cx.mutant(ACTIVE_FOREVER) {
+            leadership.progress.iter_mut().for_each(|progress| progress.is_active = false);
+        }
         let after = cx.config().election_timeout.min;
         if has_quorum || cx.mutant(NO_STEP_DOWN) {
             if !ticks::are_counted(cx) {

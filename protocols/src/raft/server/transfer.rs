@@ -49,7 +49,7 @@ impl Server {
     }
 
     /// Returns true during a leadership transfer.
-    pub(super) fn is_transferring(&self) -> bool {
+    pub(in crate::raft) fn is_transferring(&self) -> bool {
         matches!(&self.role, Role::Leader(leadership) if leadership.transfer.is_some())
     }
 

@@ -1,0 +1,155 @@
+//! The conditions under which Raft makes progress after a recovery (section 5.4.3 of the paper: "as
+//! long as the system satisfies the timing requirement").
+
+use sim_engine::{Duration, NodeId, Phase};
+
+use super::timing::Timing;
+use crate::kit::{RecoveringService, impairment, too_slow, with_clients};
+use crate::raft::RaftNode;
+use crate::raft::config::Profile;
+use crate::raft::server::Server;
+use crate::raft::state::Membership;
+
+pub(super) type Recovery<'a> = sim_engine::Recovery<'a, RaftNode>;
+
+/// The time limit of a recovery.
+pub(super) const fn time_limit(recovery: &Recovery<'_>) -> Duration {
+    recovery.window.until.since(recovery.window.since)
+}
+
+fn server<'a>(recovery: &Recovery<'a>, id: NodeId) -> Option<&'a Server> {
+    recovery.memory(id)?.server()
+}
+
+/// The running server with the most up-to-date log.
+fn newest<'a>(recovery: &Recovery<'a>) -> Option<&'a Server> {
+    let servers = recovery.node_list().ids().filter_map(|id| server(recovery, id));
+    servers.max_by_key(|server| (server.durable.log.last_term(), server.durable.log.last_index()))
+}
+
+/// The configuration of the most up-to-date log. Other servers may lag.
+pub(super) fn latest_members<'a>(recovery: &Recovery<'a>) -> Option<&'a Membership> {
+    Some(&newest(recovery)?.configs.latest().1)
+}
+
+/// The configuration that remains once a leader has left the latest one, if that is automatic.
+fn final_members(recovery: &Recovery<'_>) -> Option<Membership> {
+    let latest = latest_members(recovery)?;
+    if latest.auto_leave() { latest.left().ok() } else { Some(latest.clone()) }
+}
+
+/// Beyond an election, a stable leader requires that no removed server deposes it.
+pub(super) fn unstable_leader(recovery: &Recovery<'_>) -> Option<String> {
+    no_election(recovery).or_else(|| {
+        let config = recovery.config();
+        let is_protected =
+            config.check_quorum || config.pre_vote && config.profile == Profile::Paper;
+        let name = recovery.node_list().name(outsider(recovery).filter(|_| !is_protected)?);
+        Some(format!("{name} is removed and can disrupt elections without CheckQuorum"))
+    })
+}
+
+/// Replies to clients require a stable leader whose majority soon has its log.
+impl RecoveringService for Server {
+    fn members(recovery: &Recovery<'_>) -> Vec<NodeId> {
+        final_members(recovery).map_or_else(Vec::new, |members| members.all_nodes())
+    }
+
+    fn suspension(recovery: &Recovery<'_>) -> Option<String> {
+        unstable_leader(recovery)
+            .or_else(|| Some(Timing::of(recovery).obstacle_to_clients()?.why))
+            .or_else(|| lagging_majority(recovery))
+    }
+}
+
+/// An election requires a majority of voters that run with working disks and are connected in both
+/// directions, no other server with partial connectivity, and messages that are fast compared to
+/// election timeouts.
+pub(super) fn no_election(recovery: &Recovery<'_>) -> Option<String> {
+    let Some(members) = latest_members(recovery) else {
+        return Some("no server is running".to_owned());
+    };
+    let timing = Timing::of(recovery);
+    let outgoing = members.is_joint().then_some(members.outgoing());
+    disturbance(recovery, members.voters())
+        .or_else(|| disturbance(recovery, outgoing?))
+        .or_else(|| Some(timing.obstacle_to_elections()?.why))
+        .or_else(|| too_slow("an election", timing.usual_election(), time_limit(recovery)))
+        .or_else(|| unapplied_configuration(recovery))
+}
+
+/// A removed server that has not learned of its removal, and therefore starts elections.
+pub(super) fn outsider(recovery: &Recovery<'_>) -> Option<NodeId> {
+    let members = latest_members(recovery)?;
+    let campaigns = |id: NodeId| server(recovery, id).is_some_and(Server::is_promotable);
+    recovery.node_list().ids().find(|id| campaigns(*id) && !members.is_voter(*id))
+}
+
+/// No command is committed before a majority has all earlier entries. Their transfer may take half
+/// of the time limit at most, as new commands arrive meanwhile.
+fn lagging_majority(recovery: &Recovery<'_>) -> Option<String> {
+    if recovery.phase != Phase::Begins {
+        return None;
+    }
+    let stored = latest_members(recovery)?.committed(|id| {
+        if recovery.window.core.contains(&id) { common_prefix(recovery, id) } else { 0 }
+    });
+    let missing = newest(recovery)?.durable.log.last_index().saturating_sub(stored);
+    let need = Timing::of(recovery).replication(missing).times(2);
+    too_slow("the transfer of the log", need, time_limit(recovery))
+}
+
+/// The last index up to which the disk of a server has the most up-to-date log.
+pub(super) fn common_prefix(recovery: &Recovery<'_>, id: NodeId) -> u64 {
+    let Some(newest) = newest(recovery) else { return 0 };
+    let wanted = &newest.durable.log;
+    let log = &recovery.durable(id).log;
+    let mut indexes = (wanted.start().index..=wanted.last_index().min(log.last_index())).rev();
+    let is_common = |index: &u64| log.term_at(*index) == wanted.term_at(*index);
+    // A snapshot replaces the entries before the start of the log.
+    indexes.find(is_common).unwrap_or(wanted.start().index)
+}
+
+/// In etcd a configuration takes effect when it is applied, and votes carry no commit index. A
+/// server that misses the commit can need the vote of a longer log that cannot win either
+/// (etcd-io/etcd#12359). Applies only if no server can win an election.
+fn unapplied_configuration(recovery: &Recovery<'_>) -> Option<String> {
+    if recovery.config().profile != Profile::Etcd || recovery.phase != Phase::Ends {
+        return None;
+    }
+    let server = |id| server(recovery, id);
+    let core = || recovery.window.core.iter().filter_map(|id| Some((*id, server(*id)?)));
+    let can_win = core().any(|(id, candidate)| {
+        let (term, index) = (candidate.durable.log.last_term(), candidate.durable.log.last_index());
+        let votes = |voter| {
+            recovery.are_connected(id, voter)
+                && server(voter).is_some_and(|it| it.durable.log.is_up_to_date(term, index))
+        };
+        candidate.members.is_voter(id) && candidate.members.is_quorum(votes)
+    });
+    let (id, _) = core().find(|(_, it)| it.configs.latest().0 > it.commit && !can_win)?;
+    let name = recovery.node_list().name(id);
+    Some(format!(
+        "{name} has not applied its last configuration, and no server can win an election"
+    ))
+}
+
+/// What is wrong with the voters and their connections.
+fn disturbance(recovery: &Recovery<'_>, voters: &[NodeId]) -> Option<String> {
+    let (core, others): (Vec<NodeId>, Vec<NodeId>) =
+        voters.iter().partition(|id| recovery.window.core.contains(id));
+    if core.len() * 2 <= voters.len() {
+        let (n, of) = (core.len(), voters.len());
+        return Some(format!("only {n} of {of} servers recovered, not a majority"));
+    }
+    if let Some(why) = impairment(recovery, &core) {
+        return Some(why);
+    }
+    let core = with_clients(recovery, &core);
+    let is_impaired = |one: NodeId, two: NodeId| !recovery.are_connected(one, two);
+    let is_whole =
+        |id: NodeId| recovery.is_well(id) && core.iter().all(|member| !is_impaired(id, *member));
+    let is_silent = |id: NodeId| core.iter().all(|member| recovery.is_silent_for(id, *member));
+    let partial = others.iter().find(|id| !is_whole(**id) && !is_silent(**id))?;
+    Some(format!("{} is only partially connected", recovery.node_list().name(*partial)))
+}

@@ -1,0 +1,132 @@
+//! The timing requirement of Raft (section 5.6), and the time that a recovery takes.
+
+use sim_engine::{DiskSpec, Duration, Link, NodeList, Recovery};
+
+use crate::kit::{servers, to_u64, too_slow};
+use crate::raft::RaftNode;
+use crate::raft::config::RaftConfig;
+use crate::raft::roles::RaftRole;
+
+/// Time limit of an election in maximum election timeouts, including a few split votes.
+const ELECTIONS: u64 = 6;
+/// The factor by which candidates that cannot win prolong an election if they restart the timeouts
+/// of the others. Each attempt is then a race that an eligible candidate wins with a probability of
+/// about 1/4 or more.
+const RACES: u64 = 3;
+/// The tolerated message loss per million.
+const LOSS_MAX: u32 = 50_000;
+
+/// The settings, sizes and delays that determine how fast a cluster makes progress.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Timing<'a> {
+    config: &'a RaftConfig,
+    link: &'a Link,
+    disk: DiskSpec,
+    servers: u64,
+    clients: u64,
+}
+
+/// Why the settings guarantee no progress.
+#[derive(Debug)]
+pub(super) struct Obstacle {
+    /// The kind of obstacle, for the summary of a sweep.
+    kind: &'static str,
+    /// The same with the numbers of a run.
+    pub(super) why: String,
+}
+
+impl Obstacle {
+    fn plain(kind: &'static str) -> Self {
+        Self { kind, why: kind.to_owned() }
+    }
+}
+
+impl<'a> Timing<'a> {
+    pub(crate) fn new(
+        config: &'a RaftConfig,
+        node_list: &NodeList<RaftRole>,
+        link: &'a Link,
+        disk: DiskSpec,
+    ) -> Self {
+        let servers = to_u64(servers(node_list).count());
+        Self { config, link, disk, servers, clients: to_u64(node_list.len()) - servers }
+    }
+
+    pub(super) fn of(recovery: &Recovery<'a, RaftNode>) -> Self {
+        let link = recovery.usual_link();
+        Self::new(recovery.config(), recovery.node_list(), link, recovery.usual_disk())
+    }
+
+    /// The longest time from a request to its reply, which waits for the disk.
+    pub(super) fn round(&self) -> Duration {
+        self.link.delay.longest().times(2) + self.disk.sync.longest()
+    }
+
+    /// Why no stable leader is guaranteed, if so.
+    pub(super) fn obstacle_to_elections(&self) -> Option<Obstacle> {
+        let config = self.config;
+        let round = self.round();
+        let least = config.election_timeout.min;
+        if round + config.heartbeat_period() > least {
+            return Some(Obstacle {
+                kind: "replies are too slow for the election timeout",
+                why: format!(
+                    "a reply can take {round}, but the minimum election timeout is {least}"
+                ),
+            });
+        }
+        let ticks = |length: Duration| length.as_nanos().checked_div(config.tick.as_nanos());
+        if config.tick > Duration::ZERO && ticks(least) == ticks(config.election_timeout.max) {
+            return Some(Obstacle::plain("all election timeouts have the same number of ticks"));
+        }
+        (self.link.loss > LOSS_MAX).then(|| Obstacle::plain("the message loss is too high"))
+    }
+
+    /// Why clients need not get replies from a stable leader, if so.
+    pub(super) fn obstacle_to_clients(&self) -> Option<Obstacle> {
+        let config = self.config;
+        if config.client_give_up <= config.client_retry {
+            return Some(Obstacle::plain("clients give up before they try a second server"));
+        }
+        // A command can wait for those of all other clients, unless they are sent at once.
+        let is_pipelined = u64::from(config.max_inflight) >= self.clients;
+        let replication = self.replication(if is_pipelined { 1 } else { self.clients });
+        let operation = replication + self.link.delay.longest().times(2);
+        let why = too_slow("an operation", operation, config.client_give_up)?;
+        Some(Obstacle { kind: "clients give up before an operation can end", why })
+    }
+
+    /// The time to send entries to a follower. Reordered messages are rejected, so only one
+    /// message in each round trip is certain to arrive in order.
+    pub(super) fn replication(&self, entries: u64) -> Duration {
+        self.round().times(entries.div_ceil(u64::from(self.config.max_entries_per_append)))
+    }
+
+    /// The time of an election with a few split votes.
+    pub(super) fn usual_election(&self) -> Duration {
+        self.config.election_timeout.max.times(ELECTIONS)
+    }
+
+    /// The time of an election that only negligibly few runs exceed. `has_outsider` is true if a
+    /// removed server starts elections.
+    pub(super) fn unlucky_election(&self, has_outsider: bool) -> Duration {
+        let config = self.config;
+        // Votes split if further servers time out while a request is on its way.
+        let request = self.link.delay.longest() + self.disk.sync.longest();
+        let spread =
+            config.election_timeout.max.as_nanos() - config.election_timeout.min.as_nanos();
+        let rivals = request.times(self.servers).as_nanos().checked_div(spread).unwrap_or(0);
+        // With ticks, a higher term restarts the timeout even if the vote is rejected.
+        let restarts_timeouts = config.tick > Duration::ZERO && !config.pre_vote;
+        let races = if restarts_timeouts { RACES } else { 0 };
+        self.usual_election().times(1 + rivals + races + u64::from(has_outsider))
+    }
+
+    /// The time for an election and for a client to find the leader, or why neither is guaranteed.
+    pub(crate) fn recovery_time(&self) -> Result<Duration, &'static str> {
+        match self.obstacle_to_elections().or_else(|| self.obstacle_to_clients()) {
+            Some(obstacle) => Err(obstacle.kind),
+            None => Ok(self.unlucky_election(true) + self.config.client_retry.times(self.servers)),
+        }
+    }
+}
