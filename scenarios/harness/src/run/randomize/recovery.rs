@@ -6,7 +6,7 @@
 //! Dwork, Lynch and Stockmeyer (1988).
 
 use serde_json::{Value, json};
-use sim_engine::Duration;
+use sim_engine::{Delay, Duration};
 
 use super::Draw;
 use crate::check::Scenario;
@@ -18,6 +18,9 @@ const DURATIONS_MAX: u64 = 10;
 
 /// The time between the end of the recovery and that of the run.
 const AFTERWARDS: Duration = Duration::millis(100);
+
+/// The message delay after the faults if even that of the file is too long for the settings.
+const FAST: Delay = Delay::Uniform { min: Duration::micros(200), max: Duration::millis(1) };
 
 impl Draw<'_> {
     /// Sets the recovery for the drawn scenario. Returns why it guarantees no progress, if so.
@@ -38,7 +41,7 @@ impl Draw<'_> {
         None
     }
 
-    /// The drawn delays, then those with more and more values of the file.
+    /// The drawn delays, then those with more and more values of the file, then a fast network.
     fn faster_delays(&self, drawn: &Scenario) -> Vec<Delays> {
         let (slowest, own) = (Delays::of(&drawn.file), Delays::of(&self.scenario.file));
         let mut all = vec![slowest, Delays { message: own.message, ..slowest }];
@@ -47,6 +50,7 @@ impl Draw<'_> {
         if kinds.into_iter().all(|kind| kind != "slow-disk") {
             all.extend([Delays { sync: own.sync, ..slowest }, own]);
         }
+        all.extend(all.last().map(|last| Delays { message: FAST, ..*last }));
         all
     }
 
@@ -56,6 +60,9 @@ impl Draw<'_> {
         let mut faults = Vec::new();
         if slowest.message != afterwards.message {
             self.undo("network.delay");
+            if afterwards.message != self.scenario.file.network.delay {
+                self.change("network.delay", json!(afterwards.message));
+            }
             faults.push(json!({ "delay": { "takes": slowest.message } }));
         }
         if slowest.sync != afterwards.sync {
