@@ -36,8 +36,8 @@ pub use server::Server;
 pub use state::{Change, Disk, Proposal, Proposals, Value};
 
 use sim_engine::{
-    Duration, Exemption, Invariant, InvariantInfo, Lexicon, MutantInfo, NodeList, Protocol,
-    Setting, SetupError,
+    DiskSpec, Duration, Exemption, Invariant, InvariantInfo, Lexicon, Link, MutantInfo, NodeList,
+    Protocol, Setting, SetupError,
 };
 
 use crate::kit::{REFUSALS, ServiceNode, without};
@@ -77,6 +77,15 @@ impl Protocol for Paxos {
 
     fn check_nodes(node_list: &NodeList<PaxosRole>, _: &[Disk]) -> Result<(), SetupError> {
         roles::check(node_list, false)
+    }
+
+    fn recovery_time(
+        config: &PaxosConfig,
+        node_list: &NodeList<PaxosRole>,
+        link: &Link,
+        disk: DiskSpec,
+    ) -> Result<Duration, &'static str> {
+        invariants::Timing::new(config, node_list, link, disk).recovery_time()
     }
 
     fn exemptions(config: &PaxosConfig, _: &[&str]) -> Vec<Exemption> {
@@ -130,6 +139,15 @@ impl Protocol for MultiPaxos {
 
     fn check_nodes(node_list: &NodeList<PaxosRole>, _: &[Disk]) -> Result<(), SetupError> {
         roles::check(node_list, true)
+    }
+
+    fn recovery_time(
+        config: &PaxosConfig,
+        node_list: &NodeList<PaxosRole>,
+        link: &Link,
+        disk: DiskSpec,
+    ) -> Result<Duration, &'static str> {
+        Paxos::recovery_time(config, node_list, link, disk)
     }
 
     fn subtitle(config: &PaxosConfig) -> Vec<String> {

@@ -14,6 +14,7 @@ pub(super) const COUNT_ACROSS_BALLOTS: Mutant = Mutant("count-across-ballots");
 pub(super) const ACCEPTED_NOT_DURABLE: Mutant = Mutant("accepted-not-durable");
 pub(super) const ADOPT_EMPTY: Mutant = Mutant("adopt-empty-promise");
 pub(super) const NO_RETRY: Mutant = Mutant("no-second-ballot");
+pub(super) const NO_QUERY: Mutant = Mutant("no-query");
 pub(super) const NO_GAP_FILL: Mutant = Mutant("no-gap-fill");
 pub(super) const SKIP_GAPS: Mutant = Mutant("skip-gaps");
 
@@ -61,6 +62,7 @@ pub(super) const SINGLE: &[MutantInfo] = &[
     ),
     bug(ADOPT_EMPTY, "a proposer adopts the empty value of an empty promise", &["validity"]),
     bug(NO_RETRY, "a proposer begins no further ballot after a failed one", &["termination"]),
+    bug(NO_QUERY, "a learner that has missed the decision never asks for it", &["termination"]),
 ];
 
 pub(super) const MULTI: &[MutantInfo] = &[

@@ -55,6 +55,11 @@ impl PaxosRole {
         matches!(self, Self::Learner {})
     }
 
+    /// Unlike a mere proposer, a learner needs the result even if it has no value of its own.
+    pub(super) const fn is_learner(&self) -> bool {
+        matches!(self, Self::Learner {} | Self::Server {})
+    }
+
     pub(super) const fn learns(&self) -> bool {
         self.proposes() || self.only_learns()
     }

@@ -1,13 +1,17 @@
 //! The liveness properties, and the conditions under which Paxos makes progress.
 
-use sim_engine::{Duration, InvariantInfo, NodeId, Violation};
-
-use crate::kit::{
-    RecoveringService, RecoveryInvariant, impairment, liveness, reply_limit, round_trip, servers,
-    too_slow,
+use sim_engine::{
+    Instant, Invariant, InvariantInfo, Look, NodeId, Phase, Reads, Violation, Window,
 };
+
+use super::timing::Timing;
+use crate::kit::{
+    RecoveringService, RecoveryInvariant, RecoveryWatch, impairment, liveness, reply_limit,
+    servers, too_slow,
+};
+use crate::paxos::facts::Fact;
 use crate::paxos::roles::{PaxosRole, majority, nodes};
-use crate::paxos::{PaxosNode, Server};
+use crate::paxos::{PaxosConfig, PaxosNode, Server};
 
 type Recovery<'a> = sim_engine::Recovery<'a, PaxosNode>;
 
@@ -57,16 +61,11 @@ impl RecoveryInvariant<PaxosNode> for Termination {
     const NAME: &'static str = TERMINATION.name;
 
     fn suspension(recovery: &Recovery<'_>) -> Option<String> {
-        let (config, ballot) = (recovery.config(), round_trip(recovery).times(2));
-        // A proposer and then a learner can wait for a timeout. A backoff ends a duel only with
-        // some probability. Without any backoff, a livelock is a violation.
-        let duel = if config.backoff == Duration::ZERO { 1 } else { 6 };
-        let need = config.timeout.times(2) + (config.backoff + ballot).times(duel);
+        let timing = Timing::of(recovery);
         let limit = recovery.window.until.since(recovery.window.since);
         missing_quorum(recovery)
-            .or_else(|| too_slow("a ballot", ballot, config.timeout))
-            .or_else(|| too_slow("a rival's ballot", ballot, config.backoff).filter(|_| duel > 1))
-            .or_else(|| too_slow("a decision", need, limit))
+            .or_else(|| timing.obstacle())
+            .or_else(|| too_slow("a decision", timing.decision(), limit))
     }
 
     fn begin(&mut self, recovery: &Recovery<'_>) {
@@ -74,7 +73,7 @@ impl RecoveryInvariant<PaxosNode> for Termination {
             .filter(|(_, server)| !server.queue.is_empty() || !server.disk.chosen.is_empty());
         self.0 = active.map(|(id, _)| id).collect();
         if !self.0.is_empty() {
-            self.0.extend(recovered(recovery, PaxosRole::only_learns).map(|(id, _)| id));
+            self.0.extend(recovered(recovery, PaxosRole::is_learner).map(|(id, _)| id));
         }
     }
 
@@ -90,39 +89,73 @@ impl RecoveryInvariant<PaxosNode> for Termination {
     }
 }
 
-/// The last slot that was known to be chosen when the recovery began.
+/// All learners apply the slots that are known to be chosen in the middle of a recovery.
 #[derive(Debug, Default)]
-pub(super) struct LearnersCatchUp(u64);
+pub(super) struct LearnersCatchUp {
+    watch: RecoveryWatch,
+    core: Vec<NodeId>,
+    middle: Instant,
+    /// The last of these slots.
+    target: u64,
+    exercised: u64,
+}
 
-impl RecoveryInvariant<PaxosNode> for LearnersCatchUp {
-    const NAME: &'static str = LEARNERS_CATCH_UP.name;
-
-    fn suspension(recovery: &Recovery<'_>) -> Option<String> {
-        Server::suspension(recovery)
+impl Invariant<PaxosNode> for LearnersCatchUp {
+    fn name(&self) -> &'static str {
+        LEARNERS_CATCH_UP.name
     }
 
-    fn begin(&mut self, recovery: &Recovery<'_>) {
-        let logs = recovered(recovery, PaxosRole::learns).map(|(_, server)| &server.disk.chosen);
-        self.0 = logs.filter_map(|log| log.keys().next_back().copied()).max().unwrap_or(0);
+    fn reads(&self, _: &PaxosConfig) -> Reads {
+        Reads::FACTS
     }
 
-    fn check(&self, recovery: &Recovery<'_>) -> Result<u64, Violation> {
-        let behind = recovered(recovery, PaxosRole::learns).find(|(_, it)| it.applied < self.0);
-        let Some((id, server)) = behind else { return Ok(u64::from(self.0 > 0)) };
+    fn look(&mut self, look: &Look<'_, PaxosNode>) -> Result<(), Violation> {
+        if look.at > self.middle || !self.core.contains(&look.node) {
+            return Ok(());
+        }
+        for (_, fact) in look.facts() {
+            if let Fact::Chosen { proposal, .. } = fact {
+                self.target = self.target.max(proposal.slot);
+            }
+        }
+        Ok(())
+    }
+
+    fn recovery(&mut self, recovery: &Recovery<'_>) -> Result<(), Violation> {
+        let learners = || recovered(recovery, PaxosRole::learns);
+        if recovery.phase == Phase::Begins {
+            let Window { since, until, core } = recovery.window;
+            self.middle = Instant::from_nanos(since.nanos().midpoint(until.nanos()));
+            self.core.clone_from(core);
+            let last_slots = learners().filter_map(|(_, server)| server.disk.chosen.keys().last());
+            self.target = last_slots.max().copied().unwrap_or(0);
+        }
+        if !self.watch.is_due(recovery) || self.target == 0 {
+            return Ok(());
+        }
+        self.exercised += 1;
+        let target = self.target;
+        let behind = learners().find(|(_, server)| server.applied < target);
+        let Some((id, server)) = behind else { return Ok(()) };
         let (name, missing) = (recovery.node_list().name(id), server.applied + 1);
-        let why = format!("slot {} is chosen, but {name} still waits for slot {missing}", self.0);
+        let why = format!("slot {target} is chosen, but {name} still waits for slot {missing}");
         Err(Violation::new(why, [recovery.event]))
+    }
+
+    fn suspension_reason(&self) -> Option<&str> {
+        self.watch.suspension_reason()
+    }
+
+    fn exercised(&self) -> u64 {
+        self.exercised
     }
 }
 
 impl RecoveringService for Server {
     fn suspension(recovery: &Recovery<'_>) -> Option<String> {
-        let (config, round) = (recovery.config(), round_trip(recovery));
-        // Two ballots can fail, and a client must then find the leader.
-        let reply = config.ballot_timeout().max.times(3) + config.client_retry.times(2);
+        let timing = Timing::of(recovery);
         missing_quorum(recovery)
-            .or_else(|| too_slow("a heartbeat", round + config.heartbeat_interval, config.timeout))
-            .or_else(|| too_slow("an operation", round.times(4), config.client_give_up))
-            .or_else(|| too_slow("a reply", reply + round.times(4), reply_limit(recovery)))
+            .or_else(|| timing.obstacle())
+            .or_else(|| too_slow("a reply", timing.reply(), reply_limit(recovery)))
     }
 }

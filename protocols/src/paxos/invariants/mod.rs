@@ -3,6 +3,9 @@
 mod liveness;
 mod observer;
 mod safety;
+mod timing;
+
+pub(super) use timing::Timing;
 
 use history_checkers::Model;
 use sim_engine::{Invariant, InvariantInfo};
@@ -40,7 +43,7 @@ macro_rules! tables {
                 $(boxed::<_, EachAction<$shared>>(),)*
                 boxed::<_, EachAction<AppliedInOrder>>(),
                 Box::new(LinearizableHistory::new(Model::Store, REFUSALS)),
-                each_recovery::<_, LearnersCatchUp>(),
+                boxed::<_, LearnersCatchUp>(),
                 boxed::<_, RequestsAnswered<PaxosNode>>(),
             ]
         }

@@ -5,7 +5,7 @@ use sim_engine::NodeId;
 use super::{BATCH, Cx, Out, Phase, Server, broadcast};
 use crate::paxos::facts::Fact;
 use crate::paxos::message::{Alarm, Message};
-use crate::paxos::mutants::{COUNT_ACROSS_BALLOTS, SKIP_GAPS};
+use crate::paxos::mutants::{COUNT_ACROSS_BALLOTS, NO_QUERY, SKIP_GAPS};
 use crate::paxos::roles::{PaxosRole, majority};
 use crate::paxos::state::{Change, Proposal, Proposals, Value};
 
@@ -68,7 +68,10 @@ impl Server {
 
     /// Sets the timer with which the learner of a single decree recovers from lost messages.
     pub(super) fn await_decree(&self, cx: &Cx<'_>, out: &mut Out) {
-        if !self.is_multi && self.role.only_learns() && self.disk.chosen.is_empty() {
+        if cx.mutant(NO_QUERY) {
+            return;
+        }
+        if !self.is_multi && self.role.is_learner() && self.disk.chosen.is_empty() {
             out.set_timer(Alarm::Query, cx.config().timeout);
         }
     }
