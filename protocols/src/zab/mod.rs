@@ -70,8 +70,8 @@ pub use state::{
 };
 
 use sim_engine::{
-    Detail, Invariant, InvariantInfo, Lexicon, Meaning, MutantInfo, NodeList, NodeView, Protocol,
-    Recorded, Setting, SetupError, Standing,
+    Detail, DiskSpec, Duration, Invariant, InvariantInfo, Lexicon, Link, Meaning, MutantInfo,
+    NodeList, NodeView, Protocol, Recorded, Setting, SetupError, Standing,
 };
 
 use crate::kit::{
@@ -181,6 +181,15 @@ impl Protocol for Zab {
 
     fn check_nodes(node_list: &NodeList<ZabRole>, _: &[Durable]) -> Result<(), SetupError> {
         roles::check(node_list)
+    }
+
+    fn recovery_time(
+        config: &ZabConfig,
+        _: &NodeList<ZabRole>,
+        link: &Link,
+        disk: DiskSpec,
+    ) -> Result<Duration, &'static str> {
+        invariants::recovery_time(config, link, disk)
     }
 
     fn subtitle(config: &ZabConfig) -> Vec<String> {

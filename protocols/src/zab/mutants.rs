@@ -47,6 +47,12 @@ pub const JOIN_WITHOUT_LEADER: Mutant = Mutant("join-without-leader");
 pub const TRUNC_LOG_ONLY: Mutant = Mutant("trunc-log-only");
 /// A leader checks a write against the committed tree, without its outstanding proposals.
 pub const CHECK_WITHOUT_PROPOSALS: Mutant = Mutant("check-without-proposals");
+/// A server does not call a lower one back while it has a link to it, even a half-open one.
+pub const NO_CALL_BACK: Mutant = Mutant("no-call-back");
+/// A leader expires a session at the begin of the tick in which its timeout ends.
+pub const EXPIRES_EARLY: Mutant = Mutant("expires-early");
+/// A leader counts a learner as long as its link is not closed.
+pub const KEEPS_SILENT_LEARNERS: Mutant = Mutant("keeps-silent-learners");
 
 const fn bug(mutant: Mutant, about: &'static str, violates: &'static [&'static str]) -> MutantInfo {
     MutantInfo { mutant, about, class: MutantClass::Bug, violates }
@@ -126,7 +132,7 @@ pub(super) const ALL: &[MutantInfo] = &[
     bug(
         NO_QUORUM_CHECK,
         "a leader without a quorum does not step down",
-        &["leader-established", "requests-answered"],
+        &["leader-established", "servers-rejoin", "requests-answered"],
     ),
     bug(
         FOLLOWER_EXPIRES,
@@ -160,4 +166,15 @@ pub(super) const ALL: &[MutantInfo] = &[
         &["sequential-consistency"],
     ),
     bug(TRUNC_LOG_ONLY, "a learner keeps its tree after a TRUNC", &["state-machine-safety"]),
+    bug(
+        NO_CALL_BACK,
+        "a server does not call a restarted one back while their old link is half open",
+        &["servers-rejoin", "leader-established", "requests-answered"],
+    ),
+    bug(EXPIRES_EARLY, "a leader expires sessions one tick early", &["ephemeral-lifetime"]),
+    bug(
+        KEEPS_SILENT_LEARNERS,
+        "a leader counts a silent learner as long as its link is not closed",
+        &["leader-established", "servers-rejoin", "requests-answered"],
+    ),
 ];

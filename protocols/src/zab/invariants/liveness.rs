@@ -1,15 +1,20 @@
 //! Progress after a quorum has recovered.
 
 use sim_engine::{
-    Duration, Invariant, InvariantInfo, InvariantKind, Look, NodeId, Reads, Recovery, Violation,
+    Delivery, Duration, Instant, Invariant, InvariantInfo, InvariantKind, Look, NodeId, Phase,
+    Reads, Recovery, Violation,
 };
 
-use crate::kit::{RecoveringService, RecoveryWatch, impairment, with_clients};
+use super::followers::Followers;
+use super::timing::establishment;
+use crate::kit::{RecoveringService, RecoveryWatch, impairment, liveness, too_slow, with_clients};
+use crate::vec_map::VecMap;
 use crate::zab::ZabNode;
 use crate::zab::config::ZabConfig;
+use crate::zab::facts::Fact;
 use crate::zab::roles::Ensemble;
-use crate::zab::server::HandlerStage;
 use crate::zab::server::Server;
+use crate::zab::topics::ROLES;
 
 impl RecoveringService for Server {
     /// A quorum must run, with working disks and connections, and no other server may reach only a
@@ -33,34 +38,23 @@ impl RecoveringService for Server {
         if let Some(id) = others.iter().find(|id| !is_whole(**id) && !is_silent(**id)) {
             return Some(format!("{} is only partially connected", node_list.name(*id)));
         }
-        let link = recovery.usual_link();
-        let round = link.delay.longest().times(2) + recovery.usual_disk().sync.longest();
-        if !has_time_for(config, round) || link.loss > 0 {
-            return Some("messages are too slow or get lost".to_owned());
-        }
-        // The old leader is given up, an attempt to follow another one fails, and the next
-        // succeeds.
-        let need = config.sync_time().times(2) + config.init_time().times(2);
-        let time = recovery.window.until.since(recovery.window.since);
-        (time < need).then(|| format!("a recovery can take {need}, but the time limit is {time}"))
+        let need = match establishment(config, recovery.usual_link(), recovery.usual_disk()) {
+            Ok(need) => need,
+            Err(why) => return Some(why.to_owned()),
+        };
+        too_slow("a recovery", need, time_limit(recovery))
     }
 }
 
-/// Returns `true` if the timeouts suffice for round trips, with a disk sync, of this length.
-fn has_time_for(config: &ZabConfig, round: Duration) -> bool {
-    round <= config.finalize_wait
-        // The connection, the epoch, its acknowledgement, and the history.
-        && round.times(5) <= config.init_time()
-        && round.times(2) <= config.sync_time()
-        // A client has a third of its timeout to connect and to have its session committed.
-        && round.times(12) <= config.granted(config.session_timeout)
-        && round.times(3) <= config.client_give_up
+const fn time_limit(recovery: &Recovery<'_, ZabNode>) -> Duration {
+    recovery.window.until.since(recovery.window.since)
 }
 
 /// A leader with a quorum is established within the time limit.
 #[derive(Clone, Debug, Default)]
 pub struct LeaderEstablished {
     watch: RecoveryWatch,
+    followers: Followers,
     exercised: u64,
 }
 
@@ -73,13 +67,6 @@ impl LeaderEstablished {
     };
 }
 
-fn is_established(recovery: &Recovery<'_, ZabNode>, id: NodeId) -> bool {
-    let Some(server) = recovery.memory(id).and_then(ZabNode::server) else { return false };
-    let Some(leader) = server.leader().filter(|_| server.is_serving()) else { return false };
-    let follows = |id: NodeId| id == server.id || leader.has_reached(id, HandlerStage::Synced);
-    server.ensemble.is_quorum(follows)
-}
-
 impl Invariant<ZabNode> for LeaderEstablished {
     fn name(&self) -> &'static str {
         Self::INFO.name
@@ -87,6 +74,14 @@ impl Invariant<ZabNode> for LeaderEstablished {
 
     fn reads(&self, _: &ZabConfig) -> Reads {
         Reads::NOTHING
+    }
+
+    fn reads_deliveries(&self) -> bool {
+        true
+    }
+
+    fn delivered(&mut self, delivery: &Delivery<'_, ZabNode>) {
+        self.followers.record(delivery);
     }
 
     fn look(&mut self, _: &Look<'_, ZabNode>) -> Result<(), Violation> {
@@ -98,7 +93,7 @@ impl Invariant<ZabNode> for LeaderEstablished {
             return Ok(());
         }
         self.exercised += 1;
-        if recovery.node_list().ids().any(|id| is_established(recovery, id)) {
+        if recovery.node_list().ids().any(|id| self.followers.is_established(id, recovery)) {
             return Ok(());
         }
         let why = format!("no leader has a quorum since the recovery at {}", self.watch.since());
@@ -107,6 +102,108 @@ impl Invariant<ZabNode> for LeaderEstablished {
 
     fn suspension_reason(&self) -> Option<&str> {
         self.watch.suspension_reason()
+    }
+
+    fn exercised(&self) -> u64 {
+        self.exercised
+    }
+}
+
+/// Every recovered server, observers included, serves clients with an established leader.
+#[derive(Clone, Debug, Default)]
+pub(super) struct ServersRejoin {
+    watch: RecoveryWatch,
+    followers: Followers,
+    /// The begin of the current election of each server.
+    looking_since: VecMap<NodeId, Instant>,
+    /// Why a server can still be waiting to repeat its vote.
+    backoff: Option<String>,
+    exercised: u64,
+}
+
+impl ServersRejoin {
+    pub(super) const INFO: InvariantInfo = liveness(
+        "servers-rejoin",
+        "all servers rejoin after recovery",
+        "after faults end, every server leads or follows an established leader",
+    );
+
+    fn has_rejoined(&self, id: NodeId, recovery: &Recovery<'_, ZabNode>) -> bool {
+        let leader = self.followers.leader_of(id, recovery).unwrap_or(id);
+        self.followers.is_established(leader, recovery)
+    }
+
+    /// A server repeats its vote at doubling intervals (`FastLeaderElection.lookForLeader`), as
+    /// its kernel does with lost segments. After a recovery it can therefore stay silent for as
+    /// long as it has been looking.
+    fn long_backoff(&self, id: NodeId, recovery: &Recovery<'_, ZabNode>) -> Option<String> {
+        let outage = recovery.window.since.since(*self.looking_since.get(&id)?);
+        let need = establishment(recovery.config(), recovery.usual_link(), recovery.usual_disk());
+        too_slow("the next vote", outage + need.ok()?, time_limit(recovery))
+    }
+}
+
+impl Invariant<ZabNode> for ServersRejoin {
+    fn name(&self) -> &'static str {
+        Self::INFO.name
+    }
+
+    fn reads(&self, _: &ZabConfig) -> Reads {
+        Reads::facts(ROLES)
+    }
+
+    fn reads_deliveries(&self) -> bool {
+        true
+    }
+
+    fn delivered(&mut self, delivery: &Delivery<'_, ZabNode>) {
+        self.followers.record(delivery);
+    }
+
+    fn look(&mut self, look: &Look<'_, ZabNode>) -> Result<(), Violation> {
+        for (_, fact) in look.facts() {
+            match fact {
+                Fact::Looking { .. } => self.looking_since.insert(look.node, look.at),
+                Fact::Following { .. } | Fact::Leading { .. } => {
+                    self.looking_since.remove(&look.node)
+                }
+                _ => None,
+            };
+        }
+        Ok(())
+    }
+
+    fn recovery(&mut self, recovery: &Recovery<'_, ZabNode>) -> Result<(), Violation> {
+        if recovery.phase == Phase::Begins {
+            self.backoff = None;
+        }
+        if !self.watch.is_due(recovery) {
+            return Ok(());
+        }
+        let ensemble = Ensemble::of(recovery.node_list());
+        if !ensemble.servers().any(|id| self.followers.is_established(id, recovery)) {
+            // `leader-established` reports this.
+            return Ok(());
+        }
+        for id in ensemble.servers().filter(|id| recovery.window.core.contains(id)) {
+            if self.has_rejoined(id, recovery) {
+                continue;
+            }
+            self.backoff = self.long_backoff(id, recovery);
+            if self.backoff.is_none() {
+                self.exercised += 1;
+                let name = recovery.node_list().name(id);
+                let since = self.watch.since();
+                let why = format!("{name} follows no leader, although it recovered at {since}");
+                return Err(Violation::new(why, [recovery.event]));
+            }
+        }
+        self.exercised += u64::from(self.backoff.is_none());
+        Ok(())
+    }
+
+    fn suspension_reason(&self) -> Option<&str> {
+        self.backoff.as_deref().or_else(|| self.watch.suspension_reason())
     }
 
     fn exercised(&self) -> u64 {

@@ -3,11 +3,14 @@
 
 mod consistency;
 mod epochs;
+mod expiry;
+mod followers;
 mod histories;
 mod liveness;
 mod order;
 mod replicated;
 mod sessions;
+mod timing;
 
 pub use consistency::SequentialConsistency;
 pub use epochs::{EpochOrder, PrimaryIntegrity};
@@ -15,7 +18,10 @@ pub use histories::HistoryPrefix;
 pub use liveness::LeaderEstablished;
 pub use order::{Integrity, PrimaryOrder};
 pub use sessions::{EphemeralLifetime, SessionOrder, WatchOrder};
+pub(super) use timing::recovery_time;
 
+use expiry::SessionLifetime;
+use liveness::ServersRejoin;
 use sim_engine::{Invariant, InvariantInfo, InvariantKind};
 
 use super::ZabNode;
@@ -45,6 +51,7 @@ pub(super) const INFO: &[InvariantInfo] = &[
     SequentialConsistency::INFO,
     LeaderEstablished::INFO,
     REQUESTS_ANSWERED,
+    ServersRejoin::INFO,
 ];
 
 /// Creates all invariants for a run.
@@ -60,10 +67,11 @@ pub(super) fn all() -> Vec<Box<dyn Invariant<ZabNode>>> {
         each_fact::<_, EpochOrder>(),
         each_fact::<_, HistoryPrefix>(),
         each_fact::<_, SessionOrder>(),
-        each_fact::<_, EphemeralLifetime>(),
+        Box::<SessionLifetime>::default(),
         each_fact::<_, WatchOrder>(),
         Box::<SequentialConsistency>::default(),
         Box::<LeaderEstablished>::default(),
         Box::<RequestsAnswered<ZabNode>>::default(),
+        Box::<ServersRejoin>::default(),
     ]
 }

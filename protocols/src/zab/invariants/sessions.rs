@@ -59,7 +59,8 @@ impl FactInvariant<ZabNode> for EphemeralLifetime {
     const INFO: InvariantInfo = info(
         "ephemeral-lifetime",
         "ephemerals last as long as sessions",
-        "an ephemeral node is deleted only after the leader has expired or closed its session",
+        "an ephemeral node is deleted only after its client has closed the session, or the leader \
+         has had no sign of it for its timeout",
     );
 
     fn reads(_: &ZabConfig) -> Reads {
@@ -92,8 +93,8 @@ impl FactInvariant<ZabNode> for EphemeralLifetime {
 pub struct WatchOrder {
     /// The committed changes of each node.
     changes: BTreeMap<Path, Vec<(Zxid, EventId)>>,
-    /// The state at which each client began to watch a node.
-    watched: BTreeMap<(NodeId, Path), Zxid>,
+    /// The state at which each session began to watch a node.
+    watched: BTreeMap<(Session, Path), Zxid>,
 }
 
 impl FactInvariant<ZabNode> for WatchOrder {
@@ -113,20 +114,22 @@ impl FactInvariant<ZabNode> for WatchOrder {
         {
             self.changes.entry(*path).or_default().push((*zxid, event));
         }
-        match fact {
-            Fact::WatchTriggered { key, .. } => drop(self.watched.remove(&(look.node, *key))),
-            Fact::SessionLost { .. } => self.watched.retain(|(id, _), _| *id != look.node),
-            _ => {}
+        if let Fact::WatchTriggered { key, .. } = fact {
+            self.watched.retain(|(session, path), _| session.client != look.node || path != key);
         }
         let (Fact::ReplyReceived { zxid, .. }, Some(ServiceNode::Client(client))) =
             (fact, look.memory(look.node))
         else {
             return Ok(false);
         };
+        let Some(own) = client.router().session() else { return Ok(false) };
         let watched: Vec<Path> = client.router().watched().collect();
-        self.watched.retain(|(id, key), _| *id != look.node || watched.contains(key));
+        // Watches end with their session, also if the client restarts.
+        self.watched.retain(|(session, key), _| {
+            session.client != look.node || *session == own && watched.contains(key)
+        });
         for key in &watched {
-            let since = *self.watched.entry((look.node, *key)).or_insert(*zxid);
+            let since = *self.watched.entry((own, *key)).or_insert(*zxid);
             let changes = self.changes.get(key).into_iter().flatten();
             let mut seen = changes.filter(|(change, _)| (since..=*zxid).contains(change));
             if let Some((change, earlier)) = seen.find(|(change, _)| *change > since) {

@@ -77,6 +77,11 @@ impl Clients {
 }
 
 impl Server {
+    /// The session on the connection of a client.
+    pub(in crate::zab) fn session_of(&self, client: NodeId) -> Option<Session> {
+        self.clients.open.get(&client)?.session
+    }
+
     pub(super) fn client_unlinked(&mut self, client: NodeId, cx: &Cx<'_>, out: &mut Out) {
         let connection = self.clients.remove(client);
         if cx.mutant(FOLLOWER_EXPIRES)

@@ -159,7 +159,7 @@ impl Server {
 
     fn on_link_up(&mut self, cx: &mut Cx<'_>, link: LinkId<Port>, out: &mut Out) {
         match (link.port, &self.role) {
-            (Port::Election, _) => self.peers.linked(link, out),
+            (Port::Election, _) => self.peers.linked(cx, link, out),
             (Port::Quorum, _) if self.is_to_leader(link) => self.connected(cx, out),
             (Port::Quorum, Role::Leader(leader))
                 if !link.is_dialed() && cx.monotonic() >= leader.listens => {}

@@ -4,6 +4,7 @@ use sim_engine::{Duration, LinkId, NodeId};
 
 use super::{Cx, Out};
 use crate::zab::message::{Message, Notification};
+use crate::zab::mutants::NO_CALL_BACK;
 use crate::zab::roles::{Alarm, Port};
 
 /// The other servers.
@@ -81,8 +82,9 @@ impl Peers {
     }
 
     /// A link is up. The server with the higher id is the one that dials: it closes a link from a
-    /// lower one and calls back.
-    pub(super) fn linked(&mut self, link: LinkId<Port>, out: &mut Out) {
+    /// lower one and calls back. That ends the previous link, which is half open if the peer has
+    /// lost power (`QuorumCnxManager.handleConnection`).
+    pub(super) fn linked(&mut self, cx: &Cx<'_>, link: LinkId<Port>, out: &mut Out) {
         let me = self.me;
         let Some(peer) = self.all.iter_mut().find(|peer| peer.id == link.peer) else { return };
         if link == link_between(me, peer.id) {
@@ -91,9 +93,10 @@ impl Peers {
             peer.transmit(me, out);
         } else if !link.is_dialed() {
             out.close(link);
-            if peer.state != LinkState::Up {
-                peer.dial(out);
+            if peer.state == LinkState::Up && cx.mutant(NO_CALL_BACK) {
+                return;
             }
+            peer.dial(out);
         }
     }
 

@@ -6,6 +6,7 @@ use super::{Cx, Out, Role, Server};
 use crate::vec_map::VecMap;
 use crate::zab::facts::Fact;
 use crate::zab::message::Message;
+use crate::zab::mutants::EXPIRES_EARLY;
 use crate::zab::roles::Alarm;
 use crate::zab::state::{Change, Session, Tree};
 
@@ -85,6 +86,14 @@ fn expiry(cx: &Cx<'_>, timeout: Duration) -> Instant {
     Instant::from_nanos((end / tick + 1) * tick)
 }
 
+/// The latest expiry that is due.
+fn due(cx: &Cx<'_>) -> Instant {
+    if cx.mutant(EXPIRES_EARLY) {
+        return cx.monotonic() + cx.config().tick_time;
+    }
+    cx.monotonic()
+}
+
 /// Sets the timer for the end of the current tick.
 pub(super) fn set_expiry(cx: &Cx<'_>, out: &mut Out) {
     let rest = expiry(cx, Duration::ZERO).since(cx.monotonic());
@@ -96,7 +105,7 @@ impl Server {
     pub(super) fn expire_sessions(&mut self, cx: &mut Cx<'_>, out: &mut Out) {
         let Role::Leader(leader) = &mut self.role else { return };
         set_expiry(cx, out);
-        for session in leader.sessions.take_expired(cx.monotonic()) {
+        for session in leader.sessions.take_expired(due(cx)) {
             out.emit_now(Fact::SessionExpired { client: session.client, session: session.number });
             self.propose(cx, (session, 0), Change::CloseSession, out);
         }

@@ -5,7 +5,7 @@ use sim_engine::{Duration, LinkId, NodeId};
 use super::{Cx, Handler, HandlerStage, Out, Role, Server};
 use crate::zab::facts::Fact;
 use crate::zab::message::Message;
-use crate::zab::mutants::NO_QUORUM_CHECK;
+use crate::zab::mutants::{KEEPS_SILENT_LEARNERS, NO_QUORUM_CHECK};
 use crate::zab::roles::{Alarm, Port};
 
 /// Sets the timer for the next half tick.
@@ -25,6 +25,9 @@ impl Server {
             handler.await_ack(last, now);
         }
         let is_silent = |handler: &Handler| {
+            if cx.mutant(KEEPS_SILENT_LEARNERS) {
+                return false;
+            }
             let since = handler.awaited.map_or(handler.heard, |(_, at)| at.min(handler.heard));
             let is_synced = handler.stage == HandlerStage::Synced;
             now.since(since) > if is_synced { patience } else { cx.config().init_time() }

@@ -1,0 +1,164 @@
+//! The end of a session: only at the request of its client, or after its timeout of silence.
+
+use sim_engine::{Delivery, EventId, Instant, Invariant, Look, NodeId, Reads, Violation};
+
+use super::sessions::EphemeralLifetime;
+use crate::kit::FactInvariant;
+use crate::vec_map::VecMap;
+use crate::zab::ZabNode;
+use crate::zab::config::ZabConfig;
+use crate::zab::facts::Fact;
+use crate::zab::message::Message;
+use crate::zab::state::{Call, Session};
+use crate::zab::topics::{ROLES, SESSIONS};
+
+/// [`EphemeralLifetime`], and the reason for each end of a session in the delivered messages.
+#[derive(Debug, Default)]
+pub(super) struct SessionLifetime {
+    ephemerals: EphemeralLifetime,
+    /// What each server has received since it last began to lead.
+    leaders: VecMap<NodeId, Signs>,
+    /// The sessions whose clients have called `close`.
+    closed: Vec<Session>,
+    exercised: u64,
+}
+
+/// The signs of life that have reached a leader. Times are those of its monotonic clock.
+#[derive(Debug)]
+struct Signs {
+    /// The begin of its epoch, at which every session gets its whole timeout.
+    began: Sign,
+    latest: VecMap<Session, Sign>,
+    /// The server to which each client has last connected.
+    owners: VecMap<NodeId, NodeId>,
+}
+
+#[derive(Clone, Copy, Debug)]
+struct Sign {
+    at: Instant,
+    event: EventId,
+}
+
+/// The session on the connection that carries a message of a client.
+fn session_of(delivery: &Delivery<'_, ZabNode>) -> Option<Session> {
+    delivery.memory(delivery.to)?.server()?.session_of(delivery.from)
+}
+
+impl Signs {
+    fn record(&mut self, delivery: &Delivery<'_, ZabNode>) {
+        let mut touch = |session: Session| {
+            let at = delivery.machine(delivery.to).monotonic;
+            self.latest.insert(session, Sign { at, event: delivery.event });
+        };
+        match delivery.message {
+            Message::PingReply { sessions } => sessions.iter().copied().for_each(touch),
+            Message::ClientPing | Message::ClientRequest { .. } | Message::ClientSync => {
+                session_of(delivery).into_iter().for_each(touch);
+            }
+            // A server that the client has left does not speak for it.
+            Message::Forward { session, .. }
+                if self.owners.get(&session.client).is_none_or(|owner| *owner == delivery.from) =>
+            {
+                touch(*session);
+            }
+            Message::CreateSession { session, .. } | Message::Revalidate { session } => {
+                touch(*session);
+                self.owners.insert(session.client, delivery.from);
+            }
+            Message::Connect { .. } => {
+                self.owners.insert(delivery.from, delivery.to);
+            }
+            _ => {}
+        }
+    }
+}
+
+impl SessionLifetime {
+    fn check_expiry(
+        &mut self,
+        session: Session,
+        event: EventId,
+        look: &Look<'_, ZabNode>,
+    ) -> Result<(), Violation> {
+        let Some(signs) = self.leaders.get_mut(&look.node) else { return Ok(()) };
+        let sign = signs.latest.remove(&session).unwrap_or(signs.began);
+        let config = look.config();
+        let settings = look.node_list().node_spec(session.client).role.client_settings();
+        let timeout = config.granted(settings.session_timeout.unwrap_or(config.session_timeout));
+        let silence = look.machine(look.node).monotonic.since(sign.at);
+        self.exercised += 1;
+        if silence >= timeout {
+            return Ok(());
+        }
+        let name = look.node_list().name(look.node);
+        let client = look.node_list().name(session.client);
+        let why = format!(
+            "{name} expired the session of {client} after {silence} of silence, but its timeout \
+             is {timeout}"
+        );
+        Err(Violation::new(why, [sign.event, event]))
+    }
+
+    fn check(
+        &mut self,
+        fact: &Fact,
+        event: EventId,
+        look: &Look<'_, ZabNode>,
+    ) -> Result<(), Violation> {
+        let result = self.ephemerals.check(fact, event, look);
+        self.exercised += u64::from(result != Ok(false));
+        result?;
+        match *fact {
+            Fact::NewEpoch { .. } => {
+                let began = Sign { at: look.machine(look.node).monotonic, event };
+                let signs = Signs { began, latest: VecMap::new(), owners: VecMap::new() };
+                self.leaders.insert(look.node, signs);
+            }
+            Fact::Looking { .. } => drop(self.leaders.remove(&look.node)),
+            Fact::SessionExpired { client, session: number } => {
+                return self.check_expiry(Session { client, number }, event, look);
+            }
+            Fact::SessionClosed { client, session: number }
+                if !self.closed.contains(&Session { client, number }) =>
+            {
+                let name = look.node_list().name(look.node);
+                let client = look.node_list().name(client);
+                let why = format!("{name} closed the session of {client} without its request");
+                return Err(Violation::new(why, [event]));
+            }
+            _ => {}
+        }
+        Ok(())
+    }
+}
+
+impl Invariant<ZabNode> for SessionLifetime {
+    fn name(&self) -> &'static str {
+        EphemeralLifetime::INFO.name
+    }
+
+    fn reads(&self, _: &ZabConfig) -> Reads {
+        Reads::facts(SESSIONS.and(ROLES))
+    }
+
+    fn reads_deliveries(&self) -> bool {
+        true
+    }
+
+    fn delivered(&mut self, delivery: &Delivery<'_, ZabNode>) {
+        if let Message::ClientRequest { call: Call::Close, .. } = delivery.message {
+            self.closed.extend(session_of(delivery));
+        }
+        if let Some(signs) = self.leaders.get_mut(&delivery.to) {
+            signs.record(delivery);
+        }
+    }
+
+    fn look(&mut self, look: &Look<'_, ZabNode>) -> Result<(), Violation> {
+        look.facts().try_for_each(|(event, fact)| self.check(fact, event, look))
+    }
+
+    fn exercised(&self) -> u64 {
+        self.exercised
+    }
+}
