@@ -12,9 +12,11 @@ use crate::multi_raft::message::Message;
 use crate::multi_raft::roles::MultiRaftRole;
 use crate::raft;
 use crate::raft::facts::Upkeep;
-use crate::raft::invariants::contacts::{Contacts, keeps_time, settled_before};
+use crate::raft::invariants::contacts::{Contacts, keeps_time, timeouts_before};
 use crate::vec_map::VecMap;
 
+/// The number of maximum election timeouts without silence after which a group counts as stable.
+const STABLE_TIMEOUTS: u64 = 2;
 /// The maximum number of round trips of a command, including redirects and a map update.
 const ROUNDS: u64 = 4;
 
@@ -76,11 +78,11 @@ impl GroupsIndependent {
         let memory = |id: &NodeId| replica(recovery.memory(*id), group);
         let leader = *core.iter().find(|id| memory(id).is_some_and(leads))?;
         let term = memory(&leader)?.standing().epoch;
-        let settled = settled_before(recovery.at, &config.raft);
+        let settled = timeouts_before(recovery.at, STABLE_TIMEOUTS, &config.raft);
         let is_in_contact = |id: NodeId| {
             let contact = self.contacts.get(&group).and_then(|contacts| contacts.of(id, term));
             contact.is_some_and(|contact| {
-                contact.is_steady(settled, recovery.at, &config.raft)
+                contact.has_heard(settled, recovery.at, &config.raft)
                     && contact.silence(recovery.at) <= heartbeat_limit(recovery)
             })
         };

@@ -6,9 +6,6 @@ use super::entry_mut;
 use crate::raft::config::RaftConfig;
 use crate::raft::message::Message;
 
-/// The number of maximum election timeouts after an interruption in which its elections have ended.
-const SETTLING_TIMEOUTS: u64 = 2;
-
 /// The contacts in one Raft group.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Contacts(Vec<Contact>);
@@ -32,12 +29,8 @@ struct Stream {
 }
 
 impl Stream {
-    const fn new(at: Instant) -> Self {
-        Self { last: at, steady_since: at }
-    }
-
     fn record(&mut self, at: Instant, config: &RaftConfig) {
-        if at.since(self.last) >= config.shortest_timeout() {
+        if self.last == Instant::ZERO || at.since(self.last) >= config.shortest_timeout() {
             self.steady_since = at;
         }
         self.last = at;
@@ -59,9 +52,8 @@ impl Contacts {
     ) {
         if let Some(term) = message.leader_term() {
             let contact = entry_mut(&mut self.0, to);
-            if term > contact.term {
-                *contact = Contact { term, requests: Stream::new(at), replies: Stream::new(at) };
-            } else if term == contact.term {
+            if term >= contact.term {
+                contact.term = term;
                 contact.requests.record(at, config);
             }
         } else if let Some(term) = message.accepted_term() {
@@ -84,9 +76,9 @@ impl Contacts {
 }
 
 impl Contact {
-    /// Returns true if no timeout can have elapsed on either side from `since` to `now`.
-    pub(crate) fn is_steady(&self, since: Instant, now: Instant, config: &RaftConfig) -> bool {
-        self.requests.is_steady(since, now, config) && self.replies.is_steady(since, now, config)
+    /// Returns true if the follower has heard from a leader without a gap since `since`.
+    pub(crate) fn has_heard(&self, since: Instant, now: Instant, config: &RaftConfig) -> bool {
+        self.requests.is_steady(since, now, config)
     }
 
     /// The time since the follower has heard from the leader.
@@ -100,10 +92,10 @@ impl Contact {
     }
 }
 
-/// The time from which a contact must have been steady for a group to be stable at `at`.
-pub(crate) fn settled_before(at: Instant, config: &RaftConfig) -> Instant {
-    let settling = config.election_timeout.max.times(SETTLING_TIMEOUTS);
-    Instant::from_nanos(at.nanos().saturating_sub(settling.as_nanos()))
+/// The time that lies this number of maximum election timeouts before `at`.
+pub(crate) fn timeouts_before(at: Instant, timeouts: u64, config: &RaftConfig) -> Instant {
+    let length = config.election_timeout.max.times(timeouts);
+    Instant::from_nanos(at.nanos().saturating_sub(length.as_nanos()))
 }
 
 /// Returns true if the timeouts of a server have had their true length since then.

@@ -3,7 +3,7 @@
 use sim_engine::{Delivery, Invariant, Look, Moment, NodeId, Phase, Reads, Violation};
 
 use super::conditions::{Recovery, latest_members, unstable_leader};
-use super::contacts::{Contacts, keeps_time, settled_before};
+use super::contacts::{Contact, Contacts, keeps_time, timeouts_before};
 use super::server;
 use crate::kit::RecoveryWatch;
 use crate::raft::config::{Profile, RaftConfig};
@@ -55,7 +55,7 @@ impl NoDisruptiveRejoin {
         let (now, config) = (recovery.at, recovery.config());
         let follows = |id: &NodeId| {
             let contact = self.contacts.of(*id, term);
-            *id == leader || contact.is_some_and(|contact| contact.is_steady(now, now, config))
+            *id == leader || contact.is_some_and(|contact| contact.has_heard(now, now, config))
         };
         let followers: Vec<NodeId> = voters.iter().copied().filter(follows).collect();
         let is_rejoin =
@@ -72,12 +72,16 @@ impl NoDisruptiveRejoin {
             return Ok(());
         };
         let config = look.config();
-        let since = settled_before(self.watch.since(), config);
+        let began = self.watch.since();
+        // A PreVote that was granted during an earlier gap counts for one more timeout.
+        let settled = timeouts_before(began, 1, config);
+        let is_steady = |contact: Contact| {
+            contact.has_heard(settled, look.at, config)
+                && (!config.check_quorum || contact.has_replied(began, look.at, config))
+        };
         let throughout = |id: &&NodeId| {
-            let contact = self.contacts.of(**id, term);
-            let is_steady =
-                contact.is_some_and(|contact| contact.is_steady(since, look.at, config));
-            (**id == leader || is_steady) && keeps_time(look.machine(**id), since)
+            (**id == leader || self.contacts.of(**id, term).is_some_and(is_steady))
+                && keeps_time(look.machine(**id), settled)
         };
         if !throughout(&&leader) || followers.iter().filter(throughout).count() * 2 <= voters {
             return Ok(());
