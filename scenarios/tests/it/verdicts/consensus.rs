@@ -1,1 +1,115 @@
 //! Raft, Multi-Raft, Paxos and ZAB.
+
+#![expect(clippy::unwrap_used, reason = "a test that cannot be set up must fail")]
+
+use serde_json::{Value, json};
+
+use crate::folder::{Folder, assert_result};
+
+/// A folder with a regression file as `s.json`.
+fn with_regression(name: &str) -> Folder {
+    let path = format!("{}/tests/testdata/regressions/{name}.json", env!("CARGO_MANIFEST_DIR"));
+    let folder = Folder::new(name);
+    folder.file("s.json", &std::fs::read_to_string(path).unwrap());
+    folder
+}
+
+/// A folder with `s.json`: three Raft servers, of which `n1` leads, and then these steps.
+fn with_raft(config: &Value, steps: &[Value]) -> Folder {
+    let mut all = vec![json!({"at": "0ms", "do": {"fire": {"node": "n1", "timer": "election"}}})];
+    all.extend_from_slice(steps);
+    let scenario = json!({
+        "format": 2,
+        "name": "s",
+        "family": "raft",
+        "title": "Three servers",
+        "lesson": "The first one leads.",
+        "systems": [{"name": "raft", "protocol": "raft", "config": config}],
+        "nodes": [{"count": 3, "prefix": "n", "role": {"server": {}}}],
+        "duration": "3s",
+        "steps": all
+    });
+    let folder = Folder::new("consensus-raft");
+    folder.file("s.json", &scenario.to_string());
+    folder
+}
+
+fn isolation(node: &str) -> Value {
+    json!({"at": "300ms", "do": {"partition": {"groups": [[node], ["rest"]]}}})
+}
+
+#[test]
+fn stale_lease_read_is_exempt_only_if_the_drift_caused_it() {
+    let folder = with_regression("raft-lease-with-a-slow-clock");
+    assert_result(&folder, "s.json --format json", 0, "clocks drift by more than the lease allows");
+    let words = "s.json --set steps.1.do.clock-drift.ppm=-50000 --mutant local-read";
+    assert_result(&folder, words, 1, "`no-stale-reads` was violated");
+    assert_result(&folder, words, 1, "`linearizability` was violated");
+}
+
+#[test]
+fn pause_delays_the_step_down_but_does_not_excuse_a_leader_that_stays() {
+    let pause = json!({"at": "310ms", "do": {"pause": {"node": "n1"}}, "lasts": "1500ms"});
+    let folder = with_raft(&json!({"check_quorum": true}), &[isolation("n1"), pause]);
+    assert_result(&folder, "s.json", 0, "held isolated-leader-steps-down");
+    for mutant in ["no-step-down", "active-forever"] {
+        assert_result(&folder, &format!("s.json --mutant {mutant}"), 1, "n1 is still leader");
+    }
+}
+
+#[test]
+fn raft_server_with_all_commits_must_still_follow_a_leader() {
+    let recovery =
+        json!({"at": "1s", "do": {"recover": {"node": "all nodes", "within": "1900ms"}}});
+    let folder = with_raft(&json!({"pre_vote": true}), &[isolation("n3"), recovery]);
+    assert_result(&folder, "s.json", 0, "held followers-catch-up");
+    let words = "s.json --mutant pre-candidate-ignores-leader";
+    assert_result(&folder, words, 1, "n3 follows no leader");
+}
+
+#[test]
+fn backlog_excuses_only_a_follower_that_advances() {
+    let folder = with_regression("raft-backlog-takes-longer");
+    assert_result(&folder, "s.json", 0, "the transfer of the log can take");
+    assert_result(&folder, "s.json --mutant no-backtrack", 1, "n4 has not learned");
+}
+
+#[test]
+fn zookeeper_server_that_does_not_rejoin_is_reported() {
+    let folder = with_regression("zab-rejoin-after-power-loss");
+    assert_result(&folder, "s.json --mutant no-call-back", 1, "n1 follows no leader");
+}
+
+#[test]
+fn zookeeper_leader_is_not_established_by_its_own_list_of_learners() {
+    let words = "zab-leader-loses-quorum@restarted-follower --mutant keeps-silent-learners";
+    assert_result(&Folder::new("consensus-learners"), words, 1, "no leader has a quorum");
+}
+
+#[test]
+fn session_expires_only_after_its_timeout() {
+    let folder = Folder::new("consensus-expiry");
+    let words = "zab-service-registry --mutant expires-early";
+    assert_result(&folder, words, 1, "of silence, but its timeout is");
+}
+
+#[test]
+fn paxos_learner_must_ask_for_a_missed_decision() {
+    let folder = with_regression("paxos-server-asks-for-the-decree");
+    assert_result(&folder, "s.json --mutant no-query", 1, "n3 has learned no value");
+}
+
+#[test]
+fn random_settings_leave_time_for_liveness() {
+    let folder = Folder::new("consensus-judged");
+    for (scenario, property) in [
+        ("raft-chaos@slow-links", "election-liveness"),
+        ("paxos-chaos", "termination"),
+        ("zab-chaos", "leader-established"),
+    ] {
+        let words = format!("sweep {scenario} --randomize --seeds 0..8 --format json --no-files");
+        let summary: Value = serde_json::from_slice(&folder.run(&words).stdout).unwrap();
+        let judged = &summary["judged"][property];
+        assert!(judged["percent"].as_u64().unwrap() >= 70, "{scenario}: {judged}");
+    }
+}
