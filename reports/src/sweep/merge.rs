@@ -72,9 +72,8 @@ fn append_violated(whole: &mut SweepSummary, later: &Violated) {
         return;
     }
     let order = |name: &str| whole.invariants.iter().position(|invariant| invariant.name == name);
-    let own = order(&later.invariant);
-    let key = |known: &Violated| (order(&known.invariant), known.expected);
-    let own = (own, later.expected);
+    let key = |known: &Violated| (order(&known.invariant), known.invariant.clone(), known.expected);
+    let own = key(later);
     let index = whole.violated.iter().position(|known| key(known) > own);
     whole.violated.insert(index.unwrap_or(whole.violated.len()), later.clone());
 }

@@ -179,7 +179,7 @@ pub struct Whole {
     pub to: u64,
 }
 
-/// A violated invariant.
+/// A violated invariant, or a field of the expectation that is not met: `expect.replies`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Violated {
     /// The name.
@@ -199,6 +199,13 @@ pub struct Violated {
     pub failure: Option<String>,
     /// The command that runs the first seed.
     pub command: String,
+}
+
+impl Violated {
+    /// False for a field of the expectation, which has no failure file.
+    pub fn is_invariant(&self) -> bool {
+        !self.invariant.starts_with("expect.")
+    }
 }
 
 /// An invariant that the settings of some seeds may violate.

@@ -20,6 +20,9 @@ pub fn terminal(sweep: &SweepSummary, styled: bool) -> String {
     for sentence in &sweep.unmet {
         line(&mut out, &format!("  {} {sentence}", paint(code, sign, styled)));
     }
+    for unmet in sweep.violated.iter().filter(|violated| !violated.is_invariant()) {
+        violation_lines(&mut out, unmet, "    ");
+    }
     for note in sweep.notes() {
         line(&mut out, &format!("  note: {note}"));
     }

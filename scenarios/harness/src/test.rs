@@ -106,7 +106,8 @@ impl Test {
             sweep.judge(&mut summary, &self.seeds, Extent::Whole, &workers)?;
             summary.notes().iter().for_each(|sentence| note(&summary.label(), sentence));
             results.add(summary.expectation, sentences(&summary));
-            for violated in summary.violated.iter().filter(|violated| !violated.expected) {
+            let unexpected = summary.violated.iter().filter(|violated| !violated.expected);
+            for violated in unexpected.filter(|violated| violated.is_invariant()) {
                 // The violation counts even if it does not recur, or cannot be written.
                 match guarded(|| self.save(&sweep, violated, &workers)) {
                     Ok(path) => results.failures.push(path),

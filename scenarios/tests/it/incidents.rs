@@ -95,3 +95,16 @@ fn an_invalid_statement_is_refused_with_its_place() {
         assert_expects(&expect, 2, part);
     }
 }
+
+#[test]
+fn a_sweep_checks_the_incident_in_every_seed() {
+    let folder = Folder::new("incident-sweep");
+    let bounded = |max| scenario(&json!({"measurements": {"unavailable": {"max": max}}}));
+    let words = "sweep s.json --seeds 3..6";
+    assert_result(folder.file("s.json", &bounded("3s")), words, 0, "as expected");
+    let (code, out, err) = folder.file("s.json", &bounded("99ms")).texts(words);
+    assert_eq!(code, 1, "{out}{err}");
+    assert!(out.contains("`expect.measurements` was violated in 3 of 3 seeds"), "{out}");
+    assert!(out.contains("expected at most 99 ms") && out.contains("--seed 3"), "{out}");
+    assert!(!err.contains("error"), "{err}");
+}

@@ -21,6 +21,7 @@ mod typed;
 mod workload;
 
 pub use judge::{Expectation, judge};
+pub(crate) use prepared::run_with_deviations;
 pub use prepared::{Prepared, Run, prepare, run};
 pub(crate) use protocol::Fork;
 pub use protocol::{Built, Draft, Drawn, Entry, Logs, Timetable, Words};

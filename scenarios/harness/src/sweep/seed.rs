@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use sim_engine::{Exemption, FaultCount, Instant, Outcome, Recording, Status, Stopped};
 
 use super::panics::catch;
-use crate::run::{Prepared, run};
+use crate::run::{Prepared, run_with_deviations};
 
 /// The result of one seed.
 #[derive(Clone, Debug)]
@@ -53,6 +53,8 @@ pub(crate) struct Ended {
     /// In the order of the protocol.
     pub(crate) invariants: Vec<(&'static str, Status)>,
     pub(crate) violation: Vec<Breach>,
+    /// The unmet replies, final states and measurements, each under the name of its field.
+    pub(crate) deviations: Vec<Breach>,
     pub(crate) milestones: BTreeMap<&'static str, u64>,
     pub(crate) faults: Vec<FaultCount>,
     pub(crate) operations: Operations,
@@ -75,8 +77,18 @@ pub(crate) struct Breach {
 /// Runs one seed without recording its events.
 pub(crate) fn run_seed(prepared: &Prepared, seed: u64) -> SeedResult {
     let end = catch(|| {
-        let outcome = run(prepared, seed, Recording::Nothing).outcome;
-        Ended { exempt: prepared.expectation.exemptions(&outcome), ..Ended::from(&outcome) }
+        let (run, mut deviations) = run_with_deviations(prepared, seed, Recording::Nothing);
+        let outcome = &run.outcome;
+        let at = Instant::ZERO + outcome.simulated;
+        deviations.dedup_by_key(|deviation| deviation.field);
+        let deviations = deviations.into_iter();
+        Ended {
+            exempt: prepared.expectation.exemptions(outcome),
+            deviations: deviations
+                .map(|unmet| Breach { invariant: unmet.field, at, why: unmet.why })
+                .collect(),
+            ..Ended::from(outcome)
+        }
     });
     SeedResult { seed, end: end.map_err(Abort::Panic) }
 }
@@ -92,6 +104,7 @@ impl From<&Outcome> for Ended {
             digest: outcome.digest.0,
             invariants: outcome.invariants.iter().map(|p| (p.name, p.status())).collect(),
             violation: outcome.invariants.iter().filter_map(find_violation).collect(),
+            deviations: Vec::new(),
             milestones: outcome.milestones.clone(),
             faults: outcome.faults.clone(),
             operations: Operations {
@@ -131,7 +144,8 @@ impl Ended {
             with(Status::Violated).filter(|it| !is_allowed(expect, it) && !self.is_exempt(it));
         let emitted = expect.never.iter().filter(|it| self.milestones.contains_key(it.as_str()));
         let any = |reason, names: Vec<String>| (!names.is_empty()).then_some((reason, names));
-        any(Reason::Violated, violated.collect())
+        let deviations = self.deviations.iter().map(|breach| breach.invariant.to_owned());
+        any(Reason::Violated, violated.chain(deviations).collect())
             .or_else(|| any(Reason::ForbiddenFact, emitted.cloned().collect()))
             .or_else(|| self.is_limited.then(|| (Reason::EventLimit, Vec::new())))
             .or_else(|| any(Reason::Undecided, with(Status::Undecided).collect()))

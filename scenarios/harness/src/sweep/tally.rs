@@ -125,7 +125,7 @@ fn of_seed(
             Status::Suspended => tally.suspended = 1,
         }
     }
-    let breaches = ended.violation.iter();
+    let breaches = ended.violation.iter().chain(&ended.deviations);
     one.violated = breaches
         .map(|breach| Violated {
             expected: is_allowed(&empty.expect, breach.invariant)

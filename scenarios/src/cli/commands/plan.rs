@@ -132,7 +132,7 @@ impl Plan<'_> {
         for ((sweep, varied), summary) in sweeps.iter().zip(&mut summaries) {
             let saved =
                 summary.violated.iter_mut().filter(|it| self.saves_expected || !it.expected);
-            for violated in saved {
+            for violated in saved.filter(|violated| violated.is_invariant()) {
                 violated.failure = save_failure(sweep, varied, violated, folder, mishaps);
             }
         }
