@@ -90,6 +90,23 @@ impl Draw<'_> {
             let within = need.max(rest);
             self.change("chaos.within", json!(within));
             self.change("duration", json!(until + within + AFTERWARDS));
+            self.stretch_workloads(rest, within);
+        }
+    }
+
+    /// Keeps clients busy for the same share of a longer recovery. Otherwise one that is stuck
+    /// would run out of operations before it has waited too long.
+    fn stretch_workloads(&mut self, rest: Duration, within: Duration) {
+        let (file, recovery) = (&self.scenario.file, self.chaos.until);
+        // The final reads have a time of their own.
+        if file.read_back().is_some() {
+            return;
+        }
+        for (index, workload) in file.workload.iter().enumerate() {
+            let Some(until) = workload.until.filter(|until| *until > recovery) else { continue };
+            let percent = (until.as_nanos() - recovery.as_nanos()) * 100 / rest.as_nanos();
+            let busy = Duration::millis(within.as_millis() * percent.min(100) / 100);
+            self.change(format!("workload.{index}.until"), json!(until.max(recovery + busy)));
         }
     }
 }
