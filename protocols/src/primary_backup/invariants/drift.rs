@@ -1,7 +1,7 @@
 //! Recognizes a lease that lasts longer for its holder than for its issuer because a clock has
 //! drifted beyond `drift_bound`. The leases of caches use it, too.
 
-use sim_engine::{Instant, Machine, NodeId};
+use sim_engine::{Duration, Instant, Machine, NodeId};
 
 use crate::kit::LeaseTerm;
 use crate::vec_map::VecMap;
@@ -18,11 +18,12 @@ const ROUNDING: u128 = 2;
 pub(crate) struct Reading {
     at: Instant,
     pub(crate) clock: Instant,
+    drift_ppm: i32,
 }
 
 impl Reading {
     pub(crate) const fn new(at: Instant, machine: Machine) -> Self {
-        Self { at, clock: machine.monotonic }
+        Self { at, clock: machine.monotonic, drift_ppm: machine.drift_ppm }
     }
 }
 
@@ -45,6 +46,12 @@ impl Rate {
             } else if shown + allowed < passed {
                 self.too_slow_until = now.clock;
             }
+        }
+        // A timer that is set now keeps this rate, however soon the drift ends.
+        if now.drift_ppm.unsigned_abs() > term.drift_bound.0 {
+            let until =
+                if now.drift_ppm > 0 { &mut self.too_fast_until } else { &mut self.too_slow_until };
+            *until = now.clock + Duration::nanos(1);
         }
         Self { last: now, ..self }
     }

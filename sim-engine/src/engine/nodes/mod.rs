@@ -112,6 +112,7 @@ impl<N: Node> Rare<N> {
         Machine {
             time_of_day: clock.wall(now),
             monotonic: clock.monotonic(now),
+            drift_ppm: clock.drift_ppm(),
             last_stalled: self
                 .processor
                 .is_impaired()

@@ -11,6 +11,8 @@ pub struct Machine {
     pub time_of_day: Instant,
     /// What its monotonic clock shows.
     pub monotonic: Instant,
+    /// How fast both clocks gain, in parts per million. A timer keeps the rate at which it is set.
+    pub drift_ppm: i32,
     pub(crate) last_stalled: Option<Instant>,
     pub(crate) last_clock_fault: Option<Instant>,
 }
@@ -18,7 +20,13 @@ pub struct Machine {
 impl Machine {
     /// A machine that has never had such a fault.
     pub(crate) const fn faultless(now: Instant) -> Self {
-        Self { time_of_day: now, monotonic: now, last_stalled: None, last_clock_fault: None }
+        Self {
+            time_of_day: now,
+            monotonic: now,
+            drift_ppm: 0,
+            last_stalled: None,
+            last_clock_fault: None,
+        }
     }
 
     /// Returns `true` if the process was paused, or the processor slow, at `since` or later.

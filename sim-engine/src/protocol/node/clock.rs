@@ -41,6 +41,11 @@ impl Clock {
         self.show(now, self.elapsed(now) + self.ahead)
     }
 
+    /// The drift of both clocks in parts per million.
+    pub(crate) const fn drift_ppm(&self) -> i32 {
+        self.ppm
+    }
+
     /// A copy whose readings do not count as those of the node.
     pub(crate) fn observed(&self) -> Self {
         self.clone()
