@@ -16,6 +16,10 @@ use crate::zab::roles::Ensemble;
 use crate::zab::server::Server;
 use crate::zab::topics::ROLES;
 
+/// The limit of a server that has accepted the epoch of a leader who never got a quorum.
+const LATER_EPOCH: &str = "a server that has accepted a later epoch refuses the leader \
+                           (ZooKeeper, Learner.registerWithLeader)";
+
 impl RecoveringService for Server {
     /// A quorum must run, with working disks and connections, and no other server may reach only a
     /// part of it.
@@ -181,21 +185,26 @@ impl Invariant<ZabNode> for ServersRejoin {
             return Ok(());
         }
         let ensemble = Ensemble::of(recovery.node_list());
-        if !ensemble.servers().any(|id| self.followers.is_established(id, recovery)) {
+        let is_established = |id: &NodeId| self.followers.is_established(*id, recovery);
+        let Some(leader) = ensemble.servers().find(is_established) else {
             // `leader-established` reports this.
             return Ok(());
-        }
-        for id in ensemble.servers().filter(|id| recovery.window.core.contains(id)) {
-            if self.has_rejoined(id, recovery) {
-                continue;
-            }
+        };
+        let epoch = recovery.durable(leader).accepted_epoch;
+        let is_ahead = |id: NodeId| recovery.durable(id).accepted_epoch > epoch;
+        let recovered = ensemble.servers().filter(|id| recovery.window.core.contains(id));
+        let missing = recovered.filter(|id| !self.has_rejoined(*id, recovery));
+        // The known limit comes last, so that it hides no other server.
+        let (ahead, others): (Vec<NodeId>, Vec<NodeId>) = missing.partition(|id| is_ahead(*id));
+        for id in others.into_iter().chain(ahead) {
             self.backoff = self.long_backoff(id, recovery);
             if self.backoff.is_none() {
                 self.exercised += 1;
                 let name = recovery.node_list().name(id);
                 let since = self.watch.since();
                 let why = format!("{name} follows no leader, although it recovered at {since}");
-                return Err(Violation::new(why, [recovery.event]));
+                let violation = Violation::new(why, [recovery.event]);
+                return Err(violation.exempt_if(is_ahead(id), LATER_EPOCH));
             }
         }
         self.exercised += u64::from(self.backoff.is_none());

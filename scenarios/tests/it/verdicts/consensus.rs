@@ -113,3 +113,13 @@ fn random_settings_leave_time_for_liveness() {
         assert!(judged["percent"].as_u64().unwrap() >= 70, "{scenario}: {judged}");
     }
 }
+
+#[test]
+fn a_later_accepted_epoch_is_a_known_limit_of_zookeeper() {
+    let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/findings/zookeeper-later-epoch.json");
+    let folder = Folder::new("later-epoch");
+    folder.file("s.json", &std::fs::read_to_string(path).unwrap());
+    assert_result(&folder, "s.json", 0, "known limit: a server that has accepted a later epoch");
+    let words = "s.json --set nodes.1.durable.accepted_epoch=1";
+    assert_result(&folder, words, 1, "`servers-rejoin` was not violated");
+}
