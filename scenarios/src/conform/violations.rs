@@ -14,6 +14,8 @@ use crate::registry;
 
 /// The reason for the violation of an expected finding.
 const EXPECTED_FINDING: &str = "the real system does not guarantee it";
+/// The reason for the violation of a liveness property.
+const NO_PROGRESS: &str = "progress is compared with that of the recording";
 /// The reason for a violation that needs a serializable read.
 const STALE_READ: &str = "a serializable read can return stale data";
 /// The reason for a violation in a run that left the recording.
@@ -80,12 +82,13 @@ fn not_guaranteed(prepared: &Prepared, invariant: &str) -> Option<&'static str> 
     }
     // A lack of progress shows in the events, which are compared. A violation of safety may not.
     let mut invariants = prepared.invariants.iter();
-    let is_liveness =
-        invariants.any(|info| info.name == invariant && info.kind == InvariantKind::Liveness);
+    if invariants.any(|info| info.name == invariant && info.kind == InvariantKind::Liveness) {
+        return Some(NO_PROGRESS);
+    }
     let is_finding = registry::find(prepared.protocol)?.mutants.iter().any(|info| {
         info.class == MutantClass::ExpectedFinding
             && info.violates.contains(&invariant)
-            && (is_liveness || Some(info.mutant) == prepared.mutant)
+            && Some(info.mutant) == prepared.mutant
     });
     is_finding.then_some(EXPECTED_FINDING)
 }
