@@ -179,7 +179,8 @@ fn majorities_show_their_voters() {
     for (name, labels) in [
         ("rcl-failover-three-rooms", [">PFAIL<", ">1 of 3<", "not to scale"]),
         ("raft-joint-consensus", [">2 of 3 old<", ">2 of 3 new<", ">old and new<"]),
-        ("zab-crash-leader", [">vote for n1 ", ">vote for n2 ", ", enlarged "]),
+        ("zab-crash-leader", [">vote for n2 ", ">NEWLEADER", ", enlarged "]),
+        ("zab-vote-order-epoch-zxid-sid", [">vote for n1 ", ">vote for n2 ", ">n3<"]),
     ] {
         let svg = svg_of(name, Detail::Lesson);
         assert_eq!(labels.map(|label| svg.contains(label)), [true; 3], "{name}: {labels:?}");

@@ -51,13 +51,15 @@ fn line_of(mutant: &str, name: &str, change: impl Fn(&mut Value)) -> String {
 
 #[test]
 fn an_expected_finding_is_ticked_only_if_it_is_found() {
-    let idle = |scenario: &mut Value| {
-        let set = json!({"duration": "1ms", "steps": [], "workload": [], "operations": []});
-        scenario["variants"] = json!([{"name": "idle", "set": set, "expect": {}}]);
+    // Variants with a mutant of their own are not searched.
+    let as_plain_variant = |scenario: &mut Value| {
+        let mut variants = scenario["variants"].as_array().unwrap().iter();
+        let own = variants.find(|variant| variant["mutant"] == "failed-write-kept").unwrap();
+        scenario["variants"] = json!([{"name": "plain", "set": own["set"], "expect": {}}]);
     };
-    let found = line_of("equal-config-epochs", "sen-different-masters", idle);
-    assert!(found.starts_with('✓') && found.contains("sentinels-agree in sen-diff"), "{found}");
-    let missed = line_of("vanished-sentinels", "sen-different-masters", idle);
+    let found = line_of("failed-write-kept", "zab-snapshot-and-log-durability", as_plain_variant);
+    assert!(found.starts_with('✓') && found.contains("durability in zab-snapshot"), "{found}");
+    let missed = line_of("failed-write-kept", "zab-crash-leader", |_| ());
     assert!(missed.starts_with('✕') && missed.contains("not caught"), "{missed}");
 }
 
