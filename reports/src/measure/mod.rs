@@ -118,7 +118,7 @@ impl Measured {
             seed: outcome.seed,
             lost: lost.as_ref().map(|lost| count(lost.iter())),
             unknown: count(workload.iter().filter(is_unknown)),
-            stale_reads: reads::stale(workload),
+            stale_reads: reads::staleness(workload).stale,
             clients: writers.into_iter().map(client).collect(),
             leadership: Leadership::of(trace),
             costs: [start..split, split..window.end].map(|part| cost(&part, workload, trace)),
@@ -158,9 +158,11 @@ pub fn lost_writes(history: &History, read_back: Option<Instant>) -> Option<u64>
     read_back.and_then(|_| reads::lost(workload, checks)).map(|lost| count(lost.iter()))
 }
 
-/// Returns [`Measured::stale_reads`], which needs no trace.
-pub fn stale_reads(history: &History, read_back: Option<Instant>) -> u64 {
-    reads::stale(Parts::of(history, read_back).workload)
+/// Returns [`Measured::stale_reads`], which needs no trace; `None` unless there are reads and all of
+/// them can be judged.
+pub fn stale_reads(history: &History, read_back: Option<Instant>) -> Option<u64> {
+    let reads = reads::staleness(Parts::of(history, read_back).workload);
+    (reads.judged > 0 && reads.skipped == 0).then_some(reads.stale)
 }
 
 fn first_fault(trace: &Trace) -> Option<FirstFault> {

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use sim_engine::{Ending, EventId, Key, OpId, Operation, OperationRecord, Reply};
 
-use super::{acknowledged, count, ending, is_write};
+use super::{acknowledged, ending, is_write};
 
 /// The key and the result of a successful read.
 fn read(record: &OperationRecord) -> Option<(Key, Option<i64>)> {
@@ -47,44 +47,104 @@ struct Effect {
     visible: EventId,
 }
 
-/// Counts the reads that return a value which was certainly overwritten before they began. Keys
-/// whose values do not identify one `write` are not judged, nor is a missing key if a
-/// custom operation may have deleted it.
-pub(super) fn stale(workload: &[OperationRecord]) -> u64 {
-    let mut keys: BTreeMap<Key, BTreeMap<i64, Effect>> = BTreeMap::new();
-    let mut ambiguous = BTreeSet::new();
-    for record in workload {
+impl Effect {
+    fn of(record: &OperationRecord) -> Self {
+        Self { invoked: record.invoked, visible: success(record).unwrap_or(EventId(u64::MAX)) }
+    }
+
+    /// True if this one certainly took effect before the other one.
+    fn precedes(&self, other: &Self) -> bool {
+        self.visible < other.invoked
+    }
+}
+
+/// The changes of one key.
+#[derive(Default)]
+struct Changes {
+    writes: BTreeMap<i64, Effect>,
+    deletes: Vec<Effect>,
+    /// A value does not identify one write.
+    is_ambiguous: bool,
+}
+
+impl Changes {
+    /// True if everything that explains a value was overwritten before the read began.
+    fn is_stale(&self, value: Option<i64>, read: &Effect) -> bool {
+        let known = self.writes.values().filter(|write| write.precedes(read));
+        let Some(value) = value else {
+            let deletes = self.deletes.iter().filter(|delete| !read.precedes(delete));
+            return known.into_iter().any(|write| deletes.clone().all(|it| it.precedes(write)));
+        };
+        let source = self.writes.get(&value);
+        let deletes = self.deletes.iter().filter(|delete| delete.precedes(read));
+        known.chain(deletes).any(|newer| source.is_none_or(|source| source.precedes(newer)))
+    }
+}
+
+/// The key that an operation deletes.
+fn deleted(operation: &Operation) -> Option<Key> {
+    let Operation::Custom(words) = operation else { return None };
+    let (name, key) = words.split();
+    key.parse().ok().filter(|_| name == "delete")
+}
+
+fn changes(workload: &[OperationRecord]) -> BTreeMap<Key, Changes> {
+    let mut keys: BTreeMap<Key, Changes> = BTreeMap::new();
+    let may_have_effect = |record: &&_| !matches!(ending(record), Some(Ending::Failed(_)));
+    for record in workload.iter().filter(may_have_effect) {
         match record.operation {
             Operation::Write { key, value } | Operation::Cas { key, new: value, .. } => {
-                let visible = success(record).unwrap_or(EventId(u64::MAX));
-                let effect = Effect { invoked: record.invoked, visible };
-                ambiguous.extend(keys.entry(key).or_default().insert(value, effect).map(|_| key));
+                let changes = keys.entry(key).or_default();
+                changes.is_ambiguous |= changes.writes.insert(value, Effect::of(record)).is_some();
             }
-            Operation::Append { key, .. } | Operation::Increment { key } => ambiguous.extend([key]),
-            Operation::Transfer { from, to, .. } => ambiguous.extend([from, to]),
-            Operation::Read { .. }
-            | Operation::Acquire { .. }
-            | Operation::Release { .. }
-            | Operation::Custom(_) => {}
+            Operation::Append { key, .. } | Operation::Increment { key } => {
+                keys.entry(key).or_default().is_ambiguous = true;
+            }
+            Operation::Transfer { from, to, .. } => {
+                for key in [from, to] {
+                    keys.entry(key).or_default().is_ambiguous = true;
+                }
+            }
+            Operation::Custom(_) => {
+                if let Some(key) = deleted(&record.operation) {
+                    keys.entry(key).or_default().deletes.push(Effect::of(record));
+                }
+            }
+            Operation::Read { .. } | Operation::Acquire { .. } | Operation::Release { .. } => {}
         }
     }
-    keys.retain(|key, _| !ambiguous.contains(key));
-    let reads = || workload.iter().filter_map(|it| Some((it, read(it)?, success(it)?)));
-    for (_, (key, value), at) in reads() {
-        let effect = keys.get_mut(&key).and_then(|writes| writes.get_mut(&value?));
-        if let Some(effect) = effect.filter(|effect| effect.invoked <= at) {
-            effect.visible = effect.visible.min(at);
+    keys
+}
+
+/// The successful reads of a workload.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(super) struct Staleness {
+    /// Those that return a value which was certainly overwritten before they began.
+    pub(super) stale: u64,
+    pub(super) judged: u64,
+    /// Those of keys whose values do not identify one `write`.
+    pub(super) skipped: u64,
+}
+
+pub(super) fn staleness(workload: &[OperationRecord]) -> Staleness {
+    let mut keys = changes(workload);
+    let reads = || workload.iter().filter_map(|record| Some((Effect::of(record), read(record)?)));
+    for (read, (key, value)) in reads() {
+        let write = keys.get_mut(&key).and_then(|changes| changes.writes.get_mut(&value?));
+        if let Some(write) = write.filter(|write| write.invoked <= read.visible) {
+            write.visible = write.visible.min(read.visible);
         }
     }
-    let may_delete = workload.iter().any(|record| matches!(record.operation, Operation::Custom(_)));
-    count(reads().filter(|(record, (key, value), _)| {
-        let Some(writes) = keys.get(key) else { return false };
-        if value.is_none() && may_delete {
-            return false;
+    let mut counts = Staleness::default();
+    for (read, (key, value)) in reads() {
+        let changes = keys.get(&key);
+        if changes.is_some_and(|changes| changes.is_ambiguous) {
+            counts.skipped += 1;
+        } else {
+            counts.judged += 1;
+            counts.stale +=
+                u64::from(changes.is_some_and(|changes| changes.is_stale(value, &read)));
         }
-        let source = value.and_then(|value| writes.get(&value));
-        writes.values().any(|newer| {
-            newer.visible < record.invoked && source.is_none_or(|it| it.visible < newer.invoked)
-        })
-    }))
+    }
+    counts
 }

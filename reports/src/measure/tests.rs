@@ -27,17 +27,30 @@ fn read(time: Range<u64>, key: &str, value: Option<i64>) -> OperationRecord {
 #[test]
 fn a_read_is_stale_once_a_newer_value_was_acknowledged_or_read() {
     let writes = [write(0..1, "x", 1), write(2..10, "x", 2)];
-    let stale = |reads: &[_]| reads::stale(&[&writes, reads].concat());
+    let stale = |reads: &[_]| reads::staleness(&[&writes, reads].concat()).stale;
     assert_eq!(stale(&[read(5..6, "x", Some(1))]), 0);
     assert_eq!(stale(&[read(11..12, "x", Some(1)), read(5..6, "x", None)]), 2);
     assert_eq!(stale(&[read(3..4, "x", Some(2)), read(5..6, "x", Some(1))]), 1);
 }
 
 #[test]
-fn a_missing_key_is_not_stale_after_a_delete() {
+fn a_delete_overwrites_and_is_overwritten() {
     let delete = Operation::Custom("delete x".to_owned().try_into().unwrap());
-    let delete = record(2..3, delete, Ending::Ok(Reply::Done));
-    assert_eq!(reads::stale(&[write(0..1, "x", 1), delete, read(4..5, "x", None)]), 0);
+    let changes = [write(0..1, "x", 1), record(2..3, delete, Ending::Ok(Reply::Done))];
+    let stale = |later: &[_]| reads::staleness(&[&changes, later].concat()).stale;
+    assert_eq!(stale(&[read(4..5, "x", None)]), 0);
+    assert_eq!(stale(&[read(4..5, "x", Some(1))]), 1);
+    assert_eq!(stale(&[write(4..5, "x", 2), read(6..7, "x", None)]), 1);
+}
+
+#[test]
+fn stale_reads_are_not_measured_without_reads_or_with_repeated_values() {
+    let measured = |operations: &[OperationRecord]| {
+        stale_reads(&History { operations: operations.to_vec(), initial: Vec::new() }, None)
+    };
+    assert_eq!(measured(&[write(0..1, "x", 1), read(2..3, "x", Some(1))]), Some(0));
+    assert_eq!(measured(&[write(0..1, "x", 1)]), None);
+    assert_eq!(measured(&[write(0..1, "x", 1), write(2..3, "x", 1), read(4..5, "x", None)]), None);
 }
 
 #[test]

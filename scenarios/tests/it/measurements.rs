@@ -105,9 +105,11 @@ fn longest_outage(calls: &[&Call], refusals: &[&str], end: Instant) -> Duration 
             Some(call) if call.is_slow() || call.is_abandoned => call.over,
             Some(call) => call.sent,
             None => {
-                let last = ahead.iter().rfind(|call| went_wrong(call) || call.ending.is_none());
-                let last = last.unwrap().over;
-                let interval = calls.windows(2).last().map(|pair| pair[1].sent - pair[0].sent);
+                let attempts =
+                    ahead.iter().filter(|call| went_wrong(call) || call.ending.is_none());
+                let attempts: Vec<_> = attempts.collect();
+                let last = attempts.last().unwrap().over;
+                let interval = attempts.windows(2).last().map(|pair| pair[1].sent - pair[0].sent);
                 if end - last <= interval.unwrap_or_default() { end } else { last }
             }
         };
@@ -123,7 +125,7 @@ fn longest_outage(calls: &[&Call], refusals: &[&str], end: Instant) -> Duration 
 }
 
 /// The time with more leaders than at the start and at least two, and the time without any.
-fn leadership(trace: &Trace) -> [Duration; 2] {
+fn leadership(trace: &Trace, end: Instant) -> [Duration; 2] {
     let mut leaders = BTreeSet::new();
     let mut counts = Vec::new();
     for event in &trace.events {
@@ -134,7 +136,7 @@ fn leadership(trace: &Trace) -> [Duration; 2] {
         };
         counts.push((event.at, leaders.len()));
     }
-    counts.push((trace.end, 0));
+    counts.push((end, 0));
     let at_start = counts.iter().filter(|(at, _)| *at == Instant::ZERO).map(|(_, count)| *count);
     let shards = at_start.max().unwrap_or(0).max(1);
     let since_first = counts.windows(2).skip_while(|pair| pair[0].1 == 0);
@@ -150,7 +152,7 @@ fn count(items: impl Iterator) -> u64 {
 }
 
 /// Compares the numbers of one run.
-fn check_run(prepared: &Prepared, run: &Run) {
+fn check_run(scenario: &Scenario, prepared: &Prepared, run: &Run) {
     let name = format!("{} {}", prepared.scenario, prepared.system);
     let (outcome, calls) = (&run.outcome, calls(run));
     let own = &outcome.measurements;
@@ -169,9 +171,12 @@ fn check_run(prepared: &Prepared, run: &Run) {
     assert_eq!(printed, [sent, delivered, dropped, sent - delivered - dropped], "{name}");
     let forced = events(|what| matches!(what, EventKind::Written { forced: true, .. }));
     assert_eq!(own.forced_writes, forced, "{name}");
-    assert_eq!([own.two_leaders, own.leaderless], leadership(&run.trace), "{name}");
+    let duration = Instant::ZERO + scenario.file.duration;
+    assert_eq!([own.two_leaders, own.leaderless], leadership(&run.trace, duration), "{name}");
     let mut clients: BTreeMap<NodeId, Vec<&Call>> = BTreeMap::new();
-    calls.iter().for_each(|call| clients.entry(call.client).or_default().push(call));
+    for call in &calls {
+        clients.entry(call.client).or_default().push(call);
+    }
     let end = Instant::ZERO + outcome.simulated;
     let outages = clients.values().map(|calls| longest_outage(calls, prepared.refusals, end));
     assert_eq!(own.unavailable, outages.max().unwrap_or_default(), "{name}");
@@ -180,7 +185,11 @@ fn check_run(prepared: &Prepared, run: &Run) {
 #[test]
 fn numbers_of_runs_follow_from_their_events() {
     for (scenario, prepared) in sampled_systems() {
-        check_run(&prepared, &run(&prepared, scenario.seed(), Recording::Ring(usize::MAX)));
+        check_run(
+            scenario,
+            &prepared,
+            &run(&prepared, scenario.seed(), Recording::Ring(usize::MAX)),
+        );
     }
 }
 
@@ -226,7 +235,7 @@ fn numbers_of_comparisons_follow_from_their_events() {
     let scenario = Scenario::load("one-partition-six-systems").unwrap();
     for prepared in systems(&scenario) {
         let (run, measured) = measure(&scenario, &prepared, 3).unwrap();
-        check_run(&prepared, &run);
+        check_run(&scenario, &prepared, &run);
         check_comparison(&prepared.system, &run, &measured);
     }
 }

@@ -79,6 +79,8 @@ impl<N: Node> Simulation<N> {
         let mut messages = self.messages;
         messages.in_flight = u64::try_from(self.mail.len()).unwrap_or(u64::MAX);
         let simulated = simulated(self.stopped, end, self.until);
+        // After a run has gone quiet, its states last for the rest of its duration.
+        let measured_until = if self.stopped == Stopped::Quiet { self.until } else { end };
         let unavailable = self.history.longest_outage(Instant::ZERO + simulated, &[]);
         Outcome {
             seed: self.seed,
@@ -96,7 +98,7 @@ impl<N: Node> Simulation<N> {
             measurements: Measurements {
                 unavailable,
                 counts: self.invariants.counts(),
-                ..std::mem::take(&mut self.meter).finish(end)
+                ..std::mem::take(&mut self.meter).finish(measured_until)
             },
         }
     }

@@ -30,7 +30,7 @@ const TEXTS: [&str; 12] = [
 
 /// The functions that may read a text, by file. None of them depends on the words of a protocol
 /// for anything but another text.
-const ALLOWED: [(&str, &str); 20] = [
+const ALLOWED: [(&str, &str); 21] = [
     // Grammar, punctuation, and short forms of a text.
     ("comparison/mod.rs", "headline names"),
     ("comparison/strips.rs", "draw_wall labels"),
@@ -48,10 +48,11 @@ const ALLOWED: [(&str, &str); 20] = [
     // that an unmet expectation names. Both are identifiers from the scenario.
     ("story/draft.rs", "full_stop nodes_in predicate"),
     ("report.rs", "finding is_about"),
-    // Decimal numbers for JSON, headings, and a keyword of scenario files.
+    // Decimal numbers for JSON, headings, and keywords of scenario files.
     ("comparison/holders.rs", "from"),
     ("comparison/table.rs", "from heading text"),
     ("compare/charts.rs", "charts values"),
+    ("measure/reads.rs", "deleted"),
     // A dash stands for a missing value: a column of dashes is omitted.
     ("figure/tables/rows.rs", "has_value"),
     // Marks that the figure has made itself.

@@ -166,6 +166,12 @@ impl Prepared {
         self.runner.drawn(seed)
     }
 
+    /// True if it expects replies, final states or measurements, which random settings drop.
+    #[doc(hidden)]
+    pub fn states_an_incident(&self) -> bool {
+        !self.incident.is_empty()
+    }
+
     /// How long a recovery takes with these delays, or why progress is not guaranteed.
     pub(crate) fn recovery_time(&self, delays: Delays) -> Result<Duration, &'static str> {
         self.runner.recovery_time(delays)

@@ -103,9 +103,10 @@ struct Client {
     open: Option<Outage>,
     /// A write has not been served in the open outage.
     lacks_write: bool,
-    /// The time between the invocations of its last two operations.
+    /// The invocation of the last operation that was not served in the open outage.
+    last_attempt: Option<Instant>,
+    /// The time since the one before it; zero if there was none.
     interval: Duration,
-    last_invoked: Option<Instant>,
 }
 
 impl Client {
@@ -114,8 +115,6 @@ impl Client {
         let ended = record.ended.as_ref().map_or(end.max(invoked), |ended| ended.at);
         let is_write = !matches!(record.operation, Operation::Read { .. });
         let is_stalled = ended.since(invoked) >= Outage::STALL;
-        self.interval = self.last_invoked.map_or(Duration::ZERO, |last| invoked.since(last));
-        self.last_invoked = Some(invoked);
         let is_waiting = record.ended.is_none() && self.open.is_some();
         if is_stalled || is_waiting || matches!(service, Service::Denied(_)) {
             let error = if let Service::Denied(error) = service { error } else { None };
@@ -123,6 +122,8 @@ impl Client {
                 Outage { client: record.client, time: invoked..ended, error, has_ended: false };
             self.open.get_or_insert(begun).time.end = ended;
             self.lacks_write |= is_write;
+            let previous = self.last_attempt.replace(invoked);
+            self.interval = previous.map_or(Duration::ZERO, |previous| invoked.since(previous));
         }
         match service {
             Service::Served if is_write || !self.lacks_write => {
@@ -139,6 +140,7 @@ impl Client {
             self.outages.push(Outage { time: open.time.start..at, has_ended, ..open });
         }
         self.lacks_write = false;
+        self.last_attempt = None;
     }
 
     fn finish(mut self, end: Instant) -> Vec<Outage> {
@@ -208,7 +210,10 @@ mod tests {
 
     #[test]
     fn usual_latency_and_idle_time_do_not_count() {
-        assert_eq!(outages(&[write(0..99, OK), write(800..801, OK), write(950..0, None)], &[]), []);
+        assert_eq!(
+            outages(&[write(0..99, OK), write(800..801, OK), write(950..950, None)], &[]),
+            []
+        );
     }
 
     #[test]
@@ -227,7 +232,8 @@ mod tests {
     fn outage_lasts_to_the_end_only_while_the_client_tries() {
         assert_eq!(outages(&[write(0..1, DOWN), write(200..201, DOWN)], &[]), [(0, 201)]);
         assert_eq!(outages(&[write(600..601, DOWN), write(800..801, DOWN)], &[]), [(600, 1_000)]);
-        assert_eq!(outages(&[write(300..0, None)], &[]), [(300, 1_000)]);
+        assert_eq!(outages(&[write(0..1, OK), write(600..601, DOWN)], &[]), [(600, 601)]);
+        assert_eq!(outages(&[write(300..300, None)], &[]), [(300, 1_000)]);
     }
 
     #[test]

@@ -64,10 +64,7 @@ fn operation_of_crashed_client_stays_unknown() {
     let (outcome, _) = Simulation::new(spec).run();
     let [first, second] = outcome.history.operations.as_slice() else { panic!("two operations") };
     let ended = first.ended.clone().unwrap();
-    assert_eq!(
-        (ended.at, ended.ending),
-        (at(12), sim_engine::Ending::Unknown("the client crashed"))
-    );
+    assert_eq!((ended.at, ended.ending), (at(12), Ending::Unknown("the client crashed")));
     // The next operation starts after the restart.
     assert_eq!((second.invoked_at, second.ended.as_ref().unwrap().at), (at(30), at(40)));
     assert_eq!(outcome.history.counts(), OperationCounts { ok: 1, failed: 0, unknown: 1 });

@@ -7,11 +7,13 @@ use reports::measure::{lost_writes, stale_reads};
 use serde_json::Value;
 use sim_engine::{Duration, Instant, Outcome};
 
+use super::observer::Observed;
 use crate::document::{Complaint, Path, nearest, quoted, typed};
 
-/// The times that every run has.
-const TIMES: [&str; 3] = ["unavailable", "two_leaders", "leaderless"];
-/// The counts that every run has.
+const LEADERLESS: &str = "leaderless";
+/// The times of every protocol.
+const TIMES: [&str; 3] = ["unavailable", "two_leaders", LEADERLESS];
+/// The counts of every protocol.
 const COUNTS: [&str; 4] = ["forced_writes", "messages", "unknown_outcomes", "stale_reads"];
 /// Counted by an invariant, or else by reading all keys back.
 const LOST: &str = "acknowledged_writes_lost";
@@ -92,10 +94,15 @@ impl Bound {
         }
     }
 
+    /// True if only the observer can tell whether the measurement was taken.
+    pub(super) fn needs_observer(&self) -> bool {
+        self.name == LEADERLESS
+    }
+
     /// How the measurement is out of bounds. One that was not taken meets no bound.
-    pub(super) fn unmet(&self, outcome: &Outcome) -> Option<String> {
+    pub(super) fn unmet(&self, outcome: &Outcome, observed: &Observed) -> Option<String> {
         let name = &self.name;
-        let all = measurements(outcome, self.read_back);
+        let all = measurements(outcome, observed, self.read_back);
         let Some(found) = all.get(name.as_str()).copied() else {
             let known = quoted(&all.into_keys().collect::<Vec<_>>());
             return Some(format!("`{name}` was not measured; the run has {known}"));
@@ -114,15 +121,25 @@ impl Bound {
     }
 }
 
-/// All measurements of a run, by name.
-fn measurements(outcome: &Outcome, read_back: Option<Instant>) -> BTreeMap<&'static str, Amount> {
+/// The measurements that a run has taken, by name.
+fn measurements(
+    outcome: &Outcome,
+    observed: &Observed,
+    read_back: Option<Instant>,
+) -> BTreeMap<&'static str, Amount> {
     let (own, history) = (&outcome.measurements, &outcome.history);
-    let times = [own.unavailable, own.two_leaders, own.leaderless];
-    let stale = stale_reads(history, read_back);
-    let counts = [own.forced_writes, outcome.messages.sent, history.counts().unknown, stale];
+    let has_operations = !history.operations.is_empty();
+    let common = [
+        ("unavailable", has_operations.then_some(Amount::Time(own.unavailable))),
+        ("two_leaders", Some(Amount::Time(own.two_leaders))),
+        (LEADERLESS, observed.had_leader.then_some(Amount::Time(own.leaderless))),
+        ("forced_writes", Some(Amount::Count(own.forced_writes))),
+        ("messages", Some(Amount::Count(outcome.messages.sent))),
+        ("unknown_outcomes", has_operations.then(|| Amount::Count(history.counts().unknown))),
+        ("stale_reads", stale_reads(history, read_back).map(Amount::Count)),
+    ];
     let mut all = BTreeMap::new();
-    all.extend(TIMES.into_iter().zip(times.map(Amount::Time)));
-    all.extend(COUNTS.into_iter().zip(counts.map(Amount::Count)));
+    all.extend(common.into_iter().filter_map(|(name, amount)| Some((name, amount?))));
     for (name, time) in &own.spans {
         all.insert(name.strip_suffix("_ms").unwrap_or(name), Amount::Time(*time));
     }

@@ -57,7 +57,14 @@ impl Incident {
 
     /// True if the outcome of a run is not enough to judge it.
     pub(crate) fn needs_observer(&self) -> bool {
-        !self.replies.is_empty() || !self.states.is_empty()
+        !self.replies.is_empty()
+            || !self.states.is_empty()
+            || self.bounds.iter().any(Bound::needs_observer)
+    }
+
+    /// True if the expectation has none of these fields.
+    pub(crate) fn is_empty(&self) -> bool {
+        self.replies.is_empty() && self.states.is_empty() && self.bounds.is_empty()
     }
 
     /// The expectations that a run does not meet.
@@ -70,7 +77,7 @@ impl Incident {
         let of = |field| move |why| Deviation { field, why };
         let replies = self.replies.iter().filter_map(|reply| reply.unmet(outcome, observed, nodes));
         let states = self.states.iter().filter_map(|value| value.unmet(observed, nodes));
-        let bounds = self.bounds.iter().filter_map(|bound| bound.unmet(outcome));
+        let bounds = self.bounds.iter().filter_map(|bound| bound.unmet(outcome, observed));
         let replies = replies.map(of("expect.replies"));
         let states = states.map(of("expect.nodes"));
         replies.chain(states).chain(bounds.map(of("expect.measurements"))).collect()

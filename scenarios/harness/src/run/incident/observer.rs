@@ -5,14 +5,13 @@
 
 use std::sync::mpsc::{Receiver, Sender, channel};
 
-use sim_engine::{
-    End, Fact, Instant, Invariant, Look, Meaning, Node, NodeId, NodeList, Reads, Violation,
-};
+use sim_engine::{End, Fact, Instant, Invariant, Look, Meaning, Node, NodeId, NodeList, Violation};
 
 /// What the observer has seen in a run.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Observed {
     pub(super) replies: Vec<CommandReply>,
+    pub(super) had_leader: bool,
     /// The state of each node at the end; `None` if it is down.
     pub(super) nodes: Vec<Option<FinalState>>,
 }
@@ -80,11 +79,9 @@ impl<N: Node> Invariant<N> for Observer {
         "observer"
     }
 
-    fn reads(&self, _: &N::Config) -> Reads {
-        Reads::FACTS
-    }
-
     fn look(&mut self, look: &Look<'_, N>) -> Result<(), Violation> {
+        self.observed.had_leader |=
+            look.memory(look.node).is_some_and(|node| node.standing().leads);
         for (_, fact) in look.facts() {
             self.note(look.at, look.node, fact.meanings());
         }
