@@ -1,8 +1,11 @@
-//! Recommends the optimized program before an unoptimized one starts a long search.
+//! Notes before a search: on the optimized program, and on what random settings do not check.
 
 use std::io::Write;
 
+use partitura::run::prepare;
+
 use super::program::optimized_command;
+use crate::scenario::Scenario;
 
 /// A search with this many runs takes an unoptimized program several seconds.
 const RUNS_MIN: u64 = 200;
@@ -23,4 +26,16 @@ pub(super) fn before_long_work() {
         // The search does not depend on the note.
         let _ignored = writeln!(anstream::stderr(), "note: {note}:\n  {command}");
     }
+}
+
+/// The note for a scenario that has expectations which `--randomize` does not check.
+pub(crate) fn on_random_settings(scenario: &Scenario) -> String {
+    let states_an_incident = |system: &&str| {
+        prepare(scenario, system, None).is_ok_and(|prepared| prepared.states_an_incident())
+    };
+    if !scenario.systems().iter().any(states_an_incident) {
+        return String::new();
+    }
+    let fields = "`expect.replies`, `expect.nodes` and `expect.measurements`";
+    format!("note: {}: {fields} are not checked with `--randomize`\n", scenario.label())
 }

@@ -108,3 +108,29 @@ fn a_sweep_checks_the_incident_in_every_seed() {
     assert!(out.contains("expected at most 99 ms") && out.contains("--seed 3"), "{out}");
     assert!(!err.contains("error"), "{err}");
 }
+
+#[test]
+fn a_measurement_that_was_not_taken_meets_no_bound() {
+    let folder = Folder::new("incident-unmeasured");
+    let crash =
+        |at| format!(r#"steps=[{{"at":"{at}","do":{{"crash":{{"node":"all\u0020nodes"}}}}}}]"#);
+    let run = |at, bound| {
+        format!(r#"raft-elect --set {} --set expect={{"measurements":{bound}}}"#, crash(at))
+    };
+    assert_result(&folder, &run("1ms", r#"{"leaderless":"0s"}"#), 1, "was not measured");
+    assert_result(&folder, &run("1ms", r#"{"unavailable":"0s"}"#), 1, "was not measured");
+    // The run goes quiet after the crash, and stays without a leader.
+    let words = run("500ms", r#"{"leaderless":"9500ms"}"#) + " --set duration=10s";
+    assert_result(&folder, &words, 0, "no leader 9500 ms");
+}
+
+#[test]
+fn set_changes_the_expectation_in_force() {
+    let folder = Folder::new("incident-set");
+    for name in ["raft-partition-two-leaders@local-reads", "lock-chaos --system setnx"] {
+        let words = format!(r#"{name} --set expect.measurements={{"messages":0}}"#);
+        assert_result(&folder, &words, 1, "expected 0");
+    }
+    let words = r#"raft-chaos --randomize --set expect.measurements={"messages":0}"#;
+    assert_result(&folder, words, 0, "are not checked with `--randomize`");
+}

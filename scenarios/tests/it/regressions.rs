@@ -158,3 +158,13 @@ fn a_run_with_more_steps_than_a_file_can_list_is_replayed() {
     let file = summary["violated"][0]["failure"].as_str().unwrap();
     assert_result(&folder, &format!("replay {file}"), 1, "violated again");
 }
+
+#[test]
+fn failure_files_in_subfolders_are_replayed() {
+    let folder = Folder::new("regressions");
+    std::fs::create_dir_all(folder.0.join("all/raft")).unwrap();
+    let words = "test raft-elect-split-vote --seeds 1 --regressions all";
+    assert_result(folder.file("all/raft/other.json", "{}"), words, 0, "no failure file to replay");
+    folder.file("all/raft/f.JSON", &stale_read().to_string());
+    assert_result(&folder, words, 1, "violated again");
+}

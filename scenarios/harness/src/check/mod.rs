@@ -21,7 +21,7 @@ use crate::file::{
 };
 use crate::run::registry::Registry;
 use rules::check;
-use set::{set, set_words};
+use set::{set, set_words_in};
 
 /// A typed scenario, checked except for the parts that depend on its protocols. [`Registry::load`]
 /// returns one.
@@ -129,11 +129,40 @@ impl Scenario {
 
     /// The scenario with changes, each `PATH=VALUE`.
     pub fn with_sets<S: AsRef<str>>(self, sets: &[S]) -> Result<Self, Problem> {
+        let owners = self.owners_of_expectations();
         let mut document = self.document;
-        for words in sets {
-            set_words(&mut document, words.as_ref())?;
+        for words in sets.iter().map(S::as_ref) {
+            let is_expectation = words.split(['.', '=']).next() == Some("expect");
+            if is_expectation {
+                owners.iter().try_for_each(|owner| set_words_in(&mut document, owner, words))?;
+            } else {
+                set_words_in(&mut document, "", words)?;
+            }
         }
-        Self::typed(self.registry, document, self.variant, self.argument)
+        let mut changed = Self::typed(self.registry, document, self.variant, self.argument)?;
+        if let Some(variant) = &mut changed.variant
+            && let Some(written) = changed.file.variants.iter().find(|own| own.name == variant.name)
+        {
+            variant.expect.clone_from(&written.expect);
+        }
+        Ok(changed)
+    }
+
+    /// The beginnings of the paths of the expectations in force: a variant or a system can have its
+    /// own.
+    fn owners_of_expectations(&self) -> Vec<String> {
+        if let Some(variant) = self.variant.as_ref().filter(|variant| variant.expect.is_some())
+            && let Some(index) = self.file.variants.iter().position(|own| own.name == variant.name)
+        {
+            return vec![format!("variants.{index}.")];
+        }
+        let systems = self.file.systems.iter().enumerate();
+        let own = systems.filter(|(_, system)| system.expect.is_some());
+        let mut owners: Vec<String> = own.map(|(index, _)| format!("systems.{index}.")).collect();
+        if owners.len() < self.file.systems.len() {
+            owners.push(String::new());
+        }
+        owners
     }
 
     /// The scenario with changed fields.

@@ -9,7 +9,12 @@ use crate::file::{Change, FIELDS};
 const SHORT: [&str; 1] = ["config"];
 
 /// Applies `PATH=VALUE`. A value that is not JSON is a string.
-pub(crate) fn set_words(document: &mut Document, words: &str) -> Result<(), Problem> {
+/// `owner` precedes the path: `variants.2.`.
+pub(crate) fn set_words_in(
+    document: &mut Document,
+    owner: &str,
+    words: &str,
+) -> Result<(), Problem> {
     let origin = format!("--set {words}");
     let Some((path, value)) = words.split_once('=').filter(|(path, _)| !path.is_empty()) else {
         return Err(Problem { origin: Some(origin), ..Problem::new("expected PATH=VALUE") }
@@ -17,7 +22,7 @@ pub(crate) fn set_words(document: &mut Document, words: &str) -> Result<(), Prob
     };
     let value = serde_json::from_str(value).unwrap_or_else(|_| Value::String(value.to_owned()));
     let change = Change { path: path.trim().to_owned(), value }.in_current_format(&document.value);
-    set(document, &change.path, &change.value, &Editor::Flag(origin))
+    set(document, &format!("{owner}{}", change.path), &change.value, &Editor::Flag(origin))
 }
 
 /// Sets the value at `path`; `editor` is the source of the change.
@@ -145,7 +150,7 @@ mod tests {
 
     fn after(words: &str) -> Result<String, String> {
         let mut document = Document::parse("f.json", TEXT).unwrap();
-        set_words(&mut document, words).map_err(|problem| problem.to_string())?;
+        set_words_in(&mut document, "", words).map_err(|problem| problem.to_string())?;
         Ok(document.value.to_string())
     }
 
@@ -175,12 +180,12 @@ mod tests {
             "nodes": [{"count": 2}]
         }"#;
         let mut document = Document::parse("f.json", text).unwrap();
-        set_words(&mut document, "nodes=7").unwrap();
+        set_words_in(&mut document, "", "nodes=7").unwrap();
         assert_eq!(document.value["nodes"][0]["count"], 7);
         assert_eq!(document.value["systems"][0]["nodes"][1]["count"], 7);
-        set_words(&mut document, "nodes=[]").unwrap();
-        set_words(&mut document, "systems.0.nodes=[]").unwrap();
-        let problem = set_words(&mut document, "nodes=7").unwrap_err();
+        set_words_in(&mut document, "", "nodes=[]").unwrap();
+        set_words_in(&mut document, "", "systems.0.nodes=[]").unwrap();
+        let problem = set_words_in(&mut document, "", "nodes=7").unwrap_err();
         assert_eq!(problem.what, "no group of nodes has a `count`");
     }
 

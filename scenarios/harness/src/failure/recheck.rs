@@ -134,8 +134,11 @@ impl Recheck {
     /// has a mutant, which must violate the invariant.
     pub fn accepted(&self) -> Option<Failure> {
         let mut accepted = Failure { accepted: Some(self.digest.clone()), ..self.recorded.clone() };
-        match self.finding {
+        match &self.finding {
             _ if accepted.mutant().is_some() => return None,
+            Finding::Nearby(run) if run.exemption.is_some() => {
+                accepted.run["expect"]["exemptions"] = json!(true);
+            }
             Finding::KnownLimit(_) => accepted.run["expect"]["exemptions"] = json!(true),
             Finding::Held | Finding::NotJudged(_) => {}
             Finding::Again(_)
@@ -167,6 +170,9 @@ impl Recheck {
         let is_searched = self.searched > 0;
         let digest = &self.digest;
         match &self.recorded.digest {
+            _ if self.is_accepted && self.recorded.accepts_limits() => {
+                Some("the known limit has been accepted".to_owned())
+            }
             _ if self.is_accepted => Some("the run has been accepted as fixed".to_owned()),
             Some(recorded) if recorded != digest => {
                 Some(format!("the run has changed: its digest is {digest}, not {recorded}"))
@@ -207,6 +213,9 @@ impl Recheck {
                 format!("`{name}` is undecided: the budget was used up")
             }
             Finding::NotJudged(_) => format!("`{name}` was not exercised: no run judged it"),
+            Finding::Held if self.recorded.accepts_limits() => {
+                format!("`{name}` is violated in no run, known limits apart")
+            }
             Finding::Held => format!("`{name}` is no longer violated"),
         }
     }

@@ -1,11 +1,13 @@
 //! Failure files as regression tests.
 
-use std::path::{Path, PathBuf};
+use std::collections::BTreeSet;
+use std::path::Path;
 
 use reports::sweep::{Judgment, Replayed};
 
 use super::{Failure, Finding, Recheck, recheck};
 use crate::document::Problem;
+use crate::file::is_failure_file;
 use crate::output::command;
 use crate::run::Registry;
 use crate::sweep::Workers;
@@ -17,14 +19,30 @@ pub struct Regression {
     pub recheck: Recheck,
 }
 
-/// The paths of the failure files in a folder, sorted.
+/// The paths of the JSON files in a folder and of the failure files in its subfolders, sorted.
 pub fn failure_files(folder: &Path) -> Result<Vec<String>, Problem> {
-    let entries = std::fs::read_dir(folder)
-        .map_err(|error| Problem::new(format!("cannot read `{}`: {error}", folder.display())))?;
-    let mut files: Vec<PathBuf> = entries.flatten().map(|entry| entry.path()).collect();
-    files.retain(|path| path.extension().is_some_and(|end| end == "json"));
-    files.sort_unstable();
+    let mut files = BTreeSet::new();
+    let mut folders = vec![folder.to_owned()];
+    while let Some(current) = folders.pop() {
+        let unreadable =
+            |error| Problem::new(format!("cannot read `{}`: {error}", current.display()));
+        for entry in std::fs::read_dir(&current).map_err(unreadable)?.flatten() {
+            let path = entry.path();
+            // Links to folders are not followed: they can form a cycle.
+            if entry.file_type().is_ok_and(|kind| kind.is_dir()) {
+                folders.push(path);
+            } else if path.extension().is_some_and(|end| end.eq_ignore_ascii_case("json"))
+                && (current == folder || is_failure(&path))
+            {
+                files.insert(path);
+            }
+        }
+    }
     Ok(files.iter().map(|file| file.display().to_string()).collect())
+}
+
+fn is_failure(path: &Path) -> bool {
+    std::fs::read_to_string(path).is_ok_and(|text| is_failure_file(&text))
 }
 
 /// Replays a failure file. One with a mutant must violate its invariant again, in its own run or a

@@ -96,6 +96,9 @@ impl Plan<'_> {
         let (sweeps, suffix, is_whole) =
             (sweeps(self)?, self.limits.suffix(), self.limits.is_whole());
         advice::before_runs(seed_count(&sweeps));
+        for case in self.cases.iter().filter(|case| case.randomizes) {
+            mishaps.note(&advice::on_random_settings(&case.scenario));
+        }
         let (workers, bar) = (Workers::new(self.limits.jobs), progress(&sweeps));
         let mut records = folder.and_then(|folder| {
             let removed = remove_results(folder, &suffix);

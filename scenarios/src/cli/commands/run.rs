@@ -98,7 +98,10 @@ pub(super) fn answer_for(scenario: &Scenario, arguments: &RunArguments) -> Resul
     {
         return if code == UNMET { Ok(unwritten(&reports, &problem)) } else { Err(problem) };
     }
-    let notes = drawn(&systems) + &notes(&reports, arguments) + too_long;
+    let mut notes = drawn(&systems) + &notes(&reports, arguments) + too_long;
+    if arguments.randomize {
+        notes += &crate::cli::advice::on_random_settings(scenario);
+    }
     Ok(Answer { out, notes, code })
 }
 

@@ -66,6 +66,9 @@ pub(crate) fn answer(arguments: &TestArguments) -> Result<Answer, Problem> {
     let summaries = plan.run(folder.as_deref(), &baseline, &mut mishaps)?;
     let located = locate_failures(&summaries, folder.as_slice());
     let notes = printing.report_to_ci(&located, &mut mishaps);
+    if let Some(folder) = arguments.regressions.as_ref().filter(|_| replayed.is_empty()) {
+        mishaps.note(&format!("note: `{}` has no failure file to replay\n", folder.display()));
+    }
     if skipped > 0 {
         mishaps.note(&format!("{skipped} skipped as slow; `--slow` runs them\n"));
     }
