@@ -2,6 +2,7 @@
 
 mod cluster;
 mod consensus;
+mod judged;
 mod leases;
 mod redis;
 mod stores;
