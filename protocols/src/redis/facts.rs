@@ -348,6 +348,18 @@ fn id_change(cause: &str) -> &'static str {
     }
 }
 
+impl Fact {
+    /// Returns `true` for the reply of a server to an administrator, unless it refuses the command.
+    pub(super) const fn is_reply(&self) -> bool {
+        matches!(
+            self,
+            Self::Reply { .. }
+                | Self::ClientReply { .. }
+                | Self::Cluster(ClusterFact::Reply { .. })
+        )
+    }
+}
+
 /// The meaning of `COMMAND => REPLY`, the notation of recordings.
 fn replies(text: &str) -> Vec<Meaning> {
     let parts = text.split_once(" => ").into_iter();

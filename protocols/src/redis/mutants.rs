@@ -3,6 +3,8 @@
 
 use sim_engine::{Mutant, MutantClass, MutantInfo};
 
+/// A master restarts without the keys of its snapshot. Only Sentinel lists this one.
+pub(super) const EMPTY_RESTART: Mutant = Mutant("empty-restart");
 /// A master ignores up to which offset it shares the history of its second ID.
 pub const IGNORE_SECOND_OFFSET: Mutant = Mutant("ignore-second-offset");
 /// A master does not continue a stream of which the replica lacks nothing.

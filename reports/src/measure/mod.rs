@@ -158,8 +158,8 @@ pub fn lost_writes(history: &History, read_back: Option<Instant>) -> Option<u64>
     read_back.and_then(|_| reads::lost(workload, checks)).map(|lost| count(lost.iter()))
 }
 
-/// Returns [`Measured::stale_reads`], which needs no trace; `None` unless there are reads and all of
-/// them can be judged.
+/// Returns [`Measured::stale_reads`], which needs no trace; `None` unless there are reads and all
+/// of them can be judged.
 pub fn stale_reads(history: &History, read_back: Option<Instant>) -> Option<u64> {
     let reads = reads::staleness(Parts::of(history, read_back).workload);
     (reads.judged > 0 && reads.skipped == 0).then_some(reads.stale)

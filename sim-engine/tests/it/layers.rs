@@ -17,8 +17,8 @@ const LAYERS: [(&str, &str); 6] = [
     ),
     (
         "protocols/src",
-        "kit vec_map echo raft atomic_commit multi_raft paxos quorum quorum_primary dynamo zab \
-         redis primary_backup lease locks sharding chord gossip compiled",
+        "kit vec_map time_bounds echo raft atomic_commit multi_raft paxos quorum quorum_primary \
+         dynamo zab redis primary_backup lease locks sharding chord gossip compiled",
     ),
     (
         "reports/src",
@@ -38,8 +38,8 @@ const LAYERS: [(&str, &str); 6] = [
 ];
 
 /// The same within a protocol; where it has a part, this is its place.
-const PARTS: &str = "map config random mutants state admin roles directory topics message \
-                     durable events facts resolution group standing node server sentinel \
+const PARTS: &str = "map config random mutants state operation admin roles directory topics \
+                     message durable events facts resolution group standing node server sentinel \
                      participant coordinator client sentinel/client router invariants \
                      sentinel/invariants view details recorded nodes script \
                      sentinel/recorded sentinel/protocol cluster deprecated";

@@ -10,7 +10,6 @@ use super::holder::{Cause, Holder};
 use super::losses::{Loss, Write, last_of_keys, violation};
 use super::{server, slot, stepped};
 use crate::redis::RedisNode;
-use crate::redis::cluster::ClusterFact;
 use crate::redis::config::RedisConfig;
 use crate::redis::facts::Fact;
 use crate::redis::message::Message;
@@ -251,11 +250,7 @@ impl AcknowledgedWrites {
                 link,
                 message: Message::Reply { number, reply: reply @ (Reply::Ok | Reply::Number(_)) },
             } => (link.peer, *number, reply),
-            Effect::Emit(
-                Fact::Reply { .. }
-                | Fact::ClientReply { .. }
-                | Fact::Cluster(ClusterFact::Reply { .. }),
-            ) => {
+            Effect::Emit(fact) if fact.is_reply() => {
                 self.confirm_to_administrator(look, released);
                 return None;
             }

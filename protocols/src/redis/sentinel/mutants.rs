@@ -49,7 +49,7 @@ pub const ODOWN_FOR_REPLICAS: Mutant = Mutant("odown-for-replicas");
 /// A Sentinel that is listed twice has two votes.
 pub const COUNT_TWICE: Mutant = Mutant("count-twice");
 /// A master restarts without the keys of its snapshot.
-pub const EMPTY_RESTART: Mutant = Mutant("empty-restart");
+pub const EMPTY_RESTART: Mutant = crate::redis::mutants::EMPTY_RESTART;
 /// A leader announces the new master in the old configuration epoch.
 pub const EQUAL_CONFIG_EPOCHS: Mutant = Mutant("equal-config-epochs");
 /// `SENTINEL RESET` keeps the other Sentinels.

@@ -244,10 +244,12 @@ mod tests {
             let size = small.size();
             assert!(size.steps <= 5 && size.steps < failure.size().steps, "{text}");
             assert!(size.operations < failure.size().operations, "{text}");
-            assert!(small.find_violation().unwrap().is_some());
+            let at = small.find_violation().unwrap().unwrap().at;
             for run in without_one(&small.run) {
                 let smaller = Failure { run, ..small.clone() };
-                assert!(find_violation(&smaller).is_none(), "{}\n{text}", smaller.text());
+                // The time after the violation is added to the minimized run.
+                let is_in_time = find_violation(&smaller).is_some_and(|other| other.at <= at);
+                assert!(!is_in_time, "{}\n{text}", smaller.text());
             }
             let again = Failure::parse(&fake::registry(), "again.json", &text).unwrap();
             assert_eq!(
