@@ -8,7 +8,15 @@ use crate::locks::state::{Owner, Request};
 use crate::vec_map::VecMap;
 
 /// Redis rounds both the time and the time to live down to milliseconds.
-const PRECISION: Duration = Duration::millis(2);
+pub(super) const PRECISION: Duration = Duration::millis(2);
+
+/// The true time that a timer takes if it is set on a clock with this drift.
+pub(super) fn true_length(length: Duration, drift_ppm: i32) -> Duration {
+    const MILLION: i128 = 1_000_000;
+    let rate = (MILLION + i128::from(drift_ppm)).max(1);
+    let nanos = i128::from(length.as_nanos()) * MILLION / rate;
+    Duration::nanos(u64::try_from(nanos).unwrap_or(u64::MAX))
+}
 
 /// A request that creates or extends the lock at one server.
 #[derive(Clone, Copy, Debug)]
@@ -32,6 +40,8 @@ pub(super) struct Claim {
     requested: VecMap<NodeId, Grant>,
     /// The latest request that each server has granted.
     pub(super) granted: VecMap<NodeId, Grant>,
+    /// The latest true time at which a timer for the end of each server's grant expires.
+    timers: VecMap<NodeId, Instant>,
 }
 
 impl Claim {
@@ -49,6 +59,15 @@ impl Claim {
         let differs = |grant: &Grant| client.monotonic.since(grant.clock) != now.since(grant.sent);
         self.granted.values().any(differs)
     }
+
+    /// A timer keeps the rate that the clock has when it is set.
+    fn note_timer(&mut self, client: Machine, now: Instant) {
+        for (server, grant) in self.granted.iter().filter(|(_, it)| it.until != Instant::NEVER) {
+            let left = grant.until.since(client.monotonic.min(grant.until));
+            let expiry = self.timers.entry(*server).or_default();
+            *expiry = (*expiry).max(now + true_length(left, client.drift_ppm));
+        }
+    }
 }
 
 #[derive(Debug, Default)]
@@ -62,8 +81,26 @@ impl Claims {
     /// Returns `true` if too few grants of a client are valid on its own clock.
     pub(super) fn is_overdue(&self, client: NodeId, look: &Look<'_>) -> bool {
         let valid = self.of(client).map_or(0, |it| it.valid_grants(look.machine(client)));
-        let masters = || look.node_list().iter().filter(|(_, node)| node.role.is_master()).count();
-        valid == 0 || look.config().design == Design::Redlock && 2 * valid <= masters()
+        are_too_few(valid, look)
+    }
+
+    /// Returns `true` if the timer for the end of the lock must have expired before this true time.
+    pub(super) fn was_due_before(&self, client: NodeId, at: Instant, look: &Look<'_>) -> bool {
+        let running = |claim: &Claim| claim.timers.values().filter(|expiry| at <= **expiry).count();
+        are_too_few(self.of(client).map_or(0, running), look)
+    }
+
+    /// Returns `true` if the timer of a client can still run because its clock has changed its rate.
+    pub(super) fn is_timer_late(&self, client: NodeId, look: &Look<'_>) -> bool {
+        self.of(client).is_some_and(|claim| claim.has_drifted(look.machine(client), look.at))
+            && !self.was_due_before(client, look.at, look)
+    }
+
+    /// A client sets its timer when it acquires the lock, which can be later than the grants.
+    pub(super) fn note_acquisition(&mut self, look: &Look<'_>) {
+        if let Some(claim) = self.0.get_mut(&look.node) {
+            claim.note_timer(look.machine(look.node), look.at);
+        }
     }
 
     /// A restarted client numbers its requests from the beginning.
@@ -83,8 +120,9 @@ impl Claims {
             if let (Request::Create(_), Some(owner)) = (asked.request, asked.owner)
                 && self.of(look.node).is_none_or(|claim| claim.attempt < number)
             {
-                let (requested, granted) = Default::default();
-                self.0.insert(look.node, Claim { attempt: number, owner, requested, granted });
+                let (requested, granted, timers) = Default::default();
+                let claim = Claim { attempt: number, owner, requested, granted, timers };
+                self.0.insert(look.node, claim);
             }
             // A request of an earlier attempt can have waited for its link.
             let claim = self.0.get_mut(&look.node).filter(|claim| claim.attempt <= number);
@@ -102,6 +140,12 @@ impl Claims {
             && delivery.message.grants(request.number, claim.owner)
         {
             claim.granted.insert(delivery.from, *request);
+            claim.note_timer(delivery.machine(delivery.to), delivery.at);
         }
     }
+}
+
+fn are_too_few(grants: usize, look: &Look<'_>) -> bool {
+    let masters = || look.node_list().iter().filter(|(_, node)| node.role.is_master()).count();
+    grants == 0 || look.config().design == Design::Redlock && 2 * grants <= masters()
 }

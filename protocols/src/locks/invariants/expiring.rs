@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 
 use sim_engine::{Moment, NodeId};
 
-use super::claims::Claims;
+use super::claims::{Claims, PRECISION};
 use super::keys::{Keys, Removal};
 use super::limits::{CLOCK, FAILOVER, IGNORED_END, NO_OWNER_CHECK, PAUSE, RESTART};
 use super::{Delivery, Look};
@@ -18,6 +18,8 @@ pub(super) struct ExpiringLocks {
     keys: Keys,
     /// The holders that could have noticed the end of their grants.
     negligent: BTreeSet<NodeId>,
+    /// The holders whose timers were late because their clocks had changed their rates.
+    misled: BTreeSet<NodeId>,
 }
 
 impl ExpiringLocks {
@@ -36,7 +38,9 @@ impl ExpiringLocks {
 
     /// Notes whether a client acquires the lock with grants that have ended.
     pub(super) fn note_acquisition(&mut self, look: &Look<'_>) {
+        self.claims.note_acquisition(look);
         self.negligent.remove(&look.node);
+        self.misled.remove(&look.node);
         if self.claims.is_overdue(look.node, look) {
             self.negligent.insert(look.node);
         }
@@ -44,7 +48,12 @@ impl ExpiringLocks {
 
     /// Notes whether a holder runs after its grants have ended: a later pause does not excuse it.
     pub(super) fn note_holder(&mut self, holder: NodeId, look: &Look<'_>) {
-        if self.claims.is_overdue(holder, look) && !look.machine(holder).was_stalled(look.at) {
+        if !self.claims.is_overdue(holder, look) || look.machine(holder).was_stalled(look.at) {
+            return;
+        }
+        if self.claims.is_timer_late(holder, look) {
+            self.misled.insert(holder);
+        } else {
             self.negligent.insert(holder);
         }
     }
@@ -62,11 +71,10 @@ impl ExpiringLocks {
         if !look.config().stops_when_lost {
             return Some(IGNORED_END);
         }
-        if !self.negligent.contains(&holder) {
-            return Some(PAUSE);
+        if self.negligent.contains(&holder) {
+            return None;
         }
-        // A timer keeps the rate that the clock had when it was set.
-        self.claims.of(holder)?.has_drifted(look.machine(holder), look.at).then_some(CLOCK)
+        Some(if self.misled.contains(&holder) { CLOCK } else { PAUSE })
     }
 
     /// Each server with valid grants for both holders must have had a cause to lose a key.
@@ -100,9 +108,22 @@ impl ExpiringLocks {
         match self.keys.removal(server, holder, claim.owner)? {
             Removal::Deleted => config.deletes_blindly().then_some(NO_OWNER_CHECK),
             Removal::Replaced => (config.design == Design::Replicated).then_some(FAILOVER),
-            Removal::Crashed if config.design == Design::Database => None,
-            Removal::Crashed if config.restart_delay < config.longest_ttl() => Some(RESTART),
-            Removal::Crashed | Removal::Expired => has_wrong_clock.then_some(CLOCK),
+            Removal::Crashed(_) if config.design == Design::Database => None,
+            Removal::Crashed(_) if config.restart_delay < config.longest_ttl() => Some(RESTART),
+            // The grant is still valid for the holder. The clocks explain that only if the whole
+            // delay or time to live has passed for the server since the request.
+            Removal::Crashed(clock) => {
+                let waited = look.machine(server).monotonic.since(clock);
+                (has_wrong_clock && waited >= config.restart_delay).then_some(CLOCK)
+            }
+            Removal::Expired(lifetime) => {
+                let ttl =
+                    config.renewals().map_or(config.ttl, |renewals| renewals.ttl.min(config.ttl));
+                let is_whole = lifetime.is_none_or(|lifetime| {
+                    requested <= lifetime.began && ttl <= lifetime.shown + PRECISION
+                });
+                (has_wrong_clock && is_whole).then_some(CLOCK)
+            }
         }
     }
 }

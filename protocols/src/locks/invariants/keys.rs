@@ -1,6 +1,6 @@
 //! How the key or the row of each client has left each server.
 
-use sim_engine::NodeId;
+use sim_engine::{Duration, Instant, NodeId};
 
 use super::{Delivery, Look, server};
 use crate::locks::durable::LockRow;
@@ -13,17 +13,36 @@ use crate::vec_map::VecMap;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Removal {
     /// The time of day of the server has passed its expiry.
-    Expired,
+    /// The lifetime is unknown if no command has set the expiry at this server.
+    Expired(Option<Lifetime>),
     /// The command of a client has deleted it.
     Deleted,
-    /// The server has crashed.
-    Crashed,
+    /// The server has crashed at this time of its monotonic clock.
+    Crashed(Instant),
     /// The data of a master has replaced it.
     Replaced,
 }
 
+/// The time since a command last changed a key.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) struct Lifetime {
+    /// The true time of the command.
+    pub(super) began: Instant,
+    /// How far the time of day of the server has advanced.
+    pub(super) shown: Duration,
+}
+
+/// When a command changed a key.
+#[derive(Clone, Copy, Debug)]
+struct Change {
+    at: Instant,
+    time_of_day: Instant,
+}
+
 #[derive(Debug, Default)]
 pub(super) struct Keys {
+    /// The last change of each server's key, if a command made it.
+    changes: VecMap<NodeId, Option<Change>>,
     /// The key of each server after its latest step.
     stored: VecMap<NodeId, Option<StoredKey>>,
     /// By server and client, the first removal since a command of that client changed the key.
@@ -67,7 +86,8 @@ impl Keys {
             && let Some(Command { client, asked, .. }) = command
             && let (Request::Create(_), Some(owner)) = (asked.request, asked.owner)
         {
-            self.removed.insert((id, client), (owner, Removal::Crashed));
+            let how = Removal::Crashed(look.machine(id).monotonic);
+            self.removed.insert((id, client), (owner, how));
         }
         let on_disk = || look.durable(id).row.map(LockRow::key);
         let new = server(look.memory(id)).map_or_else(on_disk, Server::key);
@@ -75,11 +95,14 @@ impl Keys {
         if old == new {
             return;
         }
+        let change =
+            command.map(|_| Change { at: look.at, time_of_day: look.machine(id).time_of_day });
+        let previous = std::mem::replace(self.changes.entry(id).or_default(), change);
         if let Some(old) = old
             && new.is_none_or(|new| (new.client, new.owner) != (old.client, old.owner))
             && self.removal(id, old.client, old.owner).is_none()
         {
-            let how = removal(old, command.map(|command| command.asked.request), look);
+            let how = removal(old, previous, command.map(|command| command.asked.request), look);
             self.removed.insert((id, old.client), (old.owner, how));
         }
         if let Some(command) = command
@@ -90,12 +113,21 @@ impl Keys {
     }
 }
 
-fn removal(key: StoredKey, request: Option<Request>, look: &Look<'_>) -> Removal {
+fn removal(
+    key: StoredKey,
+    change: Option<Change>,
+    request: Option<Request>,
+    look: &Look<'_>,
+) -> Removal {
+    let machine = look.machine(look.node);
     // A step that a crash interrupts has no memory either.
     if look.memory(look.node).is_none() {
-        Removal::Crashed
-    } else if key.expires.is_some_and(|at| at <= look.machine(look.node).time_of_day) {
-        Removal::Expired
+        Removal::Crashed(machine.monotonic)
+    } else if key.expires.is_some_and(|at| at <= machine.time_of_day) {
+        Removal::Expired(change.map(|change| Lifetime {
+            began: change.at,
+            shown: machine.time_of_day.since(change.time_of_day),
+        }))
     } else if matches!(request, Some(Request::Delete | Request::DeleteOwn)) {
         Removal::Deleted
     } else {

@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use sim_engine::{Duration, Instant, Moment, NodeId};
 
+use super::claims::true_length;
 use super::limits::{IGNORED_END, LATE_EXPIRY};
 use super::{Delivery, Look};
 use crate::locks::facts::Fact;
@@ -32,6 +33,8 @@ struct Connection {
     session: Session,
     /// The true time of the last message that the client has received.
     heard: Instant,
+    /// The drift of its clock at that time. The timer for the next message keeps this rate.
+    drift_ppm: i32,
 }
 
 impl Sessions {
@@ -40,11 +43,14 @@ impl Sessions {
         let Delivery { from, to, at, .. } = *delivery;
         if let Some(connection) = self.connections.get_mut(&to) {
             connection.heard = at;
+            connection.drift_ppm = delivery.machine(to).drift_ppm;
         }
         let alive = match message {
             zab::Message::Connected { session: Some(session) } => {
-                self.connections
-                    .insert(to, Connection { server: from, session: *session, heard: at });
+                let drift_ppm = delivery.machine(to).drift_ppm;
+                let connection =
+                    Connection { server: from, session: *session, heard: at, drift_ppm };
+                self.connections.insert(to, connection);
                 return;
             }
             zab::Message::PingReply { sessions } => sessions.as_slice(),
@@ -97,11 +103,9 @@ impl Sessions {
         }
         // A client gives up a server that is silent for two thirds of the timeout.
         let patience = Duration::nanos(look.config().session_timeout().as_nanos() / 3 * 2);
-        let heard = self.connections.get(&holder)?.heard;
-        let machine = look.machine(holder);
-        let is_unaware = look.at.since(heard) <= patience
-            || machine.was_stalled(look.at)
-            || machine.had_clock_fault(heard);
+        let Connection { heard, drift_ppm, .. } = *self.connections.get(&holder)?;
+        let is_unaware = look.at.since(heard) <= true_length(patience, drift_ppm)
+            || look.machine(holder).was_stalled(look.at);
         is_unaware.then_some(LATE_EXPIRY)
     }
 }

@@ -75,6 +75,18 @@ fn a_fault_that_is_not_the_cause_excuses_no_second_holder() {
 }
 
 #[test]
+fn a_small_drift_or_stall_does_not_excuse_a_holder_that_is_seconds_late() {
+    let late = "lock-redlock-faults@slow-master-ignored --set steps.2=";
+    let drift = r#"{"at":"0s","do":{"clock-drift":{"node":"c1","ppm":1}}}"#;
+    let stall = r#"{"at":"0s","do":{"slow-cpu":{"node":"c1","takes":"1us"}}}"#;
+    assert_no_limits(&[
+        (&format!("{late}{drift}"), "mutual-exclusion"),
+        (&format!("{late}{drift}"), "lock-validity"),
+        (&format!("{late}{stall}"), "lock-validity"),
+    ]);
+}
+
+#[test]
 fn bugs_of_locks_are_no_known_limits() {
     assert_no_limits(&[
         ("lock-expiry-deletes-others@script --mutant lock-blind-del", "mutual-exclusion"),
