@@ -90,7 +90,7 @@ impl Claims {
         are_too_few(self.of(client).map_or(0, running), look)
     }
 
-    /// Returns `true` if the timer of a client can still run because its clock has changed its rate.
+    /// Returns `true` if the timer of a client can still run at an earlier rate of its clock.
     pub(super) fn is_timer_late(&self, client: NodeId, look: &Look<'_>) -> bool {
         self.of(client).is_some_and(|claim| claim.has_drifted(look.machine(client), look.at))
             && !self.was_due_before(client, look.at, look)

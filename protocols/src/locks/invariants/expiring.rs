@@ -119,8 +119,10 @@ impl ExpiringLocks {
             Removal::Expired(lifetime) => {
                 let ttl =
                     config.renewals().map_or(config.ttl, |renewals| renewals.ttl.min(config.ttl));
+                // The `EXPIRE` after a `SETNX` is also granted for the key of the next client.
+                let is_blind = config.design == Design::SetnxExpire;
                 let is_whole = lifetime.is_none_or(|lifetime| {
-                    requested <= lifetime.began && ttl <= lifetime.shown + PRECISION
+                    (is_blind || requested <= lifetime.began) && ttl <= lifetime.shown + PRECISION
                 });
                 (has_wrong_clock && is_whole).then_some(CLOCK)
             }

@@ -104,7 +104,7 @@ impl Sessions {
         // A client gives up a server that is silent for two thirds of the timeout.
         let patience = Duration::nanos(look.config().session_timeout().as_nanos() / 3 * 2);
         let Connection { heard, drift_ppm, .. } = *self.connections.get(&holder)?;
-        let is_unaware = look.at.since(heard) <= true_length(patience, drift_ppm)
+        let is_unaware = look.at.since(heard) <= true_length(patience, drift_ppm.min(0))
             || look.machine(holder).was_stalled(look.at);
         is_unaware.then_some(LATE_EXPIRY)
     }

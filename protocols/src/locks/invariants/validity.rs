@@ -36,7 +36,7 @@ struct Holder {
 impl LockValidity {
     /// Checks a step of a holder. Its timer is late after a stall or a change of its clock's rate.
     fn check(&mut self, holder: Holder, look: &Look<'_>) -> Result<(), Violation> {
-        // A stalled client processes its inputs in order: an earlier timer precedes that of its work.
+        // A stalled client keeps the order of its inputs: earlier timers precede its work.
         let has_passed_timer =
             || ends_work(look) && self.claims.was_due_before(look.node, holder.work_ends, look);
         let is_behind = look.machine(look.node).was_stalled(look.at) && !has_passed_timer();
