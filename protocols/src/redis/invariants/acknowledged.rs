@@ -9,19 +9,20 @@ use super::histories::{Histories, Version};
 use super::holder::{Cause, Holder};
 use super::losses::{Loss, Write, last_of_keys, violation};
 use super::{server, slot, stepped};
-use crate::redis::RedisNode;
 use crate::redis::config::RedisConfig;
 use crate::redis::facts::Fact;
 use crate::redis::message::Message;
 use crate::redis::server::{Replica, Server};
 use crate::redis::state::{Command, Entry, ReplicaState, Reply};
+use crate::redis::{MasterLink, RedisNode};
 use crate::vec_map::VecMap;
 
 /// Every write that a client or an administrator saw succeed is in the history of a running server
 /// at the end, and no master drops it from its keys without a command.
 ///
 /// A loss is a known limit if the master sent the write to its connected replicas, and each server
-/// that had it failed or received a snapshot without it.
+/// that had it failed or received a snapshot without it. A `FAILOVER` without `FORCE` is never the
+/// first to lose one.
 #[derive(Clone, Debug, Default)]
 pub struct AcknowledgedWrites {
     histories: Histories,
@@ -45,6 +46,8 @@ struct Sessions {
     unconfirmed: Vec<usize>,
     /// The last time that it gave up writes.
     loss: Option<Loss>,
+    /// The master that it follows since a `FAILOVER` without `FORCE`, until the link is up.
+    successor: Option<NodeId>,
 }
 
 #[derive(Clone, Debug)]
@@ -169,6 +172,10 @@ impl AcknowledgedWrites {
         if let Some(cause) = holder.observe(look, server, &mut self.histories) {
             self.give_up(look.node, before, cause);
         }
+        let successor = &mut slot(&mut self.sessions, look.node).successor;
+        let awaited = server.master().filter(|link| !link.is_up()).map(MasterLink::node);
+        *successor =
+            awaited.filter(|_| awaited == *successor || server.is_in_coordinated_failover());
         self.on_administrator(look, server);
         for released in look.released {
             let version = |holder: &mut Holder| holder.version_after(released.cause);
@@ -201,8 +208,12 @@ impl AcknowledgedWrites {
         let before = self.histories.lineage(before);
         let after = self.histories.lineage(slot(&mut self.holders, server).version);
         let loss = Loss { server, cause };
+        let successor = slot(&mut self.sessions, server).successor;
+        let is_handover = successor.is_some_and(|master| cause == Cause::Snapshot(master));
         for write in &mut self.writes {
             if before.contains(write.version) && !after.contains(write.version) {
+                // The successor has confirmed the whole stream, so it must have lost it first.
+                write.is_left_behind |= is_handover && write.loss.is_none();
                 write.lose(loss);
             }
         }
@@ -221,6 +232,7 @@ impl AcknowledgedWrites {
             at: look.at,
             is_acknowledged: false,
             withheld_by: None,
+            is_left_behind: false,
             loss: None,
         });
         self.writes.len() - 1

@@ -31,6 +31,8 @@ pub(super) struct Write {
     pub(super) is_acknowledged: bool,
     /// The master, if it has replied without sending the write to a replica that was connected.
     pub(super) withheld_by: Option<NodeId>,
+    /// Whether a `FAILOVER` without `FORCE` has handed over to a server that never had it.
+    pub(super) is_left_behind: bool,
     /// The last server that gave it up, or the first one that did so as Redis never does.
     pub(super) loss: Option<Loss>,
 }
@@ -63,7 +65,7 @@ impl Write {
     /// The known limit of Redis by which the write is lost, if there is one.
     fn exemption(&self) -> Option<&'static str> {
         match self.loss?.cause {
-            _ if self.withheld_by.is_some() => None,
+            _ if self.withheld_by.is_some() || self.is_left_behind => None,
             Cause::Failure => Some(FAILURE),
             Cause::Snapshot(_) => Some(SNAPSHOT),
             Cause::Other => None,

@@ -4,6 +4,7 @@ use std::fmt::Display;
 
 use sim_engine::{Key, LinkId, Scale};
 
+use super::failover::FAILING_OVER;
 use super::{Caller, Server};
 use crate::redis::admin::{Admin, Series};
 use crate::redis::facts::Fact;
@@ -34,6 +35,9 @@ impl Server {
             found.ok_or(Refusal::UnknownHost)
         };
         match admin {
+            Admin::Replicaof { .. } | Admin::ReplicaofNoOne {} if self.failover.is_some() => {
+                return Err(FAILING_OVER);
+            }
             Admin::Replicaof { master, rewrite } => {
                 let master = find(master)?;
                 self.follow(cx, master, out);

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use sim_engine::{Duration, Key, LinkId};
 
 use super::administration::report;
+use super::failover::FAILING_OVER;
 use super::{Replica, Server};
 use crate::redis::facts::Fact;
 use crate::redis::message::Message;
@@ -146,6 +147,7 @@ impl Server {
             }
             Command::CompareAndDelete(key, old) => self.replace(cx, (*key, *old), None, out),
             Command::Transaction(commands) => self.transaction(cx, caller, commands, out),
+            Command::ReplicaOf(_) if self.failover.is_some() => Reply::Error(FAILING_OVER),
             Command::ReplicaOf(Some(master)) => {
                 self.follow(cx, *master, out);
                 Reply::Ok

@@ -8,6 +8,10 @@ use crate::redis::message::Message;
 use crate::redis::state::{Command, Refusal};
 use crate::redis::{Cx, Out};
 
+/// The reply to `REPLICAOF` during a failover (`replicaofCommand`).
+pub(super) const FAILING_OVER: Refusal =
+    Refusal::NoFailover("ERR REPLICAOF not allowed while failing over.");
+
 /// A failover under way.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) struct Failover {
@@ -50,6 +54,11 @@ impl Server {
             return Ok(());
         };
         Err(Refusal::NoFailover(why))
+    }
+
+    /// Returns `true` during a failover without `FORCE`.
+    pub(in crate::redis) fn is_in_coordinated_failover(&self) -> bool {
+        self.failover.as_ref().is_some_and(|failover| !failover.is_forced)
     }
 
     /// Hands over if a replica has the whole stream, or if the time is over.

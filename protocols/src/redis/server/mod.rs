@@ -123,10 +123,12 @@ impl Server {
             Message::Ping => out.transmit(link, Message::Pong),
             Message::ReplConf => out.transmit(link, Message::Ok),
             Message::Psync { next, is_failover } => {
-                if is_failover {
-                    self.take_over(cx, next, out);
+                if is_failover && !self.take_over(cx, next, out) {
+                    // Any error aborts the failover (`syncCommand`, `syncWithMaster`).
+                    out.transmit(link, Message::TryLater);
+                } else {
+                    self.on_psync(cx, link.peer, next, out);
                 }
-                self.on_psync(cx, link.peer, next, out);
             }
             Message::Pong
             | Message::Ok

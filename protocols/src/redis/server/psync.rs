@@ -67,13 +67,21 @@ impl Server {
         }
     }
 
-    /// A master hands over: if both have the same history, this replica becomes a master.
-    pub(super) fn take_over(&mut self, cx: &mut Cx<'_>, next: Option<Position>, out: &mut Out) {
+    /// A master hands over: if both have the same history, this replica becomes a master. Returns
+    /// whether it did.
+    pub(super) fn take_over(
+        &mut self,
+        cx: &mut Cx<'_>,
+        next: Option<Position>,
+        out: &mut Out,
+    ) -> bool {
         let replid = self.position.id;
-        if self.master.is_some() && next.is_some_and(|next| next.id == replid) {
+        let is_successor = self.master.is_some() && next.is_some_and(|next| next.id == replid);
+        if is_successor {
             out.emit(Fact::FailoverRequestReceived { replid });
             self.promote(cx, out);
         }
+        is_successor
     }
 
     fn resume_replica(

@@ -156,6 +156,8 @@ pub(super) struct OneOwnerPerEpoch {
     ballots: Ballots,
     /// The epoch on the disk of each master.
     epochs: Vec<Option<u32>>,
+    /// The `currentEpoch` on the disk of each replica.
+    replica_epochs: Vec<Option<u32>>,
     /// The epochs that masters took without votes, with the limit of Redis that allows it.
     unelected: VecMap<(NodeId, u32), &'static str>,
     exercised: u64,
@@ -168,7 +170,7 @@ impl OneOwnerPerEpoch {
         "a new master claims no slot that another master claims with the same epoch",
     );
 
-    /// Notes the epochs that a node takes while it is a master. Only its disk shows all of them: a
+    /// Notes the epochs that a node takes without an election. Only its disk shows all of them: a
     /// crash can discard the fact.
     fn note_unelected(&mut self, look: &Step<'_>) {
         for file in files(look) {
@@ -178,6 +180,14 @@ impl OneOwnerPerEpoch {
                 && before < epoch
             {
                 self.unelected.insert((look.node, epoch), UNELECTED_EPOCH);
+            }
+            // A candidate saves the epoch before it asks for votes; `TAKEOVER` with the promotion.
+            let current = epoch.is_none().then_some(file.current_epoch);
+            let as_replica = std::mem::replace(slot(&mut self.replica_epochs, look.node), current);
+            if let Some((known, epoch)) = as_replica.zip(epoch)
+                && known < epoch
+            {
+                self.unelected.insert((look.node, epoch), BUMPED_EPOCH);
             }
         }
     }
@@ -250,12 +260,11 @@ impl Invariant<RedisNode> for OneOwnerPerEpoch {
                     self.unelected.insert((look.node, *epoch), BUMPED_EPOCH);
                     continue;
                 }
-                Cluster(
-                    ElectionWon { .. }
-                    | EpochCollision { .. }
-                    | Takeover { .. }
-                    | ImportClosed { .. },
-                ) => {}
+                // The winner of an election has no right to another epoch than that of its votes.
+                Cluster(ElectionWon { epoch, .. }) => {
+                    self.unelected.remove(&(look.node, *epoch));
+                }
+                Cluster(EpochCollision { .. } | Takeover { .. } | ImportClosed { .. }) => {}
                 _ => continue,
             }
             self.exercised += 1;

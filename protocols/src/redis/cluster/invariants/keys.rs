@@ -21,6 +21,8 @@ const PREVIOUS_SHARD: &str = "a replica can be promoted before it has replaced t
                               previous master (Redis, cluster.c, clusterSetMaster)";
 const UNCONFIRMED: &str = "a key can be on both nodes after MIGRATE has failed (Redis, cluster.c, \
                            migrateCommand)";
+const NOT_IMPORTED: &str = "a restart brings back keys that have moved; unlike Redis, the model \
+                            does not import their slot (cluster.c, verifyClusterConfigWithData)";
 
 #[derive(Debug, Default)]
 pub(super) struct KeysAtOwner {
@@ -132,6 +134,9 @@ impl Invariant<RedisNode> for KeysAtOwner {
                 let owner = node.conf().map.owner(slot);
                 let mut exemption = self.exemption(id, key);
                 let why = if owner != Some(id) && !node.conf().is_importing(slot) {
+                    if exemption == Some(OLD_SNAPSHOT) {
+                        exemption = Some(NOT_IMPORTED);
+                    }
                     format!("{name} has `{key}`, but neither owns nor imports slot {slot}")
                 } else if let Some(other) = holders.insert((key, owner), id) {
                     exemption = exemption.or(self.exemption(other, key));

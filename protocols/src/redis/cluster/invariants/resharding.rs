@@ -1,5 +1,7 @@
 //! The keys that a master deletes when it loses their slot.
 
+use std::collections::BTreeSet;
+
 use sim_engine::{Delivery, Invariant, InvariantInfo, Key, Moment, NodeId, Violation};
 
 use super::evidence::packet;
@@ -27,11 +29,14 @@ pub(super) fn restored(message: &Message) -> &[(Key, Item)] {
 }
 
 /// Compares the keys of a master before and after it has received a claim to its slots. It may
-/// delete the copies of keys that the target of a migration has stored.
+/// delete the copies of keys that the target of a migration has stored. Slots that only change
+/// their owner by a failover are not judged.
 #[derive(Debug, Default)]
 pub(super) struct ReshardingKeepsKeys {
     /// The keys that each source has moved.
     moved: VecMap<(NodeId, Key), Moved>,
+    /// The slots whose migration has begun.
+    migrated: BTreeSet<u16>,
     /// The message of this step.
     arrival: Option<Arrival>,
     exercised: u64,
@@ -104,6 +109,7 @@ impl Invariant<RedisNode> for ReshardingKeepsKeys {
             (_, Some(packet)) if packet.header.is_master => &packet.header.claim,
             (message, _) => {
                 let items = restored(message).to_vec();
+                self.migrated.extend(items.iter().map(|(key, _)| slot_of(*key)));
                 let source = delivery.from;
                 self.arrival = (!items.is_empty()).then_some(Arrival::Keys { source, items });
                 return;
@@ -114,16 +120,25 @@ impl Invariant<RedisNode> for ReshardingKeepsKeys {
         if !keys.is_empty()
             && node.conf().map.owners(&claim.slots).any(|owner| owner == Some(delivery.to))
         {
-            let claimed = keys.iter().filter(|(key, _)| claim.slots.contains(slot_of(*key)));
+            // Either side can have opened the slot, also if no key has moved.
+            let target = member(delivery.memory(claim.owner));
+            for side in target.into_iter().chain([node]) {
+                self.migrated.extend(side.conf().open.keys());
+            }
+            let is_judged = |slot| claim.slots.contains(slot) && self.migrated.contains(&slot);
+            let claimed = keys.iter().filter(|(key, _)| is_judged(slot_of(*key)));
             let items = claimed.map(|(key, item)| (key, *item)).collect();
             self.arrival = Some(Arrival::Claim { items });
         }
     }
 
     fn look(&mut self, look: &Step<'_>) -> Result<(), Violation> {
-        let is_import =
-            |fact: &Fact| matches!(fact, Fact::Cluster(ClusterFact::ImportClosed { .. }));
-        self.exercised += u64::from(look.facts().any(|(_, fact)| is_import(fact)));
+        for (_, fact) in look.facts() {
+            if let Fact::Cluster(ClusterFact::ImportClosed { slot, .. }) = fact {
+                self.migrated.extend(u16::try_from(*slot).ok());
+                self.exercised += 1;
+            }
+        }
         let arrival = self.arrival.take();
         if arrival.is_none() && look.moment != Moment::Boot {
             return Ok(());

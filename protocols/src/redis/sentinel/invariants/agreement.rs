@@ -5,6 +5,7 @@ use sim_engine::{
     Reads, Recovery, Violation,
 };
 
+use super::forgotten::{FORGOTTEN, Forgotten};
 use super::overlap::{Failovers, View};
 use crate::kit::{RecoveryWatch, connection_fault, node_fault};
 use crate::redis::MasterLink;
@@ -30,6 +31,7 @@ const ATTEMPTS: u64 = 3;
 pub struct SentinelsAgree {
     watch: RecoveryWatch,
     failovers: Failovers,
+    forgotten: Forgotten,
     /// The last hello message of each Sentinel.
     announced: VecMap<NodeId, (View, EventId)>,
     /// When a known limit has last caused two masters in one epoch, and which one.
@@ -84,6 +86,7 @@ impl SentinelsAgree {
         let Some(View { master, .. }) = views.first().copied() else { return Ok(()) };
         self.exercised += 1;
         self.check(&views, recovery.node_list())?;
+        let mut result = Ok(());
         for node in servers(recovery.node_list()) {
             let follows = server(recovery.memory(node)).map(|it| it.master().map(MasterLink::node));
             let expected = (node != master).then_some(master);
@@ -92,10 +95,16 @@ impl SentinelsAgree {
                     Some(other) => format!("{} follows {}", name(node), name(other)),
                     None => format!("{} is a second master", name(node)),
                 };
-                return Err(Violation::new(format!("{why}; the master is {}", name(master)), []));
+                let violation =
+                    Violation::new(format!("{why}; the master is {}", name(master)), []);
+                if !self.forgotten.by_all(node, recovery) {
+                    return Err(violation);
+                }
+                // A known limit must not hide a bug at another server.
+                result = result.and(Err(violation.exempt_if(true, FORGOTTEN)));
             }
         }
-        Ok(())
+        result
     }
 }
 
@@ -117,7 +126,10 @@ impl Invariant<RedisNode> for SentinelsAgree {
     }
 
     fn look(&mut self, look: &Look<'_, RedisNode>) -> Result<(), Violation> {
-        look.facts().for_each(|(_, fact)| self.failovers.record(fact));
+        for (_, fact) in look.facts() {
+            self.failovers.record(look.node, fact);
+            self.forgotten.record(look, fact);
+        }
         for (event, _, message) in look.sent() {
             if let Message::Command { command: Command::Publish(hello), .. } = message
                 && hello.config_epoch > 0

@@ -46,7 +46,7 @@ impl Invariant<RedisNode> for FailedMasterReplaced {
 
     fn look(&mut self, look: &Look<'_, RedisNode>) -> Result<(), Violation> {
         for (_, fact) in look.facts() {
-            self.failovers.record(fact);
+            self.failovers.record(look.node, fact);
             match fact {
                 Fact::Sentinel(SentinelEvent::SubjectivelyDown { of, .. }) => {
                     self.exercised += u64::from(of.kind == SubjectKind::Master);

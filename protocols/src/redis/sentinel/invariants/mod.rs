@@ -5,6 +5,7 @@ mod availability;
 mod configuration;
 mod election;
 mod failover;
+mod forgotten;
 mod odown;
 mod opinions;
 mod overlap;

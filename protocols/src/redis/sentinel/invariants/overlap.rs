@@ -12,6 +12,7 @@ use crate::redis::message::Message;
 use crate::redis::roles::{RedisRole, sentinels};
 use crate::redis::sentinel::start::first_master;
 use crate::redis::state::Command;
+use crate::vec_map::VecMap;
 
 pub(super) const OVERLAP: &str = "overlapping failovers leave two masters in one epoch (Redis, \
                                   sentinel.c, sentinelProcessHelloMessage)";
@@ -19,6 +20,8 @@ const CONFIGURED: &str = "Sentinels that start with different masters keep them 
                           sentinel.c, sentinelProcessHelloMessage)";
 const FORCED: &str = "a failover by command needs no votes, so two can have one epoch (Redis, \
                       sentinel.c, sentinelFailoverWaitStart)";
+const RESET: &str = "SENTINEL RESET during a failover keeps the new epoch with the old master \
+                     (Redis, sentinel.c, sentinelResetMaster)";
 
 /// The configuration that a Sentinel announces.
 #[derive(Clone, Copy, Debug)]
@@ -51,6 +54,10 @@ pub(super) struct Failovers {
     forced: BTreeSet<u64>,
     /// The choice of a leader, with the epoch of a later failover that it has adopted.
     overlapping: BTreeSet<Configuration>,
+    /// The epoch of the last promotion of each leader, with the master that it replaces.
+    replaced: VecMap<NodeId, Configuration>,
+    /// Those of them to which a leader has returned by `SENTINEL RESET`.
+    abandoned: BTreeSet<Configuration>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -66,10 +73,15 @@ impl View {
 }
 
 impl Failovers {
-    pub(super) fn record(&mut self, fact: &Fact) {
+    pub(super) fn record(&mut self, sentinel: NodeId, fact: &Fact) {
         match fact {
             Fact::Sentinel(SentinelEvent::PromotedSlave { of, epoch }) => {
                 self.promoted.insert(Configuration { epoch: *epoch, master: of.node });
+                self.replaced.insert(sentinel, Configuration { epoch: *epoch, master: of.master });
+            }
+            Fact::Sentinel(SentinelEvent::About { name: "+reset-master", of }) => {
+                let replaced = self.replaced.get(&sentinel);
+                self.abandoned.extend(replaced.filter(|old| old.master == of.node));
             }
             Fact::Sentinel(SentinelEvent::TryFailover { epoch, is_forced: true, .. }) => {
                 self.forced.insert(*epoch);
@@ -115,6 +127,8 @@ impl Failovers {
             None
         } else if self.overlap(&views).is_some() {
             Some(OVERLAP)
+        } else if views.iter().any(|view| self.abandoned.contains(&view.configuration())) {
+            Some(RESET)
         } else if epoch == 0 && views.iter().all(is_configured) {
             Some(CONFIGURED)
         } else {
