@@ -104,7 +104,9 @@ impl LinearizableHistory {
         }
     }
 
-    fn is_legal(&self, history: &History) -> bool {
+    /// Returns `true` if another history of the run that was [judged](Self::judge) last is
+    /// linearizable, such as that without the operations of a known limit. `false` if undecided.
+    pub fn is_legal(&self, history: &History) -> bool {
         let mut history = client_history(history, self.refusals);
         self.add_initial(&mut history);
         Linearizability::new(self.model, &history)

@@ -161,9 +161,7 @@ impl Invariant<CommitNode> for LinearizableTransactions {
         }
         let mut rest = guess.unwrap_or_else(|| end.history.clone());
         let Some(limit) = self.remove_splits(&mut rest, end) else { return result };
-        let mut check = LinearizableHistory::new(Model::Bank, &[]);
-        let is_explained =
-            check.judge(end, Some(&rest)).is_ok() && !Invariant::<CommitNode>::is_undecided(&check);
+        let is_explained = self.check.is_legal(&rest);
         self.is_suspended = is_explained && result.is_ok();
         result.map_err(|violation| violation.exempt_if(is_explained, limit))
     }

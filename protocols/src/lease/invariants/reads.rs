@@ -122,7 +122,7 @@ impl Invariant<LeaseNode> for Linearizable {
             let is_read = records[index].operation == Operation::Read { key: hit.item.key };
             is_read.then_some(StaleRead { index, limit: DRIFT })
         });
-        Err(excuse(violation, &stale.collect::<Vec<_>>(), &mut self.check, end))
+        Err(excuse(violation, &stale.collect::<Vec<_>>(), &self.check, end))
     }
 
     fn meanings(&self) -> Vec<Meaning> {

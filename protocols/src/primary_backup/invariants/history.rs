@@ -89,7 +89,7 @@ impl Invariant<BackupNode> for Linearizable {
     fn at_end(&mut self, end: &End<'_, BackupNode>) -> Result<(), Violation> {
         self.check.judge(end, None).map_err(|violation| {
             let stale = self.stale_reads(end.history, end.config());
-            excuse(violation, &stale, &mut self.check, end)
+            excuse(violation, &stale, &self.check, end)
         })
     }
 

@@ -17,7 +17,7 @@ pub(crate) struct StaleRead {
 pub(crate) fn excuse<N: Node>(
     violation: Violation,
     stale: &[StaleRead],
-    check: &mut LinearizableHistory,
+    check: &LinearizableHistory,
     end: &End<'_, N>,
 ) -> Violation {
     let records = &end.history.operations;
@@ -29,6 +29,5 @@ pub(crate) fn excuse<N: Node>(
             ended.ending = Ending::Failed(read.limit);
         }
     }
-    let is_explained = check.judge(end, Some(&history)).is_ok();
-    violation.exempt_if(is_explained, read.limit)
+    violation.exempt_if(check.is_legal(&history), read.limit)
 }

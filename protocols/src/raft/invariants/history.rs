@@ -152,8 +152,7 @@ impl Invariant<RaftNode> for LinearizableLog {
                 end_with(record, record.invoked, Ending::Failed("not counted"));
             }
         }
-        let is_otherwise_legal = self.check.judge(end, Some(&guess)).is_ok();
-        Err(violation.exempt_if(is_otherwise_legal, DRIFT))
+        Err(violation.exempt_if(self.check.is_legal(&guess), DRIFT))
     }
 
     fn meanings(&self) -> Vec<Meaning> {

@@ -60,9 +60,7 @@ impl Invariant<ShardingNode> for Linearizable {
         }
         let mut rest = end.history.clone();
         rest.operations.retain(|record| !self.is_about_lost_key(record));
-        // The whole history is illegal, so only the rest can be accepted.
-        let is_rest_legal = self.check.judge(end, Some(&rest)).is_ok();
-        Err(violation.exempt_if(is_rest_legal, ALL_COPIES_FAILED))
+        Err(violation.exempt_if(self.check.is_legal(&rest), ALL_COPIES_FAILED))
     }
 
     fn meanings(&self) -> Vec<Meaning> {
