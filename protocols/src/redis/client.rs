@@ -5,7 +5,6 @@ use sim_engine::{
 };
 
 use super::message::Message;
-use super::operation::deleted_key;
 use super::roles::{ClientSettings, Port, RedisRole, Wait, servers};
 use super::state::{Command, Refusal, Reply, Value};
 use super::{Cx, EventOf, Instance, Out};
@@ -206,7 +205,7 @@ pub(super) fn command(operation: &Operation, token: i64, value_bytes: u32) -> Co
             expires: Some(LOCK_TIME),
         },
         Operation::Release { lock } => Command::CompareAndDelete(lock, value(token)),
-        Operation::Custom(_) => deleted_key(operation).map_or(Command::Ping, Command::Del),
+        Operation::Custom(_) => operation.deleted_key().map_or(Command::Ping, Command::Del),
         // The protocol does not offer these.
         Operation::Append { .. } | Operation::Transfer { .. } => Command::Ping,
     }

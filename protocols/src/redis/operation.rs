@@ -1,6 +1,6 @@
 //! The operations of clients: those of all protocols with registers, and `delete`.
 
-use sim_engine::{ClientCommand, Key, Operation};
+use sim_engine::{ClientCommand, Operation};
 
 use crate::kit::{CAS, INCREMENT, LOCKS, Only, READ, WRITE};
 
@@ -12,7 +12,7 @@ pub struct ClientOperation(Operation);
 impl ClientCommand for ClientOperation {
     fn from_operation(operation: &Operation) -> Option<Self> {
         let common = Only::<{ READ | WRITE | CAS | INCREMENT | LOCKS }>::from_operation(operation);
-        (common.is_some() || deleted_key(operation).is_some()).then_some(Self(*operation))
+        (common.is_some() || operation.deleted_key().is_some()).then_some(Self(*operation))
     }
 }
 
@@ -20,11 +20,4 @@ impl From<ClientOperation> for Operation {
     fn from(ClientOperation(operation): ClientOperation) -> Self {
         operation
     }
-}
-
-/// Returns the key of the custom operation `delete KEY`.
-pub(super) fn deleted_key(operation: &Operation) -> Option<Key> {
-    let Operation::Custom(words) = operation else { return None };
-    let ("delete", key) = words.split() else { return None };
-    key.parse().ok()
 }

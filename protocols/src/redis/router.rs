@@ -4,7 +4,6 @@ use sim_engine::{Operation, Row};
 
 use super::client::SingleConnection;
 use super::cluster::ClusterConnections;
-use super::operation::deleted_key;
 use super::roles::RedisRole;
 use super::sentinel::MasterConnection;
 use super::{Cx, EventOf, Instance, Out};
@@ -48,7 +47,7 @@ impl Router<Instance> for Connections {
     fn begin(&mut self, pending: &Pending) {
         // Only the key selects the server, and a request has none for a custom operation.
         let mut pending = *pending;
-        if let Some(key) = deleted_key(&pending.request.operation) {
+        if let Some(key) = pending.request.operation.deleted_key() {
             pending.request.operation = Operation::Read { key };
         }
         delegate!(self, it => it.begin(&pending));

@@ -146,16 +146,9 @@ fn with_faults(report: &Report, mut lines: Vec<(EventId, Line)>) -> String {
     out
 }
 
-/// Returns the key of the custom operation `delete KEY`.
-fn deleted_key(operation: &Operation) -> Option<&str> {
-    let Operation::Custom(words) = operation else { return None };
-    let ("delete", key) = words.split() else { return None };
-    Some(key)
-}
-
 /// The `:f` of an operation. Jepsen's registers have no `delete`: it is a write of `nil`.
 fn function(operation: &Operation) -> &'static str {
-    if deleted_key(operation).is_some() { "write" } else { operation.name() }
+    if operation.deleted_key().is_some() { "write" } else { operation.name() }
 }
 
 fn request(operation: &Operation) -> String {
@@ -169,8 +162,9 @@ fn request(operation: &Operation) -> String {
         }
         Operation::Cas { key: of, old, new } => format!("[{} [{old} {new}]]", key(of)),
         Operation::Acquire { lock } | Operation::Release { lock } => format!("[{} nil]", key(lock)),
-        Operation::Custom(words) => deleted_key(operation)
-            .map_or_else(|| quoted(words.as_str()), |of| format!("[{} nil]", quoted(of))),
+        Operation::Custom(words) => operation
+            .deleted_key()
+            .map_or_else(|| quoted(words.as_str()), |of| format!("[{} nil]", key(&of))),
         Operation::Transfer { from, to, amount } => {
             format!("{{:from {}, :to {}, :amount {amount}}}", key(from), key(to))
         }

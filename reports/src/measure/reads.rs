@@ -81,13 +81,6 @@ impl Changes {
     }
 }
 
-/// The key that an operation deletes.
-fn deleted(operation: &Operation) -> Option<Key> {
-    let Operation::Custom(words) = operation else { return None };
-    let (name, key) = words.split();
-    key.parse().ok().filter(|_| name == "delete")
-}
-
 fn changes(workload: &[OperationRecord]) -> BTreeMap<Key, Changes> {
     let mut keys: BTreeMap<Key, Changes> = BTreeMap::new();
     let may_have_effect = |record: &&_| !matches!(ending(record), Some(Ending::Failed(_)));
@@ -106,7 +99,7 @@ fn changes(workload: &[OperationRecord]) -> BTreeMap<Key, Changes> {
                 }
             }
             Operation::Custom(_) => {
-                if let Some(key) = deleted(&record.operation) {
+                if let Some(key) = record.operation.deleted_key() {
                     keys.entry(key).or_default().deletes.push(Effect::of(record));
                 }
             }

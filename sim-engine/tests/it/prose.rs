@@ -30,7 +30,7 @@ const TEXTS: [&str; 12] = [
 
 /// The functions that may read a text, by file. None of them depends on the words of a protocol
 /// for anything but another text.
-const ALLOWED: [(&str, &str); 21] = [
+const ALLOWED: [(&str, &str); 20] = [
     // Grammar, punctuation, and short forms of a text.
     ("comparison/mod.rs", "headline names"),
     ("comparison/strips.rs", "draw_wall labels"),
@@ -52,7 +52,6 @@ const ALLOWED: [(&str, &str); 21] = [
     ("comparison/holders.rs", "from"),
     ("comparison/table.rs", "from heading text"),
     ("compare/charts.rs", "charts values"),
-    ("measure/reads.rs", "deleted"),
     // A dash stands for a missing value: a column of dashes is omitted.
     ("figure/tables/rows.rs", "has_value"),
     // Marks that the figure has made itself.

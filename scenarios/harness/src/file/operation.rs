@@ -78,17 +78,9 @@ pub(crate) fn delete(key: Key) -> Operation {
     Operation::Custom(words)
 }
 
-fn deleted_key(words: &CustomOperation) -> Option<Key> {
-    let (DELETE, key) = words.split() else { return None };
-    key.parse().ok()
-}
-
 /// Returns the name of an operation in files.
 pub(crate) fn operation_name(operation: &Operation) -> &'static str {
-    match operation {
-        Operation::Custom(words) if deleted_key(words).is_some() => DELETE,
-        _ => operation.name(),
-    }
+    if operation.deleted_key().is_some() { DELETE } else { operation.name() }
 }
 
 pub(super) fn deserialize<'de, D: Deserializer<'de>>(from: D) -> Result<Operation, D::Error> {
@@ -107,9 +99,7 @@ pub(super) fn deserialize<'de, D: Deserializer<'de>>(from: D) -> Result<Operatio
 }
 
 pub(super) fn serialize<S: Serializer>(operation: &Operation, to: S) -> Result<S::Ok, S::Error> {
-    if let Operation::Custom(words) = operation
-        && let Some(key) = deleted_key(words)
-    {
+    if let Some(key) = operation.deleted_key() {
         return OperationFile::Delete { key }.serialize(to);
     }
     operation.serialize(to)

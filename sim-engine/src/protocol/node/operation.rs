@@ -188,6 +188,13 @@ impl Operation {
             Self::Custom(_) => "custom",
         }
     }
+
+    /// Returns the key of the custom operation `delete KEY`.
+    pub fn deleted_key(&self) -> Option<Key> {
+        let Self::Custom(words) = self else { return None };
+        let ("delete", key) = words.split() else { return None };
+        key.parse().ok()
+    }
 }
 
 impl fmt::Display for Operation {
