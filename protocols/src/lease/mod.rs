@@ -28,6 +28,7 @@ use sim_engine::{
 };
 
 use crate::kit::{LeaseTerm, Machine, ServiceNode, bug, check_clients, only_node};
+use crate::time_bounds::Delays;
 
 const GRANT_AFTER_RECALL: Mutant = Mutant("lease-grant-after-recall");
 const GRANT_DURING_WRITE: Mutant = Mutant("lease-grant-during-write");
@@ -101,7 +102,7 @@ impl Protocol for Lease {
         link: &Link,
         disk: DiskSpec,
     ) -> Result<Duration, &'static str> {
-        invariants::progress(config, link, disk).recovery_time()
+        invariants::replies(config, Delays::of(link, disk)).recovery_time()
     }
 
     fn subtitle(config: &LeaseConfig) -> Vec<String> {

@@ -38,6 +38,7 @@ use sim_engine::{
 };
 
 use crate::kit::{ServiceNode, check_clients, of_kind, only_node};
+use crate::time_bounds::Delays;
 
 /// A server, the manager or a client.
 pub type BackupNode = ServiceNode<Server>;
@@ -107,7 +108,7 @@ impl Protocol for PrimaryBackup {
         link: &Link,
         disk: DiskSpec,
     ) -> Result<Duration, &'static str> {
-        invariants::progress(config, link, disk).recovery_time()
+        invariants::replies(config, Delays::of(link, disk)).recovery_time()
     }
 
     fn subtitle(config: &BackupConfig) -> Vec<String> {

@@ -142,7 +142,7 @@ pub const REQUESTS_ANSWERED: InvariantInfo = InvariantInfo {
 
 /// The time that [`RequestsAnswered`] lets a client wait.
 pub fn reply_limit<N: Node>(recovery: &Recovery<'_, N>) -> Duration {
-    Duration::nanos(recovery.window.until.since(recovery.window.since).as_nanos() / 4 * 3)
+    Duration::nanos(recovery.window.length().as_nanos() / 4 * 3)
 }
 
 /// No client waits for a reply for three quarters of the time. Operations repeated after a timeout

@@ -23,6 +23,6 @@ pub fn unsettled<N: Node>(
     let outsider = node_list.ids().find(|id| recovery.is_up(*id) && !window.core.contains(id));
     outsider
         .map(|id| format!("{} is up but has not recovered", node_list.name(id)))
-        .or_else(|| too_slow(what, need, window.until.since(window.since)))
+        .or_else(|| too_slow(what, need, window.length()))
         .or_else(|| impairment(recovery, &window.core))
 }

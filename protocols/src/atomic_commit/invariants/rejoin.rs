@@ -30,7 +30,7 @@ struct Request {
 
 fn suspension(recovery: &Recovery<'_, CommitNode>) -> Option<String> {
     let all: Vec<NodeId> = servers(recovery.node_list()).collect();
-    let time = recovery.window.until.since(recovery.window.since);
+    let time = recovery.window.length();
     impairment(recovery, &all).or_else(|| too_slow("a vote", round_trip(recovery).times(2), time))
 }
 

@@ -81,7 +81,7 @@ impl RecoveryInvariant<DynamoNode> for Convergence {
 
     fn suspension(recovery: &Recovery<'_, DynamoNode>) -> Option<String> {
         let need = spreading_time(recovery.config(), Delays::usual(recovery))?;
-        let limit = recovery.window.until.since(recovery.window.since);
+        let limit = recovery.window.length();
         disturbance(recovery).or_else(|| too_slow("anti-entropy", need, limit))
     }
 

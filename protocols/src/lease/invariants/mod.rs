@@ -4,16 +4,17 @@ mod hits;
 mod reads;
 mod rejoin;
 
-use sim_engine::{DiskSpec, Invariant, InvariantInfo, Link, NodeId, Recovery};
+use sim_engine::{Invariant, InvariantInfo, NodeId, Recovery};
 
 use super::LeaseNode;
 use super::config::LeaseConfig;
 use crate::kit::{
     LINEARIZABILITY, REQUESTS_ANSWERED, RecoveringService, RequestsAnswered, boxed, impairment,
-    liveness, safety, servers, too_slow,
+    liveness, safety, servers,
 };
 use crate::lease::server::Server;
-use crate::primary_backup::invariants::progress::{Progress, longest_round};
+use crate::primary_backup::invariants::lease_timeout;
+use crate::time_bounds::{Delays, Replies};
 
 const CONSISTENCY: InvariantInfo = safety(
     "cache-consistency",
@@ -39,21 +40,21 @@ pub(super) fn all() -> Vec<Box<dyn Invariant<LeaseNode>>> {
 }
 
 /// Progress requires clients that wait until the leases on a key are recalled or have ended.
-pub(super) fn progress(config: &LeaseConfig, link: &Link, disk: DiskSpec) -> Progress {
-    let round = longest_round(link, disk);
+pub(super) fn replies(config: &LeaseConfig, delays: Delays) -> Replies {
+    let round = delays.round_trip();
     let write = config.term().with_margin() + round.times(2);
     let usual_write = if config.recalls { write.min(round.times(3)) } else { write };
-    Progress {
-        obstacle: too_slow("a redirect", round, config.client_retry)
-            .or_else(|| too_slow("a write", usual_write, config.client_give_up)),
-        reply: write.times(2) + config.client_retry,
-    }
+    let timeouts = vec![
+        lease_timeout("a redirect", round, config.client_retry),
+        lease_timeout("a write", usual_write, config.client_give_up),
+    ];
+    Replies { timeouts, wait: write.times(2) + config.client_retry }
 }
 
 impl RecoveringService for Server {
     fn suspension(recovery: &Recovery<'_, LeaseNode>) -> Option<String> {
         let all: Vec<NodeId> = servers(recovery.node_list()).collect();
-        let progress = progress(recovery.config(), recovery.usual_link(), recovery.usual_disk());
-        impairment(recovery, &all).or_else(|| progress.suspension(recovery))
+        let replies = replies(recovery.config(), Delays::usual(recovery));
+        impairment(recovery, &all).or_else(|| replies.suspension(recovery))
     }
 }

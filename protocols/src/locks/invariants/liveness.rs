@@ -154,7 +154,7 @@ impl Invariant<LockNode> for LockLiveness {
         let window = recovery.window;
         let need = (self.due + self.tolerated).since(window.since);
         let is_leaderless = self.is_changing && recovery.phase == Phase::Ends;
-        let late = too_slow("an acquisition", need, window.until.since(window.since))
+        let late = too_slow("an acquisition", need, window.length())
             .or(is_leaderless.then(|| NO_LEADER.to_owned()));
         if !self.watch.is_due_unless(recovery, |it| suspension(it).or(late)) {
             return Ok(());

@@ -69,7 +69,7 @@ fn obstacle(recovery: &Recovery<'_>) -> Option<String> {
     let config = recovery.config();
     let memories = recovery.node_list().ids().map(|id| (id, recovery.memory(id)));
     let is_leaderless = recovery.phase == Phase::Ends && is_changing(config.design, memories);
-    let time = recovery.window.until.since(recovery.window.since);
+    let time = recovery.window.length();
     suspension(recovery)
         .or_else(|| too_slow("a connection", expiry_time(config), time))
         .or_else(|| is_leaderless.then(|| NO_LEADER.to_owned()))

@@ -62,7 +62,7 @@ impl RecoveryInvariant<PaxosNode> for Termination {
 
     fn suspension(recovery: &Recovery<'_>) -> Option<String> {
         let timing = Timing::of(recovery);
-        let limit = recovery.window.until.since(recovery.window.since);
+        let limit = recovery.window.length();
         missing_quorum(recovery)
             .or_else(|| timing.obstacle())
             .or_else(|| too_slow("a decision", timing.decision(), limit))

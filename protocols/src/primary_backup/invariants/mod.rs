@@ -6,19 +6,18 @@ mod history;
 mod logs;
 mod mandates;
 mod primaries;
-pub(crate) mod progress;
 pub(crate) mod stale_reads;
 
-use sim_engine::{DiskSpec, Invariant, InvariantInfo, Link, NodeId, Recovery};
+use sim_engine::{Duration, Invariant, InvariantInfo, NodeId, Recovery};
 
-use self::progress::{Progress, longest_round};
 use super::BackupNode;
 use super::config::{BackupConfig, Shipping};
 use crate::kit::{
     LINEARIZABILITY, REQUESTS_ANSWERED, RecoveringService, RequestsAnswered, boxed, each_recovery,
-    impairment, liveness, safety, servers, too_slow,
+    impairment, liveness, safety, servers,
 };
 use crate::primary_backup::server::Server;
+use crate::time_bounds::{Delays, Replies, Timeout};
 
 const SINGLE_PRIMARY: InvariantInfo = safety(
     "single-primary",
@@ -55,25 +54,31 @@ pub(super) fn all() -> Vec<Box<dyn Invariant<BackupNode>>> {
     ]
 }
 
+/// A timeout of a protocol with leases.
+pub(crate) const fn lease_timeout(what: &'static str, need: Duration, limit: Duration) -> Timeout {
+    let reason = "the delays and the term of leases do not fit the timeouts";
+    Timeout { what, need, limit, reason }
+}
+
 /// Progress requires renewals that arrive within the term.
-pub(super) fn progress(config: &BackupConfig, link: &Link, disk: DiskSpec) -> Progress {
-    let round = longest_round(link, disk);
+pub(super) fn replies(config: &BackupConfig, delays: Delays) -> Replies {
+    let round = delays.round_trip();
     let renewal = config.heartbeat_interval() + round.times(2);
     let shipping = config.shipping_interval.times(u64::from(config.shipping != Shipping::Push));
     let write = shipping + round.times(3);
     let failover = config.term().with_margin() + renewal.times(2) + config.shipping_interval;
-    Progress {
-        obstacle: too_slow("a renewal", renewal, config.lease_term)
-            .or_else(|| too_slow("a write", write, config.client_give_up)),
-        reply: failover + config.client_retry.times(3) + write.times(2),
-    }
+    let timeouts = vec![
+        lease_timeout("a renewal", renewal, config.lease_term),
+        lease_timeout("a write", write, config.client_give_up),
+    ];
+    Replies { timeouts, wait: failover + config.client_retry.times(3) + write.times(2) }
 }
 
 /// Progress requires the manager and all servers.
 impl RecoveringService for Server {
     fn suspension(recovery: &Recovery<'_, BackupNode>) -> Option<String> {
         let all: Vec<NodeId> = servers(recovery.node_list()).collect();
-        let progress = progress(recovery.config(), recovery.usual_link(), recovery.usual_disk());
-        impairment(recovery, &all).or_else(|| progress.suspension(recovery))
+        let replies = replies(recovery.config(), Delays::usual(recovery));
+        impairment(recovery, &all).or_else(|| replies.suspension(recovery))
     }
 }

@@ -2,7 +2,7 @@
 
 use sim_engine::{Invariant, Look, Phase, Reads, Violation};
 
-use super::conditions::{Recovery, outsider, time_limit};
+use super::conditions::{Recovery, outsider};
 use super::timing::Timing;
 use crate::kit::too_slow;
 use crate::raft::RaftNode;
@@ -49,7 +49,7 @@ impl<I: Invariant<RaftNode>> Invariant<RaftNode> for UnlessUnlucky<I> {
         let result = self.property.recovery(recovery);
         if result.is_err() && highest_term(recovery) >= self.first_term + REPEATED {
             let need = Timing::of(recovery).unlucky_election(self.has_outsider);
-            self.suspension = too_slow("a series of elections", need, time_limit(recovery));
+            self.suspension = too_slow("a series of elections", need, recovery.window.length());
         }
         if self.suspension.is_some() { Ok(()) } else { result }
     }

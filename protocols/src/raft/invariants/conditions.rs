@@ -1,7 +1,7 @@
 //! The conditions under which Raft makes progress after a recovery (section 5.4.3 of the paper: "as
 //! long as the system satisfies the timing requirement").
 
-use sim_engine::{Duration, NodeId, Phase};
+use sim_engine::{NodeId, Phase};
 
 use super::timing::Timing;
 use crate::kit::{RecoveringService, impairment, too_slow, with_clients};
@@ -11,11 +11,6 @@ use crate::raft::server::Server;
 use crate::raft::state::Membership;
 
 pub(super) type Recovery<'a> = sim_engine::Recovery<'a, RaftNode>;
-
-/// The time limit of a recovery.
-pub(super) const fn time_limit(recovery: &Recovery<'_>) -> Duration {
-    recovery.window.until.since(recovery.window.since)
-}
 
 fn server<'a>(recovery: &Recovery<'a>, id: NodeId) -> Option<&'a Server> {
     recovery.memory(id)?.server()
@@ -74,7 +69,7 @@ pub(super) fn no_election(recovery: &Recovery<'_>) -> Option<String> {
     disturbance(recovery, members.voters())
         .or_else(|| disturbance(recovery, outgoing?))
         .or_else(|| Some(timing.obstacle_to_elections()?.why))
-        .or_else(|| too_slow("an election", timing.usual_election(), time_limit(recovery)))
+        .or_else(|| too_slow("an election", timing.usual_election(), recovery.window.length()))
         .or_else(|| unapplied_configuration(recovery))
 }
 
@@ -96,7 +91,7 @@ fn lagging_majority(recovery: &Recovery<'_>) -> Option<String> {
     });
     let missing = newest(recovery)?.durable.log.last_index().saturating_sub(stored);
     let need = Timing::of(recovery).replication(missing).times(2);
-    too_slow("the transfer of the log", need, time_limit(recovery))
+    too_slow("the transfer of the log", need, recovery.window.length())
 }
 
 /// The last index up to which the disk of a server has the most up-to-date log.

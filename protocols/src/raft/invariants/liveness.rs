@@ -2,7 +2,7 @@
 
 use sim_engine::{Instant, Invariant, Look, NodeId, Phase, Reads, Violation};
 
-use super::conditions::{Recovery, common_prefix, no_election, time_limit, unstable_leader};
+use super::conditions::{Recovery, common_prefix, no_election, unstable_leader};
 use super::entry_mut;
 use super::timing::Timing;
 use crate::kit::{RecoveringService, RecoveryWatch, too_slow};
@@ -173,12 +173,12 @@ impl FollowersCatchUp {
             return None;
         }
         let need = Timing::of(recovery).replication(member.backlog).times(2);
-        too_slow("the transfer of the log", need, time_limit(recovery))
+        too_slow("the transfer of the log", need, recovery.window.length())
     }
 
     fn has_rejoined(&self, id: NodeId, recovery: &Recovery<'_>) -> bool {
         let is_recent =
-            |reply: &Allegiance| recovery.at.since(reply.at).times(2) <= time_limit(recovery);
+            |reply: &Allegiance| recovery.at.since(reply.at).times(2) <= recovery.window.length();
         let mut replies = self.allegiances.0.iter().flatten().copied().filter(is_recent);
         self.allegiances.of(id).as_ref().is_some_and(is_recent)
             || replies.any(|reply| reply.leader == id)

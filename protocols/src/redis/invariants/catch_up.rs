@@ -20,10 +20,7 @@ impl RecoveryInvariant<RedisNode> for ReplicasCatchUp {
     const NAME: &'static str = "replicas-catch-up";
 
     fn suspension(recovery: &Recovery<'_, RedisNode>) -> Option<String> {
-        let (time, need) = (
-            recovery.window.until.since(recovery.window.since),
-            time_to_catch_up(recovery.config()),
-        );
+        let (time, need) = (recovery.window.length(), time_to_catch_up(recovery.config()));
         if time < need {
             return Some(format!("a replica may need {need}, but the time limit is {time}"));
         }

@@ -1,8 +1,8 @@
 //! Progress after a quorum has recovered.
 
 use sim_engine::{
-    Delivery, Duration, Instant, Invariant, InvariantInfo, InvariantKind, Look, NodeId, Phase,
-    Reads, Recovery, Violation,
+    Delivery, Instant, Invariant, InvariantInfo, InvariantKind, Look, NodeId, Phase, Reads,
+    Recovery, Violation,
 };
 
 use super::followers::Followers;
@@ -46,12 +46,8 @@ impl RecoveringService for Server {
             Ok(need) => need,
             Err(why) => return Some(why.to_owned()),
         };
-        too_slow("a recovery", need, time_limit(recovery))
+        too_slow("a recovery", need, recovery.window.length())
     }
-}
-
-const fn time_limit(recovery: &Recovery<'_, ZabNode>) -> Duration {
-    recovery.window.until.since(recovery.window.since)
 }
 
 /// A leader with a quorum is established within the time limit.
@@ -143,7 +139,7 @@ impl ServersRejoin {
     fn long_backoff(&self, id: NodeId, recovery: &Recovery<'_, ZabNode>) -> Option<String> {
         let outage = recovery.window.since.since(*self.looking_since.get(&id)?);
         let need = establishment(recovery.config(), recovery.usual_link(), recovery.usual_disk());
-        too_slow("the next vote", outage + need.ok()?, time_limit(recovery))
+        too_slow("the next vote", outage + need.ok()?, recovery.window.length())
     }
 }
 

@@ -5,7 +5,7 @@ use super::machine::Machine;
 use crate::conditions::{DiskSpec, Link};
 use crate::id::{EventId, NodeId};
 use crate::protocol::node::{History, Node, NodeList};
-use crate::time::Instant;
+use crate::time::{Duration, Instant};
 
 /// A recovery: the nodes without faults, and the time limit for progress.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -16,6 +16,13 @@ pub struct Window {
     pub until: Instant,
     /// The nodes whose faults ended, including all clients, in the order of ids.
     pub core: Vec<NodeId>,
+}
+
+impl Window {
+    /// Returns the time that is allowed for progress.
+    pub const fn length(&self) -> Duration {
+        self.until.since(self.since)
+    }
 }
 
 /// The reason why a recovery is checked.

@@ -83,10 +83,6 @@ pub(super) fn views<'a>(recovery: &Recovery<'a, RedisNode>) -> VecMap<NodeId, &'
     recovery.node_list().ids().filter_map(|id| Some((id, member(recovery.memory(id))?))).collect()
 }
 
-pub(super) const fn time_limit(recovery: &Recovery<'_, RedisNode>) -> Duration {
-    recovery.window.until.since(recovery.window.since)
-}
-
 /// The time to save, send and load the largest snapshot twice: a replica can wait for another one.
 pub(super) fn snapshot_time(recovery: &Recovery<'_, RedisNode>) -> Duration {
     let config = recovery.config();
@@ -104,7 +100,7 @@ pub(super) fn snapshot_time(recovery: &Recovery<'_, RedisNode>) -> Duration {
 pub(super) fn suspension(recovery: &Recovery<'_, RedisNode>) -> Option<String> {
     let counts = |id: &NodeId| recovery.is_up(*id) || recovery.window.core.contains(id);
     let nodes: Vec<NodeId> = servers(recovery.node_list()).filter(counts).collect();
-    too_slow("gossip", Times::of(recovery).gossip(), time_limit(recovery))
+    too_slow("gossip", Times::of(recovery).gossip(), recovery.window.length())
         .or_else(|| node_fault(recovery, &nodes))
         .or_else(|| connection_fault(recovery, &nodes))
 }

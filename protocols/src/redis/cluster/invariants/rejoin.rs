@@ -3,7 +3,7 @@
 use sim_engine::{Delivery, Duration, Instant, InvariantInfo, NodeId, Recovery, Violation};
 
 use super::Findings;
-use super::recovery::{Times, instability, snapshot_time, time_limit, views};
+use super::recovery::{Times, instability, snapshot_time, views};
 use super::settling::{BORROWED_EPOCH, BorrowedEpochs, Condition};
 use crate::kit::{liveness, too_slow};
 use crate::redis::cluster::node::{Member, count};
@@ -59,7 +59,7 @@ impl MembersRejoin {
         if has_stream && node.server.master().is_some_and(MasterLink::is_up) {
             return None;
         }
-        let time = time_limit(recovery);
+        let time = recovery.window.length();
         let why = format!(
             "{name} does not receive the stream of {master_name} {time} after the recovery"
         );
@@ -87,7 +87,7 @@ impl Condition for MembersRejoin {
 
     fn suspension(recovery: &Recovery<'_, RedisNode>) -> Option<String> {
         let need = Times::of(recovery).rejoin(snapshot_time(recovery));
-        instability(recovery).or_else(|| too_slow("rejoining", need, time_limit(recovery)))
+        instability(recovery).or_else(|| too_slow("rejoining", need, recovery.window.length()))
     }
 
     fn settling_time(recovery: &Recovery<'_, RedisNode>) -> Duration {

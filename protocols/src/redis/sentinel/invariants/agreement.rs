@@ -196,7 +196,7 @@ pub(in crate::redis::sentinel) fn recovery_time(
 
 /// Why the nodes may not agree, if so.
 fn suspension(recovery: &Recovery<'_, RedisNode>) -> Option<String> {
-    let time = recovery.window.until.since(recovery.window.since);
+    let time = recovery.window.length();
     let need = time_needed(recovery.config());
     if time < need {
         return Some(format!("an agreement may need {need}, but the time limit is {time}"));
