@@ -38,6 +38,12 @@ fn a_limit_of_redis_is_reported_with_its_source() {
 }
 
 #[test]
+fn keys_of_a_takeover_without_slots_are_a_known_limit() {
+    let source = "clusterFailoverReplaceYourMaster";
+    assert_result(&with_case("takeovers"), "s.json --seed 99", 0, source);
+}
+
+#[test]
 fn a_known_limit_does_not_hide_a_mutant_in_the_same_run() {
     let folder = with_case("vote-after-restart");
     let why = "`no-vote-after-failover` was violated";

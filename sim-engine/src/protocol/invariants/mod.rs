@@ -45,7 +45,8 @@ pub trait Invariant<N: Node>: Debug {
     }
 
     /// Notes a message before its receiver processes it. What a node has received is evidence that
-    /// does not depend on its own tables.
+    /// does not depend on its own tables. Called only if
+    /// [`reads_deliveries`](Self::reads_deliveries) returns `true`.
     fn delivered(&mut self, _delivery: &Delivery<'_, N>) {}
 
     /// Checks a recovery. Called when the faults of the recovering nodes end, whenever another

@@ -19,6 +19,8 @@ use crate::vec_map::VecMap;
 
 const PREVIOUS_SHARD: &str = "a replica can be promoted before it has replaced the data of its \
                               previous master (Redis, cluster.c, clusterSetMaster)";
+const NO_SLOTS: &str = "a replica keeps its keys if it takes over from a node without slots \
+                        (Redis, cluster.c, clusterFailoverReplaceYourMaster)";
 const UNCONFIRMED: &str = "a key can be on both nodes after MIGRATE has failed (Redis, cluster.c, \
                            migrateCommand)";
 const NOT_IMPORTED: &str = "a restart brings back keys that have moved; unlike Redis, the model \
@@ -42,6 +44,11 @@ struct Holder {
     strays: VecMap<Key, &'static str>,
 }
 
+/// The keys of these limits can also be in a snapshot, and return with a later restart.
+fn is_from_promotion(limit: &str) -> bool {
+    [PREVIOUS_SHARD, NO_SLOTS].contains(&limit)
+}
+
 /// The keys of the process of this step.
 fn keyspace<'a>(look: &Step<'a>) -> Option<&'a Keyspace> {
     member(look.memory(look.node)).map(|node| node.server.keyspace())
@@ -63,6 +70,8 @@ impl KeysAtOwner {
             let is_foreign = file.map.owner(slot_of(key)) != Some(look.node);
             let reason = if is_foreign && !is_synchronized {
                 Some(PREVIOUS_SHARD)
+            } else if !file.has_slots(look.node) {
+                Some(NO_SLOTS)
             } else {
                 inherited.get(&key).copied()
             };
@@ -91,7 +100,7 @@ impl Invariant<RedisNode> for KeysAtOwner {
         let has = |key: &Key| keyspace(look).is_none_or(|keys| keys.get(*key).is_some());
         if look.moment == Moment::Boot {
             holder.source = None;
-            holder.strays.retain(|key, reason| *reason == PREVIOUS_SHARD || has(key));
+            holder.strays.retain(|key, reason| is_from_promotion(reason) || has(key));
             for key in holder.sent.iter().filter(|key| has(key)) {
                 holder.strays.entry(*key).or_insert(OLD_SNAPSHOT);
             }
@@ -100,7 +109,7 @@ impl Invariant<RedisNode> for KeysAtOwner {
             match fact {
                 Fact::LinkUp { master, .. } => holder.source = Some(*master),
                 Fact::Cluster(ClusterFact::KeysMigrated { .. }) => {
-                    holder.strays.retain(|key, reason| *reason == PREVIOUS_SHARD || has(key));
+                    holder.strays.retain(|key, reason| is_from_promotion(reason) || has(key));
                 }
                 _ => {}
             }
