@@ -204,21 +204,23 @@ impl<N: Node> Simulation<N> {
     #[inline(always)]
     #[expect(clippy::inline_always, reason = "a call for each message costs several percent")]
     fn deliver(&mut self, envelope: Envelope<N::Message>) {
-        if self.plan.has_waiting_steps() || self.invariants.read_deliveries() {
+        if self.plan.has_waiting_steps() {
             return self.deliver_rarely(envelope);
         }
         let Envelope { from, to, id, message } = envelope;
         let event = self.count_delivery(from, to, id);
+        if self.invariants.read_deliveries() {
+            self.show_delivery(from, to, &message, event);
+        }
         self.step_now(to, Event::Message { from, message }, event);
     }
 
-    /// Does the same without another inlined copy of the step. Also shows the message to invariants
-    /// and triggers waiting steps.
+    /// Does the same without another inlined copy of the step, and triggers waiting steps.
     #[inline(never)]
     pub(super) fn deliver_rarely(&mut self, envelope: Envelope<N::Message>) {
-        let event = self.count_delivery(envelope.from, envelope.to, envelope.id);
-        self.show_delivery(&envelope, event);
-        let Envelope { from, to, message, .. } = envelope;
+        let Envelope { from, to, id, message } = envelope;
+        let event = self.count_delivery(from, to, id);
+        self.show_delivery(from, to, &message, event);
         let watched = self.plan.has_waiting_steps().then(|| message.kind());
         self.step(to, Event::Message { from, message }, event);
         if let Some(kind) = watched {

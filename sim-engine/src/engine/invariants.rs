@@ -3,7 +3,6 @@
 use std::collections::BTreeMap;
 
 use super::Simulation;
-use super::in_flight::Envelope;
 use crate::id::{EventId, NodeId};
 use crate::protocol::invariants::{
     Bits, Delivery, Invariant, Look, Moment, Reads, Violation, known, there_is,
@@ -166,13 +165,20 @@ impl<N: Node> Simulation<N> {
     }
 
     /// Shows a message to the invariants that read deliveries.
-    pub(super) fn show_delivery(&mut self, envelope: &Envelope<N::Message>, event: EventId) {
+    #[inline(never)]
+    pub(super) fn show_delivery(
+        &mut self,
+        from: NodeId,
+        to: NodeId,
+        message: &N::Message,
+        event: EventId,
+    ) {
         let delivery = Delivery {
             at: self.now,
             event,
-            from: envelope.from,
-            to: envelope.to,
-            message: &envelope.message,
+            from,
+            to,
+            message,
             nodes: &self.hosts,
             node_list: &self.node_list,
             config: &self.config,

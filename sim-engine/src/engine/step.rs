@@ -152,13 +152,13 @@ impl<N: Node> Simulation<N> {
         match self.effects.get(index) {
             Some(Effect::SetTimer { timer, after }) => {
                 let (timer, after) = (*timer, *after);
-                self.effects.forget(index);
+                self.effects.remove(index);
                 self.set_timer(id, cause, timer, after);
                 index
             }
             Some(Effect::CancelTimer(timer)) => {
                 let timer = *timer;
-                self.effects.forget(index);
+                self.effects.remove(index);
                 self.timers.cancel(id, timer);
                 index
             }

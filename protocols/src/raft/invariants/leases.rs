@@ -27,10 +27,17 @@ struct Promise {
 }
 
 impl Promises {
-    /// Records the promise that a follower makes by accepting this message.
+    /// Records the promise that a follower makes by accepting this message, if reads rely on it.
+    #[inline]
     pub(super) fn record(&mut self, delivery: &Delivery<'_, RaftNode>) {
-        if delivery.config().reads == Reads::Lease
-            && let Some(term) = delivery.message.leader_term()
+        if delivery.config().reads == Reads::Lease {
+            self.record_promise(delivery);
+        }
+    }
+
+    #[inline(never)]
+    fn record_promise(&mut self, delivery: &Delivery<'_, RaftNode>) {
+        if let Some(term) = delivery.message.leader_term()
             && let Some(follower) = delivery.memory(delivery.to).and_then(RaftNode::server)
             && term >= follower.durable.term
         {

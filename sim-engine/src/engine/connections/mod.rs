@@ -294,7 +294,9 @@ impl<N: Node> Simulation<N> {
         self.digest.word(id.0);
         self.messages.delivered += 1;
         self.record(event, to, Some(id), |_| EventKind::Delivered { message: id, from });
-        self.show_delivery(&envelope, event);
+        if self.invariants.read_deliveries() {
+            self.show_delivery(from, to, &envelope.message, event);
+        }
         let kind = envelope.message.kind();
         self.step(to, Event::Received { link, message: envelope.message }, event);
         if self.plan.has_waiting_steps() {

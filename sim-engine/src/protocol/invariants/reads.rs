@@ -121,11 +121,13 @@ pub(crate) fn known(moment: Moment, has_synced: bool, has_written: bool) -> Read
 /// Adds the parts in the released effects.
 #[inline]
 pub(crate) fn there_is<N: Node>(known: Reads, released: &[Released<N>]) -> Reads {
-    released.iter().fold(known, |there_is, released| {
-        there_is.and(match released.effect.observable() {
+    let mut there_is = known;
+    for released in released {
+        there_is = there_is.and(match released.effect.observable() {
             Observable::Fact(fact) => Reads::fact_about(fact.topics()),
             Observable::Message(_, message) => Reads::message_about(message.topics()),
             Observable::Nothing => Reads::NOTHING,
-        })
-    })
+        });
+    }
+    there_is
 }

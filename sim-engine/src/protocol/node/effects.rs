@@ -317,20 +317,16 @@ impl<N: Node> Effects<N> {
         self.list.is_empty()
     }
 
-    /// Removes and returns the effect at this index.
+    /// Removes and returns the effect at this index. Removing the last one is cheap; timers and
+    /// replies often come last.
     #[inline]
     pub(crate) fn remove(&mut self, index: usize) -> Effect<N> {
-        self.list.remove(index).effect
-    }
-
-    /// Removes the effect at this index. Removing the last one is cheap; timers often come last.
-    #[inline]
-    pub(crate) fn forget(&mut self, index: usize) {
-        if index + 1 == self.list.len() {
-            self.list.pop();
-        } else {
-            self.list.remove(index);
+        if index + 1 == self.list.len()
+            && let Some(last) = self.list.pop()
+        {
+            return last.effect;
         }
+        self.list.remove(index).effect
     }
 
     /// Marks the effect at this index as released.
