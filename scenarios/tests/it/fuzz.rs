@@ -1,7 +1,6 @@
 //! A fuzz target: changed scenario files never cause a panic.
 //!
-//! `cargo test` tries two thousand random inputs. A failing one is printed with its seed, and
-//! `BOLERO_RANDOM_SEED` repeats it. With coverage guidance:
+//! `cargo test` tries seeded changes (`mutate.rs`). This target adds coverage guidance:
 //!
 //! ```sh
 //! cargo install cargo-bolero
@@ -16,16 +15,14 @@ type Edit = (u16, u8, Vec<u8>);
 
 #[test]
 fn any_bytes_are_parsed_without_a_panic() {
-    bolero::check!().with_type::<(u8, Vec<Edit>)>().with_iterations(2_000).for_each(
-        |(base, edits)| {
-            let base = catalog::ALL[usize::from(*base) % catalog::ALL.len()].text;
-            let mut bytes = base.as_bytes().to_vec();
-            for (position, length, new) in edits {
-                let from = usize::from(*position) % (bytes.len() + 1);
-                let to = (from + usize::from(*length)).min(bytes.len());
-                bytes.splice(from..to, new.iter().copied());
-            }
-            assert_ne!(answer(&bytes), Answer::Panicked, "{}", String::from_utf8_lossy(&bytes));
-        },
-    );
+    bolero::check!().with_type::<(u8, Vec<Edit>)>().for_each(|(base, edits)| {
+        let base = catalog::ALL[usize::from(*base) % catalog::ALL.len()].text;
+        let mut bytes = base.as_bytes().to_vec();
+        for (position, length, new) in edits {
+            let from = usize::from(*position) % (bytes.len() + 1);
+            let to = (from + usize::from(*length)).min(bytes.len());
+            bytes.splice(from..to, new.iter().copied());
+        }
+        assert_ne!(answer(&bytes), Answer::Panicked, "{}", String::from_utf8_lossy(&bytes));
+    });
 }

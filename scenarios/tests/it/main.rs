@@ -17,6 +17,7 @@ mod conform;
 mod engine_file;
 mod exemptions;
 mod figures;
+#[cfg(fuzzing)]
 mod fuzz;
 mod gallery;
 mod incidents;
