@@ -4,9 +4,10 @@ use protocols::atomic_commit::{
     Administration, ClientSettings, CommitNode, CommitRole, Config, CoordinatorSettings,
     ParticipantSettings, Presumption, ThreePhaseCommit, TwoPhaseCommit, Variant,
 };
+use protocols::compiled::Compiled;
 use sim_engine::{
     Action, Delay, Duration, Instant, Link, NodeId, NodeList, NodeSpec, Operation,
-    PlannedOperation, Protocol, Role, Selector, Simulation, Spec, Step,
+    PlannedOperation, Protocol, Role, Selector, Spec, Step,
 };
 
 const PARTICIPANTS: std::ops::RangeInclusive<u16> = 1..=8;
@@ -31,7 +32,7 @@ fn node_list(participants: u16) -> NodeList<CommitRole> {
 
 /// Messages between coordinator and participants, and forced writes, of one operation on a key that
 /// `n` participants store. Participant number `refuses` is read-only.
-fn cost<P: Protocol<Node = CommitNode>>(
+fn cost<P: Compiled<Node = CommitNode>>(
     config: Config,
     n: u16,
     operation: Operation,
@@ -47,7 +48,7 @@ fn cost<P: Protocol<Node = CommitNode>>(
         let command = Administration::ReadOnly(true);
         spec.steps = vec![Step::at(Instant::ZERO, Action::Admin { nodes, command })];
     }
-    let outcome = Simulation::new(spec).run().0;
+    let outcome = P::execute(spec, None).0;
     let violation = outcome.invariants.iter().find(|invariant| invariant.violation.is_some());
     assert!(violation.is_none(), "{violation:?}");
     let counts = outcome.history.counts();

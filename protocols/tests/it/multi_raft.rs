@@ -3,6 +3,7 @@
 
 use std::collections::BTreeMap;
 
+use protocols::compiled::Compiled;
 use protocols::multi_raft::{
     ClientSettings, GroupId, MultiRaft, MultiRaftConfig, MultiRaftNode, MultiRaftRole,
     PartitionMap, Range,
@@ -11,7 +12,7 @@ use protocols::raft::{RaftConfig, Reads};
 use sim_engine::{
     Action, Chaos, ChaosKind, Delay, DiskSpec, Duration, Fault, Instant, Link, Mutant, NodeId,
     NodeList, NodeSpec, Operation, Outcome, PlannedOperation, Protocol, Rng, RngPurpose, Role,
-    Selector, Simulation, Span, Spec, Status, Step,
+    Selector, Span, Spec, Status, Step,
     faults::{Crash, CrashOf, Recover},
 };
 
@@ -105,7 +106,7 @@ fn chaos(seed: u64, mutant: Option<Mutant>) -> Outcome {
     };
     let steps = chaos.draw(seed, &node_list());
     let operations = operations(seed, 30, 9_500);
-    Simulation::new(Spec { steps, operations, ..spec(seed, raft, mutant) }).run().0
+    MultiRaft::execute(Spec { steps, operations, ..spec(seed, raft, mutant) }, None).0
 }
 
 /// Runs a single crash; the other servers must make progress.
@@ -121,7 +122,8 @@ fn one_crash(seed: u64, mutant: Option<Mutant>) -> Outcome {
         Step::at(at, Action::Fault(Fault::Recover(recover))),
     ];
     let operations = operations(seed, 20, 4_000);
-    Simulation::new(Spec { steps, operations, ..spec(seed, RaftConfig::paper(), mutant) }).run().0
+    MultiRaft::execute(Spec { steps, operations, ..spec(seed, RaftConfig::paper(), mutant) }, None)
+        .0
 }
 
 fn exercised(outcome: &Outcome, name: &str) -> u64 {

@@ -1,11 +1,11 @@
 //! Raft with disk faults: those it tolerates, and those that no protocol tolerates.
 
 use crate::setup::{ChaosSetup, chaos_spec, run_chaos};
+use protocols::compiled::Compiled;
 use protocols::raft::{Admin, RaftConfig, RaftNode};
 use sim_engine::faults::{Crash, CrashOf, DiskCondition, DiskFault, Restart};
 use sim_engine::{
-    Action, Delay, Duration, Fault, Instant, NodeId, Outcome, Selector, Simulation, Spec, Status,
-    Step, Trigger,
+    Action, Delay, Duration, Fault, Instant, NodeId, Outcome, Selector, Spec, Status, Step, Trigger,
 };
 
 fn inject(ms: u64, fault: Fault<Selector>) -> Step<Admin> {
@@ -47,7 +47,7 @@ fn run(mut spec: Spec<RaftNode>, steps: Vec<Step<Admin>>) -> Outcome {
         Trigger::At(at) => at,
         Trigger::Previous | Trigger::When(_) => Instant::NEVER,
     });
-    Simulation::new(spec).run().0
+    Raft::execute(spec, None).0
 }
 
 fn violations(outcome: &Outcome) -> Vec<&'static str> {

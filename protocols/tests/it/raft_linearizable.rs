@@ -2,11 +2,12 @@
 //! effects on clients violate it.
 
 use crate::setup::{ChaosSetup, chaos_spec, run_chaos};
+use protocols::compiled::Compiled;
 use protocols::kit::LINEARIZABILITY;
 use protocols::raft::{Raft, RaftConfig, mutants};
 use sim_engine::{
     Duration, EventKind, Instant, InvariantResult, Key, Mutant, NodeId, Operation, Outcome,
-    PlannedOperation, Protocol, Recording, Rng, RngPurpose, Simulation, Status,
+    PlannedOperation, Protocol, Recording, Rng, RngPurpose, Status,
 };
 
 /// Operations of every kind, on registers, lists and locks.
@@ -38,7 +39,7 @@ fn run(seed: u64, mutant: Option<Mutant>) -> Outcome {
     let setup = ChaosSetup::usual(RaftConfig::paper());
     let mut spec = chaos_spec(seed, &setup, mutant);
     spec.operations = operations(seed, setup.servers);
-    Simulation::new(spec).run().0
+    Raft::execute(spec, None).0
 }
 
 fn linearizability(outcome: &Outcome) -> &InvariantResult {
@@ -72,7 +73,7 @@ fn duplicate_execution_violates_linearizability() {
     spec.operations = operations(seed, 5);
     spec.mutant = Some(mutants::NO_DEDUPE);
     spec.recording = Recording::Everything;
-    let (_, trace) = Simulation::new(spec).run();
+    let (_, trace) = Raft::execute(spec, None);
     for id in &violation.witness {
         let event = trace.events.iter().find(|event| event.id == *id).expect("a recorded event");
         let is_of_a_client =

@@ -2,11 +2,11 @@
 //! mutants violate them.
 
 use crate::setup::{ChaosSetup, chaos_spec};
+use protocols::compiled::Compiled;
 use protocols::raft::{Admin, RaftConfig, mutants};
 use sim_engine::faults::{Crash, CrashOf, Partition, Recover};
 use sim_engine::{
-    Action, Duration, Fault, Instant, InvariantResult, Mutant, NodeId, Selector, Simulation,
-    Status, Step,
+    Action, Duration, Fault, Instant, InvariantResult, Mutant, NodeId, Selector, Status, Step,
 };
 
 fn pre_vote() -> RaftConfig {
@@ -25,7 +25,7 @@ fn rejoin(seed: u64, mutant: Option<Mutant>) -> InvariantResult {
         Step::at(at(1_000), Action::Fault(partition)),
         Step::at(at(3_000), Action::Fault(recover)),
     ];
-    let (outcome, _) = Simulation::new(spec).run();
+    let (outcome, _) = Raft::execute(spec, None);
     outcome
         .invariants
         .into_iter()
@@ -75,7 +75,7 @@ fn elect_after_leader_crash(
     let recover = Fault::Recover(Recover { nodes: node_specs(&[1, 2]), within });
     let begin = [fire(0, 0), at(900, Action::Fault(crash)), at(910, Action::Fault(recover))];
     spec.steps = begin.into_iter().chain(steps).collect();
-    let (outcome, _) = Simulation::new(spec).run();
+    let (outcome, _) = Raft::execute(spec, None);
     outcome
         .invariants
         .into_iter()
@@ -125,7 +125,7 @@ fn isolated_leader_steps_down_unless_it_ignores_check_quorum() {
         let mut spec = chaos_spec(seed, &ChaosSetup::usual(config), mutant);
         let cut = Fault::Partition(Partition { groups: vec![node_specs(&[0])] });
         spec.steps = vec![fire(0, 0), at(500, Action::Fault(cut))];
-        let (outcome, _) = Simulation::new(spec).run();
+        let (outcome, _) = Raft::execute(spec, None);
         let mut invariants = outcome.invariants.into_iter();
         invariants
             .find(|invariant| invariant.name == "isolated-leader-steps-down")
@@ -153,7 +153,7 @@ fn elect_after_recovery(
         Step::at(at(2_000), Action::Fault(recover)),
     ];
     change(&mut spec);
-    let (outcome, _) = Simulation::new(spec).run();
+    let (outcome, _) = Raft::execute(spec, None);
     outcome
         .invariants
         .into_iter()

@@ -4,18 +4,16 @@
 use crate::awake::no_invariant_misses_a_step;
 use crate::{commit_setup, setup};
 use protocols::atomic_commit::{ThreePhaseCommit, TwoPhaseCommit};
+use protocols::compiled::Compiled;
 use protocols::raft::Raft;
-use sim_engine::{Mutant, Node, Protocol, Spec};
+use sim_engine::{Mutant, Spec};
 
 /// Runs some seeds with each mutant and without.
-fn check<P: Protocol>(seeds: u64, spec: impl Fn(u64, Option<Mutant>) -> Spec<P::Node>)
-where
-    P::Node: Node,
-{
+fn check<P: Compiled>(seeds: u64, spec: impl Fn(u64, Option<Mutant>) -> Spec<P::Node>) {
     let mutants = P::MUTANTS.iter().map(|info| Some(info.mutant));
     for mutant in mutants.chain([None]) {
         for seed in 0..seeds {
-            no_invariant_misses_a_step(|| spec(seed, mutant), (seed, mutant));
+            no_invariant_misses_a_step::<P>(|| spec(seed, mutant), (seed, mutant));
         }
     }
 }

@@ -2,9 +2,10 @@
 
 use std::fmt::Debug;
 
+use protocols::compiled::Compiled;
 use sim_engine::{
-    Delivery, End, Invariant, InvariantResult, Look, Node, Outcome, Reads, Recovery, Simulation,
-    Spec, Violation,
+    Delivery, End, Invariant, InvariantResult, Look, Node, Outcome, Reads, Recovery, Spec,
+    Violation,
 };
 
 /// An invariant that is checked after every step, whatever it declares.
@@ -48,13 +49,16 @@ impl<N: Node> Invariant<N> for EveryStep<N> {
 
 /// Runs a simulation twice, the second time with all invariants checked after every step. The
 /// results must be equal.
-pub(crate) fn no_invariant_misses_a_step<N: Node>(spec: impl Fn() -> Spec<N>, context: impl Debug) {
+pub(crate) fn no_invariant_misses_a_step<P: Compiled>(
+    spec: impl Fn() -> Spec<P::Node>,
+    context: impl Debug,
+) {
     let as_declared = spec();
     let mut every_step = spec();
-    let wrap = |invariant| -> Box<dyn Invariant<N>> { Box::new(EveryStep(invariant)) };
+    let wrap = |invariant| -> Box<dyn Invariant<P::Node>> { Box::new(EveryStep(invariant)) };
     every_step.invariants = every_step.invariants.into_iter().map(wrap).collect();
     let [as_declared, every_step] =
-        [as_declared, every_step].map(|spec| results(Simulation::new(spec).run().0));
+        [as_declared, every_step].map(|spec| results(P::execute(spec, None).0));
     assert_eq!(as_declared, every_step, "{context:?}");
 }
 

@@ -1,10 +1,11 @@
 //! Runs of Raft under random faults: a cluster, clients, and a random schedule.
 
+use protocols::compiled::Compiled;
 use protocols::raft::{Admin, Raft, RaftConfig, RaftNode, Reads};
 use sim_engine::{
     Action, Chaos, ChaosKind, Delay, Direct, DiskSpec, Duration, Fault, FilterAction, Instant,
     Link, Mutant, NodeId, Operation, Outcome, PlannedOperation, Protocol, Release, Rng, RngPurpose,
-    Selector, Simulation, Span, Spec, Step, faults::Partition,
+    Selector, Span, Spec, Step, faults::Partition,
 };
 
 use crate::common::node_list;
@@ -270,5 +271,5 @@ fn operations(seed: u64, setup: &ChaosSetup) -> Vec<PlannedOperation> {
 
 /// Runs the simulation.
 pub(crate) fn run_chaos(seed: u64, setup: &ChaosSetup, mutant: Option<Mutant>) -> Outcome {
-    Simulation::new(chaos_spec(seed, setup, mutant)).run().0
+    Raft::execute(chaos_spec(seed, setup, mutant), None).0
 }
