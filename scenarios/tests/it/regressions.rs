@@ -66,6 +66,7 @@ fn a_violation_is_found_near_a_changed_run() {
 }
 
 #[test]
+#[cfg_attr(unoptimized, ignore = "searches nearby runs: cargo test --release")]
 fn a_file_has_its_digest_and_time_after_the_violation() {
     let mut failure = shrunk(&with(&stale_read()), "f.json");
     let time = |text: &Value| text.as_str().unwrap().split([' ', '.', 'm']).next().unwrap().parse();
@@ -81,6 +82,7 @@ fn a_file_has_its_digest_and_time_after_the_violation() {
 }
 
 #[test]
+#[cfg_attr(unoptimized, ignore = "searches nearby runs: cargo test --release")]
 fn mutants_of_several_families_are_found_after_a_change_of_their_delays() {
     for words in [
         "raft-vote-survives-crash --mutant vote-not-durable",
@@ -94,6 +96,7 @@ fn mutants_of_several_families_are_found_after_a_change_of_their_delays() {
 }
 
 #[test]
+#[cfg_attr(unoptimized, ignore = "searches nearby runs: cargo test --release")]
 fn another_invariant_fails_unless_the_file_allows_it() {
     let mut failure = stale_read();
     failure["invariant"] = json!("election-safety");
@@ -106,6 +109,7 @@ fn another_invariant_fails_unless_the_file_allows_it() {
 }
 
 #[test]
+#[cfg_attr(unoptimized, ignore = "searches nearby runs: cargo test --release")]
 fn a_run_that_judges_nothing_is_undecided_until_it_is_accepted() {
     let mut failure = stale_read();
     failure["run"]["operations"] = json!([]);

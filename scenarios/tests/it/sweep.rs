@@ -190,6 +190,7 @@ fn fail_fast_stops_at_the_lowest_failing_seed() {
 }
 
 #[test]
+#[cfg_attr(unoptimized, ignore = "searches nearby runs: cargo test --release")]
 fn replay_reports_whether_the_violation_occurs_again() {
     let folder = with_chaos("failure");
     let (_, summary) = folder.summary(&format!("{VIOLATING} --out there --junit there.xml"));

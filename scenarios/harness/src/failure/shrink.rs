@@ -236,7 +236,7 @@ mod tests {
     #[test]
     fn minimized_failure_is_small_and_minimal() {
         for (mutant, invariant) in
-            [("no-log-check", "leader-completeness"), ("vote-not-durable", "vote-uniqueness")]
+            [("no-log-check", "leader-completeness"), ("no-dedupe", "exactly-once")]
         {
             let failure = found(mutant, invariant);
             let small = shrink(&failure, &Workers::new(Some(2))).unwrap().failure;
@@ -283,7 +283,7 @@ mod tests {
 
     #[test]
     fn result_does_not_depend_on_the_number_of_threads() {
-        let failure = found("vote-not-durable", "vote-uniqueness");
+        let failure = found("no-log-check", "leader-completeness");
         let small = |jobs| shrink(&failure, &Workers::new(Some(jobs))).unwrap().failure.text();
         assert_eq!(small(1), small(3));
     }
