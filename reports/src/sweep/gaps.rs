@@ -1,32 +1,55 @@
 //! What a sweep should have shown in at least one seed, but did not.
 
+use std::fmt;
+
 use sim_engine::InvariantKind;
 
-use super::summary::{InvariantTally, SweepSummary};
+use super::summary::{InvariantTally, StepTally, SweepSummary};
 use super::text::count;
 
 /// The step with which random faults end.
 const RECOVER: &str = "recover";
 
-/// The gaps of a sweep, one sentence each. The sentences contain no counts.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+/// Something that no seed has shown. Its sentence contains no count.
+#[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
-pub struct Gaps {
-    /// Expectations that no seed met.
-    pub missed: Vec<String>,
-    /// Progress that no seed judged.
-    pub unjudged: Vec<String>,
+pub enum Gap {
+    /// This invariant is expected to be violated.
+    NotViolated(String),
+    /// This invariant is expected to hold, and had nothing to check.
+    NotExercised(String),
+    /// This fact is expected.
+    NotEmitted(String),
+    /// This step of the scenario had no effect.
+    IdleStep(StepTally),
+    /// A step injected this kind of fault, which took no effect.
+    IdleFault(String),
+    /// This liveness property was suspended.
+    Suspended(String),
+    /// No operation succeeded.
+    NoSuccess,
 }
 
-impl Gaps {
-    /// True if there is none.
-    pub fn is_empty(&self) -> bool {
-        self.missed.is_empty() && self.unjudged.is_empty()
+impl Gap {
+    /// True if it misses an expectation. Any other gap leaves progress unjudged.
+    pub const fn is_miss(&self) -> bool {
+        !matches!(self, Self::Suspended(_) | Self::NoSuccess)
     }
+}
 
-    /// All of them.
-    pub fn sentences(self) -> impl Iterator<Item = String> {
-        self.missed.into_iter().chain(self.unjudged)
+impl fmt::Display for Gap {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::NotViolated(name) => write!(f, "`{name}` was violated in no seed"),
+            Self::NotExercised(name) => write!(f, "`{name}` was exercised in no seed"),
+            Self::NotEmitted(name) => write!(f, "no node emitted `{name}` in any seed"),
+            Self::IdleStep(StepTally { step, kind, .. }) => {
+                write!(f, "`steps[{step}]` (`{kind}`) had no effect in any seed")
+            }
+            Self::IdleFault(kind) => write!(f, "the fault `{kind}` took effect in no seed"),
+            Self::Suspended(name) => write!(f, "`{name}` was judged in no seed: it is suspended"),
+            Self::NoSuccess => f.write_str("no operation succeeded in any seed"),
+        }
     }
 }
 
@@ -37,10 +60,7 @@ impl SweepSummary {
             return Vec::new();
         }
         let seeds = count(self.seeds.run, "seed");
-        self.gaps()
-            .sentences()
-            .map(|gap| format!("{gap}; a sample of {seeds} is too small"))
-            .collect()
+        self.gaps().iter().map(|gap| format!("{gap}; a sample of {seeds} is too small")).collect()
     }
 
     /// The expected facts that no seed emitted.
@@ -49,42 +69,39 @@ impl SweepSummary {
         self.expect.reaches.iter().filter(|name| self.milestones.get(*name).is_none_or(|n| *n == 0))
     }
 
-    /// What no seed has shown.
+    /// What no seed has shown, the missed expectations first.
     #[doc(hidden)]
-    pub fn gaps(&self) -> Gaps {
-        let mut gaps = Gaps::default();
+    pub fn gaps(&self) -> Vec<Gap> {
+        let mut gaps = Vec::new();
         for name in &self.expect.violates {
             if !self.violated.iter().any(|violation| violation.invariant == *name) {
-                gaps.missed.push(format!("`{name}` was violated in no seed"));
+                gaps.push(Gap::NotViolated(name.clone()));
             }
         }
         for tally in self.invariants.iter().filter(|tally| self.lacks_verdict(tally)) {
             let name = &tally.name;
             let is_named = self.expect.holds.contains(name);
             if self.is_suspended_liveness(tally) && (is_named || self.is_about_recovery(tally)) {
-                gaps.unjudged.push(format!("`{name}` was judged in no seed: it is suspended"));
+                gaps.push(Gap::Suspended(name.clone()));
             } else if is_named && tally.undecided == 0 {
-                gaps.missed.push(format!("`{name}` was exercised in no seed"));
+                gaps.push(Gap::NotExercised(name.clone()));
             }
         }
         let operations = self.operations;
         let is_vain = operations.ok == 0 && operations.failed + operations.unknown > 0;
         if is_vain && self.has_random_faults() {
-            gaps.unjudged.push("no operation succeeded in any seed".to_owned());
+            gaps.push(Gap::NoSuccess);
         }
-        for name in self.unreached() {
-            gaps.missed.push(format!("no node emitted `{name}` in any seed"));
-        }
-        for step in self.steps.iter().filter(|step| step.effective == 0) {
-            let (index, kind) = (step.step, &step.kind);
-            gaps.missed.push(format!("`steps[{index}]` (`{kind}`) had no effect in any seed"));
-        }
+        gaps.extend(self.unreached().cloned().map(Gap::NotEmitted));
+        let idle_steps = self.steps.iter().filter(|step| step.effective == 0);
+        gaps.extend(idle_steps.cloned().map(Gap::IdleStep));
         for fault in self.faults.iter().filter(|fault| fault.injected > 0 && fault.effective == 0) {
             if self.steps.iter().any(|step| step.kind == fault.kind) {
-                gaps.missed.push(format!("the fault `{}` took effect in no seed", fault.kind));
+                gaps.push(Gap::IdleFault(fault.kind.clone()));
             }
         }
-        gaps
+        let (missed, unjudged): (Vec<_>, Vec<_>) = gaps.into_iter().partition(Gap::is_miss);
+        [missed, unjudged].concat()
     }
 
     /// True if some seeds guarantee an invariant, but it neither held nor was violated.

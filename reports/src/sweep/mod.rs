@@ -16,7 +16,7 @@ mod text;
 pub use annotations::{annotations, markdown};
 pub use chart::chart;
 #[doc(hidden)]
-pub use gaps::Gaps;
+pub use gaps::Gap;
 pub use judged::Judged;
 pub use junit::junit;
 pub use merge::append;

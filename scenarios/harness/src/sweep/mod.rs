@@ -162,7 +162,7 @@ mod tests {
     use crate::fake::{self, SCENARIO};
 
     fn judge_sweep(summary: &mut SweepSummary, extent: Extent) {
-        verdict::judge_sweep(summary, summary.gaps(), extent);
+        verdict::judge_sweep(summary, &summary.gaps(), extent);
     }
 
     #[test]

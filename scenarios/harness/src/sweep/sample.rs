@@ -5,7 +5,7 @@
 
 use std::ops::Range;
 
-use reports::sweep::{Gaps, SweepSummary, append};
+use reports::sweep::{Gap, Judgment, SweepSummary, append};
 
 use super::verdict::{Extent, has_failed, is_complete, judge_sweep};
 use super::{Kept, Sweep, Workers};
@@ -32,11 +32,11 @@ impl Sweep<'_> {
         let gaps = if whole.end - whole.start >= LARGE {
             summary.gaps()
         } else if has_failed(summary) || !is_complete(summary) {
-            Gaps::default()
+            Vec::new()
         } else {
             self.lasting_gaps(summary, whole, workers)?
         };
-        judge_sweep(summary, gaps, extent);
+        judge_sweep(summary, &gaps, extent);
         Ok(())
     }
 
@@ -46,13 +46,10 @@ impl Sweep<'_> {
         summary: &SweepSummary,
         whole: &Range<u64>,
         workers: &Workers,
-    ) -> Result<Gaps, Problem> {
+    ) -> Result<Vec<Gap>, Problem> {
         let mut gaps = summary.gaps();
         if self.scenario.file.chaos.is_some() && whole.end - whole.start <= TINY {
-            gaps.missed.clear();
-            if self.randomizes {
-                gaps.unjudged.clear();
-            }
+            gaps.retain(|gap| !gap.is_miss() && !self.randomizes);
         }
         let mut larger = summary.clone();
         for seeds in self.further_seeds(whole)? {
@@ -63,9 +60,8 @@ impl Sweep<'_> {
                 Self { from: seeds.start, to: seeds.end, fails_fast: false, ..self.clone() };
             let more = sweep.run(workers, &Kept::default(), &|_| (), &mut |_| Ok(()))?;
             append(&mut larger, &more);
-            let left: Vec<String> = larger.gaps().sentences().collect();
-            gaps.missed.retain(|gap| left.contains(gap));
-            gaps.unjudged.retain(|gap| left.contains(gap));
+            let left = larger.gaps();
+            gaps.retain(|gap| left.contains(gap));
             if !is_complete(&more) {
                 break;
             }
@@ -89,13 +85,20 @@ impl Sweep<'_> {
 
 /// True if a part of a sweep has gaps that count unless another part closes them.
 pub fn demands_gaps(part: &SweepSummary) -> bool {
-    part.awaits_merge() || part.gaps().sentences().any(|gap| part.unmet.contains(&gap))
+    let has_counted_gaps = match part.expectation {
+        Judgment::Met => false,
+        Judgment::NotMet => !has_failed(part),
+        Judgment::Undecided => {
+            is_complete(part) && part.invariants.iter().all(|tally| tally.undecided == 0)
+        }
+    };
+    part.awaits_merge() || has_counted_gaps
 }
 
 /// Sets the verdict of merged parts. `is_demanded` is true if [`demands_gaps`] is for one of them.
 pub fn judge_merged(whole: &mut SweepSummary, is_demanded: bool) {
     let is_large = whole.seeds.to - whole.seeds.from >= LARGE;
     let counts = is_large || (is_demanded && !has_failed(whole));
-    let gaps = if counts { whole.gaps() } else { Gaps::default() };
-    judge_sweep(whole, gaps, Extent::Whole);
+    let gaps = if counts { whole.gaps() } else { Vec::new() };
+    judge_sweep(whole, &gaps, Extent::Whole);
 }

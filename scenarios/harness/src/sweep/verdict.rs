@@ -2,7 +2,7 @@
 //! and `reaches` to at least one. Counts of operations apply to single runs only, and a step must
 //! have an effect in at least one seed.
 
-use reports::sweep::{Gaps, InvariantTally, Judgment, SweepSummary, count};
+use reports::sweep::{Gap, InvariantTally, Judgment, SweepSummary, count};
 
 /// The seeds of a summary.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -19,12 +19,12 @@ pub(crate) fn has_failed(sweep: &SweepSummary) -> bool {
 }
 
 /// Sets the verdict of a summary. `gaps` are those of its gaps that count.
-pub(super) fn judge_sweep(sweep: &mut SweepSummary, gaps: Gaps, extent: Extent) {
+pub(super) fn judge_sweep(sweep: &mut SweepSummary, gaps: &[Gap], extent: Extent) {
     sweep.never_reached = sweep.unreached().cloned().collect();
     let mut unmet = in_every_seed(sweep);
     let is_open = !is_complete(sweep) || (extent == Extent::Shard && !gaps.is_empty());
     let undecided = undecided(sweep);
-    sweep.expectation = if !unmet.is_empty() || (!is_open && !gaps.missed.is_empty()) {
+    sweep.expectation = if !unmet.is_empty() || (!is_open && gaps.iter().any(Gap::is_miss)) {
         Judgment::NotMet
     } else if is_open || !gaps.is_empty() || !undecided.is_empty() {
         Judgment::Undecided
@@ -33,7 +33,7 @@ pub(super) fn judge_sweep(sweep: &mut SweepSummary, gaps: Gaps, extent: Extent) 
     };
     unmet.extend(not_run(sweep, !unmet.is_empty()));
     if !is_open {
-        unmet.extend(gaps.sentences());
+        unmet.extend(gaps.iter().map(Gap::to_string));
     }
     unmet.extend(undecided);
     sweep.unmet = unmet;
