@@ -105,11 +105,11 @@ pub fn stages(entry: &Entry, scenarios: &[Scenario]) -> Result<Vec<Stage>, Probl
 }
 
 /// The stages of one mutant: the clean ones. An expected finding may change no code, so scenarios
-/// that expect its violation come first: those that are named for it, or else all.
+/// that expect its violation come first: those that run it, or else all.
 fn stages_of<'s>(info: &MutantInfo, stages: &'s [Stage]) -> Vec<&'s Stage> {
     let mut showing: Vec<&Stage> = stages.iter().filter(|stage| stage.shows(info)).collect();
-    if showing.iter().any(|stage| stage.is_named_for(info)) {
-        showing.retain(|stage| stage.is_named_for(info));
+    if showing.iter().any(|stage| stage.mutant.is_some()) {
+        showing.retain(|stage| stage.mutant.is_some());
     }
     showing.into_iter().chain(stages.iter().filter(|stage| stage.is_clean())).collect()
 }
@@ -219,13 +219,6 @@ impl Stage {
         info.class == MutantClass::ExpectedFinding
             && self.mutant.is_none_or(|mutant| mutant == info.mutant)
             && self.violates.iter().any(|name| info.violates.contains(&name.as_str()))
-    }
-
-    /// True if it runs the mutant, or is a variant with which the name of the mutant begins.
-    fn is_named_for(&self, info: &MutantInfo) -> bool {
-        let variant = self.scenario.variant.as_ref();
-        self.mutant == Some(info.mutant)
-            || variant.is_some_and(|variant| info.mutant.0.starts_with(&variant.name))
     }
 
     fn prepare(&self, info: &MutantInfo) -> Result<Prepared, Problem> {
