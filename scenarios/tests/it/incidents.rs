@@ -89,6 +89,8 @@ fn an_invalid_statement_is_refused_with_its_place() {
         (json!({"nodes": {"b": {}}}), "expect.nodes.b"),
         (json!({"measurements": {"unavailible": "1s"}}), "did you mean `unavailable`?"),
         (bound(json!({"max": 5})), "expect.measurements.unavailable.max"),
+        (bound(json!(0)), "for example `\"0ms\"`"),
+        (json!({"measurements": {"stale_reads_ms": 0}}), "`stale_reads` is a count"),
         (bound(json!({"min": "2s", "max": "1s"})), "`min` must not be greater than `max`"),
         (bound(json!({"most": "1s"})), "no bound is called `most`"),
     ] {

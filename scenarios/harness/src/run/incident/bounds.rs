@@ -64,12 +64,21 @@ impl Bound {
         if let Some(near) = nearest(name, common.clone()).filter(|near| *near != name) {
             return Err(Complaint::unknown(path, "measurement", name, [near]));
         }
+        let is_count = COUNTS.contains(&name) || name == LOST;
+        if is_count && name != key {
+            let complaint = Complaint::new(path, format!("`{name}` is a count, not a time"));
+            return Err(complaint.hint(format!("write `{name}`")));
+        }
         let amount = |value: &Value, path: &Path| match value {
             Value::Number(_) if name != key => {
                 typed(value, path).map(|ms| Amount::Time(Duration::millis(1).times(ms)))
             }
-            Value::Number(_) if !TIMES.contains(&name) => typed(value, path).map(Amount::Count),
-            _ if COUNTS.contains(&name) || name == LOST => typed(value, path).map(Amount::Count),
+            Value::Number(number) if TIMES.contains(&name) => {
+                let complaint =
+                    Complaint::new(path, format!("`{name}` is a time and needs a unit"));
+                Err(complaint.hint(format!("for example `\"{number}ms\"`")))
+            }
+            _ if is_count || value.is_number() => typed(value, path).map(Amount::Count),
             _ => typed(value, path).map(Amount::Time),
         };
         let (min, max) = if let Value::Object(range) = value {
