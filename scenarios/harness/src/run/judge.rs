@@ -115,9 +115,20 @@ impl Expectation {
     }
 }
 
-/// The unmet expectations of a run, one sentence each. [`run`](super::run) adds those on replies,
-/// final states and measurements.
+/// The unmet expectations of a run, one sentence each. Those on replies, final states and
+/// measurements need more than an outcome: only [`run`](super::run) can find them met.
 pub fn judge(expectation: &Expectation, outcome: &Outcome) -> Vec<String> {
+    let ExpectFile { replies, nodes, measurements, .. } = &expectation.expect;
+    let counts =
+        [("replies", replies.len()), ("nodes", nodes.len()), ("measurements", measurements.len())];
+    let stated = counts.into_iter().filter(|(_, count)| *count > 0);
+    let mut unmet = judge_outcome(expectation, outcome);
+    unmet.extend(stated.map(|(field, _)| format!("`expect.{field}` is judged only by `run`")));
+    unmet
+}
+
+/// The unmet expectations that an outcome decides.
+pub(super) fn judge_outcome(expectation: &Expectation, outcome: &Outcome) -> Vec<String> {
     let mut unmet = Vec::new();
     match outcome.stopped {
         Stopped::Time | Stopped::Quiet => {}

@@ -9,7 +9,7 @@ use sim_engine::{
 };
 
 use super::incident::{Deviation, Incident, Observer};
-use super::judge::{Expectation, judge};
+use super::judge::{Expectation, judge_outcome};
 use super::protocol::{Built, Delays, Draft, Drawn, Entry, Facts, Fork, Logs, Runner, Timetable};
 use super::subjects;
 use crate::check::{Scenario, nodes_of, topology};
@@ -47,6 +47,7 @@ pub struct Prepared {
     /// What random settings may violate.
     #[doc(hidden)]
     pub exemptions: Vec<Exemption>,
+    pub(crate) has_clients: bool,
     /// The expected replies, final states and measurements.
     pub(crate) incident: Incident,
     /// Why random settings guarantee no progress, if they do not.
@@ -99,7 +100,7 @@ pub fn prepare(
         Ok((built, expectation, incident, topology))
     };
     let (
-        Built { runner, subtitle, subjects, exemptions, logs, .. },
+        Built { runner, subtitle, subjects, exemptions, has_clients, logs, .. },
         expectation,
         incident,
         topology,
@@ -118,6 +119,7 @@ pub fn prepare(
         topology,
         facts: entry.facts,
         exemptions,
+        has_clients,
         incident,
         no_progress: None,
         value: scenario.value().clone(),
@@ -212,7 +214,7 @@ pub(crate) fn run_with_deviations(
     subjects::declare(&prepared.subjects, &mut trace);
     let evidence = evidence.unwrap_or_default();
     let deviations = prepared.incident.deviations(&outcome, &evidence, &trace.node_list);
-    let mut unmet = judge(&prepared.expectation, &outcome);
+    let mut unmet = judge_outcome(&prepared.expectation, &outcome);
     unmet.extend(deviations.iter().map(|deviation| deviation.why.clone()));
     (Run { outcome, trace, unmet }, deviations)
 }

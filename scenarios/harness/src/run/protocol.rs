@@ -172,6 +172,7 @@ pub struct Built {
     /// What the caption of each step is about.
     pub(crate) subjects: Vec<Vec<Meaning>>,
     pub(crate) exemptions: Vec<Exemption>,
+    pub(crate) has_clients: bool,
     /// Present if the servers are external programs.
     pub logs: Option<Logs>,
 }

@@ -54,6 +54,7 @@ pub fn build_with<P: Protocol + 'static>(
     let faults = file.chaos.iter().flat_map(|chaos| &chaos.kinds).map(String::as_str);
     let exemptions = P::exemptions(&config, &faults.collect::<Vec<_>>());
     let late = node_list.ids().zip(&draft.node_specs).filter(|(_, node_spec)| node_spec.is_late);
+    let has_clients = node_list.iter().any(|(_, node_spec)| node_spec.is_client);
     let runner = Typed::<P> {
         execute,
         adjust,
@@ -75,7 +76,15 @@ pub fn build_with<P: Protocol + 'static>(
         config,
         node_list,
     };
-    Ok(Built { runner: Box::new(runner), subtitle, lines, subjects, exemptions, logs: None })
+    Ok(Built {
+        runner: Box::new(runner),
+        subtitle,
+        lines,
+        subjects,
+        exemptions,
+        has_clients,
+        logs: None,
+    })
 }
 
 /// A run without its seed.

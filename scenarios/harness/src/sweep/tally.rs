@@ -11,7 +11,6 @@ use sim_engine::{DigestHasher, Exemption, InvariantInfo, Status};
 
 use super::Sweep;
 use super::seed::{Abort, Breach, Ended, SeedResult, is_allowed};
-use crate::check::nodes_of;
 use crate::file::RECOVERY_ACTIONS;
 use crate::run::Prepared;
 
@@ -65,11 +64,7 @@ pub(crate) fn empty(sweep: &Sweep<'_>, prepared: &Prepared) -> SweepSummary {
 /// clients are judged, if there are any: the other invariants hold in an idle system, too.
 fn expected(sweep: &Sweep<'_>, prepared: &Prepared) -> Expected {
     let mut expected = prepared.expectation.expected();
-    let file = &sweep.scenario.file;
-    let system = sweep.scenario.system(sweep.system).ok();
-    let nodes = system.and_then(|system| nodes_of(file, system).ok()).unwrap_or_default();
-    let has_clients = nodes.iter().any(|node| !node.role["client"].is_null());
-    if file.chaos.is_some() && has_clients && expected.holds.is_empty() {
+    if sweep.scenario.file.chaos.is_some() && prepared.has_clients && expected.holds.is_empty() {
         let is_demanded = |info: &InvariantInfo| {
             prepared.invariants.contains(info) && !is_allowed(&expected, info.name)
         };
