@@ -2,15 +2,16 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use sim_engine::{EventKind, Meaning, RoleClass};
+use sim_engine::{DropCause, EventKind, Meaning, RoleClass};
 
 use super::fold::{Round, SCORE_MIN};
-use super::pick::{causes_of, is_mentioned};
+use super::pick::{causes_of, is_mentioned, lost_in};
 use crate::report::violations;
 use crate::sort::{IntoSet, Sort};
 use crate::story::{Fate, Message, Scene, Story, episode};
 
 pub(super) fn hide(scene: &Scene<'_>, story: &Story, rounds: &mut [Round]) {
+    prefer_resent(scene, rounds);
     hide_acknowledgments(scene, story, rounds);
     hide_first_election(scene, rounds);
     thin_replies(scene, story, rounds);
@@ -47,6 +48,30 @@ fn hide_all_but_causes(scene: &Scene<'_>, story: &Story, rounds: &mut [Round]) {
             is_like || is_request || (cause.from, cause.sent_at) == (round.sender, round.at)
         });
         if !(is_cause || scene.is_client(first.from) || scene.is_client(first.to)) {
+            round.score = 0;
+        }
+    }
+}
+
+/// A message that is lost without a fault, because its connection is replaced, yields to the one
+/// that is sent again on the new connection. A cross would look like a fault.
+fn prefer_resent(scene: &Scene<'_>, rounds: &mut [Round]) {
+    for index in 0..rounds.len() {
+        let (round, later) = rounds[index..].split_first_mut().expect("the index is in range");
+        let [only] = round.messages[..] else { continue };
+        let lost = &scene.messages[only];
+        let is_replaced = matches!(lost.fate, Fate::Lost { why: DropCause::Superseded, .. });
+        if !is_replaced || lost_in(scene, round).is_some() {
+            continue;
+        }
+        let is_resent = |other: &Message<'_>| {
+            (other.from, other.to, other.kind) == (lost.from, lost.to, lost.kind)
+                && matches!(other.fate, Fate::Arrived { .. })
+        };
+        let has_resent =
+            |other: &&mut Round| other.messages.iter().any(|i| is_resent(&scene.messages[*i]));
+        if let Some(resent) = later.iter_mut().find(has_resent) {
+            resent.score = resent.score.max(round.score);
             round.score = 0;
         }
     }

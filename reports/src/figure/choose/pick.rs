@@ -273,7 +273,7 @@ impl Weights {
 }
 
 /// The begin of the fault in which messages of a round were lost.
-fn lost_in(scene: &Scene<'_>, round: &Round) -> Option<Instant> {
+pub(super) fn lost_in(scene: &Scene<'_>, round: &Round) -> Option<Instant> {
     let (to, lost_at) = round.messages.iter().find_map(|i| match scene.messages[*i].fate {
         Fate::Lost { at, .. } => Some((scene.messages[*i].to, at)),
         Fate::Arrived { .. } | Fate::InFlight => None,
