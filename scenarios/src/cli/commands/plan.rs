@@ -1,6 +1,7 @@
 //! The sweeps of `sweep` and `test`: checks them, runs them and writes their files.
 
 use std::collections::BTreeMap;
+use std::io::Write;
 use std::path::Path;
 use std::time::Duration;
 
@@ -10,7 +11,7 @@ use partitura::document::Problem;
 use partitura::failure::Failure;
 use partitura::sweep::{Clock, Extent, Kept, Sweep, Workers, guarded, panics_are_results, run_all};
 use reports::Report;
-use reports::sweep::{Replayed, SweepSummary, Violated};
+use reports::sweep::{Operations, Replayed, SweepSummary, Violated};
 
 use crate::cli::advice;
 use crate::cli::answer::io_problem;
@@ -18,10 +19,14 @@ use crate::cli::commands::replay::report_of_failure;
 use crate::cli::commands::summaries::{add_files, remove_results};
 use crate::cli::commands::sweep_report::write_report;
 use crate::cli::mishaps::Mishaps;
+use crate::cli::program::localize;
 use crate::cli::ranges::{SeedRange, Shard, budget};
 use crate::cli::records::{self, Records};
 use crate::cli::{command, files, folder};
 use crate::scenario::Scenario;
+
+/// The failure file and the figure of a run with more operations take seconds.
+const LONG_RUN_OPERATIONS: u64 = 5_000;
 
 // The options that `sweep` and `test` share.
 #[derive(Clone, Copy, Debug, Args)]
@@ -132,6 +137,10 @@ impl Plan<'_> {
         bar.finish_and_clear();
         let Some(folder) = folder else { return Ok(summaries) };
         mishaps.keep(records.map_or(Ok(()), Records::keep));
+        if announce_long_failures(&summaries) {
+            // An interrupted command must leave its verdict behind.
+            mishaps.keep(write_summaries(&summaries, &suffix, folder));
+        }
         for ((sweep, varied), summary) in sweeps.iter().zip(&mut summaries) {
             let saved =
                 summary.violated.iter_mut().filter(|it| self.saves_expected || !it.expected);
@@ -139,14 +148,36 @@ impl Plan<'_> {
                 violated.failure = save_failure(sweep, varied, violated, folder, mishaps);
             }
         }
-        let mut all = files::Files::default();
-        add_files(&summaries, &suffix, &mut all);
-        let written = all.write(folder).map_err(|error| io_problem(folder, &error));
+        let written = write_summaries(&summaries, &suffix, folder);
         if mishaps.keep(written).is_some() && is_whole {
             write_report(folder, &summaries, baseline, &workers, mishaps);
         }
         Ok(summaries)
     }
+}
+
+fn write_summaries(summaries: &[SweepSummary], suffix: &str, folder: &Path) -> Result<(), Problem> {
+    let mut all = files::Files::default();
+    add_files(summaries, suffix, &mut all);
+    all.write(folder).map_err(|error| io_problem(folder, &error))
+}
+
+/// Prints the violations of long runs at once: their files take a while. Returns true if there are
+/// any.
+fn announce_long_failures(summaries: &[SweepSummary]) -> bool {
+    let is_long = |summary: &&SweepSummary| {
+        let Operations { ok, failed, unknown } = summary.operations;
+        ok + failed + unknown > LONG_RUN_OPERATIONS.saturating_mul(summary.seeds.run)
+    };
+    let violations = summaries.iter().filter(is_long).flat_map(|summary| &summary.violated);
+    let mut has_any = false;
+    for Violated { invariant, command, .. } in violations.filter(|violated| !violated.expected) {
+        let note = format!("`{invariant}` is violated; writing the files of this long run");
+        // The result does not depend on the note.
+        let _ignored = writeln!(anstream::stderr(), "note: {note}:\n  {}", localize(command));
+        has_any = true;
+    }
+    has_any
 }
 
 /// Checks all sweeps. Returns each with its varied values.
