@@ -34,6 +34,19 @@ fn a_fact_is_demanded_only_of_enough_random_seeds() {
 }
 
 #[test]
+#[cfg_attr(unoptimized, ignore = "many seeds: cargo test --release")]
+fn clients_without_operations_fail_in_a_sample_of_any_size() {
+    let folder = with_chaos();
+    for (scenario, invariant) in [
+        ("chaos.json", "linearizability"),
+        ("redis-replication-chaos", "acknowledged-writes-survive"),
+    ] {
+        let words = format!("sweep {scenario} --seeds 2 --set workload=[] --no-files");
+        assert_result(&folder, &words, 1, &format!("`{invariant}` was exercised in no seed"));
+    }
+}
+
+#[test]
 fn a_fact_is_demanded_of_one_seed_of_scripted_faults() {
     let sweep = format!("sweep raft-elect --seeds 1 {UNREACHED}");
     assert_result(&Folder::new("samples"), &sweep, 1, "no node emitted");

@@ -5,7 +5,7 @@
 
 use std::ops::Range;
 
-use reports::sweep::{Gap, Judgment, SweepSummary, append};
+use reports::sweep::{Gap, Judgment, Operations, SweepSummary, append};
 
 use super::verdict::{Extent, has_failed, is_complete, judge_sweep};
 use super::{Kept, Sweep, Workers};
@@ -49,7 +49,12 @@ impl Sweep<'_> {
     ) -> Result<Vec<Gap>, Problem> {
         let mut gaps = summary.gaps();
         if self.scenario.file.chaos.is_some() && whole.end - whole.start <= TINY {
-            gaps.retain(|gap| !gap.is_miss() && !self.randomizes);
+            // No number of seeds exercises what has no operation.
+            let is_idle = summary.operations == Operations::default();
+            gaps.retain(|gap| match gap {
+                Gap::NotExercised(_) => is_idle,
+                _ => !gap.is_miss() && !self.randomizes,
+            });
         }
         let mut larger = summary.clone();
         for seeds in self.further_seeds(whole)? {

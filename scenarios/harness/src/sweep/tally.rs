@@ -14,6 +14,9 @@ use super::seed::{Abort, Breach, Ended, SeedResult, is_allowed};
 use crate::file::RECOVERY_ACTIONS;
 use crate::run::Prepared;
 
+/// The invariant about clients of a system that promises no consistency of reads.
+const WRITES_SURVIVE: &str = "acknowledged-writes-survive";
+
 /// The summary of an empty range.
 pub(crate) fn empty(sweep: &Sweep<'_>, prepared: &Prepared) -> SweepSummary {
     let facts = prepared.facts;
@@ -64,12 +67,17 @@ pub(crate) fn empty(sweep: &Sweep<'_>, prepared: &Prepared) -> SweepSummary {
 /// clients are judged, if there are any: the other invariants hold in an idle system, too.
 fn expected(sweep: &Sweep<'_>, prepared: &Prepared) -> Expected {
     let mut expected = prepared.expectation.expected();
-    if sweep.scenario.file.chaos.is_some() && prepared.has_clients && expected.holds.is_empty() {
-        let is_demanded = |info: &InvariantInfo| {
-            prepared.invariants.contains(info) && !is_allowed(&expected, info.name)
-        };
-        let demanded = [LINEARIZABILITY, REQUESTS_ANSWERED].into_iter().find(is_demanded);
-        expected.holds.extend(demanded.map(|info| info.name.to_owned()));
+    let file = &sweep.scenario.file;
+    if file.chaos.is_some() && prepared.has_clients && expected.holds.is_empty() {
+        let is_idle = file.workload.is_empty() && file.operations.is_empty();
+        // Reads do not exercise the last one, and are a valid workload.
+        let of_clients = [LINEARIZABILITY.name, REQUESTS_ANSWERED.name].into_iter();
+        let mut of_clients = of_clients.chain(is_idle.then_some(WRITES_SURVIVE));
+        let demanded = of_clients.find(|name| {
+            prepared.invariants.iter().any(|info| info.name == *name)
+                && !is_allowed(&expected, name)
+        });
+        expected.holds.extend(demanded.map(str::to_owned));
     }
     expected
 }
