@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use sim_engine::{Delivery, Instant, Invariant, Look, Moment, Reads, Violation};
+use sim_engine::{Delivery, Duration, Instant, Invariant, Look, Moment, Reads, Violation};
 
 use super::{entry_mut, server};
 use crate::raft::config::RaftConfig;
@@ -76,6 +76,7 @@ impl IsolatedLeaderStepsDown {
         }
         self.exercised += 1;
         let name = look.node_list().name(look.node);
+        let length = Duration::millis(length.as_millis());
         let why = format!("{name} is still leader after {length} without contact to a majority");
         Err(Violation::new(why, [look.event]))
     }
