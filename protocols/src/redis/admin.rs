@@ -48,7 +48,7 @@ pub enum Admin {
     },
     /// A command to a Sentinel: `{"sentinel": "failover"}`.
     Sentinel(SentinelAdmin),
-    /// A command for `redis-cli` at a node of a cluster, such as `CLUSTER MEET node1`.
+    /// A command for `redis-cli`, such as `DEL x`, or `CLUSTER MEET node1` in a cluster.
     Cli(#[schemars(with = "String")] CommandLine),
     /// A command to a client of a cluster: migrate a slot, or complete its migration.
     Reshard(Reshard),

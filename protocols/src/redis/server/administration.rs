@@ -9,6 +9,7 @@ use super::{Caller, Server};
 use crate::redis::admin::{Admin, Series};
 use crate::redis::facts::Fact;
 use crate::redis::roles::Port;
+use crate::redis::state::cluster::CommandLine;
 use crate::redis::state::{Change, Command, Rdb, Refusal, Reply, Value};
 use crate::redis::{Cx, Out};
 
@@ -45,15 +46,15 @@ impl Server {
                     self.rewrite_config(out);
                 }
             }
-            Admin::Sentinel(_) | Admin::Cli(_) | Admin::Reshard(_) => {
-                return Err(Refusal::UnknownCommand);
-            }
+            Admin::Sentinel(_) | Admin::Reshard(_) => return Err(Refusal::UnknownCommand),
             Admin::ReplicaofNoOne {} => self.promote(cx, out),
             Admin::Failover { to, timeout, force } => {
                 let target = to.as_deref().map(find).transpose()?;
                 self.fail_over(cx, target, (*timeout, *force), out)?;
             }
-            Admin::Run(command) => return Ok(self.execute(cx, administrator(cx), command, out)),
+            Admin::Run(command) | Admin::Cli(CommandLine { command, .. }) => {
+                return Ok(self.execute(cx, administrator(cx), command, out));
+            }
             Admin::KillReplicas {} => {
                 let replicas = i64::try_from(self.replicas.len()).unwrap_or(i64::MAX);
                 self.drop_replicas(cx, out, |_| true);

@@ -52,6 +52,7 @@ fn failover_loses_each_kind_of_acknowledged_write() {
         (client("1500ms", &json!({"delete": {"key": "x"}})), "`DEL x` of c1"),
         (client("1500ms", &json!({"write": {"key": "x", "value": 1}})), "`SET x 1` of c1 at 15"),
         (by_administrator(json!({"run": "DEL x"})), "`DEL x` of an administrator"),
+        (by_administrator(json!({"cli": "DEL x"})), "`DEL x` of an administrator"),
         (by_administrator(json!({"run": "SET x 2"})), "`SET x 2` of an administrator"),
         (by_administrator(json!({"set": {"key": "y"}})), "`SET y 0` of an administrator"),
     ] {
