@@ -80,6 +80,26 @@ fn each_false_statement_is_named() {
 }
 
 #[test]
+fn a_command_without_a_reply_is_noticed_beside_one_with_a_reply() {
+    let folder = Folder::new("incident-unanswered");
+    let unanswered = |replies: Value| {
+        let mut file: Value = scenario(&json!({ "replies": replies })).parse().unwrap();
+        let pause = json!({"at": "400ms", "do": {"pause": {"node": "b"}}});
+        file["steps"][1] = file["steps"][0].clone();
+        file["steps"][1]["do"]["admin"]["node"] = json!("b");
+        file["steps"].as_array_mut().unwrap().insert(0, pause);
+        folder.file("s.json", &file.to_string())
+    };
+    let all = json!([{"to": "PING", "is": "PONG"}]);
+    assert_result(unanswered(all), "s.json", 1, "`PING` of b at 500 ms has no reply");
+    let each = json!([
+        {"to": "PING", "node": "a", "is": "PONG"},
+        {"to": "PING", "node": "b", "outcome": "unknown"}
+    ]);
+    assert_result(unanswered(each), "s.json", 0, "");
+}
+
+#[test]
 fn an_invalid_statement_is_refused_with_its_place() {
     let bound = |bound| json!({"measurements": {"unavailable": bound}});
     for (expect, part) in [

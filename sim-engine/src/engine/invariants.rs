@@ -114,6 +114,13 @@ impl<N: Node> InvariantChecks<N> {
         violated
     }
 
+    /// Shows the command of an administrator to every invariant.
+    pub(super) fn note_command(&mut self, at: Instant, node: NodeId, command: &N::Admin) {
+        for invariant in &mut self.invariants {
+            invariant.commanded(at, node, command);
+        }
+    }
+
     /// The numbers that invariants measured.
     pub(super) fn counts(&self) -> BTreeMap<&'static str, u64> {
         let mut counts = BTreeMap::new();

@@ -266,6 +266,9 @@ impl<N: Node> Simulation<N> {
                 length(&clients)
             }
             Action::Admin { nodes, command } => {
+                for node in self.find(nodes, &[]) {
+                    self.invariants.note_command(self.now, node, command);
+                }
                 let nodes = self.up_nodes(nodes);
                 for node in &nodes {
                     self.deliver_admin_command(*node, command.clone(), event);

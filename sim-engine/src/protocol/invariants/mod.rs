@@ -49,6 +49,9 @@ pub trait Invariant<N: Node>: Debug {
     /// [`reads_deliveries`](Self::reads_deliveries) returns `true`.
     fn delivered(&mut self, _delivery: &Delivery<'_, N>) {}
 
+    /// Notes the command of an administrator when it is sent. The node may be down or paused.
+    fn commanded(&mut self, _at: Instant, _node: NodeId, _command: &N::Admin) {}
+
     /// Checks a recovery. Called when the faults of the recovering nodes end, whenever another
     /// fault or crash happens before the time limit, and at the time limit. Liveness properties are
     /// judged here, and only if the remaining faults are within what the protocol tolerates.

@@ -1,28 +1,32 @@
-//! Collects what an outcome does not contain: the replies to commands, and the final states.
+//! Collects what an outcome does not contain: commands with their replies, and the final states.
 //!
 //! The engine shows a run to invariants, whatever it records. The observer is therefore one, which
 //! is never violated and is removed from the outcome.
 
 use std::sync::mpsc::{Receiver, Sender, channel};
 
-use sim_engine::{End, Fact, Instant, Invariant, Look, Meaning, Node, NodeId, NodeList, Violation};
+use sim_engine::{
+    End, Fact, Instant, Invariant, Look, Meaning, Moment, Node, NodeId, NodeList, Violation,
+};
 
 /// What the observer has seen in a run.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Observed {
-    pub(super) replies: Vec<CommandReply>,
+    /// The commands with a reply, and those without one.
+    pub(super) commands: Vec<Command>,
     pub(super) had_leader: bool,
     /// The state of each node at the end; `None` if it is down.
     pub(super) nodes: Vec<Option<FinalState>>,
 }
 
-/// The reply to a command of an administrator.
+/// A command of an administrator.
 #[derive(Clone, Debug)]
-pub(super) struct CommandReply {
+pub(super) struct Command {
+    /// The time of its reply; without one, the time at which it was sent.
     pub(super) at: Instant,
     pub(super) node: NodeId,
-    pub(super) command: String,
-    pub(super) reply: String,
+    pub(super) text: String,
+    pub(super) reply: Option<String>,
 }
 
 /// A running node at the end.
@@ -51,19 +55,30 @@ impl FinalState {
 #[derive(Debug)]
 pub(crate) struct Observer {
     observed: Observed,
+    /// The commands that may still get a reply, oldest first.
+    waiting: Vec<Command>,
     sender: Sender<Observed>,
 }
 
 impl Observer {
     pub(crate) fn new() -> (Self, Receiver<Observed>) {
         let (sender, receiver) = channel();
-        (Self { observed: Observed::default(), sender }, receiver)
+        (Self { observed: Observed::default(), waiting: Vec::new(), sender }, receiver)
     }
 
     fn note(&mut self, at: Instant, node: NodeId, meanings: Vec<Meaning>) {
         for meaning in meanings {
             if let Meaning::Replies { command, reply } = meaning {
-                self.observed.replies.push(CommandReply { at, node, command, reply });
+                let is_answered = |sent: &Command| sent.node == node && sent.text == command;
+                if let Some(index) = self.waiting.iter().position(is_answered) {
+                    self.waiting.remove(index);
+                }
+                self.observed.commands.push(Command {
+                    at,
+                    node,
+                    text: command,
+                    reply: Some(reply),
+                });
             }
         }
     }
@@ -79,7 +94,16 @@ impl<N: Node> Invariant<N> for Observer {
         "observer"
     }
 
+    fn commanded(&mut self, at: Instant, node: NodeId, command: &N::Admin) {
+        self.waiting.push(Command { at, node, text: command.to_string(), reply: None });
+    }
+
     fn look(&mut self, look: &Look<'_, N>) -> Result<(), Violation> {
+        if look.moment == Moment::Boot {
+            // A new incarnation does not answer what was sent before it.
+            let lost = self.waiting.extract_if(.., |sent| sent.node == look.node);
+            self.observed.commands.extend(lost);
+        }
         self.observed.had_leader |=
             look.memory(look.node).is_some_and(|node| node.standing().leads);
         for (_, fact) in look.facts() {
@@ -93,6 +117,7 @@ impl<N: Node> Invariant<N> for Observer {
         for id in nodes.ids() {
             self.observed.nodes.push(end.memory(id).map(|node| FinalState::of(node, nodes)));
         }
+        self.observed.commands.append(&mut self.waiting);
         self.send();
         Ok(())
     }

@@ -6,7 +6,7 @@ use serde_json::Value;
 use sim_engine::{Ending, Instant, NodeId, NodeList, OperationRecord, Outcome, Reply};
 
 use super::node_named;
-use super::observer::{CommandReply, Observed};
+use super::observer::{Command, Observed};
 use crate::document::{Complaint, Path};
 use crate::file::{OutcomeFile, ReplyFile};
 use crate::run::protocol::Draft;
@@ -24,9 +24,9 @@ struct Exchange {
     at: Instant,
     node: NodeId,
     request: String,
-    /// `None` while an operation is open.
+    /// `None` if there is none.
     reply: Option<Value>,
-    /// `None` for a command.
+    /// `None` for a command with a reply.
     outcome: Option<OutcomeFile>,
 }
 
@@ -44,9 +44,11 @@ impl Exchange {
         Self { at: record.invoked_at, node: record.client, request, reply, outcome: Some(outcome) }
     }
 
-    fn of_command(CommandReply { at, node, command, reply }: &CommandReply) -> Self {
-        let reply = reply.parse().unwrap_or_else(|_| reply.as_str().into());
-        Self { at: *at, node: *node, request: command.clone(), reply: Some(reply), outcome: None }
+    fn of_command(Command { at, node, text, reply }: &Command) -> Self {
+        let value = |reply: &String| reply.parse().unwrap_or_else(|_| reply.as_str().into());
+        let outcome = reply.is_none().then_some(OutcomeFile::Unknown);
+        let reply = reply.as_ref().map(value);
+        Self { at: *at, node: *node, request: text.clone(), reply, outcome }
     }
 }
 
@@ -79,7 +81,7 @@ impl ExpectedReply {
         nodes: &NodeList<()>,
     ) -> Option<String> {
         let operations = outcome.history.operations.iter().map(Exchange::of_operation);
-        let all = operations.chain(observed.replies.iter().map(Exchange::of_command));
+        let all = operations.chain(observed.commands.iter().map(Exchange::of_command));
         let mut selected = all.filter(|exchange| self.selects(exchange)).peekable();
         if selected.peek().is_none() {
             return Some(format!("there is no reply to `{}`", self.file.to));
