@@ -2,7 +2,7 @@
 
 use std::fmt::Write;
 
-use sim_engine::{CauseGraph, Chain, Duration, Instant, InvariantResult, Outage, Status};
+use sim_engine::{CauseGraph, Chain, Duration, InvariantResult, Outage, Status};
 
 use crate::lang::{fragment, padded, translate, wrap_columns};
 use crate::measure::Holders;
@@ -269,7 +269,7 @@ impl Writer {
 /// The client with the longest outage, if there are several clients.
 fn worst_served(report: &Report) -> Option<&str> {
     let history = &report.outcome.history;
-    let outages = history.outages(Instant::ZERO + report.outcome.simulated, report.refusals);
+    let outages = report.outcome.outages(&report.trace, report.refusals);
     let client = outages.into_iter().max_by_key(Outage::length)?.client;
     let has_others = history.operations.iter().any(|record| record.client != client);
     has_others.then(|| report.trace.node_list.name(client))

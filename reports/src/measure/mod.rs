@@ -101,7 +101,7 @@ impl Measured {
             return None;
         }
         let Parts { workload, checks } = Parts::of(&outcome.history, read_back);
-        let mut outages = outcome.history.outages(Instant::ZERO + outcome.simulated, refusals);
+        let mut outages = outcome.outages(trace, refusals);
         outages
             .retain(|outage| workload.last().is_some_and(|it| outage.time.start <= it.invoked_at));
         let ends = workload.iter().map(|it| it.ended.as_ref().map_or(trace.end, |ended| ended.at));

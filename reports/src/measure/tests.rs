@@ -65,8 +65,8 @@ fn losses_are_counted_only_if_every_write_is_checked() {
 #[test]
 fn a_stalled_write_is_an_outage_and_an_idle_client_is_not() {
     let writes = [write(0..1, "a", 1), write(500..501, "b", 2), write(600..900, "c", 3)];
-    let outages =
-        History { operations: writes.to_vec(), initial: Vec::new() }.outages(ms(900), &[]);
+    let history = History { operations: writes.to_vec(), initial: Vec::new() };
+    let outages = history.outages(ms(900), Duration::millis(100), &[]);
     let trace = sample::split_brain().trace;
     let client = ClientWrites::of(NodeId::new(0), &trace, &writes, &outages, None);
     assert_eq!(client.time(WriteState::Acknowledged), Duration::millis(600));

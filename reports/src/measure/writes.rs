@@ -36,7 +36,7 @@ pub struct Period {
     pub state: WriteState,
     /// The time.
     pub time: Range<Instant>,
-    /// The number of acknowledged writes.
+    /// The number of acknowledged writes; 0 in an outage, even if it affects only some keys.
     pub writes: u64,
     /// The reply that began an outage. A later one may have another cause.
     pub refusal: Option<&'static str>,
@@ -63,6 +63,10 @@ impl ClientWrites {
                 client.push(Period { state: WriteState::Unavailable, time, writes: 0, refusal });
             }
             let Some(end) = acknowledged(record).filter(|_| is_write(record)) else { continue };
+            if end < served_from {
+                // An outage of other keys goes on.
+                continue;
+            }
             let time = record.invoked_at.max(served_from)..end;
             client.end_outage(previous.take().filter(|outage| outage.time.end < time.start));
             let is_lost = lost.is_some_and(|lost| lost.contains(&record.op));

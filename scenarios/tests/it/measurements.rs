@@ -29,14 +29,6 @@ impl Call {
         matches!(self.ending, Some(Ending::Ok(_)))
     }
 
-    fn is_write(&self) -> bool {
-        !matches!(self.operation, Operation::Read { .. })
-    }
-
-    fn is_slow(&self) -> bool {
-        self.over - self.sent >= Duration::millis(100)
-    }
-
     fn read(&self) -> Option<(Key, Option<i64>)> {
         match (self.operation, &self.ending) {
             (Operation::Read { key }, Some(Ending::Ok(Reply::Value(value)))) => Some((key, *value)),
@@ -79,49 +71,19 @@ fn calls(run: &Run) -> Vec<Call> {
     calls
 }
 
-/// From each call that went wrong, looks ahead for the one that ends the outage.
-fn longest_outage(calls: &[&Call], refusals: &[&str], end: Instant) -> Duration {
+/// Bounds the longest outage. `verdicts/outages.rs` compares it with faults of a known length.
+fn check_outage(name: &str, calls: &[Call], refusals: &[&str], found: Duration) {
     let is_served = |call: &Call| match call.ending {
         Some(Ending::Failed(why)) => refusals.contains(&why),
         _ => call.is_ok(),
     };
-    let is_plain =
-        |call: &Call| ["read", "write", "append", "increment"].contains(&call.operation.name());
-    let went_wrong = |call: &Call| match call.ending {
-        _ if call.is_slow() => true,
-        Some(Ending::Failed(_)) => !is_served(call) && (is_plain(call) || !refusals.is_empty()),
-        Some(Ending::Unknown(_)) => true,
-        Some(Ending::Ok(_)) | None => false,
-    };
-    let length = |first: usize| {
-        let ahead = &calls[first..];
-        let ends = |index: &usize| {
-            let needs_write =
-                ahead[..*index].iter().any(|call| call.is_write() && went_wrong(call));
-            let call = ahead[*index];
-            call.is_abandoned || is_served(call) && (call.is_write() || !needs_write)
-        };
-        let until = match (0..ahead.len()).find(ends).map(|index| ahead[index]) {
-            Some(call) if call.is_slow() || call.is_abandoned => call.over,
-            Some(call) => call.sent,
-            None => {
-                let attempts =
-                    ahead.iter().filter(|call| went_wrong(call) || call.ending.is_none());
-                let attempts: Vec<_> = attempts.collect();
-                let last = attempts.last().unwrap().over;
-                let interval = attempts.windows(2).last().map(|pair| pair[1].sent - pair[0].sent);
-                if end - last <= interval.unwrap_or_default() { end } else { last }
-            }
-        };
-        until - ahead[0].sent
-    };
-    let begins = |index: &usize| {
-        // A longer outage contains it otherwise.
-        let follows_error =
-            *index > 0 && went_wrong(calls[index - 1]) && !is_served(calls[index - 1]);
-        went_wrong(calls[*index]) && (!follows_error || calls[index - 1].is_abandoned)
-    };
-    (0..calls.len()).filter(begins).map(length).max().unwrap_or_default()
+    let latency = |call: &Call| call.over - call.sent;
+    if calls.iter().all(is_served) {
+        let slowest = calls.iter().map(latency).max().unwrap_or_default();
+        assert!(found == Duration::ZERO || found == slowest, "{name}: {found}");
+    }
+    let timeouts = calls.iter().filter(|call| matches!(call.ending, Some(Ending::Unknown(_))));
+    assert!(found >= timeouts.map(latency).max().unwrap_or_default(), "{name}: {found}");
 }
 
 /// The time with more leaders than at the start and at least two, and the time without any.
@@ -173,13 +135,7 @@ fn check_run(scenario: &Scenario, prepared: &Prepared, run: &Run) {
     assert_eq!(own.forced_writes, forced, "{name}");
     let duration = Instant::ZERO + scenario.file.duration;
     assert_eq!([own.two_leaders, own.leaderless], leadership(&run.trace, duration), "{name}");
-    let mut clients: BTreeMap<NodeId, Vec<&Call>> = BTreeMap::new();
-    for call in &calls {
-        clients.entry(call.client).or_default().push(call);
-    }
-    let end = Instant::ZERO + outcome.simulated;
-    let outages = clients.values().map(|calls| longest_outage(calls, prepared.refusals, end));
-    assert_eq!(own.unavailable, outages.max().unwrap_or_default(), "{name}");
+    check_outage(&name, &calls, prepared.refusals, own.unavailable);
 }
 
 #[test]

@@ -66,11 +66,14 @@ impl<N: Node> Simulation<N> {
         for index in self.invariants.check_all(now, |invariant| invariant.at_end(&end)) {
             self.record_violation(None, None, index);
         }
-        let outcome = self.outcome();
+        let mut outcome = self.outcome();
         let mut node_list = self.node_list.anonymous();
         node_list.declared = self.sink.take_declared();
+        node_list.stall = Some(self.stall);
         let (events, forgotten) = self.sink.into_parts();
-        (outcome, Trace { node_list, lexicon: self.lexicon, end: self.now, events, forgotten })
+        let trace = Trace { node_list, lexicon: self.lexicon, end: self.now, events, forgotten };
+        outcome.measurements.unavailable = outcome.longest_outage(&trace, &[]);
+        (outcome, trace)
     }
 
     fn outcome(&mut self) -> Outcome {
@@ -81,7 +84,6 @@ impl<N: Node> Simulation<N> {
         let simulated = simulated(self.stopped, end, self.until);
         // After a run has gone quiet, its states last for the rest of its duration.
         let measured_until = if self.stopped == Stopped::Quiet { self.until } else { end };
-        let unavailable = self.history.longest_outage(Instant::ZERO + simulated, &[]);
         Outcome {
             seed: self.seed,
             digest: self.digest.digest(),
@@ -96,7 +98,6 @@ impl<N: Node> Simulation<N> {
             steps_without_effect,
             history: std::mem::take(&mut self.history),
             measurements: Measurements {
-                unavailable,
                 counts: self.invariants.counts(),
                 ..std::mem::take(&mut self.meter).finish(measured_until)
             },

@@ -2,10 +2,26 @@
 
 use std::collections::BTreeMap;
 
+use crate::conditions::{Delay, DiskSpec, Link};
 use crate::id::NodeId;
+use crate::network::Topology;
 use crate::protocol::node::FactSpan;
 use crate::time::{Duration, Instant};
 use crate::trace::Measurements;
+
+/// An operation stalls if it takes as long as this many slow messages and slow disk syncs.
+const STALL_STEPS: u64 = 10;
+/// The shortest stall, for runs whose messages take no time.
+const STALL_MIN: Duration = Duration::millis(1);
+
+/// The latency from which on an operation is an outage. Without faults, none takes so long, even
+/// with a new connection and a redirect.
+pub(super) fn stall(link: &Link, topology: Option<&Topology>, disk: DiskSpec) -> Duration {
+    let slow = |delay: Delay| delay.longest().max(delay.usual().times(2));
+    let between_rooms = topology.map_or(Duration::ZERO, |topology| topology.longest_path(slow));
+    let message = slow(link.delay).max(between_rooms);
+    (message + slow(disk.sync)).times(STALL_STEPS).max(STALL_MIN)
+}
 
 /// Counts facts by name. There are few names, each a static string. A counted name moves one
 /// position forward, so that frequent names are found first.
@@ -115,6 +131,18 @@ mod tests {
 
     fn at(ms: u64) -> Instant {
         Instant::ZERO + Duration::millis(ms)
+    }
+
+    #[test]
+    fn stall_follows_the_slowest_path_and_the_disk() {
+        let fixed = |ms| Delay::Fixed(Duration::millis(ms));
+        let link = Link::clean(fixed(1));
+        assert_eq!(stall(&link, None, DiskSpec { sync: fixed(2) }), Duration::millis(60));
+        let room = |name: &str| crate::Room { name: name.to_owned(), data_center: None };
+        let between = |a, b| crate::RoomLink { between: (a, b), delay: fixed(30) };
+        let rooms = vec![room("a"), room("b"), room("c")];
+        let topology = Topology::new(rooms, vec![between(0, 1), between(1, 2)]);
+        assert_eq!(stall(&link, Some(&topology), DiskSpec::default()), Duration::millis(1_200));
     }
 
     #[test]

@@ -26,7 +26,7 @@ use crate::network::{Network, Rooms};
 use crate::protocol::node::{Durable, Effects, History, Meaning, Mutant, Node, NodeList};
 use crate::rng::RngSet;
 use crate::scenario::{PlannedOperation, Spec};
-use crate::time::Instant;
+use crate::time::{Duration, Instant};
 use crate::trace::{
     DigestHasher, EventKind, MessageCounts, Outcome, Sink, Stopped, Trace, TraceEvent,
 };
@@ -145,6 +145,8 @@ pub struct Simulation<N: Node> {
     history: History,
     invariants: InvariantChecks<N>,
     meter: Meter,
+    /// The latency from which on an operation is an outage.
+    stall: Duration,
 
     sink: Sink,
     digest: DigestHasher,
@@ -172,6 +174,7 @@ impl<N: Node> Simulation<N> {
         let hosts: Vec<Host<N>> = durables.into_iter().map(Host::new).collect();
         let rng = spec.node_list.ids().map(|id| NodeRngs::new(id.number(), &rng_set)).collect();
         let nodes = || spec.node_list.iter().map(|(_, node_spec)| node_spec.place.as_deref());
+        let stall = measure::stall(&spec.link, spec.topology.as_ref(), spec.disk);
         let rooms = spec.topology.map(|topology| Rooms::new(topology, nodes()));
         let mut simulation = Self {
             seed: spec.seed,
@@ -180,6 +183,7 @@ impl<N: Node> Simulation<N> {
             timers: Timers::new(spec.node_list.ids()),
             plan: Plan::new(spec.steps),
             meter: Meter::default(),
+            stall,
             invariants: InvariantChecks::new(spec.invariants, &spec.config),
             config: spec.config,
             node_list: spec.node_list,

@@ -7,6 +7,7 @@ use petgraph::graphmap::UnGraphMap;
 use petgraph::visit::EdgeFiltered;
 
 use crate::conditions::Delay;
+use crate::time::Duration;
 
 /// A room. Messages between nodes in the same room use no room link.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -122,6 +123,15 @@ impl Topology {
     /// Returns the links on the shortest path between two rooms; `None` if there is no path.
     pub fn path(&self, from: u16, to: u16) -> Option<Vec<u16>> {
         self.walk(&self.routes, from, to)
+    }
+
+    /// Returns the longest time on a path between two rooms, given the time for each delay.
+    pub(crate) fn longest_path(&self, time: impl Fn(Delay) -> Duration) -> Duration {
+        let add = |sum, link: u16| sum + time(self.links[usize::from(link)].delay);
+        let pairs =
+            (0..number(self.rooms.len())).flat_map(|to| (0..to).map(move |from| (from, to)));
+        let paths = pairs.filter_map(|(from, to)| self.path(from, to));
+        paths.map(|links| links.into_iter().fold(Duration::ZERO, add)).max().unwrap_or_default()
     }
 
     /// Returns the groups of rooms that can reach each other, in the order of the scenario file.

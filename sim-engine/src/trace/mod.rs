@@ -5,6 +5,7 @@ mod chain;
 mod digest;
 mod events;
 mod meanings;
+mod outages;
 mod outcome;
 mod recorder;
 

@@ -4,8 +4,7 @@ use std::collections::BTreeSet;
 
 use serde_json::Value;
 use sim_engine::{
-    Duration, Exemption, Instant, InvariantInfo, Meaning, Mutant, Outcome, Recording, Topology,
-    Trace,
+    Duration, Exemption, InvariantInfo, Meaning, Mutant, Outcome, Recording, Topology, Trace,
 };
 
 use super::incident::{Deviation, Incident, Observer};
@@ -209,8 +208,9 @@ pub(crate) fn run_with_deviations(
         outcome.invariants.pop();
     }
     // The engine does not know which failures are regular replies.
-    let end = Instant::ZERO + outcome.simulated;
-    outcome.measurements.unavailable = outcome.history.longest_outage(end, prepared.refusals);
+    if !prepared.refusals.is_empty() && outcome.history.counts().failed > 0 {
+        outcome.measurements.unavailable = outcome.longest_outage(&trace, prepared.refusals);
+    }
     subjects::declare(&prepared.subjects, &mut trace);
     let evidence = evidence.unwrap_or_default();
     let deviations = prepared.incident.deviations(&outcome, &evidence, &trace.node_list);

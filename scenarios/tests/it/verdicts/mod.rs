@@ -4,5 +4,6 @@ mod cluster;
 mod consensus;
 mod judged;
 mod leases;
+mod outages;
 mod redis;
 mod stores;

@@ -6,6 +6,7 @@ use std::hash::{Hash, Hasher};
 
 use super::meaning::Meaning;
 use crate::id::{EventId, NodeId};
+use crate::time::Duration;
 
 /// The specification of a node: its name, role and location.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -30,6 +31,8 @@ pub struct NodeList<R> {
     /// traces and events from their fields, so neither can have one more. Comparisons, hashes and
     /// `Debug` ignore it.
     pub(crate) declared: Declared,
+    /// The latency from which on an operation is an outage. It is here for the same reason.
+    pub(crate) stall: Option<Duration>,
 }
 
 /// The meanings of those events that have any.
@@ -72,7 +75,7 @@ impl<R> NodeList<R> {
     /// Panics if there are more than 65,535 nodes.
     pub fn new(node_specs: Vec<NodeSpec<R>>) -> Self {
         assert!(u16::try_from(node_specs.len()).is_ok(), "a run has at most 65,535 nodes");
-        Self { node_specs, declared: Declared::new() }
+        Self { node_specs, declared: Declared::new(), stall: None }
     }
 
     /// Returns the number of nodes.

@@ -1,0 +1,93 @@
+//! `unavailable` against faults of a known length.
+
+use serde_json::{Value, json};
+
+use crate::folder::{Folder, assert_result};
+
+/// Checks that the longest outage of the client `app` is within bounds.
+#[track_caller]
+fn assert_unavailable(mut scenario: Value, min: &str, max: &str) {
+    scenario["format"] = json!(2);
+    for field in ["name", "family", "title", "lesson"] {
+        scenario[field] = json!("outage");
+    }
+    scenario["systems"][0]["name"] = json!("system");
+    scenario["expect"] = json!({
+        "exemptions": true,
+        "measurements": {"unavailable": {"min": min, "max": max}}
+    });
+    assert_result(Folder::new("outage").file("s.json", &scenario.to_string()), "s.json", 0, "");
+}
+
+fn nodes(servers: u32) -> Value {
+    json!([
+        {"count": servers, "prefix": "n", "role": {"server": {}}},
+        {"name": "app", "role": {"client": {}}}
+    ])
+}
+
+fn workload(operation: &str, keys: &[&str], every: &str) -> Value {
+    json!({"clients": "app", "from": "1s", "every": every, "keys": keys, "mix": {operation: 1}})
+}
+
+/// The shard of the key `b` is down from 2 s to 8 s. Its master refuses connections.
+fn cluster(workloads: &[Value]) -> Value {
+    let crash = json!({"crash": {"nodes": ["n1", "n4"], "of": "process"}});
+    json!({
+        "systems": [{"protocol": "redis-cluster"}],
+        "nodes": nodes(6),
+        "network": {"delay": "1ms"},
+        "duration": "8s",
+        "workload": workloads,
+        "steps": [{"at": "2s", "do": crash}]
+    })
+}
+
+#[test]
+fn other_shards_do_not_hide_one_that_refuses() {
+    assert_unavailable(cluster(&[workload("write", &["a", "b", "c"], "100ms")]), "5s", "6s");
+    assert_unavailable(cluster(&[workload("insert", &["k"], "100ms")]), "5s", "6s");
+}
+
+#[test]
+fn other_groups_do_not_hide_one_that_times_out() {
+    let config = json!({
+        "groups": [["n1"], ["n2"]],
+        "map": {"epoch": 1, "ranges": [{"group": "g1"}, {"from": "m", "group": "g2"}]},
+        "raft": {"client_give_up": "1s"}
+    });
+    let scenario = json!({
+        "systems": [{"protocol": "multi-raft", "config": config}],
+        "nodes": nodes(2),
+        "duration": "8s",
+        "workload": [workload("write", &["a", "z"], "100ms")],
+        "steps": [{"at": "2s", "do": {"crash": {"node": "n1"}}}]
+    });
+    assert_unavailable(scenario, "5s", "6s");
+}
+
+#[test]
+fn an_idle_client_has_no_outage() {
+    let mut early = workload("write", &["b"], "100ms");
+    early["until"] = json!("2500ms");
+    let mut late = workload("write", &["b"], "100ms");
+    late["from"] = json!("7500ms");
+    assert_unavailable(cluster(&[early, late]), "400ms", "500ms");
+}
+
+#[test]
+fn a_stall_is_measured_on_the_time_scale_of_the_scenario() {
+    let primary = |delay: &str, steps: Value| {
+        json!({
+            "systems": [{"protocol": "redis-replication", "config": {"client_retry": "1s"}}],
+            "nodes": nodes(1),
+            "network": {"delay": delay},
+            "duration": "3s",
+            "workload": [workload("write", &["x"], "500ms")],
+            "steps": steps
+        })
+    };
+    assert_unavailable(primary("80ms", json!([])), "0s", "0s");
+    let pause = json!([{"at": "2s", "do": {"pause": {"node": "n1"}}, "lasts": "20ms"}]);
+    assert_unavailable(primary("100us", pause), "20ms", "21ms");
+}
