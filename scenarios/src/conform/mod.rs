@@ -83,5 +83,11 @@ fn perform(stage: &Stage<'_>, prepared: &Prepared, seed: u64) -> Observed {
     let play = stage.play(seed, written);
     let (outcome, trace) = prepared.emitted(seed, kinds, &play.timetable);
     let observed = Observed::simulated(stage, &play, written.time(), (&outcome, &trace));
-    Observed { violations: violations::of_play(stage, prepared, &play, &outcome), ..observed }
+    let mut violations = violations::of_play(stage, prepared, &play, &outcome);
+    if stage.has_late_migration(&observed) {
+        for line in &mut violations {
+            line.exemption.get_or_insert(violations::EARLY_COMMAND);
+        }
+    }
+    Observed { violations, ..observed }
 }

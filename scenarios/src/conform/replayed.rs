@@ -54,14 +54,25 @@ pub(super) fn await_migrations(actions: &mut [DriverAction]) {
     let mut idle_at = None;
     for action in actions {
         action.at = idle_at.map_or(action.at, |at| action.at.max(at));
-        if matches!(&action.what, EventKind::Command { words, .. } if words.starts_with("MIGRATE"))
-        {
+        if is_migration(action) {
             idle_at = Some(action.at + Micros::millis(1));
         }
     }
 }
 
+fn is_migration(action: &DriverAction) -> bool {
+    matches!(&action.what, EventKind::Command { words, .. } if words.starts_with("MIGRATE"))
+}
+
 impl Stage<'_> {
+    /// True if a `MIGRATE` of a run takes so long that the next action does not wait for its reply.
+    pub(super) fn has_late_migration(&self, run: &Observed) -> bool {
+        let next_times = self.driver.actions.iter().zip(run.actions.iter().skip(1));
+        let deadlines = next_times.filter(|(action, _)| is_migration(action));
+        let is_reply = |seen: &&Seen| seen.kind == "reply" && seen.details.contains("MIGRATE ");
+        deadlines.zip(run.events.iter().filter(is_reply)).any(|((_, next), reply)| reply.at > *next)
+    }
+
     /// The steps that inspect all nodes.
     pub(super) fn inspections(&self) -> Vec<Value> {
         let Some(replay) = self.recording.table.replay else { return Vec::new() };

@@ -3,7 +3,7 @@
 
 use partitura::run::Prepared;
 use serde::Serialize;
-use sim_engine::{InvariantKind, InvariantResult, MutantClass, Outcome};
+use sim_engine::{InvariantResult, MutantClass, Outcome};
 
 use super::clients::Client;
 use super::driver::{Request, Requester};
@@ -14,12 +14,17 @@ use crate::registry;
 
 /// The reason for the violation of an expected finding.
 const EXPECTED_FINDING: &str = "the real system does not guarantee it";
-/// The reason for the violation of a liveness property.
-const NO_PROGRESS: &str = "progress is compared with that of the recording";
+/// The liveness property that is judged at the end of any run, even if its faults go on. All others
+/// are violated only after a sufficient recovery, or by a state that no time repairs.
+const WITHOUT_RECOVERY: &str = "failed-master-replaced";
+/// The reason for its violation. A recording can show a failover that is impossible, or unfinished.
+const NO_PROGRESS: &str = "Redis does not guarantee it; failovers are compared with the recording";
 /// The reason for a violation that needs a serializable read.
 const STALE_READ: &str = "a serializable read can return stale data";
 /// The reason for a violation in a run that left the recording.
 const OTHER_REPLIES: &str = "these runs sent the recorded commands after other replies";
+/// The reason for a violation in a run that did not wait as the driver did.
+pub(super) const EARLY_COMMAND: &str = "these runs sent a command before the reply to `MIGRATE`";
 
 /// An invariant that runs violate.
 #[derive(Clone, Debug, Serialize)]
@@ -80,9 +85,7 @@ fn not_guaranteed(prepared: &Prepared, invariant: &str) -> Option<&'static str> 
     if let Some(exempt) = prepared.exemptions.iter().find(|exempt| exempt.invariant == invariant) {
         return Some(exempt.reason);
     }
-    // A lack of progress shows in the events, which are compared. A violation of safety may not.
-    let mut invariants = prepared.invariants.iter();
-    if invariants.any(|info| info.name == invariant && info.kind == InvariantKind::Liveness) {
+    if invariant == WITHOUT_RECOVERY {
         return Some(NO_PROGRESS);
     }
     let is_finding = registry::find(prepared.protocol)?.mutants.iter().any(|info| {

@@ -120,6 +120,16 @@ fn a_violated_invariant_does_not_conform() {
 }
 
 #[test]
+fn a_violated_liveness_property_does_not_conform_if_it_is_guaranteed() {
+    let words = "conform redis/sentinel-priority0-1.json --seeds 1 --mutant equal-config-epochs";
+    let output = run(words);
+    let out = String::from_utf8(output.stdout).unwrap();
+    assert_eq!(output.status.code(), Some(1), "{out}");
+    assert!(out.contains("✕ `sentinels-agree` is violated"), "{out}");
+    assert!(out.contains("    `failed-master-replaced` is violated"), "{out}");
+}
+
+#[test]
 fn what_the_real_system_does_not_guarantee_is_named() {
     let result = etcd("partition-leader-n3-prevote-1", 1);
     assert_eq!(result["verdict"], "undecided", "{result:#}");
