@@ -139,6 +139,20 @@ fn a_known_limit_fails_until_it_is_accepted() {
 }
 
 #[test]
+#[cfg_attr(unoptimized, ignore = "many runs: cargo test --release")]
+fn a_known_limit_is_found_near_a_file_that_does_not_state_its_cause() {
+    let text = include_str!("../../../docs/findings/zookeeper-two-holders.json");
+    let mut failure: Value = text.parse().unwrap();
+    failure["exemption"].take();
+    failure["run"]["steps"][0]["lasts"] = json!("1536ms");
+    failure["run"]["steps"][1]["lasts"] = json!("286ms");
+    failure["run"]["duration"] = json!("5428ms");
+    assert_result(&with(&failure), "replay f.json", 0, "a known limit violates it in");
+    failure["digest"].take();
+    assert_result(&with(&failure), "replay f.json", 1, "in a nearby run");
+}
+
+#[test]
 fn a_failure_file_can_be_larger_than_a_scenario() {
     let mut failure = stale_read();
     failure["run"]["tags"] = json!(["x".repeat(5 << 20)]);

@@ -47,6 +47,11 @@ impl Failure {
         self.exemption.is_some() && !self.accepts_limits()
     }
 
+    /// True if its violation may have been a known limit: files without a digest do not state that.
+    pub(super) fn may_show_known_limit(&self) -> bool {
+        self.digest.is_none() && !self.accepts_limits() && self.mutant().is_none()
+    }
+
     fn listed(&self) -> Vec<String> {
         let names = self.run["expect"]["may-violate"].as_array().into_iter().flatten();
         names.filter_map(Value::as_str).map(str::to_owned).collect()

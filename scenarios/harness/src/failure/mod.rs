@@ -261,7 +261,8 @@ impl Failure {
         if let Some(again) = self.clone().seen(&outcome) {
             return Ok(Some(again));
         }
-        Ok(search::search(&self, &ready, outcome.events, workers)?.again)
+        let near = search::search(&self, &ready, outcome.events, workers)?;
+        Ok(near.again.or(near.limit.filter(|_| self.may_show_known_limit())))
     }
 
     /// The name of the mutant in its run.

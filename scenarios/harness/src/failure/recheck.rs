@@ -24,6 +24,8 @@ pub struct Recheck {
     searched: u64,
     /// The number of them in which the invariant held.
     held: u64,
+    /// The number of them that violate it because of a known limit.
+    limited: u64,
 }
 
 /// The most important result of a run and the runs near it. Each `Failure` is a run that shows it.
@@ -68,8 +70,10 @@ pub fn recheck(
     };
     let searched = search.runs;
     let held = search.held;
+    let limited = search.limited;
     let finding = finding(failure, outcome, again, search);
-    Ok(Recheck { finding, recorded: failure.clone(), digest, is_accepted, searched, held })
+    let recorded = failure.clone();
+    Ok(Recheck { finding, recorded, digest, is_accepted, searched, held, limited })
 }
 
 fn finding(failure: &Failure, outcome: &Outcome, again: Option<Failure>, near: Search) -> Finding {
@@ -88,7 +92,8 @@ fn finding(failure: &Failure, outcome: &Outcome, again: Option<Failure>, near: S
         .map(Finding::Other)
         .or(near.other.map(Finding::OtherNearby))
         .or(near.panic.map(Finding::PanicNearby))
-        .or(again.map(Finding::KnownLimit));
+        .or(again.map(Finding::KnownLimit))
+        .or(near.limit.filter(|_| failure.may_show_known_limit()).map(Finding::Nearby));
     let own = outcome.invariants.iter().find(|result| result.name == failure.invariant);
     let status = own.map_or(Status::NotExercised, InvariantResult::status);
     problem.unwrap_or(match outcome.stopped {
@@ -158,12 +163,24 @@ impl Recheck {
 
     /// How the run has changed, what was searched, and the finding.
     pub fn sentences(&self) -> Vec<String> {
+        self.change().into_iter().chain(self.extent()).chain([self.conclusion()]).collect()
+    }
+
+    /// What a search without a finding has covered.
+    fn extent(&self) -> Option<String> {
         let name = &self.recorded.invariant;
-        let Self { searched, held, .. } = self;
-        let is_exhausted = *searched > 0 && self.nearby().is_none();
-        let search = format!("`{name}` held in {held} of {searched} nearby runs");
-        let search = is_exhausted.then_some(search);
-        self.change().into_iter().chain(search).chain([self.conclusion()]).collect()
+        let Self { searched, held, limited, .. } = self;
+        if *searched == 0 || self.nearby().is_some() {
+            return None;
+        }
+        let mut parts = vec![format!("`{name}` held in {held} of {searched} nearby runs")];
+        if *limited > 0 {
+            parts.push(format!("a known limit violates it in {limited}"));
+        }
+        if matches!(self.finding, Finding::Held) {
+            parts.push("a rarer violation can be missed".to_owned());
+        }
+        Some(parts.join("; "))
     }
 
     fn change(&self) -> Option<String> {
@@ -213,7 +230,7 @@ impl Recheck {
                 format!("`{name}` is undecided: the budget was used up")
             }
             Finding::NotJudged(_) => format!("`{name}` was not exercised: no run judged it"),
-            Finding::Held if self.recorded.accepts_limits() => {
+            Finding::Held if self.limited > 0 || self.recorded.accepts_limits() => {
                 format!("`{name}` is violated in no run, known limits apart")
             }
             Finding::Held => format!("`{name}` is no longer violated"),

@@ -25,6 +25,10 @@ pub(super) struct Search {
     pub(super) held: u64,
     /// The first run that violates it. It ends the search.
     pub(super) again: Option<Failure>,
+    /// The number of runs that violate it because of a known limit that the file does not show.
+    pub(super) limited: u64,
+    /// The first of them.
+    pub(super) limit: Option<Failure>,
     /// The first run that violates another invariant.
     pub(super) other: Option<Failure>,
     /// The first run that panics, with the message in `why`.
@@ -37,6 +41,7 @@ enum Tried {
     NotJudged,
     Held,
     Again(Box<Outcome>),
+    KnownLimit(Box<Outcome>),
     Other(&'static str, Box<Outcome>),
     Panic(String),
 }
@@ -64,6 +69,10 @@ pub(super) fn search(
             Tried::Invalid | Tried::NotJudged => {}
             Tried::Held => search.held += 1,
             Tried::Again(outcome) => search.again = candidate(number).seen(&outcome),
+            Tried::KnownLimit(outcome) => {
+                search.limited += 1;
+                search.limit = search.limit.or_else(|| candidate(number).seen(&outcome));
+            }
             Tried::Other(name, outcome) => {
                 let other = || candidate(number).about(name).seen(&outcome);
                 search.other = search.other.or_else(other);
@@ -81,11 +90,11 @@ fn try_run(candidate: &Failure) -> Tried {
     let outcome = run(&ready.prepared, ready.seed, Recording::Nothing).outcome;
     let own = outcome.invariants.iter().find(|result| result.name == candidate.invariant);
     let status = own.map(InvariantResult::status);
-    if let Some(violation) = own.and_then(|result| result.violation.as_ref()) {
-        let is_new_limit = violation.exemption.is_some() && !candidate.shows_known_limit();
-        if !is_new_limit && has_same_cause(candidate, &ready) {
-            return Tried::Again(Box::new(outcome));
-        }
+    let violation = own.and_then(|result| result.violation.as_ref());
+    let is_limit = violation.is_some_and(|violation| violation.exemption.is_some());
+    let is_new_limit = is_limit && !candidate.shows_known_limit();
+    if violation.is_some() && !is_new_limit && has_same_cause(candidate, &ready) {
+        return Tried::Again(Box::new(outcome));
     }
     // Nothing was expected of these runs, so only the safety that their settings guarantee counts.
     let is_guaranteed = |name: &&str| {
@@ -96,6 +105,7 @@ fn try_run(candidate: &Failure) -> Tried {
     let other = candidate.other_violations(&outcome).find(is_guaranteed);
     match other {
         Some(name) => Tried::Other(name, Box::new(outcome)),
+        None if is_new_limit => Tried::KnownLimit(Box::new(outcome)),
         None if status == Some(Status::Held) => Tried::Held,
         None => Tried::NotJudged,
     }
