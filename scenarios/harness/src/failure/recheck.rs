@@ -173,7 +173,11 @@ impl Recheck {
         if *searched == 0 || self.nearby().is_some() {
             return None;
         }
-        let mut parts = vec![format!("`{name}` held in {held} of {searched} nearby runs")];
+        let mut parts = vec![if *held + *limited == 0 {
+            format!("none of {searched} nearby runs judged `{name}`")
+        } else {
+            format!("`{name}` held in {held} of {searched} nearby runs")
+        }];
         if *limited > 0 {
             parts.push(format!("a known limit violates it in {limited}"));
         }
