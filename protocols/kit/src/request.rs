@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use sim_engine::{ClientCommand, Key, NodeId, Operation, Payload, Reply};
+use sim_engine::{ClientCommand, CustomOperation, Key, NodeId, Operation, Payload, Reply};
 
 /// A request. Retries have the same session and number.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -182,6 +182,14 @@ pub const TRANSFER: u8 = 64;
 /// The commands of a protocol that supports some operations: `Only<{ READ | WRITE }>`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct Only<const KINDS: u8>(Operation);
+
+impl<const KINDS: u8> Only<KINDS> {
+    /// Returns the command for a custom operation, which
+    /// [`Service::command_for`](crate::Service::command_for) accepts besides the `KINDS`.
+    pub const fn custom(operation: CustomOperation) -> Self {
+        Self(Operation::Custom(operation))
+    }
+}
 
 impl<const KINDS: u8> ClientCommand for Only<KINDS> {
     fn from_operation(operation: &Operation) -> Option<Self> {

@@ -45,6 +45,12 @@ pub trait Service: Data {
     /// How clients reach the servers: usually [`Servers`](super::Servers).
     type Router: Router<Self>;
 
+    /// Returns the command for `operation`; `None` if the protocol does not support it. A protocol
+    /// overrides this to add [custom](super::Only::custom) operations.
+    fn command_for(operation: &Operation) -> Option<Self::Command> {
+        Self::Command::from_operation(operation)
+    }
+
     /// Returns the timeouts of the client at this node, and the server that it contacts first.
     fn client(cx: &Cx<'_, Self>) -> ClientOptions;
 
@@ -108,6 +114,10 @@ impl<S: Service> Node for ServiceNode<S> {
     type Command = S::Command;
     type Admin = S::Admin;
     type Fact = S::Fact;
+
+    fn command_for(operation: &Operation) -> Option<S::Command> {
+        S::command_for(operation)
+    }
 
     fn boot(cx: &Cx<'_, S>, durable: &S::Durable) -> Self {
         if cx.node_spec().role.is_client() {

@@ -55,7 +55,6 @@ pub mod invariants;
 mod message;
 pub mod mutants;
 mod nodes;
-mod operation;
 mod random;
 mod recorded;
 mod roles;
@@ -71,19 +70,20 @@ pub use config::{RedisConfig, SentinelConfig};
 pub use events::SentinelEvent;
 pub use facts::Fact;
 pub use message::Message;
-pub use operation::ClientOperation;
 pub use roles::{ClientSettings, Port, RedisRole, SentinelSettings, ServerSettings, Timer, Wait};
 pub use router::Connections;
 pub use sentinel::{RedisSentinel, Sentinel};
 pub use server::{Caller, LinkState, MasterLink, Replica, Server};
 
 use sim_engine::{
-    DiskSpec, Duration, Invariant, InvariantInfo, Lexicon, Link, Meaning, MutantInfo, NodeList,
-    NodeView, Protocol, Recorded, SetupError, Standing,
+    ClientCommand, DiskSpec, Duration, Invariant, InvariantInfo, Lexicon, Link, Meaning,
+    MutantInfo, NodeList, NodeView, Operation, Protocol, Recorded, SetupError, Standing,
 };
 
 use self::state::Disk;
-use crate::kit::{self, ClientOptions, Service, ServiceNode};
+use crate::kit::{
+    self, CAS, ClientOptions, INCREMENT, LOCKS, Only, READ, Service, ServiceNode, WRITE,
+};
 
 /// A process of Redis.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -112,10 +112,17 @@ impl Service for Instance {
     type Port = Port;
     type Timer = Timer;
     type Durable = Disk;
-    type Command = ClientOperation;
+    type Command = Only<{ READ | WRITE | CAS | INCREMENT | LOCKS }>;
     type Admin = Admin;
     type Fact = Fact;
     type Router = Connections;
+
+    fn command_for(operation: &Operation) -> Option<Self::Command> {
+        match operation {
+            Operation::Custom(words) => operation.deleted_key().map(|_| Only::custom(*words)),
+            _ => Only::from_operation(operation),
+        }
+    }
 
     fn client(cx: &Cx<'_>) -> ClientOptions {
         let times = cx.config().client_times();

@@ -8,7 +8,7 @@ use super::Simulation;
 use super::in_flight::Envelope;
 use crate::id::NodeId;
 use crate::network::{Filter, FilterAction};
-use crate::protocol::node::{ClientCommand, Mutant, Node, Operation, Timer};
+use crate::protocol::node::{Mutant, Node, Operation, Timer};
 use crate::scenario::Spec;
 use crate::scenario::faults::Fault;
 use crate::time::{Duration, Instant};
@@ -115,7 +115,7 @@ impl<N: Node> Simulation<N> {
         if host.operations.open.is_some() {
             return Err(format!("{} has an operation in progress", client_spec.name));
         }
-        if N::Command::from_operation(&operation).is_none() {
+        if N::command_for(&operation).is_none() {
             return Err(format!("this protocol does not support `{operation}`"));
         }
         self.invoke(client, operation);

@@ -8,7 +8,7 @@ use crate::engine::nodes::DeferredInput;
 use crate::engine::step::code;
 use crate::id::{EventId, NodeId, OpId};
 use crate::protocol::node::{
-    CLIENT_CRASHED, ClientCommand, Ended, Ending, Event, Node, Operation, OperationRecord,
+    CLIENT_CRASHED, Ended, Ending, Event, Node, Operation, OperationRecord,
 };
 use crate::scenario::PlannedOperation;
 use crate::time::Instant;
@@ -53,7 +53,7 @@ impl<N: Node> Simulation<N> {
 
     /// Invokes an operation. The protocol must support it.
     pub(super) fn invoke(&mut self, client: NodeId, operation: Operation) {
-        let Some(command) = N::Command::from_operation(&operation) else {
+        let Some(command) = N::command_for(&operation) else {
             unreachable!("operations are checked against the protocol before the run")
         };
         let op = OpId(u32::try_from(self.history.operations.len()).unwrap_or(u32::MAX));

@@ -1,8 +1,8 @@
 //! The generic part. It is small because it is compiled for each protocol.
 
 use sim_engine::{
-    Action, Chaos, ClientCommand, DiskSpec, Durable, Duration, Fault, Instant, Link, Mutant, Node,
-    NodeId, NodeList, NodeSpec, Outcome, PlannedOperation, Protocol, Recording, Role, SetupError,
+    Action, Chaos, DiskSpec, Durable, Duration, Fault, Instant, Link, Mutant, Node, NodeId,
+    NodeList, NodeSpec, Outcome, PlannedOperation, Protocol, Recording, Role, SetupError,
     SetupPart, Simulation, Spec, Step, Topology, Trace, Trigger,
 };
 
@@ -38,9 +38,7 @@ pub fn build_with<P: Protocol + 'static>(
     let config = P::configure(config);
     P::check(&config).map_err(|what| Complaint::new(&at, what))?;
     let node_list = node_list::<P>(&draft.node_specs)?;
-    let serves = |operation: &_| {
-        <<P::Node as Node>::Command as ClientCommand>::from_operation(operation).is_some()
-    };
+    let serves = |operation: &_| P::Node::command_for(operation).is_some();
     let durables = durables::<P>(&draft.node_specs, &node_list)?;
     P::check_nodes(&node_list, &durables)
         .and_then(|()| P::check_together(&config, &node_list, &durables))

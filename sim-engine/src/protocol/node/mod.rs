@@ -74,6 +74,12 @@ pub trait Node: Data {
     /// The facts that a node emits.
     type Fact: Fact;
 
+    /// Returns the command for `operation`; `None` if the protocol does not support it. A protocol
+    /// overrides this if it shares its type of commands with others, and supports more than they do.
+    fn command_for(operation: &Operation) -> Option<Self::Command> {
+        Self::Command::from_operation(operation)
+    }
+
     /// Creates the node when it starts or restarts, from its durable state.
     fn boot(cx: &StepContext<'_, Self>, durable: &Self::Durable) -> Self;
 
@@ -380,6 +386,6 @@ impl From<Duration> for Span {
 impl<N: Node> Event<N> {
     /// Returns the event for `operation`; `None` if the protocol does not support it.
     pub fn command(op: OpId, operation: &Operation) -> Option<Self> {
-        N::Command::from_operation(operation).map(|command| Self::Command { op, command })
+        N::command_for(operation).map(|command| Self::Command { op, command })
     }
 }

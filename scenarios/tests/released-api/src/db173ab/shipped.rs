@@ -14,7 +14,9 @@ pub use protocols::kit::{
 };
 pub use sim_engine::{embed, faults, script};
 
-use sim_engine::Protocol;
+use protocols::kit::{Only, READ, Service, WRITE};
+use protocols::redis::{Instance, RedisNode};
+use sim_engine::{ClientCommand, Event, OpId, Operation, Protocol};
 
 pub const NAMES: [&str; 19] = [
     protocols::raft::Raft::NAME,
@@ -37,3 +39,13 @@ pub const NAMES: [&str; 19] = [
     protocols::redis::RedisCluster::NAME,
     protocols::locks::Locks::NAME,
 ];
+
+pub type RedisCommand = Only<{ READ | WRITE | CAS | INCREMENT | LOCKS }>;
+
+pub fn redis_command(operation: &Operation) -> Option<<Instance as Service>::Command> {
+    RedisCommand::from_operation(operation)
+}
+
+pub fn redis_event(op: OpId, command: RedisCommand) -> Event<RedisNode> {
+    Event::Command { op, command }
+}
