@@ -75,7 +75,7 @@ pub trait Node: Data {
     type Fact: Fact;
 
     /// Returns the command for `operation`; `None` if the protocol does not support it. A protocol
-    /// overrides this if it shares its type of commands with others, and supports more than they do.
+    /// overrides this if it shares its type of commands with protocols that support less.
     fn command_for(operation: &Operation) -> Option<Self::Command> {
         Self::Command::from_operation(operation)
     }
