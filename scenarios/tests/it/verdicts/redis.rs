@@ -136,3 +136,12 @@ fn two_masters_in_one_epoch_are_a_known_limit_only_after_an_overlap() {
     let words = "s.json --mutant equal-config-epochs";
     assert_result(&folder, words, 1, "`sentinels-agree` was violated");
 }
+
+#[test]
+fn promotion_that_a_restart_reverts_is_a_known_limit() {
+    let mut scenario = regression("sentinel-promotion-is-not-saved");
+    assert_result(&with_limits(scenario.clone()), "s.json", 0, "sentinelSendSlaveOf");
+    // Without the full disk, the server restarts as a master.
+    scenario["steps"].as_array_mut().unwrap().remove(0);
+    assert_result(&with_limits(scenario), "s.json", 0, "held sentinels-agree");
+}

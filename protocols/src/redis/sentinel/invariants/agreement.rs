@@ -7,6 +7,7 @@ use sim_engine::{
 
 use super::forgotten::{FORGOTTEN, Forgotten};
 use super::overlap::{Failovers, View};
+use super::reverted::{REVERTED, Reverted};
 use crate::kit::{RecoveryWatch, connection_fault, node_fault};
 use crate::redis::MasterLink;
 use crate::redis::RedisNode;
@@ -32,6 +33,7 @@ pub struct SentinelsAgree {
     watch: RecoveryWatch,
     failovers: Failovers,
     forgotten: Forgotten,
+    reverted: Reverted,
     /// The last hello message of each Sentinel.
     announced: VecMap<NodeId, (View, EventId)>,
     /// When a known limit has last caused two masters in one epoch, and which one.
@@ -97,6 +99,11 @@ impl SentinelsAgree {
                 };
                 let violation =
                     Violation::new(format!("{why}; the master is {}", name(master)), []);
+                // Sentinels reconfigure no server while their master reports the role of a replica
+                // (`sentinelMasterLooksSane`).
+                if self.reverted.contains(master) {
+                    return Err(violation.exempt_if(true, REVERTED));
+                }
                 if !self.forgotten.by_all(node, recovery) {
                     return Err(violation);
                 }
@@ -114,7 +121,7 @@ impl Invariant<RedisNode> for SentinelsAgree {
     }
 
     fn reads(&self, _: &RedisConfig) -> Reads {
-        Reads::facts(FAILOVERS).and(Reads::MESSAGES)
+        Reads::facts(FAILOVERS).and(Reverted::READS).and(Reads::MESSAGES)
     }
 
     fn reads_deliveries(&self) -> bool {
@@ -123,9 +130,11 @@ impl Invariant<RedisNode> for SentinelsAgree {
 
     fn delivered(&mut self, delivery: &Delivery<'_, RedisNode>) {
         self.failovers.note(delivery);
+        self.reverted.delivered(delivery);
     }
 
     fn look(&mut self, look: &Look<'_, RedisNode>) -> Result<(), Violation> {
+        self.reverted.look(look);
         for (_, fact) in look.facts() {
             self.failovers.record(look.node, fact);
             self.forgotten.record(look, fact);

@@ -3,6 +3,7 @@
 use sim_engine::{Delivery, Duration, End, Invariant, Look, Meaning, NodeId, Reads, Violation};
 
 use super::overlap::{Failovers, OVERLAP, View};
+use super::reverted::{REVERTED, Reverted};
 use super::sentinel;
 use crate::kit::quorum::majority;
 use crate::redis::RedisNode;
@@ -24,6 +25,7 @@ pub struct FailedMasterReplaced {
     /// Why a Sentinel found no replica at its last attempt.
     exclusions: VecMap<NodeId, String>,
     failovers: Failovers,
+    reverted: Reverted,
     exercised: u64,
 }
 
@@ -33,7 +35,7 @@ impl Invariant<RedisNode> for FailedMasterReplaced {
     }
 
     fn reads(&self, _: &RedisConfig) -> Reads {
-        Reads::facts(OPINIONS.and(FAILOVERS))
+        Reads::facts(OPINIONS.and(FAILOVERS)).and(Reverted::READS)
     }
 
     fn reads_deliveries(&self) -> bool {
@@ -42,9 +44,11 @@ impl Invariant<RedisNode> for FailedMasterReplaced {
 
     fn delivered(&mut self, delivery: &Delivery<'_, RedisNode>) {
         self.failovers.note(delivery);
+        self.reverted.delivered(delivery);
     }
 
     fn look(&mut self, look: &Look<'_, RedisNode>) -> Result<(), Violation> {
+        self.reverted.look(look);
         for (_, fact) in look.facts() {
             self.failovers.record(look.node, fact);
             match fact {
@@ -96,7 +100,11 @@ impl Invariant<RedisNode> for FailedMasterReplaced {
         let overlap =
             overlap.map(|epoch| format!("failovers overlapped: epoch {epoch} has two masters"));
         let why = format!("no failover of {master}: {}{tilt}", overlap.as_ref().unwrap_or(&why));
-        Err(Violation::new(why, []).exempt_if(overlap.is_some(), OVERLAP))
+        let violation = Violation::new(why, []);
+        if is_running && self.reverted.contains(sentinel.master().node) {
+            return Err(violation.exempt_if(true, REVERTED));
+        }
+        Err(violation.exempt_if(overlap.is_some(), OVERLAP))
     }
 
     fn meanings(&self) -> Vec<Meaning> {

@@ -10,6 +10,7 @@ mod odown;
 mod opinions;
 mod overlap;
 mod replies;
+mod reverted;
 mod selection;
 mod self_reported;
 
