@@ -3,10 +3,10 @@
 use std::fmt;
 use std::sync::Arc;
 
-use sim_engine::{Meaning, NodeId};
+use sim_engine::{Key, Meaning, NodeId};
 
-use super::state::cluster::{Claim, HEADER_BYTES, Header, Packet};
-use super::state::{Command, Entry, Hello, Position, Query, Rdb, ReplicationId, Reply};
+use super::state::cluster::{Claim, ClusterCommand, HEADER_BYTES, Header, Packet};
+use super::state::{Command, Entry, Hello, Item, Position, Query, Rdb, ReplicationId, Reply};
 use crate::kit;
 
 /// The longest part of a command that arrives at once.
@@ -127,6 +127,18 @@ pub enum Message {
     /// A replica begins a manual failover.
     #[message(label = "MFSTART", bytes = HEADER_BYTES)]
     MfStart,
+}
+
+impl Message {
+    /// The keys that a message of `MIGRATE` carries.
+    pub(super) fn restored(&self) -> &[(Key, Item)] {
+        if let Self::Command { command: Command::Cluster(command), .. } = self
+            && let ClusterCommand::Restore(items, _) = &**command
+        {
+            return items;
+        }
+        &[]
+    }
 }
 
 /// A Sentinel that agrees counts towards the quorum.

@@ -330,6 +330,21 @@ pub enum ClusterFact {
     )]
     #[fact(means = Meaning::Replies { command: command.clone(), reply: reply.clone() })]
     Reply { command: String, reply: String },
+    /// A master has started with keys of a slot that another node owns.
+    #[fact(
+        weight = 88,
+        topics = Topics::OTHER,
+        caption = "{node} has loaded keys of slot {slot}, which belongs to {owner}. It marks the \
+                   slot as importing."
+    )]
+    ForeignSlotImported { slot: u32, owner: NodeId },
+    /// A master has started with keys of a slot without an owner.
+    #[fact(
+        weight = 88,
+        topics = FAILURES,
+        caption = "{node} has loaded keys of slot {slot}, which has no owner. It takes the slot."
+    )]
+    UnassignedSlotTaken { slot: u32 },
 }
 
 impl ClusterFact {

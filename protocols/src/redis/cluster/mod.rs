@@ -17,8 +17,7 @@
 //!
 //! There is no `CLUSTER FORGET` or `RESET`, no change of addresses, and no publishing. FAIL flags
 //! do not survive a restart. Timeouts use the monotonic clock. `MIGRATE` blocks commands, but not
-//! the bus. The votes of a won election are discarded; the mutant `reuse-votes` keeps them. A
-//! master that starts with keys of a foreign slot does not mark the slot as importing.
+//! the bus. The votes of a won election are discarded; the mutant `reuse-votes` keeps them.
 
 mod client;
 mod config;

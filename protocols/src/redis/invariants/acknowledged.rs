@@ -8,6 +8,7 @@ use sim_engine::{
 use super::histories::{Histories, Version};
 use super::holder::{Cause, Holder};
 use super::losses::{Loss, Write, last_of_keys, violation};
+use super::moves::{Migrations, Record};
 use super::{server, slot, stepped};
 use crate::redis::config::RedisConfig;
 use crate::redis::facts::Fact;
@@ -22,7 +23,8 @@ use crate::vec_map::VecMap;
 ///
 /// A loss is a known limit if the master sent the write to its connected replicas, and each server
 /// that had it failed or received a snapshot without it. A `FAILOVER` without `FORCE` is never the
-/// first to lose one.
+/// first to lose one. In a cluster, a write moves with its key, and is also lost if a master
+/// deletes the key with its slot, or replaces it with an older one.
 #[derive(Clone, Debug, Default)]
 pub struct AcknowledgedWrites {
     histories: Histories,
@@ -31,6 +33,7 @@ pub struct AcknowledgedWrites {
     /// The operation of each client.
     operations: Vec<Operation>,
     writes: Vec<Write>,
+    migrations: Migrations,
     acknowledged: u64,
     lost: u64,
 }
@@ -83,6 +86,7 @@ impl Invariant<RedisNode> for AcknowledgedWrites {
 
     fn delivered(&mut self, delivery: &Delivery<'_, RedisNode>) {
         let Delivery { event, from, to, .. } = *delivery;
+        self.migrations.delivered(delivery);
         match delivery.message {
             Message::Rdb(_) => slot(&mut self.holders, to).received = Some((event, from)),
             Message::Command { number, command } if command.is_write() => {
@@ -109,6 +113,7 @@ impl Invariant<RedisNode> for AcknowledgedWrites {
             holder.fail();
             self.give_up(look.node, before, Cause::Failure);
             *slot(&mut self.sessions, look.node) = Sessions::default();
+            self.migrations.fail(look.node);
         } else if look.memory(look.node).is_none() {
             self.on_interrupted_step(look);
         }
@@ -116,10 +121,11 @@ impl Invariant<RedisNode> for AcknowledgedWrites {
     }
 
     fn at_end(&mut self, end: &End<'_, RedisNode>) -> Result<(), Violation> {
-        let mut lost: Vec<&Write> = self.writes.iter().filter(|it| it.is_acknowledged).collect();
+        let is_needed = |write: &&Write| write.is_acknowledged && !write.is_obsolete;
+        let mut lost: Vec<&Write> = self.writes.iter().filter(is_needed).collect();
         for holder in &self.holders {
             let lineage = self.histories.lineage(holder.version);
-            lost.retain(|write| !lineage.contains(write.version));
+            lost.retain(|write| !write.is_held(&lineage));
         }
         self.lost = u64::try_from(lost.len()).unwrap_or(u64::MAX);
         if lost.is_empty() {
@@ -185,6 +191,9 @@ impl AcknowledgedWrites {
                 self.check_execution(look, server, &request)?;
             }
         }
+        for slot in self.migrations.completed(look) {
+            self.record(look.node).leave(slot, server.keyspace());
+        }
         self.check_keys(look, server)
     }
 
@@ -205,13 +214,15 @@ impl AcknowledgedWrites {
 
     /// Notes the writes that a server had before, and has no longer.
     fn give_up(&mut self, server: NodeId, before: Option<Version>, cause: Cause) {
-        let before = self.histories.lineage(before);
         let after = self.histories.lineage(slot(&mut self.holders, server).version);
+        // Later data of the same history lacks only the writes that its master has removed.
+        let is_continued = before.is_some_and(|version| after.contains(version));
+        let before = self.histories.lineage(before);
         let loss = Loss { server, cause };
         let successor = slot(&mut self.sessions, server).successor;
         let is_handover = successor.is_some_and(|master| cause == Cause::Snapshot(master));
         for write in &mut self.writes {
-            if before.contains(write.version) && !after.contains(write.version) {
+            if !is_continued && write.is_held(&before) && !write.is_held(&after) {
                 // The successor has confirmed the whole stream, so it must have lost it first.
                 write.is_left_behind |= is_handover && write.loss.is_none();
                 write.lose(loss);
@@ -234,8 +245,16 @@ impl AcknowledgedWrites {
             withheld_by: None,
             is_left_behind: false,
             loss: None,
+            moves: Vec::new(),
+            is_obsolete: false,
         });
         self.writes.len() - 1
+    }
+
+    /// The writes of the run, and the data that a server has now.
+    fn record(&mut self, server: NodeId) -> Record<'_> {
+        let version = slot(&mut self.holders, server).version;
+        Record { writes: &mut self.writes, histories: &self.histories, server, version }
     }
 
     fn on_administrator(&mut self, look: &Look<'_, RedisNode>, server: &Server) {
@@ -249,14 +268,20 @@ impl AcknowledgedWrites {
         }
     }
 
-    /// Notes a reply. Returns the request of a client if the reply confirms its write, which is
-    /// then the last one.
+    /// Notes a reply or a move of keys. Returns the request of a client if the reply confirms its
+    /// write, which is then the last one.
     fn on_released(
         &mut self,
         look: &Look<'_, RedisNode>,
         released: &Released<RedisNode>,
         version: impl FnOnce(&mut Holder) -> Option<Version>,
     ) -> Option<Request> {
+        let holder = slot(&mut self.holders, look.node);
+        if let Some(moved) = self.migrations.on_released(look.node, holder, released) {
+            let version = version(holder);
+            Record { version, ..self.record(look.node) }.note(&moved);
+            return None;
+        }
         let (client, number, reply) = match &released.effect {
             Effect::Transmit {
                 link,
@@ -333,7 +358,7 @@ impl AcknowledgedWrites {
             return Ok(());
         };
         let lineage = self.histories.lineage(holder.version);
-        let own = self.writes.iter().filter(|write| lineage.contains(write.version));
+        let own = self.writes.iter().filter(|write| write.is_held(&lineage));
         let discarded = Some(Loss { server: look.node, cause: Cause::Other });
         let lost: Vec<Write> = last_of_keys(own)
             .filter(|write| write.is_acknowledged && !write.is_in(server.keyspace()))

@@ -38,6 +38,10 @@ pub(super) enum Cause {
     Failure,
     /// It loaded a snapshot that this master had sent.
     Snapshot(NodeId),
+    /// It deleted the keys of a slot that this master had claimed.
+    Slot(NodeId),
+    /// It stored the older keys that this master had sent with `MIGRATE`.
+    Replacement(NodeId),
     /// Redis has no other way.
     Other,
 }

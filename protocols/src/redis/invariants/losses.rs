@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use sim_engine::{EventId, Instant, NodeId, NodeList, Violation};
 
-use super::histories::Version;
+use super::histories::{Lineage, Version};
 use super::holder::Cause;
 use crate::redis::roles::RedisRole;
 use crate::redis::state::{Entry, Keyspace};
@@ -16,6 +16,10 @@ const FAILURE: &str = "a master replies before it saves or replicates a write (R
                        documentation, Replication)";
 const SNAPSHOT: &str = "a replica replaces its data with that of its master, also if its own is \
                         newer (Redis, replication.c, readSyncBulkPayload)";
+const SLOT: &str = "a master deletes the keys of a slot that it loses (Redis, cluster.c, \
+                    clusterUpdateSlotsConfigWith)";
+const REPLACEMENT: &str = "MIGRATE with REPLACE overwrites a key, also if that is newer (Redis, \
+                           cluster.c, restoreCommand)";
 
 /// A write that a master has executed.
 #[derive(Clone, Debug)]
@@ -35,6 +39,17 @@ pub(super) struct Write {
     pub(super) is_left_behind: bool,
     /// The last server that gave it up, or the first one that did so as Redis never does.
     pub(super) loss: Option<Loss>,
+    /// What masters of a cluster have done with its key since, oldest first.
+    pub(super) moves: Vec<Moved>,
+    /// Whether its key no longer existed when its slot migrated. The new owner needs nothing of it.
+    pub(super) is_obsolete: bool,
+}
+
+/// A master has stored or removed a key without the command of a client.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Moved {
+    pub(super) version: Version,
+    pub(super) is_stored: bool,
 }
 
 /// A server has given up writes.
@@ -49,6 +64,12 @@ impl Write {
         if self.loss.is_none_or(|earlier| earlier.cause != Cause::Other) {
             self.loss = Some(loss);
         }
+    }
+
+    /// Returns `true` if the data of a lineage has the write, from its stream or from `MIGRATE`.
+    pub(super) fn is_held(&self, lineage: &Lineage) -> bool {
+        let last = self.moves.iter().rfind(|moved| lineage.contains(moved.version));
+        last.map_or_else(|| lineage.contains(self.version), |moved| moved.is_stored)
     }
 
     /// Returns `true` if the keys can be the result of this write.
@@ -68,6 +89,8 @@ impl Write {
             _ if self.withheld_by.is_some() || self.is_left_behind => None,
             Cause::Failure => Some(FAILURE),
             Cause::Snapshot(_) => Some(SNAPSHOT),
+            Cause::Slot(_) => Some(SLOT),
+            Cause::Replacement(_) => Some(REPLACEMENT),
             Cause::Other => None,
         }
     }
@@ -86,6 +109,14 @@ impl Write {
             Cause::Snapshot(master) => {
                 let master = node_list.name(master);
                 format!("{name}, the last server with them, loaded a snapshot of {master}")
+            }
+            Cause::Slot(owner) => {
+                let owner = node_list.name(owner);
+                format!("{name} deleted them when it lost their slot to {owner}")
+            }
+            Cause::Replacement(source) => {
+                let source = node_list.name(source);
+                format!("{name} replaced them with older keys of {source}")
             }
             Cause::Other => format!("{name} gave them up without a failure or a snapshot"),
         }

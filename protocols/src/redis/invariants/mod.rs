@@ -10,6 +10,7 @@ mod histories;
 mod holder;
 mod lag;
 mod losses;
+mod moves;
 mod offsets;
 mod prefix;
 mod self_reported;

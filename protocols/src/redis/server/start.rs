@@ -72,6 +72,11 @@ impl Server {
         }
     }
 
+    /// Returns `true` from the start until the snapshot on the disk is loaded.
+    pub(in crate::redis) const fn is_starting(&self) -> bool {
+        self.is_starting
+    }
+
     fn saved_position(&self) -> Option<Position> {
         self.disk.rdb.as_ref().filter(|rdb| rdb.is_resumable)?.position
     }

@@ -22,9 +22,11 @@ fn a_limit_of_redis_is_reported_with_its_source() {
     for (name, source) in [
         ("borrowed-epoch", "clusterProcessPacket"),
         ("foreign-key-is-reported", "clusterSetMaster"),
+        ("import-hides-failover", "ignores claims to a slot"),
         ("late-disconnection", "clusterHandleSlaveFailover"),
         ("migrate-times-out", "migrateCommand"),
         ("old-copy-is-rewritten", "loadDataFromDisk"),
+        ("sub-replica", "a replica of a replica"),
         ("vote-after-restart", "clusterGenNodesDescription"),
     ] {
         assert_result(&with_case(name), "s.json", 0, source);
@@ -68,6 +70,23 @@ fn a_decision_is_judged_by_messages_disks_and_time() {
     ] {
         assert_result(&folder, &format!("{scenario} --mutant {mutant}"), 1, why);
     }
+}
+
+#[test]
+fn a_write_that_is_lost_in_a_migration_has_its_cause() {
+    for (name, cause) in [
+        ("target-loses-moved-key", "node2, the last server with them, failed"),
+        ("old-copy-replaces-key", "node2 replaced them with older keys of node1"),
+        ("old-copy-is-rewritten", "node1 deleted them when it lost their slot to node2"),
+    ] {
+        assert_result(&with_case(name), "s.json", 0, cause);
+    }
+}
+
+#[test]
+fn a_key_on_both_nodes_is_found_although_the_migration_ends() {
+    let why = "have `{b}0`";
+    assert_result(&with_case("ask-until-slot-moves"), "s.json --mutant no-ask", 1, why);
 }
 
 #[test]

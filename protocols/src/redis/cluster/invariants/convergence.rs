@@ -30,6 +30,9 @@ pub(super) const FAILURE_DETECTED: InvariantInfo = liveness(
     "while a majority of the masters is connected, a crashed master is marked FAIL",
 );
 
+const IMPORTING: &str = "a master ignores claims to a slot that it imports (Redis, cluster.c, \
+                         clusterUpdateSlotsConfigWith)";
+
 #[derive(Debug, Default)]
 pub(super) struct ViewsConverge;
 
@@ -68,12 +71,19 @@ impl Condition for ViewsConverge {
                 if !conf.knows(*id) || conf.master(*id) != node.master() {
                     return Err(wrong("role"));
                 }
-                let parts = slots.ranges().flat_map(|range| conf.map.parts(range));
-                let agreed = parts.filter(|(_, owner)| *owner == Some(*id));
+                let parts = || slots.ranges().flat_map(|range| conf.map.parts(range));
+                let agreed = parts().filter(|(_, owner)| *owner == Some(*id));
                 if conf.slot_count(*id) > agreed.map(|(part, _)| part.len()).sum() {
-                    return Err(wrong("slots"));
+                    let surplus = conf.map.slots(*id).filter(|slot| !slots.contains(slot));
+                    let is_imported =
+                        surplus.ranges().flatten().all(|slot| conf.is_importing(slot));
+                    findings.extend([wrong("slots").exempt_if(is_imported, IMPORTING)]);
                 }
-                for owner in conf.map.owners(&slots).filter(|owner| *owner != Some(*id)) {
+                for (mut part, owner) in parts().filter(|(_, owner)| *owner != Some(*id)) {
+                    if part.all(|slot| conf.is_importing(slot)) {
+                        findings.extend([wrong("slots").exempt_if(true, IMPORTING)]);
+                        continue;
+                    }
                     let is_misled = owner.is_some_and(|owner| {
                         epochs.misleads(conf, owner, recovery)
                             && conf.config_epoch(owner) >= node.conf().config_epoch(*id)

@@ -1,19 +1,22 @@
-//! The masters that have a key at the end of a run.
+//! The masters that have a key during a migration, and at the end of a run.
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use sim_engine::{End, Invariant, InvariantInfo, Key, Moment, NodeId, Reads, Violation};
+use sim_engine::{
+    Delivery, End, EventId, Invariant, InvariantInfo, Key, Moment, NodeId, Reads, Violation,
+};
 
 use super::evidence::files;
-use super::resharding::{OLD_SNAPSHOT, restored};
+use super::resharding::OLD_SNAPSHOT;
 use super::{Findings, Step, member};
 use crate::kit::safety;
 use crate::redis::cluster::facts::ClusterFact;
 use crate::redis::cluster::node::Member;
 use crate::redis::facts::Fact;
 use crate::redis::invariants::slot;
+use crate::redis::message::Message;
 use crate::redis::state::Keyspace;
-use crate::redis::state::cluster::{NodesConf, slot_of};
+use crate::redis::state::cluster::{Migration, NodesConf, Slots, slot_of};
 use crate::redis::{RedisConfig, RedisNode};
 use crate::vec_map::VecMap;
 
@@ -23,13 +26,21 @@ const NO_SLOTS: &str = "a replica keeps its keys if it takes over from a node wi
                         (Redis, cluster.c, clusterFailoverReplaceYourMaster)";
 const UNCONFIRMED: &str = "a key can be on both nodes after MIGRATE has failed (Redis, cluster.c, \
                            migrateCommand)";
-const NOT_IMPORTED: &str = "a restart brings back keys that have moved; unlike Redis, the model \
-                            does not import their slot (cluster.c, verifyClusterConfigWithData)";
 
 #[derive(Debug, Default)]
 pub(super) struct KeysAtOwner {
     nodes: Vec<Holder>,
+    /// The last write that has reached the source of a migration without its key.
+    request: Option<Request>,
     exercised: u64,
+}
+
+#[derive(Clone, Copy, Debug)]
+struct Request {
+    event: EventId,
+    key: Key,
+    /// The target of the migration.
+    target: NodeId,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -40,6 +51,8 @@ struct Holder {
     source: Option<NodeId>,
     /// The keys that it has sent with `MIGRATE`.
     sent: BTreeSet<Key>,
+    /// The slots whose keys it has deleted when it lost them.
+    dropped: Vec<Slots>,
     /// The keys that it can have although they belong elsewhere, with the limit of Redis behind it.
     strays: VecMap<Key, &'static str>,
 }
@@ -58,7 +71,8 @@ impl KeysAtOwner {
     pub(super) const INFO: InvariantInfo = safety(
         "keys-at-owner",
         "each key is at one master",
-        "at the end, each key is either at the owner of its slot or at the master that imports it",
+        "the source of a migration does not write a key that has moved; at the end, each key is \
+         either at the owner of its slot or at the master that imports it",
     );
 
     /// A new master has the stray keys of its source; without one, those of any earlier shard.
@@ -81,6 +95,25 @@ impl KeysAtOwner {
         }
     }
 
+    /// The next `MIGRATE` replaces the copy at the target, so the end of a run need not show it.
+    fn check_source(&mut self, look: &Step<'_>) -> Result<(), Violation> {
+        let Some(Request { event, key, target }) = self.request.take() else { return Ok(()) };
+        let has_replied = look.sent().any(|(.., message)| matches!(message, Message::Reply { .. }));
+        if event != look.event || !has_replied {
+            return Ok(());
+        }
+        self.exercised += 1;
+        let has_key = |id: &NodeId| {
+            member(look.memory(*id)).is_some_and(|node| node.server.keyspace().get(key).is_some())
+        };
+        let holders = [look.node, target];
+        if !holders.iter().all(has_key) {
+            return Ok(());
+        }
+        let [name, other] = holders.map(|id| look.node_list().name(id));
+        Err(Violation::new(format!("both {other} and {name} have `{key}`"), [event]))
+    }
+
     fn exemption(&self, node: NodeId, key: Key) -> Option<&'static str> {
         self.nodes.get(node.index())?.strays.get(&key).copied()
     }
@@ -95,14 +128,32 @@ impl Invariant<RedisNode> for KeysAtOwner {
         Reads::FACTS.and(Reads::MESSAGES).and(Reads::DISKS).and(Reads::INCARNATIONS)
     }
 
+    fn reads_deliveries(&self) -> bool {
+        true
+    }
+
+    fn delivered(&mut self, delivery: &Delivery<'_, RedisNode>) {
+        if let Message::Command { command, .. } = delivery.message
+            && let Some(key) = command.key().filter(|_| command.is_write())
+            && let Some(node) = member(delivery.memory(delivery.to))
+            && let Some(&Migration::Migrating(target)) = node.conf().open.get(&slot_of(key))
+            && node.server.keyspace().get(key).is_none()
+        {
+            self.request = Some(Request { event: delivery.event, key, target });
+        }
+    }
+
     fn look(&mut self, look: &Step<'_>) -> Result<(), Violation> {
         let holder = slot(&mut self.nodes, look.node);
         let has = |key: &Key| keyspace(look).is_none_or(|keys| keys.get(*key).is_some());
         if look.moment == Moment::Boot {
             holder.source = None;
             holder.strays.retain(|key, reason| is_from_promotion(reason) || has(key));
-            for key in holder.sent.iter().filter(|key| has(key)) {
-                holder.strays.entry(*key).or_insert(OLD_SNAPSHOT);
+            let loaded = keyspace(look).into_iter().flat_map(Keyspace::iter).map(|(key, _)| key);
+            let was_dropped =
+                |key: &Key| holder.dropped.iter().any(|slots| slots.contains(slot_of(*key)));
+            for key in holder.sent.iter().copied().filter(has).chain(loaded.filter(was_dropped)) {
+                holder.strays.entry(key).or_insert(OLD_SNAPSHOT);
             }
         }
         for (_, fact) in look.facts() {
@@ -111,10 +162,13 @@ impl Invariant<RedisNode> for KeysAtOwner {
                 Fact::Cluster(ClusterFact::KeysMigrated { .. }) => {
                     holder.strays.retain(|key, reason| is_from_promotion(reason) || has(key));
                 }
+                Fact::Cluster(ClusterFact::KeysDeleted { slots, .. }) => {
+                    holder.dropped.push(slots.clone())
+                }
                 _ => {}
             }
         }
-        for (key, _) in look.sent().flat_map(|(.., message)| restored(message)) {
+        for (key, _) in look.sent().flat_map(|(.., message)| message.restored()) {
             holder.sent.insert(*key);
             holder.strays.insert(*key, UNCONFIRMED);
         }
@@ -125,7 +179,7 @@ impl Invariant<RedisNode> for KeysAtOwner {
                 self.on_promotion(before, file, look);
             }
         }
-        Ok(())
+        self.check_source(look)
     }
 
     fn at_end(&mut self, end: &End<'_, RedisNode>) -> Result<(), Violation> {
@@ -133,8 +187,10 @@ impl Invariant<RedisNode> for KeysAtOwner {
         let mut holders = BTreeMap::new();
         let mut findings = Findings::default();
         for (id, node_spec) in end.node_list().iter() {
-            // During `MIGRATE`, the keys are on both nodes.
-            let is_judged = |node: &&Member| node.is_master() && !node.is_migrating_keys();
+            // During `MIGRATE`, the keys are on both nodes. A start imports slots after the load.
+            let is_judged = |node: &&Member| {
+                node.is_master() && !node.is_migrating_keys() && !node.server.is_starting()
+            };
             let Some(node) = member(end.memory(id)).filter(is_judged) else { continue };
             let name = &node_spec.name;
             for (key, _) in node.server.keyspace().iter() {
@@ -143,9 +199,6 @@ impl Invariant<RedisNode> for KeysAtOwner {
                 let owner = node.conf().map.owner(slot);
                 let mut exemption = self.exemption(id, key);
                 let why = if owner != Some(id) && !node.conf().is_importing(slot) {
-                    if exemption == Some(OLD_SNAPSHOT) {
-                        exemption = Some(NOT_IMPORTED);
-                    }
                     format!("{name} has `{key}`, but neither owns nor imports slot {slot}")
                 } else if let Some(other) = holders.insert((key, owner), id) {
                     exemption = exemption.or(self.exemption(other, key));

@@ -1,10 +1,12 @@
 //! After a recovery, each running node takes part in the cluster again.
 
+use std::iter::successors;
+
 use sim_engine::{Delivery, Duration, Instant, InvariantInfo, NodeId, Recovery, Violation};
 
-use super::Findings;
 use super::recovery::{Times, instability, snapshot_time, views};
 use super::settling::{BORROWED_EPOCH, BorrowedEpochs, Condition};
+use super::{Findings, member};
 use crate::kit::{liveness, too_slow};
 use crate::redis::cluster::node::{Member, count};
 use crate::redis::invariants::slot;
@@ -17,6 +19,9 @@ pub(super) const MEMBERS_REJOIN: InvariantInfo = liveness(
     "all nodes rejoin after recovery",
     "after a recovery, no running node is suspected, masters serve, and replicas receive a stream",
 );
+
+const SUB_REPLICA: &str = "a replica of a replica changes its master only when a master claims \
+                           slots (Redis, cluster.c, clusterUpdateSlotsConfigWith)";
 
 #[derive(Debug, Default)]
 pub(super) struct MembersRejoin {
@@ -63,8 +68,18 @@ impl MembersRejoin {
         let why = format!(
             "{name} does not receive the stream of {master_name} {time} after the recovery"
         );
-        Some(Violation::new(why, []))
+        Some(Violation::new(why, []).exempt_if(follows_crashed(master, recovery), SUB_REPLICA))
     }
+}
+
+/// Returns `true` for a replica whose chain of masters ends at a node that is down. It has no
+/// stream to relay, and that node sends no claim. If a running master has taken the slots,
+/// `views-converge` and the check of the last replica in the chain report it.
+fn follows_crashed(replica: NodeId, recovery: &Recovery<'_, RedisNode>) -> bool {
+    let master = |node: &NodeId| member(recovery.memory(*node))?.master();
+    // Replicas can follow each other in a cycle.
+    let mut chain = successors(master(&replica), master).take(recovery.node_list().len());
+    chain.any(|node| !recovery.is_up(node))
 }
 
 /// A node suspects no running node, and serves commands if each slot has a running owner.

@@ -11,22 +11,12 @@ use crate::redis::RedisNode;
 use crate::redis::cluster::facts::ClusterFact;
 use crate::redis::facts::Fact;
 use crate::redis::message::Message;
-use crate::redis::state::cluster::{ClusterCommand, Slots, slot_of};
-use crate::redis::state::{Command, Item, Keyspace};
+use crate::redis::state::cluster::{Slots, slot_of};
+use crate::redis::state::{Item, Keyspace};
 use crate::vec_map::VecMap;
 
 pub(super) const OLD_SNAPSHOT: &str = "a restart brings back the keys that have moved since the \
                                        last snapshot (Redis, server.c, loadDataFromDisk)";
-
-/// The keys that a message of `MIGRATE` carries.
-pub(super) fn restored(message: &Message) -> &[(Key, Item)] {
-    if let Message::Command { command: Command::Cluster(command), .. } = message
-        && let ClusterCommand::Restore(items, _) = &**command
-    {
-        return items;
-    }
-    &[]
-}
 
 /// Compares the keys of a master before and after it has received a claim to its slots. It may
 /// delete the copies of keys that the target of a migration has stored. Slots that only change
@@ -108,7 +98,7 @@ impl Invariant<RedisNode> for ReshardingKeepsKeys {
             (Message::Update(claim), _) => claim,
             (_, Some(packet)) if packet.header.is_master => &packet.header.claim,
             (message, _) => {
-                let items = restored(message).to_vec();
+                let items = message.restored().to_vec();
                 self.migrated.extend(items.iter().map(|(key, _)| slot_of(*key)));
                 let source = delivery.from;
                 self.arrival = (!items.is_empty()).then_some(Arrival::Keys { source, items });

@@ -143,6 +143,7 @@ impl Member {
     /// Processes an event.
     pub fn step(&mut self, cx: &mut Cx<'_>, event: EventOf, out: &mut Out) {
         let was_replicating = self.is_replicating();
+        let was_starting = matches!(event, Event::Started) || self.server.is_starting();
         match event {
             Event::Message { from, message } => self.on_bus(cx, from, &message, out),
             Event::Received { link, message } if link.port == Port::Bus => {
@@ -167,6 +168,9 @@ impl Member {
             Event::DiskFailed => out.halt(),
             Event::Started => self.start(cx, out),
             _ => self.server.step(cx, event, out),
+        }
+        if was_starting && !self.server.is_starting() {
+            self.verify_slots(out);
         }
         if was_replicating && !self.is_replicating() && !self.is_master() {
             self.stream_lost_at = Some(cx.monotonic());
@@ -210,7 +214,7 @@ impl Member {
         self.migrate_to_orphan(cx, out);
     }
 
-    pub(super) const fn conf(&self) -> &NodesConf {
+    pub(in crate::redis) const fn conf(&self) -> &NodesConf {
         &self.disk.nodes
     }
 

@@ -1,5 +1,7 @@
 //! Roles, owners of slots and configuration epochs: `clusterUpdateSlotsConfigWith`.
 
+use std::collections::BTreeSet;
+
 use sim_engine::{Key, NodeId};
 
 use super::{Member, count};
@@ -11,7 +13,7 @@ use crate::redis::cluster::mutants::{
 };
 use crate::redis::message::Message;
 use crate::redis::state::Entry;
-use crate::redis::state::cluster::{Claim, Edit, Header, Slots, slot_of};
+use crate::redis::state::cluster::{Claim, Edit, Header, Migration, Slots, slot_of};
 use crate::redis::{Cx, Out};
 
 impl Member {
@@ -103,6 +105,35 @@ impl Member {
         }
         for key in keys {
             self.server.write(cx, Entry::Del(key), out);
+        }
+    }
+
+    /// `verifyClusterConfigWithData`: a master takes or imports the slot of each key that it has
+    /// loaded. A replica depends on the stream of its master.
+    pub(super) fn verify_slots(&mut self, out: &mut Out) {
+        if !self.is_master() {
+            return;
+        }
+        let keys = self.server.keyspace().iter();
+        let slots: BTreeSet<u16> = keys.map(|(key, _)| slot_of(key)).collect();
+        let mut facts = Vec::new();
+        for slot in slots {
+            match self.conf().map.owner(slot) {
+                _ if self.conf().is_importing(slot) => {}
+                Some(owner) if owner == self.id => {}
+                Some(owner) => {
+                    self.edit(&Edit::Open(slot, Some(Migration::Importing)));
+                    facts.push(ClusterFact::ForeignSlotImported { slot: slot.into(), owner });
+                }
+                None => {
+                    self.edit(&Edit::Assign(Slots::one(slot), Some(self.id)));
+                    facts.push(ClusterFact::UnassignedSlotTaken { slot: slot.into() });
+                }
+            }
+        }
+        self.save(out);
+        for fact in facts {
+            fact.emit(out);
         }
     }
 
