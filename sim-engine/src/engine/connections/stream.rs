@@ -115,6 +115,11 @@ impl Stream {
         }
     }
 
+    /// When the kernel retransmits, if a segment waits for that.
+    pub(super) fn next_retry(&self) -> Option<Instant> {
+        (self.retry_at != Instant::NEVER).then_some(self.retry_at)
+    }
+
     /// True if a new segment must wait for an earlier one.
     pub(super) fn is_blocked(&self) -> bool {
         self.segments.back().is_some_and(|last| !matches!(last.state, SegmentState::InFlight(_)))

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use super::stream::Stream;
 use crate::engine::queue::INDEX_LIMIT;
 use crate::id::NodeId;
+use crate::protocol::invariants::Retransmission;
 use crate::protocol::node::LinkId;
 use crate::trace::DropCause;
 
@@ -187,6 +188,20 @@ impl<P: Copy + Ord> Connections<P> {
             let Some(connection) = slot else { continue };
             let is_there = |end: &usize| connection.nodes[*end] == node;
             found.extend([DIALER, ACCEPTOR].into_iter().filter(is_there).map(|end| (index, end)));
+        }
+        found
+    }
+
+    /// The retransmissions that are scheduled on links which their senders have not closed.
+    pub(in crate::engine) fn retransmissions(&self) -> Vec<Retransmission> {
+        let mut found = Vec::new();
+        for connection in self.slots.iter().flatten() {
+            for end in [DIALER, ACCEPTOR].into_iter().filter(|end| !connection.is_closed(*end)) {
+                let from = connection.nodes[end];
+                let to = connection.nodes[1 - end];
+                let next = connection.streams[end].next_retry();
+                found.extend(next.map(|at| Retransmission { from, to, at }));
+            }
         }
         found
     }

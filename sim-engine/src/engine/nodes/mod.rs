@@ -118,6 +118,7 @@ impl<N: Node> Rare<N> {
                 .is_impaired()
                 .then_some(now)
                 .or(self.processor.fault_ended),
+            waiting_since: self.processor.waiting_since(),
             last_clock_fault: has_clock_fault.then_some(now).or(self.clock_fault_ended),
         }
     }

@@ -23,7 +23,7 @@ pub(crate) struct Processor<N: Node> {
     /// The memory of a node that is up but suspended.
     pub(super) suspended: Option<N>,
     /// Deferred inputs, oldest first.
-    deferred: VecDeque<DeferredInput<N>>,
+    deferred: VecDeque<Waiting<N>>,
     /// The event that paused it.
     paused: Option<EventId>,
     /// How long an input takes, and the event that slowed it down.
@@ -33,6 +33,13 @@ pub(crate) struct Processor<N: Node> {
     /// When the last pause or slowness ended.
     pub(super) fault_ended: Option<Instant>,
     pub(super) rng: Rng,
+}
+
+/// A deferred input and the time of its arrival.
+#[derive(Clone, Debug)]
+struct Waiting<N: Node> {
+    input: DeferredInput<N>,
+    since: Instant,
 }
 
 /// An input deferred while its node is suspended.
@@ -75,6 +82,11 @@ impl<N: Node> Processor<N> {
     /// The event that slowed the processor down, if it is slow.
     pub(in crate::engine) fn slowed_by(&self) -> Option<EventId> {
         self.slow.map(|(_, began)| began)
+    }
+
+    /// When the oldest deferred input arrived.
+    pub(super) fn waiting_since(&self) -> Option<Instant> {
+        self.deferred.front().map(|waiting| waiting.since)
     }
 
     /// True if it is paused or slow.
@@ -198,7 +210,7 @@ impl<N: Node> Simulation<N> {
         self.processor(id).done_at = Instant::NEVER;
         self.unsuspend(id);
         while self.hosts[id.index()].node.is_some()
-            && let Some(input) = self.processor(id).deferred.pop_front()
+            && let Some(Waiting { input, .. }) = self.processor(id).deferred.pop_front()
         {
             self.process_input(id, input);
         }
@@ -232,7 +244,7 @@ impl<N: Node> Simulation<N> {
         if processor.paused.is_some() || processor.suspended.is_none() {
             return;
         }
-        if let Some(input) = processor.deferred.pop_front() {
+        if let Some(Waiting { input, .. }) = processor.deferred.pop_front() {
             self.unsuspend(id);
             self.process_input(id, input);
             self.suspend(id);
@@ -247,7 +259,7 @@ impl<N: Node> Simulation<N> {
         if processor.suspended.is_none() {
             return false;
         }
-        processor.deferred.push_back(input);
+        processor.deferred.push_back(Waiting { input, since: self.now });
         let kind = if processor.paused.is_some() { "pause" } else { "slow-cpu" };
         self.plan.injected_faults.record_effect(kind);
         self.count(id, code::WAIT);
@@ -311,7 +323,7 @@ impl<N: Node> Simulation<N> {
         rare.processor.done_at = Instant::NEVER;
         let paused = rare.processor.paused.take();
         let deferred = std::mem::take(&mut rare.processor.deferred);
-        for input in deferred {
+        for Waiting { input, .. } in deferred {
             match input {
                 DeferredInput::Mail(index) => {
                     if let Some(Envelope { from, to, id, .. }) = self.mail.take(index) {

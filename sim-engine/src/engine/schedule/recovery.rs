@@ -113,6 +113,7 @@ impl<N: Node> Simulation<N> {
     fn check_recovery(&mut self, phase: Phase) {
         let Some(window) = &self.plan.recovery else { return };
         let event = EventId(self.last_id);
+        let retransmissions = self.connections.as_ref().map(|all| all.retransmissions());
         let recovery = Recovery {
             at: self.now,
             event,
@@ -120,6 +121,7 @@ impl<N: Node> Simulation<N> {
             window,
             history: &self.history,
             links: &self.network,
+            retransmissions: retransmissions.as_deref().unwrap_or_default(),
             disk: self.disk_spec,
             nodes: &self.hosts,
             node_list: &self.node_list,

@@ -262,6 +262,7 @@ impl<P: Projection> Invariant<P::Host> for PerEmbedded<P> {
                 window: recovery.window,
                 history: &history,
                 links: recovery.links,
+                retransmissions: recovery.retransmissions,
                 disk: recovery.disk,
                 nodes: &projected,
                 node_list: check.projection.node_list(),

@@ -14,6 +14,7 @@ pub struct Machine {
     /// How fast both clocks gain, in parts per million. A timer keeps the rate at which it is set.
     pub drift_ppm: i32,
     pub(crate) last_stalled: Option<Instant>,
+    pub(crate) waiting_since: Option<Instant>,
     pub(crate) last_clock_fault: Option<Instant>,
 }
 
@@ -25,6 +26,7 @@ impl Machine {
             monotonic: now,
             drift_ppm: 0,
             last_stalled: None,
+            waiting_since: None,
             last_clock_fault: None,
         }
     }
@@ -32,6 +34,12 @@ impl Machine {
     /// Returns `true` if the process was paused, or the processor slow, at `since` or later.
     pub fn was_stalled(&self, since: Instant) -> bool {
         self.last_stalled.is_some_and(|last| since <= last)
+    }
+
+    /// Returns when the oldest input arrived that waits because the process is paused or the
+    /// processor slow. Inputs keep their order, so every timer that expired earlier has fired.
+    pub const fn waiting_since(&self) -> Option<Instant> {
+        self.waiting_since
     }
 
     /// Returns `true` if a clock had an offset or drifted at `since` or later.

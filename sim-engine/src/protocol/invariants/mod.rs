@@ -11,6 +11,7 @@ pub use delivery::Delivery;
 pub use machine::Machine;
 pub use reads::Reads;
 pub(crate) use reads::{Bits, known, there_is};
+pub(crate) use recovery::Retransmission;
 pub use recovery::{Phase, Recovery, Window};
 
 use std::any::Any;

@@ -36,6 +36,14 @@ pub enum Phase {
     Ends,
 }
 
+/// The next attempt of a kernel to send a segment that was lost.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Retransmission {
+    pub(crate) from: NodeId,
+    pub(crate) to: NodeId,
+    pub(crate) at: Instant,
+}
+
 /// A recovery, as an invariant sees it: running nodes, connections and disks.
 #[derive(Debug)]
 pub struct Recovery<'a, N: Node> {
@@ -50,6 +58,7 @@ pub struct Recovery<'a, N: Node> {
     /// The client operations.
     pub history: &'a History,
     pub(crate) links: &'a dyn Links,
+    pub(crate) retransmissions: &'a [Retransmission],
     pub(crate) disk: DiskSpec,
     pub(crate) nodes: &'a dyn Nodes<N>,
     pub(crate) node_list: &'a NodeList<N::Role>,
@@ -106,6 +115,13 @@ impl<'a, N: Node> Recovery<'a, N> {
     /// Returns `true` if messages pass in both directions between two nodes without any fault.
     pub fn are_connected(&self, one: NodeId, two: NodeId) -> bool {
         self.links.is_as_usual(one, two) && self.links.is_as_usual(two, one)
+    }
+
+    /// Returns the time until which an open link waits to retransmit a lost segment. The timeout
+    /// doubles with each loss, so a link can be blocked long after its faults have ended.
+    pub fn blocked_until(&self, from: NodeId, to: NodeId) -> Option<Instant> {
+        let of_pair = self.retransmissions.iter().filter(|next| next.from == from && next.to == to);
+        of_pair.map(|next| next.at).max()
     }
 
     /// Returns `true` if no message from one node can reach the other.
