@@ -90,6 +90,14 @@ impl Claims {
         are_too_few(self.of(client).map_or(0, running), look)
     }
 
+    /// Returns `true` if a stall can hold back the timer of a client: it has not yet processed all
+    /// inputs up to the end of its lock.
+    pub(super) fn is_timer_waiting(&self, client: NodeId, look: &Look<'_>) -> bool {
+        let machine = look.machine(client);
+        let reached = machine.waiting_since().unwrap_or(look.at);
+        machine.was_stalled(look.at) && !self.was_due_before(client, reached, look)
+    }
+
     /// Returns `true` if the timer of a client can still run at an earlier rate of its clock.
     pub(super) fn is_timer_late(&self, client: NodeId, look: &Look<'_>) -> bool {
         self.of(client).is_some_and(|claim| claim.has_drifted(look.machine(client), look.at))

@@ -48,7 +48,7 @@ impl ExpiringLocks {
 
     /// Notes whether a holder runs after its grants have ended: a later pause does not excuse it.
     pub(super) fn note_holder(&mut self, holder: NodeId, look: &Look<'_>) {
-        if !self.claims.is_overdue(holder, look) || look.machine(holder).was_stalled(look.at) {
+        if !self.claims.is_overdue(holder, look) || self.claims.is_timer_waiting(holder, look) {
             return;
         }
         if self.claims.is_timer_late(holder, look) {
@@ -108,7 +108,6 @@ impl ExpiringLocks {
         match self.keys.removal(server, holder, claim.owner)? {
             Removal::Deleted => config.deletes_blindly().then_some(NO_OWNER_CHECK),
             Removal::Replaced => (config.design == Design::Replicated).then_some(FAILOVER),
-            Removal::Crashed(_) if config.design == Design::Database => None,
             Removal::Crashed(_) if config.restart_delay < config.longest_ttl() => Some(RESTART),
             // The grant is still valid for the holder. The clocks explain that only if the whole
             // delay or time to live has passed for the server since the request.

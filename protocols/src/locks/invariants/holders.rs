@@ -25,10 +25,20 @@ pub(super) struct MutualExclusion {
     latest: Option<NodeId>,
     expiring: ExpiringLocks,
     sessions: Sessions,
+    /// The holders whose overlap with the latest acquisition has no known limit.
+    unexplained: Vec<NodeId>,
     exercised: u64,
 }
 
 impl MutualExclusion {
+    pub(super) fn is_holder(&self, client: NodeId) -> bool {
+        self.holders.contains_key(&client)
+    }
+
+    pub(super) fn unexplained(&self) -> &[NodeId] {
+        &self.unexplained
+    }
+
     fn acquire(&mut self, event: EventId, look: &Look<'_>) -> Result<(), Violation> {
         let new = look.node;
         let has_sessions = look.config().design == Design::Zookeeper;
@@ -40,12 +50,14 @@ impl MutualExclusion {
         }
         let is_passed = self.latest.replace(new).is_some_and(|latest| latest != new);
         self.exercised += u64::from(is_passed || !self.holders.is_empty());
+        self.unexplained.clear();
         let violations = self.holders.iter().map(|(old, acquired)| {
             let exemption = if has_sessions {
                 self.sessions.limit([*old, new], look)
             } else {
                 self.expiring.limit([*old, new], look)
             };
+            self.unexplained.extend(exemption.is_none().then_some(*old));
             let [new, old] = [new, *old].map(|id| look.node_list().name(id));
             let why = format!("{new} acquires the lock while {old} holds it");
             (*acquired, Violation { exemption, ..Violation::new(why, [*acquired, event]) })

@@ -3,6 +3,7 @@
 use sim_engine::{Duration, Instant, NodeId};
 
 use super::{Delivery, Look, server};
+use crate::locks::config::Design;
 use crate::locks::durable::LockRow;
 use crate::locks::roles::LockRole;
 use crate::locks::server::Server;
@@ -17,7 +18,7 @@ pub(super) enum Removal {
     Expired(Option<Lifetime>),
     /// The command of a client has deleted it.
     Deleted,
-    /// The server has crashed at this time of its monotonic clock.
+    /// A Redis server has crashed at this time of its monotonic clock.
     Crashed(Instant),
     /// The data of a master has replaced it.
     Replaced,
@@ -82,14 +83,16 @@ impl Keys {
             return;
         }
         // A step that a crash interrupts can have granted a key that it never stored.
-        if look.memory(id).is_none()
+        if has_lost_keys(look)
             && let Some(Command { client, asked, .. }) = command
             && let (Request::Create(_), Some(owner)) = (asked.request, asked.owner)
         {
             let how = Removal::Crashed(look.machine(id).monotonic);
             self.removed.insert((id, client), (owner, how));
         }
-        let on_disk = || look.durable(id).row.map(LockRow::key);
+        // An interrupted statement can have removed an expired row that is not yet synced.
+        let is_kept = |row: &StoredKey| command.is_none() || !has_expired(*row, look);
+        let on_disk = || look.durable(id).row.map(LockRow::key).filter(is_kept);
         let new = server(look.memory(id)).map_or_else(on_disk, Server::key);
         let old = std::mem::replace(self.stored.entry(id).or_default(), new);
         if old == new {
@@ -113,6 +116,15 @@ impl Keys {
     }
 }
 
+/// Returns `true` if a Redis server has crashed, also within this step. A database keeps its row.
+fn has_lost_keys(look: &Look<'_>) -> bool {
+    look.memory(look.node).is_none() && look.config().design != Design::Database
+}
+
+fn has_expired(key: StoredKey, look: &Look<'_>) -> bool {
+    key.expires.is_some_and(|at| at <= look.machine(look.node).time_of_day)
+}
+
 fn removal(
     key: StoredKey,
     change: Option<Change>,
@@ -120,10 +132,9 @@ fn removal(
     look: &Look<'_>,
 ) -> Removal {
     let machine = look.machine(look.node);
-    // A step that a crash interrupts has no memory either.
-    if look.memory(look.node).is_none() {
+    if has_lost_keys(look) {
         Removal::Crashed(machine.monotonic)
-    } else if key.expires.is_some_and(|at| at <= machine.time_of_day) {
+    } else if has_expired(key, look) {
         Removal::Expired(change.map(|change| Lifetime {
             began: change.at,
             shown: machine.time_of_day.since(change.time_of_day),

@@ -3,6 +3,7 @@
 mod claims;
 mod expiring;
 mod holders;
+mod interleaving;
 mod keys;
 mod limits;
 mod liveness;
@@ -20,12 +21,13 @@ pub(super) use timing::Timing;
 use sim_engine::{Invariant, InvariantInfo};
 
 use self::holders::MutualExclusion;
+use self::interleaving::NoInterleavedWrites;
 use self::liveness::LockLiveness;
 use self::owners::OwnerRelease;
 use self::queue::{NoHerdEffect, QueueOrder};
 use self::rejoin::ClientsReconnect;
 use self::validity::LockValidity;
-use self::writes::{FencingOrder, NoInterleavedWrites};
+use self::writes::FencingOrder;
 use super::LockNode;
 use super::server::Server;
 use crate::kit::{FactInvariant, boxed, each_fact};
@@ -38,7 +40,7 @@ pub(super) const INFO: &[InvariantInfo] = &[
     holders::INFO,
     owners::INFO,
     FencingOrder::INFO,
-    NoInterleavedWrites::INFO,
+    interleaving::INFO,
     QueueOrder::INFO,
     NoHerdEffect::INFO,
     liveness::INFO,
@@ -51,7 +53,7 @@ pub(super) fn all() -> Vec<Box<dyn Invariant<LockNode>>> {
         boxed::<_, MutualExclusion>(),
         boxed::<_, OwnerRelease>(),
         each_fact::<_, FencingOrder>(),
-        each_fact::<_, NoInterleavedWrites>(),
+        boxed::<_, NoInterleavedWrites>(),
         each_fact::<_, QueueOrder>(),
         each_fact::<_, NoHerdEffect>(),
         boxed::<_, LockLiveness>(),

@@ -3,15 +3,15 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use sim_engine::{Duration, Instant, Moment, NodeId};
+use sim_engine::{Duration, Instant, NodeId};
 
-use super::claims::true_length;
+use super::claims::{PRECISION, true_length};
 use super::limits::{IGNORED_END, LATE_EXPIRY};
 use super::{Delivery, Look};
 use crate::locks::facts::Fact;
 use crate::locks::message::Message;
 use crate::vec_map::VecMap;
-use crate::zab::{self, PeerState, Session};
+use crate::zab::{self, Session};
 
 #[derive(Debug, Default)]
 pub(super) struct Sessions {
@@ -20,8 +20,8 @@ pub(super) struct Sessions {
     holders: VecMap<NodeId, Session>,
     /// The monotonic clock of each server at the last sign of life of each session.
     signs: BTreeMap<(NodeId, Session), Instant>,
-    /// The same at its last start or election. A new leader grants each session its whole timeout.
-    elections: VecMap<NodeId, Instant>,
+    /// The same at the begin of its last epoch, when it grants each session its whole timeout.
+    epochs: VecMap<NodeId, Instant>,
     /// The sessions that a leader has expired after a whole timeout of silence.
     expired: BTreeSet<Session>,
 }
@@ -70,14 +70,14 @@ impl Sessions {
 
     pub(super) fn note_step(&mut self, look: &Look<'_>) {
         let clock = || look.machine(look.node).monotonic;
-        if look.moment == Moment::Boot || look.sent().any(|(_, _, message)| is_vote(message)) {
-            self.elections.insert(look.node, clock());
-        }
         for (_, fact) in look.facts() {
+            if let Fact::Zookeeper(zab::Fact::NewEpoch { .. }) = fact {
+                self.epochs.insert(look.node, clock());
+            }
             if let Fact::Zookeeper(zab::Fact::SessionExpired { client, session, .. }) = *fact {
                 let session = Session { client, number: session };
                 let sign = self.signs.get(&(look.node, session));
-                let since = sign.max(self.elections.get(&look.node)).copied().unwrap_or_default();
+                let since = sign.max(self.epochs.get(&look.node)).copied().unwrap_or_default();
                 if clock().since(since) >= look.config().session_timeout() {
                     self.expired.insert(session);
                 }
@@ -104,16 +104,10 @@ impl Sessions {
         // A client gives up a server that is silent for two thirds of the timeout.
         let patience = Duration::nanos(look.config().session_timeout().as_nanos() / 3 * 2);
         let Connection { heard, drift_ppm, .. } = *self.connections.get(&holder)?;
-        let is_unaware = look.at.since(heard) <= true_length(patience, drift_ppm.min(0))
-            || look.machine(holder).was_stalled(look.at);
+        // A stalled client has processed only the inputs before the oldest one that waits.
+        let reached = look.machine(holder).waiting_since().unwrap_or(look.at);
+        let is_unaware =
+            reached.since(heard) <= true_length(patience, drift_ppm.min(0)) + PRECISION;
         is_unaware.then_some(LATE_EXPIRY)
     }
-}
-
-/// Returns `true` for the vote of a server that looks for a leader.
-fn is_vote(message: &Message) -> bool {
-    matches!(
-        message,
-        Message::Zookeeper(zab::Message::Notification(vote)) if vote.state == PeerState::Looking
-    )
 }
