@@ -1,6 +1,6 @@
 //! The reads that caches serve from their own memory, and the leases that have reached them.
 
-use sim_engine::{Delivery, EventId, Key, Look, NodeId, Operation};
+use sim_engine::{Delivery, EventId, Key, Look, Moment, NodeId, Operation};
 
 use crate::kit::Answer;
 use crate::lease::LeaseNode;
@@ -54,6 +54,14 @@ impl Hits {
                 leases.extend(self.clocks.request(to, miss.at).map(|lease| (item.clone(), lease)));
             }
             _ => {}
+        }
+    }
+
+    /// A restarted server sets one timer for all earlier leases.
+    pub(super) fn note_step(&mut self, look: &Look<'_, LeaseNode>) {
+        if look.moment == Moment::Boot {
+            let now = Reading::new(look.at, look.machine(look.node));
+            self.clocks.note_reading(look.node, now, look.config().term());
         }
     }
 

@@ -38,7 +38,7 @@ impl Invariant<LeaseNode> for Consistency {
     }
 
     fn reads(&self, _: &LeaseConfig) -> Reads {
-        Reads::MESSAGES.and(Reads::FACTS)
+        Reads::MESSAGES.and(Reads::FACTS).and(Reads::INCARNATIONS)
     }
 
     fn reads_deliveries(&self) -> bool {
@@ -50,6 +50,7 @@ impl Invariant<LeaseNode> for Consistency {
     }
 
     fn look(&mut self, look: &Look<'_, LeaseNode>) -> Result<(), Violation> {
+        self.hits.note_step(look);
         let mut caption = None;
         for (event, fact) in look.facts() {
             match fact {
@@ -96,7 +97,7 @@ impl Invariant<LeaseNode> for Linearizable {
     }
 
     fn reads(&self, _: &LeaseConfig) -> Reads {
-        Reads::MESSAGES
+        Reads::MESSAGES.and(Reads::INCARNATIONS)
     }
 
     fn reads_deliveries(&self) -> bool {
@@ -108,6 +109,7 @@ impl Invariant<LeaseNode> for Linearizable {
     }
 
     fn look(&mut self, look: &Look<'_, LeaseNode>) -> Result<(), Violation> {
+        self.hits.note_step(look);
         let stale = self.hits.hit(look).filter(|hit| newer(hit, look).is_some());
         self.drifted.extend(stale.filter(|hit| self.hits.has_drifted(hit, look)));
         Ok(())

@@ -25,6 +25,11 @@ impl Reading {
     pub(crate) const fn new(at: Instant, machine: Machine) -> Self {
         Self { at, clock: machine.monotonic, drift_ppm: machine.drift_ppm }
     }
+
+    /// Returns `true` if a timer that is set now expires early.
+    pub(crate) const fn gains(self) -> bool {
+        self.drift_ppm > 0
+    }
 }
 
 /// When one clock was last beyond the bound, on that clock.
@@ -78,14 +83,32 @@ pub(crate) struct Readings {
 #[derive(Debug, Default)]
 pub(crate) struct LeaseClocks {
     rates: VecMap<NodeId, Rate>,
+    /// For each clock and each drift by which it has gained, the last true time of that.
+    gains: VecMap<NodeId, VecMap<u32, Instant>>,
     /// The requests of each holder whose leases can still be valid.
     requests: VecMap<NodeId, Vec<LeaseRequest>>,
 }
 
 impl LeaseClocks {
+    /// An issuer must be read in each step in which it can set the timer of a lease.
     pub(crate) fn note_reading(&mut self, node: NodeId, now: Reading, term: LeaseTerm) {
         let rate = self.rates.entry(node).or_default();
         *rate = rate.after(now, term);
+        if now.gains() {
+            self.gains.entry(node).or_default().insert(now.drift_ppm.unsigned_abs(), now.at);
+        }
+    }
+
+    /// The longest time that a timer of the issuer can have counted since the request arrived. A
+    /// timer keeps the rate that the clock had when it was set.
+    fn waited(&self, lease: LeaseRequest, now: Reading) -> Duration {
+        let gains = self.gains.get(&lease.issuer).into_iter().flat_map(VecMap::iter);
+        let recent = gains.filter(|(_, at)| lease.arrived.at <= **at);
+        let fastest = recent.map(|(ppm, _)| u128::from(*ppm)).max().unwrap_or(0);
+        let passed = u128::from(now.at.since(lease.arrived.at).as_nanos());
+        let counted = passed * (MILLION + fastest) / MILLION + ROUNDING;
+        let shown = now.clock.since(lease.arrived.clock);
+        shown.max(Duration::nanos(u64::try_from(counted).unwrap_or(u64::MAX)))
     }
 
     pub(crate) fn note_request(&mut self, request: LeaseRequest, term: LeaseTerm) {
@@ -105,10 +128,6 @@ impl LeaseClocks {
         let rate = |id, now| self.rates.get(&id).copied().unwrap_or_default().after(now, term);
         let is_slow = rate(lease.holder, now.holder).too_slow_until > lease.sent;
         let is_fast = rate(lease.issuer, now.issuer).too_fast_until > lease.arrived.clock;
-        let shown = now.issuer.clock.since(lease.arrived.clock);
-        let passed = now.issuer.at.since(lease.arrived.at);
-        // A timer keeps the rate that the clock had when it was set: at most twice the true one.
-        let waited = if shown == passed { shown } else { shown.max(passed.times(2)) };
-        (is_slow || is_fast) && waited >= term.with_margin()
+        (is_slow || is_fast) && self.waited(lease, now.issuer) >= term.with_margin()
     }
 }

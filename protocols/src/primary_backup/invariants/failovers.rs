@@ -80,6 +80,7 @@ impl Failovers {
     }
 
     pub(super) fn note_step(&mut self, look: &Look<'_, BackupNode>) {
+        self.mandates.note_step(look);
         if look.config().can_lose_writes() {
             self.note_writes(look);
         } else if self.late_reads.is_empty() {

@@ -70,7 +70,7 @@ impl Invariant<BackupNode> for Linearizable {
     }
 
     fn reads(&self, _: &BackupConfig) -> Reads {
-        Reads::MESSAGES.and(Reads::DISKS)
+        Reads::MESSAGES.and(Reads::DISKS).and(Reads::WRITES)
     }
 
     fn reads_deliveries(&self) -> bool {

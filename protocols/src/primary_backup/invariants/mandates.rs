@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use sim_engine::{Delivery, Instant, NodeId};
+use sim_engine::{Delivery, Instant, Look, NodeId};
 
 use super::drift::{DRIFT, LeaseClocks, LeaseRequest, Reading, Readings};
 use crate::primary_backup::BackupNode;
@@ -46,6 +46,14 @@ impl Mandates {
                 );
             }
             _ => {}
+        }
+    }
+
+    /// The manager also sets its timer when it starts and when it promotes a server.
+    pub(super) fn note_step(&mut self, look: &Look<'_, BackupNode>) {
+        let now = Reading::new(look.at, look.machine(look.node));
+        if now.gains() {
+            self.clocks.note_reading(look.node, now, look.config().term());
         }
     }
 

@@ -102,6 +102,7 @@ impl Invariant<BackupNode> for SinglePrimary {
 
     fn look(&mut self, look: &Look<'_, BackupNode>) -> Result<(), Violation> {
         let Look { node, at, event, .. } = *look;
+        self.mandates.note_step(look);
         let read = |id| Reading::new(look.at, look.machine(id));
         let check = |all: &Self, until, claim| {
             let acted = Acted { server: node, until, witness: event, claim };

@@ -82,8 +82,38 @@ fn a_small_drift_or_stall_does_not_excuse_a_holder_that_is_seconds_late() {
     assert_no_limits(&[
         (&format!("{late}{drift}"), "mutual-exclusion"),
         (&format!("{late}{drift}"), "lock-validity"),
+        (&format!("{late}{stall}"), "mutual-exclusion"),
         (&format!("{late}{stall}"), "lock-validity"),
     ]);
+}
+
+#[test]
+fn a_stall_excuses_a_holder_only_if_it_holds_back_the_end_of_the_lock() {
+    let slow = r#"{"at":"9s","do":{"slow-cpu":{"node":"c1","takes":"2s"}}}"#;
+    let correct = format!("lock-redlock-faults@slow-master --set steps.3={slow}");
+    assert_limits(&[(&correct, "mutual-exclusion", "a paused holder")]);
+    let pause = r#"{"at":"10400ms","do":{"pause":{"node":"c1"}},"lasts":"300ms"}"#;
+    let late = format!("lock-redlock-faults@slow-master-ignored --set steps.3={pause}");
+    assert_no_limits(&[(&late, "mutual-exclusion")]);
+}
+
+#[test]
+fn interleaved_writes_are_no_known_limit_after_an_unexplained_second_holder() {
+    let unfenced = "lock-gc-pause-fencing@zookeeper --set config.fencing=false";
+    assert_limits(&[(unfenced, "no-interleaved-writes", "after its lock ended")]);
+    let early = format!("{unfenced} --mutant zklock-short-session");
+    assert_no_limits(&[(&early, "no-interleaved-writes")]);
+}
+
+#[test]
+fn a_small_drift_of_the_issuer_does_not_excuse_a_missing_margin() {
+    let drift = "lease-cache-write-wait@drift --set steps.1.do.clock-drift.ppm=1 \
+                 --set duration=500ms --set steps.0.do.clock-drift.ppm=";
+    let beyond_margin = format!("{drift}-400000 --set steps.5.at=410ms");
+    assert_limits(&[(&beyond_margin, "cache-consistency", "clocks drift")]);
+    let no_margin =
+        format!("{drift}-150000 --set steps.5.at=350ms --mutant lease-issuer-no-margin");
+    assert_no_limits(&[(&no_margin, "cache-consistency"), (&no_margin, "linearizability")]);
 }
 
 #[test]
