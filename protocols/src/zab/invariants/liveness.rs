@@ -1,20 +1,18 @@
 //! Progress after a quorum has recovered.
 
 use sim_engine::{
-    Delivery, Instant, Invariant, InvariantInfo, InvariantKind, Look, NodeId, Phase, Reads,
-    Recovery, Violation,
+    Delivery, Instant, Invariant, InvariantInfo, InvariantKind, Look, NodeId, Phase, Recovery,
+    Violation,
 };
 
+use super::backoff::Backoff;
 use super::followers::Followers;
 use super::timing::establishment;
 use crate::kit::{RecoveringService, RecoveryWatch, impairment, liveness, too_slow, with_clients};
-use crate::vec_map::VecMap;
 use crate::zab::ZabNode;
-use crate::zab::config::ZabConfig;
 use crate::zab::facts::Fact;
 use crate::zab::roles::Ensemble;
 use crate::zab::server::Server;
-use crate::zab::topics::ROLES;
 
 /// The limit of a server that has accepted the epoch of a leader who never got a quorum.
 const LATER_EPOCH: &str = "a server that has accepted a later epoch refuses the leader \
@@ -55,6 +53,9 @@ impl RecoveringService for Server {
 pub struct LeaderEstablished {
     watch: RecoveryWatch,
     followers: Followers,
+    backoff: Backoff,
+    /// Why the votes for a leader can still be missing.
+    late_election: Option<String>,
     exercised: u64,
 }
 
@@ -72,10 +73,6 @@ impl Invariant<ZabNode> for LeaderEstablished {
         Self::INFO.name
     }
 
-    fn reads(&self, _: &ZabConfig) -> Reads {
-        Reads::NOTHING
-    }
-
     fn reads_deliveries(&self) -> bool {
         true
     }
@@ -84,24 +81,32 @@ impl Invariant<ZabNode> for LeaderEstablished {
         self.followers.record(delivery);
     }
 
-    fn look(&mut self, _: &Look<'_, ZabNode>) -> Result<(), Violation> {
+    fn look(&mut self, look: &Look<'_, ZabNode>) -> Result<(), Violation> {
+        self.backoff.note_step(look);
         Ok(())
     }
 
     fn recovery(&mut self, recovery: &Recovery<'_, ZabNode>) -> Result<(), Violation> {
+        self.backoff.note_recovery(recovery);
+        self.late_election = None;
         if !self.watch.is_due(recovery) {
             return Ok(());
         }
-        self.exercised += 1;
         if recovery.node_list().ids().any(|id| self.followers.is_established(id, recovery)) {
+            self.exercised += 1;
             return Ok(());
         }
+        self.late_election = self.backoff.late_election(recovery.window.length(), recovery);
+        if self.late_election.is_some() {
+            return Ok(());
+        }
+        self.exercised += 1;
         let why = format!("no leader has a quorum since the recovery at {}", self.watch.since());
         Err(Violation::new(why, [recovery.event]))
     }
 
     fn suspension_reason(&self) -> Option<&str> {
-        self.watch.suspension_reason()
+        self.late_election.as_deref().or_else(|| self.watch.suspension_reason())
     }
 
     fn exercised(&self) -> u64 {
@@ -114,10 +119,11 @@ impl Invariant<ZabNode> for LeaderEstablished {
 pub(super) struct ServersRejoin {
     watch: RecoveryWatch,
     followers: Followers,
-    /// The begin of the current election of each server.
-    looking_since: VecMap<NodeId, Instant>,
+    backoff: Backoff,
+    /// When the last epoch began.
+    established: Instant,
     /// Why a server can still be waiting to repeat its vote.
-    backoff: Option<String>,
+    late_vote: Option<String>,
     exercised: u64,
 }
 
@@ -133,23 +139,24 @@ impl ServersRejoin {
         self.followers.is_established(leader, recovery)
     }
 
-    /// A server repeats its vote at doubling intervals (`FastLeaderElection.lookForLeader`), as
-    /// its kernel does with lost segments. After a recovery it can therefore stay silent for as
-    /// long as it has been looking.
+    /// Returns why a server may still lack the votes for the established leader, if so. Only its
+    /// own vote brings them to a server that looks for a leader.
     fn long_backoff(&self, id: NodeId, recovery: &Recovery<'_, ZabNode>) -> Option<String> {
-        let outage = recovery.window.since.since(*self.looking_since.get(&id)?);
-        let need = establishment(recovery.config(), recovery.usual_link(), recovery.usual_disk());
-        too_slow("the next vote", outage + need.ok()?, recovery.window.length())
+        let since = self.established.max(recovery.window.since);
+        let informed = self.backoff.informed_at(id, since);
+        let need = informed.since(recovery.window.since) + recovery.config().init_time();
+        let why = too_slow("the next vote", need, recovery.window.length())?;
+        if informed > since {
+            return Some(why);
+        }
+        // The epoch has only just begun.
+        self.backoff.late_election(recovery.window.length(), recovery)
     }
 }
 
 impl Invariant<ZabNode> for ServersRejoin {
     fn name(&self) -> &'static str {
         Self::INFO.name
-    }
-
-    fn reads(&self, _: &ZabConfig) -> Reads {
-        Reads::facts(ROLES)
     }
 
     fn reads_deliveries(&self) -> bool {
@@ -161,21 +168,17 @@ impl Invariant<ZabNode> for ServersRejoin {
     }
 
     fn look(&mut self, look: &Look<'_, ZabNode>) -> Result<(), Violation> {
-        for (_, fact) in look.facts() {
-            match fact {
-                Fact::Looking { .. } => self.looking_since.insert(look.node, look.at),
-                Fact::Following { .. } | Fact::Leading { .. } => {
-                    self.looking_since.remove(&look.node)
-                }
-                _ => None,
-            };
+        self.backoff.note_step(look);
+        if look.facts().any(|(_, fact)| matches!(fact, Fact::NewEpoch { .. })) {
+            self.established = look.at;
         }
         Ok(())
     }
 
     fn recovery(&mut self, recovery: &Recovery<'_, ZabNode>) -> Result<(), Violation> {
+        self.backoff.note_recovery(recovery);
         if recovery.phase == Phase::Begins {
-            self.backoff = None;
+            self.late_vote = None;
         }
         if !self.watch.is_due(recovery) {
             return Ok(());
@@ -193,8 +196,8 @@ impl Invariant<ZabNode> for ServersRejoin {
         // The known limit comes last, so that it hides no other server.
         let (ahead, others): (Vec<NodeId>, Vec<NodeId>) = missing.partition(|id| is_ahead(*id));
         for id in others.into_iter().chain(ahead) {
-            self.backoff = self.long_backoff(id, recovery);
-            if self.backoff.is_none() {
+            self.late_vote = self.long_backoff(id, recovery);
+            if self.late_vote.is_none() {
                 self.exercised += 1;
                 let name = recovery.node_list().name(id);
                 let since = self.watch.since();
@@ -203,12 +206,12 @@ impl Invariant<ZabNode> for ServersRejoin {
                 return Err(violation.exempt_if(is_ahead(id), LATER_EPOCH));
             }
         }
-        self.exercised += u64::from(self.backoff.is_none());
+        self.exercised += u64::from(self.late_vote.is_none());
         Ok(())
     }
 
     fn suspension_reason(&self) -> Option<&str> {
-        self.backoff.as_deref().or_else(|| self.watch.suspension_reason())
+        self.late_vote.as_deref().or_else(|| self.watch.suspension_reason())
     }
 
     fn exercised(&self) -> u64 {

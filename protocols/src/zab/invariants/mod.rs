@@ -1,14 +1,17 @@
 //! The invariants of ZAB. Junqueira, Reed and Serafini define integrity, total order, agreement and
 //! the three forms of primary order; equal states at each index imply total order and agreement.
 
+mod backoff;
 mod consistency;
 mod epochs;
 mod expiry;
 mod followers;
 mod histories;
 mod liveness;
+mod moves;
 mod order;
 mod replicated;
+mod requests;
 mod sessions;
 mod timing;
 
@@ -22,12 +25,14 @@ pub(super) use timing::recovery_time;
 
 use expiry::SessionLifetime;
 use liveness::ServersRejoin;
+use moves::MovingSessions;
+use requests::AnsweredAfterBackoff;
 use sim_engine::{Invariant, InvariantInfo, InvariantKind};
 
 use super::ZabNode;
 use crate::kit::{
     Durability, ElectionSafety, FactInvariant, LeaderCompleteness, REQUESTS_ANSWERED,
-    RequestsAnswered, StateMachineSafety, each_fact,
+    StateMachineSafety, each_fact,
 };
 
 const fn info(name: &'static str, short: &'static str, statement: &'static str) -> InvariantInfo {
@@ -66,12 +71,12 @@ pub(super) fn all() -> Vec<Box<dyn Invariant<ZabNode>>> {
         each_fact::<_, PrimaryIntegrity>(),
         each_fact::<_, EpochOrder>(),
         each_fact::<_, HistoryPrefix>(),
-        each_fact::<_, SessionOrder>(),
+        Box::<MovingSessions>::default(),
         Box::<SessionLifetime>::default(),
         each_fact::<_, WatchOrder>(),
         Box::<SequentialConsistency>::default(),
         Box::<LeaderEstablished>::default(),
-        Box::<RequestsAnswered<ZabNode>>::default(),
+        Box::<AnsweredAfterBackoff>::default(),
         Box::<ServersRejoin>::default(),
     ]
 }

@@ -12,10 +12,23 @@ use crate::zab::facts::Fact;
 use crate::zab::state::{Change, Path, Session, Zxid};
 use crate::zab::topics::{COMMITS, REPLIES, SESSIONS};
 
+/// The session of the client whose step this is.
+pub(super) fn own_session(look: &Look<'_, ZabNode>) -> Option<Session> {
+    let ServiceNode::Client(client) = look.memory(look.node)? else { return None };
+    client.router().session()
+}
+
 /// A session never sees an older state than before, even after it has moved to another server.
 #[derive(Debug, Default)]
 pub struct SessionOrder {
     seen: BTreeMap<Session, (Zxid, EventId)>,
+}
+
+impl SessionOrder {
+    /// The newest state that a session has seen.
+    pub(super) fn newest(&self, session: Session) -> Zxid {
+        self.seen.get(&session).map(|(zxid, _)| *zxid).unwrap_or_default()
+    }
 }
 
 impl FactInvariant<ZabNode> for SessionOrder {
@@ -30,16 +43,14 @@ impl FactInvariant<ZabNode> for SessionOrder {
     }
 
     fn check(&mut self, fact: &Fact, event: EventId, look: &Look<'_, ZabNode>) -> Checked {
-        let (&Fact::ReplyReceived { zxid, .. }, Some(ServiceNode::Client(client))) =
-            (fact, look.memory(look.node))
-        else {
-            return Ok(false);
-        };
-        let Some(session) = client.router().session() else { return Ok(false) };
+        let Fact::ReplyReceived { zxid, .. } = *fact else { return Ok(false) };
+        let Some(session) = own_session(look) else { return Ok(false) };
         let Some((last, earlier)) = self.seen.insert(session, (zxid, event)) else {
             return Ok(false);
         };
         if zxid < last {
+            // Later replies are still compared with the newest state.
+            self.seen.insert(session, (last, earlier));
             let name = look.node_list().name(look.node);
             let why = format!("{name} has seen the state at {last}, and then that at {zxid}");
             return Err(Violation::new(why, [earlier, event]));

@@ -11,7 +11,7 @@ use crate::zab::roles::Alarm;
 use crate::zab::state::Zxid;
 
 /// The time after which a vote is repeated for the first time. It doubles each time.
-const PATIENCE: Duration = Duration::millis(200);
+pub(in crate::zab) const PATIENCE: Duration = Duration::millis(200);
 const PATIENCE_MAX: Duration = Duration::secs(60);
 
 /// The state of an election. The vote is kept afterwards, for servers that still look for a leader.
@@ -58,6 +58,11 @@ impl Server {
         self.broadcast_vote(cx, out);
         self.wait_for_votes(out);
         self.count_votes(cx, out);
+    }
+
+    /// The time after which a server that looks for a leader repeats its vote.
+    pub(in crate::zab) fn patience(&self) -> Option<Duration> {
+        matches!(self.role, Role::Looking).then_some(self.election.patience)
     }
 
     fn own_vote(&self, cx: &Cx<'_>) -> Vote {

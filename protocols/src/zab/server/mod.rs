@@ -16,6 +16,7 @@ mod watches;
 
 pub use clients::{Clients, Connection};
 pub use election::Election;
+pub(in crate::zab) use election::PATIENCE;
 pub use leader::{Handler, HandlerStage, Leader};
 pub use learner::Learner;
 pub use peers::Peers;

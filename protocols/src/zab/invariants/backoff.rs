@@ -1,0 +1,122 @@
+//! How long a server can stay without the votes of its peers after the faults have ended.
+//!
+//! Kernels repeat lost segments, and servers their votes (`FastLeaderElection.lookForLeader`), at
+//! doubling intervals. After a long outage, either can outlast a recovery.
+
+use sim_engine::{Duration, Instant, Look, NodeId, Phase, Recovery};
+
+use super::timing::establishment;
+use crate::kit::too_slow;
+use crate::vec_map::VecMap;
+use crate::zab::ZabNode;
+use crate::zab::roles::Ensemble;
+use crate::zab::server::{PATIENCE, Server};
+
+/// The time until the second repetition of a vote, as a multiple of the current interval. The
+/// second interval is twice as long, and a vote that arrives begins each of them again.
+const TWO_REPETITIONS: u64 = 6;
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct Backoff {
+    /// The election of each server that looks for a leader.
+    open: VecMap<NodeId, Election>,
+    /// The elections that have ended since the recovery began.
+    ended: Vec<Election>,
+    /// For each server, the last retransmission that its links to voters owed at that time.
+    blocked_until: VecMap<NodeId, Instant>,
+}
+
+/// The time in which one server looks for a leader.
+#[derive(Clone, Debug)]
+struct Election {
+    server: NodeId,
+    began: Instant,
+    ended: Instant,
+    patience: Duration,
+    /// When the server repeated its vote.
+    repetitions: Vec<Instant>,
+}
+
+impl Election {
+    /// When the server has repeated its vote twice after this time. The first vote can be lost on
+    /// a link that is half open since its peer has lost power.
+    fn answered_after(&self, since: Instant) -> Instant {
+        let second = self.repetitions.iter().filter(|at| **at > since).nth(1);
+        let longest_interval = since.since(self.began) + PATIENCE;
+        let due = since + longest_interval.times(TWO_REPETITIONS);
+        second.copied().unwrap_or(self.ended).min(due)
+    }
+}
+
+impl Backoff {
+    pub(super) fn note_step(&mut self, look: &Look<'_, ZabNode>) {
+        let server = look.node;
+        let memory = look.memory(server).and_then(ZabNode::server);
+        let Some(patience) = memory.and_then(Server::patience) else {
+            let election = self.open.remove(&server);
+            self.ended.extend(election.map(|election| Election { ended: look.at, ..election }));
+            return;
+        };
+        let election = self.open.entry(server).or_insert_with(|| Election {
+            server,
+            began: look.at,
+            ended: Instant::NEVER,
+            patience,
+            repetitions: Vec::new(),
+        });
+        if std::mem::replace(&mut election.patience, patience) < patience {
+            election.repetitions.push(look.at);
+        }
+    }
+
+    pub(super) fn note_recovery(&mut self, recovery: &Recovery<'_, ZabNode>) {
+        if recovery.phase != Phase::Begins {
+            return;
+        }
+        self.ended.clear();
+        self.blocked_until.clear();
+        for server in Ensemble::of(recovery.node_list()).servers() {
+            let both_ways = |voter| {
+                recovery.blocked_until(server, voter).max(recovery.blocked_until(voter, server))
+            };
+            let last = recovered_voters(recovery).filter_map(both_ways).max();
+            self.blocked_until.extend(last.map(|at| (server, at)));
+        }
+    }
+
+    fn elections(&self) -> impl Iterator<Item = &Election> {
+        self.open.values().chain(&self.ended)
+    }
+
+    /// The time by which a server must have received votes that were cast after `since`.
+    pub(super) fn informed_at(&self, server: NodeId, since: Instant) -> Instant {
+        let since = self.blocked_until.get(&server).map_or(since, |at| since.max(*at));
+        let current = self.elections().find(|election| {
+            election.server == server && (election.began..=election.ended).contains(&since)
+        });
+        current.map_or(since, |election| election.answered_after(since))
+    }
+
+    /// Returns why the backoff of a voter leaves too little of this time for a new leader, if so.
+    pub(super) fn late_election(
+        &self,
+        limit: Duration,
+        recovery: &Recovery<'_, ZabNode>,
+    ) -> Option<String> {
+        // A voter that has kept its leader or its leadership waits for no vote.
+        let has_looked = |id| self.elections().any(|election| election.server == id);
+        if !recovered_voters(recovery).all(has_looked) {
+            return None;
+        }
+        let since = recovery.window.since;
+        let informed = recovered_voters(recovery).map(|id| self.informed_at(id, since)).max()?;
+        let silence = Some(informed.since(since)).filter(|silence| *silence > Duration::ZERO)?;
+        let need = establishment(recovery.config(), recovery.usual_link(), recovery.usual_disk());
+        too_slow("the next vote", silence + need.ok()?, limit)
+    }
+}
+
+fn recovered_voters(recovery: &Recovery<'_, ZabNode>) -> impl Iterator<Item = NodeId> {
+    let ensemble = Ensemble::of(recovery.node_list());
+    recovery.window.core.iter().copied().filter(move |id| ensemble.is_voter(*id))
+}

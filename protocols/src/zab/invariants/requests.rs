@@ -1,0 +1,42 @@
+//! Replies to clients after a recovery, unless the votes for a new leader could not arrive in time.
+
+use sim_engine::{Invariant, Look, Recovery, Violation};
+
+use super::backoff::Backoff;
+use crate::kit::{RequestsAnswered, reply_limit};
+use crate::zab::ZabNode;
+
+#[derive(Debug, Default)]
+pub(super) struct AnsweredAfterBackoff {
+    requests: RequestsAnswered<ZabNode>,
+    backoff: Backoff,
+    /// Why a client has waited too long without a violation.
+    late_election: Option<String>,
+}
+
+impl Invariant<ZabNode> for AnsweredAfterBackoff {
+    fn name(&self) -> &'static str {
+        self.requests.name()
+    }
+
+    fn look(&mut self, look: &Look<'_, ZabNode>) -> Result<(), Violation> {
+        self.backoff.note_step(look);
+        Ok(())
+    }
+
+    fn recovery(&mut self, recovery: &Recovery<'_, ZabNode>) -> Result<(), Violation> {
+        self.backoff.note_recovery(recovery);
+        self.late_election = None;
+        let Err(violation) = self.requests.recovery(recovery) else { return Ok(()) };
+        self.late_election = self.backoff.late_election(reply_limit(recovery), recovery);
+        if self.late_election.is_some() { Ok(()) } else { Err(violation) }
+    }
+
+    fn suspension_reason(&self) -> Option<&str> {
+        self.late_election.as_deref().or_else(|| self.requests.suspension_reason())
+    }
+
+    fn exercised(&self) -> u64 {
+        self.requests.exercised()
+    }
+}
