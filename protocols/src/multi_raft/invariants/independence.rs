@@ -199,6 +199,7 @@ impl Invariant<MultiRaftNode> for GroupsIndependent {
             let contacts = self.contacts.entry(*group).or_default();
             let config = &delivery.config().raft;
             contacts.record((delivery.from, delivery.to), message, delivery.at, config);
+            contacts.record_leader(delivery.from, message, delivery.at, config);
         }
     }
 

@@ -4,6 +4,7 @@ mod history;
 mod independence;
 mod ownership;
 mod projection;
+mod requests;
 
 pub use independence::GroupsIndependent;
 pub use ownership::KeyOwnership;
@@ -13,7 +14,7 @@ use sim_engine::embed::PerEmbedded;
 use sim_engine::{Invariant, InvariantInfo, Protocol};
 
 use super::MultiRaftNode;
-use crate::kit::{FactInvariant, LINEARIZABILITY, each_fact, liveness};
+use crate::kit::{FactInvariant, LINEARIZABILITY, REQUESTS_ANSWERED, each_fact, liveness};
 use crate::raft;
 
 /// The invariants of the store as a whole.
@@ -49,7 +50,12 @@ pub(super) const INFO: &[InvariantInfo] = &{
 pub(super) fn all() -> Vec<Box<dyn Invariant<MultiRaftNode>>> {
     let mut all: Vec<Box<dyn Invariant<MultiRaftNode>>> = Vec::new();
     for create in raft::invariants::OF_GROUP {
-        all.push(Box::new(PerEmbedded::<GroupProjection>::new(*create)));
+        let groups = PerEmbedded::<GroupProjection>::new(*create);
+        if groups.name() == REQUESTS_ANSWERED.name {
+            all.push(Box::new(requests::AnsweredByGroups::new(groups)));
+        } else {
+            all.push(Box::new(groups));
+        }
     }
     all.push(each_fact::<_, KeyOwnership>());
     all.push(Box::<GroupsIndependent>::default());

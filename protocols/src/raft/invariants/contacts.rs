@@ -64,6 +64,20 @@ impl Contacts {
         }
     }
 
+    /// Records a delivered message as contact of its sender with itself, if that is a leader. A
+    /// deposed leader then has no gap before it follows its successor.
+    pub(crate) fn record_leader(
+        &mut self,
+        from: NodeId,
+        message: &Message,
+        at: Instant,
+        config: &RaftConfig,
+    ) {
+        if message.leader_term().is_some() {
+            self.record((from, from), message, at, config);
+        }
+    }
+
     /// Records a crash, with which a follower forgets its leader.
     pub(crate) fn interrupt(&mut self, id: NodeId) {
         *entry_mut(&mut self.0, id) = Contact::default();
