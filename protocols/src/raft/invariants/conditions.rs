@@ -71,13 +71,19 @@ pub(super) fn no_election(recovery: &Recovery<'_>) -> Option<String> {
         .or_else(|| Some(timing.obstacle_to_elections()?.why))
         .or_else(|| too_slow("an election", timing.usual_election(), recovery.window.length()))
         .or_else(|| unapplied_configuration(recovery))
+        .or_else(|| outrun_candidates(recovery))
 }
 
 /// A removed server that has not learned of its removal, and therefore starts elections.
 pub(super) fn outsider(recovery: &Recovery<'_>) -> Option<NodeId> {
-    let members = latest_members(recovery)?;
-    let campaigns = |id: NodeId| server(recovery, id).is_some_and(Server::is_promotable);
-    recovery.node_list().ids().find(|id| campaigns(*id) && !members.is_voter(*id))
+    outsiders(recovery).next().map(|server| server.id)
+}
+
+fn outsiders<'a>(recovery: &Recovery<'a>) -> impl Iterator<Item = &'a Server> {
+    let members = latest_members(recovery);
+    let is_removed = move |id| members.is_some_and(|members| !members.is_voter(id));
+    let servers = recovery.node_list().ids().filter_map(|id| server(recovery, id));
+    servers.filter(move |server| server.is_promotable() && is_removed(server.id))
 }
 
 /// No command is committed before a majority has all earlier entries. Their transfer may take half
@@ -112,21 +118,47 @@ fn unapplied_configuration(recovery: &Recovery<'_>) -> Option<String> {
     if recovery.config().profile != Profile::Etcd || recovery.phase != Phase::Ends {
         return None;
     }
-    let server = |id| server(recovery, id);
-    let core = || recovery.window.core.iter().filter_map(|id| Some((*id, server(*id)?)));
-    let can_win = core().any(|(id, candidate)| {
-        let (term, index) = (candidate.durable.log.last_term(), candidate.durable.log.last_index());
-        let votes = |voter| {
-            recovery.are_connected(id, voter)
-                && server(voter).is_some_and(|it| it.durable.log.is_up_to_date(term, index))
-        };
-        candidate.members.is_voter(id) && candidate.members.is_quorum(votes)
-    });
-    let (id, _) = core().find(|(_, it)| it.configs.latest().0 > it.commit && !can_win)?;
-    let name = recovery.node_list().name(id);
+    if recovered(recovery).any(|candidate| can_win(candidate, recovery, |_| true)) {
+        return None;
+    }
+    let behind = recovered(recovery).find(|server| server.configs.latest().0 > server.commit)?;
+    let name = recovery.node_list().name(behind.id);
     Some(format!(
         "{name} has not applied its last configuration, and no server can win an election"
     ))
+}
+
+/// etcd ignores a request for a vote with an old term (`raft.Step`). A removed server raises the
+/// terms of the voters that it knows as fast as a candidate that it does not know raises its own.
+/// Applies only if every server that could win is behind in such a race.
+fn outrun_candidates(recovery: &Recovery<'_>) -> Option<String> {
+    if recovery.config().profile != Profile::Etcd || recovery.config().pre_vote {
+        return None;
+    }
+    let rival_of = |candidate: &Server| {
+        let is_not_ahead = |voter: &Server| voter.durable.term <= candidate.durable.term;
+        let rival = outsiders(recovery).find(|rival| !rival.members.is_voter(candidate.id));
+        rival.filter(|_| !can_win(candidate, recovery, is_not_ahead))
+    };
+    let eligible = recovered(recovery).filter(|candidate| can_win(candidate, recovery, |_| true));
+    let rivals: Vec<&Server> = eligible.map(rival_of).collect::<Option<_>>()?;
+    let name = recovery.node_list().name(rivals.first()?.id);
+    Some(format!("{name} is removed and keeps the voters in later terms than their candidates"))
+}
+
+fn recovered<'a>(recovery: &Recovery<'a>) -> impl Iterator<Item = &'a Server> {
+    recovery.window.core.iter().filter_map(|id| server(recovery, *id))
+}
+
+/// Returns `true` if the log of a candidate suffices for a quorum of the voters that `listen`.
+fn can_win(candidate: &Server, recovery: &Recovery<'_>, listen: impl Fn(&Server) -> bool) -> bool {
+    let log = &candidate.durable.log;
+    let grants = |voter: &Server| {
+        listen(voter) && voter.durable.log.is_up_to_date(log.last_term(), log.last_index())
+    };
+    let votes =
+        |id| recovery.are_connected(candidate.id, id) && server(recovery, id).is_some_and(grants);
+    candidate.members.is_voter(candidate.id) && candidate.members.is_quorum(votes)
 }
 
 /// What is wrong with the voters and their connections.

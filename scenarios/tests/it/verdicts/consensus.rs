@@ -87,6 +87,54 @@ fn zookeeper_leader_is_not_established_by_its_own_list_of_learners() {
 }
 
 #[test]
+fn older_data_is_a_known_limit_only_on_a_connection_without_a_new_handshake() {
+    let folder = with_regression("zab-read-on-an-old-connection");
+    assert_result(&folder, "s.json --format json", 0, "a connection that the session has left");
+    // A server that accepts a client which is ahead of it violates the handshake.
+    let output = folder.run("zab-client-returns@accepted --format json --no-files");
+    let outcome = String::from_utf8(output.stdout).unwrap();
+    assert!(outcome.contains("and then that at") && !outcome.contains("the session has left"));
+}
+
+#[test]
+fn backoff_of_votes_suspends_only_what_it_can_explain() {
+    let observer = with_regression("zab-vote-lost-on-a-half-open-link");
+    assert_result(&observer, "s.json --format json", 0, "the next vote can take");
+    let voters = with_regression("zab-votes-wait-for-a-retransmission");
+    assert_result(&voters, "s.json --format json", 0, "the next vote can take");
+    let words = "s.json --set steps.1.do.recover.within=6900ms";
+    assert_result(&voters, words, 0, "held leader-established");
+}
+
+#[test]
+fn removed_server_can_keep_the_only_candidate_in_an_old_term() {
+    let folder = with_regression("raft-removed-server-outruns-the-candidate");
+    assert_result(&folder, "s.json --format json", 0, "n3 is removed and keeps the voters");
+}
+
+#[test]
+fn chaos_with_slow_links_or_changing_members_judges_its_recovery() {
+    let folder = Folder::new("consensus-recovery");
+    for scenario in ["raft-chaos@slow-links", "raft-chaos-members", "raft-chaos-members@joint"] {
+        assert_result(&folder, scenario, 0, "held requests-answered");
+    }
+}
+
+#[test]
+fn waits_of_a_client_for_several_groups_count_together() {
+    let words = "multi-raft-chaos --mutant keeps-stale-map --set chaos.until=500ms \
+                 --set chaos.within=4s --set duration=5s --set workload.0.until=4500ms \
+                 --set config.raft.client_give_up=400ms";
+    assert_result(&Folder::new("consensus-groups"), words, 1, "c3 has waited for a reply");
+}
+
+#[test]
+fn group_is_stable_although_its_previous_leader_is_a_follower() {
+    let words = "multi-raft-chaos --mutant common-election --seed 36";
+    assert_result(&Folder::new("consensus-stable"), words, 1, "although the group had no fault");
+}
+
+#[test]
 fn session_expires_only_after_its_timeout() {
     let folder = Folder::new("consensus-expiry");
     let words = "zab-service-registry --mutant expires-early";
