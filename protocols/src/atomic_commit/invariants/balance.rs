@@ -112,6 +112,7 @@ impl Invariant<CommitNode> for TotalBalance {
             return Ok(());
         }
         let why = format!("the accounts must hold {expected} at the end, but hold {found}");
+        self.suspicions.note_end(end);
         let exemption = self.limit(found.wrapping_sub(expected), end);
         Err(Violation { exemption, ..Violation::new(why, []) })
     }

@@ -159,6 +159,7 @@ impl Invariant<CommitNode> for LinearizableTransactions {
         if result.is_ok() && !Invariant::<CommitNode>::is_undecided(&self.check) {
             return result;
         }
+        self.suspicions.note_end(end);
         let mut rest = guess.unwrap_or_else(|| end.history.clone());
         let Some(limit) = self.remove_splits(&mut rest, end) else { return result };
         let is_explained = self.check.is_legal(&rest);

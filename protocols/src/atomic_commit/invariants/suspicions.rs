@@ -5,15 +5,15 @@
 
 use std::sync::Arc;
 
-use sim_engine::{Delivery, EventId, Invariant, Look, Moment, NodeId, Reads, Violation};
+use sim_engine::{Delivery, End, EventId, Invariant, Look, Moment, NodeId, Reads, Violation};
 
 use super::decisions::{decision, stated};
-use super::{Output, log_of, outputs, slot};
+use super::{Output, final_log, log_of, outputs, slot};
 use crate::atomic_commit::CommitNode;
 use crate::atomic_commit::config::{Config, Phases, Variant};
 use crate::atomic_commit::facts::{Fact, Reason, Source};
 use crate::atomic_commit::message::{Message, Vote};
-use crate::atomic_commit::state::{Decision, Plan, Txn};
+use crate::atomic_commit::state::{Decision, Log, Plan, Txn};
 use crate::vec_map::VecMap;
 
 const SUSPICION: &str = "a missing reply is taken for the crash of a node that is up (Skeen 1981)";
@@ -38,8 +38,9 @@ struct Case {
     has_rivals: bool,
     /// The requests of undecided leaders whose replies have not arrived.
     awaited: Vec<Awaited>,
-    /// The nodes that crashed while a decision of theirs would have been a known limit.
-    interrupted: Vec<(NodeId, &'static str)>,
+    /// The decisions that nodes may have written before they crashed.
+    interrupted: Vec<Unreported>,
+    has_sent_pre_commit: bool,
     /// The nodes that have reported a decision.
     decided: Vec<NodeId>,
     /// The first yes of each participant.
@@ -47,6 +48,15 @@ struct Case {
     prepared: Vec<NodeId>,
     has_commit: bool,
     limit: Option<&'static str>,
+}
+
+/// A decision that would be a known limit, if the log of its node turns out to have it.
+#[derive(Clone, Copy, Debug)]
+struct Unreported {
+    node: NodeId,
+    limit: &'static str,
+    /// True if an abort would be none.
+    needs_commit: bool,
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -132,6 +142,7 @@ impl Suspicions {
             _ => return,
         };
         let case = slot(&mut self.cases, txn);
+        case.has_sent_pre_commit |= is_pre_commit;
         if case.plan.as_ref().is_some_and(|plan| plan.branch(to).is_some()) {
             case.awaited.push(Awaited { leader: from, participant: to, is_pre_commit, sent });
         }
@@ -170,23 +181,30 @@ impl Suspicions {
 
     /// A decision can reach the disk without being reported. The next start shows it.
     fn note_crash(&mut self, node: NodeId, config: &Config) {
-        for case in self.cases.iter_mut().filter(|case| !case.decided.contains(&node)) {
-            if config.variant == Variant::Popular && case.voters.contains_key(&node) {
-                case.interrupted.push((node, case.limit_of_timeout(node, &self.started)));
-            } else if case.leads(node) && case.suspects(node, &self.started) {
-                case.interrupted.push((node, SUSPICION));
-            }
+        for case in &mut self.cases {
+            case.interrupted.extend(case.unreported(node, &self.started, config));
         }
         self.started.remove(&node);
     }
 
     fn note_start(&mut self, look: &Look<'_, CommitNode>) {
         self.started.insert(look.node, look.event);
-        let Some(log) = log_of(look.memory(look.node)) else { return };
-        for case in &mut self.cases {
-            let Some(plan) = &case.plan else { continue };
-            for (_, limit) in case.interrupted.extract_if(.., |(node, _)| *node == look.node) {
-                case.limit = case.limit.or(log.decision(plan.txn).and(Some(limit)));
+        if let Some(log) = log_of(look.memory(look.node)) {
+            self.cases.iter_mut().for_each(|case| case.resolve(look.node, log));
+        }
+    }
+
+    /// Adds the decisions that still wait for their disk at the end, or for a start.
+    pub(super) fn note_end(&mut self, end: &End<'_, CommitNode>) {
+        if !Self::apply_to(end.config()) {
+            return;
+        }
+        for node in end.node_list().ids() {
+            for case in &mut self.cases {
+                if self.started.contains_key(&node) {
+                    case.interrupted.extend(case.unreported(node, &self.started, end.config()));
+                }
+                case.resolve(node, final_log(end, node));
             }
         }
     }
@@ -217,6 +235,43 @@ impl Case {
     fn suspects(&self, leader: NodeId, started: &VecMap<NodeId, EventId>) -> bool {
         let mut own = self.awaited.iter().filter(|it| it.leader == leader);
         self.has_rivals || own.any(|it| is_up_since(it.participant, it.sent, started))
+    }
+
+    /// The known limit of a decision that a node may have made without reporting it yet.
+    fn unreported(
+        &self,
+        node: NodeId,
+        started: &VecMap<NodeId, EventId>,
+        config: &Config,
+    ) -> Option<Unreported> {
+        let of = |limit, needs_commit| Some(Unreported { node, limit, needs_commit });
+        if self.decided.contains(&node) {
+            return None;
+        }
+        if config.variant == Variant::Popular && self.voters.contains_key(&node) {
+            return of(self.limit_of_timeout(node, started), false);
+        }
+        if !self.leads(node) {
+            return None;
+        }
+        if self.suspects(node, started) {
+            return of(SUSPICION, false);
+        }
+        // On a slow disk, PRE-COMMIT can time out before it is sent.
+        let has_all_votes = self.plan.as_ref()?.branches.len() == self.voters.len();
+        let is_any_up = self.voters.keys().any(|voter| started.contains_key(voter));
+        of(SUSPICION, true).filter(|_| has_all_votes && is_any_up && !self.has_sent_pre_commit)
+    }
+
+    /// Compares the unreported decisions of a node with its log.
+    fn resolve(&mut self, node: NodeId, log: &Log) {
+        let Some(plan) = &self.plan else { return };
+        for unreported in self.interrupted.extract_if(.., |unreported| unreported.node == node) {
+            let is_meant = |made| made == Decision::Commit || !unreported.needs_commit;
+            if log.decision(plan.txn).is_some_and(is_meant) {
+                self.limit.get_or_insert(unreported.limit);
+            }
+        }
     }
 
     fn limit_of_timeout(&self, node: NodeId, started: &VecMap<NodeId, EventId>) -> &'static str {
