@@ -24,6 +24,7 @@ pub use data::EqualData;
 pub use lag::BoundedLag;
 pub use offsets::OffsetMonotonicity;
 pub use prefix::ReplicationPrefix;
+#[expect(deprecated, reason = "a released name")]
 pub use self_reported::WaitMeansExecuted;
 pub use synchronization::{NoNeedlessFullSync, NoSyncWithoutMaster};
 

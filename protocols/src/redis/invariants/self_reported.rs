@@ -1,4 +1,5 @@
 //! A released check that reads the tables of the master. The protocols use `wait.rs` instead.
+#![expect(deprecated, reason = "the implementations of these checks")]
 
 use sim_engine::{EventId, InvariantInfo, Look, Reads, Violation};
 
@@ -12,6 +13,7 @@ use crate::redis::facts::{Fact, WAIT};
 /// `WAIT` returns the number of replicas that have acknowledged the writes of the client. These
 /// replicas may still lose them, or not be promoted.
 #[derive(Debug, Default)]
+#[deprecated = "it trusts the master; `RedisReplication::invariants` has a check that observes"]
 pub struct WaitMeansExecuted;
 
 impl FactInvariant<RedisNode> for WaitMeansExecuted {

@@ -21,6 +21,7 @@ pub use configuration::{ConfigEpochOrder, PatientConversion, PromotedBeforeAnnou
 pub use election::{LeaderHasMajority, OneLeaderPerEpoch, OneVotePerEpoch};
 pub use failover::{FailoverInterval, ParallelSyncs};
 pub use opinions::TiltDecidesNothing;
+#[expect(deprecated, reason = "a released name")]
 pub use self_reported::{OdownNeedsQuorum, ReplicaSelection};
 
 use sim_engine::{EventId, Invariant, InvariantInfo, InvariantKind, Look};

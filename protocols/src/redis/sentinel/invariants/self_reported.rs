@@ -1,5 +1,6 @@
 //! Released checks that read the tables of the Sentinel. The protocol uses `odown.rs` and
 //! `selection.rs` instead.
+#![expect(deprecated, reason = "the implementations of these checks")]
 
 use sim_engine::{Duration, EventId, InvariantInfo, Look, NodeId, Reads, Violation};
 
@@ -17,6 +18,7 @@ use crate::redis::state::SubjectKind;
 
 /// ODOWN is no opinion of one Sentinel, unless the quorum is 1.
 #[derive(Debug, Default)]
+#[deprecated = "it trusts the Sentinel; `RedisSentinel::invariants` has a check that observes"]
 pub struct OdownNeedsQuorum;
 
 impl FactInvariant<RedisNode> for OdownNeedsQuorum {
@@ -59,6 +61,7 @@ impl FactInvariant<RedisNode> for OdownNeedsQuorum {
 
 /// The promoted replica is the one that the documented rules name.
 #[derive(Debug, Default)]
+#[deprecated = "it trusts the Sentinel; `RedisSentinel::invariants` has a check that observes"]
 pub struct ReplicaSelection;
 
 impl FactInvariant<RedisNode> for ReplicaSelection {
