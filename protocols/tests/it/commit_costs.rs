@@ -7,7 +7,7 @@ use protocols::atomic_commit::{
 use protocols::compiled::Compiled;
 use sim_engine::{
     Action, Delay, Duration, Instant, Link, NodeId, NodeList, NodeSpec, Operation,
-    PlannedOperation, Protocol, Role, Selector, Spec, Step,
+    PlannedOperation, Role, Selector, Spec, Step,
 };
 
 const PARTICIPANTS: std::ops::RangeInclusive<u16> = 1..=8;

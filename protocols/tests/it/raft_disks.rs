@@ -2,6 +2,7 @@
 
 use crate::setup::{ChaosSetup, chaos_spec, run_chaos};
 use protocols::compiled::Compiled;
+use protocols::raft::Raft;
 use protocols::raft::{Admin, RaftConfig, RaftNode};
 use sim_engine::faults::{Crash, CrashOf, DiskCondition, DiskFault, Restart};
 use sim_engine::{

@@ -3,6 +3,7 @@
 
 use crate::setup::{ChaosSetup, chaos_spec};
 use protocols::compiled::Compiled;
+use protocols::raft::Raft;
 use protocols::raft::{Admin, RaftConfig, mutants};
 use sim_engine::faults::{Crash, CrashOf, Partition, Recover};
 use sim_engine::{

@@ -163,7 +163,7 @@ impl Invariant<RedisNode> for KeysAtOwner {
                     holder.strays.retain(|key, reason| is_from_promotion(reason) || has(key));
                 }
                 Fact::Cluster(ClusterFact::KeysDeleted { slots, .. }) => {
-                    holder.dropped.push(slots.clone())
+                    holder.dropped.push(slots.clone());
                 }
                 _ => {}
             }
