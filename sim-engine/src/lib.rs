@@ -53,7 +53,7 @@ pub use engine::Simulation;
 pub use id::{EventId, NodeId, OpId, Ticket};
 pub use network::{Filter, FilterAction, Room, RoomLink, Topology};
 pub use protocol::invariants::{
-    Delivery, End, Invariant, Look, Machine, Moment, Phase, Reads, Recovery, Violation, Window,
+    Delivery, End, Invariant, Look, MachineTimes, Moment, Phase, Reads, Recovery, Violation, Window,
 };
 pub use protocol::node::{
     Admin, Caption, Cell, ClientCommand, CustomOperation, Data, Detail, Dialer, Disconnection,

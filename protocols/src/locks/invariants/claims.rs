@@ -1,6 +1,6 @@
 //! What the servers have granted to each client, and until when, by the messages between them.
 
-use sim_engine::{Duration, Instant, Machine, NodeId};
+use sim_engine::{Duration, Instant, MachineTimes, NodeId};
 
 use super::{Delivery, Look};
 use crate::locks::config::Design;
@@ -46,22 +46,22 @@ pub(super) struct Claim {
 
 impl Claim {
     /// The number of servers whose grants have not ended on the clock of the client.
-    fn valid_grants(&self, client: Machine) -> usize {
+    fn valid_grants(&self, client: MachineTimes) -> usize {
         self.granted.keys().filter(|server| self.valid_grant(**server, client).is_some()).count()
     }
 
-    pub(super) fn valid_grant(&self, server: NodeId, client: Machine) -> Option<Grant> {
+    pub(super) fn valid_grant(&self, server: NodeId, client: MachineTimes) -> Option<Grant> {
         self.granted.get(&server).copied().filter(|grant| client.monotonic < grant.until)
     }
 
     /// Returns `true` if the monotonic clock of the client has drifted since a granted request.
-    pub(super) fn has_drifted(&self, client: Machine, now: Instant) -> bool {
+    pub(super) fn has_drifted(&self, client: MachineTimes, now: Instant) -> bool {
         let differs = |grant: &Grant| client.monotonic.since(grant.clock) != now.since(grant.sent);
         self.granted.values().any(differs)
     }
 
     /// A timer keeps the rate that the clock has when it is set.
-    fn note_timer(&mut self, client: Machine, now: Instant) {
+    fn note_timer(&mut self, client: MachineTimes, now: Instant) {
         for (server, grant) in self.granted.iter().filter(|(_, it)| it.until != Instant::NEVER) {
             let left = grant.until.since(client.monotonic.min(grant.until));
             let expiry = self.timers.entry(*server).or_default();

@@ -1,7 +1,7 @@
 //! Recognizes a lease that lasts longer for its holder than for its issuer because a clock has
 //! drifted beyond `drift_bound`. The leases of caches use it, too.
 
-use sim_engine::{Duration, Instant, Machine, NodeId};
+use sim_engine::{Duration, Instant, MachineTimes, NodeId};
 
 use crate::kit::LeaseTerm;
 use crate::vec_map::VecMap;
@@ -22,7 +22,7 @@ pub(crate) struct Reading {
 }
 
 impl Reading {
-    pub(crate) const fn new(at: Instant, machine: Machine) -> Self {
+    pub(crate) const fn new(at: Instant, machine: MachineTimes) -> Self {
         Self { at, clock: machine.monotonic, drift_ppm: machine.drift_ppm }
     }
 

@@ -1,6 +1,6 @@
 //! The contact between leaders and followers, from the messages that were delivered.
 
-use sim_engine::{Duration, Instant, Machine, NodeId};
+use sim_engine::{Duration, Instant, MachineTimes, NodeId};
 
 use super::entry_mut;
 use crate::raft::config::RaftConfig;
@@ -113,6 +113,6 @@ pub(crate) fn timeouts_before(at: Instant, timeouts: u64, config: &RaftConfig) -
 }
 
 /// Returns true if the timeouts of a server have had their true length since then.
-pub(crate) fn keeps_time(machine: Machine, since: Instant) -> bool {
+pub(crate) fn keeps_time(machine: MachineTimes, since: Instant) -> bool {
     !machine.was_stalled(since) && !machine.had_clock_fault(since)
 }

@@ -19,4 +19,5 @@ pub mod db173ab {
     pub mod shipped;
 }
 
+pub mod globs;
 pub mod renamed;

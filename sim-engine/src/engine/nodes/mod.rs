@@ -12,7 +12,7 @@ pub(crate) use processor::DeferredInput;
 use std::collections::VecDeque;
 
 use crate::id::{EventId, NodeId, OpId, Ticket};
-use crate::protocol::invariants::{Machine, Nodes};
+use crate::protocol::invariants::{MachineTimes, Nodes};
 use crate::protocol::node::{Clock, Node, NodeView, Operation, Standing};
 use crate::rng::{Rng, RngPurpose, RngSet};
 use crate::scenario::faults::ClockChange;
@@ -106,10 +106,10 @@ impl<N: Node> Rare<N> {
             && self.pending_crash.is_none()
     }
 
-    fn machine(&self, now: Instant) -> Machine {
+    fn machine(&self, now: Instant) -> MachineTimes {
         let clock = self.clock.observed();
         let has_clock_fault = !self.clock_changes.is_empty();
-        Machine {
+        MachineTimes {
             time_of_day: clock.wall(now),
             monotonic: clock.monotonic(now),
             drift_ppm: clock.drift_ppm(),
@@ -147,8 +147,11 @@ impl<N: Node> Nodes<N> for Vec<Host<N>> {
             && host.rare.as_ref().is_none_or(|rare| rare.is_as_usual())
     }
 
-    fn machine(&self, id: NodeId, now: Instant) -> Machine {
-        self[id.index()].rare.as_ref().map_or(Machine::faultless(now), |rare| rare.machine(now))
+    fn machine(&self, id: NodeId, now: Instant) -> MachineTimes {
+        self[id.index()]
+            .rare
+            .as_ref()
+            .map_or(MachineTimes::faultless(now), |rare| rare.machine(now))
     }
 }
 

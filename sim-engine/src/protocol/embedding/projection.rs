@@ -6,7 +6,7 @@ use std::fmt::{Debug, Display};
 use super::DeltaOf;
 use crate::id::NodeId;
 use crate::protocol::invariants::{
-    Delivery, End, Invariant, Look, Machine, Moment, Nodes, Reads, Recovery, Violation, known,
+    Delivery, End, Invariant, Look, MachineTimes, Moment, Nodes, Reads, Recovery, Violation, known,
     there_is,
 };
 use crate::protocol::node::{Effect, History, Meaning, Node, NodeList, Operation, Released};
@@ -338,7 +338,7 @@ impl<P: Projection> Nodes<P::Embedded> for ProjectedNodes<'_, P> {
         self.hosts.is_well(id)
     }
 
-    fn machine(&self, id: NodeId, now: Instant) -> Machine {
+    fn machine(&self, id: NodeId, now: Instant) -> MachineTimes {
         self.hosts.machine(id, now)
     }
 }

@@ -2,7 +2,7 @@
 
 use std::fmt::Debug;
 
-use super::machine::Machine;
+use super::machine::MachineTimes;
 use crate::conditions::Link;
 use crate::id::NodeId;
 use crate::protocol::node::Node;
@@ -23,7 +23,7 @@ pub(crate) trait Nodes<N: Node>: Debug {
     fn is_well(&self, id: NodeId) -> bool;
 
     /// Returns the processor and the clocks of the node, or of the host of an embedded node.
-    fn machine(&self, id: NodeId, now: Instant) -> Machine;
+    fn machine(&self, id: NodeId, now: Instant) -> MachineTimes;
 }
 
 /// The links between the nodes of a run.

@@ -1,7 +1,7 @@
 //! A message that reaches a node, as invariants see it.
 
 use super::cluster::Nodes;
-use super::machine::Machine;
+use super::machine::MachineTimes;
 use crate::id::{EventId, NodeId};
 use crate::protocol::node::{Node, NodeList};
 use crate::time::Instant;
@@ -32,7 +32,7 @@ impl<'a, N: Node> Delivery<'a, N> {
     }
 
     /// Returns the processor and the clocks of a node.
-    pub fn machine(&self, id: NodeId) -> Machine {
+    pub fn machine(&self, id: NodeId) -> MachineTimes {
         self.nodes.machine(id, self.at)
     }
 

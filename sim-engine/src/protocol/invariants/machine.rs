@@ -6,7 +6,7 @@ use crate::time::Instant;
 /// here whether a fault that excuses a violation has really happened.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
-pub struct Machine {
+pub struct MachineTimes {
     /// What its time of day shows.
     pub time_of_day: Instant,
     /// What its monotonic clock shows.
@@ -18,7 +18,7 @@ pub struct Machine {
     pub(crate) last_clock_fault: Option<Instant>,
 }
 
-impl Machine {
+impl MachineTimes {
     /// A machine that has never had such a fault.
     pub(crate) const fn faultless(now: Instant) -> Self {
         Self {

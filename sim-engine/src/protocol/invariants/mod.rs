@@ -8,7 +8,7 @@ mod recovery;
 
 pub(crate) use cluster::{Links, Nodes};
 pub use delivery::Delivery;
-pub use machine::Machine;
+pub use machine::MachineTimes;
 pub use reads::Reads;
 pub(crate) use reads::{Bits, known, there_is};
 pub(crate) use recovery::Retransmission;
@@ -167,7 +167,7 @@ impl<'a, N: Node> Look<'a, N> {
     }
 
     /// Returns the processor and the clocks of a node.
-    pub fn machine(&self, id: NodeId) -> Machine {
+    pub fn machine(&self, id: NodeId) -> MachineTimes {
         self.nodes.machine(id, self.at)
     }
 
@@ -230,7 +230,7 @@ impl<'a, N: Node> End<'a, N> {
     }
 
     /// Returns the processor and the clocks of a node.
-    pub fn machine(&self, id: NodeId) -> Machine {
+    pub fn machine(&self, id: NodeId) -> MachineTimes {
         self.nodes.machine(id, self.at)
     }
 

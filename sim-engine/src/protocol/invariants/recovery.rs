@@ -1,7 +1,7 @@
 //! Recoveries: the state of a run after its faults have ended, for liveness properties.
 
 use super::cluster::{Links, Nodes};
-use super::machine::Machine;
+use super::machine::MachineTimes;
 use crate::conditions::{DiskSpec, Link};
 use crate::id::{EventId, NodeId};
 use crate::protocol::node::{History, Node, NodeList};
@@ -77,7 +77,7 @@ impl<'a, N: Node> Recovery<'a, N> {
     }
 
     /// Returns the processor and the clocks of a node.
-    pub fn machine(&self, id: NodeId) -> Machine {
+    pub fn machine(&self, id: NodeId) -> MachineTimes {
         self.nodes.machine(id, self.at)
     }
 
