@@ -46,6 +46,11 @@ struct StableGroup {
     since: EventId,
     /// The begin of the recovery.
     began: Instant,
+    /// The healthy replicas whose first sync in the recovery has not ended. It may have begun
+    /// before, while their disk was slow.
+    syncing: Vec<NodeId>,
+    /// The end of the last such sync. Commands may wait until then.
+    synced: Instant,
 }
 
 fn replica(node: Option<&MultiRaftNode>, group: GroupId) -> Option<&raft::Server> {
@@ -91,8 +96,18 @@ impl GroupsIndependent {
                 && keeps_time(recovery.machine(*id), settled)
                 && (*id == leader || is_in_contact(*id))
         };
-        let stable =
-            StableGroup { leader, term, core, others, since: recovery.event, began: recovery.at };
+        let syncing = core.clone();
+        let began = recovery.at;
+        let stable = StableGroup {
+            leader,
+            term,
+            core,
+            others,
+            since: recovery.event,
+            began,
+            syncing,
+            synced: began,
+        };
         // Earlier messages of the silent replicas may still arrive.
         let is_older = |id: &NodeId| {
             recovery.durable(*id).groups.get(&group).is_none_or(|durable| durable.term <= term)
@@ -110,7 +125,8 @@ impl GroupsIndependent {
     ) -> Result<(), Violation> {
         let config = recovery.config();
         let Some(limit) = command_limit(recovery, stable) else { return Ok(()) };
-        let (since, until) = (recovery.window.since, recovery.window.until);
+        let since = recovery.window.since.max(stable.synced);
+        let until = recovery.window.until;
         for record in &recovery.history.operations {
             let is_own = key_of(&record.operation).map(|key| config.map.group_of(key));
             let end = record.ended.as_ref().map_or(until, |ended| ended.at);
@@ -149,6 +165,13 @@ fn command_limit(recovery: &Recovery<'_, MultiRaftNode>, stable: &StableGroup) -
 }
 
 impl StableGroup {
+    fn note_sync(&mut self, look: &Look<'_, MultiRaftNode>) {
+        if !look.synced.is_empty() && self.syncing.contains(&look.node) {
+            self.syncing.retain(|id| *id != look.node);
+            self.synced = look.at;
+        }
+    }
+
     /// Returns `true` if the replies of a majority have reached the leader without a gap. Otherwise
     /// CheckQuorum may depose it: replies were lost before the recovery, or wait for a slow disk.
     fn had_replies(&self, contacts: &Contacts, look: &Look<'_, MultiRaftNode>) -> bool {
@@ -210,6 +233,7 @@ impl Invariant<MultiRaftNode> for GroupsIndependent {
         if self.stable_groups.is_empty() {
             return Ok(());
         }
+        self.stable_groups.iter_mut().for_each(|(_, stable)| stable.note_sync(look));
         for (_, fact) in look.facts() {
             if let Fact::Raft { group, fact: raft::Fact::Upkeep(upkeep) } = fact
                 && matches!(upkeep, Upkeep::Transfer { .. } | Upkeep::MembersChanged { .. })
