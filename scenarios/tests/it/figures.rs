@@ -7,7 +7,7 @@ use std::fmt::Write;
 use reports::figure::{Detail, Figure, Options, Preset, render};
 use reports::{Contrast, Report, terminal};
 use scenarios::{Prepared, Scenario, prepare, run};
-use sim_engine::{CauseGraph, Chain, EventId, EventKind, Recording, Trace};
+use sim_engine::{CauseGraph, Chain, DropCause, EventId, EventKind, Recording, Trace};
 
 use crate::selection::{only, sampled_systems, scaled, systems};
 
@@ -229,4 +229,15 @@ fn check_well_formed(name: &str, svg: &str) {
         }
     }
     assert_eq!(open, Vec::<&str>::new(), "{name}");
+}
+
+#[test]
+fn a_vote_on_a_replaced_connection_is_not_drawn_as_a_loss() {
+    let scenario = Scenario::load("zab-vote-order-epoch-zxid-sid@server-id").unwrap();
+    let report = report(&systems(&scenario)[0], scenario.seed());
+    let is_replaced =
+        |what: &EventKind| matches!(what, EventKind::Dropped { why: DropCause::Superseded, .. });
+    assert!(report.trace.events.iter().any(|event| is_replaced(&event.what)));
+    let svg = render(&report, &Options::default()).svg;
+    assert!(!svg.contains(r#"data-state="dropped""#));
 }

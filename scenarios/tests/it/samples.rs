@@ -41,7 +41,7 @@ fn clients_without_operations_fail_in_a_sample_of_any_size() {
         ("chaos.json", "linearizability"),
         ("redis-replication-chaos", "acknowledged-writes-survive"),
     ] {
-        let words = format!("sweep {scenario} --seeds 2 --set workload=[] --no-files");
+        let words = format!("sweep {scenario} --seeds 2 --set workload=[]");
         assert_result(&folder, &words, 1, &format!("`{invariant}` was exercised in no seed"));
     }
 }
