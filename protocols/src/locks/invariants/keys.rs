@@ -40,14 +40,21 @@ struct Change {
     time_of_day: Instant,
 }
 
+#[derive(Clone, Copy, Debug)]
+struct Removed {
+    owner: Owner,
+    how: Removal,
+}
+
 #[derive(Debug, Default)]
 pub(super) struct Keys {
     /// The last change of each server's key, if a command made it.
     changes: VecMap<NodeId, Option<Change>>,
     /// The key of each server after its latest step.
     stored: VecMap<NodeId, Option<StoredKey>>,
-    /// By server and client, the first removal since a command of that client changed the key.
-    removed: VecMap<(NodeId, NodeId), (Owner, Removal)>,
+    /// By server and client, the removals since a command of that client changed the key. A
+    /// snapshot can bring back the key of an earlier attempt, which is then removed, too.
+    removed: VecMap<(NodeId, NodeId), Vec<Removed>>,
     /// The command of the step that is about to be checked.
     command: Option<Command>,
 }
@@ -60,9 +67,10 @@ struct Command {
 }
 
 impl Keys {
+    /// The first removal of the key of an attempt.
     pub(super) fn removal(&self, server: NodeId, client: NodeId, owner: Owner) -> Option<Removal> {
-        let (removed, how) = *self.removed.get(&(server, client))?;
-        (removed == owner).then_some(how)
+        let all = self.removed.get(&(server, client))?;
+        all.iter().find(|removed| removed.owner == owner).map(|removed| removed.how)
     }
 
     pub(super) fn note_command(&mut self, delivery: &Delivery<'_>) {
@@ -88,7 +96,7 @@ impl Keys {
             && let (Request::Create(_), Some(owner)) = (asked.request, asked.owner)
         {
             let how = Removal::Crashed(look.machine(id).monotonic);
-            self.removed.insert((id, client), (owner, how));
+            self.removed.insert((id, client), vec![Removed { owner, how }]);
         }
         // An interrupted statement can have removed an expired row that is not yet synced.
         let is_kept = |row: &StoredKey| command.is_none() || !has_expired(*row, look);
@@ -103,10 +111,12 @@ impl Keys {
         let previous = std::mem::replace(self.changes.entry(id).or_default(), change);
         if let Some(old) = old
             && new.is_none_or(|new| (new.client, new.owner) != (old.client, old.owner))
-            && self.removal(id, old.client, old.owner).is_none()
         {
             let how = removal(old, previous, command.map(|command| command.asked.request), look);
-            self.removed.insert((id, old.client), (old.owner, how));
+            self.removed
+                .entry((id, old.client))
+                .or_default()
+                .push(Removed { owner: old.owner, how });
         }
         if let Some(command) = command
             && new.is_some_and(|new| new.client == command.client)
