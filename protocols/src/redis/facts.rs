@@ -2,7 +2,7 @@
 
 use sim_engine::{Meaning, NodeId, Topics};
 
-use super::cluster::ClusterFact;
+pub(super) use super::cluster::ClusterFact;
 use super::events::SentinelEvent;
 use super::state::{Position, ReplicationId};
 use crate::kit;

@@ -8,8 +8,8 @@ use super::histories::{Histories, Version};
 use super::holder::{Cause, Holder};
 use super::losses::{Loss, Moved, Write, last_of_keys};
 use super::slot;
-use crate::redis::cluster::ClusterFact;
-use crate::redis::facts::Fact;
+
+use crate::redis::facts::{ClusterFact, Fact};
 use crate::redis::message::Message;
 use crate::redis::roles::Port;
 use crate::redis::state::cluster::{Migration, Slots, slot_of};
