@@ -232,6 +232,9 @@ impl<N: Node> Simulation<N> {
     }
 
     fn deliver_link_up(&mut self, index: u32, end: usize, cause: EventId) {
+        if self.is_end_closed(index, end) {
+            return; // A paused or slow node has dialed again before it read the answer.
+        }
         let Some(connections) = &mut self.connections else { return };
         let Some(connection) = connections.get(index) else { return };
         let (id, link) = (connection.nodes[end], connection.link(end));

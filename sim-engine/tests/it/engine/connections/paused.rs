@@ -75,6 +75,27 @@ fn resumed_process_is_notified_of_superseded_link() {
 }
 
 #[test]
+fn unread_answer_to_an_old_dial_leaves_the_new_link_alone() {
+    let steps = vec![
+        dial(10),
+        pause(12, "n0"),
+        // The process reads this command before the answer to its first dial.
+        dial(14),
+        resume(100, "n0"),
+        transmit(150, "n0", to(1), &[1]),
+    ];
+    let (_, trace) = play(2, steps);
+    let expected = [
+        "25 n1 up from n0 red",
+        "105 n1 down from n0 red: superseded",
+        "110 n0 up to n1 red",
+        "115 n1 up from n0 red",
+        "155 n1 gets 1",
+    ];
+    assert_eq!(lines(&trace), expected);
+}
+
+#[test]
 fn kernel_retransmits_for_paused_sender() {
     let (_, lines) = connected(vec![
         partition(28, &[&["n0"], &["n1"]]),
