@@ -8,7 +8,7 @@ use sim_engine::{
 use super::histories::{Histories, Version};
 use super::holder::{Cause, Holder};
 use super::losses::{Loss, Write, last_of_keys, violation};
-use super::moves::{Migrations, Record};
+use super::moves::{Migrations, Record, Target};
 use super::{server, slot, stepped};
 use crate::redis::config::RedisConfig;
 use crate::redis::facts::Fact;
@@ -24,7 +24,8 @@ use crate::vec_map::VecMap;
 /// A loss is a known limit if the master sent the write to its connected replicas, and each server
 /// that had it failed or received a snapshot without it. A `FAILOVER` without `FORCE` is never the
 /// first to lose one. In a cluster, a write moves with its key, and is also lost if a master
-/// deletes the key with its slot, or replaces it with an older one.
+/// deletes the key with its slot, replaces it with an older one, or has kept a copy of a
+/// deleted one.
 #[derive(Clone, Debug, Default)]
 pub struct AcknowledgedWrites {
     histories: Histories,
@@ -191,8 +192,13 @@ impl AcknowledgedWrites {
                 self.check_execution(look, server, &request)?;
             }
         }
-        for slot in self.migrations.completed(look) {
-            self.record(look.node).leave(slot, server.keyspace());
+        for open in self.migrations.completed(look) {
+            let target = Target {
+                node: open.target,
+                version: slot(&mut self.holders, open.target).version,
+                keyspace: super::server(look.memory(open.target)).map(Server::keyspace),
+            };
+            self.record(look.node).leave(open.slot, server.keyspace(), &target);
         }
         self.check_keys(look, server)
     }

@@ -42,6 +42,8 @@ pub(super) enum Cause {
     Slot(NodeId),
     /// It stored the older keys that this master had sent with `MIGRATE`.
     Replacement(NodeId),
+    /// It left a slot to this master, which had copies of deleted keys from a failed `MIGRATE`.
+    Leftover(NodeId),
     /// Redis has no other way.
     Other,
 }

@@ -20,6 +20,8 @@ const SLOT: &str = "a master deletes the keys of a slot that it loses (Redis, cl
                     clusterUpdateSlotsConfigWith)";
 const REPLACEMENT: &str = "MIGRATE with REPLACE overwrites a key, also if that is newer (Redis, \
                            cluster.c, restoreCommand)";
+const LEFTOVER: &str = "a key can be on both nodes after MIGRATE has failed (Redis, cluster.c, \
+                        migrateCommand)";
 
 /// A write that a master has executed.
 #[derive(Clone, Debug)]
@@ -91,6 +93,7 @@ impl Write {
             Cause::Snapshot(_) => Some(SNAPSHOT),
             Cause::Slot(_) => Some(SLOT),
             Cause::Replacement(_) => Some(REPLACEMENT),
+            Cause::Leftover(_) => Some(LEFTOVER),
             Cause::Other => None,
         }
     }
@@ -117,6 +120,10 @@ impl Write {
             Cause::Replacement(source) => {
                 let source = node_list.name(source);
                 format!("{name} replaced them with older keys of {source}")
+            }
+            Cause::Leftover(target) => {
+                let target = node_list.name(target);
+                format!("{name} left their slot to {target}, which had older copies of the keys")
             }
             Cause::Other => format!("{name} gave them up without a failure or a snapshot"),
         }

@@ -8,7 +8,6 @@ use super::histories::{Histories, Version};
 use super::holder::{Cause, Holder};
 use super::losses::{Loss, Moved, Write, last_of_keys};
 use super::slot;
-
 use crate::redis::facts::{ClusterFact, Fact};
 use crate::redis::message::Message;
 use crate::redis::roles::Port;
@@ -36,9 +35,9 @@ pub(super) struct Transfer {
 }
 
 #[derive(Clone, Copy, Debug)]
-struct OpenSlot {
-    slot: u16,
-    target: NodeId,
+pub(super) struct OpenSlot {
+    pub(super) slot: u16,
+    pub(super) target: NodeId,
 }
 
 /// A change of keys that no client has requested.
@@ -49,7 +48,7 @@ pub(super) enum Move {
     /// The source has deleted them afterwards.
     Migrated(Transfer),
     /// A master has deleted the keys of slots that it has lost.
-    Dropped { slots: Slots, owner: NodeId },
+    Dropped { slots: Slots, keys: u32, owner: NodeId },
 }
 
 impl Migrations {
@@ -92,15 +91,15 @@ impl Migrations {
             Effect::Emit(Fact::Cluster(ClusterFact::KeysMigrated { .. })) => {
                 self.sent.iter().rfind(|sent| sent.source == server).cloned().map(Move::Migrated)
             }
-            Effect::Emit(Fact::Cluster(ClusterFact::KeysDeleted { slots, owner, .. })) => {
-                Some(Move::Dropped { slots: slots.clone(), owner: *owner })
+            Effect::Emit(Fact::Cluster(ClusterFact::KeysDeleted { slots, keys, owner })) => {
+                Some(Move::Dropped { slots: slots.clone(), keys: *keys, owner: *owner })
             }
             _ => None,
         }
     }
 
     /// Returns the slots that the node has left to the targets of their migrations in this step.
-    pub(super) fn completed(&mut self, look: &Look<'_, RedisNode>) -> Vec<u16> {
+    pub(super) fn completed(&mut self, look: &Look<'_, RedisNode>) -> Vec<OpenSlot> {
         let instance = look.memory(look.node).and_then(RedisNode::server);
         let Some(Instance::Member(member)) = instance else { return Vec::new() };
         let conf = member.conf();
@@ -112,7 +111,7 @@ impl Migrations {
         });
         let before = std::mem::replace(slot(&mut self.open, look.node), own.collect());
         let left = before.iter().filter(|open| conf.map.owner(open.slot) == Some(open.target));
-        left.map(|open| open.slot).collect()
+        left.copied().collect()
     }
 }
 
@@ -122,6 +121,14 @@ pub(super) struct Record<'a> {
     pub(super) histories: &'a Histories,
     pub(super) server: NodeId,
     pub(super) version: Option<Version>,
+}
+
+/// The new owner of a slot, and its data.
+pub(super) struct Target<'a> {
+    pub(super) node: NodeId,
+    pub(super) version: Option<Version>,
+    /// `None` while it is down.
+    pub(super) keyspace: Option<&'a Keyspace>,
 }
 
 impl Record<'_> {
@@ -138,16 +145,29 @@ impl Record<'_> {
                     self.change(index, false);
                 }
             }
-            Move::Dropped { slots, owner } => self.drop_slots(slots, *owner),
+            Move::Dropped { slots, keys, owner } => self.drop_slots(slots, *keys, *owner),
         }
     }
 
-    /// The source has left a slot to its target. A key that it no longer has needs no `MIGRATE`.
-    pub(super) fn leave(&mut self, slot: u16, keyspace: &Keyspace) {
+    /// The source has left a slot to its target. A key that it no longer has needs no `MIGRATE`,
+    /// unless a failed one has left an older copy at the target. That copy undoes a deletion.
+    pub(super) fn leave(&mut self, slot: u16, keyspace: &Keyspace, target: &Target<'_>) {
         let is_gone = |key| slot_of(key) == slot && keyspace.get(key).is_none();
         for index in self.held(self.version, is_gone) {
-            self.writes[index].is_obsolete = true;
+            if self.is_undone(index, target) {
+                self.lose(index, Cause::Leftover(target.node));
+            } else {
+                self.writes[index].is_obsolete = true;
+            }
         }
+    }
+
+    /// Returns `true` if a write is a deletion, and the target has the key from an earlier write.
+    fn is_undone(&self, index: usize, target: &Target<'_>) -> bool {
+        let Entry::Del(key) = self.writes[index].entry else { return false };
+        let copied = self.held(target.version, |other| other == key);
+        target.keyspace.is_some_and(|keyspace| keyspace.get(key).is_some())
+            && copied.last().is_some_and(|last| *last < index)
     }
 
     /// A key brings its writes. It replaces those of the target, which are lost if they are later.
@@ -162,15 +182,32 @@ impl Record<'_> {
         }
     }
 
-    /// A key that a client has deleted does not get lost.
-    fn drop_slots(&mut self, slots: &Slots, owner: NodeId) {
+    /// A key that a client has deleted, or that has expired, does not get lost.
+    fn drop_slots(&mut self, slots: &Slots, deleted: u32, owner: NodeId) {
         let held = self.held(self.version, |key| slots.contains(slot_of(key)));
-        let last = last_of_keys(held.iter().map(|index| &self.writes[*index]));
-        let existing = last.filter(|write| !matches!(write.entry, Entry::Del(_)));
-        let keys: BTreeSet<Key> = existing.filter_map(|write| write.entry.key()).collect();
-        for index in self.held(self.version, |key| keys.contains(&key)) {
+        let latest = last_of_keys(held.iter().map(|index| &self.writes[*index]));
+        let existing = latest.filter(|write| !matches!(write.entry, Entry::Del(_)));
+        let written: Vec<Key> = existing.filter_map(|write| write.entry.key()).collect();
+        // Those that the master no longer had have expired: the oldest ones with a time to live.
+        let missing = written.len().saturating_sub(usize::try_from(deleted).unwrap_or(usize::MAX));
+        let expired = written.iter().rev().filter(|key| self.expires(**key)).take(missing);
+        let expired: BTreeSet<&Key> = expired.collect();
+        let lost: BTreeSet<&Key> = written.iter().filter(|key| !expired.contains(key)).collect();
+        for index in self.held(self.version, |key| lost.contains(&key)) {
             self.lose(index, Cause::Slot(owner));
         }
+    }
+
+    /// Returns `true` if the writes of a key have given it a time to live.
+    fn expires(&self, key: Key) -> bool {
+        let held = self.held(self.version, |other| other == key);
+        let last = held.iter().rev().find_map(|index| match self.writes[*index].entry {
+            Entry::Set { item, .. } => Some(item.expires_at.is_some()),
+            Entry::ExpireAt(..) => Some(true),
+            Entry::Del(_) => Some(false),
+            _ => None,
+        });
+        last == Some(true)
     }
 
     /// Returns the indexes of the writes that some data has of some keys, oldest first.

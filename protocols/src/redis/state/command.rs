@@ -95,12 +95,14 @@ impl Command {
         }
     }
 
-    /// Returns the changes that a reply to this command confirms, without times of expiry.
+    /// Returns the changes that a reply to this command confirms. All times of expiry are 0.
     pub(in crate::redis) fn effects(&self, reply: &Reply) -> Vec<Entry> {
-        let set = |key, value| Entry::Set { key, item: Item { value, expires_at: None } };
+        let set = |key, value, expires_at| Entry::Set { key, item: Item { value, expires_at } };
         let entry = match (self, reply) {
-            (Self::Set { key, value, .. }, Reply::Ok)
-            | (Self::CompareAndSet(key, _, value), Reply::Number(1)) => set(*key, *value),
+            (Self::Set { key, value, expires, .. }, Reply::Ok) => {
+                set(*key, *value, expires.and(Some(0)))
+            }
+            (Self::CompareAndSet(key, _, value), Reply::Number(1)) => set(*key, *value, None),
             (Self::Del(key) | Self::CompareAndDelete(key, _), Reply::Number(1)) => Entry::Del(*key),
             (Self::Incr(key), Reply::Number(_)) => Entry::Incr(*key),
             (Self::Expire(key, _) | Self::CompareAndExpire(key, ..), Reply::Number(1)) => {
