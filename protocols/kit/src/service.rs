@@ -4,8 +4,8 @@ use std::fmt::Debug;
 
 use serde::de::DeserializeOwned;
 use sim_engine::{
-    Admin, ClientCommand, Data, Detail, Durable, Effects, Event, Fact, Meaning, Node, NodeView,
-    Operation, Payload, Port, Role, RoleClass, Standing, StepContext,
+    Admin, ClientCommand, Data, Detail, Durable, Effects, Event, Fact, Key, Meaning, Node,
+    NodeView, Operation, Payload, Port, Role, RoleClass, Standing, StepContext,
 };
 
 use super::client::Client;
@@ -78,6 +78,11 @@ pub trait Service: Data {
         Vec::new()
     }
 
+    /// Returns a number for the shard that owns `key`, if keys have shards.
+    fn shard_of(&self, _config: &Self::Config, _key: Key) -> Option<usize> {
+        None
+    }
+
     /// Returns the disk of a crashed server for figures.
     fn disk_view(_durable: &Self::Durable) -> Option<NodeView> {
         None
@@ -141,6 +146,10 @@ impl<S: Service> Node for ServiceNode<S> {
             Self::Server(server) => server.standing(),
             Self::Client(_) => Client::<S>::STANDING,
         }
+    }
+
+    fn shard_of(&self, config: &S::Config, key: Key) -> Option<usize> {
+        self.server()?.shard_of(config, key)
     }
 
     fn view(&self) -> NodeView {

@@ -5,8 +5,8 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 
 use sim_engine::{
-    Effects, Event, Meaning, Never, Node, NodeId, NodeList, NodeView, RoleClass, Row, Standing,
-    StepContext, Ticket, Tone, embed,
+    Effects, Event, Key, Meaning, Never, Node, NodeId, NodeList, NodeView, RoleClass, Row,
+    Standing, StepContext, Ticket, Tone, embed,
 };
 
 use super::admin::Admin;
@@ -142,6 +142,10 @@ impl Service for Server {
         Vec::from_iter(
             (self.standing().class == RoleClass::Candidate).then_some(Meaning::Campaigns),
         )
+    }
+
+    fn shard_of(&self, config: &MultiRaftConfig, key: Key) -> Option<usize> {
+        Some(config.map.group_of(key).index())
     }
 
     /// One row per group: the role (`L` for leader, `C` for candidate, `F` for follower), the term,

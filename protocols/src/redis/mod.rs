@@ -76,7 +76,7 @@ pub use sentinel::{RedisSentinel, Sentinel};
 pub use server::{Caller, LinkState, MasterLink, Replica, Server};
 
 use sim_engine::{
-    ClientCommand, DiskSpec, Duration, Invariant, InvariantInfo, Lexicon, Link, Meaning,
+    ClientCommand, DiskSpec, Duration, Invariant, InvariantInfo, Key, Lexicon, Link, Meaning,
     MutantInfo, NodeList, NodeView, Operation, Protocol, Recorded, SetupError, Standing,
 };
 
@@ -170,6 +170,12 @@ impl Service for Instance {
             Self::Sentinel(sentinel) => sentinel.meanings(),
             Self::Member(member) => member.meanings(),
         }
+    }
+
+    fn shard_of(&self, _: &RedisConfig, key: Key) -> Option<usize> {
+        let Self::Member(member) = self else { return None };
+        let owner = member.conf().map.owner(state::cluster::slot_of(key))?;
+        Some(owner.index())
     }
 
     fn details(&self) -> Vec<(&'static str, sim_engine::Detail)> {

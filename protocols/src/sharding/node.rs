@@ -1,6 +1,6 @@
 //! The coordinator and the servers as one type, and their appearance in figures.
 
-use sim_engine::{Event, Never, NodeView, RoleClass, Row, Standing};
+use sim_engine::{Event, Key, Never, NodeView, RoleClass, Row, Standing};
 
 use super::admin::Admin;
 use super::client::CachedMap;
@@ -73,6 +73,11 @@ impl Service for Host {
         };
         let epoch = self.disk().plan.as_ref().map_or(0, |plan| plan.stage.version);
         Standing { role, class, leads: class == RoleClass::Leader, epoch }
+    }
+
+    fn shard_of(&self, _: &ShardingConfig, key: Key) -> Option<usize> {
+        let owners = self.disk().plan.as_ref()?.committed().owners(key);
+        owners.first().map(|owner| owner.index())
     }
 
     fn view(&self) -> NodeView {

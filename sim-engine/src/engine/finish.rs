@@ -70,6 +70,10 @@ impl<N: Node> Simulation<N> {
         let mut node_list = self.node_list.anonymous();
         node_list.declared = self.sink.take_declared();
         node_list.stall = Some(self.stall);
+        node_list.shards = outcome.history.shards(|key| {
+            let mut nodes = self.hosts.iter().filter_map(|host| host.node.as_ref());
+            nodes.find_map(|node| node.shard_of(&self.config, key))
+        });
         let (events, forgotten) = self.sink.into_parts();
         let trace = Trace { node_list, lexicon: self.lexicon, end: self.now, events, forgotten };
         outcome.measurements.unavailable = outcome.longest_outage(&trace, &[]);

@@ -10,10 +10,11 @@ const STALL: Duration = Duration::millis(100);
 
 impl Outcome {
     /// Returns the [outages](crate::History::outages) of the clients. The trace of the run has the
-    /// latency that counts as a stall with its delays, whatever was recorded.
+    /// latency that counts as a stall, and the shards of the keys, whatever was recorded.
     pub fn outages(&self, trace: &Trace, refusals: &[&str]) -> Vec<Outage> {
         let stall = trace.node_list.stall.unwrap_or(STALL);
-        self.history.outages(Instant::ZERO + self.simulated, stall, refusals)
+        let end = Instant::ZERO + self.simulated;
+        self.history.outages_of_shards(end, stall, refusals, &trace.node_list.shards)
     }
 
     /// Returns the length of the longest of the [`outages`](Self::outages).

@@ -50,6 +50,16 @@ fn other_shards_do_not_hide_one_that_refuses() {
 }
 
 #[test]
+fn a_small_shard_has_one_outage() {
+    let mut scenario = cluster(&[workload("insert", &["k"], "5ms")]);
+    let settings = json!({"replicas": 0, "require_full_coverage": false});
+    scenario["systems"][0]["config"] = json!({"cluster": settings});
+    scenario["nodes"] = nodes(24);
+    scenario["steps"][0]["do"]["crash"]["nodes"] = json!(["n2"]);
+    assert_unavailable(scenario, "5s", "6s");
+}
+
+#[test]
 fn other_groups_do_not_hide_one_that_times_out() {
     let config = json!({
         "groups": [["n1"], ["n2"]],

@@ -26,8 +26,8 @@ pub use never::Never;
 pub(crate) use node_list::{Declared, Subject};
 pub use node_list::{NodeList, NodeSpec};
 pub use operation::{ClientCommand, Ending, Key, Operation, Reply};
-pub(crate) use outage::CLIENT_CRASHED;
 pub use outage::Outage;
+pub(crate) use outage::CLIENT_CRASHED;
 pub use topics::Topics;
 pub use view::{
     Caption, Cell, Detail, FactView, Lexicon, Mark, NodeView, RoleClass, Row, Standing, Tone,
@@ -109,6 +109,13 @@ pub trait Node: Data {
     /// runs, whenever the standing or the view has changed.
     fn meanings(&self) -> Vec<Meaning> {
         Vec::new()
+    }
+
+    /// Returns a number for the shard that this node knows as the owner of `key`, if keys have
+    /// shards. It lets an [`Outage`] of one shard outlast served operations on others. Called only
+    /// at the end of a run.
+    fn shard_of(&self, _config: &Self::Config, _key: Key) -> Option<usize> {
+        None
     }
 
     /// Returns the disk of a crashed node for figures; `None` if it is not shown. Called only for

@@ -5,6 +5,7 @@ use std::fmt;
 use std::hash::{Hash, Hasher};
 
 use super::meaning::Meaning;
+use super::outage::Shards;
 use crate::id::{EventId, NodeId};
 use crate::time::Duration;
 
@@ -33,6 +34,8 @@ pub struct NodeList<R> {
     pub(crate) declared: Declared,
     /// The latency from which on an operation is an outage. It is here for the same reason.
     pub(crate) stall: Option<Duration>,
+    /// The shards of the keys in the history, likewise.
+    pub(crate) shards: Shards,
 }
 
 /// The meanings of those events that have any.
@@ -75,7 +78,7 @@ impl<R> NodeList<R> {
     /// Panics if there are more than 65,535 nodes.
     pub fn new(node_specs: Vec<NodeSpec<R>>) -> Self {
         assert!(u16::try_from(node_specs.len()).is_ok(), "a run has at most 65,535 nodes");
-        Self { node_specs, declared: Declared::new(), stall: None }
+        Self { node_specs, declared: Declared::new(), stall: None, shards: Shards::new() }
     }
 
     /// Returns the number of nodes.

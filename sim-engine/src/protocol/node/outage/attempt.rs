@@ -61,21 +61,25 @@ impl<'h> Attempt<'h> {
         !matches!(self.operation, Operation::Read { .. })
     }
 
-    /// The keys that it needs. All operations with unknown keys share `None`.
     pub(super) fn keys(&self) -> impl Iterator<Item = Option<Key>> + use<> {
-        let (first, second) = match *self.operation {
-            Operation::Read { key }
-            | Operation::Write { key, .. }
-            | Operation::Cas { key, .. }
-            | Operation::Append { key, .. }
-            | Operation::Increment { key }
-            | Operation::Acquire { lock: key }
-            | Operation::Release { lock: key } => (Some(key), None),
-            Operation::Transfer { from, to, .. } => (Some(from), Some(to)),
-            Operation::Custom(_) => (self.operation.deleted_key(), None),
-        };
-        std::iter::once(first).chain(second.map(Some))
+        keys(self.operation)
     }
+}
+
+/// The keys that an operation needs. All operations with unknown keys share `None`.
+pub(super) fn keys(operation: &Operation) -> impl Iterator<Item = Option<Key>> + use<> {
+    let (first, second) = match *operation {
+        Operation::Read { key }
+        | Operation::Write { key, .. }
+        | Operation::Cas { key, .. }
+        | Operation::Append { key, .. }
+        | Operation::Increment { key }
+        | Operation::Acquire { lock: key }
+        | Operation::Release { lock: key } => (Some(key), None),
+        Operation::Transfer { from, to, .. } => (Some(from), Some(to)),
+        Operation::Custom(_) => (operation.deleted_key(), None),
+    };
+    std::iter::once(first).chain(second.map(Some))
 }
 
 /// True if an operation can fail in a system that is available.

@@ -8,12 +8,17 @@ mod tests;
 
 pub(crate) use attempt::CLIENT_CRASHED;
 
+use std::collections::BTreeMap;
 use std::ops::Range;
 
 use super::history::History;
+use super::operation::Key;
 use crate::id::NodeId;
 use crate::time::{Duration, Instant};
 use attempt::Attempt;
+
+/// The shard of each key, as far as the protocol tells it.
+pub(crate) type Shards = BTreeMap<Key, usize>;
 
 /// A period in which the operations of a client fail, have no result, or stall: all of them, its
 /// writes, or those on some keys.
@@ -45,6 +50,23 @@ impl History {
     /// one of the `refusals` of the protocol is a regular reply: a comparison has failed, or a lock
     /// is taken. If there are none, only operations without a condition count as failures.
     pub fn outages(&self, end: Instant, stall: Duration, refusals: &[&str]) -> Vec<Outage> {
+        self.outages_of_shards(end, stall, refusals, &Shards::new())
+    }
+
+    /// Returns the shards of the keys of all operations.
+    pub(crate) fn shards(&self, shard_of: impl Fn(Key) -> Option<usize>) -> Shards {
+        let keys = self.operations.iter().flat_map(|record| attempt::keys(&record.operation));
+        keys.flatten().filter_map(|key| Some((key, shard_of(key)?))).collect()
+    }
+
+    /// Like [`outages`](Self::outages), with the keys that are known to share a shard.
+    pub(crate) fn outages_of_shards(
+        &self,
+        end: Instant,
+        stall: Duration,
+        refusals: &[&str],
+        shards: &Shards,
+    ) -> Vec<Outage> {
         let mut outages = Vec::new();
         let mut clients: Vec<Vec<Attempt<'_>>> = Vec::new();
         for record in &self.operations {
@@ -56,12 +78,12 @@ impl History {
             attempts.extend(Attempt::of(record, end, stall, refusals));
             // The time that the client itself is down does not count.
             if let Some(crash) = attempt::crash_of_client(record) {
-                series::find(attempts, crash, &mut outages);
+                series::find(attempts, crash, shards, &mut outages);
                 attempts.clear();
             }
         }
         for attempts in &clients {
-            series::find(attempts, end, &mut outages);
+            series::find(attempts, end, shards, &mut outages);
         }
         merged(outages)
     }

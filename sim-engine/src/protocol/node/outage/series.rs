@@ -1,17 +1,17 @@
 //! Finds the series of failures among the operations of one client.
 //!
-//! A history does not show which keys share a shard. Served operations on other keys therefore
-//! interrupt a series unless failures return so soon, or so often, that they have one cause.
+//! Unless the protocol tells which keys share a shard, served operations on other keys interrupt a
+//! series. They do not if failures return so soon, or so often, that they have one cause.
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::Outage;
 use super::attempt::{Attempt, Service};
+use super::{Outage, Shards};
 use crate::protocol::node::Key;
 use crate::time::{Duration, Instant};
 
-/// The rounds of failures that show an outage of one key. Two short outages can hit a key that is
-/// not used between them.
+/// The rounds of failures that show an outage of one key or shard. Two short outages can hit one
+/// that is not used between them.
 const KEY_ROUNDS: usize = 3;
 /// The rounds of failures that show an outage of a share of the keys.
 const SHARE_ROUNDS: usize = 5;
@@ -57,15 +57,20 @@ struct Series<'a> {
 }
 
 /// Adds the outages of a client that runs until `end`. They may overlap.
-pub(super) fn find(attempts: &[Attempt<'_>], end: Instant, outages: &mut Vec<Outage>) {
+pub(super) fn find(
+    attempts: &[Attempt<'_>],
+    end: Instant,
+    shards: &Shards,
+    outages: &mut Vec<Outage>,
+) {
     if attempts.iter().all(|attempt| attempt.service == Service::Served) {
         return;
     }
-    find_among(&entries(attempts.iter()), end, outages);
+    find_among(&entries(attempts.iter()), end, shards, outages);
     // A served read does not end an outage of writes.
     let writes = attempts.iter().filter(|attempt| attempt.is_write());
     if writes.clone().any(|write| write.service == Service::Denied) {
-        find_among(&entries(writes), end, outages);
+        find_among(&entries(writes), end, shards, outages);
     }
 }
 
@@ -79,7 +84,7 @@ fn entries<'a>(attempts: impl Iterator<Item = &'a Attempt<'a>>) -> Vec<Entry<'a>
     attempts.map(entry).collect()
 }
 
-fn find_among(entries: &[Entry<'_>], end: Instant, outages: &mut Vec<Outage>) {
+fn find_among(entries: &[Entry<'_>], end: Instant, shards: &Shards, outages: &mut Vec<Outage>) {
     let brief = all_series(entries, Bridge::Brief);
     outages.extend(brief.iter().map(|series| series.outage_at_its_pace(end)));
     // A late reply ends a series, so all its rounds but the last one have a denial.
@@ -90,28 +95,33 @@ fn find_among(entries: &[Entry<'_>], end: Instant, outages: &mut Vec<Outage>) {
     let mut of_share = all_series(entries, Bridge::Few);
     of_share.retain(|series| series.rounds >= SHARE_ROUNDS);
     outages.extend(of_share.iter().map(|series| series.outage_at_its_pace(end)));
-    for of_key in by_denied_key(entries).values() {
-        let mut all = all_series(of_key, Bridge::Brief);
+    let by_key = by_denied(entries, Some);
+    let by_shard = by_denied(entries, |key| shards.get(&key?));
+    for selection in by_key.values().chain(by_shard.values()) {
+        let mut all = all_series(selection, Bridge::Brief);
         all.retain(|series| series.rounds >= KEY_ROUNDS);
         // The next use of a key can be long after its recovery.
         outages.extend(all.iter().map(|series| series.outage(series.last.attempt.end)));
     }
 }
 
-/// The attempts on each key that was denied.
-fn by_denied_key<'a>(entries: &[Entry<'a>]) -> BTreeMap<Option<Key>, Vec<Entry<'a>>> {
-    let mut by_key: BTreeMap<_, Vec<_>> = BTreeMap::new();
+/// The attempts on each group of keys in which one was denied.
+fn by_denied<'a, G: Ord>(
+    entries: &[Entry<'a>],
+    group_of: impl Fn(Option<Key>) -> Option<G>,
+) -> BTreeMap<G, Vec<Entry<'a>>> {
+    let mut groups: BTreeMap<_, Vec<_>> = BTreeMap::new();
     for entry in entries.iter().filter(|entry| entry.attempt.service == Service::Denied) {
-        by_key.extend(entry.attempt.keys().map(|key| (key, Vec::new())));
+        groups.extend(entry.attempt.keys().filter_map(&group_of).map(|group| (group, Vec::new())));
     }
     for entry in entries {
-        for key in entry.attempt.keys() {
-            if let Some(own) = by_key.get_mut(&key) {
+        for group in entry.attempt.keys().filter_map(&group_of) {
+            if let Some(own) = groups.get_mut(&group) {
                 own.push(*entry);
             }
         }
     }
-    by_key
+    groups
 }
 
 fn all_series<'a>(entries: &[Entry<'a>], bridge: Bridge) -> Vec<Series<'a>> {
