@@ -26,8 +26,8 @@ pub use never::Never;
 pub(crate) use node_list::{Declared, Subject};
 pub use node_list::{NodeList, NodeSpec};
 pub use operation::{ClientCommand, Ending, Key, Operation, Reply};
-pub use outage::Outage;
 pub(crate) use outage::CLIENT_CRASHED;
+pub use outage::Outage;
 pub use topics::Topics;
 pub use view::{
     Caption, Cell, Detail, FactView, Lexicon, Mark, NodeView, RoleClass, Row, Standing, Tone,
