@@ -56,6 +56,10 @@ impl Request {
     }
 
     /// Returns the key of the operation; for a transfer, the account to debit.
+    ///
+    /// # Panics
+    ///
+    /// Panics for a [custom](Only::custom) operation, whose keys only its protocol knows.
     pub const fn key(&self) -> Key {
         match self.operation {
             Operation::Read { key }
@@ -66,7 +70,7 @@ impl Request {
             | Operation::Acquire { lock: key }
             | Operation::Release { lock: key }
             | Operation::Transfer { from: key, .. } => key,
-            Operation::Custom(_) => panic!("no command has a custom operation"),
+            Operation::Custom(_) => panic!("a custom operation has no key"),
         }
     }
 

@@ -44,7 +44,8 @@ impl Outage {
 
 impl History {
     /// Returns the outages of a run that ended at `end`, by client and then by time. Those of one
-    /// client do not overlap.
+    /// client do not overlap. A history has no shards, so a small one can show several outages;
+    /// [`Outcome::outages`](crate::Outcome::outages) knows those of its run.
     ///
     /// An operation that takes as long as `stall` is an outage, even if it succeeds. A failure with
     /// one of the `refusals` of the protocol is a regular reply: a comparison has failed, or a lock
