@@ -71,7 +71,8 @@ pub struct Store {
 }
 
 impl Store {
-    /// Executes an operation of a session. The session owns the locks that it acquires.
+    /// Executes an operation of a session. The session owns the locks that it acquires. Of the
+    /// custom operations, it executes `delete KEY` and refuses the others.
     pub fn execute(&mut self, session: u64, operation: &Operation) -> Answer {
         match *operation {
             Operation::Read { key } => return Answer::Applied(self.read(key)),
@@ -98,7 +99,10 @@ impl Store {
                 }
                 self.set_owner(lock, None);
             }
-            Operation::Custom(_) => unreachable!("no command has a custom operation"),
+            Operation::Custom(_) => match operation.deleted_key() {
+                Some(key) => self.delete(key),
+                None => return Answer::Refused("the store has no such operation"),
+            },
             Operation::Transfer { from, to, amount } => {
                 let funds = self.register(from);
                 if amount < 0 || funds < amount {
@@ -140,6 +144,15 @@ impl Store {
         self.state.add((Kind::Register, key, value));
         if let Some(old) = self.registers.insert(key, value) {
             self.state.remove((Kind::Register, key, old));
+        }
+    }
+
+    fn delete(&mut self, key: Key) {
+        if let Some(old) = self.registers.remove(&key) {
+            self.state.remove((Kind::Register, key, old));
+        }
+        for (index, value) in self.lists.remove(&key).into_iter().flatten().enumerate() {
+            self.state.remove((Kind::Element, key, index, value));
         }
     }
 
@@ -272,6 +285,21 @@ mod tests {
         let answer = machine.execute(&request).clone();
         assert_eq!(answer, Answer::Applied(Reply::Value(Some(1))));
         assert_eq!(machine.answered(&request), Some(&answer));
+    }
+
+    #[test]
+    fn store_deletes_keys_and_refuses_other_custom_operations() {
+        let custom = |words: &str| Operation::Custom(words.to_owned().try_into().unwrap());
+        let [key, list] = ["x", "l"].map(|name| name.parse().unwrap());
+        let mut store = Store::default();
+        store.execute(7, &Operation::Write { key, value: 4 });
+        store.execute(7, &Operation::Append { key: list, value: 1 });
+        assert!(matches!(store.execute(7, &custom("touch x")), Answer::Refused(_)));
+        assert_eq!(store.read(key), Reply::Value(Some(4)));
+        for delete in ["delete x", "delete l"] {
+            assert_eq!(store.execute(7, &custom(delete)), Answer::Applied(Reply::Done));
+        }
+        assert_eq!(store, Store::default());
     }
 
     #[test]

@@ -25,7 +25,8 @@ pub const LINEARIZABILITY: InvariantInfo = InvariantInfo {
 
 /// The invariant that the client history is linearizable. Each operation with a response exercises
 /// it. A violation names the operations that contradict each other. The writes on initial disks
-/// ([`sim_engine::Durable::initial_writes`]) begin before the run.
+/// ([`sim_engine::Durable::initial_writes`]) begin before the run. A custom operation other than
+/// `delete KEY` is not checked, and makes a contradiction undecided.
 #[derive(Clone, Debug)]
 pub struct LinearizableHistory {
     model: Model,
@@ -78,15 +79,19 @@ impl LinearizableHistory {
         if guess.is_some_and(|guess| self.is_legal(guess)) {
             return Ok(());
         }
-        let mut check = match Linearizability::new(self.model, &history) {
-            Ok(check) => check,
-            Err(unsupported) => {
-                unreachable!("the model has all operations of the protocol: {unsupported}")
-            }
+        // A model lacks some calls, such as the delete of a lock.
+        let Ok(mut check) = Linearizability::new(self.model, &history) else {
+            self.is_undecided = true;
+            return Ok(());
         };
         match check.advance(STEPS) {
             Verdict::Legal => Ok(()),
             Verdict::Undecided => {
+                self.is_undecided = true;
+                Ok(())
+            }
+            // The effect of a custom operation can explain the history.
+            Verdict::Illegal if end.history.operations.iter().any(may_have_hidden_effect) => {
                 self.is_undecided = true;
                 Ok(())
             }
@@ -199,19 +204,32 @@ fn events(record: &OperationRecord) -> impl Iterator<Item = EventId> + use<> {
 
 /// Converts the history of a run; the operations keep their indices. Times are event numbers, which
 /// are finer than the simulated time, and processes are node numbers. Failures with a reason in
-/// `refusals` depend on the state.
+/// `refusals` depend on the state. `delete KEY` writes nil; any other custom operation becomes a
+/// read without a result, because only its protocol knows its effect.
 pub fn client_history(run: &History, refusals: &[&str]) -> ClientHistory {
     let mut history = ClientHistory::default();
     for record in &run.operations {
         let (key, call) = call(&mut history, &record.operation);
         let process = u64::from(record.client.number());
         let (ended, answer) = match &record.ended {
-            None => (0, Answer::Unknown),
-            Some(ended) => (ended.event.0, answer(&mut history, &ended.ending, refusals)),
+            Some(ended) if !is_opaque(&record.operation) => {
+                (ended.event.0, answer(&mut history, &ended.ending, refusals))
+            }
+            _ => (0, Answer::Unknown),
         };
         history.push(process, key, call, (record.invoked.0, ended, answer));
     }
     history
+}
+
+/// Returns `true` for an operation whose effect no model has.
+fn is_opaque(operation: &Operation) -> bool {
+    matches!(operation, Operation::Custom(_)) && operation.deleted_key().is_none()
+}
+
+fn may_have_hidden_effect(record: &OperationRecord) -> bool {
+    let ending = record.ended.as_ref().map(|ended| &ended.ending);
+    is_opaque(&record.operation) && !matches!(ending, Some(Ending::Failed(_)))
 }
 
 fn call(history: &mut ClientHistory, operation: &Operation) -> (KeyId, Call) {
@@ -224,7 +242,10 @@ fn call(history: &mut ClientHistory, operation: &Operation) -> (KeyId, Call) {
         Operation::Increment { key } => (key, Call::Add(1)),
         Operation::Acquire { lock } => (lock, Call::Acquire),
         Operation::Release { lock } => (lock, Call::Release),
-        Operation::Custom(_) => unreachable!("no command has a custom operation"),
+        Operation::Custom(words) => match operation.deleted_key() {
+            Some(key) => (key, Call::Write(ValueId::NIL)),
+            None => return (history.key(words.as_str()), Call::Read),
+        },
         Operation::Transfer { from, to, amount } => {
             (from, Call::Transfer { to: history.key(to.as_str()), amount })
         }
@@ -243,5 +264,46 @@ fn answer(history: &mut ClientHistory, ending: &Ending, refusals: &[&str]) -> An
         Ending::Failed(why) if refusals.contains(why) => Answer::Refused,
         Ending::Failed(_) => Answer::Failed,
         Ending::Unknown(_) => Answer::Unknown,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use sim_engine::{Ended, Instant, OpId};
+
+    use super::*;
+
+    /// Operations of one client, one after the other.
+    fn history(calls: &[(Operation, Reply)]) -> History {
+        let record = |(number, (operation, reply)): (u32, &(Operation, Reply))| OperationRecord {
+            op: OpId(number),
+            client: NodeId::new(0),
+            operation: *operation,
+            invoked_at: Instant::ZERO,
+            invoked: EventId(u64::from(2 * number)),
+            ended: Some(Ended {
+                at: Instant::ZERO,
+                event: EventId(u64::from(2 * number + 1)),
+                ending: Ending::Ok(reply.clone()),
+            }),
+        };
+        History { operations: (1..).zip(calls).map(record).collect(), initial: Vec::new() }
+    }
+
+    #[test]
+    fn delete_removes_a_value_and_other_custom_operations_are_not_checked() {
+        let key = "x".parse().unwrap();
+        let is_legal = |words: &str, value| {
+            let custom = Operation::Custom(words.to_owned().try_into().unwrap());
+            let calls = [
+                (Operation::Write { key, value: 1 }, Reply::Done),
+                (custom, Reply::Done),
+                (Operation::Read { key }, Reply::Value(value)),
+            ];
+            LinearizableHistory::new(Model::Store, &[]).is_legal(&history(&calls))
+        };
+        assert!(is_legal("delete x", None));
+        assert!(!is_legal("delete x", Some(1)));
+        assert!(is_legal("touch x", Some(1)));
     }
 }
