@@ -47,6 +47,7 @@ use partitura::sweep::Workers;
 
 use observed::{Observed, first_write};
 use stage::{Stage, Written};
+use violations::{ABOUT_KEYS, EARLY_COMMAND};
 
 /// Simulates a recording with many seeds and compares the runs with it.
 pub(crate) fn conform(
@@ -59,16 +60,16 @@ pub(crate) fn conform(
         return zookeeper::conform(recording, seeds, mutant, workers);
     }
     let stage = Stage::of(recording)?;
-    let prepare = || stage.prepared(mutant);
-    let work = |prepared: &Prepared, seed| (perform(&stage, prepared, seed), false);
-    let runs = workers.each(seeds.clone(), None, &prepare, &work)?.results;
     let recorded = Observed::recorded(recording, &stage);
+    let prepare = || stage.prepared(mutant);
+    let work = |prepared: &Prepared, seed| (perform(&stage, &recorded, prepared, seed), false);
+    let runs = workers.each(seeds.clone(), None, &prepare, &work)?.results;
     Ok(verdict::judge(&stage.subject(), &recorded, &runs, &seeds))
 }
 
 /// One run. Some driver actions wait for the first successful write: a shorter run determines its
 /// time first. Both runs are equal up to that time.
-fn perform(stage: &Stage<'_>, prepared: &Prepared, seed: u64) -> Observed {
+fn perform(stage: &Stage<'_>, recorded: &Observed, prepared: &Prepared, seed: u64) -> Observed {
     let kinds = stage.recording.table.kinds;
     let written = stage.driver.probe.as_ref().map_or(Written::Never, |_| {
         let try_until = |until| {
@@ -84,9 +85,11 @@ fn perform(stage: &Stage<'_>, prepared: &Prepared, seed: u64) -> Observed {
     let (outcome, trace) = prepared.emitted(seed, kinds, &play.timetable);
     let observed = Observed::simulated(stage, &play, written.time(), (&outcome, &trace));
     let mut violations = violations::of_play(stage, prepared, &play, &outcome);
-    if stage.has_late_migration(&observed) {
-        for line in &mut violations {
-            line.exemption.get_or_insert(violations::EARLY_COMMAND);
+    if let Some(since) = stage.unconfirmed_migration(recorded, &observed) {
+        let is_later = |at| micros::Micros::of(at) - play.zero >= since;
+        let about_keys = violations.iter_mut().filter(|line| ABOUT_KEYS.contains(&line.invariant));
+        for line in about_keys.filter(|line| is_later(line.at)) {
+            line.exemption.get_or_insert(EARLY_COMMAND);
         }
     }
     Observed { violations, ..observed }

@@ -53,7 +53,7 @@ fn script(pre_vote: bool, actions: &[DriverAction<'_>]) -> Value {
 fn run_once(script: &Value, seed: u64) -> Observed {
     let recording = Recording::parse("own.json", &script.to_string()).unwrap();
     let stage = Stage::of(&recording).unwrap();
-    perform(&stage, &stage.prepared(None).unwrap(), seed)
+    perform(&stage, &Observed::default(), &stage.prepared(None).unwrap(), seed)
 }
 
 /// Converts one run of the script to a recording.

@@ -64,13 +64,36 @@ fn is_migration(action: &DriverAction) -> bool {
     matches!(&action.what, EventKind::Command { words, .. } if words.starts_with("MIGRATE"))
 }
 
+/// The first reply to a command from this time on.
+fn reply_to<'o>(words: &str, observed: &'o Observed, from: Micros) -> Option<&'o Seen> {
+    let start = format!("{words} => ");
+    let mut replies = observed.events.iter().filter(|seen| seen.kind == "reply" && seen.at >= from);
+    replies.find(|reply| reply_text(reply).starts_with(&start))
+}
+
 impl Stage<'_> {
-    /// True if a `MIGRATE` of a run takes so long that the next action does not wait for its reply.
-    pub(super) fn has_late_migration(&self, run: &Observed) -> bool {
-        let next_times = self.driver.actions.iter().zip(run.actions.iter().skip(1));
-        let deadlines = next_times.filter(|(action, _)| is_migration(action));
-        let is_reply = |seen: &&Seen| seen.kind == "reply" && seen.details.contains("MIGRATE ");
-        deadlines.zip(run.events.iter().filter(is_reply)).any(|((_, next), reply)| reply.at > *next)
+    /// The time of the first `MIGRATE` of a run whose reply is missing, differs from the recorded
+    /// one, or arrives after the next action. The driver read each reply before its next command;
+    /// a run sends it in any case, such as `SETSLOT NODE` after a failed `MIGRATE`.
+    pub(super) fn unconfirmed_migration(
+        &self,
+        recorded: &Observed,
+        run: &Observed,
+    ) -> Option<Micros> {
+        let mut actions = self.driver.actions.iter().zip(run.actions.windows(2));
+        actions.find_map(|(action, times)| {
+            let EventKind::Command { words, .. } = &action.what else { return None };
+            let is_confirmed = || {
+                let Some(reply) = reply_to(words, run, times[0]) else { return false };
+                // A recording omits the replies during its setup, all of which were successes.
+                let is_expected = match reply_to(words, recorded, Micros::ZERO) {
+                    Some(expected) => reply_text(expected) == reply_text(reply),
+                    None => reply_text(reply).ends_with(OK),
+                };
+                is_expected && reply.at <= times[1]
+            };
+            (is_migration(action) && !is_confirmed()).then_some(times[0])
+        })
     }
 
     /// The steps that inspect all nodes.
@@ -222,12 +245,6 @@ pub(super) fn results(recorded: &Observed, runs: &[Observed], replay: &Replay) -
     details.chain(replies).chain(texts(recorded, runs, replay)).collect()
 }
 
-/// True if the commands of a run got other replies than the recorded ones.
-pub(super) fn has_other_replies(recorded: &Observed, run: &Observed) -> bool {
-    let wanted = replies(recorded, "reply");
-    !wanted.is_empty() && wanted != replies(run, "reply")
-}
-
 /// The values of a detail, in the order of the events.
 fn details(observed: &Observed, kind: &str, detail: &str) -> String {
     let own = observed.since_fault().filter(|seen| seen.kind == kind);
@@ -239,11 +256,13 @@ fn details(observed: &Observed, kind: &str, detail: &str) -> String {
 fn replies(observed: &Observed, kind: &str) -> String {
     let mut own: Vec<&Seen> = observed.since_fault().filter(|seen| seen.kind == kind).collect();
     own.sort_by_key(|seen| &seen.source);
-    let text = own.iter().map(|seen| {
-        let text = seen.details.split(" took_ms=").next().unwrap_or_default();
-        normalized(text.strip_prefix("text=").unwrap_or(text))
-    });
+    let text = own.into_iter().map(reply_text);
     text.collect::<Vec<_>>().join("; ")
+}
+
+fn reply_text(reply: &Seen) -> String {
+    let text = reply.details.split(" took_ms=").next().unwrap_or_default();
+    normalized(text.strip_prefix("text=").unwrap_or(text))
 }
 
 /// Some recordings list the replies to both commands of `ASKING; GET x`, others only the last one.

@@ -148,7 +148,7 @@ pub(super) fn judge(
         edges: edges.collect(),
         windows: windows(recorded, runs, &phases(&subject.actions), table.moments),
         results: results(recorded, runs, table),
-        violations: violations::of_all(recorded, runs),
+        violations: violations::of_all(runs),
         not_played: subject.not_played.clone(),
         ..Conformity::new(recording, &recorded.compared, seeds)
     };

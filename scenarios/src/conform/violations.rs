@@ -3,12 +3,11 @@
 
 use partitura::run::Prepared;
 use serde::Serialize;
-use sim_engine::{InvariantResult, MutantClass, Outcome};
+use sim_engine::{Instant, InvariantResult, MutantClass, Outcome};
 
 use super::clients::Client;
 use super::driver::{Request, Requester};
 use super::observed::Observed;
-use super::replayed::has_other_replies;
 use super::stage::{Play, Stage};
 use crate::registry;
 
@@ -21,10 +20,11 @@ const WITHOUT_RECOVERY: &str = "failed-master-replaced";
 const NO_PROGRESS: &str = "Redis does not guarantee it; failovers are compared with the recording";
 /// The reason for a violation that needs a serializable read.
 const STALE_READ: &str = "a serializable read can return stale data";
-/// The reason for a violation in a run that left the recording.
-const OTHER_REPLIES: &str = "these runs sent the recorded commands after other replies";
-/// The reason for a violation in a run that did not wait as the driver did.
-pub(super) const EARLY_COMMAND: &str = "these runs sent a command before the reply to `MIGRATE`";
+/// The reason for a violation after a command that the driver would not have sent.
+pub(super) const EARLY_COMMAND: &str = "these runs went on without the recorded reply to `MIGRATE`";
+/// The invariants that such a command can violate: it gives away a slot that still has keys.
+pub(super) const ABOUT_KEYS: [&str; 3] =
+    ["keys-at-owner", "resharding-keeps-keys", "acknowledged-writes-survive"];
 
 /// An invariant that runs violate.
 #[derive(Clone, Debug, Serialize)]
@@ -35,6 +35,9 @@ pub(crate) struct ViolationLine {
     /// The first of them, as a string because JavaScript would lose digits.
     pub(crate) first_seed: String,
     pub(crate) why: String,
+    /// The time in that run.
+    #[serde(skip)]
+    pub(super) at: Instant,
     /// Why the real system may violate it, too. Without a reason, the recording does not conform.
     pub(crate) exemption: Option<&'static str>,
 }
@@ -48,6 +51,7 @@ pub(super) fn of_run(prepared: &Prepared, outcome: &Outcome) -> Vec<ViolationLin
             runs: 1,
             first_seed: outcome.seed.to_string(),
             why: violation.why.clone(),
+            at: violation.at,
             exemption: violation.exemption.or_else(|| not_guaranteed(prepared, result.name)),
         })
     };
@@ -97,21 +101,15 @@ fn not_guaranteed(prepared: &Prepared, invariant: &str) -> Option<&'static str> 
 }
 
 /// The violations of all runs: one line for each invariant and reason.
-pub(super) fn of_all(recorded: &Observed, runs: &[Observed]) -> Vec<ViolationLine> {
+pub(super) fn of_all(runs: &[Observed]) -> Vec<ViolationLine> {
     let mut lines: Vec<ViolationLine> = Vec::new();
-    let all = runs.iter().flat_map(|run| run.violations.iter().map(move |one| (run, one)));
-    for (run, one) in all {
-        // The driver read each reply before its next command. A run sends it in any case, such as
-        // `SETSLOT NODE` after a failed `MIGRATE`.
-        let is_blind = has_other_replies(recorded, run);
-        let exemption = one.exemption.or(is_blind.then_some(OTHER_REPLIES));
-        let one = ViolationLine { exemption, ..one.clone() };
+    for one in runs.iter().flat_map(|run| &run.violations) {
         let is_same = |line: &&mut ViolationLine| {
             line.invariant == one.invariant && line.exemption == one.exemption
         };
         match lines.iter_mut().find(is_same) {
             Some(line) => line.runs += 1,
-            None => lines.push(one),
+            None => lines.push(one.clone()),
         }
     }
     lines
