@@ -58,10 +58,10 @@ pub use protocol::invariants::{
 pub use protocol::node::{
     Admin, Caption, Cell, ClientCommand, CustomOperation, Data, Detail, Dialer, Disconnection,
     Durable, Effect, Effects, Ended, Ending, Event, Fact, FactSpan, FactView, Force, History,
-    InitialWrite, Key, Lexicon, LinkId, LinkView, Mark, Meaning, Mutant, Never, Node, NodeList,
-    NodeSpec, NodeView, Operation, OperationCounts, OperationRecord, Outage, Payload, Port,
-    Released, Reply, Role, RoleClass, Row, Span, Standing, StepContext, Timer, TimerSlot, Tone,
-    Topics,
+    InitialWrite, Key, LedShards, Lexicon, LinkId, LinkView, Mark, Meaning, Mutant, Never, Node,
+    NodeList, NodeSpec, NodeView, Operation, OperationCounts, OperationRecord, Outage, Payload,
+    Port, Released, Reply, Role, RoleClass, Row, Span, Standing, StepContext, Timer, TimerSlot,
+    Tone, Topics,
 };
 pub use protocol::{
     EdgeBy, Exemption, InvariantInfo, InvariantKind, MutantClass, MutantInfo, Protocol, Recorded,

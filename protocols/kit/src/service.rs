@@ -4,8 +4,8 @@ use std::fmt::Debug;
 
 use serde::de::DeserializeOwned;
 use sim_engine::{
-    Admin, ClientCommand, Data, Detail, Durable, Effects, Event, Fact, Key, Meaning, Node,
-    NodeView, Operation, Payload, Port, Role, RoleClass, Standing, StepContext,
+    Admin, ClientCommand, Data, Detail, Durable, Effects, Event, Fact, Key, LedShards, Meaning,
+    Node, NodeView, Operation, Payload, Port, Role, RoleClass, Standing, StepContext,
 };
 
 use super::client::Client;
@@ -83,6 +83,12 @@ pub trait Service: Data {
         None
     }
 
+    /// Returns the shards that the server leads; see [`Node::led_shards`].
+    #[inline]
+    fn led_shards(&self) -> Option<impl Iterator<Item = LedShards>> {
+        None::<std::iter::Empty<LedShards>>
+    }
+
     /// Returns the disk of a crashed server for figures.
     fn disk_view(_durable: &Self::Durable) -> Option<NodeView> {
         None
@@ -150,6 +156,11 @@ impl<S: Service> Node for ServiceNode<S> {
 
     fn shard_of(&self, config: &S::Config, key: Key) -> Option<usize> {
         self.server()?.shard_of(config, key)
+    }
+
+    #[inline]
+    fn led_shards(&self) -> Option<impl Iterator<Item = LedShards>> {
+        self.server()?.led_shards()
     }
 
     fn view(&self) -> NodeView {

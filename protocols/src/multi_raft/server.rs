@@ -5,8 +5,8 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 
 use sim_engine::{
-    Effects, Event, Key, Meaning, Never, Node, NodeId, NodeList, NodeView, RoleClass, Row,
-    Standing, StepContext, Ticket, Tone, embed,
+    Effects, Event, Key, LedShards, Meaning, Never, Node, NodeId, NodeList, NodeView, RoleClass,
+    Row, Standing, StepContext, Ticket, Tone, embed,
 };
 
 use super::admin::Admin;
@@ -146,6 +146,11 @@ impl Service for Server {
 
     fn shard_of(&self, config: &MultiRaftConfig, key: Key) -> Option<usize> {
         Some(config.map.group_of(key).index())
+    }
+
+    fn led_shards(&self) -> Option<impl Iterator<Item = LedShards>> {
+        let led = self.led.iter().map(|group| LedShards::new(group.number()..group.number() + 1));
+        Some(led.chain([LedShards::existing(1..self.groups + 1)]))
     }
 
     /// One row per group: the role (`L` for leader, `C` for candidate, `F` for follower), the term,

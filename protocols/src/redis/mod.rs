@@ -76,8 +76,8 @@ pub use sentinel::{RedisSentinel, Sentinel};
 pub use server::{Caller, LinkState, MasterLink, Replica, Server};
 
 use sim_engine::{
-    ClientCommand, DiskSpec, Duration, Invariant, InvariantInfo, Key, Lexicon, Link, Meaning,
-    MutantInfo, NodeList, NodeView, Operation, Protocol, Recorded, SetupError, Standing,
+    ClientCommand, DiskSpec, Duration, Invariant, InvariantInfo, Key, LedShards, Lexicon, Link,
+    Meaning, MutantInfo, NodeList, NodeView, Operation, Protocol, Recorded, SetupError, Standing,
 };
 
 use self::state::Disk;
@@ -176,6 +176,11 @@ impl Service for Instance {
         let Self::Member(member) = self else { return None };
         let owner = member.conf().map.owner(state::cluster::slot_of(key))?;
         Some(owner.index())
+    }
+
+    fn led_shards(&self) -> Option<impl Iterator<Item = LedShards>> {
+        let Self::Member(member) = self else { return None };
+        Some(member.led_slots())
     }
 
     fn details(&self) -> Vec<(&'static str, sim_engine::Detail)> {

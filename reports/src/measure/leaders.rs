@@ -17,7 +17,7 @@ pub struct Leadership {
     pub role: Option<&'static str>,
     /// The leaders at the first fault.
     pub old: Vec<NodeId>,
-    /// The times with more leaders than shards.
+    /// The times in which a shard has two leaders.
     pub overlaps: Vec<Range<Instant>>,
     /// The failures and replacements of leaders.
     pub failovers: Vec<Failover>,
@@ -90,6 +90,10 @@ impl Leadership {
         }
         scan.end_failure();
         scan.found.overlaps.extend(scan.overlap.map(|since| since..trace.end));
+        // The events do not show which shard a leader has.
+        if let Some(measured) = trace.two_leaders() {
+            scan.found.overlaps = measured.to_vec();
+        }
         scan.found
     }
 

@@ -7,7 +7,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use reports::measure::{Measured, WriteState};
 use scenarios::{Prepared, Run, Scenario, measure, prepare, run};
 use sim_engine::{
-    Duration, Ending, EventKind, Instant, Key, NodeId, Operation, Recording, Reply, Trace,
+    Duration, Ending, EventKind, Instant, Key, NodeId, NodeView, Operation, Recording, Reply, Tone,
+    Trace,
 };
 
 use crate::selection::{sampled_systems, systems};
@@ -37,8 +38,8 @@ impl Call {
     }
 }
 
-fn calls(run: &Run) -> Vec<Call> {
-    let over = Instant::ZERO + run.outcome.simulated;
+/// The operations of a run that ends at `over`.
+fn calls(run: &Run, over: Instant) -> Vec<Call> {
     let mut calls: Vec<Call> = Vec::new();
     for event in &run.trace.events {
         let is_open = |call: &&mut Call| {
@@ -109,6 +110,84 @@ fn leadership(trace: &Trace, end: Instant) -> [Duration; 2] {
     [time(&|count| count > shards), time(&|count| count == 0)]
 }
 
+/// The slots or groups that a node leads, by its table.
+fn shards_in(view: &NodeView) -> Vec<usize> {
+    let Some(slots) = view.rows.iter().find(|row| row.name == "slots") else {
+        let groups = view.rows.iter().enumerate();
+        return groups.filter(|(_, row)| row.value.starts_with("L ")).map(|(at, _)| at).collect();
+    };
+    let is_master = slots.tone != Tone::Plain;
+    let ranges = slots.value.split(',').filter(|range| is_master && *range != "none");
+    let ends = ranges.map(|range| range.split_once('–').unwrap_or((range, range)));
+    ends.flat_map(|(first, last)| first.parse().unwrap()..=last.parse().unwrap()).collect()
+}
+
+/// Like [`leadership`], for each slot or group. The target of a migration is a second leader here.
+fn leadership_of_shards(trace: &Trace, end: Instant, has_slots: bool) -> [Duration; 2] {
+    let mut led = BTreeMap::new();
+    let mut leaders: BTreeMap<usize, u32> = BTreeMap::new();
+    let mut times = [Duration::ZERO; 2];
+    let mut since = Instant::ZERO;
+    let mut add_up = |leaders: &BTreeMap<usize, u32>, now: Instant| {
+        let counts = || leaders.values();
+        let flags = [counts().any(|count| *count > 1), counts().any(|count| *count == 0)];
+        for (time, _) in times.iter_mut().zip(flags).filter(|(_, is_set)| *is_set) {
+            *time = *time + (now - since);
+        }
+        since = now;
+    };
+    for event in &trace.events {
+        let shards = match &event.what {
+            EventKind::Crashed { .. } => Vec::new(),
+            EventKind::Viewed(view) => shards_in(view),
+            _ => continue,
+        };
+        let before: &mut Vec<usize> = led.entry(event.node).or_default();
+        if *before != shards {
+            add_up(&leaders, event.at);
+            for shard in before.iter() {
+                *leaders.get_mut(shard).unwrap() -= 1;
+            }
+            for shard in &shards {
+                *leaders.entry(*shard).or_default() += 1;
+            }
+            *before = shards;
+        }
+    }
+    add_up(&leaders, end);
+    let rows = trace.events.iter().map(|event| match &event.what {
+        EventKind::Viewed(view) => view.rows.iter().filter(|row| row.name.starts_with('g')).count(),
+        _ => 0,
+    });
+    let shards = if has_slots { 16_384 } else { rows.max().unwrap() };
+    if leaders.len() < shards {
+        times[1] = end - Instant::ZERO;
+    }
+    times
+}
+
+fn has_migration(trace: &Trace) -> bool {
+    let migrates = |view: &NodeView| view.rows.iter().any(|row| row.value.starts_with("migrating"));
+    trace
+        .events
+        .iter()
+        .any(|event| matches!(&event.what, EventKind::Viewed(view) if migrates(view)))
+}
+
+/// Only a complete recording has the tables of the nodes.
+fn check_leaders_of_shards(name: &str, prepared: &Prepared, seed: u64, end: Instant) {
+    let Run { outcome, trace, .. } = run(prepared, seed, Recording::Everything);
+    let own = outcome.measurements;
+    let has_slots = prepared.protocol == "redis-cluster";
+    let [two_leaders, leaderless] = leadership_of_shards(&trace, end, has_slots);
+    assert_eq!(own.leaderless, leaderless, "{name}");
+    if has_migration(&trace) {
+        assert!(own.two_leaders <= two_leaders, "{name}");
+    } else {
+        assert_eq!(own.two_leaders, two_leaders, "{name}");
+    }
+}
+
 fn count(items: impl Iterator) -> u64 {
     u64::try_from(items.count()).unwrap()
 }
@@ -116,7 +195,8 @@ fn count(items: impl Iterator) -> u64 {
 /// Compares the numbers of one run.
 fn check_run(scenario: &Scenario, prepared: &Prepared, run: &Run) {
     let name = format!("{} {}", prepared.scenario, prepared.system);
-    let (outcome, calls) = (&run.outcome, calls(run));
+    let duration = Instant::ZERO + scenario.file.duration;
+    let (outcome, calls) = (&run.outcome, calls(run, duration));
     let own = &outcome.measurements;
     let ok = count(calls.iter().filter(|call| call.is_ok()));
     let failed = count(calls.iter().filter(|call| matches!(call.ending, Some(Ending::Failed(_)))));
@@ -133,8 +213,11 @@ fn check_run(scenario: &Scenario, prepared: &Prepared, run: &Run) {
     assert_eq!(printed, [sent, delivered, dropped, sent - delivered - dropped], "{name}");
     let forced = events(|what| matches!(what, EventKind::Written { forced: true, .. }));
     assert_eq!(own.forced_writes, forced, "{name}");
-    let duration = Instant::ZERO + scenario.file.duration;
-    assert_eq!([own.two_leaders, own.leaderless], leadership(&run.trace, duration), "{name}");
+    if matches!(prepared.protocol, "redis-cluster" | "multi-raft") {
+        check_leaders_of_shards(&name, prepared, outcome.seed, duration);
+    } else {
+        assert_eq!([own.two_leaders, own.leaderless], leadership(&run.trace, duration), "{name}");
+    }
     check_outage(&name, &calls, prepared.refusals, own.unavailable);
 }
 
@@ -151,7 +234,7 @@ fn numbers_of_runs_follow_from_their_events() {
 
 /// Compares the numbers of a comparison whose workload writes each key once.
 fn check_comparison(name: &str, run: &Run, measured: &Measured) {
-    let calls = calls(run);
+    let calls = calls(run, Instant::ZERO + run.outcome.simulated);
     let written = |call: &Call| match call.operation {
         Operation::Write { key, value } => Some((key, (value, call.over, call.is_ok()))),
         _ => None,

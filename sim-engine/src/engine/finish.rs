@@ -1,9 +1,10 @@
 //! State snapshots for the trace, and the outcome of a run.
 
 use super::Simulation;
+use super::leaders::LeaderTimes;
 use crate::id::{EventId, NodeId};
 use crate::protocol::invariants::End;
-use crate::protocol::node::{Meaning, Node};
+use crate::protocol::node::{Meaning, Node, RunNotes};
 use crate::time::{Duration, Instant};
 use crate::trace::{EventKind, Measurements, Outcome, Stopped, Trace};
 
@@ -66,28 +67,32 @@ impl<N: Node> Simulation<N> {
         for index in self.invariants.check_all(now, |invariant| invariant.at_end(&end)) {
             self.record_violation(None, None, index);
         }
-        let mut outcome = self.outcome();
-        let mut node_list = self.node_list.anonymous();
-        node_list.declared = self.sink.take_declared();
-        node_list.stall = Some(self.stall);
-        node_list.shards = outcome.history.shards(|key| {
+        // After a run has gone quiet, its states last for the rest of its duration.
+        let until = if self.stopped == Stopped::Quiet { self.until } else { self.now };
+        let leaders = std::mem::take(&mut self.leaders).finish(until);
+        let changes = self.meter.take_changes();
+        let mut outcome = self.outcome(until, &leaders);
+        let shards = outcome.history.shards(|key| {
             let mut nodes = self.hosts.iter().filter_map(|host| host.node.as_ref());
             nodes.find_map(|node| node.shard_of(&self.config, key))
         });
+        let mut node_list = self.node_list.anonymous();
+        node_list.declared = self.sink.take_declared();
+        let notes =
+            RunNotes { stall: self.stall, shards, changes, until, two_leaders: leaders.overlaps };
+        node_list.notes = Some(Box::new(notes));
         let (events, forgotten) = self.sink.into_parts();
         let trace = Trace { node_list, lexicon: self.lexicon, end: self.now, events, forgotten };
         outcome.measurements.unavailable = outcome.longest_outage(&trace, &[]);
         (outcome, trace)
     }
 
-    fn outcome(&mut self) -> Outcome {
+    fn outcome(&mut self, measured_until: Instant, leaders: &LeaderTimes) -> Outcome {
         let (steps_not_executed, steps_without_effect) = self.plan.missed_and_idle();
-        let end = self.now;
         let mut messages = self.messages;
         messages.in_flight = u64::try_from(self.mail.len()).unwrap_or(u64::MAX);
-        let simulated = simulated(self.stopped, end, self.until);
-        // After a run has gone quiet, its states last for the rest of its duration.
-        let measured_until = if self.stopped == Stopped::Quiet { self.until } else { end };
+        let simulated = simulated(self.stopped, self.now, self.until);
+        let overlaps = leaders.overlaps.iter().map(|time| time.end - time.start);
         Outcome {
             seed: self.seed,
             digest: self.digest.digest(),
@@ -102,6 +107,8 @@ impl<N: Node> Simulation<N> {
             steps_without_effect,
             history: std::mem::take(&mut self.history),
             measurements: Measurements {
+                two_leaders: overlaps.fold(Duration::ZERO, |sum, length| sum + length),
+                leaderless: leaders.leaderless,
                 counts: self.invariants.counts(),
                 ..std::mem::take(&mut self.meter).finish(measured_until)
             },

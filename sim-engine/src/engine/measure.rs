@@ -49,41 +49,27 @@ impl Milestones {
     }
 }
 
-/// Adds up the durations of leadership and of measured states.
+/// Adds up the forced writes and the durations of measured states.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Meter {
-    since: Instant,
-    leaders: u32,
-    had_leader: bool,
-    /// The nodes that start as leaders: one for each shard.
-    shards: u32,
-    two_leaders: Duration,
-    leaderless: Duration,
     forced_writes: u64,
+    /// See [`RunNotes::changes`](crate::protocol::node::RunNotes::changes).
+    changes: Vec<Instant>,
     /// The measured states that are active, with their start times.
     on: Vec<(NodeId, FactSpan, Instant)>,
     spans: BTreeMap<&'static str, Duration>,
 }
 
 impl Meter {
-    pub(super) fn leaders_changed(&mut self, now: Instant, leaders: u32) {
-        self.add_up(now);
-        self.leaders = leaders;
-        self.had_leader |= leaders > 0;
-        if now == Instant::ZERO {
-            self.shards = self.shards.max(leaders);
+    /// Something has happened that can begin or end an outage.
+    pub(super) fn note_change(&mut self, now: Instant) {
+        if self.changes.last() != Some(&now) {
+            self.changes.push(now);
         }
     }
 
-    fn add_up(&mut self, now: Instant) {
-        let length = now - self.since;
-        self.since = now;
-        if self.leaders > self.shards.max(1) {
-            self.two_leaders = self.two_leaders + length;
-        }
-        if self.leaders == 0 && self.had_leader {
-            self.leaderless = self.leaderless + length;
-        }
+    pub(super) fn take_changes(&mut self) -> Vec<Instant> {
+        std::mem::take(&mut self.changes)
     }
 
     pub(super) fn forced_write(&mut self) {
@@ -111,13 +97,10 @@ impl Meter {
     }
 
     pub(super) fn finish(mut self, now: Instant) -> Measurements {
-        self.add_up(now);
         for (_, span, since) in std::mem::take(&mut self.on) {
             self.add_span(span.name, now - since);
         }
         Measurements {
-            two_leaders: self.two_leaders,
-            leaderless: self.leaderless,
             forced_writes: self.forced_writes,
             spans: self.spans,
             ..Measurements::default()
@@ -146,17 +129,6 @@ mod tests {
     }
 
     #[test]
-    fn times_add_up() {
-        let mut meter = Meter::default();
-        meter.leaders_changed(at(10), 1);
-        meter.leaders_changed(at(50), 2);
-        meter.leaders_changed(at(80), 0);
-        let measured = meter.finish(at(100));
-        assert_eq!(measured.two_leaders, Duration::millis(30));
-        assert_eq!(measured.leaderless, Duration::millis(20));
-    }
-
-    #[test]
     fn spans_of_one_name_add_up_over_nodes_and_keys() {
         let span = |key, is_on| FactSpan { name: "blocked_ms", key, is_on };
         let (one, two) = (NodeId::new(1), NodeId::new(2));
@@ -169,14 +141,5 @@ mod tests {
         meter.span(at(50), one, span(8, true));
         let measured = meter.finish(at(100));
         assert_eq!(measured.spans["blocked_ms"], Duration::millis(20 + 80 + 50));
-    }
-
-    #[test]
-    fn leaders_at_the_start_are_those_of_different_shards() {
-        let mut meter = Meter::default();
-        meter.leaders_changed(at(0), 3);
-        meter.leaders_changed(at(50), 4);
-        meter.leaders_changed(at(80), 3);
-        assert_eq!(meter.finish(at(100)).two_leaders, Duration::millis(30));
     }
 }

@@ -7,6 +7,7 @@ mod datagrams;
 mod finish;
 mod in_flight;
 mod invariants;
+mod leaders;
 mod measure;
 mod nodes;
 mod paced;
@@ -32,6 +33,7 @@ use crate::trace::{
 };
 use in_flight::Mail;
 use invariants::InvariantChecks;
+use leaders::Leaders;
 use measure::{Meter, Milestones};
 use queue::{Kind, Queue};
 use timers::{Due, Timers};
@@ -145,6 +147,7 @@ pub struct Simulation<N: Node> {
     history: History,
     invariants: InvariantChecks<N>,
     meter: Meter,
+    leaders: Leaders,
     /// The latency from which on an operation is an outage.
     stall: Duration,
 
@@ -183,6 +186,7 @@ impl<N: Node> Simulation<N> {
             timers: Timers::new(spec.node_list.ids()),
             plan: Plan::new(spec.steps),
             meter: Meter::default(),
+            leaders: Leaders::default(),
             stall,
             invariants: InvariantChecks::new(spec.invariants, &spec.config),
             config: spec.config,

@@ -62,6 +62,7 @@ impl<N: Node> Simulation<N> {
     pub(super) fn boot(&mut self, id: NodeId, cause: Option<EventId>) {
         let event = self.next_id();
         self.count(id, code::BOOT);
+        self.meter.note_change(self.now);
         self.corrupt_disk(id, event);
         let host = &mut self.hosts[id.index()];
         (host.has_started, host.has_power) = (true, true);
@@ -104,7 +105,20 @@ impl<N: Node> Simulation<N> {
         if !is_unchanged {
             self.set_standing(id, standing, cause);
         }
+        self.note_led_shards(id);
         self.check_and_dispatch_now(id, cause, moment);
+    }
+
+    /// Shards can change hands without a change of the standing.
+    #[inline]
+    fn note_led_shards(&mut self, id: NodeId) {
+        let led = || self.hosts.get(id.index())?.node.as_ref()?.led_shards();
+        let Some(now) = led() else { return };
+        if !self.leaders.shards_of(id).is_some_and(|before| now.eq(before.iter().cloned())) {
+            let now = led().into_iter().flatten().collect();
+            self.leaders.set_shards(self.now, id, now);
+            self.meter.note_change(self.now);
+        }
     }
 
     /// Checks the invariants, then dispatches the released effects.
@@ -331,6 +345,7 @@ impl<N: Node> Simulation<N> {
         }
         self.count(id, code::ADMIN);
         command.hash(&mut self.digest);
+        self.meter.note_change(self.now);
         self.step(id, Event::Admin(command), cause);
     }
 }

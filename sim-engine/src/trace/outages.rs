@@ -1,4 +1,6 @@
-//! The outages of a finished run.
+//! The outages of a finished run, and its periods with two leaders.
+
+use std::ops::Range;
 
 use super::events::Trace;
 use super::outcome::Outcome;
@@ -12,13 +14,23 @@ impl Outcome {
     /// Returns the [outages](crate::History::outages) of the clients. The trace of the run has the
     /// latency that counts as a stall, and the shards of the keys, whatever was recorded.
     pub fn outages(&self, trace: &Trace, refusals: &[&str]) -> Vec<Outage> {
-        let stall = trace.node_list.stall.unwrap_or(STALL);
         let end = Instant::ZERO + self.simulated;
-        self.history.outages_of_shards(end, stall, refusals, &trace.node_list.shards)
+        match &trace.node_list.notes {
+            Some(run) => self.history.outages_of_run(end.max(run.until), refusals, run),
+            None => self.history.outages(end, STALL, refusals),
+        }
     }
 
     /// Returns the length of the longest of the [`outages`](Self::outages).
     pub fn longest_outage(&self, trace: &Trace, refusals: &[&str]) -> Duration {
         self.outages(trace, refusals).iter().map(Outage::length).max().unwrap_or_default()
+    }
+}
+
+impl Trace {
+    /// Returns the periods that [`Measurements::two_leaders`](crate::Measurements::two_leaders)
+    /// adds up; `None` for a trace that no run has recorded.
+    pub fn two_leaders(&self) -> Option<&[Range<Instant>]> {
+        Some(&self.node_list.notes.as_ref()?.two_leaders)
     }
 }

@@ -154,9 +154,10 @@ pub struct FaultCount {
 /// Durations and counts of a run.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Measurements {
-    /// How long more running nodes led, in any epochs, than at the start, and at least two.
+    /// How long a [shard](crate::Node::led_shards) had two running leaders, in any epochs. Without
+    /// shards: more of them than at the start, and at least two.
     pub two_leaders: Duration,
-    /// How long no running node led, counted from the first leader.
+    /// How long the system, or any of its shards, had no running leader, from its first one on.
     pub leaderless: Duration,
     /// The longest [`Outage`](crate::Outage) of any client.
     pub unavailable: Duration,

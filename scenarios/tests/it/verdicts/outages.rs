@@ -1,4 +1,4 @@
-//! `unavailable` against faults of a known length.
+//! `unavailable`, `leaderless` and `two_leaders` against faults of a known length.
 
 use serde_json::{Value, json};
 
@@ -6,16 +6,18 @@ use crate::folder::{Folder, assert_result};
 
 /// Checks that the longest outage of the client `app` is within bounds.
 #[track_caller]
-fn assert_unavailable(mut scenario: Value, min: &str, max: &str) {
+fn assert_unavailable(scenario: Value, min: &str, max: &str) {
+    assert_measured(scenario, &json!({"unavailable": {"min": min, "max": max}}));
+}
+
+#[track_caller]
+fn assert_measured(mut scenario: Value, measurements: &Value) {
     scenario["format"] = json!(2);
     for field in ["name", "family", "title", "lesson"] {
         scenario[field] = json!("outage");
     }
     scenario["systems"][0]["name"] = json!("system");
-    scenario["expect"] = json!({
-        "exemptions": true,
-        "measurements": {"unavailable": {"min": min, "max": max}}
-    });
+    scenario["expect"] = json!({"exemptions": true, "measurements": measurements});
     assert_result(Folder::new("outage").file("s.json", &scenario.to_string()), "s.json", 0, "");
 }
 
@@ -47,6 +49,30 @@ fn cluster(workloads: &[Value]) -> Value {
 fn other_shards_do_not_hide_one_that_refuses() {
     assert_unavailable(cluster(&[workload("write", &["a", "b", "c"], "100ms")]), "5s", "6s");
     assert_unavailable(cluster(&[workload("insert", &["k"], "100ms")]), "5s", "6s");
+}
+
+#[test]
+fn one_shard_has_no_master_while_another_has_two() {
+    let mut scenario = cluster(&[]);
+    let takeover = json!({"node": "n5", "command": {"cli": "CLUSTER FAILOVER TAKEOVER"}});
+    scenario["steps"].as_array_mut().unwrap().extend([
+        json!({"at": "3s", "do": {"partition": {"groups": [["n2"], ["rest"]]}}}),
+        json!({"at": "4s", "do": {"admin": takeover}}),
+    ]);
+    assert_measured(scenario, &json!({"leaderless": "6s", "two_leaders": "4s"}));
+}
+
+#[test]
+fn a_failover_is_measured_from_the_crash_of_its_master() {
+    let mut scenario = cluster(&[]);
+    let settings = json!({"repl_diskless_sync_delay": "0s", "cluster": {"node_timeout": "1s"}});
+    scenario["systems"][0]["config"] = settings;
+    scenario["duration"] = json!("14s");
+    scenario["steps"] = json!([
+        {"at": "2s", "do": {"crash": {"node": "n6"}}},
+        {"at": "9s", "do": {"crash": {"node": "n2"}}}
+    ]);
+    assert_measured(scenario, &json!({"failover_known": {"min": "1500ms", "max": "3500ms"}}));
 }
 
 #[test]

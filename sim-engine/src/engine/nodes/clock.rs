@@ -98,6 +98,7 @@ impl<N: Node> Simulation<N> {
         self.rare(id).clock_changes = open;
         for (ended, began) in &ended {
             self.rare(id).clock_fault_ended = Some(self.now);
+            self.meter.note_change(self.now);
             let event = self.next_id();
             let (began, fault) = (*began, view(id, *ended));
             self.record(event, id, Some(cause), |_| EventKind::FaultEnded { began, fault });

@@ -152,6 +152,7 @@ impl<N: Node> Simulation<N> {
         condition.open = open;
         let mut n = 0;
         for ActiveCondition { condition, began, .. } in ended {
+            self.meter.note_change(self.now);
             n += 1;
             let event = self.next_id();
             let fault = node_view(id, condition);

@@ -161,6 +161,7 @@ impl<N: Node> Simulation<N> {
         cause: EventId,
     ) {
         self.processor(id).fault_ended = Some(self.now);
+        self.meter.note_change(self.now);
         let event = self.next_id();
         let fault = view(id, condition);
         self.record(event, id, Some(cause), |_| EventKind::FaultEnded { began, fault });

@@ -57,6 +57,7 @@ impl<N: Node> Simulation<N> {
     /// effect on the messages that they match.
     pub(in crate::engine) fn inject(&mut self, fault: Fault, cause: EventId) -> u64 {
         let kind = fault.kind();
+        self.meter.note_change(self.now);
         let effective = match &fault {
             Fault::Partition(_) => {
                 self.end_network_faults(cause, &|_, open| matches!(open, Fault::Partition(_)));
@@ -131,6 +132,7 @@ impl<N: Node> Simulation<N> {
         self.plan.injected_faults.open = still.into_iter().skip(first).collect();
         let mut n = 0;
         for OpenFault { began, fault: ended, view } in ended {
+            self.meter.note_change(self.now);
             n += 1;
             let event = self.next_id();
             if let Some(fault) = view {
@@ -170,6 +172,9 @@ impl<N: Node> Simulation<N> {
         if led {
             self.leaders_changed();
         }
+        if self.leaders.shards_of(id).is_some() {
+            self.leaders.set_shards(self.now, id, Vec::new());
+        }
         self.check_and_dispatch(id, event, Moment::Crash);
         self.report_fault_in_recovery();
         true
@@ -197,6 +202,9 @@ impl<N: Node> Simulation<N> {
         self.record(event, id, Some(cause), |_| EventKind::StateChanged(standing));
         self.declare(event, |simulation| simulation.meanings_of(id));
         let led = before.is_some_and(|before| before.leads);
+        if standing.leads && !led {
+            self.meter.note_change(self.now);
+        }
         if led || standing.leads {
             self.leaders_changed();
         }
@@ -208,7 +216,7 @@ impl<N: Node> Simulation<N> {
     fn leaders_changed(&mut self) {
         let standings = self.hosts.iter().filter_map(crate::engine::nodes::Host::standing);
         let leaders = standings.filter(|standing| standing.leads).count();
-        self.meter.leaders_changed(self.now, u32::try_from(leaders).unwrap_or(u32::MAX));
+        self.leaders.set_count(self.now, u32::try_from(leaders).unwrap_or(u32::MAX));
     }
 
     /// How often each kind of fault was injected, and how often it took effect.

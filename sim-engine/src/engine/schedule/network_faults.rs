@@ -51,6 +51,7 @@ impl<N: Node> Simulation<N> {
             return;
         }
         if let Some((began, fault)) = self.plan.injected_faults.room_partition.take() {
+            self.meter.note_change(self.now);
             let event = self.next_id();
             self.record(event, None, Some(cause), |_| EventKind::FaultEnded { began, fault });
         }

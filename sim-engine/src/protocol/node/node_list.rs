@@ -3,11 +3,12 @@
 use std::collections::BTreeMap;
 use std::fmt;
 use std::hash::{Hash, Hasher};
+use std::ops::Range;
 
 use super::meaning::Meaning;
 use super::outage::Shards;
 use crate::id::{EventId, NodeId};
-use crate::time::Duration;
+use crate::time::{Duration, Instant};
 
 /// The specification of a node: its name, role and location.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -32,10 +33,24 @@ pub struct NodeList<R> {
     /// traces and events from their fields, so neither can have one more. Comparisons, hashes and
     /// `Debug` ignore it.
     pub(crate) declared: Declared,
-    /// The latency from which on an operation is an outage. It is here for the same reason.
-    pub(crate) stall: Option<Duration>,
-    /// The shards of the keys in the history, likewise.
+    /// In the list of a trace that a run has recorded. It is here for the same reason.
+    pub(crate) notes: Option<Box<RunNotes>>,
+}
+
+/// What measurements need to know of a run, whatever events were recorded.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct RunNotes {
+    /// The latency from which on an operation is an outage.
+    pub(crate) stall: Duration,
+    /// The shards of the keys in the history.
     pub(crate) shards: Shards,
+    /// The times at which an outage can have begun or ended, in order: a fault did, or a node
+    /// started, began to lead or got a command.
+    pub(crate) changes: Vec<Instant>,
+    /// The end of the measurements: after a run has gone quiet, its states last for its duration.
+    pub(crate) until: Instant,
+    /// The periods with two leaders.
+    pub(crate) two_leaders: Vec<Range<Instant>>,
 }
 
 /// The meanings of those events that have any.
@@ -78,7 +93,7 @@ impl<R> NodeList<R> {
     /// Panics if there are more than 65,535 nodes.
     pub fn new(node_specs: Vec<NodeSpec<R>>) -> Self {
         assert!(u16::try_from(node_specs.len()).is_ok(), "a run has at most 65,535 nodes");
-        Self { node_specs, declared: Declared::new(), stall: None, shards: Shards::new() }
+        Self { node_specs, declared: Declared::new(), notes: None }
     }
 
     /// Returns the number of nodes.

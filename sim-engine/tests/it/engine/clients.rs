@@ -84,7 +84,7 @@ fn unavailability_is_the_longest_outage_of_a_client() {
     spec.operations = vec![planned(10, 1, write(1)), planned(100, 1, write(2))];
     spec.steps = vec![crash(90, "n0"), restart(400, "n0")];
     let (outcome, _) = Simulation::new(spec).run();
-    // The second request is lost and not retried, so the run ends with the restart.
-    assert_eq!(outcome.measurements.unavailable, sim_engine::Duration::millis(300));
+    // The second request is lost and not retried, so the client waits for the rest of the run.
+    assert_eq!(outcome.measurements.unavailable, sim_engine::Duration::millis(900));
     assert_eq!(outcome.history.counts().unknown, 1);
 }

@@ -1,6 +1,8 @@
 //! When a node refuses commands.
 
-use sim_engine::{Delivery, Instant, Invariant, InvariantInfo, NodeId, Reads, Violation};
+use sim_engine::{
+    Delivery, Instant, Invariant, InvariantInfo, Moment, NodeId, Reads, Topics, Violation,
+};
 
 use super::silence::Silence;
 use super::{Step, member, violation};
@@ -8,19 +10,23 @@ use crate::kit::safety;
 use crate::redis::cluster::facts::{ClusterFact, FAILURES};
 use crate::redis::cluster::node::{Health, count};
 use crate::redis::facts::Fact;
+use crate::redis::state::cluster::Slots;
 use crate::redis::{RedisConfig, RedisNode};
 use crate::vec_map::VecMap;
 
 /// The steps in which the flags or the state of a node can change.
 const CHANGES: Reads = Reads::facts(FAILURES).and(Reads::INCARNATIONS);
 
-/// Also measures the time from the first crash until the last survivor has changed an owner.
+/// Also measures the longest time from the crash of a master until a survivor knows its successor.
 #[derive(Debug, Default)]
 pub(super) struct ClusterState {
     /// The last time at which each master was seen in a minority.
     minority: VecMap<NodeId, Instant>,
     silence: Silence,
+    /// The last crash of each server.
     crashes: VecMap<NodeId, Instant>,
+    /// The winners of elections with their epochs, and the crashes of the replaced masters.
+    successors: VecMap<(NodeId, u32), Instant>,
     failover_ms: Option<u64>,
     exercised: u64,
 }
@@ -33,16 +39,34 @@ impl ClusterState {
     );
 
     fn measure(&mut self, look: &Step<'_>) {
-        if look.memory(look.node).is_none() && !look.node_list().node_spec(look.node).is_client {
-            self.crashes.entry(look.node).or_insert(look.at);
+        if look.moment == Moment::Crash && !look.node_list().node_spec(look.node).is_client {
+            self.crashes.insert(look.node, look.at);
         }
-        if !self.crashes.contains_key(&look.node)
-            && look
-                .facts()
-                .any(|(_, it)| matches!(it, Fact::Cluster(ClusterFact::SlotOwner { .. })))
-        {
-            self.failover_ms = self.crashes.values().min().map(|&at| look.at.since(at).as_millis());
+        for (_, fact) in look.facts() {
+            match fact {
+                Fact::Cluster(ClusterFact::ElectionWon { epoch, slots, .. }) => {
+                    let crash = self.crash_of_owner(slots, look);
+                    self.successors.extend(crash.map(|at| ((look.node, *epoch), at)));
+                }
+                Fact::Cluster(ClusterFact::SlotOwner { owner, epoch, .. })
+                    if !self.crashes.contains_key(&look.node) =>
+                {
+                    let crash = self.successors.get(&(*owner, *epoch));
+                    let time = crash.map(|at| look.at.since(*at).as_millis());
+                    self.failover_ms = self.failover_ms.max(time);
+                }
+                _ => {}
+            }
         }
+    }
+
+    /// The time of the last crash of a master that is down, and has one of these slots on its disk.
+    fn crash_of_owner(&self, slots: &Slots, look: &Step<'_>) -> Option<Instant> {
+        let is_owner = |node: NodeId| {
+            let own = &look.durable(node).nodes.map;
+            look.memory(node).is_none() && own.owners(slots).any(|owner| owner == Some(node))
+        };
+        self.crashes.iter().filter(|(node, _)| is_owner(**node)).map(|(_, at)| *at).max()
     }
 }
 
@@ -52,7 +76,7 @@ impl Invariant<RedisNode> for ClusterState {
     }
 
     fn reads(&self, _: &RedisConfig) -> Reads {
-        CHANGES.and(Reads::MESSAGES)
+        CHANGES.and(Reads::MESSAGES).and(Reads::facts(Topics::OTHER))
     }
 
     fn reads_deliveries(&self) -> bool {
@@ -65,10 +89,10 @@ impl Invariant<RedisNode> for ClusterState {
 
     fn look(&mut self, look: &Step<'_>) -> Result<(), Violation> {
         self.silence.check(look)?;
+        self.measure(look);
         if !look.has(CHANGES) {
             return Ok(());
         }
-        self.measure(look);
         let last = self.minority.remove(&look.node);
         let Some(node) = member(look.memory(look.node)) else { return Ok(()) };
         let conf = node.conf();

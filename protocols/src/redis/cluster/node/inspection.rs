@@ -1,10 +1,10 @@
 //! What figures show of a node.
 
-use sim_engine::{Detail, Key, Meaning, NodeView, RoleClass, Row, Standing, Tone};
+use sim_engine::{Detail, Key, LedShards, Meaning, NodeView, RoleClass, Row, Standing, Tone};
 
 use super::Member;
 use crate::kit::ToDetail;
-use crate::redis::state::cluster::Migration;
+use crate::redis::state::cluster::{Migration, SLOTS};
 use crate::redis::{Cx, Fact};
 
 impl Member {
@@ -18,6 +18,21 @@ impl Member {
             _ => ("replica", RoleClass::Follower, self.claim.epoch),
         };
         Standing { role, class, leads, epoch: epoch.into() }
+    }
+
+    /// Returns the slots of a master. It hands over those that it migrates: their target learns
+    /// first that it owns them.
+    pub(in crate::redis) fn led_slots(&self) -> impl Iterator<Item = LedShards> {
+        let is_master = self.claim.owner == self.id;
+        let own = self.claim.slots.ranges().filter(move |_| is_master);
+        let own = own.map(|slots| LedShards::new(slots.start.into()..slots.end.into()));
+        let handovers = self.conf().open.iter().filter_map(move |(slot, state)| match state {
+            Migration::Migrating(target) if is_master && self.claim.slots.contains(*slot) => {
+                Some(LedShards::handover((*slot).into(), *target))
+            }
+            Migration::Migrating(_) | Migration::Importing => None,
+        });
+        own.chain(handovers).chain([LedShards::existing(0..SLOTS.into())])
     }
 
     fn slots_row(&self) -> Row {

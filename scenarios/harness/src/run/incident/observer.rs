@@ -104,8 +104,9 @@ impl<N: Node> Invariant<N> for Observer {
             let lost = self.waiting.extract_if(.., |sent| sent.node == look.node);
             self.observed.commands.extend(lost);
         }
-        self.observed.had_leader |=
-            look.memory(look.node).is_some_and(|node| node.standing().leads);
+        self.observed.had_leader |= look
+            .memory(look.node)
+            .is_some_and(|node| node.standing().leads || node.led_shards().is_some());
         for (_, fact) in look.facts() {
             self.note(look.at, look.node, fact.meanings());
         }

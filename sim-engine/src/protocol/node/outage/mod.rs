@@ -12,6 +12,7 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 
 use super::history::History;
+use super::node_list::RunNotes;
 use super::operation::Key;
 use crate::id::NodeId;
 use crate::time::{Duration, Instant};
@@ -51,7 +52,7 @@ impl History {
     /// one of the `refusals` of the protocol is a regular reply: a comparison has failed, or a lock
     /// is taken. If there are none, only operations without a condition count as failures.
     pub fn outages(&self, end: Instant, stall: Duration, refusals: &[&str]) -> Vec<Outage> {
-        self.outages_of_shards(end, stall, refusals, &Shards::new())
+        self.outages_of_run(end, refusals, &RunNotes { stall, ..RunNotes::default() })
     }
 
     /// Returns the shards of the keys of all operations.
@@ -60,13 +61,12 @@ impl History {
         keys.flatten().filter_map(|key| Some((key, shard_of(key)?))).collect()
     }
 
-    /// Like [`outages`](Self::outages), with the keys that are known to share a shard.
-    pub(crate) fn outages_of_shards(
+    /// Like [`outages`](Self::outages), with the shards and the changes of the run.
+    pub(crate) fn outages_of_run(
         &self,
         end: Instant,
-        stall: Duration,
         refusals: &[&str],
-        shards: &Shards,
+        run: &RunNotes,
     ) -> Vec<Outage> {
         let mut outages = Vec::new();
         let mut clients: Vec<Vec<Attempt<'_>>> = Vec::new();
@@ -76,15 +76,15 @@ impl History {
                 clients.resize_with(index + 1, Vec::new);
             }
             let attempts = &mut clients[index];
-            attempts.extend(Attempt::of(record, end, stall, refusals));
+            attempts.extend(Attempt::of(record, end, run.stall, refusals));
             // The time that the client itself is down does not count.
             if let Some(crash) = attempt::crash_of_client(record) {
-                series::find(attempts, crash, shards, &mut outages);
+                series::find(attempts, crash, run, &mut outages);
                 attempts.clear();
             }
         }
         for attempts in &clients {
-            series::find(attempts, end, shards, &mut outages);
+            series::find(attempts, end, run, &mut outages);
         }
         merged(outages)
     }

@@ -1,13 +1,14 @@
 //! Finds the series of failures among the operations of one client.
 //!
 //! Unless the protocol tells which keys share a shard, served operations on other keys interrupt a
-//! series. They do not if failures return so soon, or so often, that they have one cause.
+//! series. They do not if failures return so soon, or so often, that they have one cause. Failures
+//! of a known shard also have one cause if nothing changes between them.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::attempt::{Attempt, Service};
 use super::{Outage, Shards};
-use crate::protocol::node::Key;
+use crate::protocol::node::{Key, RunNotes};
 use crate::time::{Duration, Instant};
 
 /// The rounds of failures that show an outage of one key or shard. Two short outages can hit one
@@ -29,15 +30,19 @@ struct Entry<'a> {
     attempt: &'a Attempt<'a>,
     /// The number of served attempts before it. Failures in a row are one round.
     round: usize,
+    /// The number of idle periods of the client before it.
+    spell: usize,
 }
 
 /// The served operations on other keys that do not interrupt a series.
 #[derive(Clone, Copy, Debug)]
-enum Bridge {
+enum Bridge<'r> {
     /// Those that take less time than the failure before them.
     Brief,
     /// At most [`STREAK_MAX`] in a row.
     Few,
+    /// Any, while none of these changes occurs. For the attempts on one shard.
+    Unchanged(&'r [Instant]),
 }
 
 /// Attempts that were not served in time, and have one cause.
@@ -60,17 +65,17 @@ struct Series<'a> {
 pub(super) fn find(
     attempts: &[Attempt<'_>],
     end: Instant,
-    shards: &Shards,
+    run: &RunNotes,
     outages: &mut Vec<Outage>,
 ) {
     if attempts.iter().all(|attempt| attempt.service == Service::Served) {
         return;
     }
-    find_among(&entries(attempts.iter()), end, shards, outages);
+    find_among(&entries(attempts.iter()), end, run, outages);
     // A served read does not end an outage of writes.
     let writes = attempts.iter().filter(|attempt| attempt.is_write());
     if writes.clone().any(|write| write.service == Service::Denied) {
-        find_among(&entries(writes), end, shards, outages);
+        find_among(&entries(writes), end, run, outages);
     }
 }
 
@@ -79,28 +84,39 @@ fn entries<'a>(attempts: impl Iterator<Item = &'a Attempt<'a>>) -> Vec<Entry<'a>
     let entry = |attempt: &'a Attempt<'a>| {
         let round = served;
         served += usize::from(attempt.service != Service::Denied);
-        Entry { attempt, round }
+        Entry { attempt, round, spell: 0 }
     };
-    attempts.map(entry).collect()
+    let mut entries: Vec<_> = attempts.map(entry).collect();
+    for index in 1..entries.len() {
+        entries[index].spell =
+            entries[index - 1].spell + usize::from(is_idle_before(&entries, index));
+    }
+    entries
 }
 
-fn find_among(entries: &[Entry<'_>], end: Instant, shards: &Shards, outages: &mut Vec<Outage>) {
-    let brief = all_series(entries, Bridge::Brief);
+fn find_among(entries: &[Entry<'_>], end: Instant, run: &RunNotes, outages: &mut Vec<Outage>) {
+    let shards = &run.shards;
+    let brief = all_series(entries, Bridge::Brief, shards);
     outages.extend(brief.iter().map(|series| series.outage_at_its_pace(end)));
     // A late reply ends a series, so all its rounds but the last one have a denial.
     let denials = entries.iter().filter(|entry| entry.attempt.service == Service::Denied);
     if denials.count() + 1 < KEY_ROUNDS {
         return;
     }
-    let mut of_share = all_series(entries, Bridge::Few);
+    let mut of_share = all_series(entries, Bridge::Few, shards);
     of_share.retain(|series| series.rounds >= SHARE_ROUNDS);
     outages.extend(of_share.iter().map(|series| series.outage_at_its_pace(end)));
     let by_key = by_denied(entries, Some);
     let by_shard = by_denied(entries, |key| shards.get(&key?));
     for selection in by_key.values().chain(by_shard.values()) {
-        let mut all = all_series(selection, Bridge::Brief);
+        let mut all = all_series(selection, Bridge::Brief, shards);
         all.retain(|series| series.rounds >= KEY_ROUNDS);
         // The next use of a key can be long after its recovery.
+        outages.extend(all.iter().map(|series| series.outage(series.last.attempt.end)));
+    }
+    for selection in by_shard.values() {
+        let mut all = all_series(selection, Bridge::Unchanged(&run.changes), shards);
+        all.retain(|series| series.rounds > 1);
         outages.extend(all.iter().map(|series| series.outage(series.last.attempt.end)));
     }
 }
@@ -124,7 +140,7 @@ fn by_denied<'a, G: Ord>(
     groups
 }
 
-fn all_series<'a>(entries: &[Entry<'a>], bridge: Bridge) -> Vec<Series<'a>> {
+fn all_series<'a>(entries: &[Entry<'a>], bridge: Bridge<'_>, shards: &Shards) -> Vec<Series<'a>> {
     let next_failure = |from: usize| {
         (from..entries.len()).find(|index| entries[*index].attempt.service != Service::Served)
     };
@@ -135,11 +151,11 @@ fn all_series<'a>(entries: &[Entry<'a>], bridge: Bridge) -> Vec<Series<'a>> {
         let mut series = open.take().unwrap_or_else(|| Series::new(entries[index]));
         current = next_failure(index + 1);
         let served = &entries[index + 1..current.unwrap_or(entries.len())];
-        let is_repaired = series.is_repaired_by(served);
+        let is_repaired = series.is_repaired_by(served, shards);
         let continues = |next: &usize| {
             !is_repaired
                 && bridge.spans(series.last.attempt, served.len(), entries[*next].attempt)
-                && !(index + 1..=*next).any(|after| is_idle_before(entries, after))
+                && !bridge.has_idle_time(entries, index, *next)
         };
         if let Some(next) = current.filter(continues) {
             series.add(entries[next], served.len());
@@ -163,12 +179,25 @@ fn is_idle_before(entries: &[Entry<'_>], index: usize) -> bool {
     first < last && near.all(|other| pause > interval(other).times(IDLE_FACTOR))
 }
 
-impl Bridge {
+impl Bridge<'_> {
     /// True if two failures with `served` attempts between them belong to one series.
     fn spans(self, last: &Attempt<'_>, served: usize, next: &Attempt<'_>) -> bool {
         match self {
             Self::Brief => served == 0 || next.start.since(last.end) < last.end.since(last.start),
             Self::Few => served <= STREAK_MAX,
+            Self::Unchanged(changes) => {
+                let change = changes.get(changes.partition_point(|at| *at < last.end));
+                served == 0 && change.is_none_or(|at| *at > next.start)
+            }
+        }
+    }
+
+    /// True if the client is idle between the entries at two indices.
+    fn has_idle_time(self, entries: &[Entry<'_>], from: usize, to: usize) -> bool {
+        match self {
+            Self::Brief | Self::Few => (from + 1..=to).any(|after| is_idle_before(entries, after)),
+            // A client that uses only other shards for a while is not idle.
+            Self::Unchanged(_) => entries[from].spell != entries[to].spell,
         }
     }
 }
@@ -189,17 +218,27 @@ impl<'a> Series<'a> {
 
     /// Adds a failure that follows `served` attempts.
     fn add(&mut self, next: Entry<'a>, served: usize) {
-        self.keys.extend(next.attempt.keys());
+        if next.attempt.service == Service::Denied {
+            self.keys.extend(next.attempt.keys());
+        }
         self.rounds += usize::from(next.round != self.last.round);
         self.pace = self.pace.max(next.attempt.start.since(self.last.attempt.start));
         self.streak = self.streak.max(served);
         self.last = next;
     }
 
-    /// True if a key that has failed is served: late, or by one of the attempts that follow.
-    fn is_repaired_by(&self, served: &[Entry<'_>]) -> bool {
+    /// True if it ends with a late reply, unless that is from another shard, or if one of the
+    /// attempts that follow serves a key that has failed.
+    fn is_repaired_by(&self, served: &[Entry<'_>], shards: &Shards) -> bool {
+        let shard = |key: Option<Key>| shards.get(&key?);
+        let may_share_shard = |late| {
+            let differs = |failed| shard(failed).zip(shard(late)).is_some_and(|(a, b)| a != b);
+            !self.keys.iter().copied().all(differs)
+        };
+        let last = self.last.attempt;
         let mut keys = served.iter().flat_map(|entry| entry.attempt.keys());
-        self.last.attempt.service == Service::Late || keys.any(|key| self.keys.contains(&key))
+        last.service == Service::Late && last.keys().any(may_share_shard)
+            || keys.any(|key| self.keys.contains(&key))
     }
 
     /// The outage until the next attempt or `end_of_run`, if the client has kept its pace so long.

@@ -135,3 +135,36 @@ fn downtime_of_the_client_does_not_count() {
     let all = [write(0..200, crashed()), write(900..901, DOWN)];
     assert_eq!(outages(&all, &[]), [(0, 200), (900, 901)]);
 }
+
+/// Like [`outages`], if the keys `x` and `y` have different shards.
+fn outages_of_shards(operations: &[OperationRecord], changes: &[u64]) -> Vec<(u64, u64)> {
+    let history = History { operations: operations.to_vec(), initial: Vec::new() };
+    let run = RunNotes {
+        stall: Duration::millis(100),
+        shards: [("x".parse().unwrap(), 0), ("y".parse().unwrap(), 1)].into(),
+        changes: changes.iter().copied().map(at).collect(),
+        ..RunNotes::default()
+    };
+    let ms = |time: Instant| time.since(Instant::ZERO).as_millis();
+    let all = history.outages_of_run(at(1_000), &[], &run).into_iter();
+    all.map(|outage| (ms(outage.time.start), ms(outage.time.end))).collect()
+}
+
+#[test]
+fn failures_of_a_shard_are_one_outage_unless_something_changes_between_them() {
+    let is_rare = |n| n == 10 || n == 80;
+    let all = steady(|n| if is_rare(n) { "x" } else { "y" }.to_owned(), is_rare);
+    assert_eq!(outages_of_shards(&all, &[50, 900]), [(100, 801)]);
+    assert_eq!(outages_of_shards(&all, &[400]), [(100, 101), (800, 801)]);
+}
+
+#[test]
+fn late_reply_of_another_shard_ends_no_outage() {
+    let all = [
+        write(0..300, DOWN),
+        write_to("y", 300..420, OK),
+        write(430..730, DOWN),
+        write(740..741, OK),
+    ];
+    assert_eq!(outages_of_shards(&all, &[350]), [(0, 740)]);
+}
