@@ -44,6 +44,11 @@ impl<'a> Times<'a> {
         self.config.cluster.node_timeout.times(2) + Duration::secs(1)
     }
 
+    /// The longest wait for a pong of a voter: it saves the new epoch, and then its vote.
+    pub(super) fn silence_in_election(self) -> Duration {
+        self.round_trip + self.sync.times(2)
+    }
+
     /// The longest time between two messages of a replication stream.
     pub(super) fn stream_gap(self) -> Duration {
         self.config.repl_ping_replica_period + CRON + self.round_trip + self.sync.times(2)

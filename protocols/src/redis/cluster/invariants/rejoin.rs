@@ -11,6 +11,7 @@ use crate::kit::{liveness, too_slow};
 use crate::redis::cluster::node::{Member, count};
 use crate::redis::invariants::slot;
 use crate::redis::message::Message;
+use crate::redis::roles::servers;
 use crate::redis::state::cluster::SLOTS;
 use crate::redis::{MasterLink, RedisNode};
 
@@ -27,6 +28,8 @@ const SUB_REPLICA: &str = "a replica of a replica changes its master only when a
 pub(super) struct MembersRejoin {
     /// The last part of a replication stream that each node has received.
     streams: Vec<Option<Stream>>,
+    /// The last arrival of a request for a vote.
+    election_at: Option<Instant>,
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -114,7 +117,21 @@ impl Condition for MembersRejoin {
         if let Message::Stream(_) | Message::Backlog(_) = delivery.message {
             let stream = Stream { from: delivery.from, at: delivery.at };
             *slot(&mut self.streams, delivery.to) = Some(stream);
+        } else if let Message::AuthRequest(_) = delivery.message {
+            self.election_at = Some(delivery.at);
         }
+    }
+
+    /// A node answers no ping while it syncs `nodes.conf` (`clusterBeforeSleep`). On a slow disk,
+    /// each election makes nodes suspect each other, and elections for a node that stays down can
+    /// repeat until the end.
+    fn disturbance(&self, recovery: &Recovery<'_, RedisNode>) -> Option<String> {
+        let times = Times::of(recovery);
+        let silence = times.silence_in_election();
+        let is_recent = recovery.at.since(self.election_at?) < silence + times.gossip();
+        let has_loss = servers(recovery.node_list()).any(|id| !recovery.is_up(id));
+        let timeout = recovery.config().cluster.node_timeout;
+        too_slow("saving a vote", silence, timeout).filter(|_| is_recent && has_loss)
     }
 
     fn check(

@@ -6,8 +6,10 @@ use sim_engine::{Delivery, Duration, Instant, Invariant, NodeId, Reads, Recovery
 
 use super::Step;
 use super::evidence::header;
+use super::recovery::views;
 use crate::kit::{RecoveryWatch, too_slow};
 use crate::redis::cluster::facts::ClusterFact::{ElectionWon, ReplicaMigration};
+use crate::redis::cluster::node::Member;
 use crate::redis::facts::Fact;
 use crate::redis::invariants::slot;
 use crate::redis::roles::servers;
@@ -29,6 +31,11 @@ pub(super) trait Condition: Debug + Default {
     fn settling_time(recovery: &Recovery<'_, RedisNode>) -> Duration;
 
     fn delivered(&mut self, _delivery: &Delivery<'_, RedisNode>) {}
+
+    /// Returns why the condition can be false for a moment at the end of this recovery.
+    fn disturbance(&self, _recovery: &Recovery<'_, RedisNode>) -> Option<String> {
+        None
+    }
 
     /// Returns how often the condition applied.
     fn check(
@@ -87,7 +94,13 @@ impl<C: Condition> Settled<C> {
     /// stays down. Without such a node, a late change of roles is no excuse.
     fn late_change(&self, recovery: &Recovery<'_, RedisNode>) -> Option<String> {
         servers(recovery.node_list()).find(|id| !recovery.is_up(*id))?;
-        let changed_at = self.changed_at.filter(|at| *at > recovery.window.since)?;
+        // The fact of a change waits until `nodes.conf` is on disk.
+        let is_unsaved = |(id, node): (&NodeId, &&Member)| {
+            node.master() != recovery.durable(*id).nodes.master(*id)
+        };
+        let is_changing = views(recovery).iter().any(is_unsaved);
+        let changed_at = if is_changing { Some(recovery.at) } else { self.changed_at };
+        let changed_at = changed_at.filter(|at| *at > recovery.window.since)?;
         let left = recovery.at.since(changed_at);
         too_slow("the last change of roles", C::settling_time(recovery), left)
     }
@@ -128,7 +141,8 @@ impl<C: Condition> Invariant<RedisNode> for Settled<C> {
         }
         let result = self.condition.check(recovery, &self.epochs);
         if result.is_err() {
-            self.unsettled = self.late_change(recovery);
+            self.unsettled =
+                self.late_change(recovery).or_else(|| self.condition.disturbance(recovery));
         }
         if self.unsettled.is_some() {
             return Ok(());
