@@ -7,7 +7,7 @@ use sim_engine::{
 
 use super::{Table, participant};
 use crate::atomic_commit::CommitNode;
-use crate::atomic_commit::config::Config;
+use crate::atomic_commit::config::{Config, Variant};
 use crate::atomic_commit::facts::{Fact, Source};
 use crate::atomic_commit::participant::Doubt;
 use crate::atomic_commit::roles::CommitRole;
@@ -108,6 +108,10 @@ pub struct Termination {
     long_enough: Duration,
     /// The begin of the last recovery.
     recovered: Instant,
+    /// The longest time from an inquiry to its reply, without faults.
+    reply_time: Duration,
+    /// The transactions that a participant has taken over since that recovery.
+    taken_over: Vec<Txn>,
     suspension: Option<String>,
     exercised: u64,
 }
@@ -116,6 +120,14 @@ impl Termination {
     fn is_up(&self, id: NodeId, now: Instant) -> bool {
         let since = self.up.get(id.index()).copied().flatten();
         since.is_some_and(|since| now - since >= self.long_enough)
+    }
+
+    /// A participant that takes over needs the states of a quorum in one round, and discards late
+    /// replies. If they can take longer than a round, any number of rounds can fail.
+    fn short_rounds(&self, txn: Txn, config: &Config) -> Option<String> {
+        let needs_replies = config.variant == Variant::Quorum && self.taken_over.contains(&txn);
+        too_slow("a reply to an inquiry", self.reply_time, config.collect_timeout)
+            .filter(|_| needs_replies)
     }
 
     fn check(
@@ -166,6 +178,13 @@ impl Invariant<CommitNode> for Termination {
             Moment::Crash => *up = None,
             Moment::Boot | Moment::Step => *up = up.or(Some(look.at)),
         }
+        for (_, fact) in look.facts() {
+            if let Fact::TookOver { txn, .. } = fact
+                && !self.taken_over.contains(txn)
+            {
+                self.taken_over.push(*txn);
+            }
+        }
         let ended = look.facts().filter(|(_, fact)| ends_doubt(fact)).count();
         self.exercised += u64::try_from(ended).unwrap_or(0);
         Ok(())
@@ -174,6 +193,10 @@ impl Invariant<CommitNode> for Termination {
     fn recovery(&mut self, recovery: &Recovery<'_, CommitNode>) -> Result<(), Violation> {
         let (link, disk) = (recovery.usual_link(), recovery.usual_disk());
         self.long_enough = decision_time(recovery.config(), recovery.node_list(), link, disk);
+        self.reply_time = link.delay.longest().times(2) + disk.sync.longest();
+        if self.recovered != recovery.window.since {
+            self.taken_over.clear();
+        }
         self.recovered = recovery.window.since;
         Ok(())
     }
@@ -186,7 +209,8 @@ impl Invariant<CommitNode> for Termination {
                 if let Err(violation) = self.check(end, (id, txn), (&logged.prepared.plan, doubt)) {
                     // Faults of the network can have lasted until the recovery.
                     let time = end.at.since(self.recovered);
-                    self.suspension = too_slow("a decision", self.long_enough, time);
+                    self.suspension = too_slow("a decision", self.long_enough, time)
+                        .or_else(|| self.short_rounds(txn, end.config()));
                     return if self.suspension.is_some() { Ok(()) } else { Err(violation) };
                 }
             }

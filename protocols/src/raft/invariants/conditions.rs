@@ -128,22 +128,29 @@ fn unapplied_configuration(recovery: &Recovery<'_>) -> Option<String> {
     ))
 }
 
-/// etcd ignores a request for a vote with an old term (`raft.Step`). A removed server raises the
-/// terms of the voters that it knows as fast as a candidate that it does not know raises its own.
-/// Applies only if every server that could win is behind in such a race.
+/// etcd ignores a request for a vote with an old term (`raft.Step`). A server with an old
+/// configuration raises the terms of the voters that it knows as fast as a candidate that it does
+/// not know raises its own. Applies only if every server that could win is behind in such a race.
 fn outrun_candidates(recovery: &Recovery<'_>) -> Option<String> {
     if recovery.config().profile != Profile::Etcd || recovery.config().pre_vote {
         return None;
     }
     let rival_of = |candidate: &Server| {
         let is_not_ahead = |voter: &Server| voter.durable.term <= candidate.durable.term;
-        let rival = outsiders(recovery).find(|rival| !rival.members.is_voter(candidate.id));
+        // A leader can still reach a rival that is a member, so that counts only at the end.
+        let members = recovered(recovery).filter(|member| {
+            recovery.phase == Phase::Ends
+                && member.is_promotable()
+                && member.durable.term > candidate.durable.term
+        });
+        let mut rivals = outsiders(recovery).chain(members);
+        let rival = rivals.find(|rival| !rival.members.is_voter(candidate.id));
         rival.filter(|_| !can_win(candidate, recovery, is_not_ahead))
     };
     let eligible = recovered(recovery).filter(|candidate| can_win(candidate, recovery, |_| true));
     let rivals: Vec<&Server> = eligible.map(rival_of).collect::<Option<_>>()?;
     let name = recovery.node_list().name(rivals.first()?.id);
-    Some(format!("{name} is removed and keeps the voters in later terms than their candidates"))
+    Some(format!("{name} has old members and keeps the voters in later terms than candidates"))
 }
 
 fn recovered<'a>(recovery: &Recovery<'a>) -> impl Iterator<Item = &'a Server> {

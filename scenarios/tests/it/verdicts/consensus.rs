@@ -109,7 +109,7 @@ fn backoff_of_votes_suspends_only_what_it_can_explain() {
 #[test]
 fn removed_server_can_keep_the_only_candidate_in_an_old_term() {
     let folder = with_regression("raft-removed-server-outruns-the-candidate");
-    assert_result(&folder, "s.json --format json", 0, "n3 is removed and keeps the voters");
+    assert_result(&folder, "s.json --format json", 0, "n3 has old members and keeps the voters");
 }
 
 #[test]
@@ -170,4 +170,18 @@ fn a_later_accepted_epoch_is_a_known_limit_of_zookeeper() {
     assert_result(&folder, "s.json", 0, "known limit: a server that has accepted a later epoch");
     let words = "s.json --set nodes.1.durable.accepted_epoch=1";
     assert_result(&folder, words, 1, "`servers-rejoin` was not violated");
+}
+
+#[test]
+fn rounds_shorter_than_a_reply_suspend_the_termination_of_three_phase_commit() {
+    let words = "txn3-chaos@combined --randomize --seed 13003873";
+    assert_result(&Folder::new("short-rounds"), words, 0, "a reply to an inquiry");
+}
+
+#[test]
+fn member_with_an_old_configuration_can_outrun_the_candidates_of_etcd() {
+    for seed in [13_000_888, 13_005_654] {
+        let words = format!("raft-chaos-members --randomize --seed {seed}");
+        assert_result(&Folder::new("outrun"), &words, 0, "old members");
+    }
 }
