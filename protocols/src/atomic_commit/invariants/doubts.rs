@@ -1,14 +1,15 @@
 //! Invariants about participants in doubt.
 
 use sim_engine::{
-    DiskSpec, Duration, End, EventId, Instant, Invariant, InvariantInfo, Link, Look, Moment,
-    NodeId, NodeList, Reads, Recovery, Violation,
+    Delivery, DiskSpec, Duration, End, EventId, Instant, Invariant, InvariantInfo, Link, Look,
+    Moment, NodeId, NodeList, Reads, Recovery, Violation,
 };
 
 use super::{Table, participant};
 use crate::atomic_commit::CommitNode;
 use crate::atomic_commit::config::{Config, Variant};
 use crate::atomic_commit::facts::{Fact, Source};
+use crate::atomic_commit::message::Message;
 use crate::atomic_commit::participant::Doubt;
 use crate::atomic_commit::roles::CommitRole;
 use crate::atomic_commit::state::{Log, Plan, Txn};
@@ -110,8 +111,8 @@ pub struct Termination {
     recovered: Instant,
     /// The longest time from an inquiry to its reply, without faults.
     reply_time: Duration,
-    /// The transactions that a participant has taken over since that recovery.
-    taken_over: Vec<Txn>,
+    /// The transactions about which a participant has received a reply since that recovery.
+    answered: Vec<Txn>,
     suspension: Option<String>,
     exercised: u64,
 }
@@ -125,7 +126,7 @@ impl Termination {
     /// A participant that takes over needs the states of a quorum in one round, and discards late
     /// replies. If they can take longer than a round, any number of rounds can fail.
     fn short_rounds(&self, txn: Txn, config: &Config) -> Option<String> {
-        let needs_replies = config.variant == Variant::Quorum && self.taken_over.contains(&txn);
+        let needs_replies = config.variant == Variant::Quorum && self.answered.contains(&txn);
         too_slow("a reply to an inquiry", self.reply_time, config.collect_timeout)
             .filter(|_| needs_replies)
     }
@@ -168,6 +169,19 @@ impl Invariant<CommitNode> for Termination {
         Reads::FACTS.and(Reads::INCARNATIONS)
     }
 
+    fn reads_deliveries(&self) -> bool {
+        true
+    }
+
+    fn delivered(&mut self, delivery: &Delivery<'_, CommitNode>) {
+        if let Message::State { txn, .. } = delivery.message
+            && participant(delivery.memory(delivery.to)).is_some()
+            && !self.answered.contains(txn)
+        {
+            self.answered.push(*txn);
+        }
+    }
+
     fn look(&mut self, look: &Look<'_, CommitNode>) -> Result<(), Violation> {
         if self.up.is_empty() {
             self.up.resize(look.node_list().len(), None);
@@ -177,13 +191,6 @@ impl Invariant<CommitNode> for Termination {
         match look.moment {
             Moment::Crash => *up = None,
             Moment::Boot | Moment::Step => *up = up.or(Some(look.at)),
-        }
-        for (_, fact) in look.facts() {
-            if let Fact::TookOver { txn, .. } = fact
-                && !self.taken_over.contains(txn)
-            {
-                self.taken_over.push(*txn);
-            }
         }
         let ended = look.facts().filter(|(_, fact)| ends_doubt(fact)).count();
         self.exercised += u64::try_from(ended).unwrap_or(0);
@@ -195,7 +202,7 @@ impl Invariant<CommitNode> for Termination {
         self.long_enough = decision_time(recovery.config(), recovery.node_list(), link, disk);
         self.reply_time = link.delay.longest().times(2) + disk.sync.longest();
         if self.recovered != recovery.window.since {
-            self.taken_over.clear();
+            self.answered.clear();
         }
         self.recovered = recovery.window.since;
         Ok(())
