@@ -23,8 +23,7 @@ const COLUMNS: [(Px, [&str; 2]); 4] = [
 const NOTES: [&str; 3] = [
     "Lost: acknowledged, but missing when all keys are read at the end. Stale: a read misses a \
      write that was acknowledged or read before it began.",
-    "Without writes: from an operation that fails or takes at least 100 ms until the next \
-     acknowledged write.",
+    "Without writes: from an operation that fails or stalls until the next acknowledged write.",
     "Time counts from the first fault. Messages are counted before it, with heartbeats and those \
      of clients.",
 ];

@@ -4,6 +4,13 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::is_wide;
 
+/// Texts of a release with their current wording, without full stops. Old files keep working.
+const REWORDED: [[&str; 2]; 1] = [[
+    "Without writes: from an operation that fails or takes at least 100 ms until the next \
+     acknowledged write",
+    "Without writes: from an operation that fails or stalls until the next acknowledged write",
+]];
+
 /// The translations of one file.
 #[derive(Clone, Debug, Default)]
 pub struct Table {
@@ -20,6 +27,8 @@ impl Table {
             return Ok(());
         }
         let english = english.strip_suffix('.').unwrap_or(english);
+        let reworded = REWORDED.iter().find(|[old, _]| *old == english);
+        let english = reworded.map_or(english, |[_, current]| current);
         let translation = translation.strip_suffix(['.', '。']).unwrap_or(translation);
         let (from, to) = (Template::of(english), Template::of(translation));
         let [ours, theirs] = [&from, &to].map(|it| it.names().collect::<BTreeSet<_>>());
@@ -148,5 +157,19 @@ pub(super) fn join(left: &str, right: &str) -> String {
         (true, false) if a.is_alphabetic() && !"“”)]".contains(b) => [before, after].join(" "),
         (false, true) if b.is_alphabetic() && !"“”([".contains(a) => [before, after].join(" "),
         _ => [before, after].concat(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn translation_of_an_old_wording_serves_the_current_one() {
+        let mut table = Table::default();
+        for [old, current] in REWORDED {
+            table.insert(&format!("{old}."), "译文。").unwrap();
+            assert_eq!(table.get(current), Some("译文"));
+        }
     }
 }

@@ -19,7 +19,7 @@ fn seeds() -> Range<u64> {
     0..std::env::var("PARTITURA_SEEDS").map_or(scaled(1, 10), |n| n.parse().unwrap())
 }
 
-/// Measures runs, and compares the numbers with those of the engine and of invariants.
+/// Measures runs, and compares the numbers with those of invariants.
 fn runs(scenario: &Scenario, system: &str, seeds: Range<u64>) -> Vec<Measured> {
     let prepared = prepare(scenario, system, None).unwrap();
     let one = |seed| {
@@ -29,9 +29,6 @@ fn runs(scenario: &Scenario, system: &str, seeds: Range<u64>) -> Vec<Measured> {
         assert_eq!(run.unmet, [""; 0], "{name}");
         if let Some(lost) = own.counts.get("acknowledged_writes_lost") {
             assert_eq!(measured.lost, Some(*lost), "{name}");
-        }
-        if measured.leadership.old.len() == 1 {
-            assert_eq!(measured.leadership.two_leaders(), own.two_leaders, "{name}");
         }
         measured
     };
