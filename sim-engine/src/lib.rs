@@ -66,7 +66,7 @@ pub use protocol::node::{
 pub use protocol::{
     EdgeBy, Exemption, InvariantInfo, InvariantKind, MutantClass, MutantInfo, Protocol, Recorded,
     RecordedEdge, RecordedNode, RecordedOption, Replay, SURVIVED, Scale, Setting, SetupError,
-    SetupPart, embedding as embed,
+    SetupPart, Spelling, Spellings, Unit, embedding as embed,
 };
 pub use rate::PerMillion;
 pub use rng::{Rng, RngPurpose};

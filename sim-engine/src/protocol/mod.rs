@@ -5,9 +5,11 @@ pub(crate) mod invariants;
 pub(crate) mod node;
 mod random;
 mod recorded;
+mod spelling;
 
 pub use random::{Exemption, SURVIVED, Setting};
 pub use recorded::{EdgeBy, Recorded, RecordedEdge, RecordedNode, RecordedOption, Replay, Scale};
+pub use spelling::{Spelling, Spellings, Unit};
 
 use crate::conditions::{DiskSpec, Link};
 use crate::id::NodeId;
@@ -48,6 +50,14 @@ pub trait Protocol {
     /// Commands of administrators for random runs, written as in scenario files. `{server}` stands
     /// for the name of a random server.
     const COMMANDS: &'static [&'static str] = &[];
+    /// Lists of actions, written as in scenario files, of which a few random runs get one.
+    /// `{target}` and `{server}` stand for the names of two random servers.
+    const INCIDENTS: &'static [&'static str] = &[];
+    /// The options of the real system.
+    const SPELLINGS: Spellings = Spellings::NONE;
+    /// Whether nodes remember the [addresses](NodeList::address) of others, so that a restart with
+    /// a new one has an effect.
+    const KEEPS_ADDRESSES: bool = false;
     /// The kinds of random faults that it is meant to survive.
     const SURVIVES: &'static [&'static str] = SURVIVED;
 

@@ -34,6 +34,8 @@ pub(crate) struct Disk<N: Node> {
     waiting: VecDeque<Waiting<N>>,
     /// The number of writes so far.
     written: u64,
+    /// The newest write that needs a sync although nothing waits for it.
+    requested: u64,
     /// The number of durable writes.
     on_platter: u64,
     /// The newest write that the running sync covers.
@@ -73,6 +75,7 @@ impl<N: Node> Disk<N> {
             synced,
             unsynced: VecDeque::new(),
             written: 0,
+            requested: 0,
             reported: 0,
             on_platter: 0,
             barrier: 0,
@@ -125,7 +128,7 @@ impl<N: Node> Disk<N> {
         });
     }
 
-    /// Adds a write. A forced one requires a sync.
+    /// Adds a write. A forced one requires a sync, and so does one with a ticket.
     pub(crate) fn write(
         &mut self,
         delta: <N::Durable as Durable>::Delta,
@@ -134,10 +137,11 @@ impl<N: Node> Disk<N> {
     ) -> AfterWrite {
         self.written += 1;
         self.unsynced.push_back(Write { delta, ticket });
-        if force == Force::Lazy {
-            return AfterWrite::Nothing;
+        match (force, ticket) {
+            (Force::Lazy, None) => return AfterWrite::Nothing,
+            (Force::Lazy, Some(_)) => self.requested = self.written,
+            (Force::Sync, _) => self.barrier = self.written,
         }
-        self.barrier = self.written;
         self.start_sync()
     }
 
@@ -149,7 +153,7 @@ impl<N: Node> Disk<N> {
     }
 
     fn start_sync(&mut self) -> AfterWrite {
-        if self.syncing.is_some() || self.barrier <= self.reported {
+        if self.syncing.is_some() || self.barrier.max(self.requested) <= self.reported {
             return AfterWrite::Nothing;
         }
         self.syncing = Some(self.written);
@@ -205,6 +209,7 @@ impl<N: Node> Disk<N> {
     pub(crate) fn exit(&mut self) {
         self.waiting.clear();
         self.syncing = None;
+        self.requested = 0;
         self.barrier = self.reported;
         (self.refuses, self.discards) = (false, false);
         for write in &mut self.unsynced {
@@ -258,6 +263,7 @@ impl<N: Node> Disk<N> {
         }
         self.waiting.iter_mut().for_each(|waiting| waiting.barrier = self.reported);
         self.syncing = None;
+        self.requested = 0;
         self.refuses = true;
         (self.written, self.barrier) = (self.reported, self.reported);
         lost

@@ -180,6 +180,16 @@ impl<N: Node> Simulation<N> {
         true
     }
 
+    /// Gives new addresses to the crashed ones of these nodes.
+    pub(super) fn change_addresses(&mut self, nodes: &[crate::Selector]) {
+        for id in nodes.iter().flat_map(|nodes| self.find(nodes, &[])).collect::<Vec<_>>() {
+            let host = &self.hosts[id.index()];
+            if host.has_started && !host.is_up() {
+                *self.node_list.addresses.entry(id).or_default() += 1;
+            }
+        }
+    }
+
     /// Restarts a crashed node. Returns false if it is up or was never started.
     pub(super) fn restart(&mut self, id: NodeId, cause: EventId) -> bool {
         let host = &self.hosts[id.index()];

@@ -215,6 +215,11 @@ impl<N: Node> Simulation<N> {
             did: step.action.kind().to_owned(),
             meant: simulation.meant(&step.action),
         });
+        if let Action::Fault(Fault::Restart(restart)) = &step.action
+            && self.node_list.moving_steps.contains(&step_index)
+        {
+            self.change_addresses(&restart.nodes);
+        }
         let changed = self.apply_action(&step.action, event);
         if (changed == 0 || no_node_is_bound)
             && !step.may_miss

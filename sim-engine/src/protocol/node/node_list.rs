@@ -35,6 +35,12 @@ pub struct NodeList<R> {
     pub(crate) declared: Declared,
     /// In the list of a trace that a run has recorded. It is here for the same reason.
     pub(crate) notes: Option<Box<RunNotes>>,
+    /// The indexes of the steps that restart nodes with new addresses. Other crates also build
+    /// steps and faults from their fields.
+    #[doc(hidden)]
+    pub moving_steps: Vec<u32>,
+    /// The addresses that have changed.
+    pub(crate) addresses: BTreeMap<NodeId, u32>,
 }
 
 /// What measurements need to know of a run, whatever events were recorded.
@@ -93,7 +99,19 @@ impl<R> NodeList<R> {
     /// Panics if there are more than 65,535 nodes.
     pub fn new(node_specs: Vec<NodeSpec<R>>) -> Self {
         assert!(u16::try_from(node_specs.len()).is_ok(), "a run has at most 65,535 nodes");
-        Self { node_specs, declared: Declared::new(), notes: None }
+        Self {
+            node_specs,
+            declared: Declared::new(),
+            notes: None,
+            moving_steps: Vec::new(),
+            addresses: BTreeMap::new(),
+        }
+    }
+
+    /// Returns the number of restarts of a node with a new address. The engine delivers by id: a
+    /// protocol that remembers an earlier number must not send to the node.
+    pub fn address(&self, id: NodeId) -> u32 {
+        self.addresses.get(&id).copied().unwrap_or(0)
     }
 
     /// Returns the number of nodes.
