@@ -64,6 +64,7 @@ pub(super) fn action(action: &ActionFile) -> String {
     let kind = action.kind();
     match action {
         ActionFile::Fault(fault) => fault.sentence(),
+        ActionFile::Move(restart) => format!("{} with a new address", restart.fault().sentence()),
         ActionFile::Mark => kind.to_owned(),
         ActionFile::Client { client, operation } => format!("{client}: {operation}"),
         ActionFile::Admin { node, command } => format!("{node}: admin command {command}"),

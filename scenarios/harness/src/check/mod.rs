@@ -4,6 +4,7 @@ mod charts;
 pub(crate) mod nodes;
 mod rules;
 mod set;
+mod spellings;
 mod topology;
 
 pub(crate) use nodes::nodes_path;
@@ -22,6 +23,7 @@ use crate::file::{
 use crate::run::registry::Registry;
 use rules::check;
 use set::{set, set_words_in};
+use spellings::{Repeated, respell};
 
 /// A typed scenario, checked except for the parts that depend on its protocols. [`Registry::load`]
 /// returns one.
@@ -79,7 +81,8 @@ impl Registry {
         text: &str,
         most: usize,
     ) -> Result<Scenario, Problem> {
-        let document = in_current_format(Document::parse_at_most(origin, text, most)?)?;
+        let mut document = in_current_format(Document::parse_at_most(origin, text, most)?)?;
+        respell(self, &mut document, Repeated::IsError)?;
         Scenario::typed(self.clone(), document, None, origin.to_owned())
             .map_err(|problem| or_old_fields(origin, text, problem))
     }
@@ -116,6 +119,7 @@ impl Scenario {
         for (path, value) in &variant.set {
             let source = Path::root().key("variants").index(index).key("set").key(path);
             set(&mut document, path, value, &Editor::Value(source))?;
+            respell(&self.registry, &mut document, Repeated::Wins)?;
         }
         Self::typed(self.registry, document, Some(variant), argument)
     }
@@ -137,6 +141,7 @@ impl Scenario {
                 owners.iter().try_for_each(|owner| set_words_in(&mut document, owner, words))?;
             } else {
                 set_words_in(&mut document, "", words)?;
+                respell(&self.registry, &mut document, Repeated::Wins)?;
             }
         }
         let mut changed = Self::typed(self.registry, document, self.variant, self.argument)?;

@@ -40,7 +40,8 @@ pub use scenario::{
     WorkloadFile,
 };
 pub use step::{
-    ActionFile, ChooseFile, RECOVERY_ACTIONS, ReleaseFile, RepeatFile, StepFile, WhenFile,
+    ActionFile, ChooseFile, RECOVERY_ACTIONS, ReleaseFile, RepeatFile, RestartFile, StepFile,
+    WhenFile,
 };
 pub(crate) use topology::{RoomLinkFile, TopologyFile};
 pub use translations::Lang;

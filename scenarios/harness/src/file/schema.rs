@@ -78,3 +78,12 @@ pub(crate) fn chaos_kinds(_: &mut SchemaGenerator) -> Schema {
     let names = ChaosKind::ALL.map(ChaosKind::name);
     json_schema!({ "type": "array", "items": { "enum": names.to_vec() } })
 }
+
+/// A restart with `new_address`, and with `node` or `nodes`. Others have the schema of the fault.
+pub(super) fn restart(schema: &mut Schema) {
+    let node = schema.pointer("/properties/node").cloned().unwrap_or_default();
+    if let Some(properties) = schema.get_mut("properties") {
+        properties["nodes"] = node;
+    }
+    schema.insert("required".to_owned(), serde_json::json!(["new_address"]));
+}

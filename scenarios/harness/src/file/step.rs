@@ -9,6 +9,7 @@ use serde::de::value::EnumAccessDeserializer;
 use serde::de::{DeserializeSeed, EnumAccess, IntoDeserializer, VariantAccess, Visitor};
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
 use serde_json::Value;
+use sim_engine::faults::{Restart, Selectors};
 use sim_engine::{Duration, Fault, Operation};
 
 use super::bounds::REPEATS_MAX;
@@ -130,6 +131,9 @@ pub enum ActionFile {
     Start {
         node: String,
     },
+    /// Restarts crashed nodes with new addresses. Other nodes have only the old ones.
+    #[serde(rename = "restart")]
+    Move(RestartFile),
     /// Nothing: the step has no `do`.
     #[default]
     #[serde(skip)]
@@ -138,6 +142,32 @@ pub enum ActionFile {
     #[serde(skip)]
     #[schemars(!skip, untagged)]
     Fault(Fault<String>),
+}
+
+/// A restart.
+#[derive(Clone, Debug, Deserialize, JsonSchema, Serialize)]
+#[serde(deny_unknown_fields)]
+#[schemars(inline, transform = super::schema::restart)]
+pub struct RestartFile {
+    #[serde(rename = "node", alias = "nodes", serialize_with = "selectors")]
+    pub nodes: Selectors,
+    #[serde(default)]
+    new_address: bool,
+}
+
+fn selectors<S: Serializer>(nodes: &Selectors, serializer: S) -> Result<S::Ok, S::Error> {
+    nodes.0.serialize(serializer)
+}
+
+impl RestartFile {
+    /// The restart without the change of addresses.
+    pub fn fault(&self) -> Fault<String> {
+        Fault::Restart(Restart { nodes: self.nodes.0.clone() })
+    }
+
+    fn into_action(self) -> ActionFile {
+        if self.new_address { ActionFile::Move(self) } else { ActionFile::Fault(self.fault()) }
+    }
 }
 
 /// The actions that are no faults.
@@ -156,6 +186,9 @@ impl<'de> Deserialize<'de> for ActionFile {
 
             fn visit_enum<A: EnumAccess<'de>>(self, action: A) -> Result<ActionFile, A::Error> {
                 let (word, object) = action.variant::<String>()?;
+                if word == "restart" {
+                    return object.newtype_variant().map(RestartFile::into_action);
+                }
                 let faults = Fault::words();
                 if faults.iter().any(|(fault, _)| *fault == word) {
                     return Fault::read(&word, object).map(ActionFile::Fault);
@@ -247,6 +280,7 @@ impl ActionFile {
             Self::Release(_) => "release",
             Self::Fire { .. } => "fire",
             Self::Start { .. } => "start",
+            Self::Move(_) => "restart",
             Self::Mark => "mark",
         }
     }

@@ -24,6 +24,8 @@ impl Entry {
             settings: P::SETTINGS,
             commands: P::COMMANDS,
             survives: P::SURVIVES,
+            incidents: P::INCIDENTS,
+            spellings: P::SPELLINGS,
             build: build::<P>,
             words: None,
         }

@@ -144,6 +144,12 @@ pub struct Entry {
     pub commands: &'static [&'static str],
     /// The kinds of random faults that it survives.
     pub survives: &'static [&'static str],
+    /// Lists of actions for a few random runs.
+    #[doc(hidden)]
+    pub incidents: &'static [&'static str],
+    /// The options of the real system.
+    #[doc(hidden)]
+    pub spellings: sim_engine::Spellings,
     /// Types and checks a scenario for it.
     #[doc(hidden)]
     pub build: fn(&Draft<'_>) -> Result<Built, Complaint>,

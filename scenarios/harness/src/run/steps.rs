@@ -8,10 +8,11 @@ use sim_engine::{
 
 use super::judge::Line;
 use super::names::{Bound, Names};
+use super::protocol::Draft;
 use super::subjects;
 use super::targets::Targets;
 use crate::document::{Complaint, Path};
-use crate::file::{KnobsFile, RepeatFile, ScenarioFile, SpanFile, StepFile};
+use crate::file::{ActionFile, KnobsFile, RepeatFile, ScenarioFile, SpanFile, StepFile};
 
 /// An administrator's command before it is typed.
 #[derive(Clone, Debug)]
@@ -47,6 +48,28 @@ pub(crate) fn plan_steps(file: &ScenarioFile, system: &str, names: &Names<'_>) -
         planned.lines.push(Line { index, kind, may_miss: step.may_miss });
     }
     Ok(planned)
+}
+
+/// The indexes of the planned steps that restart nodes with new addresses.
+pub(crate) fn moving_steps(
+    draft: &Draft<'_>,
+    lines: &[Line],
+    keeps_addresses: bool,
+) -> Found<Vec<u32>> {
+    let mut moving = Vec::new();
+    for (index, line) in (0..).zip(lines) {
+        if !matches!(draft.file.steps[line.index].action, ActionFile::Move(_)) {
+            continue;
+        }
+        if !keeps_addresses {
+            let path = Path::root().key("steps").index(line.index).key("do").key("restart");
+            let what = format!("the nodes of `{}` find each other by name", draft.entry.name);
+            let hint = "remove `new_address`".to_owned();
+            return Err(Complaint::new(&path.key("new_address"), what).hint(hint));
+        }
+        moving.push(index);
+    }
+    Ok(moving)
 }
 
 fn plan_step(

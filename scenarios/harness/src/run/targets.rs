@@ -90,6 +90,7 @@ impl Targets<'_> {
                 Action::Fire { nodes: self.one(whom, &node)?, timer: timer.clone() }
             }
             ActionFile::Start { node: whom } => Action::Start { nodes: self.one(whom, &node)? },
+            ActionFile::Move(restart) => Action::Fault(self.fault(&restart.fault(), path)?),
             ActionFile::Mark => Action::Mark,
         })
     }

@@ -1,5 +1,6 @@
 //! The generic part. It is small because it is compiled for each protocol.
 
+use serde_json::{Value, json};
 use sim_engine::{
     Action, Chaos, DiskSpec, Durable, Duration, Fault, Instant, Link, Mutant, Node, NodeId,
     NodeList, NodeSpec, Outcome, PlannedOperation, Protocol, Recording, Role, SetupError,
@@ -9,7 +10,7 @@ use sim_engine::{
 use super::incident::Observer;
 use super::names::Names;
 use super::protocol::{Built, Delays, Draft, Drawn, Facts, Fork, Runner, Timetable};
-use super::steps::{AdminFile, Planned, plan_chaos, plan_steps};
+use super::steps::{AdminFile, Planned, moving_steps, plan_chaos, plan_steps};
 use super::workload::Workloads;
 use crate::check::{NodeFile, nodes_path};
 use crate::document::{Complaint, Path, suggest, typed};
@@ -37,7 +38,7 @@ pub fn build_with<P: Protocol + 'static>(
     let config: <P::Node as Node>::Config = typed(&file.systems[draft.system].config, &at)?;
     let config = P::configure(config);
     P::check(&config).map_err(|what| Complaint::new(&at, what))?;
-    let node_list = node_list::<P>(&draft.node_specs)?;
+    let mut node_list = node_list::<P>(&draft.node_specs)?;
     let serves = |operation: &_| P::Node::command_for(operation).is_some();
     let durables = durables::<P>(&draft.node_specs, &node_list)?;
     P::check_nodes(&node_list, &durables)
@@ -47,6 +48,7 @@ pub fn build_with<P: Protocol + 'static>(
     let names = Names::new(draft.entry, node_list.anonymous(), draft.topology, &serves);
     let system = &file.systems[draft.system].name;
     let Planned { steps, lines, subjects } = plan_steps(file, system, &names)?;
+    node_list.moving_steps = moving_steps(draft, &lines, P::KEEPS_ADDRESSES)?;
     let steps = steps.into_iter().map(administered).collect::<Result<_, _>>()?;
     let subtitle = subtitle::<P>(draft, &config, &node_list);
     let faults = file.chaos.iter().flat_map(|chaos| &chaos.kinds).map(String::as_str);
@@ -283,7 +285,7 @@ fn administered<A: serde::de::DeserializeOwned>(
 ) -> Result<Step<A>, Complaint> {
     let action = match step.action {
         Action::Admin { nodes, command: AdminFile { value, path } } => {
-            Action::Admin { nodes, command: typed(&value, &path)? }
+            Action::Admin { nodes, command: command(&value, &path)? }
         }
         Action::Fault(fault) => Action::Fault(fault),
         Action::Client { client, operation } => Action::Client { client, operation },
@@ -302,6 +304,19 @@ fn administered<A: serde::de::DeserializeOwned>(
         repeat: step.repeat,
         say: step.say,
         may_miss: step.may_miss,
+    })
+}
+
+/// A text stands for `{"cli": text}` if the protocol has such commands.
+fn command<A: serde::de::DeserializeOwned>(value: &Value, path: &Path) -> Result<A, Complaint> {
+    typed(value, path).or_else(|complaint| {
+        if !value.is_string() {
+            return Err(complaint);
+        }
+        typed(&json!({ "cli": value }), path).map_err(|of_line| {
+            let has_lines = !of_line.what.starts_with("unknown name `cli`");
+            if has_lines { Complaint { path: path.clone(), ..of_line } } else { complaint }
+        })
     })
 }
 

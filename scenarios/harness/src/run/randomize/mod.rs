@@ -1,6 +1,7 @@
 //! Random settings: each seed draws the configuration, the number of nodes, delays, the workload,
 //! the kinds of faults and the commands of administrators.
 
+mod incidents;
 mod recovery;
 mod steps;
 
@@ -147,6 +148,7 @@ impl Draw<'_> {
                 self.change(format!("{path}.{index}.count"), json!(count));
             }
             if is_server {
+                self.own_setting(group, &format!("{path}.{index}"));
                 let prefix = group["prefix"].as_str().unwrap_or("n");
                 servers.extend((1..=count).map(|n| format!("{prefix}{n}")));
                 let named = group["names"].as_array().into_iter().flatten().chain([&group["name"]]);
@@ -203,6 +205,7 @@ impl Draw<'_> {
         if aims {
             drawn.extend(self.aimed_faults(servers));
         }
+        drawn.extend(self.incident(servers).unwrap_or_default());
         if !drawn.is_empty() {
             let own = self.scenario.value()["steps"].as_array().into_iter().flatten().cloned();
             self.change("steps", own.chain(drawn).collect());

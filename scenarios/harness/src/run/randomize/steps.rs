@@ -26,7 +26,7 @@ fn millis(n: u64) -> String {
     format!("{n}ms")
 }
 
-fn step(at: u64, action: &Value) -> Value {
+pub(super) fn step(at: u64, action: &Value) -> Value {
     json!({ "at": millis(at), "may_miss": true, "do": action })
 }
 
@@ -38,7 +38,7 @@ fn lasting(at: u64, lasts: u64, action: &Value) -> Value {
 
 impl Draw<'_> {
     /// The begin and the end of random faults in milliseconds.
-    fn window(&self) -> (u64, u64) {
+    pub(super) fn window(&self) -> (u64, u64) {
         (self.chaos.from.as_nanos() / 1_000_000, self.chaos.until.as_nanos() / 1_000_000)
     }
 

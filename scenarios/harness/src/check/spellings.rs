@@ -1,0 +1,166 @@
+//! Replaces the options of real systems in a scenario by the settings that they stand for.
+
+use serde_json::{Map, Value, json};
+use sim_engine::{Duration, Spelling, Spellings, Unit};
+
+use crate::document::{Complaint, Document, Path, Problem};
+use crate::run::registry::Registry;
+
+type Object = Map<String, Value>;
+
+/// What happens if an option names a setting that already has a value.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Repeated {
+    /// A file says the same thing twice.
+    IsError,
+    /// The option comes from a later change.
+    Wins,
+}
+
+/// Converts the settings of all systems and nodes.
+pub(super) fn respell(
+    registry: &Registry,
+    document: &mut Document,
+    repeated: Repeated,
+) -> Result<(), Problem> {
+    let systems = document.value["systems"].as_array().map_or(0, Vec::len);
+    for index in 0..systems {
+        let protocol = document.value["systems"][index]["protocol"].as_str();
+        let Some(entry) = protocol.and_then(|name| registry.find(name)) else { continue };
+        if !entry.spellings.options.is_empty() {
+            let speller = Speller { table: &entry.spellings, repeated };
+            let result = speller.system(&mut document.value, index);
+            result.map_err(|complaint| document.problem(complaint))?;
+        }
+    }
+    Ok(())
+}
+
+struct Speller<'t> {
+    table: &'t Spellings,
+    repeated: Repeated,
+}
+
+/// An option that was taken out of its object.
+struct Written {
+    spelling: &'static Spelling,
+    value: Value,
+    path: Path,
+}
+
+impl Speller<'_> {
+    fn system(&self, scenario: &mut Value, index: usize) -> Result<(), Complaint> {
+        let path = Path::root().key("systems").index(index);
+        let system = &mut scenario["systems"][index];
+        if let Some(Value::Object(config)) = system.get_mut("config") {
+            self.config(config, Vec::new(), &path.key("config"))?;
+        }
+        let Some(role_fields) = self.table.role_fields else { return Ok(()) };
+        let (nodes, path) = if system["nodes"].is_array() {
+            (system.get_mut("nodes"), path.key("nodes"))
+        } else {
+            (scenario.get_mut("nodes"), Path::root().key("nodes"))
+        };
+        for (index, group) in nodes.and_then(Value::as_array_mut).into_iter().flatten().enumerate()
+        {
+            let roles = group.get_mut("role").and_then(Value::as_object_mut).into_iter().flatten();
+            for (kind, role) in roles.filter(|(kind, _)| *kind != "client") {
+                if let Value::Object(role) = role {
+                    self.role(role, role_fields, &path.index(index).key("role").key(kind))?;
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// Moves the settings among the fields of a role to its `config`.
+    fn role(&self, role: &mut Object, fields: &[&str], path: &Path) -> Result<(), Complaint> {
+        let stays = |key: &str, spelling: &Spelling, value: &Value| {
+            fields.contains(&key) && is_ours(key, spelling, value)
+        };
+        let written = self.take(role, path, &stays)?;
+        if !written.is_empty() {
+            role.entry("config").or_insert_with(|| json!({}));
+        }
+        match role.get_mut("config") {
+            Some(Value::Object(config)) => self.config(config, written, &path.key("config")),
+            _ => Ok(()),
+        }
+    }
+
+    fn config(
+        &self,
+        config: &mut Object,
+        mut written: Vec<Written>,
+        path: &Path,
+    ) -> Result<(), Complaint> {
+        let stays = |key: &str, spelling: &Spelling, value: &Value| {
+            key == spelling.setting && is_ours(key, spelling, value)
+        };
+        written.extend(self.take(config, path, &stays)?);
+        for (name, group) in config.iter_mut() {
+            let is_member = |spelling: &Spelling| {
+                spelling.setting.split_once('.').is_some_and(|(group, _)| group == name)
+            };
+            if let Value::Object(group) = group
+                && self.table.options.iter().any(is_member)
+            {
+                let stays = |key: &str, spelling: &Spelling, value: &Value| {
+                    is_member(spelling) && is_ours(key, spelling, value)
+                };
+                written.extend(self.take(group, &path.key(name), &stays)?);
+            }
+        }
+        written.iter().try_for_each(|option| self.assign(option, config))
+    }
+
+    /// Removes the options from an object.
+    fn take(
+        &self,
+        object: &mut Object,
+        path: &Path,
+        stays: &dyn Fn(&str, &Spelling, &Value) -> bool,
+    ) -> Result<Vec<Written>, Complaint> {
+        if let Some(key) = object.keys().find(|key| self.table.leaves_out(key)) {
+            let what = format!("`{key}` is an option of {} that is not modeled", self.table.system);
+            let hint = "remove it; the results will not show its effects".to_owned();
+            return Err(Complaint::new(&path.key(key), what).hint(hint));
+        }
+        let mut written = Vec::new();
+        object.retain(|key, value| {
+            let found = self.table.find(key).filter(|spelling| !stays(key, spelling, value));
+            if let Some(spelling) = found {
+                written.push(Written { spelling, value: value.take(), path: path.key(key) });
+            }
+            found.is_none()
+        });
+        Ok(written)
+    }
+
+    fn assign(&self, option: &Written, config: &mut Object) -> Result<(), Complaint> {
+        let Written { spelling, value, path } = option;
+        let before = Value::Object(config.clone());
+        let settings = spelling.assign(value, config).map_err(|expected| {
+            Complaint::new(path, format!("expected {expected}; found `{value}`"))
+        })?;
+        let has_value = |setting: &&&str| {
+            setting.split('.').try_fold(&before, |group, key| group.get(key)).is_some()
+        };
+        match settings.iter().find(has_value).filter(|_| self.repeated == Repeated::IsError) {
+            Some(setting) => Err(Complaint::new(path, format!("this sets `{setting}` again"))
+                .hint("keep one of the two spellings".to_owned())),
+            None => Ok(()),
+        }
+    }
+}
+
+/// Returns `true` if a field has the name and the form of a setting.
+fn is_ours(key: &str, spelling: &Spelling, value: &Value) -> bool {
+    key == spelling.field()
+        && match (value, spelling.unit) {
+            (Value::Number(_), unit) => matches!(unit, Unit::Number | Unit::Bytes),
+            (Value::String(text), Unit::Word) => *text == text.to_ascii_lowercase(),
+            (Value::String(text), _) => text.parse::<Duration>().is_ok(),
+            _ => true,
+        }
+}

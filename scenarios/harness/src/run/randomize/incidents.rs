@@ -1,0 +1,38 @@
+//! What happens in few seeds, because liveness can rarely be judged after it or most systems do
+//! without it: an incident at one server, and a setting of one group of nodes.
+
+use serde_json::{Value, json};
+
+use super::Draw;
+
+/// The share of seeds with an incident, and of those with a setting of some nodes.
+const PERCENT: u32 = 15;
+/// The time between the actions of an incident, in milliseconds.
+const PAUSE: u64 = 50;
+
+impl Draw<'_> {
+    /// The steps of an incident of the protocol, if the seed has one.
+    pub(super) fn incident(&mut self, servers: &[String]) -> Option<Vec<Value>> {
+        if self.entry.incidents.is_empty() || !self.is(PERCENT) {
+            return None;
+        }
+        let text = self.pick(self.entry.incidents)?.replace("{target}", self.pick(servers)?);
+        let text = text.replace("{server}", self.pick(servers)?);
+        let actions: Vec<Value> = serde_json::from_str(&text).ok()?;
+        let (from, until) = self.window();
+        let begin = self.rng.between(from, from.midpoint(until));
+        let times = (0..).map(|n| begin + n * PAUSE);
+        Some(times.zip(&actions).map(|(at, action)| super::steps::step(at, action)).collect())
+    }
+
+    /// Gives a group of nodes another value of one setting, if the protocol allows that.
+    pub(super) fn own_setting(&mut self, group: &Value, path: &str) -> Option<()> {
+        self.entry.spellings.role_fields?;
+        let kind = group["role"].as_object()?.keys().next().filter(|_| self.is(PERCENT))?;
+        let setting = self.pick(self.entry.settings)?;
+        let text = self.pick(setting.values)?;
+        let value = serde_json::from_str(text).unwrap_or_else(|_| json!(text));
+        self.change(format!("{path}.role.{kind}.config.{}", setting.name), value);
+        Some(())
+    }
+}
