@@ -3,12 +3,14 @@
 use std::fmt;
 
 use schemars::JsonSchema;
-use serde::Deserialize;
+use serde::de::value::MapAccessDeserializer;
+use serde::de::{self, MapAccess, Visitor};
+use serde::{Deserialize, Deserializer};
 
 /// An administrator's command in a scenario file: `{"transfer": {"to": "n2"}}`. Only the leader
 /// accepts them, except `snapshot`.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Deserialize, JsonSchema)]
-#[serde(rename_all = "kebab-case", deny_unknown_fields)]
+#[serde(remote = "Self", rename_all = "kebab-case", deny_unknown_fields)]
 #[expect(missing_docs, reason = "the sentence of a variant says what its fields are")]
 pub enum Admin {
     /// Transfer leadership (dissertation 3.10).
@@ -39,6 +41,61 @@ pub enum Admin {
     Leave {},
     /// Take a snapshot and compact the log.
     Snapshot {},
+}
+
+/// Reads the name of a command with its fields, or a text that a story prints.
+impl<'de> Deserialize<'de> for Admin {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        struct TextOrObject;
+        impl<'de> Visitor<'de> for TextOrObject {
+            type Value = Admin;
+
+            fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+                f.write_str("a command such as `transfer to n2`")
+            }
+
+            fn visit_str<E: de::Error>(self, text: &str) -> Result<Admin, E> {
+                let what = || format!("unsupported command `{text}`; supported: {SUPPORTED}");
+                Admin::parse(text).ok_or_else(|| E::custom(what()))
+            }
+
+            fn visit_map<A: MapAccess<'de>>(self, object: A) -> Result<Admin, A::Error> {
+                // The derived function: `remote = "Self"` makes it an inherent one.
+                Admin::deserialize(MapAccessDeserializer::new(object))
+            }
+        }
+        deserializer.deserialize_any(TextOrObject)
+    }
+}
+
+const SUPPORTED: &str = "transfer to NODE, add NODE, add learner NODE, promote NODE, demote NODE, \
+                         remove NODE, change +NODE ~NODE -NODE, leave joint, snapshot";
+
+impl Admin {
+    fn parse(text: &str) -> Option<Self> {
+        let words: Vec<&str> = text.split_whitespace().collect();
+        let server = (*words.last()?).to_owned();
+        let signed = |sign| {
+            words.iter().filter_map(|word| word.strip_prefix(sign)).map(str::to_owned).collect()
+        };
+        Some(match words[..] {
+            ["transfer", "to", _] => Self::Transfer { to: server },
+            ["add", _] => Self::AddVoter { server },
+            ["add", "learner", _] => Self::AddLearner { server },
+            ["promote", _] => Self::Promote { server },
+            ["demote", _] => Self::Demote { server },
+            ["remove", _] => Self::Remove { server },
+            ["change", ref names @ ..]
+                if names.iter().all(|name| name.starts_with(['+', '~', '-'])) =>
+            {
+                let [add, learn, remove] = ['+', '~', '-'].map(signed);
+                Self::Join { add, learn, remove, leave_by_hand: false }
+            }
+            ["leave", "joint"] => Self::Leave {},
+            ["snapshot"] => Self::Snapshot {},
+            _ => return None,
+        })
+    }
 }
 
 impl sim_engine::Admin for Admin {}

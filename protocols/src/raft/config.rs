@@ -50,6 +50,11 @@ struct Written {
     compact_after: Option<u64>,
     compact_keeps: Option<u64>,
     snapshot_chunk: Option<u32>,
+    /// Behave as the etcd server, not only as its Raft library: a leader waits for its disk, a
+    /// member with a lost log halts, and members change one at a time. Default: on in `etcd`.
+    etcd_server: Option<bool>,
+    /// The etcd server refuses changes of the members that endanger the quorum. Default: on.
+    strict_reconfig_check: Option<bool>,
     client_retry: Option<Duration>,
     client_give_up: Option<Duration>,
 }
@@ -59,7 +64,8 @@ struct Written {
 #[serde(deny_unknown_fields)]
 struct Range {
     min: Duration,
-    max: Duration,
+    /// Default: twice `min`, less one tick, as in etcd.
+    max: Option<Duration>,
 }
 
 /// The settings of a Raft system.
@@ -72,6 +78,7 @@ struct Range {
 /// ```
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 #[serde(from = "Written")]
+#[expect(clippy::struct_excessive_bools, reason = "independent settings")]
 pub struct RaftConfig {
     /// The profile that provides the defaults.
     pub profile: Profile,
@@ -102,6 +109,10 @@ pub struct RaftConfig {
     pub compact_keeps: u64,
     /// Maximum number of records in an InstallSnapshot.
     pub snapshot_chunk: u32,
+    /// Behave as the etcd server, not only as its Raft library. Only in the profile `etcd`.
+    pub etcd_server: bool,
+    /// The etcd server refuses changes of the members that endanger the quorum.
+    pub strict_reconfig_check: bool,
     /// Time until a client retries at the next server.
     pub client_retry: Duration,
     /// Time until a client gives up. The outcome of the operation is then unknown.
@@ -124,12 +135,17 @@ impl From<Written> for RaftConfig {
             Profile::Paper => Self::paper(),
             Profile::Etcd => Self::etcd(),
         };
+        let tick = written.tick.unwrap_or(base.tick);
+        let span = |Range { min, max }| {
+            let twice = Duration::nanos(min.times(2).as_nanos().saturating_sub(tick.as_nanos()));
+            Span { min, max: max.unwrap_or(twice.max(min)) }
+        };
         Self {
             profile: base.profile,
-            election_timeout: written
-                .election_timeout
-                .map_or(base.election_timeout, |range| Span { min: range.min, max: range.max }),
-            tick: written.tick.unwrap_or(base.tick),
+            election_timeout: written.election_timeout.map_or(base.election_timeout, span),
+            tick,
+            etcd_server: base.etcd_server && written.etcd_server != Some(false),
+            strict_reconfig_check: written.strict_reconfig_check != Some(false),
             heartbeat_interval: written.heartbeat_interval.unwrap_or(base.heartbeat_interval),
             pre_vote: written.pre_vote.unwrap_or(base.pre_vote),
             check_quorum: written.check_quorum.unwrap_or(base.check_quorum),
@@ -171,6 +187,8 @@ impl RaftConfig {
             compact_after: 0,
             compact_keeps: 0,
             snapshot_chunk: 64,
+            etcd_server: false,
+            strict_reconfig_check: true,
             client_retry: Duration::millis(100),
             client_give_up: Duration::secs(1),
         }
@@ -192,6 +210,8 @@ impl RaftConfig {
             compact_after: 100_000,
             compact_keeps: 5_000,
             snapshot_chunk: 64,
+            etcd_server: true,
+            strict_reconfig_check: true,
             client_retry: Duration::millis(500),
             client_give_up: Duration::secs(5),
         }

@@ -42,7 +42,7 @@
 //! [profile](Profile) a configuration takes effect when it is appended, and heartbeats are empty
 //! AppendEntries. In etcd's profile it takes effect when it is applied, heartbeats are separate
 //! messages without a log index, timeouts are whole ticks (`ticks`), and the facts are those that
-//! etcd logs (`etcd`).
+//! etcd logs (`etcd`). It also has the rules of the etcd server (`health`).
 //!
 //! # What is left out
 //!
@@ -63,6 +63,7 @@ mod recorded;
 mod roles;
 mod script;
 mod server;
+mod spellings;
 pub(crate) mod state;
 mod topics;
 
@@ -175,6 +176,7 @@ impl Protocol for Raft {
     const RECORDED: &'static [sim_engine::Recorded] = &[recorded::ETCD];
     const SETTINGS: &'static [Setting] = random::SETTINGS;
     const COMMANDS: &'static [&'static str] = random::COMMANDS;
+    const SPELLINGS: sim_engine::Spellings = spellings::ETCD;
 
     fn invariants() -> Vec<Box<dyn Invariant<RaftNode>>> {
         invariants::all()

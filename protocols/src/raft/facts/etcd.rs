@@ -23,4 +23,11 @@ pub enum EtcdFact {
     /// The server ignored a message with a lower term.
     #[fact(name = "message-lower-term")]
     LowerTerm { message: &'static str, from: NodeId, term: u64, own_term: u64 },
+    /// The server panics, because it has lost entries that it had acknowledged.
+    #[fact(weight = 95)]
+    #[fact(
+        caption = "{node} is told to commit index {commit}, but its log ends at {last}. It has \
+                      lost entries and halts."
+    )]
+    LogLost { commit: u64, last: u64 },
 }

@@ -28,8 +28,8 @@ pub(super) struct IsolatedLeaderStepsDown {
 struct LedTerm {
     term: u64,
     members: Arc<Membership>,
-    /// The begin of the term, of the configuration, or of the time after a leadership transfer.
-    /// New members count as active, and a transfer postpones the check (etcd).
+    /// The begin of the term, of the configuration, or of the time after a leadership transfer or
+    /// a stalled disk. New members count as active, and the other two postpone the check (etcd).
     since: Instant,
     /// The last reply of each server.
     replies: Vec<Instant>,
@@ -63,6 +63,7 @@ impl IsolatedLeaderStepsDown {
         if leader.is_transferring() {
             led.since = now;
         }
+        led.since = led.since.max(leader.missed_tick_at().unwrap_or(led.since));
         let limit = look.config().election_timeout.min.times(TIMEOUTS);
         if now.since(led.since) < limit {
             return Ok(());

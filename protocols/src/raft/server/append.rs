@@ -4,7 +4,7 @@ use sim_engine::NodeId;
 
 use super::{Cx, Out, Role, Server};
 use crate::raft::config::Profile;
-use crate::raft::facts::Fact;
+use crate::raft::facts::{EtcdFact, Fact};
 use crate::raft::message::{
     AppendReply, AppendRequest, AppendResult, Heartbeat, HeartbeatReply, Message,
 };
@@ -53,6 +53,9 @@ impl Server {
         }
         let fits = log.matches(append.prev_index, append.prev_term)
             || cx.mutant(NO_PREV_CHECK) && append.prev_index <= log.last_index();
+        if !fits && self.connections.awaits_heartbeat {
+            return;
+        }
         if !fits {
             return self.reject(from, &append, out);
         }
@@ -94,7 +97,14 @@ impl Server {
         }
         if !is_stale {
             self.accept_leader(cx, from, heartbeat.term, out);
-            self.raise_commit(cx, heartbeat.commit.min(self.durable.log.last_index()), out);
+            self.connections.awaits_heartbeat = false;
+            let last = self.durable.log.last_index();
+            if heartbeat.commit > last && cx.config().etcd_server {
+                // The leader announces only entries that this server has acknowledged.
+                out.emit_now(Fact::Etcd(EtcdFact::LogLost { commit: heartbeat.commit, last }));
+                return out.halt();
+            }
+            self.raise_commit(cx, heartbeat.commit.min(last), out);
             self.apply_committed(cx, out);
         }
         // The reply informs a deposed leader of the current term.

@@ -319,6 +319,7 @@ impl Server {
         });
         let last = self.durable.log.last_index();
         self.role = Role::Leader(Leadership::new(self.id, &self.members, last));
+        self.connections.led_since = cx.monotonic();
         out.emit(Fact::BecameLeader { term, votes });
         self.set_leader(cx, Some(self.id), out);
         if ticks::are_counted(cx) {

@@ -151,6 +151,7 @@ impl Leader<'_> {
         progress.state = ProgressState::Snapshot { index, offset };
         progress.inflight.clear();
         let chunk = snapshot.chunk(self.durable.term, offset, cx.config().snapshot_chunk);
-        out.send_now(progress.peer, Message::InstallSnapshot(Box::new(chunk)));
+        let peer = progress.peer;
+        self.state.send(peer, Message::InstallSnapshot(Box::new(chunk)), out);
     }
 }

@@ -6,6 +6,7 @@ mod append;
 mod details;
 mod election;
 mod etcd;
+mod health;
 mod install;
 mod leader;
 mod progress;
@@ -79,6 +80,8 @@ pub struct Server {
     pub(super) client_reads: ClientReads,
     /// The received part of a snapshot.
     pub(super) incoming: Option<Incoming>,
+    /// Only the etcd server keeps them up to date.
+    pub(super) connections: health::Connections,
 }
 
 /// The role of a server in its current term.
@@ -130,6 +133,7 @@ impl Server {
             queued: Vec::new(),
             client_reads: ClientReads::default(),
             incoming: None,
+            connections: health::Connections::new(cx),
         };
         if let Some(snapshot) = &durable.snapshot {
             server.applied = snapshot.last.index;
@@ -143,6 +147,12 @@ impl Server {
     /// Handles one event.
     pub(super) fn step(&mut self, cx: &mut Cx<'_>, event: Event<RaftNode>, out: &mut Out) {
         let leader = self.leader;
+        if cx.config().etcd_server {
+            self.note_disk(cx, matches!(event, Event::Synced(_)));
+            if let (Event::Message { from, .. }, Role::Leader(_)) = (&event, &self.role) {
+                self.connections.note(cx, *from);
+            }
+        }
         match event {
             Event::Started => self.on_started(cx, out),
             Event::Message { from, message } => self.on_message(cx, from, message, out),
@@ -355,7 +365,12 @@ impl Server {
                 // The reply depends on entries already synced on a majority, not on pending local
                 // writes.
                 let reply = Message::ClientReply { seq: request_id.seq, answer: answer.clone() };
-                out.send_now(request_id.client, reply);
+                match &self.role {
+                    Role::Leader(leadership) => leadership.send(request_id.client, reply, out),
+                    Role::Follower | Role::PreCandidate(_) | Role::Candidate(_) => {
+                        out.send_now(request_id.client, reply);
+                    }
+                }
             }
         }
         self.answer_confirmed_reads(out);

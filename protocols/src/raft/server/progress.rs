@@ -28,6 +28,11 @@ pub struct Leadership {
     /// time, and its receiver can win an election during the lease. The lease is therefore invalid
     /// from then on.
     pub(super) has_sent_timeout_now: bool,
+    /// Whether the etcd server waits for a write of an earlier step, and the last time it did not.
+    pub(super) is_saving: bool,
+    pub(super) idle_at: sim_engine::Instant,
+    /// The last tick that the leader has missed because it waited for its disk.
+    pub(super) missed_tick_at: Option<sim_engine::Instant>,
 }
 
 /// The replication progress of a peer.
@@ -76,6 +81,9 @@ impl Leadership {
             reads: ReadQueue::default(),
             transfer: None,
             has_sent_timeout_now: false,
+            is_saving: false,
+            idle_at: sim_engine::Instant::ZERO,
+            missed_tick_at: None,
         };
         leadership.set_members(me, members, last_index);
         leadership.progress.iter_mut().for_each(|progress| progress.is_active = false);

@@ -81,6 +81,11 @@ impl Configs {
         Some((behind.next()?, behind.next()?))
     }
 
+    /// Returns true for a member of the initial configuration.
+    pub(super) fn is_initial(&self, member: NodeId) -> bool {
+        self.initial.all_nodes().contains(&member)
+    }
+
     /// Returns true if the initial configuration was replaced.
     pub(in crate::raft) fn has_changed(&self) -> bool {
         !self.later.is_empty() || self.first.1 != self.initial
@@ -154,6 +159,9 @@ impl Server {
         admin: &Admin,
         out: &mut Out,
     ) -> Result<(), &'static str> {
+        if cx.config().etcd_server && matches!(self.role, Role::Leader(_)) {
+            self.check_change(cx, admin)?;
+        }
         let find = |name: &str| {
             let id = cx
                 .node_list()

@@ -233,7 +233,8 @@ impl Leader<'_> {
         let (term, commit) = (self.durable.term, self.commit);
         let append = AppendRequest { term, prev_index, prev_term, entries, commit, context: read };
         // The leader counts its own copy only after the sync, so it can send before.
-        out.send_now(progress.peer, Message::AppendEntries(append));
+        let peer = progress.peer;
+        self.state.send(peer, Message::AppendEntries(append), out);
     }
 
     /// Sends a heartbeat to all peers, or repeats an unanswered part of a snapshot.
@@ -263,7 +264,7 @@ impl Leader<'_> {
             commit: self.commit.min(known),
             context: self.state.reads.context(),
         };
-        out.send_now(progress.peer, Message::Heartbeat(heartbeat));
+        self.state.send(progress.peer, Message::Heartbeat(heartbeat), out);
     }
 
     /// Retries a rejected AppendEntries at the last index where the logs can match. Each round trip
@@ -292,7 +293,7 @@ impl Leader<'_> {
             let Some(prev_term) = self.durable.log.term_at(prev_index) else { continue };
             let entries = Vec::new();
             let append = AppendRequest { term, prev_index, prev_term, entries, commit, context };
-            out.send_now(progress.peer, Message::AppendEntries(append));
+            self.state.send(progress.peer, Message::AppendEntries(append), out);
         }
     }
 }

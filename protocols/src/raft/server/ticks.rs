@@ -36,6 +36,9 @@ impl Server {
 
     pub(super) fn on_tick(&mut self, cx: &mut Cx<'_>, out: &mut Out) {
         out.set_timer(Alarm::Tick, cx.config().tick);
+        if self.misses_tick(cx) {
+            return;
+        }
         self.election_elapsed += 1;
         let is_stuck = matches!(self.role, Role::Candidate(_)) && cx.mutant(CANDIDATE_GIVES_UP);
         if matches!(self.role, Role::Leader(_)) {

@@ -88,7 +88,7 @@ impl Leader<'_> {
         if is_ready {
             self.state.transfer = Some((peer, true));
             self.state.has_sent_timeout_now = true;
-            out.send_now(peer, Message::TimeoutNow { term });
+            self.state.send(peer, Message::TimeoutNow { term }, out);
         }
     }
 }
