@@ -348,7 +348,7 @@ fn told(name: &str) -> Option<(u8, &'static str)> {
         "+slave-reconf-sent" => (60, "{node} connects {of} to the new master."),
         "+fix-slave-config" => (70, "{of} follows another master. {node} connects it to {master}."),
         "-failover-abort-slave-timeout" => {
-            (84, "{of} did not become a master within the failover timeout. {node} gives up.")
+            (84, "The selected replica did not become a master in time. {node} gives up.")
         }
         "master-loading" => (83, "{of} replies LOADING, which {node} counts as a valid reply."),
         _ => return None,
@@ -366,7 +366,7 @@ fn text(text: &str) -> Vec<(&'static str, Detail)> {
 
 /// The command, and the reply as JSON.
 fn reply_details(command: &str, reply: &str) -> Vec<(&'static str, Detail)> {
-    let quote = if reply.parse::<u64>().is_ok() { "" } else { "\"" };
+    let quote = if reply.parse::<u64>().is_ok() || reply.starts_with('[') { "" } else { "\"" };
     text(&format!("{command} => {quote}{reply}{quote}"))
 }
 

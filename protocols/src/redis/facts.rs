@@ -4,6 +4,7 @@ use sim_engine::{Meaning, NodeId, Topics};
 
 pub(super) use super::cluster::ClusterFact;
 use super::events::SentinelEvent;
+use super::process::ProcessFact;
 use super::state::{Position, ReplicationId};
 use crate::kit;
 
@@ -337,6 +338,9 @@ pub enum Fact {
     /// The process ends.
     #[fact(weight = 50, topics = Topics::OTHER)]
     Shutdown,
+    /// A fact about files, and about commands that take time.
+    #[fact(inner)]
+    Process(ProcessFact),
 }
 
 /// The name of a change of the replication ID. Redis logs the reason.

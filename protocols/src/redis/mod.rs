@@ -29,21 +29,16 @@
 //! | handshake, partial synchronization, second replication ID | `master_link`, `psync` |
 //! | snapshots for replicas, with or without a file; buffer limit | `full_sync`, `replicas` |
 //! | backlog with its blocks, time to live | `backlog`, `cron` |
-//! | `REPLICAOF`, `FAILOVER`, `CONFIG REWRITE`, `SHUTDOWN SAVE` | `role_change`, `failover` |
+//! | `REPLICAOF`, `FAILOVER`, `CONFIG REWRITE`, `SHUTDOWN` | `role_change`, `failover`, `shutdown` |
+//! | `save` rules, the append-only file, disk errors | `snapshots`, `append_only` |
+//! | refusals and pauses; commands that block the server | `admission`, `blocking` |
 //! | strings with `NX`, `PX` and expiry, transactions, three scripts, `WAIT` | `commands` |
 //! | `min-replicas-to-write`, `repl-timeout`, acknowledgements | `cron` |
 //!
 //! A random delay of up to 4 ms stands for the other work of a process when it connects again, and
 //! when it saves or loads a snapshot.
 //!
-//! # What is left out
-//!
-//! Several databases, authentication, append-only files, replicas that accept writes, and output
-//! buffers of replicas that have the snapshot: a link buffers without limit. A master deletes
-//! expired keys once a second and on access; Redis samples them ten times a second.
-//!
-//! A server continues after a failed write, but reports no error: `CONFIG REWRITE` replies `OK`,
-//! `stop-writes-on-bgsave-error` is off, and `SHUTDOWN SAVE` exits as with `FORCE`.
+//! `docs/redis.md` lists what is left out.
 
 pub mod admin;
 mod client;
@@ -55,31 +50,37 @@ pub mod invariants;
 mod message;
 pub mod mutants;
 mod nodes;
+mod process;
 mod random;
 mod recorded;
 mod roles;
 mod router;
 pub mod sentinel;
 mod server;
+mod spellings;
 pub mod state;
 
 pub use admin::Admin;
 pub use client::SingleConnection;
 pub use cluster::{Member, RedisCluster};
-pub use config::{RedisConfig, SentinelConfig};
+pub use config::{AppendFsync, Overrides, RedisConfig, SaveRules, SentinelConfig};
 pub use events::SentinelEvent;
 pub use facts::Fact;
 pub use message::Message;
+pub use process::ProcessFact;
 pub use roles::{ClientSettings, Port, RedisRole, SentinelSettings, ServerSettings, Timer, Wait};
 pub use router::Connections;
 pub use sentinel::{RedisSentinel, Sentinel};
 pub use server::{Caller, LinkState, MasterLink, Replica, Server};
+
+use std::sync::Arc;
 
 use sim_engine::{
     ClientCommand, DiskSpec, Duration, Invariant, InvariantInfo, Key, LedShards, Lexicon, Link,
     Meaning, MutantInfo, NodeList, NodeView, Operation, Protocol, Recorded, SetupError, Standing,
 };
 
+use self::config::Extremes;
 use self::state::Disk;
 use crate::kit::{
     self, CAS, ClientOptions, INCREMENT, LOCKS, Only, READ, Service, ServiceNode, WRITE,
@@ -87,6 +88,7 @@ use crate::kit::{
 
 /// A process of Redis.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
+#[expect(clippy::large_enum_variant, reason = "most processes are servers")]
 pub enum Instance {
     /// A server with data.
     Server(Server),
@@ -94,6 +96,17 @@ pub enum Instance {
     Sentinel(Sentinel),
     /// A node of a cluster.
     Member(Box<Member>),
+}
+
+impl Instance {
+    /// The settings of this process; `None` if they are those of the system.
+    const fn own_config(&self) -> Option<&Arc<RedisConfig>> {
+        match self {
+            Self::Server(server) => server.own_config.as_ref(),
+            Self::Sentinel(sentinel) => sentinel.own_config.as_ref(),
+            Self::Member(member) => member.server.own_config.as_ref(),
+        }
+    }
 }
 
 /// A node of a Redis system.
@@ -141,6 +154,10 @@ impl Service for Instance {
     }
 
     fn step(&mut self, cx: &mut Cx<'_>, event: EventOf, out: &mut Out) {
+        let own = self.own_config().cloned();
+        let config = own.as_deref().unwrap_or(cx.config());
+        let node_list = cx.node_list();
+        let cx = &mut cx.nested(config, node_list);
         match self {
             Self::Server(server) => server.step(cx, event, out),
             Self::Sentinel(sentinel) => sentinel.step(cx, event, out),
@@ -207,6 +224,9 @@ impl Protocol for RedisReplication {
     const RECORDED: &'static [Recorded] = &[recorded::REPLICATION];
     const ROLES: &'static [&'static str] = &["master", "replica", "syncing", "loading", "client"];
     const SETTINGS: &'static [sim_engine::Setting] = random::SETTINGS;
+    const INCIDENTS: &'static [&'static str] = random::INCIDENTS;
+    const SPELLINGS: sim_engine::Spellings = spellings::REDIS;
+    const KEEPS_ADDRESSES: bool = true;
 
     fn invariants() -> Vec<Box<dyn Invariant<Self::Node>>> {
         invariants::all()
@@ -220,13 +240,22 @@ impl Protocol for RedisReplication {
         nodes::check(node_list, disks)
     }
 
+    fn check_together(
+        config: &RedisConfig,
+        node_list: &NodeList<RedisRole>,
+        _: &[Disk],
+    ) -> Result<(), SetupError> {
+        nodes::check_settings(config, node_list)
+    }
+
     fn recovery_time(
         config: &RedisConfig,
-        _: &NodeList<RedisRole>,
+        node_list: &NodeList<RedisRole>,
         _: &Link,
         _: DiskSpec,
     ) -> Result<Duration, &'static str> {
-        Ok(invariants::time_to_catch_up(config))
+        let extremes = Extremes::at_start(config, node_list);
+        extremes.flapping().map_or(Ok(invariants::time_to_catch_up(&extremes.longest)), Err)
     }
 
     fn subtitle(config: &RedisConfig) -> Vec<String> {

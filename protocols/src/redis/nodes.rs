@@ -2,6 +2,7 @@
 
 use sim_engine::{NodeId, NodeList, SetupError, SetupPart};
 
+use super::RedisConfig;
 use super::roles::{RedisRole, sentinels, servers};
 use super::state::Disk;
 
@@ -33,6 +34,24 @@ pub(super) fn check(node_list: &NodeList<RedisRole>, disks: &[Disk]) -> Result<(
                 }
             }
         }
+    }
+    Ok(())
+}
+
+/// Checks the settings that single nodes have.
+pub(super) fn check_settings(
+    config: &RedisConfig,
+    node_list: &NodeList<RedisRole>,
+) -> Result<(), SetupError> {
+    for (id, node_spec) in node_list.iter() {
+        let Some(own) = node_spec.role.overrides().filter(|own| !own.0.is_empty()) else {
+            continue;
+        };
+        let fail = |what: String| SetupError::new(SetupPart::Role(id), format!("`config`: {what}"));
+        if let Some(name) = own.foreign(matches!(node_spec.role, RedisRole::Sentinel(_))) {
+            return Err(fail(format!("a {} has no setting `{name}`", node_spec.kind)));
+        }
+        own.apply(config).map_err(fail)?;
     }
     Ok(())
 }

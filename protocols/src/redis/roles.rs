@@ -5,6 +5,7 @@ use serde::Deserialize;
 use sim_engine::{Duration, NodeId, NodeList};
 
 use super::cluster::MemberSettings;
+use super::config::Overrides;
 use crate::kit;
 use crate::kit::{ClientOptions, ClientTimes};
 
@@ -34,6 +35,17 @@ impl sim_engine::Role for RedisRole {
     }
 }
 
+impl RedisRole {
+    /// The settings in which this node differs from the system.
+    pub(super) const fn overrides(&self) -> Option<&Overrides> {
+        match self {
+            Self::Server(settings) => Some(&settings.config),
+            Self::Sentinel(settings) => Some(&settings.config),
+            Self::Client(_) => None,
+        }
+    }
+}
+
 /// The settings of one server.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, default)]
@@ -46,6 +58,8 @@ pub struct ServerSettings {
     pub run_id: Option<u64>,
     /// The settings of a node of Redis Cluster.
     pub cluster: MemberSettings,
+    /// The settings of the system that are different for this server.
+    pub config: Overrides,
 }
 
 impl Default for ServerSettings {
@@ -55,6 +69,7 @@ impl Default for ServerSettings {
             replica_priority: 100,
             run_id: None,
             cluster: MemberSettings::default(),
+            config: Overrides::default(),
         }
     }
 }
@@ -68,6 +83,8 @@ pub struct SentinelSettings {
     pub monitor: Option<String>,
     /// Start without replicas and other Sentinels in `sentinel.conf`, and discover them.
     pub discovers: bool,
+    /// The settings of the system that are different for this Sentinel.
+    pub config: Overrides,
 }
 
 /// The settings of one client.
@@ -168,4 +185,12 @@ pub enum Timer {
     Retry,
     /// A client or a `MIGRATE` gives up.
     GiveUp,
+    /// A command that blocks the server ends.
+    Unblock,
+    /// The server processes an event that has waited for such a command.
+    Inbox,
+    /// `SHUTDOWN` checks whether the replicas have all writes.
+    Shutdown,
+    /// The time limit of `FAILOVER`.
+    Failover,
 }

@@ -1,13 +1,13 @@
 //! The settings of a cluster, and of its nodes.
 
 use schemars::JsonSchema;
-use serde::Deserialize;
+use serde::{Deserialize, Serialize};
 use sim_engine::Duration;
 
 use crate::redis::state::cluster::Slots;
 
 /// The options of `redis.conf` that begin with `cluster-`.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Deserialize, JsonSchema, Serialize)]
 #[serde(deny_unknown_fields, default)]
 #[expect(clippy::struct_excessive_bools, reason = "independent options of Redis")]
 pub struct ClusterConfig {
@@ -30,6 +30,8 @@ pub struct ClusterConfig {
     pub require_full_coverage: bool,
     /// Serve reads while the cluster is down.
     pub allow_reads_when_down: bool,
+    /// Start no election, except by command.
+    pub replica_no_failover: bool,
 }
 
 impl Default for ClusterConfig {
@@ -43,11 +45,19 @@ impl Default for ClusterConfig {
             allow_replica_migration: true,
             require_full_coverage: true,
             allow_reads_when_down: false,
+            replica_no_failover: false,
         }
     }
 }
 
 impl ClusterConfig {
+    pub(in crate::redis) fn check(&self) -> Result<(), String> {
+        if !(Duration::millis(1)..=Duration::secs(3600)).contains(&self.node_timeout) {
+            return Err("`cluster.node_timeout` must be between 1ms and 3600s".to_owned());
+        }
+        Ok(())
+    }
+
     /// The time for which a master refuses commands after it was in a minority.
     pub(super) fn rejoin_delay(&self) -> Duration {
         self.node_timeout.clamp(Duration::millis(500), Duration::secs(5))

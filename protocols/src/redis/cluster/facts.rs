@@ -345,6 +345,18 @@ pub enum ClusterFact {
         caption = "{node} has loaded keys of slot {slot}, which has no owner. It takes the slot."
     )]
     UnassignedSlotTaken { slot: u32 },
+    /// `CLUSTER FORGET` has removed a node.
+    #[fact(weight = 84, topics = FAILURES)]
+    #[fact(caption = "{node} forgets {peer}, and ignores gossip about it for 60 s.")]
+    NodeForgotten { peer: NodeId },
+    /// `CLUSTER RESET` has removed all other nodes.
+    #[fact(weight = 86, topics = FAILURES)]
+    #[fact(caption = "{node} forgets all nodes and slots. The others still know it.")]
+    NodeReset { is_hard: bool },
+    /// A node has another ID than the one in the table.
+    #[fact(weight = 86, topics = Topics::OTHER)]
+    #[fact(caption = "{peer} replies with a new ID. {node} stops pinging the old one: NOADDR.")]
+    NoAddress { peer: NodeId },
 }
 
 impl ClusterFact {

@@ -27,17 +27,20 @@ pub(super) fn initial(cx: &Cx<'_>) -> NodesConf {
     let has_roles = has_slots || servers.iter().any(|(_, it)| it.replica_of.is_some());
     let shards = (servers.len() / (usize::from(cx.config().cluster.replicas) + 1)).max(1);
     let mut conf = NodesConf::new(node_list.len());
+    let mut masters = Vec::new();
+    let mut replicas = Vec::new();
     for (n, (node, settings)) in servers.iter().enumerate() {
         let master = if has_roles {
             settings.replica_of.as_deref().and_then(|name| node_list.find(name))
         } else {
             (n >= shards).then(|| servers[n % shards].0)
         };
+        replicas.extend(master.map(|master| Edit::Role(*node, Some(master))));
+        masters.extend(master.is_none().then_some((node, settings)));
         conf.current_epoch += 1;
-        conf.apply(&Edit::Role(*node, master));
+        conf.apply(&Edit::Role(*node, None));
         conf.apply(&Edit::ConfigEpoch(*node, conf.current_epoch));
     }
-    let masters: Vec<_> = servers.iter().filter(|(id, _)| conf.master(*id).is_none()).collect();
     let first = |n: usize| {
         u16::try_from((n * usize::from(SLOTS) + masters.len() / 2) / masters.len()).unwrap_or(SLOTS)
     };
@@ -47,7 +50,11 @@ pub(super) fn initial(cx: &Cx<'_>) -> NodesConf {
         } else {
             std::iter::once(first(n)..first(n + 1)).collect()
         };
-        conf.apply(&Edit::Assign(slots, Some(*node)));
+        conf.apply(&Edit::Assign(slots, Some(**node)));
+    }
+    // As with `redis-cli --cluster create`, so that a master without a replica gets none later.
+    for role in &replicas {
+        conf.apply(role);
     }
     conf
 }

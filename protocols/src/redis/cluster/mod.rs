@@ -13,11 +13,7 @@
 //! datagrams and repeat pings where Redis would connect again; a gossip section describes
 //! consecutive nodes, and single failure reports are not emitted as facts.
 //!
-//! # Differences from Redis
-//!
-//! There is no `CLUSTER FORGET` or `RESET`, no change of addresses, and no publishing. FAIL flags
-//! do not survive a restart. Timeouts use the monotonic clock. `MIGRATE` blocks commands, but not
-//! the bus. The votes of a won election are discarded; the mutant `reuse-votes` keeps them.
+//! `docs/redis.md` lists the differences from Redis.
 
 mod client;
 mod config;

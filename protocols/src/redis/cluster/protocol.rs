@@ -6,6 +6,7 @@ use sim_engine::{
 };
 
 use super::{invariants, layout, mutants, recorded};
+use crate::redis::config::Extremes;
 use crate::redis::state::Disk;
 use crate::redis::{RedisConfig, RedisNode, RedisReplication, RedisRole, nodes, random};
 
@@ -47,6 +48,9 @@ impl Protocol for RedisCluster {
     const SETTINGS: &'static [Setting] = &SETTINGS;
     const COMMANDS: &'static [&'static str] =
         &[r#"{"cli": "CLUSTER FAILOVER"}"#, r#"{"cli": "CLUSTER FAILOVER FORCE"}"#];
+    const INCIDENTS: &'static [&'static str] = random::CLUSTER_INCIDENTS;
+    const SPELLINGS: sim_engine::Spellings = crate::redis::spellings::REDIS;
+    const KEEPS_ADDRESSES: bool = true;
 
     fn invariants() -> Vec<Box<dyn Invariant<Self::Node>>> {
         invariants::all()
@@ -58,9 +62,7 @@ impl Protocol for RedisCluster {
     }
 
     fn check(config: &RedisConfig) -> Result<(), String> {
-        if !(Duration::millis(1)..=Duration::secs(3600)).contains(&config.cluster.node_timeout) {
-            return Err("`cluster.node_timeout` must be between 1ms and 3600s".to_owned());
-        }
+        config.cluster.check()?;
         config.check()
     }
 
@@ -69,13 +71,21 @@ impl Protocol for RedisCluster {
         nodes::check(node_list, disks)
     }
 
+    fn check_together(
+        config: &RedisConfig,
+        node_list: &NodeList<RedisRole>,
+        _: &[Disk],
+    ) -> Result<(), SetupError> {
+        nodes::check_settings(config, node_list)
+    }
+
     fn recovery_time(
         config: &RedisConfig,
-        _: &NodeList<RedisRole>,
+        node_list: &NodeList<RedisRole>,
         link: &Link,
         disk: DiskSpec,
     ) -> Result<Duration, &'static str> {
-        invariants::recovery_time(config, link, disk)
+        invariants::recovery_time(&Extremes::at_start(config, node_list), link, disk)
     }
 
     fn subtitle(config: &RedisConfig) -> Vec<String> {

@@ -5,11 +5,15 @@ use sim_engine::{Duration, Event, NodeId};
 
 use super::facts::ClusterFact;
 use super::mutants::CLOSE_EARLY;
+use super::node::ONLY_MASTERS;
 use crate::redis::message::Message;
 use crate::redis::roles::Port;
 use crate::redis::state::Reply;
 use crate::redis::state::cluster::{ClusterCommand, Reshard, SlotState};
 use crate::redis::{Cx, EventOf, Out};
+
+/// The default of `--cluster-timeout`.
+const TIMEOUT: Duration = Duration::secs(60);
 
 /// The migration of a slot, and the command that waits for its reply.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -25,7 +29,8 @@ enum Step {
     Importing,
     Migrating,
     ListKeys,
-    MoveKeys(Vec<Reply>),
+    /// With `true`, they replace those of the target.
+    MoveKeys(Vec<Reply>, bool),
     /// The target comes first: its new epoch spreads the change even if the tool crashes then.
     AssignAtTarget,
     AssignAtSource,
@@ -44,7 +49,7 @@ impl Resharding {
 
     /// The number of the step, its receiver and its command.
     fn command(&self) -> (u32, NodeId, ClusterCommand) {
-        let Reshard { slot, from, to, pipeline } = self.task.clone();
+        let Reshard { slot, from, to, pipeline, .. } = self.task.clone();
         let set = |state, node| ClusterCommand::SetSlot(slot, state, node);
         match &self.step {
             Step::Importing => (1, self.target, set(SlotState::Importing, from)),
@@ -52,10 +57,14 @@ impl Resharding {
             Step::ListKeys => {
                 (3, self.source, ClusterCommand::GetKeys(slot, pipeline.map_or(10, u16::from)))
             }
-            Step::MoveKeys(keys) => {
+            Step::MoveKeys(keys, replaces) => {
                 let keys = keys.iter().filter_map(|key| key.to_string().parse().ok()).collect();
-                let timeout = Duration::secs(1);
-                (4, self.source, ClusterCommand::Migrate { to, keys, timeout, replaces: true })
+                let (timeout, replaces) = (TIMEOUT, *replaces);
+                (
+                    4,
+                    self.source,
+                    ClusterCommand::Migrate { to, keys, timeout, replaces, copies: false },
+                )
             }
             Step::AssignAtTarget => (5, self.target, set(SlotState::Node, to)),
             Step::AssignAtSource => (6, self.source, set(SlotState::Node, to)),
@@ -74,11 +83,19 @@ impl Resharding {
             }
             Event::Received { link, message: Message::Reply { reply, .. } } if link.peer == at => {
                 out.close(link);
-                self.step = match reply.error_text() {
+                // A source that has lost its last slot is a replica by now.
+                let is_replica =
+                    |why: &String| self.step == Step::AssignAtSource && why.contains(ONLY_MASTERS);
+                self.step = match (reply.error_text().filter(|why| !is_replica(why)), &self.step) {
+                    (Some(why), Step::MoveKeys(keys, false))
+                        if why.contains("BUSYKEY") && self.task.replace =>
+                    {
+                        Step::MoveKeys(keys.clone(), true)
+                    }
                     // An earlier run ended before the last step.
-                    Some(why) if why.contains("already the owner") => Step::AssignAtSource,
-                    Some(why) => return fail(why, out),
-                    None => {
+                    (Some(why), _) if why.contains("already the owner") => Step::AssignAtSource,
+                    (Some(why), _) => return fail(why, out),
+                    (None, _) => {
                         ClusterFact::ReshardStep { step, at, command: command.to_string() }
                             .emit(out);
                         self.next(cx, reply, out)?
@@ -94,9 +111,9 @@ impl Resharding {
     fn next(&self, cx: &Cx<'_>, reply: Reply, out: &mut Out) -> Option<Step> {
         Some(match (&self.step, reply) {
             (Step::Importing, _) => Step::Migrating,
-            (Step::MoveKeys(_), _) if cx.mutant(CLOSE_EARLY) => Step::AssignAtTarget,
-            (Step::Migrating | Step::MoveKeys(_), _) => Step::ListKeys,
-            (Step::ListKeys, Reply::List(keys)) if !keys.is_empty() => Step::MoveKeys(keys),
+            (Step::MoveKeys(..), _) if cx.mutant(CLOSE_EARLY) => Step::AssignAtTarget,
+            (Step::Migrating | Step::MoveKeys(..), _) => Step::ListKeys,
+            (Step::ListKeys, Reply::List(keys)) if !keys.is_empty() => Step::MoveKeys(keys, false),
             (Step::ListKeys, _) => Step::AssignAtTarget,
             (Step::AssignAtTarget, _) => Step::AssignAtSource,
             (Step::AssignAtSource, _) => {

@@ -89,7 +89,7 @@ impl Invariant<RedisNode> for AcknowledgedWrites {
         let Delivery { event, from, to, .. } = *delivery;
         self.migrations.delivered(delivery);
         match delivery.message {
-            Message::Rdb(_) => slot(&mut self.holders, to).received = Some((event, from)),
+            Message::Rdb(_) => slot(&mut self.holders, to).received = Some(from),
             Message::Command { number, command } if command.is_write() => {
                 let replicas = server(delivery.memory(to)).map_or(&[][..], Server::replicas);
                 let online = replicas.iter().filter(|it| it.state() == ReplicaState::Online);

@@ -4,9 +4,9 @@ use sim_engine::{Duration, NodeId, Recovery, Violation};
 
 use super::server;
 use crate::kit::{RecoveryInvariant, connection_fault, node_fault};
-use crate::redis::RedisNode;
-use crate::redis::config::RedisConfig;
+use crate::redis::config::{Extremes, RedisConfig};
 use crate::redis::roles::servers;
+use crate::redis::{MasterLink, RedisNode};
 
 /// The time for connection attempts, beside the timeouts of both sides. The kernel repeats an
 /// attempt five times after 1 s, then after 2 and 4 s.
@@ -20,17 +20,23 @@ impl RecoveryInvariant<RedisNode> for ReplicasCatchUp {
     const NAME: &'static str = "replicas-catch-up";
 
     fn suspension(recovery: &Recovery<'_, RedisNode>) -> Option<String> {
-        let (time, need) = (recovery.window.length(), time_to_catch_up(recovery.config()));
+        let extremes = Extremes::after(recovery);
+        if let Some(why) = extremes.flapping() {
+            return Some(why.to_owned());
+        }
+        let (time, need) = (recovery.window.length(), time_to_catch_up(&extremes.longest));
         if time < need {
             return Some(format!("a replica may need {need}, but the time limit is {time}"));
         }
         let all: Vec<NodeId> = servers(recovery.node_list()).collect();
-        node_fault(recovery, &all).or_else(|| connection_fault(recovery, &all))
+        node_fault(recovery, &all)
+            .or_else(|| server_fault(recovery))
+            .or_else(|| connection_fault(recovery, &all))
     }
 
     fn check(&self, recovery: &Recovery<'_, RedisNode>) -> Result<u64, Violation> {
         let mut exercised = 0;
-        let need = time_to_catch_up(recovery.config());
+        let need = time_to_catch_up(&Extremes::after(recovery).longest);
         for node in recovery.node_list().ids() {
             let Some(link) = server(recovery.memory(node)).and_then(|server| server.master())
             else {
@@ -40,7 +46,8 @@ impl RecoveryInvariant<RedisNode> for ReplicasCatchUp {
                 continue;
             }
             exercised += 1;
-            let down_for = recovery.at.since(link.down_since().max(recovery.window.since));
+            let down_for = recovery.machine(node).time_of_day.since(link.down_since());
+            let down_for = down_for.min(recovery.at.since(recovery.window.since));
             if !link.is_up() && down_for >= need {
                 let name = |node| recovery.node_list().name(node);
                 let why = format!(
@@ -53,6 +60,27 @@ impl RecoveryInvariant<RedisNode> for ReplicasCatchUp {
         }
         Ok(exercised)
     }
+}
+
+/// Returns a state of a server that no end of faults corrects.
+pub(in crate::redis) fn server_fault(recovery: &Recovery<'_, RedisNode>) -> Option<String> {
+    let node_list = recovery.node_list();
+    node_list.iter().find_map(|(id, node_spec)| {
+        let server = server(recovery.memory(id))?;
+        let config = recovery.config().of_node(&node_spec.role, recovery.memory(id));
+        let is_old = |link: &MasterLink| link.address != node_list.address(link.node());
+        let delayed_for = server.last_delay().map(|at| recovery.machine(id).monotonic.since(at));
+        let what = if server.disk_error(&config).is_some() {
+            "has not saved since a disk error"
+        } else if server.master().is_some_and(is_old) {
+            "has an old address of its master"
+        } else if delayed_for.is_some_and(|time| time < recovery.window.length()) {
+            "was blocked by a command"
+        } else {
+            return None;
+        };
+        Some(format!("{} {what}", node_spec.name))
+    })
 }
 
 /// A side notices a silent link after `repl_timeout`, in the worst case one after the other.

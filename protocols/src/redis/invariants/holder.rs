@@ -14,8 +14,8 @@ pub(super) struct Holder {
     pub(super) version: Option<Version>,
     /// What the last step has left; `None` while it is down.
     seen: Option<Seen>,
-    /// The step in which a snapshot reached it last, and the sender.
-    pub(super) received: Option<(EventId, NodeId)>,
+    /// The sender of the last snapshot that has reached it, until it loads one.
+    pub(super) received: Option<NodeId>,
     /// The step in which its data changed without a command, until it loads a snapshot.
     pub(super) altered: Option<EventId>,
     /// The versions of a master after its steps: a reply can wait for the disk.
@@ -29,6 +29,7 @@ struct Seen {
     is_loading: bool,
     /// Whether each write increases the offset.
     is_streamed: bool,
+    resets: u32,
 }
 
 /// The way in which a server has given up writes.
@@ -44,6 +45,8 @@ pub(super) enum Cause {
     Replacement(NodeId),
     /// It left a slot to this master, which had copies of deleted keys from a failed `MIGRATE`.
     Leftover(NodeId),
+    /// It executed `CLUSTER RESET` as a replica.
+    Reset,
     /// Redis has no other way.
     Other,
 }
@@ -51,15 +54,21 @@ pub(super) enum Cause {
 impl Seen {
     fn of(server: &Server) -> Self {
         let state = server.master().map(MasterLink::state);
+        let resets = server.resets();
         match state {
-            Some(LinkState::Loading(position)) => {
-                Self { position, digest: saved_digest(server), is_loading: true, is_streamed: true }
-            }
+            Some(LinkState::Loading(position)) => Self {
+                position,
+                digest: saved_digest(server),
+                is_loading: true,
+                is_streamed: true,
+                resets,
+            },
             _ => Self {
                 position: server.position(),
                 digest: server.keyspace().digest(),
                 is_loading: server.is_loading(),
                 is_streamed: server.backlog().is_some(),
+                resets,
             },
         }
     }
@@ -85,6 +94,8 @@ impl Holder {
         }
         let saved = || saved_version(server, histories);
         let earlier = if look.moment == Moment::Boot { saved() } else { self.version };
+        let is_reset = before.is_some_and(|before| before.resets != now.resets);
+        let earlier = earlier.filter(|_| !is_reset);
         self.note_alteration(look, server, before, now);
         self.version = if now.is_loading {
             saved()
@@ -100,9 +111,10 @@ impl Holder {
             self.steps.extend(self.version.map(|version| (look.event, version)));
         }
         let before = before?;
-        match self.received {
-            Some((event, master)) if event == look.event => Some(Cause::Snapshot(master)),
-            _ => (before.position.id != now.position.id).then_some(Cause::Other),
+        match self.received.take_if(|_| now.is_loading && !before.is_loading) {
+            Some(master) => Some(Cause::Snapshot(master)),
+            None if is_reset => Some(Cause::Reset),
+            None => (before.position.id != now.position.id).then_some(Cause::Other),
         }
     }
 

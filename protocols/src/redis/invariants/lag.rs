@@ -2,7 +2,7 @@
 
 use sim_engine::{Delivery, Duration, Instant, Invariant, Look, NodeId, Reads, Violation};
 
-use super::{slot, stepped};
+use super::{own_config, slot, stepped};
 use crate::redis::RedisNode;
 use crate::redis::config::RedisConfig;
 use crate::redis::message::Message;
@@ -27,8 +27,8 @@ struct Activity {
     since: Instant,
     last: Instant,
     data: u64,
-    /// When the lag of each replica began, by the monotonic clock of the server: at its last
-    /// acknowledgement or `PSYNC`, or when it was sent a snapshot.
+    /// When the lag of each replica began, by the wall clock of the server: at its last
+    /// acknowledgement, empty line or `PSYNC`, or when it was sent a snapshot.
     contacts: VecMap<NodeId, Instant>,
 }
 
@@ -37,8 +37,8 @@ impl Invariant<RedisNode> for BoundedLag {
         "bounded-replica-lag"
     }
 
-    fn reads(&self, config: &RedisConfig) -> Reads {
-        if config.min_replicas_to_write == 0 { Reads::NOTHING } else { Reads::STEPS }
+    fn reads(&self, _: &RedisConfig) -> Reads {
+        Reads::STEPS
     }
 
     fn reads_deliveries(&self) -> bool {
@@ -46,8 +46,8 @@ impl Invariant<RedisNode> for BoundedLag {
     }
 
     fn delivered(&mut self, delivery: &Delivery<'_, RedisNode>) {
-        if matches!(delivery.message, Message::Ack(_) | Message::Psync { .. }) {
-            let now = delivery.machine(delivery.to).monotonic;
+        if matches!(delivery.message, Message::Ack(_) | Message::Newline | Message::Psync { .. }) {
+            let now = delivery.machine(delivery.to).time_of_day;
             slot(&mut self.activity, delivery.to).contacts.insert(delivery.from, now);
         }
     }
@@ -61,7 +61,7 @@ impl Invariant<RedisNode> for BoundedLag {
         activity.last = look.at;
         for (_, replica, message) in look.sent() {
             if let Message::Rdb(_) = message {
-                activity.contacts.insert(replica, look.machine(look.node).monotonic);
+                activity.contacts.insert(replica, look.machine(look.node).time_of_day);
             }
         }
         let data = server.keyspace().digest();
@@ -74,10 +74,21 @@ impl Invariant<RedisNode> for BoundedLag {
         let Some((event, ..)) = accepted.filter(|_| has_changed && is_current) else {
             return Ok(());
         };
-        self.exercised += 1;
-        let config = look.config();
+        let config = own_config(look);
         let limit = config.min_replicas_max_lag + COUNT_AGE;
-        let now = look.machine(look.node).monotonic;
+        let machine = look.machine(look.node);
+        // The count is older than a jump of the clock, and a blocked server reads messages late.
+        let has_jumped = machine.had_clock_fault(Instant::from_nanos(
+            look.at.nanos().saturating_sub(COUNT_AGE.as_nanos()),
+        ));
+        let was_blocked =
+            server.last_delay().is_some_and(|at| machine.monotonic.since(at) <= limit);
+        let is_off = config.min_replicas_to_write == 0 || limit == COUNT_AGE;
+        if is_off || has_jumped || was_blocked {
+            return Ok(());
+        }
+        self.exercised += 1;
+        let now = look.machine(look.node).time_of_day;
         let connected = server.replicas().iter();
         let contacts = connected.filter_map(|replica| activity.contacts.get(&replica.node()));
         let recent = contacts.filter(|contact| now.since(**contact) <= limit);

@@ -23,6 +23,8 @@ const REPLACEMENT: &str = "MIGRATE with REPLACE overwrites a key, also if that i
 const LEFTOVER: &str = "a key can be on both nodes after MIGRATE has failed (Redis, cluster.c, \
                         migrateCommand)";
 
+const RESET: &str = "CLUSTER RESET deletes the keys of a replica (Redis, cluster.c, clusterReset)";
+
 /// A write that a master has executed.
 #[derive(Clone, Debug)]
 pub(super) struct Write {
@@ -81,6 +83,7 @@ impl Write {
                 keyspace.get(*key).is_some_and(|found| found.value == item.value)
             }
             Entry::Del(key) => keyspace.get(*key).is_none(),
+            Entry::FlushAll => keyspace.is_empty(),
             other => other.key().is_some_and(|key| keyspace.get(key).is_some()),
         }
     }
@@ -94,6 +97,7 @@ impl Write {
             Cause::Slot(_) => Some(SLOT),
             Cause::Replacement(_) => Some(REPLACEMENT),
             Cause::Leftover(_) => Some(LEFTOVER),
+            Cause::Reset => Some(RESET),
             Cause::Other => None,
         }
     }
@@ -125,6 +129,7 @@ impl Write {
                 let target = node_list.name(target);
                 format!("{name} left their slot to {target}, which had older copies of the keys")
             }
+            Cause::Reset => format!("{name}, the last server with them, was reset"),
             Cause::Other => format!("{name} gave them up without a failure or a snapshot"),
         }
     }
@@ -140,7 +145,8 @@ pub(super) fn last_of_keys<'a>(
     writes: impl DoubleEndedIterator<Item = &'a Write>,
 ) -> impl Iterator<Item = &'a Write> {
     let mut keys = BTreeSet::new();
-    writes.rev().filter(move |write| keys.insert(write.entry.key()))
+    let since_flush = writes.rev().take_while(|write| write.entry != Entry::FlushAll);
+    since_flush.filter(move |write| keys.insert(write.entry.key()))
 }
 
 /// Names the lost writes among `all` by their causes. The violation is exempt only if each of them

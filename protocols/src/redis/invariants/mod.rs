@@ -19,7 +19,7 @@ mod wait;
 
 pub use acknowledged::AcknowledgedWrites;
 pub use catch_up::ReplicasCatchUp;
-pub(super) use catch_up::time_to_catch_up;
+pub(super) use catch_up::{server_fault, time_to_catch_up};
 pub use data::EqualData;
 pub use lag::BoundedLag;
 pub use offsets::OffsetMonotonicity;
@@ -31,7 +31,7 @@ pub use synchronization::{NoNeedlessFullSync, NoSyncWithoutMaster};
 use sim_engine::{EventId, Invariant, InvariantInfo, InvariantKind, Look, NodeId};
 
 use super::server::Server;
-use super::{Instance, RedisNode};
+use super::{Instance, RedisConfig, RedisNode};
 use crate::kit::{FactInvariant, each_fact, each_recovery};
 
 pub(super) const ACKNOWLEDGED_WRITES: InvariantInfo = InvariantInfo {
@@ -109,6 +109,11 @@ pub(super) fn server(node: Option<&RedisNode>) -> Option<&Server> {
 /// Returns the server that processed the step.
 fn stepped<'a>(look: &Look<'a, RedisNode>) -> Option<&'a Server> {
     server(look.memory(look.node))
+}
+
+/// Returns the settings of the node that processed the step.
+pub(super) fn own_config(look: &Look<'_, RedisNode>) -> RedisConfig {
+    look.config().of_node(&look.node_list().node_spec(look.node).role, look.memory(look.node))
 }
 
 /// Returns the value for a node in a list that grows as needed.

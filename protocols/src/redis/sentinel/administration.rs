@@ -1,14 +1,17 @@
 //! The commands of an administrator.
 
+use std::sync::Arc;
+
 use super::Sentinel;
 use super::failover::Phase;
 use super::instance::about;
 use super::mutants::VANISHED_SENTINELS;
 use crate::kit::quorum::majority;
-use crate::redis::admin::{Admin, SentinelAdmin};
+use crate::redis::admin::{Admin, AdminLine, Order, SentinelAdmin};
 use crate::redis::events::SentinelEvent;
 use crate::redis::facts::Fact;
-use crate::redis::state::Refusal;
+use crate::redis::state::cluster::CommandLine;
+use crate::redis::state::{Change, Command, Refusal};
 use crate::redis::{Cx, Out};
 
 impl Sentinel {
@@ -18,6 +21,21 @@ impl Sentinel {
             Admin::Sentinel(SentinelAdmin::Failover) => self.force_failover(cx, out).to_owned(),
             Admin::Sentinel(SentinelAdmin::Reset) => self.forget_all(cx, out),
             Admin::Sentinel(SentinelAdmin::Ckquorum) => self.check_quorum(cx),
+            Admin::Sentinel(SentinelAdmin::GetMasterAddrByName) => {
+                format!("[\"{}\", \"6379\"]", cx.node_list().name(self.current_master()))
+            }
+            Admin::Line(AdminLine { order: Order::ConfigureSentinel(changes), .. }) => {
+                self.own_config = changes.apply(cx.config()).ok().map(Arc::new);
+                out.persist(&mut self.disk, Change::Config(self.own_config.clone(), 0));
+                "OK".to_owned()
+            }
+            Admin::Run(Command::Ping) | Admin::Cli(CommandLine { command: Command::Ping, .. }) => {
+                "PONG".to_owned()
+            }
+            _ if admin.exit().is_some() => {
+                out.emit_now(Fact::Shutdown);
+                return out.halt();
+            }
             // A Sentinel has no keys.
             Admin::Inspect { .. } => return,
             _ => Refusal::UnknownCommand.text().to_owned(),
@@ -38,6 +56,7 @@ impl Sentinel {
     }
 
     /// `SENTINEL RESET`: forgets replicas and Sentinels. Those that are up are discovered again.
+    /// The file keeps the others until the next change.
     fn forget_all(&mut self, cx: &Cx<'_>, out: &mut Out) -> String {
         let master = self.master.node;
         self.reset(cx, master, out);
@@ -47,7 +66,6 @@ impl Sentinel {
             }
             self.sentinels.clear();
         }
-        self.save(out);
         out.emit(about("+reset-master", self.master.subject(master)));
         "1".to_owned()
     }

@@ -108,6 +108,7 @@ impl Sentinel {
         self.failover = Failover { started_at, ..Failover::new(now) };
         for replica in &mut self.replicas {
             replica.reconfiguration = Reconfiguration::None;
+            replica.is_given_up = false;
         }
     }
 
@@ -178,8 +179,9 @@ impl Sentinel {
     /// Gives up if the promotion takes too long. The replica may still become a master.
     fn check_timeout(&mut self, cx: &Cx<'_>, now: Instant, out: &mut Out) {
         let is_over = now.since(self.failover.since) > cx.config().sentinel.failover_timeout;
-        if let Some(node) = self.failover.promoted.filter(|_| is_over) {
-            out.emit(about("-failover-abort-slave-timeout", self.slave(node)));
+        if is_over {
+            let of = self.master.subject(self.master.node);
+            out.emit(about("-failover-abort-slave-timeout", of));
             self.abort_failover(now);
         }
     }
@@ -231,22 +233,23 @@ impl Sentinel {
         };
         let mut free = limit.saturating_sub(busy);
         for index in 0..self.replicas.len() {
-            let Replica { instance, reconfiguration: progress } = &self.replicas[index];
-            let (node, progress) = (instance.node, *progress);
-            if free == 0 || node == promoted {
+            let Replica { instance, reconfiguration, is_given_up } = &self.replicas[index];
+            let node = instance.node;
+            let is_late = matches!(reconfiguration, Reconfiguration::Sent(at) if now.since(*at) > RECONF_TIMEOUT);
+            let is_due = is_late || *reconfiguration == Reconfiguration::None;
+            if free == 0 || node == promoted || *is_given_up || !is_due {
                 continue;
             }
-            match progress {
-                Reconfiguration::Sent(at) if now.since(at) > RECONF_TIMEOUT => {
-                    self.replicas[index].reconfiguration = Reconfiguration::Done;
-                    out.emit(about("-slave-reconf-sent-timeout", self.slave(node)));
-                }
-                Reconfiguration::None if self.send_replica_of(node, Some(promoted), out) => {
-                    self.replicas[index].reconfiguration = Reconfiguration::Sent(now);
-                    out.emit(about("+slave-reconf-sent", self.slave(node)));
-                    free -= 1;
-                }
-                _ => {}
+            // It gets the command once more, and still counts for `parallel_syncs`.
+            if is_late {
+                self.replicas[index].is_given_up = true;
+                self.replicas[index].reconfiguration = Reconfiguration::None;
+                out.emit(about("-slave-reconf-sent-timeout", self.slave(node)));
+            }
+            if self.send_replica_of(node, Some(promoted), out) {
+                self.replicas[index].reconfiguration = Reconfiguration::Sent(now);
+                out.emit(about("+slave-reconf-sent", self.slave(node)));
+                free -= 1;
             }
         }
         self.check_end(cx, now, promoted, out);
@@ -262,6 +265,7 @@ impl Sentinel {
         let is_done = self.replicas.iter().all(|it| {
             it.instance.node == promoted
                 || it.instance.is_down()
+                || it.is_given_up
                 || it.reconfiguration == Reconfiguration::Done
         });
         let is_late = now.since(self.failover.since) > cx.config().sentinel.failover_timeout;
@@ -276,7 +280,10 @@ impl Sentinel {
         let rest: Vec<NodeId> = self
             .replicas
             .iter()
-            .filter(|it| is_late && it.reconfiguration == Reconfiguration::None)
+            .filter(|it| is_late && !it.is_given_up)
+            .filter(|it| {
+                matches!(it.reconfiguration, Reconfiguration::None | Reconfiguration::InProgress)
+            })
             .map(|it| it.instance.node)
             .filter(|node| *node != promoted)
             .collect();

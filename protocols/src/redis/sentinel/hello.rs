@@ -11,7 +11,8 @@ use super::{Peer, Replica, Sentinel};
 use crate::redis::events::SentinelEvent;
 use crate::redis::facts::Fact;
 use crate::redis::message::Message;
-use crate::redis::state::{Hello, Subject, SubjectKind};
+use crate::redis::process::ProcessFact;
+use crate::redis::state::{Hello, ReplicaInfo, Subject, SubjectKind};
 use crate::redis::{Cx, Out};
 
 impl Sentinel {
@@ -21,8 +22,10 @@ impl Sentinel {
         announced.unwrap_or(self.master.node)
     }
 
-    pub(super) fn hello(&self) -> Hello {
+    pub(super) fn hello(&self, cx: &Cx<'_>) -> Hello {
         Hello {
+            address: cx.node_list().address(self.id),
+            master_address: self.address_of(self.current_master()),
             sentinel: self.id,
             epoch: self.current_epoch,
             master: self.current_master(),
@@ -44,9 +47,20 @@ impl Sentinel {
         if hello.sentinel == self.id {
             return;
         }
-        if self.peer_mut(hello.sentinel).is_none() {
-            let instance = Monitored::new(hello.sentinel, SubjectKind::Sentinel, cx.local_now());
-            out.emit(about("+sentinel", instance.subject(self.master.node)));
+        let known = self.peer_mut(hello.sentinel).map(|peer| peer.instance.link.address);
+        // A server can relay a message long after its sender has moved.
+        if known.is_none_or(|address| address < hello.address) {
+            let instance = Monitored::new(
+                hello.sentinel,
+                hello.address,
+                SubjectKind::Sentinel,
+                cx.local_now(),
+            );
+            out.emit(match known {
+                Some(_) => ProcessFact::AddressUpdated { peer: hello.sentinel }.into(),
+                None => about("+sentinel", instance.subject(self.master.node)),
+            });
+            self.sentinels.retain(|peer| peer.instance.node != hello.sentinel);
             self.sentinels.push(Peer::new(instance));
             self.save(out);
         }
@@ -57,10 +71,10 @@ impl Sentinel {
         }
         self.config_epoch = hello.config_epoch;
         let master = self.master.node;
-        if hello.master != master {
+        if (hello.master, hello.master_address) != (master, self.master.link.address) {
             let of = Subject { kind: SubjectKind::Sentinel, node: hello.sentinel, master };
             out.emit(about("+config-update-from", of));
-            self.switch_master(cx, hello.master, out);
+            self.switch_master(cx, hello.master, hello.master_address, out);
         }
     }
 
@@ -70,16 +84,18 @@ impl Sentinel {
 
     /// Monitors another master. The old one and all replicas become its replicas. The answers of
     /// other Sentinels remain, so that the new master can be ODOWN early.
-    pub(super) fn switch_master(&mut self, cx: &mut Cx<'_>, to: NodeId, out: &mut Out) {
+    pub(super) fn switch_master(&mut self, cx: &Cx<'_>, to: NodeId, address: u32, out: &mut Out) {
         let (from, epoch) = (self.master.node, self.config_epoch);
-        let mut servers: Vec<NodeId> =
-            self.replicas.iter().map(|replica| replica.instance.node).collect();
-        if !cx.mutant(FORGET_OLD_MASTER) {
-            servers.push(from);
-        }
+        let old_master = Some(&self.master).filter(|_| !cx.mutant(FORGET_OLD_MASTER));
+        let servers = self.replicas.iter().map(|replica| &replica.instance).chain(old_master);
+        let new = |server: &Monitored| {
+            let address = server.link.address;
+            Replica::new(Monitored::new(server.node, address, SubjectKind::Slave, cx.local_now()))
+        };
+        let replicas = servers.filter(|server| server.node != to).map(new).collect();
         self.reset(cx, to, out);
-        let new = |node| Replica::new(Monitored::new(node, SubjectKind::Slave, cx.local_now()));
-        self.replicas = servers.into_iter().filter(|node| *node != to).map(new).collect();
+        self.master.link.address = address;
+        self.replicas = replicas;
         // Subscribers receive the events after the configuration is on disk.
         self.save(out);
         out.emit(Fact::Sentinel(SentinelEvent::SwitchMaster { from, to, epoch }));
@@ -101,16 +117,19 @@ impl Sentinel {
         self.master.link.close(out);
         // The times of the last `INFO` and of the last connection attempt remain.
         let kept = (self.master.info.at, self.master.link.last_attempt);
-        self.master = Monitored::new(master, SubjectKind::Master, now);
+        self.master = Monitored::new(master, self.master.link.address, SubjectKind::Master, now);
         (self.master.info.at, self.master.link.last_attempt) = kept;
         self.is_odown = false;
         self.failover = super::Failover::new(now);
         self.vote = None;
     }
 
-    pub(super) fn add_replica(&mut self, cx: &Cx<'_>, node: NodeId, out: &mut Out) {
-        let instance = Monitored::new(node, SubjectKind::Slave, cx.local_now());
+    /// Adds a replica. Redis also keeps its old address, as a replica that stays down.
+    pub(super) fn add_replica(&mut self, cx: &Cx<'_>, replica: &ReplicaInfo, out: &mut Out) {
+        let ReplicaInfo { node, address, .. } = *replica;
+        let instance = Monitored::new(node, address, SubjectKind::Slave, cx.local_now());
         out.emit(about("+slave", instance.subject(self.master.node)));
+        self.replicas.retain(|known| known.instance.node != node);
         self.replicas.push(Replica::new(instance));
     }
 }

@@ -2,13 +2,14 @@
 
 use std::sync::Arc;
 
-use sim_engine::{Duration, Instant, NodeId};
+use sim_engine::{Duration, Instant, NodeId, NodeList};
 
 use super::link::{Link, number};
 use crate::redis::Out;
 use crate::redis::config::SentinelConfig;
 use crate::redis::events::SentinelEvent;
 use crate::redis::facts::Fact;
+use crate::redis::roles::RedisRole;
 use crate::redis::state::{Command, Hello, Refusal, Reply, Subject, SubjectKind};
 
 pub(super) const INFO_PERIOD: Duration = Duration::secs(10);
@@ -32,6 +33,8 @@ pub struct Monitored {
     pub(super) rebooted_at: Option<Instant>,
     /// Since when it has replied `LOADING`.
     pub(super) loading_since: Option<Instant>,
+    /// Whether it was sent `SCRIPT KILL` since it has been down.
+    is_kill_sent: bool,
     /// What `INFO` returned.
     pub info: Report,
 }
@@ -51,8 +54,11 @@ pub struct Report {
     pub master: Option<NodeId>,
     /// Since when it has had this master.
     pub master_since: Instant,
-    /// For how long the link to that master has been down; `None` if it is up.
+    /// For how long the link to that master has been down; `None` if it is up, and 0 if it never
+    /// was.
     pub link_down_for: Option<Duration>,
+    /// Whether the replica has had no stream since it started or was a master.
+    pub is_unsynchronized: bool,
     /// `replica_priority`.
     pub priority: u32,
     /// The replication offset.
@@ -64,6 +70,7 @@ pub struct Report {
 pub(super) struct Tick<'a> {
     pub(super) now: Instant,
     pub(super) config: &'a SentinelConfig,
+    pub(super) node_list: &'a NodeList<RedisRole>,
     pub(super) master: NodeId,
     pub(super) hello: Arc<Hello>,
     /// Whether replicas are to send `INFO` more often.
@@ -73,7 +80,7 @@ pub(super) struct Tick<'a> {
 }
 
 impl Monitored {
-    pub(super) fn new(node: NodeId, kind: SubjectKind, now: Instant) -> Self {
+    pub(super) fn new(node: NodeId, address: u32, kind: SubjectKind, now: Instant) -> Self {
         let info = Report {
             at: None,
             run_id: None,
@@ -82,10 +89,11 @@ impl Monitored {
             master: None,
             master_since: now,
             link_down_for: None,
+            is_unsynchronized: false,
             priority: 100,
             offset: 0,
         };
-        let link = Link::new(node, kind != SubjectKind::Sentinel, now);
+        let link = Link::new(node, address, kind != SubjectKind::Sentinel, now);
         Self {
             node,
             kind,
@@ -94,6 +102,7 @@ impl Monitored {
             last_down: None,
             rebooted_at: None,
             loading_since: None,
+            is_kill_sent: false,
             info,
         }
     }
@@ -115,7 +124,7 @@ impl Monitored {
     /// Does the periodic work for the instance.
     pub(super) fn on_tick(&mut self, tick: &Tick<'_>, out: &mut Out) {
         let (now, down_after) = (tick.now, tick.config.down_after);
-        self.link.reconnect(now, out);
+        self.link.reconnect(tick, out);
         self.link.send_periodic(tick, self.is_info_due(tick), out);
         if !tick.is_tilt {
             self.link.close_silent(now, down_after, out);
@@ -146,7 +155,8 @@ impl Monitored {
                     out.emit(about("master-loading", of));
                 }
             }
-            Reply::Error(Refusal::Busy) if self.is_down() => {
+            Reply::Error(Refusal::Busy) if self.is_down() && !self.is_kill_sent => {
+                self.is_kill_sent = true;
                 self.link.send(number::SCRIPT_KILL, Command::ScriptKill, out);
             }
             _ => {}
@@ -154,8 +164,9 @@ impl Monitored {
     }
 
     fn is_info_due(&self, tick: &Tick<'_>) -> bool {
-        let is_urgent = self.kind == SubjectKind::Slave
-            && (tick.is_urgent || self.info.link_down_for.is_some());
+        let lacks_master =
+            self.info.is_unsynchronized || self.info.link_down_for > Some(Duration::ZERO);
+        let is_urgent = self.kind == SubjectKind::Slave && (tick.is_urgent || lacks_master);
         let period = if is_urgent { INFO_PERIOD_URGENT } else { INFO_PERIOD };
         let is_old = self.info.at.is_none_or(|at| tick.now.since(at) > period);
         self.kind != SubjectKind::Sentinel && is_old
@@ -185,6 +196,7 @@ impl Monitored {
                 (self.down_since, self.last_down) = (Some(now), Some(now));
             }
         } else if self.down_since.take().is_some() {
+            self.is_kill_sent = false;
             out.emit(about("-sdown", of));
         }
     }

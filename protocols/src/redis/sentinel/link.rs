@@ -8,6 +8,7 @@ use super::instance::Tick;
 use crate::kit::Connection;
 use crate::redis::Out;
 use crate::redis::message::Message;
+use crate::redis::process::ProcessFact;
 use crate::redis::roles::Port;
 use crate::redis::state::{Command, Refusal, Reply};
 
@@ -35,6 +36,10 @@ pub(super) mod number {
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Link {
     node: NodeId,
+    /// The [address](sim_engine::NodeList::address) that the Sentinel dials.
+    pub(super) address: u32,
+    /// Whether it was reported that nobody listens there.
+    is_known_old: bool,
     commands: Option<Open>,
     /// The subscription to `__sentinel__:hello`. Sentinels have none.
     subscription: Option<Open>,
@@ -71,9 +76,11 @@ impl Open {
 }
 
 impl Link {
-    pub(super) const fn new(node: NodeId, subscribes: bool, now: Instant) -> Self {
+    pub(super) const fn new(node: NodeId, address: u32, subscribes: bool, now: Instant) -> Self {
         Self {
             node,
+            address,
+            is_known_old: false,
             commands: None,
             subscription: None,
             subscribes,
@@ -102,12 +109,19 @@ impl Link {
     }
 
     /// Opens missing connections, at most once a second.
-    pub(super) fn reconnect(&mut self, now: Instant, out: &mut Out) {
+    pub(super) fn reconnect(&mut self, tick: &Tick<'_>, out: &mut Out) {
+        let now = tick.now;
         let is_early = self.last_attempt.is_some_and(|last| now.since(last) < RECONNECT_PERIOD);
         if self.is_connected() || is_early {
             return;
         }
         self.last_attempt = Some(now);
+        if self.address != tick.node_list.address(self.node) {
+            if !std::mem::replace(&mut self.is_known_old, true) {
+                out.emit(ProcessFact::OldAddress { peer: self.node }.into());
+            }
+            return;
+        }
         if self.commands.is_none() {
             self.commands = Some(Open::dial(self.node, Port::Commands, now, out));
             self.pending = 0;

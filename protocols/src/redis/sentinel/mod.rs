@@ -29,11 +29,7 @@
 //!   also happen if a second failover begins before the first leader has finished, or if two
 //!   failovers by command have one epoch. `sentinels-agree` names these known limits.
 //!
-//! # What is left out
-//!
-//! Several masters for each Sentinel, notification scripts, authentication, and instances whose
-//! address changes. A Sentinel that cannot write its configuration exits; a real one logs a warning
-//! and continues (`sentinelFlushConfig`).
+//! `docs/redis.md` lists what is left out.
 
 mod administration;
 mod client;
@@ -59,14 +55,17 @@ pub use link::Link;
 pub use protocol::RedisSentinel;
 
 use std::collections::BTreeSet;
+use std::sync::Arc;
 
 use sim_engine::{Event, Instant, LinkId, NodeId};
 
 use self::link::number;
 use self::mutants::ANY_ANSWER_AGREES;
+use super::config::RedisConfig;
 use super::events::SentinelEvent;
 use super::facts::Fact;
 use super::message::Message;
+use super::process::ProcessFact;
 use super::roles::{Port, Timer};
 use super::state::{Change, Command, Disk, Monitor, Query, Refusal, Reply};
 use super::{Cx, EventOf, Out};
@@ -75,6 +74,8 @@ use super::{Cx, EventOf, Out};
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Sentinel {
     id: NodeId,
+    /// Its settings; `None` if they are those of the system.
+    pub(super) own_config: Option<Arc<RedisConfig>>,
     /// The monitored master.
     master: Monitored,
     /// Whether enough Sentinels consider the master down (ODOWN).
@@ -104,6 +105,8 @@ pub struct Replica {
     pub instance: Monitored,
     /// How far it is connected to the new master during a failover.
     pub(super) reconfiguration: Reconfiguration,
+    /// Whether it has not reacted in time, so that the failover does not wait for it.
+    pub(super) is_given_up: bool,
 }
 
 /// The progress of a replica towards the new master.
@@ -115,7 +118,7 @@ pub(super) enum Reconfiguration {
     Sent(Instant),
     /// The replica follows the new master, but its link is down.
     InProgress,
-    /// It receives the stream, or took too long.
+    /// It receives the stream.
     Done,
 }
 
@@ -156,8 +159,8 @@ impl Sentinel {
             }
             Event::Started => self.start(cx, out),
             Event::Admin(admin) => self.on_admin(cx, &admin, out),
-            // Without its configuration on disk, a Sentinel could vote twice.
-            Event::DiskFailed => out.halt(),
+            // After a restart it can then vote twice (`sentinelFlushConfig`).
+            Event::DiskFailed => out.emit(ProcessFact::ConfigNotSaved.into()),
             Event::LinkUp(_)
             | Event::Timer(_)
             | Event::Message { .. }
@@ -198,7 +201,11 @@ impl Sentinel {
                 self.on_hello(cx, hello, out);
                 Reply::Receivers(1)
             }
-            Command::Sentinel(Query::MasterAddress) => Reply::Address(self.current_master()),
+            Command::Sentinel(Query::MasterAddress) => {
+                let master = self.current_master();
+                let is_current = self.address_of(master) == cx.node_list().address(master);
+                if is_current { Reply::Address(master) } else { Reply::OldAddress(master) }
+            }
             Command::Sentinel(Query::IsMasterDown { master, epoch, wants_vote }) => {
                 let candidate = wants_vote.then_some(from);
                 self.on_is_master_down(cx, *master, (candidate, *epoch), out)
@@ -239,11 +246,24 @@ impl Sentinel {
         all.find(|instance| instance.node == node)
     }
 
+    fn instances(&self) -> impl Iterator<Item = &Monitored> {
+        let replicas = self.replicas.iter().map(|replica| &replica.instance);
+        let sentinels = self.sentinels.iter().map(|peer| &peer.instance);
+        std::iter::once(&self.master).chain(replicas).chain(sentinels)
+    }
+
+    /// The address that this Sentinel has for an instance.
+    fn address_of(&self, node: NodeId) -> u32 {
+        self.instances().find(|known| known.node == node).map_or(0, |known| known.link.address)
+    }
+
     /// Writes the configuration to disk. Everything after it waits until that is done.
     fn save(&mut self, out: &mut Out) {
         let master = self.current_master();
         let servers = self.replicas.iter().map(|replica| replica.instance.node);
+        let addresses = self.instances().map(|instance| (instance.node, instance.link.address));
         let monitor = Monitor {
+            addresses: addresses.filter(|(_, address)| *address > 0).collect(),
             master,
             config_epoch: self.config_epoch,
             leader_epoch: self.leader_epoch,

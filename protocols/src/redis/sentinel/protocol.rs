@@ -7,6 +7,7 @@ use sim_engine::{
 
 use super::{invariants, mutants, recorded};
 use crate::redis::client::REFUSALS;
+use crate::redis::config::Extremes;
 use crate::redis::facts::Fact;
 use crate::redis::message::Message;
 use crate::redis::roles::{RedisRole, Timer, sentinels};
@@ -35,6 +36,9 @@ impl Protocol for RedisSentinel {
         "election", "failover",
     ];
     const SETTINGS: &'static [sim_engine::Setting] = crate::redis::random::SETTINGS;
+    const INCIDENTS: &'static [&'static str] = crate::redis::random::INCIDENTS;
+    const SPELLINGS: sim_engine::Spellings = crate::redis::spellings::REDIS;
+    const KEEPS_ADDRESSES: bool = true;
 
     fn invariants() -> Vec<Box<dyn Invariant<Self::Node>>> {
         invariants::all()
@@ -53,13 +57,21 @@ impl Protocol for RedisSentinel {
         nodes::check(node_list, disks)
     }
 
+    fn check_together(
+        config: &RedisConfig,
+        node_list: &NodeList<RedisRole>,
+        _: &[Disk],
+    ) -> Result<(), SetupError> {
+        nodes::check_settings(config, node_list)
+    }
+
     fn recovery_time(
         config: &RedisConfig,
-        _: &NodeList<RedisRole>,
+        node_list: &NodeList<RedisRole>,
         link: &Link,
         disk: DiskSpec,
     ) -> Result<Duration, &'static str> {
-        invariants::recovery_time(config, link, disk)
+        invariants::recovery_time(&Extremes::at_start(config, node_list), link, disk)
     }
 
     fn subtitle(config: &RedisConfig) -> Vec<String> {

@@ -3,7 +3,7 @@
 use sim_engine::{Duration, Instant, NodeId};
 
 use super::failover::Phase;
-use super::instance::{INFO_PERIOD, about, tenths};
+use super::instance::{INFO_PERIOD, Monitored, about, tenths};
 use super::mutants::{CONVERT_EARLY, IGNORE_OFFSET};
 use super::{Reconfiguration, Sentinel};
 use crate::redis::events::SentinelEvent;
@@ -20,8 +20,11 @@ impl Sentinel {
         let now = cx.local_now();
         if from == self.master.node {
             for replica in &info.replicas {
-                if self.replicas.iter().all(|known| known.instance.node != replica.node) {
-                    self.add_replica(cx, replica.node, out);
+                let is_known = |known: &Monitored| {
+                    known.node == replica.node && known.link.address >= replica.address
+                };
+                if !self.instances().any(is_known) {
+                    self.add_replica(cx, replica, out);
                     self.save(out);
                 }
             }
@@ -63,8 +66,13 @@ impl Sentinel {
         if follows != report.master {
             (report.master, report.master_since) = (follows, now);
         }
-        report.link_down_for = info.master.and_then(|master| master.down_for).map(whole_seconds);
-        (report.priority, report.offset) = (info.priority, info.position.offset);
+        report.is_unsynchronized = info.master.is_some_and(|master| !master.had_stream);
+        report.link_down_for = info.master.and_then(|master| master.reported_down_time());
+        // A master reports neither, so the earlier values remain.
+        if let Some(master) = info.master {
+            report.priority = info.priority;
+            report.offset = master.offset;
+        }
         if cx.mutant(IGNORE_OFFSET) {
             report.offset = 0;
         }
@@ -136,9 +144,4 @@ impl Sentinel {
             out.emit(about("+slave-reconf-done", of));
         }
     }
-}
-
-/// `INFO` returns whole seconds.
-fn whole_seconds(time: Duration) -> Duration {
-    Duration::secs(time.as_millis() / 1000)
 }

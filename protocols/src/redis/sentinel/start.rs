@@ -1,12 +1,13 @@
 //! The start of a Sentinel, with the configuration on its disk.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use sim_engine::{Duration, NodeId, NodeList};
 
 use super::failover::Failover;
 use super::instance::Monitored;
 use super::{Peer, Reconfiguration, Replica, Sentinel};
+use crate::redis::config::RedisConfig;
 use crate::redis::events::SentinelEvent;
 use crate::redis::facts::Fact;
 use crate::redis::roles::{RedisRole, SentinelSettings, Timer, sentinels, servers};
@@ -18,12 +19,14 @@ impl Sentinel {
     pub fn boot(cx: &Cx<'_>, disk: &Disk) -> Self {
         let now = cx.local_now();
         let monitor = disk.monitor.clone().unwrap_or_else(|| configured(cx.node_list(), cx.id()));
-        let instance = |kind| move |node| Monitored::new(node, kind, now);
-        let replicas = monitor.replicas.into_iter().map(instance(SubjectKind::Slave));
-        let sentinels = monitor.sentinels.into_iter().map(instance(SubjectKind::Sentinel));
+        let address = |node| monitor.addresses.get(&node).copied().unwrap_or(0);
+        let instance = |kind| move |node| Monitored::new(node, address(node), kind, now);
+        let replicas = monitor.replicas.iter().copied().map(instance(SubjectKind::Slave));
+        let sentinels = monitor.sentinels.iter().copied().map(instance(SubjectKind::Sentinel));
         Self {
             id: cx.id(),
-            master: Monitored::new(monitor.master, SubjectKind::Master, now),
+            own_config: RedisConfig::at_boot(cx, disk),
+            master: instance(SubjectKind::Master)(monitor.master),
             is_odown: false,
             replicas: replicas.map(Replica::new).collect(),
             sentinels: sentinels.map(Peer::new).collect(),
@@ -53,7 +56,7 @@ impl Sentinel {
 
 impl Replica {
     pub(super) const fn new(instance: Monitored) -> Self {
-        Self { instance, reconfiguration: Reconfiguration::None }
+        Self { instance, reconfiguration: Reconfiguration::None, is_given_up: false }
     }
 }
 
@@ -93,6 +96,7 @@ pub(super) fn configured(node_list: &NodeList<RedisRole>, sentinel: NodeId) -> M
     let name = node_list.name(master);
     Monitor {
         master,
+        addresses: BTreeMap::new(),
         config_epoch: 0,
         leader_epoch: 0,
         current_epoch: 0,

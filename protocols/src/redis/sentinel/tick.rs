@@ -25,8 +25,9 @@ impl Sentinel {
         let mut tick = Tick {
             now,
             config: &cx.config().sentinel,
+            node_list: cx.node_list(),
             master: self.master.node,
-            hello: Arc::new(self.hello()),
+            hello: Arc::new(self.hello(cx)),
             is_urgent: false,
             is_tilt: self.tilt_since.is_some(),
         };
@@ -46,7 +47,7 @@ impl Sentinel {
         }
         if self.failover.phase == Phase::UpdateConfig {
             let promoted = self.failover.promoted.unwrap_or(self.master.node);
-            self.switch_master(cx, promoted, out);
+            self.switch_master(cx, promoted, self.address_of(promoted), out);
         }
         out.set_timer(Timer::Tick, period(cx));
     }

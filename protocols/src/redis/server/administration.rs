@@ -2,16 +2,47 @@
 
 use std::fmt::Display;
 
-use sim_engine::{Key, LinkId, Scale};
+use serde_json::{Map, Value as Json};
+use sim_engine::{Duration, Key, LinkId};
 
+use super::admission::Access;
 use super::failover::FAILING_OVER;
 use super::{Caller, Server};
-use crate::redis::admin::{Admin, Series};
+use crate::redis::admin::{Admin, AdminLine, Order, Series};
+use crate::redis::config::Overrides;
 use crate::redis::facts::Fact;
 use crate::redis::roles::Port;
+use crate::redis::spellings::REDIS;
 use crate::redis::state::cluster::CommandLine;
-use crate::redis::state::{Change, Command, Rdb, Refusal, Reply, Value};
+use crate::redis::state::{Change, Command, Refusal, Reply, Value};
 use crate::redis::{Cx, Out};
+
+/// `None` if there is no reply now.
+type Outcome = Result<Option<Reply>, Refusal>;
+
+/// Stands for the end of a script that blocks the server without a limit.
+const NEVER: Duration = Duration::secs(365 * 86_400);
+const SAVING: Refusal = Refusal::Invalid("ERR Background save already in progress");
+
+/// The flags of a command. `None` if the server checks each of its parts, or never sees it.
+fn access(admin: &Admin) -> Option<Access> {
+    match admin {
+        Admin::Replicaof { .. } | Admin::ReplicaofNoOne {} | Admin::Failover { .. } => {
+            Some(Access::Stale)
+        }
+        Admin::KillReplicas {} | Admin::OutputBufferLimit { .. } | Admin::Shutdown { .. } => {
+            Some(Access::Loading)
+        }
+        Admin::EndlessScript {} => Some(Access::Stale),
+        Admin::Slow { command, .. } => Some(Access::of(&command.command)),
+        Admin::Line(AdminLine { order, .. }) => Some(match order {
+            Order::Save | Order::SaveInBackground => Access::Read,
+            Order::AbortFailover => Access::Stale,
+            _ => Access::Loading,
+        }),
+        _ => None,
+    }
+}
 
 impl Server {
     pub(super) fn on_admin(&mut self, cx: &mut Cx<'_>, admin: &Admin, out: &mut Out) {
@@ -21,15 +52,11 @@ impl Server {
         }
     }
 
-    /// Executes a command. Returns `None` if there is no reply now.
-    fn administrate(
-        &mut self,
-        cx: &mut Cx<'_>,
-        admin: &Admin,
-        out: &mut Out,
-    ) -> Result<Option<Reply>, Refusal> {
-        if self.is_loading() && !matches!(admin, Admin::Set(_) | Admin::Inspect { .. }) {
-            return Err(Refusal::Loading);
+    fn administrate(&mut self, cx: &mut Cx<'_>, admin: &Admin, out: &mut Out) -> Outcome {
+        let drops_data = admin.exit().is_some_and(|exit| exit.saves == Some(false));
+        let refusal = access(admin).and_then(|access| self.refusal(cx, access));
+        if let Some(why) = refusal.filter(|_| !drops_data) {
+            return Err(why);
         }
         let find = |name: &str| {
             let found = cx.node_list().find(name).filter(|node| *node != cx.id());
@@ -41,18 +68,29 @@ impl Server {
             }
             Admin::Replicaof { master, rewrite } => {
                 let master = find(master)?;
+                let wanted = (master, cx.node_list().address(master));
+                let is_same =
+                    self.master.as_ref().is_some_and(|it| (it.node, it.address) == wanted);
                 self.follow(cx, master, out);
                 if *rewrite {
                     self.rewrite_config(out);
                 }
+                let same = || Reply::Text("OK Already connected to specified master".to_owned());
+                return Ok(Some(if is_same { same() } else { Reply::Ok }));
             }
             Admin::Sentinel(_) | Admin::Reshard(_) => return Err(Refusal::UnknownCommand),
-            Admin::ReplicaofNoOne {} => self.promote(cx, out),
+            Admin::ReplicaofNoOne {} => {
+                self.promote(cx, out);
+                return Ok(Some(Reply::Ok));
+            }
             Admin::Failover { to, timeout, force } => {
                 let target = to.as_deref().map(find).transpose()?;
                 self.fail_over(cx, target, (*timeout, *force), out)?;
+                return Ok(Some(Reply::Ok));
             }
-            Admin::Run(command) | Admin::Cli(CommandLine { command, .. }) => {
+            Admin::Run(command)
+            | Admin::Cli(CommandLine { command, .. })
+            | Admin::RunLine(CommandLine { command, .. }) => {
                 return Ok(self.execute(cx, administrator(cx), command, out));
             }
             Admin::KillReplicas {} => {
@@ -61,29 +99,65 @@ impl Server {
                 return Ok(Some(Reply::Number(replicas)));
             }
             Admin::OutputBufferLimit { limit } => {
-                self.buffer_limit = Scale::bytes(limit).unwrap_or(self.buffer_limit);
+                return self.configure(cx, &buffer_limits(limit), out);
             }
+            Admin::Line(line) => return self.obey(cx, admin, &line.order, out),
             Admin::EndlessScript {} => {
-                self.is_busy = true;
-                return Ok(None);
+                let threshold = cx.config().busy_reply_threshold;
+                self.stall(admin, if threshold == Duration::ZERO { NEVER } else { threshold }, out);
             }
-            Admin::DeleteSnapshot {} => {
-                out.persist(&mut self.disk, Change::Rdb(None));
-                return Ok(None);
-            }
-            Admin::Shutdown { save } => {
-                self.shut_down(*save, out);
-                return Ok(None);
-            }
-            Admin::Set(series) => {
-                self.write_series(cx, series, out, |_, _| None);
-                return Ok(None);
-            }
-            Admin::Inspect { key } => {
-                self.inspect(cx, *key, out);
-                return Ok(None);
-            }
+            Admin::Slow { takes, .. } => self.stall(admin, *takes, out),
+            Admin::DeleteSnapshot {} => out.persist(&mut self.disk, Change::Rdb(None)),
+            Admin::Shutdown { .. } => self.shut_down(cx, admin, out),
+            Admin::Set(series) => self.write_series(cx, series, out, |_, _| None),
+            Admin::Inspect { key } => self.inspect(cx, *key, out),
         }
+        Ok(None)
+    }
+
+    fn obey(&mut self, cx: &mut Cx<'_>, admin: &Admin, order: &Order, out: &mut Out) -> Outcome {
+        match order {
+            Order::Configure(changes) => return self.configure(cx, changes, out),
+            Order::ConfigureSentinel(_) => return Err(Refusal::UnknownCommand),
+            Order::Save | Order::SaveInBackground if self.save.is_some() => return Err(SAVING),
+            Order::SaveInBackground => {
+                self.fork(cx, true, out);
+                return Ok(Some(Reply::Text("Background saving started".to_owned())));
+            }
+            Order::AbortFailover if self.failover.is_none() => {
+                return Err(Refusal::NoFailover("ERR No failover in progress."));
+            }
+            Order::AbortFailover => {
+                self.abort_failover(cx, out);
+                return Ok(Some(Reply::Ok));
+            }
+            Order::Save => self.block(admin, self.save_time(cx.config()), out),
+            Order::Sleep(length) => self.stall(admin, *length, out),
+            Order::ShutDown(_) => self.shut_down(cx, admin, out),
+        }
+        Ok(None)
+    }
+
+    /// Completes a command that has blocked the server.
+    pub(in crate::redis) fn complete(&mut self, cx: &mut Cx<'_>, admin: &Admin, out: &mut Out) {
+        match admin {
+            Admin::EndlessScript {} => self.is_busy = true,
+            Admin::Slow { command, .. } => self.on_admin(cx, &admin.without_delay(command), out),
+            Admin::Line(AdminLine { order: Order::Sleep(_), .. }) => report(admin, &Reply::Ok, out),
+            _ => self.write_snapshot(admin, out),
+        }
+    }
+
+    /// `CONFIG SET`. The settings apply from the next step on, and until a restart.
+    fn configure(&mut self, cx: &Cx<'_>, changes: &Overrides, out: &mut Out) -> Outcome {
+        let invalid = Refusal::Invalid("ERR CONFIG SET failed");
+        let config = changes.apply(cx.config()).or(Err(invalid))?;
+        // A server that loads opens the file afterwards.
+        if config.appendonly != cx.config().appendonly && !self.is_loading() {
+            self.flush_append_only(cx, true, out);
+            self.rewrite_append_only(&config, out);
+        }
+        self.own_config = Some(config.into());
         Ok(Some(Reply::Ok))
     }
 
@@ -125,22 +199,15 @@ impl Server {
         };
         out.emit(Fact::State { series, serves: keys, role });
     }
+}
 
-    /// The keys and the position, for `dump.rdb`.
-    pub(super) fn snapshot(&self) -> Rdb {
-        let (position, is_resumable) = (Some(self.position), self.backlog.is_some());
-        Rdb { keyspace: self.keyspace.clone(), position, is_resumable }
+/// The text was checked when the command was read.
+fn buffer_limits(text: &str) -> Overrides {
+    let mut changes = Map::new();
+    if let Some(option) = REDIS.find("client-output-buffer-limit") {
+        option.assign(&Json::from(text), &mut changes).ok();
     }
-
-    /// Ends the process.
-    fn shut_down(&mut self, is_saved: bool, out: &mut Out) {
-        out.emit(Fact::Shutdown);
-        if is_saved {
-            let rdb = self.snapshot();
-            out.persist(&mut self.disk, Change::Rdb(Some(rdb)));
-        }
-        out.halt();
-    }
+    Overrides(changes)
 }
 
 /// The connection of the administrator is that of the server to itself.

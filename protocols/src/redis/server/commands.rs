@@ -2,17 +2,19 @@
 
 use std::sync::Arc;
 
-use sim_engine::{Duration, Key, LinkId};
+use sim_engine::{Duration, Instant, Key, LinkId};
 
-use super::administration::report;
+use super::Server;
+use super::admission::Access;
 use super::failover::FAILING_OVER;
-use super::{Replica, Server};
 use crate::redis::facts::Fact;
-use crate::redis::message::Message;
-use crate::redis::mutants::{WAIT_COUNTS_ALL, WAIT_FOR_EARLIER_OFFSET};
-use crate::redis::roles::{Port, Timer};
+use crate::redis::mutants::WAIT_FOR_EARLIER_OFFSET;
+use crate::redis::roles::Port;
 use crate::redis::state::{Command, Entry, Hello, Item, Position, Refusal, Reply, Value};
 use crate::redis::{Cx, Out};
+
+const NO_CLUSTER: Refusal = Refusal::Invalid("ERR This instance has cluster support disabled");
+const NO_LIFETIME: Refusal = Refusal::Invalid("ERR invalid expire time in 'set' command");
 
 /// The connection that sent a command, and the number of the command on it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -21,16 +23,6 @@ pub struct Caller {
     pub link: LinkId<Port>,
     /// The number.
     pub number: u64,
-}
-
-/// A client that waits for the acknowledgements of replicas.
-#[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub(super) struct Waiting {
-    caller: Caller,
-    /// The offset after the last write of the client.
-    offset: u64,
-    replicas: u32,
-    timeout: Duration,
 }
 
 /// A write of the administrator.
@@ -50,20 +42,24 @@ impl Server {
         command: &Command,
         out: &mut Out,
     ) -> Option<Reply> {
-        if let Some(why) = self.refusal(cx, command) {
+        let ends_script = |why: &Refusal| *why == Refusal::Busy && *command == Command::ScriptKill;
+        if let Some(why) = self.refusal(cx, Access::of(command)).filter(|why| !ends_script(why)) {
             return Some(Reply::Error(why));
         }
-        if self.postpone(caller, command) {
+        if self.postpone(cx, caller, command) {
             return None;
         }
         if let Command::Wait(replicas, timeout) = command {
+            if self.master.is_some() {
+                return Some(Reply::Error(Refusal::NotMaster));
+            }
             return self.wait(cx, caller, (*replicas, *timeout), out);
         }
         let before = self.position.offset;
         let reply = self.run(cx, caller.link, command, out);
         if cx.mutant(WAIT_FOR_EARLIER_OFFSET) {
             self.written.insert(caller.link.peer, before);
-        } else if self.position.offset != before {
+        } else {
             self.written.insert(caller.link.peer, self.position.offset);
         }
         if caller.link.peer == cx.id() {
@@ -72,30 +68,6 @@ impl Server {
             self.administered.extend(writes.map(|entry| Administered { entry, position }));
         }
         Some(reply)
-    }
-
-    /// Returns the reason why the server does not execute a command now.
-    fn refusal(&self, cx: &Cx<'_>, command: &Command) -> Option<Refusal> {
-        let config = cx.config();
-        let reads_or_writes = command.key().is_some();
-        let is_write = command.is_write();
-        if self.is_loading() && !matches!(command, Command::Info) {
-            return Some(Refusal::Loading);
-        }
-        if self.is_busy && *command != Command::ScriptKill {
-            return Some(Refusal::Busy);
-        }
-        match &self.master {
-            Some(_) if matches!(command, Command::Wait(..)) => Some(Refusal::NotMaster),
-            Some(master)
-                if reads_or_writes && !master.is_up() && !config.replica_serve_stale_data =>
-            {
-                Some(Refusal::MasterDown)
-            }
-            Some(_) => is_write.then_some(Refusal::ReadOnly),
-            None => (is_write && self.good_replicas < config.min_replicas_to_write)
-                .then_some(Refusal::NoReplicas),
-        }
     }
 
     fn run(
@@ -113,6 +85,12 @@ impl Server {
             }
             Command::Get(key) => {
                 self.read(cx, *key, out).map_or(Reply::Nil, |item| Reply::Value(item.value))
+            }
+            Command::Set { expires: Some(Duration::ZERO), .. } => Reply::Error(NO_LIFETIME),
+            Command::FlushAll => {
+                self.write(cx, Entry::FlushAll, out);
+                self.on_flushed(cx, out);
+                Reply::Ok
             }
             Command::Set { key, value, if_absent, expires } => {
                 if *if_absent && self.read(cx, *key, out).is_some() {
@@ -133,11 +111,7 @@ impl Server {
                 }
                 Reply::Number(i64::from(exists))
             }
-            Command::Incr(key) => {
-                self.read(cx, *key, out);
-                self.write(cx, Entry::Incr(*key), out);
-                Reply::Number(self.keyspace.get(*key).map_or(0, |item| item.value.number))
-            }
+            Command::Incr(key) => self.increment(cx, *key, out),
             Command::Expire(key, after) => self.expire(cx, (*key, None), *after, out),
             Command::CompareAndExpire(key, value, after) => {
                 self.expire(cx, (*key, Some(*value)), *after, out)
@@ -166,16 +140,26 @@ impl Server {
             }
             Command::ScriptKill => self.kill_script(caller, out),
             Command::Publish(hello) => self.publish(cx, hello, out),
-            Command::Sentinel(_) | Command::Cluster(_) => Reply::Error(Refusal::UnknownCommand),
+            Command::Sentinel(_) => Reply::Error(Refusal::UnknownCommand),
+            Command::Cluster(_) => Reply::Error(NO_CLUSTER),
             // Only the last command of a connection can wait.
             Command::Wait(..) => Reply::Number(0),
         }
     }
 
-    fn kill_script(&mut self, caller: LinkId<Port>, out: &mut Out) -> Reply {
-        if std::mem::take(&mut self.is_busy) {
-            out.emit(Fact::ScriptKilled { by: caller.peer });
+    fn increment(&mut self, cx: &Cx<'_>, key: Key, out: &mut Out) -> Reply {
+        if self.read(cx, key, out).is_some_and(|item| !item.value.is_incrementable()) {
+            return Reply::Error(Refusal::Invalid("ERR value is not an integer or out of range"));
         }
+        self.write(cx, Entry::Incr(key), out);
+        Reply::Number(self.keyspace.get(key).map_or(0, |item| item.value.number))
+    }
+
+    fn kill_script(&mut self, caller: LinkId<Port>, out: &mut Out) -> Reply {
+        if !std::mem::take(&mut self.is_busy) {
+            return Reply::Error(Refusal::Invalid("NOTBUSY No scripts in execution right now."));
+        }
+        out.emit(Fact::ScriptKilled { by: caller.peer });
         Reply::Ok
     }
 
@@ -187,22 +171,29 @@ impl Server {
         Reply::Receivers(self.clients.publish(hello, out))
     }
 
-    /// Returns what is stored under a key. A master deletes an expired key; a replica hides it.
+    /// Returns what is stored under a key, unless it has expired.
+    pub(in crate::redis) fn living(&self, now: Instant, key: Key) -> Option<Item> {
+        let is_alive = |item: &Item| item.expires_at.is_none_or(|at| millis(now) < at);
+        self.keyspace.get(key).copied().filter(is_alive)
+    }
+
+    /// The same, but a master deletes an expired key unless it is paused.
     fn read(&mut self, cx: &Cx<'_>, key: Key, out: &mut Out) -> Option<Item> {
-        let item = *self.keyspace.get(key)?;
-        if item.expires_at.is_none_or(|at| now(cx) < at) {
-            return Some(item);
-        }
-        if self.master.is_none() {
+        let item = self.living(cx.local_now(), key);
+        if item.is_none() && self.keyspace.get(key).is_some() && self.may_expire() {
             self.write(cx, Entry::Del(key), out);
         }
-        None
+        item
+    }
+
+    const fn may_expire(&self) -> bool {
+        self.master.is_none() && !self.is_paused()
     }
 
     /// A master deletes the keys that have expired.
-    pub(super) fn delete_expired(&mut self, cx: &Cx<'_>, out: &mut Out) {
-        if self.master.is_none() {
-            for key in self.keyspace.expired(now(cx)) {
+    pub(in crate::redis) fn delete_expired(&mut self, cx: &Cx<'_>, out: &mut Out) {
+        if self.may_expire() {
+            for key in self.keyspace.expired(millis(cx.local_now())) {
                 self.write(cx, Entry::Del(key), out);
             }
         }
@@ -214,6 +205,7 @@ impl Server {
         if !std::mem::replace(&mut self.is_selected, true) {
             self.append(cx, Entry::Select, out);
         }
+        self.log(cx, &entry, out);
         self.append(cx, entry, out);
     }
 
@@ -268,101 +260,12 @@ impl Server {
         }
         Reply::List(replies)
     }
-
-    fn wait(
-        &mut self,
-        cx: &Cx<'_>,
-        caller: Caller,
-        (replicas, timeout): (u32, Duration),
-        out: &mut Out,
-    ) -> Option<Reply> {
-        let offset = self.written.get(&caller.link.peer).copied().unwrap_or(0);
-        let acknowledged = self.acknowledged(cx, offset);
-        let waiting = Waiting { caller, offset, replicas, timeout };
-        if acknowledged >= replicas {
-            if caller.link.peer != cx.id() {
-                report_wait(cx, &waiting, acknowledged, out);
-            }
-            return Some(Reply::Number(i64::from(acknowledged)));
-        }
-        self.append(cx, Entry::GetAck, out);
-        self.waiting.push(waiting);
-        if timeout > Duration::ZERO {
-            out.set_timer(Timer::Wait(u64::from(caller.link.peer.number())), timeout);
-        }
-        None
-    }
-
-    /// The number of replicas that have executed the stream up to `offset`.
-    fn acknowledged(&self, cx: &Cx<'_>, offset: u64) -> u32 {
-        let has =
-            |it: &&Replica| it.is_online() && (it.acked >= offset || cx.mutant(WAIT_COUNTS_ALL));
-        u32::try_from(self.replicas.iter().filter(has).count()).unwrap_or(u32::MAX)
-    }
-
-    /// Replies to the clients that wait for no more than the current acknowledgements.
-    pub(super) fn on_acknowledged(&mut self, cx: &Cx<'_>, out: &mut Out) {
-        self.finish_waiting(cx, out, |it, acknowledged| acknowledged >= it.replicas);
-    }
-
-    pub(super) fn on_wait_timeout(&mut self, cx: &Cx<'_>, client: u64, out: &mut Out) {
-        self.finish_waiting(cx, out, |it, _| u64::from(it.caller.link.peer.number()) == client);
-    }
-
-    fn finish_waiting(
-        &mut self,
-        cx: &Cx<'_>,
-        out: &mut Out,
-        is_done: impl Fn(&Waiting, u32) -> bool,
-    ) {
-        for waiting in std::mem::take(&mut self.waiting) {
-            let replicas = self.acknowledged(cx, waiting.offset);
-            if is_done(&waiting, replicas) {
-                let caller = waiting.caller;
-                report_wait(cx, &waiting, replicas, out);
-                finish(caller, Reply::Number(i64::from(replicas)), out);
-            } else {
-                self.waiting.push(waiting);
-            }
-        }
-    }
-
-    /// The server becomes a replica: `WAIT` cannot end as expected.
-    pub(super) fn unblock_waiting(&mut self, out: &mut Out) {
-        for waiting in std::mem::take(&mut self.waiting) {
-            finish(waiting.caller, Reply::Error(Refusal::Unblocked), out);
-        }
-    }
-
-    pub(super) fn on_client_lost(&mut self, link: LinkId<Port>) {
-        self.clients.remove(link);
-        let client = link.peer;
-        self.written.remove(&client);
-        self.waiting.retain(|waiting| waiting.caller.link.peer != client);
-    }
 }
 
-/// Reports the number of replicas that `WAIT` returns.
-fn report_wait(cx: &Cx<'_>, waiting: &Waiting, replicas: u32, out: &mut Out) {
-    let client = waiting.caller.link.peer;
-    if client == cx.id() {
-        let command = Command::Wait(waiting.replicas, waiting.timeout);
-        report(&command, &Reply::Number(i64::from(replicas)), out);
-    } else {
-        out.emit(Fact::WaitReply { client, replicas, offset: waiting.offset });
-    }
-}
-
-fn finish(Caller { link, number }: Caller, reply: Reply, out: &mut Out) {
-    out.cancel_timer(Timer::Wait(u64::from(link.peer.number())));
-    out.transmit(link, Message::Reply { number, reply });
-}
-
-/// The wall clock in milliseconds.
-fn now(cx: &Cx<'_>) -> u64 {
-    cx.local_now().nanos() / 1_000_000
+const fn millis(time: Instant) -> u64 {
+    time.nanos() / 1_000_000
 }
 
 fn deadline(cx: &Cx<'_>, after: Duration) -> u64 {
-    now(cx) + after.as_millis()
+    millis(cx.local_now()) + after.as_millis()
 }

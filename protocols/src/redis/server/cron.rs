@@ -9,29 +9,43 @@ use crate::redis::facts::Fact;
 use crate::redis::message::Message;
 use crate::redis::mutants::{IGNORE_LAG, KEEP_ID, LAG_FROM_PING, REPLICA_PINGS};
 use crate::redis::roles::Timer;
-use crate::redis::state::{Change, Entry, ReplicaState};
+use crate::redis::state::{Entry, ReplicaState};
 use crate::redis::{Cx, Out};
 
 const PERIOD: Duration = Duration::secs(1);
 
 impl Server {
+    /// Returns `true` while a script or the loading of data keeps the server from its timers.
+    pub(in crate::redis) fn skips_periodic_work(&self) -> bool {
+        self.is_busy || self.is_loading()
+    }
+
     pub(super) fn on_cron(&mut self, cx: &mut Cx<'_>, out: &mut Out) {
         out.set_timer(Timer::Cron, PERIOD);
+        if self.skips_periodic_work() {
+            // While it loads a snapshot, a replica shows that it is alive.
+            if let Some(master) = self.master.as_ref().filter(|_| self.is_loading()) {
+                out.transmit(master.link(), Message::Newline);
+            }
+            return;
+        }
         self.check_master(cx, out);
         self.send_ack(out);
         let period = seconds_of(cx.config().repl_ping_replica_period);
         let has_own_stream = self.master.is_none() || cx.mutant(REPLICA_PINGS);
         if has_own_stream
             && self.failover.is_none()
+            && !self.is_paused_by_cluster
             && self.cron_loops.is_multiple_of(period)
             && !self.replicas.is_empty()
         {
             self.append(cx, Entry::Ping, out);
             if cx.mutant(LAG_FROM_PING) {
-                self.replicas.iter_mut().for_each(|replica| replica.acked_at = cx.monotonic());
+                self.replicas.iter_mut().for_each(|replica| replica.acked_at = cx.local_now());
             }
         }
         self.check_replicas(cx, out);
+        self.check_buffers(cx, out);
         self.free_backlog(cx, out);
         self.abort_useless_save(out);
         if self.is_snapshot_due(cx) {
@@ -42,28 +56,17 @@ impl Server {
         self.continue_failover(cx, out);
         self.cron_loops += 1;
         self.save_if_due(cx, out);
-    }
-
-    /// Saves a snapshot at the interval of the setting `save`, if the keys have changed.
-    fn save_if_due(&mut self, cx: &Cx<'_>, out: &mut Out) {
-        let interval = cx.config().save;
-        let is_due = interval > Duration::ZERO
-            && self.cron_loops.is_multiple_of(seconds_of(interval).max(1));
-        let saved = self.disk.rdb.as_ref().map(|rdb| rdb.keyspace.digest());
-        if is_due && !self.is_loading() && saved != Some(self.keyspace.digest()) {
-            let rdb = self.snapshot();
-            out.persist_lazily(&mut self.disk, Change::Rdb(Some(rdb)));
-        }
+        self.sync_append_only(cx, out);
     }
 
     /// Connects to the master again, or drops a link without data.
     fn check_master(&mut self, cx: &Cx<'_>, out: &mut Out) {
         let Some(master) = &self.master else { return };
-        let silent_for = seconds(cx.monotonic()).saturating_sub(seconds(master.heard_at));
+        let silent_for = seconds(cx.local_now()).saturating_sub(seconds(master.heard_at));
         let has_timed_out = silent_for > seconds_of(cx.config().repl_timeout);
         if master.state == LinkState::Connect {
             self.connect(cx, out);
-        } else if has_timed_out && !self.is_loading() {
+        } else if has_timed_out && master.received.is_none() {
             if master.is_up() {
                 out.emit(Fact::MasterTimeout { master: master.node });
             }
@@ -73,8 +76,8 @@ impl Server {
 
     /// Drops replicas without acknowledgements. Those that wait for a snapshot get a sign of life.
     fn check_replicas(&mut self, cx: &Cx<'_>, out: &mut Out) {
-        let (now, timeout) = (cx.monotonic(), seconds_of(cx.config().repl_timeout));
-        let is_silent = |it: &Replica| it.is_streaming() && it.lag(now) > timeout;
+        let (now, timeout) = (cx.local_now(), seconds_of(cx.config().repl_timeout));
+        let is_silent = |it: &Replica| it.is_online() && it.lag(now) > timeout;
         for replica in &self.replicas {
             if matches!(replica.state, ReplicaState::WaitBgsave | ReplicaState::SendBulk(_)) {
                 out.transmit(replica.link(), Message::Newline);
@@ -88,7 +91,7 @@ impl Server {
     /// A master without replicas frees its backlog after some time. Its later writes are in no
     /// stream, so it needs a new ID: replicas of the old one could not notice that they lack them.
     fn free_backlog(&mut self, cx: &mut Cx<'_>, out: &mut Out) {
-        let (now, ttl) = (cx.monotonic(), cx.config().repl_backlog_ttl);
+        let (now, ttl) = (cx.local_now(), cx.config().repl_backlog_ttl);
         if !self.replicas.is_empty() {
             self.last_replica = now;
         }
@@ -106,7 +109,7 @@ impl Server {
     /// Counts the replicas that acknowledged the stream recently. Writes use this number, which is
     /// up to a second old.
     pub(super) fn count_good_replicas(&mut self, cx: &Cx<'_>) {
-        let (now, max) = (cx.monotonic(), seconds_of(cx.config().min_replicas_max_lag));
+        let (now, max) = (cx.local_now(), seconds_of(cx.config().min_replicas_max_lag));
         let is_good =
             |it: &&Replica| it.is_online() && (it.lag(now) <= max || cx.mutant(IGNORE_LAG));
         let good = self.replicas.iter().filter(is_good).count();

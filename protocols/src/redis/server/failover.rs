@@ -2,10 +2,10 @@
 
 use sim_engine::{Duration, Instant, NodeId};
 
-use super::{Caller, Server};
+use super::Server;
 use crate::redis::facts::Fact;
-use crate::redis::message::Message;
-use crate::redis::state::{Command, Refusal};
+use crate::redis::roles::Timer;
+use crate::redis::state::Refusal;
 use crate::redis::{Cx, Out};
 
 /// The reply to `REPLICAOF` during a failover (`replicaofCommand`).
@@ -21,8 +21,6 @@ pub(super) struct Failover {
     is_forced: bool,
     /// Whether the server has become a replica of the target, which does not know it yet.
     pub(super) is_handing_over: bool,
-    /// The writes that arrived meanwhile.
-    postponed: Vec<(Caller, Command)>,
 }
 
 impl Server {
@@ -35,20 +33,27 @@ impl Server {
         (timeout, is_forced): (Option<Duration>, bool),
         out: &mut Out,
     ) -> Result<(), Refusal> {
-        let is_known = |node: NodeId| self.replicas.iter().any(|replica| replica.node == node);
-        let why = if self.failover.is_some() {
+        let replica = |node: NodeId| self.replicas.iter().find(|replica| replica.node == node);
+        let why = if timeout == Some(Duration::ZERO) {
+            "ERR FAILOVER timeout must be greater than 0"
+        } else if self.failover.is_some() {
             "ERR FAILOVER already in progress."
         } else if self.master.is_some() {
             "ERR FAILOVER is not valid when server is a replica."
         } else if self.replicas.is_empty() {
             "ERR FAILOVER requires connected replicas."
-        } else if target.is_some_and(|node| !is_known(node)) {
+        } else if is_forced && (timeout.is_none() || target.is_none()) {
+            "ERR FAILOVER with force option requires both a timeout and target HOST and IP."
+        } else if target.is_some_and(|node| replica(node).is_none()) {
             "ERR FAILOVER target HOST and PORT is not a replica."
+        } else if target.and_then(replica).is_some_and(|replica| !replica.is_online()) {
+            "ERR FAILOVER target replica is not online."
         } else {
-            let deadline = timeout.map(|timeout| cx.monotonic() + timeout);
-            let postponed = Vec::new();
-            self.failover =
-                Some(Failover { target, deadline, is_forced, is_handing_over: false, postponed });
+            let deadline = timeout.map(|timeout| cx.local_now() + timeout);
+            self.failover = Some(Failover { target, deadline, is_forced, is_handing_over: false });
+            if let Some(timeout) = timeout {
+                out.set_timer(Timer::Failover, timeout);
+            }
             out.emit(Fact::FailoverRequested { target });
             self.continue_failover(cx, out);
             return Ok(());
@@ -73,14 +78,14 @@ impl Server {
                 && replica.acked == self.position.offset
                 && target.is_none_or(|target| replica.node == target)
         });
-        let is_late = failover.deadline.is_some_and(|deadline| cx.monotonic() >= deadline);
+        let is_late = failover.deadline.is_some_and(|deadline| cx.local_now() >= deadline);
         let next = match synced {
             Some(replica) => {
                 out.emit(Fact::FailoverTargetSynced { target: replica.node });
                 Some(replica.node)
             }
             None if is_late && failover.is_forced => target,
-            None if is_late => return self.end_failover(cx, out),
+            None if is_late => return self.abort_failover(cx, out),
             None => None,
         };
         if let Some(node) = next {
@@ -89,24 +94,10 @@ impl Server {
         }
     }
 
-    /// Executes the postponed writes; a replica refuses them.
-    pub(super) fn end_failover(&mut self, cx: &mut Cx<'_>, out: &mut Out) {
-        let Some(failover) = self.failover.take() else { return };
-        for (caller, command) in failover.postponed {
-            if let Some(reply) = self.execute(cx, caller, &command, out) {
-                out.transmit(caller.link, Message::Reply { number: caller.number, reply });
-            }
-        }
-    }
-
-    /// Postpones a write during a failover. Returns whether it did.
-    pub(super) fn postpone(&mut self, caller: Caller, command: &Command) -> bool {
-        match &mut self.failover {
-            Some(failover) if command.is_write() => {
-                failover.postponed.push((caller, command.clone()));
-                true
-            }
-            Some(_) | None => false,
+    /// Ends a failover without success. The server is a master again.
+    pub(super) fn abort_failover(&mut self, cx: &mut Cx<'_>, out: &mut Out) {
+        if self.failover.take().is_some() {
+            self.promote(cx, out);
         }
     }
 }

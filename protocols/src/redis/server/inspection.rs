@@ -15,12 +15,13 @@ const CELLS: usize = 6;
 impl Server {
     /// Returns the reply to `INFO`.
     pub fn info(&self, cx: &Cx<'_>) -> Info {
-        let now = cx.monotonic();
+        let now = cx.local_now();
         let replica = |it: &Replica| ReplicaInfo {
             node: it.node,
             state: it.state,
             offset: it.acked,
             lag: it.lag(now),
+            address: it.address,
         };
         Info {
             run_id: self.run_id,
@@ -28,13 +29,15 @@ impl Server {
                 node: master.node(),
                 down_for: (!master.is_up()).then(|| now.since(master.down_since)),
                 is_syncing: master.is_syncing(),
+                had_stream: master.had_stream,
+                offset: if master.has_position { self.position.offset } else { 1 },
             }),
             position: self.position,
             earlier: self.earlier,
             backlog: self.backlog.as_ref().map(|backlog| (backlog.first(), backlog.len())),
             replicas: self.replicas.iter().map(replica).collect(),
             good_replicas: self.good_replicas,
-            priority: self.priority,
+            priority: cx.config().replica_priority,
         }
     }
 
@@ -46,6 +49,12 @@ impl Server {
     /// The replication ID and offset.
     pub const fn position(&self) -> Position {
         self.position
+    }
+
+    /// The offset in a cluster, which is 0 at a replica without data of a master.
+    pub(in crate::redis) fn cluster_offset(&self) -> u64 {
+        let has_position = self.master.as_ref().is_none_or(|master| master.has_position);
+        if has_position { self.position.offset } else { 0 }
     }
 
     /// An earlier history, and its first offset that is not part of the current one.
@@ -73,9 +82,14 @@ impl Server {
         self.backlog.as_ref()
     }
 
-    /// The snapshot that the server has read, received or saved last.
+    /// The file that the server has read or received last.
     pub(in crate::redis) const fn saved(&self) -> Option<&Rdb> {
-        self.disk.rdb.as_ref()
+        self.loaded.as_ref()
+    }
+
+    /// How often `CLUSTER RESET` has deleted its data.
+    pub(in crate::redis) const fn resets(&self) -> u32 {
+        self.resets
     }
 
     /// The writes of the administrator since the start.

@@ -6,22 +6,31 @@ use sim_engine::{Disconnection, Duration, Instant, LinkId, NodeId};
 
 use super::Server;
 use super::full_sync::about;
-use crate::redis::config::transfer_time;
+use super::loading::Received;
 use crate::redis::facts::Fact;
 use crate::redis::message::Message;
 use crate::redis::mutants::{
-    FLUSH_EARLY, KEEP_BACKLOG, KEEP_REPLICAS, NO_SECOND_ATTEMPT, RELAY_PARTS,
-    SECOND_OFFSET_TOO_SMALL,
+    FLUSH_EARLY, KEEP_REPLICAS, NO_SECOND_ATTEMPT, RELAY_PARTS, SECOND_OFFSET_TOO_SMALL,
 };
+use crate::redis::process::ProcessFact;
 use crate::redis::roles::{Port, Timer};
-use crate::redis::state::{Backlog, Change, Entry, Position, Rdb, ReplicationId};
+use crate::redis::state::{Backlog, Entry, Position, Refusal, ReplicationId};
 use crate::redis::{Cx, Out};
 
 /// A replica's view of its master.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
+#[expect(clippy::struct_excessive_bools, reason = "independent of the state")]
 pub struct MasterLink {
     pub(super) node: NodeId,
+    /// The [address](sim_engine::NodeList::address) that the replica dials.
+    pub(in crate::redis) address: u32,
     pub(super) state: LinkState,
+    /// Whether the replica has had a stream since it started or was a master.
+    pub(super) had_stream: bool,
+    /// Whether it has sent `PSYNC` on this connection.
+    has_asked: bool,
+    /// A complete snapshot that is not yet on disk.
+    pub(super) received: Option<Received>,
     /// Whether the replica has data that the stream of a master can continue. If not, it requests a
     /// snapshot.
     pub(super) has_position: bool,
@@ -31,12 +40,14 @@ pub struct MasterLink {
     pub(super) down_since: Instant,
     /// Whether a failed connection attempt was reported.
     is_failure_known: bool,
+    /// Whether an attempt to connect to an address that the master has left was reported.
+    is_move_known: bool,
     /// The stream that arrives while the snapshot is loaded.
-    unread: Vec<Entry>,
+    pub(super) unread: Vec<Entry>,
     /// The bytes of an incomplete command.
     partial: u32,
     /// Whether the link went down while the snapshot was loaded.
-    is_lost: bool,
+    pub(super) is_lost: bool,
 }
 
 /// The state of the link, `repl_state` in Redis.
@@ -57,14 +68,19 @@ pub enum LinkState {
 }
 
 impl MasterLink {
-    pub(super) fn new(node: NodeId, has_position: bool, now: Instant) -> Self {
+    pub(super) fn new(node: NodeId, address: u32, has_position: bool, now: Instant) -> Self {
         Self {
             node,
+            address,
+            had_stream: false,
+            has_asked: false,
+            received: None,
             state: LinkState::Connect,
             has_position,
             heard_at: now,
             down_since: now,
             is_failure_known: false,
+            is_move_known: false,
             unread: Vec::new(),
             partial: 0,
             is_lost: false,
@@ -132,8 +148,12 @@ impl Server {
         let Some(master) = &mut self.master else { return };
         if master.state == LinkState::Connect {
             master.state = LinkState::Connecting;
-            master.heard_at = cx.monotonic();
-            out.dial(master.node, Port::Replication);
+            master.heard_at = cx.local_now();
+            if master.address == cx.node_list().address(master.node) {
+                out.dial(master.node, Port::Replication);
+            } else if !std::mem::replace(&mut master.is_move_known, true) {
+                out.emit(ProcessFact::OldAddress { peer: master.node }.into());
+            }
         }
     }
 
@@ -143,7 +163,8 @@ impl Server {
         }
         let Some(master) = &mut self.master else { return };
         master.state = LinkState::Handshake;
-        master.heard_at = cx.monotonic();
+        master.has_asked = false;
+        master.heard_at = cx.local_now();
         out.transmit(master.link(), Message::Ping);
     }
 
@@ -154,7 +175,7 @@ impl Server {
         let state = std::mem::replace(&mut master.state, LinkState::Connect);
         match state {
             LinkState::Connected => {
-                master.down_since = cx.monotonic();
+                master.down_since = cx.local_now();
                 out.emit(Fact::MasterLost { master: node });
                 if partial > 0 && cx.mutant(RELAY_PARTS) {
                     self.append(cx, Entry::Part(partial), out);
@@ -168,14 +189,17 @@ impl Server {
                 return;
             }
             // The snapshot is complete. Only its master is lost.
-            LinkState::Loading(_) => {
+            LinkState::Loading(_) | LinkState::Transfer(_)
+                if master.received.is_some() || matches!(state, LinkState::Loading(_)) =>
+            {
                 (master.state, master.is_lost) = (state, true);
                 return;
             }
             LinkState::Connect
             | LinkState::Connecting
             | LinkState::Handshake
-            | LinkState::Transfer(_) => {
+            | LinkState::Transfer(_)
+            | LinkState::Loading(_) => {
                 master.unread.clear();
                 out.emit(Fact::HandshakeFailed { master: node });
             }
@@ -193,7 +217,7 @@ impl Server {
     /// Processes a reply of the handshake.
     pub(super) fn on_handshake(&mut self, cx: &mut Cx<'_>, message: Message, out: &mut Out) {
         let Some(master) = &mut self.master else { return };
-        master.heard_at = cx.monotonic();
+        master.heard_at = cx.local_now();
         let link = master.link();
         match message {
             Message::Pong => out.transmit(link, Message::ReplConf),
@@ -202,6 +226,7 @@ impl Server {
                 let next = Position { id, offset: offset + 1 };
                 let next = master.has_position.then_some(next);
                 let is_failover = self.failover.as_ref().is_some_and(|it| it.is_handing_over);
+                master.has_asked = true;
                 out.transmit(link, Message::Psync { next, is_failover });
             }
             Message::Continue(id) => self.on_continue(cx, id, out),
@@ -210,21 +235,20 @@ impl Server {
                 let (from, Position { id: replid, offset }) = (master.node, position);
                 self.report_psync("full", out);
                 out.emit(Fact::FullResyncBegan { from, replid, offset });
-                self.end_failover(cx, out);
+                self.failover = None;
             }
             Message::Part(bytes) => master.partial += bytes,
-            Message::Rdb(rdb) => self.on_rdb(cx, rdb, out),
+            Message::Rdb(rdb) => self.on_rdb(rdb, out),
             Message::TryLater => {
                 out.close(link);
                 // The periodic work tries again.
                 master.state = LinkState::Connect;
                 if cx.mutant(NO_SECOND_ATTEMPT) {
                     master.state = LinkState::Connecting;
-                    master.heard_at = cx.monotonic() + Duration::secs(1 << 20);
+                    master.heard_at = cx.local_now() + Duration::secs(1 << 20);
                 }
-                if self.failover.is_some() {
-                    self.promote(cx, out);
-                    self.end_failover(cx, out);
+                if master.has_asked {
+                    self.abort_failover(cx, out);
                 }
             }
             _ => {}
@@ -252,7 +276,7 @@ impl Server {
             out.emit(Fact::Continued { from: master.node });
         }
         self.link_is_up(cx, "partial", out);
-        self.end_failover(cx, out);
+        self.failover = None;
     }
 
     /// Begins a new history. The current one remains valid up to the current offset.
@@ -273,74 +297,49 @@ impl Server {
         out.emit(Fact::IdChange { replid, replid2, second_offset, cause, before });
     }
 
-    fn link_is_up(&mut self, cx: &Cx<'_>, after: &'static str, out: &mut Out) {
+    pub(super) fn link_is_up(&mut self, cx: &Cx<'_>, after: &'static str, out: &mut Out) {
         let Some(master) = &mut self.master else { return };
         master.state = LinkState::Connected;
         master.has_position = true;
+        master.had_stream = true;
         master.is_failure_known = false;
-        master.heard_at = cx.monotonic();
+        master.heard_at = cx.local_now();
         out.emit(Fact::LinkUp { master: master.node, after });
         for entry in std::mem::take(&mut master.unread) {
             self.on_stream(cx, entry, out);
         }
     }
 
-    /// A snapshot is complete. The server deletes its data and loads the snapshot; its own replicas
-    /// will need one, too.
-    fn on_rdb(&mut self, cx: &mut Cx<'_>, rdb: Rdb, out: &mut Out) {
-        let Some(master) = &mut self.master else { return };
-        let LinkState::Transfer(position) = master.state else { return };
-        master.state = LinkState::Loading(position);
-        master.has_position = false;
-        self.drop_replicas(cx, out, |_| true);
-        if !cx.mutant(KEEP_BACKLOG) {
-            self.backlog = None;
-        }
-        self.keyspace = Arc::default();
-        let length = transfer_time(rdb.keyspace.bytes(), cx.config().rdb_load_rate);
-        out.persist_lazily(&mut self.disk, Change::Rdb(Some(rdb)));
-        out.set_timer(Timer::Loaded, about(length));
-    }
-
-    pub(super) fn on_loaded(&mut self, cx: &Cx<'_>, out: &mut Out) {
-        self.finish_start(cx, out);
-        let Some(LinkState::Loading(position)) = self.master.as_ref().map(MasterLink::state) else {
-            return;
-        };
-        if let Some(rdb) = &self.disk.rdb {
-            self.keyspace = rdb.keyspace.clone();
-        }
-        self.position = position;
-        self.earlier = None;
-        let kept = self.backlog.take().map(|backlog| backlog.moved_to(position.offset));
-        self.backlog = Some(kept.unwrap_or_else(|| Backlog::new(position.offset)));
-        out.emit(Fact::RdbLoaded { keys: self.keyspace.len() });
-        self.link_is_up(cx, "full", out);
-        self.send_ack(out);
-        if self.master.as_mut().is_some_and(|master| std::mem::take(&mut master.is_lost)) {
-            self.on_master_lost(cx, Disconnection::Closed, out);
-        }
-    }
-
     /// Executes a command of the stream and relays it.
     pub(super) fn on_stream(&mut self, cx: &Cx<'_>, entry: Entry, out: &mut Out) {
         let Some(master) = &mut self.master else { return };
-        master.heard_at = cx.monotonic();
+        master.heard_at = cx.local_now();
         master.partial = 0;
         if !master.is_up() {
             master.unread.push(entry);
             return;
         }
         if entry.is_write() {
+            // It cannot refuse a write of its master.
+            if let Some(error) = self.disk_error(cx.config()) {
+                let is_log = error == Refusal::AppendFailed;
+                let file = if is_log { "appendonly.aof" } else { "dump.rdb" };
+                out.emit_now(ProcessFact::DiskErrorExit { file }.into());
+                out.halt();
+            }
             entry.apply(Arc::make_mut(&mut self.keyspace));
+            self.log(cx, &entry, out);
         }
         if let Entry::Publish(hello) = &entry {
             self.clients.publish(hello, out);
         }
         let is_asked = entry == Entry::GetAck;
+        let is_flush = entry == Entry::FlushAll;
         self.append(cx, entry, out);
         if is_asked {
             self.send_ack(out);
+        } else if is_flush {
+            self.on_flushed(cx, out);
         }
     }
 

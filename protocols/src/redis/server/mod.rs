@@ -3,18 +3,27 @@
 //! Sentinel reaches it over links, like a client. A node of Redis Cluster owns it and calls it.
 
 mod administration;
+mod admission;
+mod append_only;
+mod blocking;
 mod clients;
 mod commands;
 mod cron;
 mod failover;
 mod full_sync;
 mod inspection;
+mod loading;
 mod master_link;
 mod psync;
 mod replicas;
 mod role_change;
+mod shutdown;
+mod snapshots;
 mod start;
+mod wait;
 
+pub(super) use admission::Access;
+pub(super) use blocking::Turn;
 pub use commands::Caller;
 pub use master_link::{LinkState, MasterLink};
 pub use replicas::Replica;
@@ -23,22 +32,31 @@ use std::sync::Arc;
 
 use sim_engine::{Event, Instant, LinkId, NodeId};
 
+use self::append_only::AppendOnly;
+use self::blocking::Blocking;
 use self::clients::Clients;
-use self::commands::{Administered, Waiting};
+use self::commands::Administered;
 use self::failover::Failover;
-use self::full_sync::Save;
+use self::shutdown::Shutdown;
+use self::snapshots::{Save, Snapshots};
+use self::wait::Waiting;
+use crate::redis::config::RedisConfig;
 use crate::redis::message::{Message, PART};
 use crate::redis::mutants::{REVERSE_BACKLOG, SEND_LATE};
 use crate::redis::roles::{Port, Timer};
-use crate::redis::state::{Backlog, Disk, Entry, Keyspace, Position, ReplicaState, ReplicationId};
+use crate::redis::state::{
+    Backlog, Command, Disk, Entry, Keyspace, Position, Rdb, ReplicaState, ReplicationId,
+};
 use crate::redis::{Cx, EventOf, Out};
 use crate::vec_map::VecMap;
 
 /// A server.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
+#[expect(clippy::struct_excessive_bools, reason = "independent states")]
 pub struct Server {
     run_id: u64,
-    priority: u32,
+    /// Its settings; `None` if they are those of the system.
+    pub(in crate::redis) own_config: Option<Arc<RedisConfig>>,
     keyspace: Arc<Keyspace>,
     /// `master_replid` and `master_repl_offset`: what this server has executed.
     position: Position,
@@ -55,13 +73,23 @@ pub struct Server {
     last_replica: Instant,
     good_replicas: u32,
     save: Option<Save>,
-    /// The offset after the last write of each connection.
+    /// The offset after the last command of each connection.
     written: VecMap<NodeId, u64>,
     waiting: Vec<Waiting>,
     clients: Clients,
     failover: Option<Failover>,
-    /// `replica_output_buffer_limit`, which an administrator can change.
-    buffer_limit: u64,
+    shutdown: Option<Shutdown>,
+    /// Whether a replica in a cluster takes over by command.
+    pub(in crate::redis) is_paused_by_cluster: bool,
+    /// The commands that wait for the end of a pause.
+    postponed: Vec<(Caller, Command)>,
+    blocking: Blocking,
+    snapshots: Snapshots,
+    append_only: Option<AppendOnly>,
+    /// The file that it has read at its start, or has received since.
+    loaded: Option<Rdb>,
+    /// How often it has given up its data and its history by `CLUSTER RESET`.
+    resets: u32,
     /// The number of the next key in an administrator's series of writes.
     series_next: u32,
     /// The writes of the administrator since the start. No client history contains them.
@@ -78,6 +106,23 @@ pub struct Server {
 impl Server {
     /// Processes an event. Commands of clients are executed, and their replies are sent.
     pub fn step(&mut self, cx: &mut Cx<'_>, event: EventOf, out: &mut Out) {
+        match self.turn(cx, event, false, out) {
+            Turn::Process(event) => self.process(cx, event, out),
+            Turn::Complete(admin) => self.complete(cx, &admin, out),
+            Turn::Wait => {}
+        }
+        self.end_step(cx, out);
+    }
+
+    /// Executes the commands that a pause has delayed, if it is over.
+    pub(super) fn end_step(&mut self, cx: &mut Cx<'_>, out: &mut Out) {
+        if !self.postponed.is_empty() && !self.is_paused() && self.blocking.task.is_none() {
+            self.resume_commands(cx, out);
+        }
+    }
+
+    /// Processes an event whose turn has come.
+    pub(super) fn process(&mut self, cx: &mut Cx<'_>, event: EventOf, out: &mut Out) {
         match event {
             Event::Received { link, .. } | Event::LinkUp(link) | Event::LinkDown { link, .. }
                 if self.is_abandoned(link, matches!(event, Event::Received { .. })) => {}
@@ -92,12 +137,21 @@ impl Server {
             },
             Event::Started => self.start(cx, out),
             Event::Admin(admin) => self.on_admin(cx, &admin, out),
+            Event::Synced(ticket) => {
+                self.on_append_only_synced(cx, ticket, out);
+                self.on_snapshot_synced(cx, ticket, out);
+                self.on_received_synced(cx, ticket, out);
+                self.end_sync(cx, Some(ticket), out);
+            }
             // A failed write leaves the old file, which the next start reads.
-            Event::DiskFailed
+            Event::DiskFailed => {
+                self.on_append_only_failed(cx, out);
+                self.on_snapshot_failed(cx, out);
+                self.on_received_failed(out);
+                self.end_sync(cx, None, out);
+            }
             // Servers use no datagrams.
-            | Event::Message { .. }
-            | Event::Command { .. }
-            | Event::Synced(_) => {}
+            Event::Message { .. } | Event::Command { .. } => {}
         }
     }
 
@@ -119,7 +173,15 @@ impl Server {
                     self.on_stream(cx, entry, out);
                 }
             }
-            Message::Ping if self.is_loading() => out.transmit(link, Message::TryLater),
+            Message::Ping if self.refusal(cx, Access::Ping).is_some() => {
+                out.transmit(link, Message::TryLater);
+            }
+            // A replica that loads a snapshot is alive.
+            Message::Newline if !link.is_dialed() => {
+                if let Some(replica) = self.replica_mut(link.peer) {
+                    replica.acked_at = cx.local_now();
+                }
+            }
             Message::Ping => out.transmit(link, Message::Pong),
             Message::ReplConf => out.transmit(link, Message::Ok),
             Message::Psync { next, is_failover } => {
@@ -151,8 +213,10 @@ impl Server {
             Timer::Ready => self.finish_start(cx, out),
             Timer::Loaded => self.on_loaded(cx, out),
             Timer::Wait(client) => self.on_wait_timeout(cx, client, out),
-            // The timers of Sentinels and clients.
-            Timer::Tick | Timer::Retry | Timer::GiveUp => {}
+            Timer::Shutdown => self.continue_shutdown(cx, out),
+            Timer::Failover => self.continue_failover(cx, out),
+            // The timers of Sentinels and clients, and those of a server that is blocked.
+            Timer::Tick | Timer::Retry | Timer::GiveUp | Timer::Unblock | Timer::Inbox => {}
         }
     }
 

@@ -29,7 +29,7 @@ impl Server {
     ) {
         let link = LinkId::accepted(from, Port::Replication);
         let lacks_master = self.master.as_ref().is_some_and(|master| !master.is_up());
-        if lacks_master && !cx.mutant(SERVE_WITHOUT_MASTER) {
+        if lacks_master && !cx.mutant(SERVE_WITHOUT_MASTER) || self.failover.is_some() {
             out.transmit(link, Message::TryLater);
             return;
         }

@@ -6,8 +6,12 @@ use super::Server;
 use crate::redis::facts::Fact;
 use crate::redis::message::Message;
 use crate::redis::roles::Port;
-use crate::redis::state::ReplicaState;
+use crate::redis::state::{Backlog, ReplicaState};
 use crate::redis::{Cx, Out};
+
+/// The data that the kernels of both ends accept from a connection that stalls: the default
+/// maximum of `tcp_wmem` on Linux.
+const SOCKET_BUFFER: u64 = 4 << 20;
 
 /// A connected replica.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -17,6 +21,12 @@ pub struct Replica {
     /// The last acknowledged offset, and its time.
     pub(super) acked: u64,
     pub(super) acked_at: Instant,
+    /// The offset at which its stream began.
+    pub(super) synced: u64,
+    /// The [address](sim_engine::NodeList::address) of its connection.
+    pub(super) address: u32,
+    /// Since when its output buffer has been above the soft limit.
+    crowded_since: Option<Instant>,
 }
 
 impl Replica {
@@ -49,6 +59,22 @@ impl Replica {
         self.state == ReplicaState::Online
     }
 
+    /// Returns `true` if the snapshot that is being saved is for this replica.
+    pub(super) const fn awaits_snapshot(&self) -> bool {
+        matches!(self.state, ReplicaState::SendBulk(_))
+    }
+
+    /// The size of its output buffer. A replica that acknowledges in time reads all that it gets.
+    fn buffered(&self, backlog: &Backlog, offset: u64, now: Instant) -> u64 {
+        match self.next_unsent() {
+            Some(next) => backlog.buffered(next),
+            None if self.is_streaming() && self.lag(now) > 1 => {
+                offset.saturating_sub(self.acked.max(self.synced) + SOCKET_BUFFER)
+            }
+            None => 0,
+        }
+    }
+
     /// Returns `true` if the replica counts for `WAIT` and `min_replicas_to_write`.
     pub(super) const fn is_online(&self) -> bool {
         matches!(self.state, ReplicaState::Online | ReplicaState::Loading(_))
@@ -64,7 +90,7 @@ impl Replica {
 
     /// The whole seconds since the last acknowledgement.
     pub(super) fn lag(&self, now: Instant) -> u64 {
-        seconds(now) - seconds(self.acked_at)
+        seconds(now).saturating_sub(seconds(self.acked_at))
     }
 }
 
@@ -77,8 +103,15 @@ impl Server {
     /// Adds a replica, or replaces it if it has connected again.
     pub(super) fn add_replica(&mut self, cx: &Cx<'_>, node: NodeId, state: ReplicaState) {
         self.replicas.retain(|replica| replica.node != node);
-        let acked_at = cx.monotonic();
-        self.replicas.push(Replica { node, state, acked: 0, acked_at });
+        self.replicas.push(Replica {
+            node,
+            state,
+            acked: 0,
+            acked_at: cx.local_now(),
+            synced: self.position.offset,
+            address: cx.node_list().address(node),
+            crowded_since: None,
+        });
     }
 
     pub(super) fn replica_mut(&mut self, node: NodeId) -> Option<&mut Replica> {
@@ -90,7 +123,7 @@ impl Server {
         self.replicas.retain(|replica| replica.node != node);
         if self.replicas.len() < before {
             out.emit(Fact::ReplicaLost { replica: node });
-            self.last_replica = cx.monotonic();
+            self.last_replica = cx.local_now();
             self.count_good_replicas(cx);
         }
     }
@@ -113,7 +146,7 @@ impl Server {
     /// A replica has executed the stream up to `offset`. The first acknowledgement after a snapshot
     /// starts the stream.
     pub(super) fn on_ack(&mut self, cx: &mut Cx<'_>, node: NodeId, offset: u64, out: &mut Out) {
-        let now = cx.monotonic();
+        let now = cx.local_now();
         let Some(replica) = self.replica_mut(node) else { return };
         replica.acked = replica.acked.max(offset);
         replica.acked_at = now;
@@ -135,15 +168,25 @@ impl Server {
         }
     }
 
-    /// Drops the replicas whose output buffer exceeds the limit.
+    /// Drops the replicas whose output buffer exceeds a limit: `checkClientOutputBufferLimits`.
     pub(super) fn check_buffers(&mut self, cx: &Cx<'_>, out: &mut Out) {
-        let limit = self.buffer_limit;
-        let Some(backlog) = self.backlog.as_ref().filter(|_| limit > 0) else { return };
-        let buffers = self
-            .replicas
-            .iter()
-            .filter_map(|replica| Some((replica.node, backlog.buffered(replica.next_unsent()?))));
-        let over: Vec<_> = buffers.filter(|(_, bytes)| *bytes > limit).collect();
+        let Some(backlog) = &self.backlog else { return };
+        let config = cx.config();
+        let now = cx.local_now();
+        let reaches = |bytes: u64, limit: u64| limit > 0 && bytes >= limit;
+        let mut over = Vec::new();
+        for replica in &mut self.replicas {
+            let bytes = replica.buffered(backlog, self.position.offset, now);
+            let is_crowded = reaches(bytes, config.replica_output_buffer_soft_limit);
+            replica.crowded_since = is_crowded.then(|| replica.crowded_since.unwrap_or(now));
+            let is_late = |since| now.since(since) > config.replica_output_buffer_soft_time;
+            // The buffer shares its memory with the backlog.
+            let is_full = reaches(bytes, config.replica_output_buffer_limit)
+                && bytes >= config.repl_backlog_size;
+            if is_full || replica.crowded_since.is_some_and(is_late) {
+                over.push((replica.node, bytes));
+            }
+        }
         for (replica, bytes) in over {
             out.emit(Fact::BufferLimit { replica, bytes });
             self.drop_replicas(cx, out, |it| it.node == replica);

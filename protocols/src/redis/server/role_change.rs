@@ -28,7 +28,7 @@ impl Server {
         self.change_id(cx, replid, "promotion", out);
         self.drop_replicas(cx, out, |_| true);
         self.is_selected = false;
-        self.last_replica = cx.monotonic();
+        self.last_replica = cx.local_now();
         if self.backlog.is_none() {
             self.backlog = Some(Backlog::new(offset));
         }
@@ -38,23 +38,36 @@ impl Server {
     /// `REPLICAOF host port`: follows `to`. The server keeps its data until `to` sends a snapshot,
     /// and offers its position to continue from. Its own replicas stay connected.
     pub fn follow(&mut self, cx: &mut Cx<'_>, to: NodeId, out: &mut Out) {
+        self.follow_at(cx, to, cx.node_list().address(to), out);
+    }
+
+    /// Follows a master at an address that can be an old one.
+    pub(in crate::redis) fn follow_at(
+        &mut self,
+        cx: &mut Cx<'_>,
+        to: NodeId,
+        address: u32,
+        out: &mut Out,
+    ) {
         self.on_loaded(cx, out);
-        let (was_master, has_position) = match self.master.take() {
-            Some(master) if master.node == to => {
-                self.master = Some(master);
-                return;
+        if self.master.as_ref().is_some_and(|master| (master.node, master.address) == (to, address))
+        {
+            return;
+        }
+        let mut link = MasterLink::new(to, address, true, cx.local_now());
+        let was_master = self.master.is_none();
+        if let Some(old) = self.master.take() {
+            close(&old, out);
+            link.has_position = old.has_position;
+            link.had_stream = old.had_stream;
+            if !old.is_up() {
+                link.down_since = old.down_since;
             }
-            Some(master) => {
-                close(&master, out);
-                (false, master.has_position)
-            }
-            None => {
-                self.unblock_waiting(out);
-                self.trim_pings(cx);
-                (true, true)
-            }
-        };
-        self.master = Some(MasterLink::new(to, has_position, cx.monotonic()));
+        } else {
+            self.unblock_waiting(cx, out);
+            self.trim_pings(cx);
+        }
+        self.master = Some(link);
         let is_demotion = was_master && self.backlog.is_some();
         out.emit(if is_demotion { Fact::Demoted { to } } else { Fact::ReplicaOf { master: to } });
         self.connect(cx, out);
@@ -69,8 +82,24 @@ impl Server {
         }
     }
 
-    /// `CONFIG REWRITE`: the role survives a restart.
+    /// `CLUSTER RESET` at a replica: becomes a master without data. No history leads to that.
+    pub(in crate::redis) fn reset(&mut self, cx: &mut Cx<'_>, out: &mut Out) {
+        self.promote(cx, out);
+        self.kill_save(cx, out);
+        self.keyspace = Arc::default();
+        self.position.id = new_id(cx);
+        self.earlier = None;
+        self.backlog = None;
+        self.resets += 1;
+        self.rewrite_append_only(cx.config(), out);
+    }
+
+    /// `CONFIG REWRITE`: the role and the settings survive a restart.
     pub fn rewrite_config(&mut self, out: &mut Out) {
+        let address = self.master.as_ref().map_or(0, |master| master.address);
+        if (&self.own_config, address) != (&self.disk.config, self.disk.master_address) {
+            out.persist(&mut self.disk, Change::Config(self.own_config.clone(), address));
+        }
         let master = self.master.as_ref().map(MasterLink::node);
         out.persist(&mut self.disk, Change::ReplicaOf(master));
     }

@@ -4,12 +4,16 @@ use std::sync::Arc;
 
 use sim_engine::Duration;
 
+use super::append_only::AppendOnly;
+use super::blocking::Blocking;
 use super::clients::Clients;
 use super::full_sync::new_id;
+use super::snapshots::Snapshots;
 use super::{MasterLink, Server};
-use crate::redis::config::transfer_time;
+use crate::redis::config::{RedisConfig, transfer_time};
 use crate::redis::facts::Fact;
 use crate::redis::mutants::EMPTY_RESTART;
+use crate::redis::process::ProcessFact;
 use crate::redis::roles::{RedisRole, ServerSettings, Timer};
 use crate::redis::state::{Backlog, Disk, Position, ReplicationId};
 use crate::redis::{Cx, Out};
@@ -22,25 +26,40 @@ impl Server {
     /// Creates a server from its disk. It draws its random IDs when it processes
     /// [`Started`](sim_engine::Event::Started).
     pub fn boot(cx: &Cx<'_>, disk: &Disk) -> Self {
-        let settings = settings(cx);
+        let own_config = RedisConfig::at_boot(cx, disk);
+        let loaded = if own_config.as_deref().unwrap_or(cx.config()).appendonly {
+            // Redis ignores `dump.rdb` then. The initial keys of a scenario stand for both files.
+            disk.append_only
+                .clone()
+                .or_else(|| disk.rdb.clone().filter(|rdb| rdb.position.is_none()))
+        } else {
+            disk.rdb.clone()
+        };
         Self {
             run_id: 0,
-            priority: settings.replica_priority,
-            keyspace: disk.rdb.as_ref().map(|rdb| rdb.keyspace.clone()).unwrap_or_default(),
+            own_config,
+            keyspace: loaded.as_ref().map(|rdb| rdb.keyspace.clone()).unwrap_or_default(),
             position: Position { id: ReplicationId { node: cx.id(), number: 0 }, offset: 0 },
             earlier: None,
             backlog: None,
             is_selected: false,
             master: None,
             replicas: Vec::new(),
-            last_replica: cx.monotonic(),
+            last_replica: cx.local_now(),
             good_replicas: 0,
             save: None,
             written: VecMap::new(),
             waiting: Vec::new(),
             clients: Clients::default(),
             failover: None,
-            buffer_limit: cx.config().replica_output_buffer_limit,
+            shutdown: None,
+            is_paused_by_cluster: false,
+            postponed: Vec::new(),
+            blocking: Blocking::default(),
+            snapshots: Snapshots::new(cx.local_now()),
+            append_only: None,
+            loaded,
+            resets: 0,
             disk: disk.clone(),
             cron_loops: 0,
             is_starting: false,
@@ -59,7 +78,9 @@ impl Server {
         let configured = settings.replica_of.as_deref().and_then(|name| cx.node_list().find(name));
         let master = self.disk.replica_of.unwrap_or(configured);
         let has_position = self.saved_position().is_some();
-        self.master = master.map(|node| MasterLink::new(node, has_position, cx.monotonic()));
+        let address = self.disk.master_address;
+        self.master =
+            master.map(|node| MasterLink::new(node, address, has_position, cx.local_now()));
         if cx.mutant(EMPTY_RESTART) && self.master.is_none() {
             self.keyspace = Arc::default();
         }
@@ -78,7 +99,7 @@ impl Server {
     }
 
     fn saved_position(&self) -> Option<Position> {
-        self.disk.rdb.as_ref().filter(|rdb| rdb.is_resumable)?.position
+        self.loaded.as_ref().filter(|rdb| rdb.is_resumable)?.position
     }
 
     /// A replica continues at the position of its snapshot. A master begins a new history there,
@@ -88,8 +109,11 @@ impl Server {
             return;
         }
         let saved = self.saved_position();
-        if let Some(rdb) = &self.disk.rdb {
-            out.emit(Fact::RdbLoaded { keys: rdb.keyspace.len() });
+        let has_log = cx.config().appendonly && self.loaded == self.disk.append_only;
+        if let Some(rdb) = &self.loaded {
+            let keys = rdb.keyspace.len();
+            let log = ProcessFact::AofLoaded { keys }.into();
+            out.emit(if has_log { log } else { Fact::RdbLoaded { keys } });
             if let (Some(before), None) = (rdb.position, saved) {
                 let (replid, cause) = (self.position.id, "restart");
                 let (replid2, second_offset) = (None, None);
@@ -102,6 +126,11 @@ impl Server {
                 self.change_id(cx, replid, "restart", out);
                 self.backlog = Some(Backlog::new(position.offset));
             }
+        }
+        if has_log && self.loaded.is_some() {
+            self.append_only = Some(AppendOnly::new(self.position));
+        } else {
+            self.rewrite_append_only(cx.config(), out);
         }
         out.emit(Fact::Ready);
         self.connect(cx, out);

@@ -66,7 +66,16 @@ pub enum Command {
     Cluster(Box<ClusterCommand>),
     /// A script: lets the key expire after this time if it has this value.
     CompareAndExpire(Key, Value, Duration),
+    /// Deletes all keys.
+    FlushAll,
 }
+
+/// The commands that an administrator can type.
+const SUPPORTED: &str = "GET, MGET, SET [NX] [EX | PX], DEL, INCR, EXPIRE, PEXPIRE, KEYS PREFIX*, \
+                         DBSIZE, FLUSHALL, PING, WAIT, REPLICAOF, FAILOVER, SHUTDOWN, SAVE, \
+                         BGSAVE, CONFIG SET, CONFIG REWRITE, CLIENT KILL [TYPE replica], \
+                         DEBUG SLEEP, SCRIPT KILL, MIGRATE, CLUSTER ..., and SENTINEL FAILOVER, \
+                         RESET, CKQUORUM, SET and GET-MASTER-ADDR-BY-NAME";
 
 impl Command {
     /// Returns `true` if the command can change keys.
@@ -78,7 +87,8 @@ impl Command {
             | Self::Expire(..)
             | Self::CompareAndSet(..)
             | Self::CompareAndExpire(..)
-            | Self::CompareAndDelete(..) => true,
+            | Self::CompareAndDelete(..)
+            | Self::FlushAll => true,
             Self::Transaction(commands) => commands.iter().any(Self::is_write),
             Self::Cluster(command) => command.is_write(),
             Self::Ping
@@ -104,6 +114,7 @@ impl Command {
             }
             (Self::CompareAndSet(key, _, value), Reply::Number(1)) => set(*key, *value, None),
             (Self::Del(key) | Self::CompareAndDelete(key, _), Reply::Number(1)) => Entry::Del(*key),
+            (Self::FlushAll, Reply::Ok) => Entry::FlushAll,
             (Self::Incr(key), Reply::Number(_)) => Entry::Incr(*key),
             (Self::Expire(key, _) | Self::CompareAndExpire(key, ..), Reply::Number(1)) => {
                 Entry::ExpireAt(*key, 0)
@@ -143,6 +154,7 @@ impl Command {
             | Self::ScriptKill
             | Self::Publish(_)
             | Self::Cluster(_)
+            | Self::FlushAll
             | Self::Sentinel(_) => None,
         }
     }
@@ -154,34 +166,41 @@ impl FromStr for Command {
 
     fn from_str(text: &str) -> Result<Self, String> {
         let words: Vec<&str> = text.split_whitespace().collect();
-        let number = |word: &str| word.parse().map_err(|_| format!("`{word}` is not a number"));
-        let millis = |word: &str| Ok::<_, String>(Duration::millis(number(word)?));
+        let upper = text.to_ascii_uppercase();
+        let number =
+            |word: &str| word.parse::<u32>().map_err(|_| format!("`{word}` is not a number"));
+        let millis = |word: &str| number(word).map(|millis| Duration::millis(millis.into()));
+        let key = || words[1].parse::<Key>();
 
-        Ok(match words.as_slice() {
+        Ok(match upper.split_whitespace().collect::<Vec<_>>()[..] {
             ["PING"] => Self::Ping,
             ["SCRIPT", "KILL"] => Self::ScriptKill,
             ["DBSIZE"] => Self::DbSize,
-            ["GET", key] => Self::Get(key.parse()?),
-            ["DEL", key] => Self::Del(key.parse()?),
-            ["INCR", key] => Self::Incr(key.parse()?),
-            ["PEXPIRE", key, after] => Self::Expire(key.parse()?, millis(after)?),
-            ["WAIT", replicas, timeout] => {
-                let replicas = u32::try_from(number(replicas)?).unwrap_or(u32::MAX);
-                Self::Wait(replicas, millis(timeout)?)
-            }
-            ["SET", key, new, options @ ..] => {
-                let (if_absent, options) = match options {
-                    ["NX", rest @ ..] => (true, rest),
-                    _ => (false, options),
-                };
-                let expires = match options {
+            ["FLUSHALL" | "FLUSHDB"] | ["FLUSHALL" | "FLUSHDB", "SYNC" | "ASYNC"] => Self::FlushAll,
+            ["CONFIG", "REWRITE"] => Self::ConfigRewrite,
+            ["CLIENT", "KILL"] | ["CLIENT", "KILL", "TYPE", "NORMAL"] => Self::ClientKill,
+            ["GET", _] => Self::Get(key()?),
+            ["DEL" | "UNLINK", _] => Self::Del(key()?),
+            ["INCR", _] => Self::Incr(key()?),
+            ["PEXPIRE", _, after] => Self::Expire(key()?, millis(after)?),
+            ["EXPIRE", _, after] => Self::Expire(key()?, millis(after)?.times(1000)),
+            ["WAIT", replicas, timeout] => Self::Wait(number(replicas)?, millis(timeout)?),
+            ["SET", _, _, ref options @ ..] => {
+                let others: Vec<&str> = options.iter().copied().filter(|it| *it != "NX").collect();
+                let expires = match others[..] {
                     [] => None,
                     ["PX", after] => Some(millis(after)?),
-                    _ => return Err(format!("unsupported options in `{text}`")),
+                    ["EX", after] => Some(millis(after)?.times(1000)),
+                    _ => {
+                        return Err(format!(
+                            "unsupported options in `{text}`; supported: NX, EX, PX"
+                        ));
+                    }
                 };
-                Self::Set { key: key.parse()?, value: new.parse()?, if_absent, expires }
+                let if_absent = others.len() < options.len();
+                Self::Set { key: key()?, value: words[2].parse()?, if_absent, expires }
             }
-            _ => return Err(format!("unsupported command `{text}`")),
+            _ => return Err(format!("unsupported command `{text}`; supported: {SUPPORTED}")),
         })
     }
 }
@@ -200,6 +219,7 @@ impl fmt::Display for Command {
             Self::Del(key) => write!(f, "DEL {key}"),
             Self::Incr(key) => write!(f, "INCR {key}"),
             Self::Expire(key, after) => write!(f, "PEXPIRE {key} {}", after.as_millis()),
+            Self::FlushAll => f.write_str("FLUSHALL"),
             Self::DbSize => f.write_str("DBSIZE"),
             Self::CompareAndSet(key, old, new) => {
                 write!(f, "EVAL {key} {}→{}", old.number, new.number)

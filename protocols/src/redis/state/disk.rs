@@ -1,6 +1,6 @@
-//! What a server has on disk: `dump.rdb` and the part of `redis.conf` that commands rewrite.
+//! What a server has on disk: `dump.rdb`, the append-only file and its configuration.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::sync::Arc;
 
@@ -8,9 +8,11 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 use sim_engine::{Key, NodeId};
 
+use super::entry::Entry;
 use super::keyspace::{Item, Keyspace, Value};
 use super::replication_id::Position;
 use super::sentinel::Monitor;
+use crate::redis::config::RedisConfig;
 use crate::redis::state::cluster::{Edit, NodesConf};
 
 /// A snapshot of the keyspace.
@@ -36,6 +38,14 @@ pub struct Disk {
     pub monitor: Option<Monitor>,
     /// `nodes.conf`: what a node of a cluster keeps.
     pub nodes: NodesConf,
+    /// The nodes with FAIL in that file.
+    pub failed: BTreeSet<NodeId>,
+    /// What the commands in the append-only file result in.
+    pub append_only: Option<Rdb>,
+    /// The settings, if a command has rewritten some that differ from those of the system.
+    pub config: Option<Arc<RedisConfig>>,
+    /// The [address](sim_engine::NodeList::address) in the line `replicaof`.
+    pub master_address: u32,
 }
 
 /// A change of the files.
@@ -49,6 +59,21 @@ pub enum Change {
     Monitor(Monitor),
     /// Changes the configuration of a node of a cluster.
     Nodes(Edit),
+    /// Sets or clears FAIL in that configuration.
+    Failed(NodeId, bool),
+    /// Replaces the append-only file.
+    AppendOnly(Rdb),
+    /// Extends the append-only file.
+    Append {
+        /// The commands.
+        entries: Vec<Entry>,
+        /// The position of the server after them.
+        position: Position,
+        /// Whether their replies depend on this write.
+        is_required: bool,
+    },
+    /// Rewrites the settings, and the address of the master.
+    Config(Option<Arc<RedisConfig>>, u32),
 }
 
 impl fmt::Display for Change {
@@ -56,9 +81,10 @@ impl fmt::Display for Change {
         f.write_str(match self {
             Self::Rdb(Some(_)) => "dump.rdb",
             Self::Rdb(None) => "no dump.rdb",
-            Self::ReplicaOf(_) => "redis.conf",
+            Self::ReplicaOf(_) | Self::Config(..) => "redis.conf",
+            Self::AppendOnly(_) | Self::Append { .. } => "appendonly.aof",
             Self::Monitor(_) => "sentinel.conf",
-            Self::Nodes(_) => "nodes.conf",
+            Self::Nodes(_) | Self::Failed(..) => "nodes.conf",
         })
     }
 }
@@ -85,20 +111,42 @@ impl sim_engine::Durable for Disk {
             Change::ReplicaOf(master) => self.replica_of = Some(*master),
             Change::Monitor(monitor) => self.monitor = Some(monitor.clone()),
             Change::Nodes(edit) => self.nodes.apply(edit),
+            Change::Failed(node, true) => _ = self.failed.insert(*node),
+            Change::Failed(node, false) => _ = self.failed.remove(node),
+            Change::AppendOnly(base) => self.append_only = Some(base.clone()),
+            Change::Append { entries, position, .. } => {
+                if let Some(file) = self.append_only.as_mut().filter(|_| !entries.is_empty()) {
+                    let keyspace = Arc::make_mut(&mut file.keyspace);
+                    for entry in entries {
+                        entry.apply(keyspace);
+                    }
+                    file.position = Some(*position);
+                }
+            }
+            Change::Config(config, address) => {
+                self.config.clone_from(config);
+                self.master_address = *address;
+            }
         }
     }
 
     fn bytes(change: &Change) -> u32 {
         match change {
-            Change::Rdb(Some(rdb)) => u32::try_from(rdb.keyspace.bytes()).unwrap_or(u32::MAX),
-            Change::Rdb(None) | Change::ReplicaOf(_) => 64,
-            Change::Monitor(_) | Change::Nodes(_) => 1024,
+            Change::Rdb(Some(rdb)) | Change::AppendOnly(rdb) => {
+                u32::try_from(rdb.keyspace.bytes()).unwrap_or(u32::MAX)
+            }
+            Change::Append { entries, .. } => {
+                u32::try_from(entries.iter().map(Entry::bytes).sum::<u64>()).unwrap_or(u32::MAX)
+            }
+            Change::Rdb(None) | Change::ReplicaOf(_) | Change::Config(..) => 64,
+            Change::Monitor(_) | Change::Nodes(_) | Change::Failed(..) => 1024,
         }
     }
 
-    /// Redis logs the error and continues (`configRewriteCommand`, `rdbSave`).
+    /// Redis logs the error and continues (`configRewriteCommand`, `rdbSave`,
+    /// `sentinelFlushConfig`), except for `nodes.conf` and with `appendfsync always`.
     fn may_fail(change: &Change) -> bool {
-        matches!(change, Change::Rdb(_) | Change::ReplicaOf(_))
+        !matches!(change, Change::Nodes(_) | Change::Append { is_required: true, .. })
     }
 
     fn initial(initial: &Initial, _: &dyn Fn(&str) -> Option<NodeId>) -> Result<Self, String> {

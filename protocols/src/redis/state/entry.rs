@@ -39,6 +39,8 @@ pub enum Entry {
     Publish(Arc<Hello>),
     /// A part of a command. The next bytes belong to the same command.
     Part(u32),
+    /// Deletes all keys.
+    FlushAll,
 }
 
 impl Entry {
@@ -60,6 +62,7 @@ impl Entry {
             Self::ExpireAt(key, _) => array(3) + string(9) + key_bytes(key) + string(13),
             Self::Del(key) => array(2) + string(3) + key_bytes(key),
             Self::Incr(key) => array(2) + string(4) + key_bytes(key),
+            Self::FlushAll => array(1) + string(8),
             Self::Multi => array(1) + string(5),
             Self::Publish(hello) => array(3) + string(7) + string(18) + string(hello.bytes()),
             Self::Part(bytes) => u64::from(*bytes),
@@ -68,7 +71,7 @@ impl Entry {
 
     /// Returns `true` if the command changes keys.
     pub const fn is_write(&self) -> bool {
-        matches!(self, Self::Set { .. } | Self::ExpireAt(..) | Self::Del(_) | Self::Incr(_))
+        self.key().is_some() || matches!(self, Self::FlushAll)
     }
 
     /// Returns the key that the command changes.
@@ -99,6 +102,7 @@ impl Entry {
                 let expires_at = old.and_then(|item| item.expires_at);
                 keyspace.set(*key, Item { value: Value::from(number), expires_at });
             }
+            Self::FlushAll => *keyspace = Keyspace::default(),
             Self::Ping
             | Self::Select
             | Self::GetAck
@@ -134,6 +138,7 @@ impl fmt::Display for Entry {
             Self::ExpireAt(key, _) => write!(f, "EXPIRE {key}"),
             Self::Del(key) => write!(f, "DEL {key}"),
             Self::Incr(key) => write!(f, "INCR {key}"),
+            Self::FlushAll => f.write_str("FLUSHALL"),
             Self::Multi => f.write_str("MULTI"),
             Self::Exec => f.write_str("EXEC"),
             Self::Publish(_) => f.write_str("PUBLISH"),

@@ -14,6 +14,10 @@ pub struct Hello {
     pub master: NodeId,
     /// The epoch of its configuration of that master.
     pub config_epoch: u64,
+    /// The [address](sim_engine::NodeList::address) of the Sentinel.
+    pub address: u32,
+    /// The address that it has for the master.
+    pub master_address: u32,
 }
 
 impl Hello {

@@ -35,6 +35,19 @@ pub struct MasterInfo {
     pub down_for: Option<Duration>,
     /// Whether a full synchronization is in progress.
     pub is_syncing: bool,
+    /// Whether the server has had a stream since it started or was a master. If not, Redis reports
+    /// -1 in place of `down_for`.
+    pub had_stream: bool,
+    /// `slave_repl_offset`: 1 without data that a stream can continue.
+    pub offset: u64,
+}
+
+impl MasterInfo {
+    /// `master_link_down_since_seconds`, with 0 in place of -1.
+    pub(in crate::redis) fn reported_down_time(&self) -> Option<Duration> {
+        let seconds = self.down_for?.as_millis() / 1000;
+        Some(Duration::secs(if self.had_stream { seconds } else { 0 }))
+    }
 }
 
 /// A connected replica, as its master sees it.
@@ -48,6 +61,8 @@ pub struct ReplicaInfo {
     pub offset: u64,
     /// The whole seconds since the last acknowledgement.
     pub lag: u64,
+    /// Its [address](sim_engine::NodeList::address).
+    pub address: u32,
 }
 
 /// The state of a replica at its master.

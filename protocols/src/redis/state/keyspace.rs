@@ -25,6 +25,13 @@ impl Value {
     }
 }
 
+impl Value {
+    /// Returns `false` for a word, and for a number that `INCR` would overflow.
+    pub(in crate::redis) const fn is_incrementable(self) -> bool {
+        self.number.to_be_bytes()[0] != WORD && self.number != i64::MAX
+    }
+}
+
 impl From<i64> for Value {
     fn from(number: i64) -> Self {
         Self::padded(number, 0)

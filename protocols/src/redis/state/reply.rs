@@ -44,6 +44,8 @@ pub enum Reply {
     Redirect(Box<Redirect>),
     /// A status or a key.
     Text(String),
+    /// The address of a master that has another one by now.
+    OldAddress(NodeId),
 }
 
 /// The reason why a server does not execute a command.
@@ -71,6 +73,12 @@ pub enum Refusal {
     NoFailover(&'static str),
     /// An error of Redis Cluster.
     Cluster(&'static str),
+    /// The last snapshot has failed, and `stop_writes_on_bgsave_error` is on.
+    SnapshotFailed,
+    /// The server cannot write its append-only file.
+    AppendFailed,
+    /// Any other error.
+    Invalid(&'static str),
 }
 
 impl Refusal {
@@ -98,7 +106,12 @@ impl Refusal {
             }
             Self::UnknownHost => "ERR Invalid master host or port",
             Self::UnknownCommand => "ERR unknown command",
-            Self::NoFailover(why) | Self::Cluster(why) => why,
+            Self::SnapshotFailed => {
+                "MISCONF Redis is configured to save RDB snapshots, but it's currently unable to \
+                 persist to disk."
+            }
+            Self::AppendFailed => "MISCONF Errors writing to the AOF file",
+            Self::NoFailover(why) | Self::Cluster(why) | Self::Invalid(why) => why,
         }
     }
 }
@@ -135,7 +148,9 @@ impl Reply {
                 format!("[{}]", replies.join(", "))
             }
             Self::Receivers(number) => number.to_string(),
-            Self::Info(_) | Self::Address(_) | Self::MasterDown { .. } => "{}".to_owned(),
+            Self::Info(_) | Self::Address(_) | Self::OldAddress(_) | Self::MasterDown { .. } => {
+                "{}".to_owned()
+            }
         }
     }
 }
@@ -155,6 +170,7 @@ impl fmt::Display for Reply {
             Self::Info(info) if info.master.is_none() => f.write_str("role:master"),
             Self::Info(_) => f.write_str("role:slave"),
             Self::Receivers(number) => write!(f, "{number}"),
+            Self::OldAddress(_) => f.write_str("old address"),
             Self::Address(_) => f.write_str("address"),
             Self::MasterDown { is_down, vote } => {
                 f.write_str(if *is_down { "down" } else { "not down" })?;

@@ -1,6 +1,6 @@
 //! What Sentinels keep on disk, and the commands that only they execute.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
 use sim_engine::{Detail, NodeId};
@@ -22,6 +22,8 @@ pub struct Monitor {
     pub replicas: BTreeSet<NodeId>,
     /// The other Sentinels. A Sentinel that is gone stays here, and counts for the majority.
     pub sentinels: BTreeSet<NodeId>,
+    /// The [addresses](sim_engine::NodeList::address) of all these, unless they are the first ones.
+    pub addresses: BTreeMap<NodeId, u32>,
 }
 
 /// A command that only Sentinels execute.

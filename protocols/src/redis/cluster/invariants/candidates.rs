@@ -1,18 +1,17 @@
 //! The replicas that start an election: the age of their data, and their order.
 
 use sim_engine::{
-    Delivery, Duration, Effect, EventId, Instant, Invariant, InvariantInfo, Moment, NodeId, Reads,
-    Released, Violation,
+    Delivery, Duration, Effect, EventId, Instant, Invariant, InvariantInfo, MachineTimes, Moment,
+    NodeId, Reads, Released, Violation,
 };
 
 use super::evidence::header;
 use super::{Findings, Step, member, violation};
 use crate::kit::safety;
 use crate::redis::cluster::facts::ClusterFact::{ElectionScheduled, ElectionStarted};
-use crate::redis::cluster::layout::settings;
 use crate::redis::cluster::node::count;
 use crate::redis::facts::Fact;
-use crate::redis::invariants::slot;
+use crate::redis::invariants::{own_config, slot};
 use crate::redis::message::Message;
 use crate::redis::{RedisConfig, RedisNode};
 use crate::vec_map::VecMap;
@@ -29,7 +28,8 @@ pub(super) struct CandidateRules {
     exercised: u64,
 }
 
-/// What a process has received and done. All times are those of its monotonic clock.
+/// What a process has received and done. Ages are measured by its wall clock, delays by the
+/// monotonic one.
 #[derive(Clone, Debug, Default)]
 struct Candidate {
     /// The last data of a master.
@@ -39,7 +39,7 @@ struct Candidate {
     /// The last offset of each node that named the same master.
     offsets: VecMap<NodeId, u64>,
     /// The times of the steps that wrote to disk. A request for votes leaves after such a write.
-    writes: VecMap<EventId, Instant>,
+    writes: VecMap<EventId, MachineTimes>,
     scheduled: Option<Scheduled>,
 }
 
@@ -62,12 +62,12 @@ fn wrong_delay(look: &Step<'_>, event: EventId, delay_ms: u64, rank: u32) -> Vio
 impl Candidate {
     /// The number of other candidates that have sent a greater offset.
     fn rank(&self, look: &Step<'_>) -> Option<u32> {
-        let own = member(look.memory(look.node))?.server.position().offset;
+        let server = &member(look.memory(look.node))?.server;
+        // A blocked node has not read all that was delivered.
+        let is_current = server.last_delay() != Some(look.machine(look.node).monotonic);
+        let own = is_current.then(|| server.cluster_offset())?;
         let file = Some(&look.durable(look.node).nodes).filter(|file| file.exists())?;
-        let is_rival = |node| {
-            file.master(node) == file.master(look.node)
-                && settings(look.node_list(), node).is_some_and(|own| !own.cluster.no_failover)
-        };
+        let is_rival = |node| file.master(node) == file.master(look.node);
         Some(count(self.offsets.iter().filter(|(node, offset)| **offset > own && is_rival(**node))))
     }
 
@@ -86,7 +86,7 @@ impl Candidate {
     }
 
     fn check_age(&self, now: Instant, event: EventId, look: &Step<'_>) -> Option<Violation> {
-        let config = look.config();
+        let config = own_config(look);
         let limit = config.cluster.age_limit(config.repl_ping_replica_period)?;
         // The time to detect the failure does not count.
         let is_recent = |since| age(since, now) <= limit + config.cluster.node_timeout;
@@ -106,7 +106,7 @@ impl Candidate {
         findings: &mut Findings,
     ) -> bool {
         let Effect::Emit(fact) = &released.effect else { return false };
-        let now = look.machine(look.node).monotonic;
+        let now = look.machine(look.node).time_of_day;
         match *fact {
             Fact::LinkUp { .. } => self.data_at = Some(now),
             Fact::MasterLost { .. } => self.disconnected_at = Some(now),
@@ -122,8 +122,8 @@ impl Candidate {
             Fact::Cluster(ElectionStarted { is_manual: false, .. }) => {
                 let Some(&started) = self.writes.get(&released.cause) else { return false };
                 self.writes.retain(|event, _| *event > released.cause);
-                findings.extend(self.check_delay(started, released.id, look));
-                findings.extend(self.check_age(started, released.id, look));
+                findings.extend(self.check_delay(started.monotonic, released.id, look));
+                findings.extend(self.check_age(started.time_of_day, released.id, look));
                 return true;
             }
             _ => {}
@@ -156,13 +156,15 @@ impl Invariant<RedisNode> for CandidateRules {
     fn delivered(&mut self, delivery: &Delivery<'_, RedisNode>) {
         let Delivery { from, to, message, .. } = *delivery;
         if let Message::Stream(_) | Message::Backlog(_) | Message::Part(_) = message {
-            slot(&mut self.candidates, to).data_at = Some(delivery.machine(to).monotonic);
+            slot(&mut self.candidates, to).data_at = Some(delivery.machine(to).time_of_day);
         } else if let Some(header) = header(message)
             && let Some(receiver) = member(delivery.memory(to))
             && header.claim.owner == receiver.shard()
             && receiver.conf().knows(from)
         {
-            slot(&mut self.candidates, to).offsets.insert(from, header.offset);
+            slot(&mut self.candidates, to)
+                .offsets
+                .insert(from, if header.no_failover { 0 } else { header.offset });
         }
     }
 
@@ -172,7 +174,7 @@ impl Invariant<RedisNode> for CandidateRules {
             *candidate = Candidate::default();
         }
         if look.has(Reads::WRITES) {
-            candidate.writes.insert(look.event, look.machine(look.node).monotonic);
+            candidate.writes.insert(look.event, look.machine(look.node));
         }
         let mut findings = Findings::default();
         for released in look.released {

@@ -2,7 +2,10 @@
 
 use std::collections::BTreeSet;
 
-use sim_engine::{Delivery, EventId, Invariant, InvariantInfo, NodeId, Reads, Violation};
+use crate::redis::invariants::own_config;
+use sim_engine::{
+    Delivery, Duration, EventId, Instant, Invariant, InvariantInfo, NodeId, Reads, Violation,
+};
 
 use super::evidence::files;
 use super::{Findings, Step, violation};
@@ -18,6 +21,8 @@ use crate::redis::message::Message;
 use crate::redis::{RedisConfig, RedisNode};
 use crate::vec_map::VecMap;
 
+const VOTES_KEPT: &str = "a node keeps the votes of an election that it has won (Redis, cluster.c, \
+                          clusterHandleSlaveFailover)";
 const VOTERS_CHANGE: &str = "majorities need not overlap while the masters change (Redis, \
                              cluster.c, clusterSendFailoverAuthIfNeeded)";
 const UNELECTED_EPOCH: &str = "a master resolves an epoch collision without votes (Redis, \
@@ -101,7 +106,23 @@ impl Ballots {
 #[derive(Debug, Default)]
 pub(super) struct WinnerHasMajority {
     ballots: Ballots,
+    /// The last election that each node has won with a majority.
+    wins: VecMap<NodeId, Win>,
     exercised: u64,
+}
+
+#[derive(Clone, Copy, Debug)]
+struct Win {
+    epoch: u32,
+    at: Instant,
+}
+
+impl Win {
+    /// Votes count for twice the node timeout, at least 2 s. As much again allows for the disk.
+    fn is_recent(self, look: &Step<'_>) -> bool {
+        let timeout = own_config(look).cluster.node_timeout.times(2).max(Duration::secs(2));
+        look.at.since(self.at) <= timeout.times(2) || look.machine(look.node).was_stalled(self.at)
+    }
 }
 
 impl WinnerHasMajority {
@@ -131,18 +152,22 @@ impl Invariant<RedisNode> for WinnerHasMajority {
 
     fn look(&mut self, look: &Step<'_>) -> Result<(), Violation> {
         self.ballots.read_disk(look);
-        for (event, _) in
-            look.facts().filter(|(_, fact)| matches!(fact, Cluster(ElectionWon { .. })))
-        {
+        let mut findings = Findings::default();
+        for (event, fact) in look.facts() {
+            let Cluster(ElectionWon { epoch: claimed, .. }) = *fact else { continue };
             let Some(tally) = self.ballots.tally(look.node) else { continue };
             self.exercised += 1;
-            if !tally.has_majority() {
-                let Tally { epoch, masters, voters } = tally;
-                let what = format!("wins epoch {epoch} with {} of {masters} votes", voters.len());
-                return Err(violation(look, event, &what));
+            if tally.has_majority() {
+                self.wins.insert(look.node, Win { epoch: tally.epoch, at: look.at });
+                continue;
             }
+            let is_reused = |win: &Win| win.epoch == claimed && win.is_recent(look);
+            let is_known = self.wins.get(&look.node).is_some_and(is_reused);
+            let Tally { epoch, masters, voters } = tally;
+            let what = format!("wins epoch {epoch} with {} of {masters} votes", voters.len());
+            findings.extend([violation(look, event, &what).exempt_if(is_known, VOTES_KEPT)]);
         }
-        Ok(())
+        findings.result()
     }
 
     fn exercised(&self) -> u64 {

@@ -8,10 +8,11 @@ use sim_engine::{Effect, EventId, NodeId, Released};
 use super::Step;
 use crate::redis::RedisNode;
 use crate::redis::cluster::facts::ClusterFact;
+pub(super) use crate::redis::cluster::node::header_of as header;
 use crate::redis::facts::Fact;
 use crate::redis::message::Message;
 use crate::redis::state::Change;
-use crate::redis::state::cluster::{Edit, Header, NodesConf, Packet};
+use crate::redis::state::cluster::{Edit, NodesConf, Packet};
 
 /// The versions of `nodes.conf` that have reached the disk in this step, oldest first.
 pub(super) fn files<'a>(look: &Step<'a>) -> impl Iterator<Item = &'a NodesConf> + use<'a> {
@@ -29,14 +30,6 @@ pub(super) fn packet(message: &Message) -> Option<&Packet> {
         | Message::Meet(packet)
         | Message::Announcement(packet) => Some(packet),
         _ => None,
-    }
-}
-
-/// The state of the sender in a message on the bus.
-pub(super) fn header(message: &Message) -> Option<&Header> {
-    match message {
-        Message::AuthRequest(header) => Some(header),
-        _ => packet(message).map(|packet| &packet.header),
     }
 }
 

@@ -12,7 +12,7 @@ use super::{Step, violation};
 use crate::kit::safety;
 use crate::redis::cluster::facts::ClusterFact;
 use crate::redis::cluster::node::count;
-use crate::redis::invariants::slot;
+use crate::redis::invariants::{own_config, slot};
 use crate::redis::message::Message;
 use crate::redis::{Port, RedisConfig, RedisNode};
 use crate::vec_map::VecMap;
@@ -115,6 +115,12 @@ impl Receiver {
     }
 }
 
+/// A node that was blocked has read reports later than they arrived.
+fn was_blocked(look: &Step<'_>, within: Duration) -> bool {
+    let last = super::member(look.memory(look.node)).and_then(|node| node.server.last_delay());
+    last.is_some_and(|at| look.machine(look.node).monotonic.since(at) <= within)
+}
+
 impl FailNeedsMajority {
     pub(super) const INFO: InvariantInfo = safety(
         "fail-needs-majority",
@@ -169,7 +175,7 @@ impl Invariant<RedisNode> for FailNeedsMajority {
                 receiver.quorums.push((look.event, quorum));
             }
         }
-        let validity = look.config().cluster.node_timeout.times(2);
+        let validity = own_config(look).cluster.node_timeout.times(2);
         let mut judged = None;
         let mut unfounded = None;
         for released in look.released {
@@ -183,6 +189,9 @@ impl Invariant<RedisNode> for FailNeedsMajority {
             else {
                 continue;
             };
+            if was_blocked(look, validity) {
+                continue;
+            }
             if let Output::Fact(ClusterFact::Fail { reporters, .. }) = output {
                 receiver.inbox.read_up_to(released.cause, validity);
                 let is_unfounded = |reporter: &&NodeId| {

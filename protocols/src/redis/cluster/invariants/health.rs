@@ -10,6 +10,7 @@ use crate::kit::safety;
 use crate::redis::cluster::facts::{ClusterFact, FAILURES};
 use crate::redis::cluster::node::{Health, count};
 use crate::redis::facts::Fact;
+use crate::redis::invariants::own_config;
 use crate::redis::state::cluster::Slots;
 use crate::redis::{RedisConfig, RedisNode};
 use crate::vec_map::VecMap;
@@ -104,7 +105,7 @@ impl Invariant<RedisNode> for ClusterState {
             self.minority.extend(is_minority.then_some(look.at).or(last).map(|at| (look.node, at)));
         }
         // Half of the delay allows for a clock that runs fast.
-        let is_recent = |at| look.at.since(at).times(2) < look.config().cluster.rejoin_delay();
+        let is_recent = |at| look.at.since(at).times(2) < own_config(look).cluster.rejoin_delay();
         let is_served = |slot| conf.map.owner(slot).is_some_and(|it| !node.fail.contains_key(&it));
         let what = match node.health {
             _ if node.is_ok && is_minority => "serves commands in a minority",

@@ -79,7 +79,8 @@ impl KeysAtOwner {
     fn on_promotion(&mut self, master: NodeId, file: &NodesConf, look: &Step<'_>) {
         let is_synchronized = slot(&mut self.nodes, look.node).source == Some(master);
         let inherited = slot(&mut self.nodes, master).strays.clone();
-        let saved = look.durable(look.node).rdb.as_ref().map(|rdb| &*rdb.keyspace);
+        let disk = look.durable(look.node);
+        let saved = disk.rdb.iter().chain(&disk.append_only).map(|rdb| &*rdb.keyspace);
         for (key, _) in keyspace(look).into_iter().chain(saved).flat_map(Keyspace::iter) {
             let is_foreign = file.map.owner(slot_of(key)) != Some(look.node);
             let reason = if is_foreign && !is_synchronized {

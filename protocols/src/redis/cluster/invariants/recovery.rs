@@ -5,7 +5,8 @@ use sim_engine::{DiskSpec, Duration, Link, NodeId, Recovery};
 use super::member;
 use crate::kit::{connection_fault, node_fault, too_slow};
 use crate::redis::cluster::node::Member;
-use crate::redis::config::transfer_time;
+use crate::redis::config::{Extremes, transfer_time};
+use crate::redis::invariants::server_fault;
 use crate::redis::roles::servers;
 use crate::redis::{RedisConfig, RedisNode};
 use crate::vec_map::VecMap;
@@ -18,25 +19,33 @@ const SNAPSHOT_MIN: Duration = Duration::millis(250);
 
 /// The times of a cluster without faults.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Times<'a> {
-    config: &'a RedisConfig,
+pub(super) struct Times {
+    /// The longest times of all nodes.
+    config: RedisConfig,
+    /// The shortest node timeout.
+    pub(super) timeout: Duration,
     round_trip: Duration,
     sync: Duration,
 }
 
-impl<'a> Times<'a> {
-    fn new(config: &'a RedisConfig, link: &Link, disk: DiskSpec) -> Self {
-        Self { config, round_trip: link.delay.longest().times(2), sync: disk.sync.longest() }
+impl Times {
+    fn new(extremes: &Extremes, link: &Link, disk: DiskSpec) -> Self {
+        Self {
+            config: extremes.longest,
+            timeout: extremes.shortest.cluster.node_timeout,
+            round_trip: link.delay.longest().times(2),
+            sync: disk.sync.longest(),
+        }
     }
 
-    pub(super) fn of(recovery: &Recovery<'a, RedisNode>) -> Self {
-        Self::new(recovery.config(), recovery.usual_link(), recovery.usual_disk())
+    pub(super) fn of(recovery: &Recovery<'_, RedisNode>) -> Self {
+        Self::new(&Extremes::after(recovery), recovery.usual_link(), recovery.usual_disk())
     }
 
     /// A node reconnects if a pong takes longer (`clusterCron`). In a slower network nodes fail
     /// without a fault, and failovers do not end.
     const fn round_trip_limit(self) -> Duration {
-        Duration::nanos(self.config.cluster.node_timeout.as_nanos() / 2)
+        Duration::nanos(self.timeout.as_nanos() / 2)
     }
 
     /// Until each node has replaced its silent links and heard from all others.
@@ -55,10 +64,10 @@ impl<'a> Times<'a> {
     }
 
     /// From a change of the master until its stream arrives: a refused attempt, four round trips,
-    /// and a snapshot.
+    /// and a snapshot, which both sides sync, after one for another purpose.
     pub(super) fn synchronization(self, snapshot: Duration) -> Duration {
         let snapshot = self.config.repl_diskless_sync_delay + CRON + snapshot.max(SNAPSHOT_MIN);
-        CRON + self.round_trip.times(4) + snapshot + self.stream_gap()
+        CRON + self.round_trip.times(4) + snapshot + self.sync.times(4) + self.stream_gap()
     }
 
     /// Until a replica has dropped a silent link and synchronized, and until FAIL is cleared and a
@@ -72,15 +81,15 @@ impl<'a> Times<'a> {
 
 /// See [`Protocol::recovery_time`](sim_engine::Protocol::recovery_time).
 pub(in crate::redis::cluster) fn recovery_time(
-    config: &RedisConfig,
+    extremes: &Extremes,
     link: &Link,
     disk: DiskSpec,
 ) -> Result<Duration, &'static str> {
-    let times = Times::new(config, link, disk);
+    let times = Times::new(extremes, link, disk);
     if times.round_trip > times.round_trip_limit() {
         return Err("a round trip can take more than half of the node timeout");
     }
-    Ok(times.rejoin(SNAPSHOT_MIN))
+    extremes.flapping().map_or(Ok(times.rejoin(SNAPSHOT_MIN)), Err)
 }
 
 /// The nodes that run.
@@ -108,6 +117,24 @@ pub(super) fn suspension(recovery: &Recovery<'_, RedisNode>) -> Option<String> {
     too_slow("gossip", Times::of(recovery).gossip(), recovery.window.length())
         .or_else(|| node_fault(recovery, &nodes))
         .or_else(|| connection_fault(recovery, &nodes))
+        .or_else(|| server_fault(recovery))
+        .or_else(|| estrangement(recovery))
+}
+
+/// Returns why some nodes need `CLUSTER MEET` to reach each other. A node with a new address finds
+/// all that have kept theirs.
+fn estrangement(recovery: &Recovery<'_, RedisNode>) -> Option<String> {
+    let node_list = recovery.node_list();
+    if servers(node_list).filter(|id| node_list.address(*id) > 0).count() > 1 {
+        return Some("several nodes have new addresses".to_owned());
+    }
+    let is_estranged = |id: &NodeId| {
+        let conf = member(recovery.memory(*id)).map_or(&recovery.durable(*id).nodes, Member::conf);
+        conf.has_removals || conf.exists() && conf.identity(*id).id != 0
+    };
+    servers(node_list)
+        .find(is_estranged)
+        .map(|id| format!("{} has forgotten nodes", node_list.name(id)))
 }
 
 /// Returns why the roles need not become stable.

@@ -9,6 +9,7 @@ use super::settling::{BORROWED_EPOCH, BorrowedEpochs, Condition};
 use super::{Findings, member};
 use crate::kit::{liveness, too_slow};
 use crate::redis::cluster::node::{Member, count};
+use crate::redis::config::Extremes;
 use crate::redis::invariants::slot;
 use crate::redis::message::Message;
 use crate::redis::roles::servers;
@@ -105,7 +106,10 @@ impl Condition for MembersRejoin {
 
     fn suspension(recovery: &Recovery<'_, RedisNode>) -> Option<String> {
         let need = Times::of(recovery).rejoin(snapshot_time(recovery));
-        instability(recovery).or_else(|| too_slow("rejoining", need, recovery.window.length()))
+        let flapping = Extremes::after(recovery).flapping().map(str::to_owned);
+        instability(recovery)
+            .or(flapping)
+            .or_else(|| too_slow("rejoining", need, recovery.window.length()))
     }
 
     fn settling_time(recovery: &Recovery<'_, RedisNode>) -> Duration {
@@ -130,8 +134,7 @@ impl Condition for MembersRejoin {
         let silence = times.silence_in_election();
         let is_recent = recovery.at.since(self.election_at?) < silence + times.gossip();
         let has_loss = servers(recovery.node_list()).any(|id| !recovery.is_up(id));
-        let timeout = recovery.config().cluster.node_timeout;
-        too_slow("saving a vote", silence, timeout).filter(|_| is_recent && has_loss)
+        too_slow("saving a vote", silence, times.timeout).filter(|_| is_recent && has_loss)
     }
 
     fn check(

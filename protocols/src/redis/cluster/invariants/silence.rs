@@ -6,7 +6,7 @@ use super::evidence::Output;
 use super::{Step, violation};
 use crate::redis::RedisNode;
 use crate::redis::cluster::node::{TICK, count};
-use crate::redis::invariants::slot;
+use crate::redis::invariants::{own_config, slot};
 use crate::redis::message::Message;
 use crate::redis::state::Reply;
 use crate::vec_map::VecMap;
@@ -64,7 +64,7 @@ impl Silence {
 fn is_minority(pings: &VecMap<NodeId, Ping>, look: &Step<'_>) -> bool {
     let file = &look.durable(look.node).nodes;
     let machine = look.machine(look.node);
-    let limit = look.config().cluster.node_timeout + DETECTION;
+    let limit = own_config(look).cluster.node_timeout + DETECTION;
     // A stalled process can handle a command before its overdue timers.
     let is_overdue = |ping: &Ping| {
         machine.monotonic.since(ping.monotonic) > limit && !machine.was_stalled(ping.at)

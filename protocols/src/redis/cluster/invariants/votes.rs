@@ -7,7 +7,7 @@ use sim_engine::{
 use super::evidence::{Vote, files, votes};
 use super::{Findings, Step, violation};
 use crate::kit::safety;
-use crate::redis::invariants::slot;
+use crate::redis::invariants::{own_config, slot};
 use crate::redis::message::Message;
 use crate::redis::state::cluster::{Claim, NodesConf};
 use crate::redis::{RedisConfig, RedisNode};
@@ -123,7 +123,7 @@ impl Voter {
         let this = LastVote { at: request.at, has_restarted: false };
         let last = self.last_votes.insert(master.unwrap_or(request.claim.owner), this)?;
         let time = request.at.since(last.at);
-        (time < look.config().cluster.node_timeout.times(2)).then(|| {
+        (time < own_config(look).cluster.node_timeout.times(2)).then(|| {
             violation(look, vote.event, &format!("votes about the same master again after {time}"))
                 .exempt_if(last.has_restarted, VOTE_TIME_LOST)
         })
@@ -153,12 +153,13 @@ impl Invariant<RedisNode> for VoteRules {
 
     fn delivered(&mut self, delivery: &Delivery<'_, RedisNode>) {
         let Message::AuthRequest(header) = delivery.message else { return };
+        let Some(voter) = super::member(delivery.memory(delivery.to)) else { return };
         slot(&mut self.voters, delivery.to).requests.push(Request {
             event: delivery.event,
             at: delivery.machine(delivery.to).monotonic,
             candidate: delivery.from,
             epoch: header.current_epoch,
-            claim: header.claim.clone(),
+            claim: voter.contested(&header.claim),
             recorded: None,
         });
     }

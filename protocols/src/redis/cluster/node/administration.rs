@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use sim_engine::NodeId;
 
 use super::commands::Request;
+use super::migration::{ONLY_MASTERS, Options};
 use super::{Member, count};
 use crate::redis::cluster::facts::ClusterFact;
 use crate::redis::cluster::layout::settings;
@@ -32,7 +33,10 @@ impl Member {
     ) -> Result<Option<Reply>, String> {
         let mut reply = Reply::Ok;
         match command {
-            ClusterCommand::Meet(name) => self.begin_handshake(cx, address(cx, name)?, true),
+            ClusterCommand::Meet(name) if *name == cx.node_spec().name => {}
+            ClusterCommand::Meet(name) => self.meet(cx, address(cx, name)?, out),
+            ClusterCommand::Forget(name) => self.forget(cx, name, out)?,
+            ClusterCommand::Reset(is_hard) => self.reset(cx, *is_hard, out)?,
             ClusterCommand::Replicate(name) => self.replicate(cx, name, out)?,
             ClusterCommand::AddSlots(slots) => self.assign(slots, Some(self.id))?,
             ClusterCommand::DelSlots(slots) => self.assign(slots, None)?,
@@ -45,6 +49,7 @@ impl Member {
             ClusterCommand::SetSlot(slot, state, name) => {
                 self.set_slot(cx, (*slot, *state), name, out)?;
             }
+            ClusterCommand::Stable(_) if !self.is_master() => return Err(ONLY_MASTERS.to_owned()),
             ClusterCommand::Stable(slot) => self.edit(&Edit::Open(*slot, None)),
             ClusterCommand::KeySlot(key) => reply = Reply::Number(key_slot(key).into()),
             ClusterCommand::CountKeys(slot) => {
@@ -54,13 +59,9 @@ impl Member {
                 let keys = self.keys_in(&Slots::one(*slot)).into_iter().take((*max).into());
                 reply = Reply::List(keys.map(|key| Reply::Text(key.to_string())).collect());
             }
-            ClusterCommand::Migrate { to, keys, timeout, replaces } => {
-                return Ok(self.migrate(
-                    request,
-                    (address(cx, to)?, *timeout),
-                    (keys, *replaces),
-                    out,
-                ));
+            ClusterCommand::Migrate { to, keys, timeout, replaces, copies } => {
+                let options = Options { timeout: *timeout, replaces: *replaces, copies: *copies };
+                return Ok(self.migrate(cx, request, address(cx, to)?, keys, options, out));
             }
             ClusterCommand::Restore(items, replaces) => {
                 reply = self.restore(cx, items, *replaces, out);
@@ -103,6 +104,11 @@ impl Member {
                 _ => continue,
             };
             return Err(format!("Slot {slot} {why}"));
+        }
+        for slot in self.conf().open.clone().into_keys() {
+            if slots.contains(slot) && self.conf().is_importing(slot) {
+                self.edit(&Edit::Open(slot, None));
+            }
         }
         self.edit(&Edit::Assign(slots.clone(), owner));
         Ok(())

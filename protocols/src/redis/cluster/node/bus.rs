@@ -5,22 +5,36 @@ use sim_engine::{LinkId, NodeId};
 use super::Member;
 use crate::redis::message::Message;
 use crate::redis::roles::Port;
-use crate::redis::state::cluster::{Edit, Header, Packet};
+use crate::redis::state::cluster::{Edit, Header, Identity, Packet};
 use crate::redis::{Cx, Out};
 
+/// The state of the sender in a message on the bus.
+pub(in crate::redis::cluster) fn header_of(message: &Message) -> Option<&Header> {
+    match message {
+        Message::BusPing(packet)
+        | Message::BusPong(packet)
+        | Message::Meet(packet)
+        | Message::Announcement(packet) => Some(&packet.header),
+        Message::AuthRequest(header) => Some(header),
+        _ => None,
+    }
+}
+
 impl Member {
-    pub(super) fn header(&self) -> Header {
+    pub(super) fn header(&self, cx: &Cx<'_>) -> Header {
         Header {
+            id: self.conf().identity(self.id).id,
+            no_failover: super::election::has_no_failover(cx),
             current_epoch: self.conf().current_epoch,
             claim: self.claim.clone(),
             is_master: self.is_master(),
-            offset: self.server.position().offset,
+            offset: self.server.cluster_offset(),
             is_manual: self.manual.is_some(),
         }
     }
 
     pub(super) fn packet(&self, cx: &mut Cx<'_>) -> Packet {
-        Packet { header: self.header(), gossip: self.gossip(cx) }
+        Packet { header: self.header(cx), gossip: self.gossip(cx) }
     }
 
     /// Sends a message on the link that this node has dialed, if that is up.
@@ -58,7 +72,8 @@ impl Member {
         message: &Message,
         out: &mut Out,
     ) {
-        if !self.conf().knows(from) {
+        let is_other = |header: &Header| header.id != self.conf().identity(from).id;
+        if !self.conf().knows(from) || header_of(message).is_some_and(is_other) {
             return self.on_unknown_sender(cx, from, message, out);
         }
         if let Some(ping) = self.pings.get_mut(&from) {
@@ -68,11 +83,17 @@ impl Member {
             Message::BusPing(packet) | Message::Meet(packet) => {
                 self.on_header(from, &packet.header, out);
                 self.reply(cx, from, out);
+                if matches!(message, Message::BusPing(_)) {
+                    self.note_address(cx, from, out);
+                }
                 self.on_packet(cx, from, packet, out);
             }
             Message::BusPong(packet) | Message::Announcement(packet) => {
                 self.on_header(from, &packet.header, out);
                 if matches!(message, Message::BusPong(_)) {
+                    if self.handshakes.remove(&from).is_some() {
+                        self.note_address(cx, from, out);
+                    }
                     self.on_pong(cx, from, out);
                 }
                 self.on_packet(cx, from, packet, out);
@@ -111,11 +132,23 @@ impl Member {
                 self.begin_handshake(cx, from, false);
                 self.reply(cx, from, out);
             }
-            Message::BusPong(_) if self.handshakes.remove(&from).is_some() => {
-                self.add_node(from, out);
-                self.on_pong(cx, from, out);
-            }
+            Message::BusPong(packet) => self.on_new_id(cx, from, packet.header.id, out),
             _ => {}
+        }
+    }
+
+    /// A pong has an ID that is not in the table.
+    fn on_new_id(&mut self, cx: &Cx<'_>, from: NodeId, id: u32, out: &mut Out) {
+        let is_met = self.handshakes.remove(&from).is_some() && !self.conf().has_slots(from);
+        if self.conf().knows(from) && is_met && self.master() != Some(from) {
+            self.remove_node(from, out);
+        }
+        if self.conf().knows(from) {
+            self.lose_address(from, out);
+        } else if is_met {
+            let address = Some(cx.node_list().address(from));
+            self.add_node(from, Identity { id, address }, out);
+            self.on_pong(cx, from, out);
         }
     }
 
@@ -125,7 +158,7 @@ impl Member {
             self.edit(&Edit::ConfigEpoch(from, header.claim.epoch));
         }
         if header.claim.owner == self.claim.owner {
-            self.offsets.insert(from, header.offset);
+            self.offsets.insert(from, if header.no_failover { 0 } else { header.offset });
             if header.is_master && header.is_manual {
                 self.on_master_paused(header.offset, out);
             }

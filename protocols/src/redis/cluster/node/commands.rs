@@ -8,7 +8,7 @@ use crate::redis::cluster::facts::ClusterFact;
 use crate::redis::cluster::mutants::{LAST_BRACE, NO_ASK, SERVE_WITHOUT_ASKING, STICKY_ASKING};
 use crate::redis::message::Message;
 use crate::redis::roles::Port;
-use crate::redis::server::{Caller, Server};
+use crate::redis::server::{Access, Caller, Server};
 use crate::redis::state::cluster::{
     ClusterCommand, CommandLine, Migration, NodesConf, Redirect, SLOTS, crc16, slot_of,
 };
@@ -61,6 +61,8 @@ pub(super) enum Prefix {
     None,
     Asking,
     ReadOnly,
+    /// The command is `MIGRATE`, which runs at both ends of a migration.
+    Migration,
 }
 
 /// Decides which node executes a command.
@@ -69,6 +71,7 @@ pub(super) struct Gate<'a> {
     conf: &'a NodesConf,
     config: &'a RedisConfig,
     node_list: &'a sim_engine::NodeList<RedisRole>,
+    now: sim_engine::Instant,
     is_ok: bool,
     sends_ask: bool,
     slot_of: fn(Key) -> u16,
@@ -78,7 +81,16 @@ impl<'a> Gate<'a> {
     pub(super) fn new<'c: 'a>(cx: &Cx<'c>, conf: &'a NodesConf, is_ok: bool) -> Self {
         let slot_of = if cx.mutant(LAST_BRACE) { slot_by_last_brace } else { slot_of };
         let (config, node_list) = (cx.config(), cx.node_list());
-        Self { id: cx.id(), conf, config, node_list, is_ok, sends_ask: !cx.mutant(NO_ASK), slot_of }
+        Self {
+            id: cx.id(),
+            now: cx.local_now(),
+            conf,
+            config,
+            node_list,
+            is_ok,
+            sends_ask: !cx.mutant(NO_ASK),
+            slot_of,
+        }
     }
 
     /// Returns the reply if this node does not execute the command. The order is that of Redis.
@@ -108,9 +120,10 @@ impl<'a> Gate<'a> {
             let address = self.node_list.name(to).to_owned();
             Some(Reply::Redirect(Box::new(Redirect { is_ask, slot, to, address })))
         };
-        let exists = |key| server.keyspace().get(key).is_some();
+        let exists = |key| server.living(self.now, key).is_some();
         let may_read = prefix == Prefix::ReadOnly && !command.is_write();
         match self.conf.open.get(&slot) {
+            Some(_) if prefix == Prefix::Migration => None,
             Some(Migration::Migrating(to))
                 if owner == self.id && !keys().all(exists) && self.sends_ask =>
             {
@@ -133,7 +146,8 @@ fn slot_by_last_brace(key: Key) -> u16 {
 
 impl Member {
     pub(super) fn on_request(&mut self, cx: &mut Cx<'_>, request: Request, out: &mut Out) {
-        if self.transfer.is_some() || self.is_paused() && request.is_write() {
+        let is_paused = self.is_paused() && request.is_write() && !self.refuses(cx, &request);
+        if self.transfer.is_some() || is_paused {
             return self.blocked.push_back(request);
         }
         match (&request, request.command()) {
@@ -153,11 +167,20 @@ impl Member {
             }
             (Request::Admin(Admin::Inspect { key }), _) => out.emit(self.inspect(cx, *key)),
             (Request::Admin(Admin::Failover { .. }), _) => {
-                request.finish(Reply::error("FAILOVER not allowed in cluster mode."), out);
+                let why =
+                    "FAILOVER not allowed in cluster mode. Use CLUSTER FAILOVER command instead.";
+                request.finish(Reply::error(why), out);
             }
-            (Request::Admin(admin), _) => self.server.step(cx, Event::Admin(admin.clone()), out),
+            (Request::Admin(admin), _) => self.server.process(cx, Event::Admin(admin.clone()), out),
             (Request::Client(..), None) => {}
         }
+    }
+
+    /// A pause does not delay an error or a redirect.
+    fn refuses(&self, cx: &Cx<'_>, request: &Request) -> bool {
+        let gate = Gate::new(cx, self.conf(), self.is_ok);
+        let redirects = |command| gate.refusal(&self.server, command, Prefix::None).is_some();
+        request.command().is_some_and(redirects) || self.server.refusal(cx, Access::Write).is_some()
     }
 
     pub(super) fn unblock(&mut self, cx: &mut Cx<'_>, out: &mut Out) {
@@ -183,6 +206,9 @@ impl Member {
                 ClusterCommand::Asking(command) => (command, Prefix::Asking),
                 ClusterCommand::ReadOnly(command) => (command, Prefix::ReadOnly),
                 other => {
+                    if let Some(why) = self.server.refusal(cx, Access::Stale) {
+                        return Some(Reply::Error(why));
+                    }
                     let reply = self.administrate(cx, request, other, out);
                     return reply.unwrap_or_else(|why| Some(Reply::error(&why)));
                 }

@@ -28,10 +28,14 @@ pub(super) struct Election {
     pub(super) is_open: bool,
     /// Whether the reason against an election was reported.
     is_refused: bool,
+    /// Redis keeps the votes of a won election. A node that is a candidate again before they expire
+    /// wins at once, in the old epoch.
+    is_won: bool,
 }
 
-fn has_no_failover(cx: &Cx<'_>, node: NodeId) -> bool {
-    settings(cx.node_list(), node).is_some_and(|it| it.cluster.no_failover)
+pub(super) fn has_no_failover(cx: &Cx<'_>) -> bool {
+    cx.config().cluster.replica_no_failover
+        || settings(cx.node_list(), cx.id()).is_some_and(|own| own.cluster.no_failover)
 }
 
 impl Member {
@@ -51,6 +55,9 @@ impl Member {
             return;
         }
         let (now, timeout) = (cx.monotonic(), node_timeout(cx).times(2).max(Duration::secs(2)));
+        if cx.mutant(REUSE_VOTES) && self.election.is_won {
+            self.election.starts_at = Some(now);
+        }
         if self.election.starts_at.is_none_or(|at| now.since(at) > timeout.times(2)) {
             self.schedule_election(cx, master, out);
         }
@@ -88,14 +95,14 @@ impl Member {
         let link = self.server.master()?;
         let last = if link.is_up() { link.heard_at() } else { self.stream_lost_at? };
         let seconds = |at: Instant| at.nanos() / 1_000_000_000;
-        let age = seconds(cx.monotonic()).saturating_sub(seconds(last)) * 1000;
+        let age = seconds(cx.local_now()).saturating_sub(seconds(last)) * 1000;
         let timeout = node_timeout(cx).as_millis();
         Some(Duration::millis(if age > timeout { age - timeout } else { age }))
     }
 
     /// The reason against an automatic failover.
     fn obstacle(&self, cx: &Cx<'_>) -> Option<ClusterFact> {
-        if has_no_failover(cx, self.id) {
+        if has_no_failover(cx) {
             return Some(ClusterFact::NoFailover);
         }
         let limit = cx.config().cluster.age_limit(cx.config().repl_ping_replica_period)?;
@@ -112,13 +119,12 @@ impl Member {
         if cx.mutant(IGNORE_OFFSETS) {
             return Vec::new();
         }
-        let is_rival =
-            |node| self.conf().master(node) == Some(master) && !has_no_failover(cx, node);
+        let is_rival = |node| self.conf().master(node) == Some(master);
         self.offsets.iter().filter(|(node, _)| is_rival(**node)).map(|it| *it.1).collect()
     }
 
     fn rank(&self, cx: &Cx<'_>, master: NodeId) -> u32 {
-        let least = self.server.position().offset + u64::from(!cx.mutant(RANK_COUNTS_TIES));
+        let least = self.server.cluster_offset() + u64::from(!cx.mutant(RANK_COUNTS_TIES));
         count(self.rivals(cx, master).iter().filter(|it| **it >= least && !cx.mutant(IGNORE_RANK)))
     }
 
@@ -129,7 +135,7 @@ impl Member {
         let delay_ms = if is_manual { 0 } else { 500 + cx.choose(500) + u64::from(rank) * 1000 };
         let starts_at = Some(cx.monotonic() + Duration::millis(delay_ms));
         self.election = Election { starts_at, rank, ..Election::default() };
-        let (offset, rivals) = (self.server.position().offset, self.rivals(cx, master));
+        let (offset, rivals) = (self.server.cluster_offset(), self.rivals(cx, master));
         ClusterFact::ElectionScheduled { delay_ms, rank, offset, rivals, is_manual }.emit(out);
         self.announce(cx, self.replicas_of(master).filter(|it| *it != self.id).collect(), out);
     }
@@ -141,7 +147,7 @@ impl Member {
         (self.election.epoch, self.election.is_open) = (Some(epoch), true);
         ClusterFact::ElectionStarted { epoch, age: self.data_age(cx), is_manual: self.is_forced() }
             .emit(out);
-        self.broadcast(&Message::AuthRequest(Box::new(self.header())), out);
+        self.broadcast(&Message::AuthRequest(Box::new(self.header(cx))), out);
     }
 
     fn is_voter(&self, cx: &Cx<'_>, node: NodeId) -> bool {
@@ -176,7 +182,7 @@ impl Member {
             to,
             epoch,
             since_last: self.voted_at.insert(about, now).map(|at| now.since(at)),
-            newer_owner: self.conf().newer_owner(&request.claim),
+            newer_owner: self.conf().newer_owner(&self.contested(&request.claim)),
             has_slots: self.conf().has_slots(self.id),
         };
         fact.emit(out);
@@ -198,6 +204,9 @@ impl Member {
             return Err("already voted in this epoch");
         }
         let master = conf.master(candidate).ok_or("it is a master node")?;
+        if !conf.knows(master) {
+            return Err("its master is unknown");
+        }
         if !self.fail.contains_key(&master) && !request.is_manual {
             return Err("its master is up");
         }
@@ -205,7 +214,9 @@ impl Member {
         if self.voted_at.get(&master).is_some_and(is_recent) && !cx.mutant(VOTE_AGAIN_AT_ONCE) {
             return Err("already voted about this master within twice the node timeout");
         }
-        if conf.newer_owner(&request.claim).is_some() && !cx.mutant(VOTE_FOR_OLD_CLAIM) {
+        if conf.newer_owner(&self.contested(&request.claim)).is_some()
+            && !cx.mutant(VOTE_FOR_OLD_CLAIM)
+        {
             return Err("its slots have an owner with a greater epoch");
         }
         Ok(master)
@@ -226,7 +237,9 @@ impl Member {
         } else if cx.mutant(EPOCH_OF_OLD_MASTER) {
             epoch = self.claim.epoch;
         }
-        self.set_config_epoch(epoch);
+        if !std::mem::replace(&mut self.election.is_won, true) {
+            self.set_config_epoch(epoch);
+        }
         let (votes, masters) = (count(&self.election.votes), self.electorate(cx));
         let slots = self.claim.slots.clone();
         self.take_slots();
@@ -247,9 +260,6 @@ impl Member {
     pub(super) fn replace_master(&mut self, cx: &mut Cx<'_>, out: &mut Out) {
         self.server.promote(cx, out);
         (self.manual, self.stream_lost_at, self.election.is_open) = (None, None, false);
-        if !cx.mutant(REUSE_VOTES) {
-            self.election = Election::default();
-        }
         self.announce(cx, self.peers(), out);
     }
 }

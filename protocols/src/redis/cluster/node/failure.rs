@@ -1,6 +1,6 @@
 //! Failure detection: PFAIL is the opinion of one node, FAIL that of a majority of the masters.
 
-use sim_engine::{Duration, NodeId};
+use sim_engine::{Duration, Instant, NodeId};
 
 use super::gossip::ids;
 use super::{Member, node_timeout};
@@ -9,6 +9,7 @@ use crate::redis::cluster::mutants::{
     FAIL_AMONG_REACHABLE, KEEP_FAIL, KEEP_REPORTS, ONE_REPORT, SILENT_REPLICA,
 };
 use crate::redis::message::Message;
+use crate::redis::state::Change;
 use crate::redis::state::cluster::Gossip;
 use crate::redis::{Cx, Out};
 
@@ -107,7 +108,7 @@ impl Member {
     }
 
     fn declare_failure(&mut self, cx: &Cx<'_>, peer: NodeId, out: &mut Out) {
-        self.mark_failed(cx, peer);
+        self.mark_failed(cx, peer, out);
         if self.is_master() || !cx.mutant(SILENT_REPLICA) {
             self.broadcast(&Message::Fail(peer), out);
         }
@@ -127,14 +128,25 @@ impl Member {
 
     pub(super) fn on_fail(&mut self, cx: &Cx<'_>, from: NodeId, peer: NodeId, out: &mut Out) {
         if peer != self.id && self.conf().knows(peer) && !self.fail.contains_key(&peer) {
-            self.mark_failed(cx, peer);
+            self.mark_failed(cx, peer, out);
             ClusterFact::FailReceived { peer, by: "received", from }.emit(out);
         }
     }
 
-    fn mark_failed(&mut self, cx: &Cx<'_>, peer: NodeId) {
+    fn mark_failed(&mut self, cx: &Cx<'_>, peer: NodeId, out: &mut Out) {
         self.pfail.remove(&peer);
-        self.fail.insert(peer, cx.monotonic());
+        self.set_failed(peer, Some(cx.monotonic()), out);
+    }
+
+    /// Sets or clears FAIL. Redis writes the flag to `nodes.conf` without a sync.
+    pub(super) fn set_failed(&mut self, peer: NodeId, since: Option<Instant>, out: &mut Out) {
+        let before = match since {
+            Some(since) => self.fail.insert(peer, since),
+            None => self.fail.remove(&peer),
+        };
+        if before.is_some() != since.is_some() {
+            out.persist_lazily(&mut self.disk, Change::Failed(peer, since.is_some()));
+        }
         self.health = None;
     }
 
@@ -157,8 +169,7 @@ impl Member {
         } else {
             return;
         };
-        self.fail.remove(&peer);
-        self.health = None;
+        self.set_failed(peer, None, out);
         ClusterFact::FailCleared { peer, reason }.emit(out);
     }
 }

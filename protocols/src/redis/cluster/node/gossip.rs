@@ -10,7 +10,7 @@ use sim_engine::NodeId;
 
 use super::{Member, SMALL, count, node_timeout};
 use crate::redis::cluster::mutants::{COUNT_REPLICA_REPORTS, FUTURE_PONGS, NO_PFAIL_IN_GOSSIP};
-use crate::redis::state::cluster::{Gossip, NodesConf, Packet};
+use crate::redis::state::cluster::{Gossip, Identity, NodesConf, Packet};
 use crate::redis::{Cx, Out};
 
 /// Times are hundredths of a second.
@@ -51,13 +51,18 @@ pub(super) const fn ids(run: &Range<u16>) -> Range<NodeId> {
 
 impl Pongs {
     pub(super) fn new(cx: &Cx<'_>, conf: &NodesConf) -> Self {
-        let time = |id| if conf.knows(id) && id != cx.id() { wall_clock(cx) } else { ABSENT };
+        let is_peer = |id| conf.knows(id) && id != cx.id() && conf.identity(id).address.is_some();
+        let time = |id| if is_peer(id) { wall_clock(cx) } else { ABSENT };
         Self { times: cx.node_list().ids().map(time).collect(), oldest: 0 }
     }
 
     pub(super) fn set(&mut self, node: NodeId, time: u32) {
         self.times[node.index()] = time;
         self.oldest = self.oldest.min(time);
+    }
+
+    pub(super) fn remove(&mut self, node: NodeId) {
+        self.times[node.index()] = ABSENT;
     }
 
     pub(super) fn mark_pinged(&mut self, node: NodeId) {
@@ -112,7 +117,14 @@ impl Member {
         failing
             .extend(self.pfail.iter().filter(|it| !cx.mutant(NO_PFAIL_IN_GOSSIP) || is_drawn(it)));
         failing.sort_unstable();
-        Gossip { entries: count(&pongs) + count(&self.pfail), drawn, pongs, failing }
+        let mut moved = Vec::new();
+        if self.conf().has_moves {
+            failing.retain(|node| self.conf().identity(*node).address.is_some());
+            let nodes = drawn.iter().cloned().flatten().map(NodeId::new);
+            moved.extend(nodes.map(|node| (node, self.conf().identity(node))));
+            moved.retain(|(_, identity)| *identity != Identity::default());
+        }
+        Gossip { entries: count(&pongs) + count(&self.pfail), drawn, pongs, failing, moved }
     }
 
     /// The draw of `clusterSendPing`.
@@ -124,7 +136,8 @@ impl Member {
             let is_suspected = self.pfail.contains(&node) && !cx.mutant(NO_PFAIL_IN_GOSSIP);
             let is_useful =
                 self.conf().has_slots(node) || self.links.contains_key(&node) || !self.is_small();
-            if node != self.id && is_useful && !is_suspected && !drawn.contains(&run) {
+            let is_peer = node != self.id && self.conf().identity(node).address.is_some();
+            if is_peer && is_useful && !is_suspected && !drawn.contains(&run) {
                 drawn.push(run);
             }
             if count(&drawn) == wanted {
@@ -142,12 +155,26 @@ impl Member {
         let limit = if cx.mutant(FUTURE_PONGS) { PINGED / 2 } else { wall_clock(cx) + SECOND / 2 };
         let reported = gossip.drawn.iter().flat_map(|run| self.reports.suspects(ids(run)));
         self.pongs.merge(gossip, limit, reported.chain(gossip.failing.iter().copied()));
-        if count(&self.nodes) < self.servers {
-            let nodes = gossip.drawn.iter().cloned().flatten().map(NodeId::new);
-            for (node, time) in nodes.zip(&gossip.pongs) {
-                if *time != on_wire(ABSENT) && !self.conf().knows(node) {
-                    self.add_node(node, out);
+        if count(&self.nodes) < self.servers || !gossip.moved.is_empty() {
+            self.learn_nodes(cx, gossip, out);
+        }
+    }
+
+    /// Adds the nodes that only the sender knows, and takes its addresses.
+    fn learn_nodes(&mut self, cx: &Cx<'_>, gossip: &Gossip, out: &mut Out) {
+        let nodes = gossip.drawn.iter().cloned().flatten().map(NodeId::new);
+        for (node, time) in nodes.zip(&gossip.pongs) {
+            let moved = gossip.moved.iter().find(|(moved, _)| *moved == node);
+            let identity = moved.map(|(_, identity)| *identity).unwrap_or_default();
+            if *time == on_wire(ABSENT) || node == self.id {
+                continue;
+            }
+            if !self.conf().knows(node) {
+                if !self.is_banned(cx, node, identity.id) {
+                    self.add_node(node, identity, out);
                 }
+            } else if moved.is_some() && !gossip.failing.contains(&node) {
+                self.on_rumor(node, identity, out);
             }
         }
     }

@@ -61,7 +61,9 @@ impl Member {
                 return Ok(());
             }
             FailoverMode::Force => Phase::Ready,
-            _ if self.fail.contains_key(&master) || !self.is_connected(master) => {
+            _ if self.fail.contains_key(&master)
+                || self.is_small() && !self.links.contains_key(&master) =>
+            {
                 return Err("Master is down or failed, please use CLUSTER FAILOVER FORCE");
             }
             FailoverMode::Coordinated => {

@@ -1,12 +1,13 @@
 //! The migration of a slot: `CLUSTER SETSLOT` and `MIGRATE`.
 
-use sim_engine::{Duration, Event, Key, LinkId, NodeId};
+use sim_engine::{Duration, Event, Instant, Key, LinkId, NodeId};
 
 use super::commands::{Gate, Prefix, Request};
-use super::{Member, count};
+use super::{Member, TICK, count};
 use crate::redis::cluster::facts::ClusterFact;
 use crate::redis::message::Message;
 use crate::redis::roles::{Port, Timer};
+use crate::redis::server::Access;
 use crate::redis::state::cluster::{ClusterCommand, Edit, Migration, SlotState, Slots};
 use crate::redis::state::{Command, Entry, Item, Refusal, Reply};
 use crate::redis::{Cx, EventOf, Out};
@@ -17,8 +18,20 @@ pub(super) struct Transfer {
     request: Request,
     link: LinkId<Port>,
     items: Vec<(Key, Item)>,
-    replaces: bool,
+    options: Options,
+    began_at: Instant,
 }
+
+/// The options of `MIGRATE`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub(super) struct Options {
+    /// The time limit of the connection attempt, and that of the reply.
+    pub(super) timeout: Duration,
+    pub(super) replaces: bool,
+    pub(super) copies: bool,
+}
+
+pub(in crate::redis::cluster) const ONLY_MASTERS: &str = "Please use SETSLOT only with masters.";
 
 impl Member {
     pub(super) fn set_slot(
@@ -29,16 +42,20 @@ impl Member {
         out: &mut Out,
     ) -> Result<(), String> {
         if !self.is_master() {
-            return Err("Please use SETSLOT only with masters.".to_owned());
+            return Err(ONLY_MASTERS.to_owned());
         }
-        let (node, is_own) = (self.find(cx, name)?, self.claim.slots.contains(slot));
-        let migration = match state {
-            SlotState::Migrating if !is_own => {
+        let is_own = self.claim.slots.contains(slot);
+        let node = match (state, self.find(cx, name)) {
+            (SlotState::Migrating, _) if !is_own => {
                 return Err(format!("I'm not the owner of hash slot {slot}"));
             }
-            SlotState::Importing if is_own => {
+            (SlotState::Importing, _) if is_own => {
                 return Err(format!("I'm already the owner of hash slot {slot}"));
             }
+            (SlotState::Node, found) => found?,
+            (_, found) => found.map_err(|_| format!("I don't know about node {name}"))?,
+        };
+        let migration = match state {
             _ if self.conf().master(node).is_some() => {
                 return Err("Target node is not a master".to_owned());
             }
@@ -90,24 +107,35 @@ impl Member {
         self.transfer.is_some()
     }
 
+    /// `MIGRATE` blocks the whole process. For the length of one tick that changes nothing but the
+    /// order of events, so only commands wait until then.
+    pub(super) fn is_stuck_in_migration(&self, cx: &Cx<'_>) -> bool {
+        self.transfer.as_ref().is_some_and(|it| cx.monotonic().since(it.began_at) > TICK)
+    }
+
     pub(super) fn migrate(
         &mut self,
+        cx: &Cx<'_>,
         request: &Request,
-        (to, timeout): (NodeId, Duration),
-        (keys, replaces): (&[Key], bool),
+        to: NodeId,
+        keys: &[Key],
+        options: Options,
         out: &mut Out,
     ) -> Option<Reply> {
-        if !self.is_master() {
-            return Some(Reply::Error(Refusal::ReadOnly));
+        if let Some(reply) = self.refusal_of_keys(cx, keys, Prefix::Migration) {
+            return Some(reply);
         }
-        let item = |key: &Key| Some((*key, *self.server.keyspace().get(*key)?));
+        let item = |key: &Key| Some((*key, self.server.living(cx.local_now(), *key)?));
         let items: Vec<_> = keys.iter().filter_map(item).collect();
         if items.is_empty() {
+            // An expired key must not stay behind in the slot.
+            self.server.delete_expired(cx, out);
             return Some(Reply::Text("NOKEY".to_owned()));
         }
         let link = out.dial(to, Port::Migration);
-        out.set_timer(Timer::GiveUp, timeout);
-        self.transfer = Some(Transfer { request: request.clone(), link, items, replaces });
+        out.set_timer(Timer::GiveUp, options.timeout);
+        let began_at = cx.monotonic();
+        self.transfer = Some(Transfer { request: request.clone(), link, items, options, began_at });
         None
     }
 
@@ -115,7 +143,9 @@ impl Member {
         let Some(transfer) = self.transfer.take() else { return };
         let reply = match event {
             Event::LinkUp(link) => {
-                let command = ClusterCommand::Restore(transfer.items.clone(), transfer.replaces);
+                let command =
+                    ClusterCommand::Restore(transfer.items.clone(), transfer.options.replaces);
+                out.set_timer(Timer::GiveUp, transfer.options.timeout);
                 out.transmit(link, Message::Command { number: 0, command: command.into() });
                 self.transfer = Some(transfer);
                 return;
@@ -130,7 +160,7 @@ impl Member {
                 Reply::Error(Refusal::Cluster("IOERR error or timeout reading to target instance"))
             }
         };
-        if reply == Reply::Ok {
+        if reply == Reply::Ok && !transfer.options.copies {
             for (key, _) in &transfer.items {
                 self.server.write(cx, Entry::Del(*key), out);
             }
@@ -140,6 +170,15 @@ impl Member {
         out.cancel_timer(Timer::GiveUp);
         out.close(transfer.link);
         transfer.request.finish(reply, out);
+        self.server.read_inbox_soon(out);
+    }
+
+    /// Returns the reply if this node does not change these keys.
+    fn refusal_of_keys(&self, cx: &Cx<'_>, keys: &[Key], prefix: Prefix) -> Option<Reply> {
+        let command = Command::Transaction(keys.iter().copied().map(Command::Del).collect());
+        let gate = Gate::new(cx, self.conf(), self.is_ok);
+        let refusal = gate.refusal(&self.server, &command, prefix);
+        refusal.or_else(|| self.server.refusal(cx, Access::Write).map(Reply::Error))
     }
 
     pub(super) fn restore(
@@ -149,12 +188,11 @@ impl Member {
         replaces: bool,
         out: &mut Out,
     ) -> Reply {
-        let gate = Gate::new(cx, self.conf(), self.is_ok);
         for (key, _) in items {
-            if let Some(reply) = gate.refusal(&self.server, &Command::Del(*key), Prefix::Asking) {
+            if let Some(reply) = self.refusal_of_keys(cx, &[*key], Prefix::Asking) {
                 return reply;
             }
-            if !replaces && self.server.keyspace().get(*key).is_some() {
+            if !replaces && self.server.living(cx.local_now(), *key).is_some() {
                 return Reply::Error(Refusal::Cluster("BUSYKEY Target key name already exists."));
             }
         }

@@ -7,19 +7,23 @@ mod election;
 mod failure;
 mod gossip;
 mod health;
+mod identity;
 mod inspection;
 mod manual;
 mod migration;
 mod orphans;
 mod ownership;
 mod pings;
+mod start;
 mod suspicions;
 
+pub(super) use bus::header_of;
 pub(super) use health::Health;
+pub(super) use migration::ONLY_MASTERS;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
-use sim_engine::{Duration, Event, Instant, NodeId};
+use sim_engine::{Duration, Event, Instant, NodeId, Ticket};
 
 use self::commands::Request;
 use self::election::Election;
@@ -29,12 +33,12 @@ use self::migration::Transfer;
 use self::pings::{Handshake, Link, Ping};
 use self::suspicions::Reports;
 use super::facts::ClusterFact;
-use super::layout;
-use super::mutants::FORGET_VOTE;
+use crate::redis::admin::Admin;
 use crate::redis::message::Message;
-use crate::redis::roles::{Port, Timer, servers};
-use crate::redis::server::{Caller, LinkState, MasterLink, Server};
-use crate::redis::state::cluster::{Claim, Edit, NodesConf, SlotMap};
+use crate::redis::process::ProcessFact;
+use crate::redis::roles::{Port, Timer};
+use crate::redis::server::{Caller, LinkState, MasterLink, Server, Turn};
+use crate::redis::state::cluster::{Claim, Edit, Identity, NodesConf, SlotMap};
 use crate::redis::state::{Change, Disk};
 use crate::redis::{Cx, EventOf, Out};
 
@@ -90,61 +94,58 @@ pub struct Member {
     blocked: VecDeque<Request>,
     /// The mutant `sticky-asking`: the last client that sent `ASKING`.
     asking: Option<NodeId>,
+    /// The last write of `nodes.conf`, until it is on disk.
+    unsynced: Option<Ticket>,
+    /// Whether the process has started again without `nodes.conf`.
+    has_lost_table: bool,
+    /// The nodes that have connected while this one loads its keys.
+    unanswered: BTreeSet<NodeId>,
+    /// The IDs that gossip must not add, and until when.
+    banned: BTreeMap<(NodeId, u32), Instant>,
 }
 
 impl Member {
-    /// Creates a node from its disk. At the first start it is part of a running cluster, unless it
-    /// joins later.
-    pub fn boot(cx: &Cx<'_>, disk: &Disk) -> Self {
-        let id = cx.id();
-        let mut conf = if disk.nodes.exists() { disk.nodes.clone() } else { layout::initial(cx) };
-        let is_running = conf.knows(id) && cx.incarnation() == 0;
-        if !conf.knows(id) {
-            conf = NodesConf::new(cx.node_list().len());
-            conf.apply(&Edit::Role(id, None));
-        }
-        if cx.mutant(FORGET_VOTE) {
-            conf.last_vote_epoch = 0;
-        }
-        let data =
-            Disk { rdb: disk.rdb.clone(), replica_of: Some(conf.master(id)), ..Disk::default() };
-        Self {
-            id,
-            server: Server::boot(cx, &data),
-            is_edited: true,
-            claim: conf.claim(id),
-            nodes: conf.nodes().collect(),
-            servers: count(servers(cx.node_list())),
-            ticks: 0,
-            links: BTreeMap::new(),
-            handshakes: BTreeMap::new(),
-            pings: BTreeMap::new(),
-            pongs: Pongs::new(cx, &conf),
-            pfail: BTreeSet::new(),
-            fail: BTreeMap::new(),
-            reports: Reports::default(),
-            unclaimed: SlotMap::default(),
-            health: None,
-            is_ok: is_running,
-            writable_at: cx.monotonic() + Duration::secs(if is_running { 0 } else { 2 }),
-            offsets: BTreeMap::new(),
-            stream_lost_at: None,
-            election: Election::default(),
-            voted_at: BTreeMap::new(),
-            manual: None,
-            orphans: BTreeMap::new(),
-            transfer: None,
-            blocked: VecDeque::new(),
-            asking: None,
-            disk: Disk { nodes: conf, ..Disk::default() },
-        }
-    }
-
     /// Processes an event.
     pub fn step(&mut self, cx: &mut Cx<'_>, event: EventOf, out: &mut Out) {
         let was_replicating = self.is_replicating();
         let was_starting = matches!(event, Event::Started) || self.server.is_starting();
+        let is_held = self.is_stuck_in_migration(cx) && !is_of_transfer(&event);
+        let turn = if self.transfer.is_some() && is_of_transfer(&event) {
+            Turn::Process(event)
+        } else {
+            self.server.turn(cx, event, is_held, out)
+        };
+        match turn {
+            Turn::Process(event) => self.process(cx, event, out),
+            Turn::Complete(ref admin @ Admin::Slow { ref command, .. }) => {
+                self.on_request(cx, Request::Admin(admin.without_delay(command)), out);
+            }
+            Turn::Complete(admin) => self.server.complete(cx, &admin, out),
+            Turn::Wait => return,
+        }
+        if was_starting && !self.server.is_starting() {
+            self.finish_start(cx, out);
+        }
+        if was_replicating && !self.is_replicating() && !self.is_master() {
+            self.stream_lost_at = Some(cx.local_now());
+        }
+        self.continue_manual_failover(cx, out);
+        self.update_state(cx, out);
+        self.server.is_paused_by_cluster = self.is_paused();
+        self.unblock(cx, out);
+        self.server.end_step(cx, out);
+        self.save(out);
+    }
+
+    fn process(&mut self, cx: &mut Cx<'_>, event: EventOf, out: &mut Out) {
+        let is_starting = self.server.is_starting();
         match event {
+            Event::Message { .. } if is_starting => {}
+            Event::LinkUp(link) | Event::Received { link, .. }
+                if link.port == Port::Bus && is_starting =>
+            {
+                self.unanswered.insert(link.peer);
+            }
             Event::Message { from, message } => self.on_bus(cx, from, &message, out),
             Event::Received { link, message } if link.port == Port::Bus => {
                 self.on_bus(cx, link.peer, &message, out);
@@ -156,29 +157,16 @@ impl Member {
             Event::Timer(Timer::Tick) => self.on_tick(cx, out),
             Event::LinkUp(link) if link.port == Port::Bus => self.on_link_up(cx, link, out),
             Event::LinkDown { link, .. } if link.port == Port::Bus => self.on_link_down(link),
-            Event::LinkUp(link) | Event::LinkDown { link, .. } | Event::Received { link, .. }
-                if link.port == Port::Migration && link.is_dialed() =>
-            {
-                self.on_transfer(cx, event, out);
-            }
-            Event::Timer(Timer::GiveUp) => self.on_transfer(cx, event, out),
-            // A ping in the stream would change the offset that the replica waits for.
-            Event::Timer(Timer::Cron) if self.is_paused() => out.set_timer(Timer::Cron, TICK),
+            _ if is_of_transfer(&event) => self.on_transfer(cx, event, out),
+            Event::Synced(ticket) if self.unsynced == Some(ticket) => self.unsynced = None,
             // Redis exits if it cannot write `nodes.conf`.
-            Event::DiskFailed => out.halt(),
+            Event::DiskFailed if self.unsynced.is_some() => {
+                out.emit_now(ProcessFact::DiskErrorExit { file: "nodes.conf" }.into());
+                out.halt();
+            }
             Event::Started => self.start(cx, out),
-            _ => self.server.step(cx, event, out),
+            _ => self.server.process(cx, event, out),
         }
-        if was_starting && !self.server.is_starting() {
-            self.verify_slots(out);
-        }
-        if was_replicating && !self.is_replicating() && !self.is_master() {
-            self.stream_lost_at = Some(cx.monotonic());
-        }
-        self.continue_manual_failover(cx, out);
-        self.update_state(cx, out);
-        self.unblock(cx, out);
-        self.save(out);
     }
 
     /// Returns `true` if the node receives the stream of a master, or loads its snapshot.
@@ -187,25 +175,11 @@ impl Member {
         matches!(state, Some(LinkState::Connected | LinkState::Loading(_)))
     }
 
-    fn start(&mut self, cx: &mut Cx<'_>, out: &mut Out) {
-        self.save(out);
-        self.server.step(cx, Event::Started, out);
-        if cx.incarnation() == 0 {
-            self.ticks = cx.choose(10);
-            out.set_timer_between(Timer::Tick, Duration::millis(1), TICK);
-        } else {
-            out.set_timer(Timer::Tick, Duration::millis(1));
-            // Each new link would carry a ping.
-            if !self.is_small() {
-                for peer in self.peers() {
-                    self.ping(cx, peer, out);
-                }
-            }
-        }
-    }
-
     fn on_tick(&mut self, cx: &mut Cx<'_>, out: &mut Out) {
         out.set_timer_between(Timer::Tick, TICK, TICK + Duration::millis(2));
+        if self.server.skips_periodic_work() {
+            return;
+        }
         self.ticks += 1;
         self.keep_links(cx, out);
         self.send_pings(cx, out);
@@ -236,7 +210,8 @@ impl Member {
     fn save(&mut self, out: &mut Out) {
         if std::mem::take(&mut self.is_edited) {
             let file = Box::new(self.conf().clone());
-            out.persist(&mut self.disk, Change::Nodes(Edit::Create(file)));
+            let change = Change::Nodes(Edit::Create(file));
+            self.unsynced = Some(out.persist_with_ticket(&mut self.disk, change));
         }
     }
 
@@ -269,12 +244,23 @@ impl Member {
         self.nodes[usize::try_from(cx.choose(count(&self.nodes).into())).unwrap_or(0)]
     }
 
-    fn add_node(&mut self, node: NodeId, out: &mut Out) {
+    fn add_node(&mut self, node: NodeId, identity: Identity, out: &mut Out) {
         self.edit(&Edit::Role(node, None));
+        self.edit(&Edit::Identity(node, identity));
         self.nodes.push(node);
         self.pongs.set(node, 0);
         self.save(out);
         ClusterFact::NodeKnown { peer: node }.emit(out);
+    }
+}
+
+/// Returns `true` for the events of the connection that `MIGRATE` has opened.
+fn is_of_transfer(event: &EventOf) -> bool {
+    match event {
+        Event::LinkUp(link) | Event::LinkDown { link, .. } | Event::Received { link, .. } => {
+            link.port == Port::Migration && link.is_dialed()
+        }
+        _ => matches!(event, Event::Timer(Timer::GiveUp)),
     }
 }
 

@@ -1,5 +1,7 @@
 //! Replica migration: a master that has lost its replicas gets one from another master.
 
+use std::collections::BTreeMap;
+
 use sim_engine::{Duration, NodeId};
 
 use super::Member;
@@ -19,7 +21,7 @@ impl Member {
         let is_allowed = is_due && self.is_ok && config.allow_replica_migration;
         let Some(master) = self.master().filter(|_| is_allowed) else { return };
         let healthy = self.replicas_of(master).filter(|it| !self.is_failing(*it)).count();
-        if healthy <= usize::from(config.migration_barrier).max(1) {
+        if healthy <= usize::from(config.migration_barrier) || self.fail.contains_key(&master) {
             return;
         }
         let mut replicas = vec![0; cx.node_list().len()];
@@ -31,18 +33,20 @@ impl Member {
             conf.has_slots(*it) && conf.is_replicated(*it) && replicas[it.index()] == 0
         };
         let since = |node| (node, self.orphans.get(&node).copied().unwrap_or(now));
-        self.orphans = running().filter(is_orphan).map(since).collect();
+        let orphans: BTreeMap<_, _> = running().filter(is_orphan).map(since).collect();
+        let most = running().map(|node| replicas[node.index()]).max().unwrap_or(0);
+        // Redis updates the times only then, so a second migration to a master need not wait.
+        if orphans.is_empty() || most < 2 || replicas[master.index()] < most {
+            return;
+        }
+        self.orphans = orphans;
         let Some((&to, _)) = self.orphans.iter().find(|it| now.since(*it.1) > DELAY) else {
             return;
         };
-        let most = replicas.iter().max();
-        let spare = self
-            .nodes
-            .iter()
-            .filter(|node| conf.master(**node).map(|it| &replicas[it.index()]) == most);
+        let is_richest = |it: NodeId| replicas[it.index()] == most && !self.fail.contains_key(&it);
+        let spare = self.nodes.iter().filter(|node| conf.master(**node).is_some_and(is_richest));
         if spare.min_by_key(|node| node_id(cx, **node)) == Some(&self.id) {
             ClusterFact::ReplicaMigration { to }.emit(out);
-            self.orphans.clear();
             self.follow(cx, to, out);
         }
     }

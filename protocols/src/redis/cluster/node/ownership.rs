@@ -19,7 +19,7 @@ use crate::redis::{Cx, Out};
 impl Member {
     pub(super) fn update_role(&mut self, cx: &Cx<'_>, from: NodeId, header: &Header) {
         let master = (!header.is_master).then_some(header.claim.owner);
-        if self.conf().master(from) == master || !self.conf().knows(header.claim.owner) {
+        if self.conf().master(from) == master {
             return;
         }
         if master.is_some() && self.conf().has_slots(from) {
@@ -48,12 +48,20 @@ impl Member {
         if header.is_master {
             self.adopt(cx, claim, out);
         }
-        if let Some(about) = self.conf().newer_owner(claim).filter(|owner| *owner != from) {
+        let newer = self.conf().newer_owner(&self.contested(claim));
+        if let Some(about) = newer.filter(|owner| *owner != from) {
             let mut newer = self.conf().claim(about);
             newer.slots = newer.slots.filter(|slot| self.unclaimed.owner(slot).is_none());
             ClusterFact::UpdateSent { to: from, about }.emit(out);
             self.send(from, Message::Update(newer), out);
         }
+    }
+
+    /// The claim without the slots that their owners have given up.
+    pub(in crate::redis::cluster) fn contested(&self, claim: &Claim) -> Claim {
+        let parts = claim.slots.ranges().flat_map(|range| self.unclaimed.parts(range));
+        let slots = parts.filter(|(_, former)| former.is_none()).map(|(part, _)| part).collect();
+        Claim { slots, ..claim.clone() }
     }
 
     pub(super) fn on_update(&mut self, cx: &mut Cx<'_>, claim: &Claim, out: &mut Out) {
@@ -85,11 +93,12 @@ impl Member {
             self.edit(&Edit::Assign(won, Some(owner)));
         }
         let is_empty = !self.conf().has_slots(own) || cx.mutant(DEMOTE_WITH_SLOTS);
+        let is_other = |next: &NodeId| *next != self.id && self.conf().knows(*next);
         let may_follow =
             cx.config().cluster.allow_replica_migration || lost.len() == claim.slots.len();
         if lost.len() > 0 && is_empty && may_follow {
             self.follow_owner(cx, owner, out);
-        } else if let Some(next) = self.conf().master(own).filter(|next| *next != self.id) {
+        } else if let Some(next) = self.conf().master(own).filter(is_other) {
             // A cluster has no replicas of replicas.
             self.follow_owner(cx, next, out);
         } else if self.is_master() && !cx.mutant(KEEP_LOST_KEYS) {
@@ -155,11 +164,12 @@ impl Member {
         self.edit(&Edit::Role(self.id, Some(master)));
         self.save(out);
         if cx.mutant(DATA_AGE_RESET) && self.stream_lost_at.is_some() {
-            self.stream_lost_at = Some(cx.monotonic());
+            self.stream_lost_at = Some(cx.local_now());
         }
         let keeps_link = cx.mutant(KEEP_OLD_LINK) && self.server.master().is_some();
         if !keeps_link {
-            self.server.follow(cx, master, out);
+            let address = self.conf().identity(master).address.unwrap_or(u32::MAX);
+            self.server.follow_at(cx, master, address, out);
         }
         self.manual = None;
         self.election.is_open = false;
@@ -174,7 +184,10 @@ impl Member {
         out: &mut Out,
     ) {
         let is_equal = self.conf().config_epoch(peer) == self.claim.epoch;
-        let collides = is_equal && header.is_master && self.is_master();
+        let collides = is_equal
+            && header.claim.epoch == self.claim.epoch
+            && header.is_master
+            && self.is_master();
         if collides && node_id(cx, self.id) < node_id(cx, peer) && !cx.mutant(KEEP_COLLISION) {
             let (old, epoch) = (self.claim.epoch, self.conf().current_epoch + 1);
             self.set_config_epoch(epoch);

@@ -7,6 +7,7 @@ use super::{Member, node_timeout};
 use crate::redis::cluster::facts::ClusterFact;
 use crate::redis::cluster::mutants::REDIAL_ENDS_SILENCE;
 use crate::redis::message::Message;
+use crate::redis::process::ProcessFact;
 use crate::redis::roles::Port;
 use crate::redis::{Cx, Out};
 
@@ -43,16 +44,23 @@ impl Member {
         self.handshakes.entry(peer).or_insert(Handshake { until, sends_meet });
     }
 
+    /// `CLUSTER MEET` opens a new link, also to a known node: that may not know this one.
+    pub(super) fn meet(&mut self, cx: &Cx<'_>, peer: NodeId, out: &mut Out) {
+        if !self.handshakes.contains_key(&peer) {
+            self.close_link(peer, out);
+            self.begin_handshake(cx, peer, true);
+        }
+    }
+
     pub(super) fn keep_links(&mut self, cx: &mut Cx<'_>, out: &mut Out) {
         let now = cx.monotonic();
         self.handshakes.retain(|&peer, handshake| {
-            let is_open = !self.disk.nodes.knows(peer);
-            if is_open && now > handshake.until {
+            let is_known = self.disk.nodes.knows(peer);
+            if now > handshake.until && !is_known {
                 ClusterFact::HandshakeTimeout { peer }.emit(out);
                 self.links.remove(&peer);
-                return false;
             }
-            is_open
+            now <= handshake.until
         });
         if self.is_small() {
             self.redial(cx, out);
@@ -65,8 +73,17 @@ impl Member {
     fn redial(&mut self, cx: &Cx<'_>, out: &mut Out) {
         let (now, timeout) = (cx.monotonic(), node_timeout(cx));
         for &peer in self.nodes.iter().chain(self.handshakes.keys()).filter(|it| **it != self.id) {
+            let is_met = self.handshakes.contains_key(&peer);
+            if !is_met && self.conf().identity(peer).address.is_none() {
+                continue;
+            }
+            let is_reachable = is_met || self.has_address_of(cx, peer);
             let link = self.links.entry(peer).or_insert_with(|| {
-                out.dial(peer, Port::Bus);
+                if is_reachable {
+                    out.dial(peer, Port::Bus);
+                } else if !self.pings.contains_key(&peer) {
+                    out.emit(ProcessFact::OldAddress { peer }.into());
+                }
                 Link { dialed_at: now, is_up: false }
             });
             let is_silent = |ping: &Ping| now.since(ping.silent_since).times(2) > timeout;
@@ -123,14 +140,16 @@ impl Member {
 
     pub(super) fn ping(&mut self, cx: &mut Cx<'_>, peer: NodeId, out: &mut Out) {
         let now = cx.monotonic();
-        if self.conf().knows(peer) {
+        if self.conf().knows(peer) && self.conf().identity(peer).address.is_some() {
             self.pings.entry(peer).or_insert(Ping { silent_since: now, sent_at: now }).sent_at =
                 now;
             self.pongs.mark_pinged(peer);
         }
         let is_meet = self.handshakes.get(&peer).is_some_and(|it| it.sends_meet);
         let kind = if is_meet { Message::Meet } else { Message::BusPing };
-        self.send(peer, kind(self.packet(cx).into()), out);
+        if self.handshakes.contains_key(&peer) || self.has_address_of(cx, peer) {
+            self.send(peer, kind(self.packet(cx).into()), out);
+        }
     }
 
     pub(super) fn on_pong(&mut self, cx: &Cx<'_>, peer: NodeId, out: &mut Out) {

@@ -73,6 +73,15 @@ impl Reports {
         changed
     }
 
+    /// Removes the reports of a node, and those about it.
+    pub(super) fn remove(&mut self, node: NodeId) {
+        let suspects: Vec<NodeId> = self.counts.keys().copied().collect();
+        self.set(node, &suspects, None);
+        for (reporter, _) in self.about(node).collect::<Vec<_>>() {
+            self.set(reporter, &[node], None);
+        }
+    }
+
     pub(super) fn expire(&mut self, now: Instant, validity: Duration) {
         self.bits.retain(|&(group, _, at), &mut bits| {
             if now.since(at) <= validity {

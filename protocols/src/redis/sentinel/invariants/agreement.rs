@@ -11,8 +11,9 @@ use super::reverted::{REVERTED, Reverted};
 use crate::kit::{RecoveryWatch, connection_fault, node_fault};
 use crate::redis::MasterLink;
 use crate::redis::RedisNode;
-use crate::redis::config::RedisConfig;
+use crate::redis::config::{Extremes, RedisConfig};
 use crate::redis::events::FAILOVERS;
+use crate::redis::invariants::server_fault;
 use crate::redis::invariants::{server, time_to_catch_up};
 use crate::redis::message::Message;
 use crate::redis::roles::{RedisRole, sentinels, servers};
@@ -154,7 +155,7 @@ impl Invariant<RedisNode> for SentinelsAgree {
             return Ok(());
         }
         // Only another failover ends two masters, and the time for an agreement begins after it.
-        let need = time_needed(recovery.config());
+        let need = time_needed(&Extremes::after(recovery).longest);
         let limit = self.last_limit.filter(|(at, _)| recovery.at.since(*at) < need);
         self.check_all(recovery).map_err(|violation| match limit {
             Some((_, limit)) => violation.exempt_if(true, limit),
@@ -193,29 +194,35 @@ fn reply_time(link: &Link, disk: DiskSpec) -> Duration {
 
 /// The time after which Sentinels agree and replicas have caught up, or why there is none.
 pub(in crate::redis::sentinel) fn recovery_time(
-    config: &RedisConfig,
+    extremes: &Extremes,
     link: &Link,
     disk: DiskSpec,
 ) -> Result<Duration, &'static str> {
-    if reply_time(link, disk) >= config.sentinel.down_after {
+    if reply_time(link, disk) >= extremes.shortest.sentinel.down_after {
         return Err("a reply may need longer than down-after");
     }
-    Ok(time_needed(config).max(time_to_catch_up(config)))
+    let config = &extremes.longest;
+    extremes.flapping().map_or(Ok(time_needed(config).max(time_to_catch_up(config))), Err)
 }
 
 /// Why the nodes may not agree, if so.
 fn suspension(recovery: &Recovery<'_, RedisNode>) -> Option<String> {
     let time = recovery.window.length();
-    let need = time_needed(recovery.config());
+    let need = time_needed(&Extremes::after(recovery).longest);
     if time < need {
         return Some(format!("an agreement may need {need}, but the time limit is {time}"));
     }
     let reply = reply_time(recovery.usual_link(), recovery.usual_disk());
-    let down_after = recovery.config().sentinel.down_after;
+    let down_after = Extremes::after(recovery).shortest.sentinel.down_after;
     if reply >= down_after {
         return Some(format!("a reply may need {reply}, but down-after is {down_after}"));
     }
     let node_list = recovery.node_list();
     let all: Vec<NodeId> = servers(node_list).chain(sentinels(node_list)).collect();
-    node_fault(recovery, &all).or_else(|| connection_fault(recovery, &all))
+    if let Some(moved) = servers(node_list).find(|server| node_list.address(*server) > 0) {
+        return Some(format!("{} has a new address", node_list.name(moved)));
+    }
+    node_fault(recovery, &all)
+        .or_else(|| server_fault(recovery))
+        .or_else(|| connection_fault(recovery, &all))
 }

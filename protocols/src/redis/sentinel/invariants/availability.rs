@@ -71,12 +71,13 @@ impl Invariant<RedisNode> for FailedMasterReplaced {
         let running = || {
             sentinels(end.node_list()).filter_map(|node| Some((node, sentinel(end.memory(node))?)))
         };
+        let config = |it: &Sentinel| it.own_config.as_deref().copied().unwrap_or(*end.config());
         let latest = running().map(|(_, it)| it.config_epoch()).max();
         let current = || running().filter(|(_, it)| Some(it.config_epoch()) == latest);
         // A master that runs has failed only if no Sentinel gets its replies.
-        let is_unanimous = current().all(|(_, it)| is_waiting(it, end.config()));
+        let is_unanimous = current().all(|(_, it)| is_waiting(it, &config(it)));
         let has_failed = |it: &Sentinel| is_unanimous || end.memory(it.master().node).is_none();
-        let waiting = current().filter(|(_, it)| is_waiting(it, end.config()) && has_failed(it));
+        let waiting = current().filter(|(_, it)| is_waiting(it, &config(it)) && has_failed(it));
         let progress = |it: &Sentinel| {
             (it.tilt_since.is_none(), it.failover().phase, it.is_odown(), agreeing(it))
         };
@@ -92,7 +93,7 @@ impl Invariant<RedisNode> for FailedMasterReplaced {
         };
         let exclusions = current().find_map(|(node, _)| self.exclusions.get(&node));
         let master = end.node_list().name(sentinel.master().node);
-        let why = obstacle(sentinel, end.config(), exclusions);
+        let why = obstacle(sentinel, &config(sentinel), exclusions);
         // Both masters run, but each group of Sentinels makes the other's master a replica.
         let is_running = end.memory(sentinel.master().node).is_some();
         let views = View::all(end.node_list(), |node| end.memory(node));

@@ -4,12 +4,14 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use sim_engine::{EventId, InvariantInfo, InvariantKind, Look, NodeId, Reads, Violation};
 
+use super::unsaved::{UNSAVED, Unsaved};
 use crate::kit::quorum::majority;
 use crate::kit::{Checked, FactInvariant};
 use crate::redis::RedisNode;
 use crate::redis::config::RedisConfig;
-use crate::redis::events::{FAILOVERS, SentinelEvent};
+use crate::redis::events::SentinelEvent;
 use crate::redis::facts::Fact;
+use crate::redis::invariants::own_config;
 use crate::redis::sentinel::start::configured;
 use crate::vec_map::VecMap;
 
@@ -17,6 +19,7 @@ use crate::vec_map::VecMap;
 #[derive(Debug, Default)]
 pub struct OneLeaderPerEpoch {
     leaders: VecMap<u64, (NodeId, EventId)>,
+    unsaved: Unsaved,
 }
 
 impl FactInvariant<RedisNode> for OneLeaderPerEpoch {
@@ -28,10 +31,11 @@ impl FactInvariant<RedisNode> for OneLeaderPerEpoch {
     };
 
     fn reads(_: &RedisConfig) -> Reads {
-        Reads::facts(FAILOVERS)
+        Reads::FACTS
     }
 
     fn check(&mut self, fact: &Fact, event: EventId, look: &Look<'_, RedisNode>) -> Checked {
+        self.unsaved.note(fact, look);
         let Fact::Sentinel(SentinelEvent::ElectedLeader { epoch, is_forced: false, .. }) = fact
         else {
             return Ok(false);
@@ -42,7 +46,7 @@ impl FactInvariant<RedisNode> for OneLeaderPerEpoch {
         }
         let name = |node| look.node_list().name(node);
         let why = format!("{} and {} lead in epoch {epoch}", name(first), name(look.node));
-        Err(Violation::new(why, [at, event]))
+        Err(Violation::new(why, [at, event]).exempt_if(self.unsaved.has_any(), UNSAVED))
     }
 }
 
@@ -50,6 +54,7 @@ impl FactInvariant<RedisNode> for OneLeaderPerEpoch {
 #[derive(Debug, Default)]
 pub struct OneVotePerEpoch {
     votes: BTreeMap<(NodeId, u64), (NodeId, EventId)>,
+    unsaved: Unsaved,
 }
 
 impl FactInvariant<RedisNode> for OneVotePerEpoch {
@@ -61,10 +66,12 @@ impl FactInvariant<RedisNode> for OneVotePerEpoch {
     };
 
     fn reads(_: &RedisConfig) -> Reads {
-        Reads::facts(FAILOVERS)
+        Reads::FACTS
     }
 
     fn check(&mut self, fact: &Fact, event: EventId, look: &Look<'_, RedisNode>) -> Checked {
+        self.unsaved.note(fact, look);
+        let has_forgotten = self.unsaved.has(look.node);
         let Fact::Sentinel(SentinelEvent::VoteForLeader { leader, epoch, .. }) = fact else {
             return Ok(false);
         };
@@ -72,7 +79,7 @@ impl FactInvariant<RedisNode> for OneVotePerEpoch {
         if let Some(((_, later), (_, at))) = later.next() {
             let name = look.node_list().name(look.node);
             let why = format!("{name} votes in epoch {epoch} after its vote in epoch {later}");
-            return Err(Violation::new(why, [*at, event]));
+            return Err(Violation::new(why, [*at, event]).exempt_if(has_forgotten, UNSAVED));
         }
         let (first, at) = *self.votes.entry((look.node, *epoch)).or_insert((*leader, event));
         if first == *leader {
@@ -85,7 +92,7 @@ impl FactInvariant<RedisNode> for OneVotePerEpoch {
             name(first),
             name(*leader)
         );
-        Err(Violation::new(why, [at, event]))
+        Err(Violation::new(why, [at, event]).exempt_if(has_forgotten, UNSAVED))
     }
 }
 
@@ -144,7 +151,8 @@ impl FactInvariant<RedisNode> for LeaderHasMajority {
             }
             Fact::Sentinel(SentinelEvent::ElectedLeader { epoch, is_forced: false, .. }) => {
                 let votes = self.count(look.node, *epoch);
-                let quorum = usize::try_from(look.config().sentinel.quorum).unwrap_or(usize::MAX);
+                let quorum =
+                    usize::try_from(own_config(look).sentinel.quorum).unwrap_or(usize::MAX);
                 let known = self.known.get(&look.node).map_or(0, BTreeSet::len) + 1;
                 let needed = majority(known).max(quorum);
                 if votes >= needed {

@@ -8,6 +8,7 @@ use crate::redis::RedisNode;
 use crate::redis::config::RedisConfig;
 use crate::redis::events::{FAILOVERS, SentinelEvent};
 use crate::redis::facts::Fact;
+use crate::redis::invariants::own_config;
 use crate::vec_map::VecMap;
 
 /// Replicas that synchronize may be unable to answer reads, so their number is limited.
@@ -31,7 +32,7 @@ impl FactInvariant<RedisNode> for ParallelSyncs {
             return Ok(false);
         };
         let Some(sentinel) = emitter(look, event) else { return Ok(false) };
-        let limit = look.config().sentinel.parallel_syncs;
+        let limit = own_config(look).sentinel.parallel_syncs;
         let busy = sentinel.replicas().iter().filter(|replica| replica.is_synchronizing()).count();
         if u32::try_from(busy).is_ok_and(|busy| busy <= limit) {
             return Ok(true);
@@ -70,7 +71,7 @@ impl FactInvariant<RedisNode> for FailoverInterval {
                 Ok(false)
             }
             Fact::Sentinel(SentinelEvent::TryFailover { is_forced, now, .. }) => {
-                let pause = look.config().sentinel.failover_timeout.times(2);
+                let pause = own_config(look).sentinel.failover_timeout.times(2);
                 let last = self.last.insert(look.node, (*now, event));
                 let Some((at, earlier)) = last.filter(|_| !is_forced) else { return Ok(false) };
                 if now.since(at) >= pause {

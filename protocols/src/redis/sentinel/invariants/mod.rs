@@ -13,6 +13,7 @@ mod replies;
 mod reverted;
 mod selection;
 mod self_reported;
+mod unsaved;
 
 pub use agreement::SentinelsAgree;
 pub(super) use agreement::recovery_time;

@@ -11,7 +11,7 @@ use crate::redis::RedisNode;
 use crate::redis::config::RedisConfig;
 use crate::redis::events::{OPINIONS, SentinelEvent};
 use crate::redis::facts::Fact;
-use crate::redis::invariants::{has_waited, slot};
+use crate::redis::invariants::{has_waited, own_config, slot};
 use crate::redis::message::Message;
 use crate::redis::state::{Reply, Subject, SubjectKind};
 use crate::vec_map::VecMap;
@@ -61,7 +61,7 @@ impl OdownAnswers {
 
     /// Returns `true` if the Sentinel itself has no reason to consider the master down.
     fn is_alive(&mut self, look: &Look<'_, RedisNode>, master: NodeId) -> bool {
-        let config = &look.config().sentinel;
+        let config = &own_config(look).sentinel;
         let machine = look.machine(look.node);
         let heard = self.replies.of(look.node, master);
         let is_recent = |pong: Stamp| {
@@ -97,7 +97,7 @@ impl OdownAnswers {
             return Err(Violation::new(why, [event]));
         }
         let agree = 1 + self.others(look);
-        let quorum = look.config().sentinel.quorum;
+        let quorum = own_config(look).sentinel.quorum;
         if u32::try_from(agree).is_ok_and(|agree| agree >= quorum) {
             return Ok(());
         }

@@ -2,11 +2,15 @@
 
 use sim_engine::{Delivery, Duration, EventId, Instant, NodeId};
 
+use super::sentinel;
 use crate::redis::RedisNode;
 use crate::redis::invariants::slot;
 use crate::redis::message::Message;
 use crate::redis::sentinel::link::number;
 use crate::redis::state::{Refusal, Reply};
+
+/// The priority and the offset that a Sentinel assumes for a replica.
+const UNKNOWN: (u32, u64) = (100, 0);
 
 /// The last replies, by Sentinel and sender.
 #[derive(Debug, Default)]
@@ -56,14 +60,23 @@ impl Replies {
                 self.of(delivery.to, delivery.from).pong = Some(stamp());
             }
             Reply::Info(info) => {
-                let down_for = info.master.and_then(|master| master.down_for).unwrap_or_default();
-                self.of(delivery.to, delivery.from).report = Some(Report {
+                let heard = self.of(delivery.to, delivery.from);
+                // A master reports no priority and no offset.
+                let known = sentinel(delivery.memory(delivery.to))
+                    .and_then(|sentinel| sentinel.instances().find(|it| it.node == delivery.from));
+                let is_continued = known.is_some_and(|known| known.info.run_id.is_some());
+                let earlier = heard.report.filter(|_| is_continued);
+                let earlier = earlier.map(|report| (report.priority, report.offset));
+                let told = info.master.map(|master| (info.priority, master.offset));
+                let (priority, offset) = told.or(earlier).unwrap_or(UNKNOWN);
+                let down_for = info.master.and_then(|master| master.reported_down_time());
+                heard.report = Some(Report {
                     stamp: stamp(),
                     is_master: info.master.is_none(),
-                    priority: info.priority,
-                    offset: info.position.offset,
+                    priority,
+                    offset,
                     run_id: info.run_id,
-                    link_down_for: Duration::secs(down_for.as_millis() / 1000),
+                    link_down_for: down_for.unwrap_or_default(),
                 });
             }
             _ => {}

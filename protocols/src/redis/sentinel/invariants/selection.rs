@@ -12,7 +12,7 @@ use super::replies::{Heard, Replies, Report};
 use crate::redis::RedisNode;
 use crate::redis::events::SentinelEvent;
 use crate::redis::facts::Fact;
-use crate::redis::invariants::{has_waited, slot};
+use crate::redis::invariants::{has_waited, own_config, slot};
 use crate::redis::roles::{Port, servers};
 use crate::redis::state::Subject;
 use crate::vec_map::VecMap;
@@ -148,7 +148,7 @@ impl SelectedReplicas {
         let limits = Limits {
             now,
             info_age: if master_down.is_some() { INFO_AGE_DOWN } else { INFO_AGE },
-            link_down: look.config().sentinel.down_after.times(LINK_DOWN_FACTOR) + down_for,
+            link_down: own_config(look).sentinel.down_after.times(LINK_DOWN_FACTOR) + down_for,
         };
         // If the begin of SDOWN is unknown, it can be as early as the last reply of the master.
         let widest = if master_down == Some(None) {
@@ -209,7 +209,7 @@ impl Invariant<RedisNode> for SelectedReplicas {
                 SentinelEvent::SubjectivelyDown { of, .. } => {
                     view.down.insert(of.node, (!has_waited(look, event)).then_some(now));
                 }
-                SentinelEvent::About { name: "-sdown", of } => {
+                SentinelEvent::About { name: "-sdown" | "+slave", of } => {
                     view.down.remove(&of.node);
                 }
                 // After a wait for the disk, later replies have arrived.

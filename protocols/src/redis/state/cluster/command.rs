@@ -7,6 +7,7 @@ use serde::{Deserialize, Deserializer};
 use sim_engine::{Duration, Key, NodeId};
 
 use super::slots::{Slots, parse_range, parse_slot};
+use crate::redis::admin::Admin;
 use crate::redis::state::{Command, Item};
 
 /// A command. Names of nodes stand for their IDs and addresses.
@@ -50,7 +51,13 @@ pub enum ClusterCommand {
         timeout: Duration,
         /// Whether keys of the target are overwritten.
         replaces: bool,
+        /// Whether the source keeps them.
+        copies: bool,
     },
+    /// `CLUSTER FORGET`.
+    Forget(String),
+    /// `CLUSTER RESET`; with `true`, `CLUSTER RESET HARD`.
+    Reset(bool),
     /// `RESTORE-ASKING` for the keys of a `MIGRATE`, and whether it overwrites keys.
     Restore(Vec<(Key, Item)>, bool),
 }
@@ -113,35 +120,62 @@ impl fmt::Display for ClusterCommand {
 pub struct CommandLine {
     pub(crate) text: String,
     pub(crate) command: Command,
+    /// Present if the line is no command of a client; `command` then has no meaning.
+    pub(crate) admin: Option<Box<Admin>>,
 }
 
 impl TryFrom<String> for CommandLine {
     type Error = String;
 
     fn try_from(text: String) -> Result<Self, String> {
-        let words: Vec<&str> = text.split_whitespace().collect();
-        let command = match words.as_slice() {
-            ["ASKING;", rest @ ..] => ClusterCommand::Asking(plain(rest)?).into(),
-            ["READONLY;", rest @ ..] => ClusterCommand::ReadOnly(plain(rest)?).into(),
-            ["CLUSTER", rest @ ..] => subcommand(rest)?.into(),
-            ["MIGRATE", to, key, "0", timeout, options @ ..] => {
-                let listed = options.iter().skip_while(|word| **word != "KEYS").skip(1);
-                let keys = listed.chain(Some(key).filter(|key| **key != "\"\""));
-                Command::from(ClusterCommand::Migrate {
-                    to: (*to).to_owned(),
-                    keys: keys.map(|key| key.parse()).collect::<Result<_, _>>()?,
-                    timeout: Duration::millis(number(timeout)?.into()),
-                    replaces: options.contains(&"REPLACE"),
-                })
-            }
-            _ => plain(&words)?,
-        };
-        Ok(Self { text, command })
+        match Admin::parse(&text)? {
+            Some(admin) => Ok(Self { text, command: Command::Ping, admin: Some(Box::new(admin)) }),
+            None => Self::of_client(&text),
+        }
     }
 }
 
+impl CommandLine {
+    /// Reads a command that a client can send.
+    pub(crate) fn of_client(text: &str) -> Result<Self, String> {
+        let words: Vec<&str> = text.split_whitespace().collect();
+        let name = words.first().map(|name| name.to_ascii_uppercase()).unwrap_or_default();
+        let command = match (name.as_str(), words.get(1..).unwrap_or_default()) {
+            ("ASKING;", rest) => ClusterCommand::Asking(plain(rest)?).into(),
+            ("READONLY;", rest) => ClusterCommand::ReadOnly(plain(rest)?).into(),
+            ("CLUSTER", rest) => subcommand(rest)?.into(),
+            ("MIGRATE", [to, key, "0", timeout, options @ ..]) => {
+                migrate(to, key, timeout, options)?.into()
+            }
+            ("MIGRATE", _) => return Err(MIGRATE.to_owned()),
+            _ => plain(&words)?,
+        };
+        Ok(Self { text: text.to_owned(), command, admin: None })
+    }
+}
+
+const MIGRATE: &str = "expected `MIGRATE NODE KEY 0 MILLISECONDS [COPY] [REPLACE] [KEYS KEY...]`";
+
+fn migrate(to: &str, key: &str, timeout: &str, rest: &[&str]) -> Result<ClusterCommand, String> {
+    let is_keys = |word: &&str| word.eq_ignore_ascii_case("KEYS");
+    let (options, listed) = rest.split_at(rest.iter().position(is_keys).unwrap_or(rest.len()));
+    let has = |wanted: &str| options.iter().any(|option| option.eq_ignore_ascii_case(wanted));
+    let replaces = has("REPLACE");
+    let copies = has("COPY");
+    if options.len() > usize::from(replaces) + usize::from(copies) {
+        return Err(MIGRATE.to_owned());
+    }
+    let keys = listed.iter().skip(1).copied().chain(Some(key).filter(|key| *key != "\"\""));
+    let keys = keys.map(str::parse).collect::<Result<_, _>>()?;
+    let timeout = match number(timeout)? {
+        0 => Duration::secs(1),
+        millis => Duration::millis(millis.into()),
+    };
+    Ok(ClusterCommand::Migrate { to: to.to_owned(), keys, timeout, replaces, copies })
+}
+
 fn plain(words: &[&str]) -> Result<Command, String> {
-    let ["MGET", keys @ ..] = words else { return words.join(" ").parse() };
+    let ["MGET" | "mget", keys @ ..] = words else { return words.join(" ").parse() };
     let reads = keys.iter().map(|key| key.parse().map(Command::Get));
     reads.collect::<Result<_, _>>().map(Command::Transaction)
 }
@@ -160,9 +194,13 @@ fn subcommand(words: &[&str]) -> Result<ClusterCommand, String> {
     let set_slot = |slot, state, node: &str| {
         parse_slot(slot).map(|slot| ClusterCommand::SetSlot(slot, state, node.to_owned()))
     };
-    Ok(match *words {
-        ["MEET", node] => ClusterCommand::Meet(node.to_owned()),
-        ["REPLICATE", node] => ClusterCommand::Replicate(node.to_owned()),
+    let upper = words.join(" ").to_ascii_uppercase();
+    Ok(match upper.split_whitespace().collect::<Vec<_>>()[..] {
+        ["MEET", _] | ["MEET", _, _] => ClusterCommand::Meet(words[1].to_owned()),
+        ["REPLICATE", _] => ClusterCommand::Replicate(words[1].to_owned()),
+        ["FORGET", _] => ClusterCommand::Forget(words[1].to_owned()),
+        ["RESET"] | ["RESET", "SOFT"] => ClusterCommand::Reset(false),
+        ["RESET", "HARD"] => ClusterCommand::Reset(true),
         ["ADDSLOTS", _, ..] => ClusterCommand::AddSlots(slots(1)?),
         ["ADDSLOTSRANGE", _, ..] => ClusterCommand::AddSlots(slots(2)?),
         ["DELSLOTS", _, ..] => ClusterCommand::DelSlots(slots(1)?),
@@ -172,16 +210,23 @@ fn subcommand(words: &[&str]) -> Result<ClusterCommand, String> {
         ["FAILOVER"] => ClusterCommand::Failover(FailoverMode::Coordinated),
         ["FAILOVER", "FORCE"] => ClusterCommand::Failover(FailoverMode::Force),
         ["FAILOVER", "TAKEOVER"] => ClusterCommand::Failover(FailoverMode::Takeover),
-        ["SETSLOT", slot, "IMPORTING", node] => set_slot(slot, SlotState::Importing, node)?,
-        ["SETSLOT", slot, "MIGRATING", node] => set_slot(slot, SlotState::Migrating, node)?,
-        ["SETSLOT", slot, "NODE", node] => set_slot(slot, SlotState::Node, node)?,
+        ["SETSLOT", slot, "IMPORTING", _] => set_slot(slot, SlotState::Importing, words[3])?,
+        ["SETSLOT", slot, "MIGRATING", _] => set_slot(slot, SlotState::Migrating, words[3])?,
+        ["SETSLOT", slot, "NODE", _] => set_slot(slot, SlotState::Node, words[3])?,
         ["SETSLOT", slot, "STABLE"] => ClusterCommand::Stable(parse_slot(slot)?),
-        ["KEYSLOT", key] => ClusterCommand::KeySlot(key.trim_matches('"').to_owned()),
+        ["KEYSLOT", _] => ClusterCommand::KeySlot(words[1].trim_matches('"').to_owned()),
         ["COUNTKEYSINSLOT", slot] => ClusterCommand::CountKeys(parse_slot(slot)?),
         ["GETKEYSINSLOT", slot, max] => ClusterCommand::GetKeys(parse_slot(slot)?, number(max)?),
-        _ => return Err(format!("unsupported command `CLUSTER {}`", words.join(" "))),
+        _ => {
+            let typed = words.join(" ");
+            return Err(format!("unsupported command `CLUSTER {typed}`; supported: {SUBCOMMANDS}"));
+        }
     })
 }
+
+const SUBCOMMANDS: &str = "MEET, FORGET, RESET, REPLICATE, FAILOVER, ADDSLOTS, ADDSLOTSRANGE, \
+                           DELSLOTS, DELSLOTSRANGE, SETSLOT, SET-CONFIG-EPOCH, BUMPEPOCH, KEYSLOT, \
+                           COUNTKEYSINSLOT, GETKEYSINSLOT";
 
 /// The migration of one slot, as `redis-cli --cluster reshard` executes it.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Deserialize, JsonSchema)]
@@ -196,6 +241,9 @@ pub struct Reshard {
     pub to: String,
     /// The number of keys in one `MIGRATE`; default: 10.
     pub pipeline: Option<std::num::NonZeroU16>,
+    /// `--cluster-replace`: overwrite keys that the target has, instead of giving up.
+    #[serde(default)]
+    pub replace: bool,
 }
 
 fn slot<'de, D: Deserializer<'de>>(deserializer: D) -> Result<u16, D::Error> {

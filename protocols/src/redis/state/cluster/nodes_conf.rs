@@ -19,16 +19,37 @@ pub struct NodesConf {
     pub(crate) open: BTreeMap<u16, Migration>,
     /// The number of masters with slots, failed ones included.
     pub(crate) size: u32,
+    /// The number of replicas.
+    replicas: u32,
+    /// Whether any node has had a new ID or a new address. Gossip must then name these.
+    pub(crate) has_moves: bool,
+    /// Whether a node was ever removed.
+    pub(crate) has_removals: bool,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 struct Line {
     is_known: bool,
-    /// `MIGRATE_TO`: the node has had a replica, or was one.
+    identity: Identity,
+    /// `MIGRATE_TO`: the master gets a replica of another one if its own have failed.
     is_replicated: bool,
     master: Option<NodeId>,
     config_epoch: u32,
     slots: u16,
+}
+
+/// The ID of a node and its address. Both are 0 until they change.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub struct Identity {
+    pub(crate) id: u32,
+    /// `None` is the flag `NOADDR`.
+    pub(crate) address: Option<u32>,
+}
+
+impl Default for Identity {
+    fn default() -> Self {
+        Self { id: 0, address: Some(0) }
+    }
 }
 
 /// The part of a node in the migration of a slot.
@@ -57,6 +78,10 @@ pub enum Edit {
     Vote(u32),
     /// Begins or ends the migration of a slot.
     Open(u16, Option<Migration>),
+    /// Sets the ID and the address of a node.
+    Identity(NodeId, Identity),
+    /// Removes a node without slots. Its replicas keep it as their master.
+    Remove(NodeId),
 }
 
 impl NodesConf {
@@ -73,13 +98,15 @@ impl NodesConf {
             Edit::Create(ref conf) => self.clone_from(conf),
             // A faulty disk has lost the file.
             _ if !self.exists() => {}
-            Edit::Role(node, master) => {
-                let line = &mut self.lines[node.index()];
-                (line.is_known, line.master) = (true, master);
-                if let Some(master) = master {
-                    line.is_replicated = true;
-                    self.lines[master.index()].is_replicated = true;
-                }
+            Edit::Role(node, master) => self.set_master(node, master),
+            Edit::Identity(node, identity) => {
+                self.lines[node.index()].identity = identity;
+                self.has_moves |= identity != Identity::default();
+            }
+            Edit::Remove(node) => {
+                self.set_master(node, None);
+                self.lines[node.index()] = Line::default();
+                self.has_removals = true;
             }
             Edit::ConfigEpoch(node, epoch) => self.lines[node.index()].config_epoch = epoch,
             Edit::Assign(ref slots, owner) => self.assign(slots, owner),
@@ -87,6 +114,25 @@ impl NodesConf {
             Edit::Vote(epoch) => self.last_vote_epoch = epoch,
             Edit::Open(slot, Some(migration)) => _ = self.open.insert(slot, migration),
             Edit::Open(slot, None) => _ = self.open.remove(&slot),
+        }
+    }
+
+    fn set_master(&mut self, node: NodeId, master: Option<NodeId>) {
+        let line = &mut self.lines[node.index()];
+        line.is_known = true;
+        let old = std::mem::replace(&mut line.master, master);
+        if old == master {
+            return;
+        }
+        line.is_replicated = master.is_none();
+        if let Some(master) = master {
+            self.replicas += 1;
+            self.lines[master.index()].is_replicated = true;
+        }
+        if let Some(old) = old {
+            self.replicas -= 1;
+            let has_replicas = self.lines.iter().any(|line| line.master == Some(old));
+            self.lines[old.index()].is_replicated &= has_replicas;
         }
     }
 
@@ -98,6 +144,7 @@ impl NodesConf {
             }
             if let Some(line) = owner.map(|new| &mut self.lines[new.index()]) {
                 self.size += u32::from(line.slots == 0);
+                line.is_replicated |= line.slots == 0 && self.replicas > 0;
                 line.slots += part.end - part.start;
             }
         }
@@ -114,6 +161,10 @@ impl NodesConf {
 
     pub(crate) fn master(&self, node: NodeId) -> Option<NodeId> {
         self.lines[node.index()].master
+    }
+
+    pub(crate) fn identity(&self, node: NodeId) -> Identity {
+        self.lines[node.index()].identity
     }
 
     pub(crate) fn is_replicated(&self, node: NodeId) -> bool {

@@ -5,6 +5,7 @@ use std::ops::Range;
 
 use sim_engine::NodeId;
 
+use super::nodes_conf::Identity;
 use super::slots::Slots;
 
 /// The size of a header, of which 2,048 bytes are the bitmap of slots.
@@ -22,6 +23,10 @@ pub struct Claim {
 /// The state of the sender.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Header {
+    /// The ID of the sender.
+    pub(crate) id: u32,
+    /// `NOFAILOVER`: the sender starts no election by itself.
+    pub(crate) no_failover: bool,
     pub(crate) current_epoch: u32,
     /// A replica sends the claim of its master.
     pub(crate) claim: Claim,
@@ -40,6 +45,8 @@ pub(crate) struct Gossip {
     pub(crate) pongs: Vec<u32>,
     /// The drawn nodes with FAIL and all nodes with PFAIL, in order.
     pub(crate) failing: Vec<NodeId>,
+    /// The drawn nodes whose ID or address is not the first one.
+    pub(crate) moved: Vec<(NodeId, Identity)>,
     pub(crate) entries: u32,
 }
 

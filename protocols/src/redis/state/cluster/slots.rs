@@ -34,7 +34,7 @@ pub(crate) fn crc16(text: &str) -> u16 {
     text.bytes().fold(0, |crc, byte| (0..8).fold(crc ^ (u16::from(byte) << 8), shift))
 }
 
-pub(super) fn parse_slot(word: &str) -> Result<u16, String> {
+pub(crate) fn parse_slot(word: &str) -> Result<u16, String> {
     let slot = word.trim().parse().ok().filter(|slot| *slot < SLOTS);
     slot.ok_or_else(|| format!("a slot must be between 0 and 16383; found `{word}`"))
 }

@@ -1,17 +1,22 @@
 //! The commands of an administrator.
 
+mod lines;
+
+pub use lines::AdminLine;
+pub(super) use lines::{Exit, Order};
+
 use std::fmt;
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Deserializer};
-use sim_engine::{Duration, Key, Scale};
+use sim_engine::{Duration, Key};
 
 use super::state::Command;
 use super::state::cluster::{CommandLine, Reshard};
 
 /// A command that an administrator sends to one server: `{"replicaof": {"master": "redis2"}}`.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Deserialize, JsonSchema)]
-#[serde(rename_all = "kebab-case", deny_unknown_fields)]
+#[serde(remote = "Self", rename_all = "kebab-case", deny_unknown_fields)]
 pub enum Admin {
     /// `REPLICAOF`: follow this master.
     Replicaof {
@@ -42,7 +47,7 @@ pub enum Admin {
     },
     /// `CONFIG SET client-output-buffer-limit`: change the setting of this server alone.
     OutputBufferLimit {
-        /// The limit, as in Redis: `512kb`, or `256mb 64mb 60`. The first number applies.
+        /// The limit, as in Redis: `512kb`, or `256mb 64mb 60` with a soft limit.
         #[serde(deserialize_with = "limit")]
         limit: String,
     },
@@ -56,12 +61,25 @@ pub enum Admin {
     EndlessScript {},
     /// Delete `dump.rdb`.
     DeleteSnapshot {},
-    /// A command for `redis-cli`, such as `SET x 1 NX PX 500`.
-    Run(
-        #[serde(deserialize_with = "command")]
+    /// A command of a client, such as `SET x 1 NX PX 500`.
+    #[serde(skip)]
+    Run(Command),
+    /// The same as `cli`.
+    #[doc(hidden)]
+    #[serde(rename = "run")]
+    RunLine(#[schemars(with = "String")] CommandLine),
+    /// A command that blocks the server, such as the deletion of a large key.
+    Slow {
+        /// The command for `redis-cli`.
         #[schemars(with = "String")]
-        Command,
-    ),
+        #[serde(deserialize_with = "of_client")]
+        command: CommandLine,
+        /// The time until it takes effect.
+        takes: Duration,
+    },
+    /// Any other command of `cli`, such as `CONFIG SET appendonly yes`.
+    #[serde(skip)]
+    Line(AdminLine),
     /// `SET` for several keys: `count` times, with a number added to the key if there are several.
     Set(Series),
     /// Report the role, and the number of keys of a series.
@@ -101,6 +119,8 @@ pub enum SentinelAdmin {
     Reset,
     /// `SENTINEL CKQUORUM`: check that enough Sentinels are reachable for a failover.
     Ckquorum,
+    /// `SENTINEL GET-MASTER-ADDR-BY-NAME`: name the master.
+    GetMasterAddrByName,
 }
 
 const fn one() -> u32 {
@@ -109,12 +129,43 @@ const fn one() -> u32 {
 
 fn limit<'de, D: Deserializer<'de>>(deserializer: D) -> Result<String, D::Error> {
     let text = String::deserialize(deserializer)?;
-    let what = "expected a size such as `512kb`";
-    if Scale::bytes(&text).is_some() { Ok(text) } else { Err(serde::de::Error::custom(what)) }
+    let expected = super::spellings::buffer_limits(&text).err();
+    expected.map_or(Ok(text), |form| Err(serde::de::Error::custom(format!("expected {form}"))))
 }
 
-fn command<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Command, D::Error> {
-    String::deserialize(deserializer)?.parse().map_err(serde::de::Error::custom)
+fn of_client<'de, D: Deserializer<'de>>(deserializer: D) -> Result<CommandLine, D::Error> {
+    CommandLine::of_client(&String::deserialize(deserializer)?).map_err(serde::de::Error::custom)
+}
+
+impl<'de> Deserialize<'de> for Admin {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        // The derived function: `remote = "Self"` makes it an inherent one.
+        Ok(match Self::deserialize(deserializer)? {
+            Self::Cli(CommandLine { admin: Some(admin), .. })
+            | Self::RunLine(CommandLine { admin: Some(admin), .. }) => *admin,
+            Self::RunLine(line @ CommandLine { command: Command::Cluster(_), .. }) => {
+                Self::Cli(line)
+            }
+            Self::RunLine(line) => Self::Run(line.command),
+            other => other,
+        })
+    }
+}
+
+impl Admin {
+    /// The `command` that a slow one executes in the end. Its reply is reported under this text.
+    pub(crate) fn without_delay(&self, command: &CommandLine) -> Self {
+        Self::Cli(CommandLine { text: self.to_string(), ..command.clone() })
+    }
+
+    /// The options of a `SHUTDOWN`.
+    pub(super) fn exit(&self) -> Option<Exit> {
+        match self {
+            Self::Shutdown { save } => Some(Exit { saves: Some(*save), ..Exit::default() }),
+            Self::Line(AdminLine { order: Order::ShutDown(exit), .. }) => Some(*exit),
+            _ => None,
+        }
+    }
 }
 
 impl sim_engine::Admin for Admin {}
@@ -124,16 +175,27 @@ impl fmt::Display for Admin {
         match self {
             Self::Replicaof { master, .. } => write!(f, "REPLICAOF {master}"),
             Self::ReplicaofNoOne {} => f.write_str("REPLICAOF NO ONE"),
-            Self::Failover { to: Some(to), .. } => write!(f, "FAILOVER TO {to}"),
-            Self::Failover { to: None, .. } => f.write_str("FAILOVER"),
+            Self::Failover { to, timeout, force } => {
+                f.write_str("FAILOVER")?;
+                to.iter().try_for_each(|to| write!(f, " TO {to}"))?;
+                timeout.iter().try_for_each(|limit| write!(f, " TIMEOUT {}", limit.as_millis()))?;
+                f.write_str(if *force { " FORCE" } else { "" })
+            }
             Self::OutputBufferLimit { limit } => {
                 write!(f, "CONFIG SET client-output-buffer-limit replica {limit}")
             }
             Self::Sentinel(SentinelAdmin::Failover) => f.write_str("SENTINEL FAILOVER mymaster"),
             Self::Sentinel(SentinelAdmin::Reset) => f.write_str("SENTINEL RESET mymaster"),
             Self::Sentinel(SentinelAdmin::Ckquorum) => f.write_str("SENTINEL CKQUORUM mymaster"),
-            Self::Cli(line) => f.write_str(&line.text),
-            Self::Reshard(Reshard { slot, to, .. }) => write!(f, "reshard {slot} to {to}"),
+            Self::Sentinel(SentinelAdmin::GetMasterAddrByName) => {
+                f.write_str("SENTINEL GET-MASTER-ADDR-BY-NAME mymaster")
+            }
+            Self::Cli(line) | Self::RunLine(line) => f.write_str(&line.text),
+            Self::Line(line) => f.write_str(&line.text),
+            Self::Slow { command, takes } => write!(f, "{} ({})", command.text, takes.exact()),
+            Self::Reshard(Reshard { slot, from, to, .. }) => {
+                write!(f, "reshard {slot} from {from} to {to}")
+            }
             Self::EndlessScript {} => f.write_str("EVAL \"while true do end\" 0"),
             Self::DeleteSnapshot {} => f.write_str("rm dump.rdb"),
             Self::Run(command) => command.fmt(f),

@@ -1,14 +1,23 @@
 //! The settings of a system: options of `redis.conf`, the speed of the machines, and clients.
 
+mod overrides;
+mod persistence;
+
+pub(super) use overrides::Extremes;
+pub use overrides::Overrides;
+pub use persistence::{AppendFsync, SaveRules};
+
 use schemars::JsonSchema;
-use serde::Deserialize;
+use serde::{Deserialize, Serialize};
 use sim_engine::Duration;
 
 use super::cluster::ClusterConfig;
 use crate::kit::ClientTimes;
 
-/// The settings of all servers. Options have the names and defaults of Redis 7.0, with underscores.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
+/// The settings of all servers. Options have the names of Redis 7.0, with underscores, and its
+/// defaults, except that no snapshots are saved: Redis has the `save_rules`
+/// `3600 1 300 100 60 10000`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Deserialize, JsonSchema, Serialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct RedisConfig {
     /// Time without data after which a replica drops the link to its master, and time without an
@@ -25,16 +34,38 @@ pub struct RedisConfig {
     /// Time for more replicas to arrive before such a snapshot begins.
     pub repl_diskless_sync_delay: Duration,
     /// `client-output-buffer-limit replica`: the size in bytes at which a master drops a replica; 0
-    /// is unlimited.
+    /// is unlimited. A smaller limit than `repl_backlog_size` counts as that.
     pub replica_output_buffer_limit: u64,
+    /// The size in bytes that such a buffer may have only for some time; 0 is unlimited. Redis has
+    /// 64 MB.
+    pub replica_output_buffer_soft_limit: u64,
+    /// That time.
+    pub replica_output_buffer_soft_time: Duration,
     /// The number of good replicas below which a master refuses writes; 0 disables this.
     pub min_replicas_to_write: u32,
-    /// Time since the last acknowledgement up to which a replica is good.
+    /// Time since the last acknowledgement up to which a replica is good; 0 disables the check.
     pub min_replicas_max_lag: Duration,
     /// Let a replica without its master answer reads.
     pub replica_serve_stale_data: bool,
     /// Time between snapshots on disk, if there were writes; 0 disables them.
     pub save: Duration,
+    /// The option `save` of Redis: a snapshot is saved if, for one of these pairs, the last one is
+    /// older than the seconds and lacks that many changes.
+    #[schemars(with = "String")]
+    pub save_rules: SaveRules,
+    /// Refuse writes and `PING` after a failed snapshot, until one succeeds. Default: on with
+    /// `save_rules`.
+    pub stop_writes_on_bgsave_error: Option<bool>,
+    /// Log each write in a file, and start from that instead of the snapshot.
+    pub appendonly: bool,
+    /// When that file is synced.
+    pub appendfsync: AppendFsync,
+    /// The longest time for which `SHUTDOWN` waits for replicas.
+    pub shutdown_timeout: Duration,
+    /// Time for which a script blocks the server before it replies `BUSY`; 0 is unlimited.
+    pub busy_reply_threshold: Duration,
+    /// Sentinel promotes the replica with the smallest number; 0 is never promoted.
+    pub replica_priority: u32,
     /// Time to create a snapshot process.
     pub fork: Duration,
     /// Time to save one key, beside that for its bytes.
@@ -63,10 +94,19 @@ impl Default for RedisConfig {
             repl_diskless_sync: true,
             repl_diskless_sync_delay: Duration::secs(5),
             replica_output_buffer_limit: 256 << 20,
+            replica_output_buffer_soft_limit: 0,
+            replica_output_buffer_soft_time: Duration::secs(60),
             min_replicas_to_write: 0,
             min_replicas_max_lag: Duration::secs(10),
             replica_serve_stale_data: true,
             save: Duration::ZERO,
+            save_rules: SaveRules::default(),
+            stop_writes_on_bgsave_error: None,
+            appendonly: false,
+            appendfsync: AppendFsync::Everysec,
+            shutdown_timeout: Duration::secs(10),
+            busy_reply_threshold: Duration::secs(5),
+            replica_priority: 100,
             fork: Duration::millis(1),
             rdb_key_save_delay: Duration::ZERO,
             rdb_save_rate: 100_000_000,
@@ -80,7 +120,7 @@ impl Default for RedisConfig {
 }
 
 /// The settings of all Sentinels.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Deserialize, JsonSchema, Serialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct SentinelConfig {
     /// The number of Sentinels that must consider the master down before a failover begins, and the
@@ -90,7 +130,8 @@ pub struct SentinelConfig {
     pub down_after: Duration,
     /// The time limit of the phases of a failover. The next attempt begins after twice this time.
     pub failover_timeout: Duration,
-    /// The number of replicas that synchronize with the new master at the same time.
+    /// The number of replicas that synchronize with the new master at the same time. With 0, all
+    /// begin after `failover_timeout`.
     pub parallel_syncs: u32,
     /// `master-reboot-down-after-period`: time without a `PONG` after which a master that has
     /// restarted is considered down, also while it replies `LOADING`; 0 disables this.
@@ -116,7 +157,6 @@ impl SentinelConfig {
             ("quorum", self.quorum == 0),
             ("down_after", self.down_after == Duration::ZERO),
             ("failover_timeout", self.failover_timeout == Duration::ZERO),
-            ("parallel_syncs", self.parallel_syncs == 0),
         ];
         match zero.iter().find(|(_, is_zero)| *is_zero) {
             Some((name, _)) => Err(format!("`sentinel.{name}` must be greater than 0")),
@@ -137,20 +177,24 @@ impl RedisConfig {
         if let Some((name, _)) = times.iter().find(|(_, length)| *length < second) {
             return Err(format!("`{name}` must be at least 1s"));
         }
-        if self.repl_timeout <= self.repl_ping_replica_period {
-            return Err(
-                "`repl_timeout` must be greater than `repl_ping_replica_period`, or replicas time \
-                 out without a fault"
-                    .to_owned(),
-            );
-        }
-        if self.repl_backlog_size < 16_384 {
-            return Err("`repl_backlog_size` must be at least 16384".to_owned());
+        if self.repl_backlog_size == 0 {
+            return Err("`repl_backlog_size` must be greater than 0".to_owned());
         }
         if self.rdb_save_rate == 0 || self.rdb_load_rate == 0 {
             return Err("`rdb_save_rate` and `rdb_load_rate` must be greater than 0".to_owned());
         }
         Ok(())
+    }
+
+    /// Returns `true` if a server saves snapshots without a command.
+    pub(super) fn saves_snapshots(&self) -> bool {
+        self.save > Duration::ZERO || !self.save_rules.is_empty()
+    }
+
+    /// Returns `true` if a server refuses writes after a failed snapshot.
+    pub(super) fn stops_writes(&self) -> bool {
+        let has_rules = !self.save_rules.is_empty();
+        self.saves_snapshots() && self.stop_writes_on_bgsave_error.unwrap_or(has_rules)
     }
 
     /// The timeouts of clients.

@@ -1,0 +1,87 @@
+//! Full synchronization at the replica: it stores the snapshot of its master, then loads it.
+
+use std::sync::Arc;
+
+use sim_engine::{Disconnection, Ticket};
+
+use super::full_sync::about;
+use super::{LinkState, MasterLink, Server};
+use crate::redis::config::transfer_time;
+use crate::redis::facts::Fact;
+use crate::redis::mutants::KEEP_BACKLOG;
+use crate::redis::process::ProcessFact;
+use crate::redis::roles::Timer;
+use crate::redis::state::{Backlog, Change, Rdb};
+use crate::redis::{Cx, Out};
+
+/// A snapshot of the master, and the sync of its file.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub(super) struct Received {
+    rdb: Rdb,
+    sync: Ticket,
+}
+
+impl Server {
+    /// A snapshot is complete. The server keeps its data until the file is on disk.
+    pub(super) fn on_rdb(&mut self, rdb: Rdb, out: &mut Out) {
+        if let Some(master @ MasterLink { state: LinkState::Transfer(_), .. }) = &mut self.master {
+            let sync = out.persist_in_background(&mut self.disk, Change::Rdb(Some(rdb.clone())));
+            master.received = Some(Received { rdb, sync });
+        }
+    }
+
+    /// The periodic work requests another snapshot.
+    pub(super) fn on_received_failed(&mut self, out: &mut Out) {
+        if let Some(master) = &mut self.master
+            && master.received.take().is_some()
+        {
+            out.emit(ProcessFact::RdbSaveFailed.into());
+            out.close(master.link());
+            master.state = LinkState::Connect;
+            master.is_lost = false;
+            master.unread.clear();
+        }
+    }
+
+    /// Deletes the data and loads the snapshot. The own replicas will need one, too.
+    pub(super) fn on_received_synced(&mut self, cx: &Cx<'_>, ticket: Ticket, out: &mut Out) {
+        let Some(master) = &mut self.master else { return };
+        let LinkState::Transfer(position) = master.state else { return };
+        let Some(received) = master.received.take_if(|received| received.sync == ticket) else {
+            return;
+        };
+        master.state = LinkState::Loading(position);
+        master.has_position = false;
+        self.append_only = None;
+        self.kill_save(cx, out);
+        self.drop_replicas(cx, out, |_| true);
+        if !cx.mutant(KEEP_BACKLOG) {
+            self.backlog = None;
+        }
+        self.keyspace = Arc::default();
+        let length = transfer_time(received.rdb.keyspace.bytes(), cx.config().rdb_load_rate);
+        self.loaded = Some(received.rdb);
+        out.set_timer(Timer::Loaded, about(length));
+    }
+
+    pub(super) fn on_loaded(&mut self, cx: &Cx<'_>, out: &mut Out) {
+        self.finish_start(cx, out);
+        let Some(LinkState::Loading(position)) = self.master.as_ref().map(MasterLink::state) else {
+            return;
+        };
+        if let Some(rdb) = &self.loaded {
+            self.keyspace = rdb.keyspace.clone();
+        }
+        self.position = position;
+        self.earlier = None;
+        let kept = self.backlog.take().map(|backlog| backlog.moved_to(position.offset));
+        self.backlog = Some(kept.unwrap_or_else(|| Backlog::new(position.offset)));
+        self.rewrite_append_only(cx.config(), out);
+        out.emit(Fact::RdbLoaded { keys: self.keyspace.len() });
+        self.link_is_up(cx, "full", out);
+        self.send_ack(out);
+        if self.master.as_mut().is_some_and(|master| std::mem::take(&mut master.is_lost)) {
+            self.on_master_lost(cx, Disconnection::Closed, out);
+        }
+    }
+}
