@@ -8,7 +8,7 @@ use sim_engine::{
 
 use super::scene::{Scene, StateSpan};
 use super::sign::Sign;
-use super::{fault_words, outcomes, recovery, words};
+use super::{fault_words, outcomes, recovery, wipes, words};
 use crate::report::Report;
 use crate::sort::Sort;
 
@@ -27,6 +27,7 @@ pub(super) enum Kind {
     Restart,
     CaughtUp,
     DiskFailure,
+    Wipe,
     Operation,
     /// A lost message.
     Loss,
@@ -111,8 +112,14 @@ impl Draft {
 
 /// All captions in the order of their events. Those of the scenario are used before `valid_until`.
 pub(super) fn all(report: &Report, scene: &Scene<'_>, valid_until: Instant) -> Vec<Draft> {
-    let mut drafts =
-        Drafts { report, scene, valid_until, described: BTreeSet::new(), list: Vec::new() };
+    let mut drafts = Drafts {
+        report,
+        scene,
+        valid_until,
+        described: BTreeSet::new(),
+        erased: Vec::new(),
+        list: Vec::new(),
+    };
     for event in scene.events() {
         drafts.add_event(event);
     }
@@ -139,15 +146,21 @@ struct Drafts<'s, 'a> {
     valid_until: Instant,
     /// Steps whose caption describes their effects.
     described: BTreeSet<EventId>,
+    /// The nodes that are down with an empty disk.
+    erased: Vec<NodeId>,
     list: Vec<Draft>,
 }
 
 impl<'a> Drafts<'_, 'a> {
     fn add_event(&mut self, event: &'a TraceEvent) {
+        let erased = wipes::erased_by(event, self.scene);
+        self.erased.extend(&erased);
         if let EventKind::Step { say: Some(say), .. } = &event.what
             && event.at < self.valid_until
         {
             self.add_step(event, say);
+        } else if !erased.is_empty() {
+            self.add_wipes(event, &erased);
         } else if let EventKind::FaultBegan(view) = &event.what {
             self.add_fault_begin(event, view);
         } else if let EventKind::FaultEnded { fault, .. } = &event.what {
@@ -314,8 +327,11 @@ impl<'a> Drafts<'_, 'a> {
             0 => String::new(),
             n => format!(" and {}", words::count(u64::from(n), "unsynced write")),
         };
+        let is_erased = wipes::follows(event, node, self.scene);
         let sentence = match death {
             CrashCause::Machine => format!("{subject} crashes and loses its memory{lost}."),
+            CrashCause::Process if is_erased => format!("The process of {subject} crashes."),
+            CrashCause::Halt if is_erased => format!("{subject} exits."),
             CrashCause::Process => {
                 format!("The process of {subject} crashes; its files are kept.")
             }
@@ -332,10 +348,27 @@ impl<'a> Drafts<'_, 'a> {
         self.push(event, sentence, 86, (Kind::DiskFailure, 6));
     }
 
+    fn add_wipes(&mut self, step: &TraceEvent, nodes: &[NodeId]) {
+        for node in nodes {
+            let name = words::name(&self.scene.trace.node_list, *node);
+            let event = TraceEvent { node: Some(*node), ..step.clone() };
+            self.push(&event, format!("The disk of {name} is erased."), 94, (Kind::Wipe, 6));
+        }
+    }
+
     fn add_restart(&mut self, event: &TraceEvent) {
-        let Some(node) = event.node.filter(|_| !self.is_described(event)) else { return };
+        let Some(node) = event.node else { return };
+        let is_erased = self.erased.contains(&node);
+        self.erased.retain(|other| *other != node);
+        if self.is_described(event) {
+            return;
+        }
         let name = words::name(&self.scene.trace.node_list, node);
-        let sentence = format!("{name} restarts with the state on its disk.");
+        let sentence = if is_erased {
+            format!("{name} restarts with an empty disk.")
+        } else {
+            format!("{name} restarts with the state on its disk.")
+        };
         self.push(event, sentence, 84, (Kind::Restart, 6));
     }
 }

@@ -13,7 +13,7 @@ use crate::sort::Sort;
 const FAULTS_MAX: usize = 2;
 const CHANGES_MAX: usize = 20;
 /// The minimum weight of a fact that adds to the score of an episode.
-const WEIGHT_MIN: u8 = 60;
+pub(super) const WEIGHT_MIN: u8 = 60;
 /// The score of a new leader, and the cost of each active fault.
 const LEADER_SCORE: usize = 150;
 const FAULT_COST: usize = 50;

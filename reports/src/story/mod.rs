@@ -18,6 +18,7 @@ mod sign;
 mod subjects;
 mod why;
 mod window;
+mod wipes;
 pub(crate) mod words;
 
 pub(crate) use scene::{Condition, Fate, Fired, Message, Op, Scene, StateSpan};

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use sim_engine::{Duration, EventKind, Instant, RoleClass};
 
 use super::scene::Scene;
-use super::{episode, recovery};
+use super::{episode, facts, recovery};
 use crate::report::violations;
 use crate::sort::Sort;
 
@@ -164,7 +164,22 @@ fn around_violation(scene: &Scene<'_>, start: Instant, end: Instant) -> Option<(
     }
     let to =
         until_recovery(scene, (from, last), end).filter(|_| scene.failure.is_none()).unwrap_or(to);
+    let to = consequence(scene, last).map_or(to, |at| end.min(at + Duration::millis(30)).max(to));
     Some((from, to.max(from)))
+}
+
+/// The time of the first important fact after an expected violation that is of a new kind, if the
+/// run has no captions: what the violation leads to, such as a client that is refused.
+fn consequence(scene: &Scene<'_>, violation: Instant) -> Option<Instant> {
+    if scene.failure.is_some() || scene.has_captions() {
+        return None;
+    }
+    let important = || facts::all(scene).filter(|fact| fact.view.weight >= episode::WEIGHT_MIN);
+    let earlier = important().filter(|fact| fact.at <= violation);
+    let known: BTreeSet<&str> = earlier.map(|fact| fact.view.name).collect();
+    let at = important().find(|fact| !known.contains(fact.view.name))?.at;
+    let between = marks(scene).into_iter().filter(|(mark, _)| violation < *mark && *mark <= at);
+    (between.count() <= CHANGES_MAX / 2).then_some(at)
 }
 
 /// The last event of the run, if a fault that was active at the violation ends later and everything

@@ -40,7 +40,8 @@ pub struct TraceEvent {
 /// A selector of a step, such as `leader`, and the nodes that it matched.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SelectorMatch {
-    /// The text of the selector. Names of nodes are omitted, because they always match that node.
+    /// The text of the selector. Names of nodes are omitted, because they always match that node;
+    /// only `wipe-disk` lists them.
     pub word: String,
     /// The matching nodes.
     pub node_specs: Vec<NodeId>,

@@ -6,18 +6,21 @@ use std::convert::Infallible;
 use crate::engine::Simulation;
 use crate::id::NodeId;
 use crate::protocol::node::Node;
+use crate::scenario::faults::DiskCondition;
 use crate::scenario::{Action, Selector};
 use crate::trace::SelectorMatch;
 
 impl<N: Node> Simulation<N> {
     /// The nodes of each selector of an action, in the order of the action. Explicit nodes are left
-    /// out.
+    /// out, except those of a wipe.
     pub(super) fn meant(&self, action: &Action<N::Admin>) -> Vec<SelectorMatch> {
         let mut all = Vec::new();
         let mut named = Vec::new();
+        // A wipe causes no event at its node, so only its step can name that.
+        let lists_names = action.kind() == DiskCondition::Wipe.kind();
         let mut resolve = |selector: &Selector, named: &[NodeId]| {
             let nodes = self.find(selector, named);
-            if !matches!(selector, Selector::Node(_)) {
+            if lists_names || !matches!(selector, Selector::Node(_)) {
                 all.push(SelectorMatch { word: selector.to_string(), node_specs: nodes.clone() });
             }
             nodes
