@@ -63,7 +63,7 @@ pub enum Fact {
     /// A fact of ZooKeeper.
     #[fact(
         name = listed(it, OF_ZOOKEEPER), names = OF_ZOOKEEPER, details = details(it),
-        caption = it.caption(), weight = if it.name() == "session-expired" { 80 } else { 0 }
+        caption = it.caption(), weight = zookeeper_weight(it)
     )]
     #[fact(meanings = it.meanings())]
     Zookeeper(zab::Fact),
@@ -82,6 +82,15 @@ const OF_ZOOKEEPER: &[&str] = &[
 
 fn listed(fact: &impl sim_engine::Fact, names: &[&'static str]) -> &'static str {
     if names.contains(&fact.name()) { fact.name() } else { names[0] }
+}
+
+/// The end of a session matters to a lock, and so does a timeout other than the configured one.
+const fn zookeeper_weight(fact: &zab::Fact) -> u8 {
+    match fact {
+        zab::Fact::SessionExpired { .. } => 80,
+        zab::Fact::SessionTimeoutBounded { has_expired: true, .. } => 78,
+        _ => 0,
+    }
 }
 
 fn details(fact: &impl sim_engine::Fact) -> Vec<(&'static str, Detail)> {

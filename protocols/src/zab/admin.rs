@@ -6,9 +6,9 @@ use serde::Deserialize;
 
 use super::state::{Call, Path, WatchKind};
 
-const USAGE: &str = "`create [-e] [-s] PATH [VALUE]`, `set PATH VALUE [VERSION]`, \
-    `delete PATH [VERSION]`, `get [-w] PATH`, `exists [-w] PATH`, `ls [-w] PATH`, \
-    `addWatch PATH`, `sync`, `close`, `lock PATH`, `connect [-k] SERVER` or `mute`";
+const USAGE: &str = "`create [-e] [-s] PATH [VALUE]`, `set [-v VERSION] PATH VALUE`, \
+    `delete [-v VERSION] PATH`, `get [-w] PATH`, `exists [-w] PATH`, `ls [-w] PATH`, \
+    `addWatch PATH`, `sync [PATH]`, `close`, `lock PATH`, `connect [-k] SERVER` or `mute`";
 
 /// A command for a client, such as `create -e /service`. The fact `client-reply` has its result.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Deserialize, schemars::JsonSchema)]
@@ -32,6 +32,23 @@ fn number<T: std::str::FromStr>(word: &str) -> Result<T, String> {
     word.parse().map_err(|_| format!("expected a whole number; found `{word}`"))
 }
 
+/// The expected version of a node; -1 matches any.
+fn version(word: Option<&str>) -> Result<Option<u64>, String> {
+    word.filter(|word| *word != "-1").map(number).transpose()
+}
+
+/// Moves `-v VERSION` to the end, where older versions of `zkCli` expect it.
+fn with_version_last(mut words: Vec<&str>) -> Vec<&str> {
+    if let Some(at) = words.iter().position(|word| *word == "-v")
+        && at + 1 < words.len()
+        && ["set", "delete"].contains(&words[0])
+    {
+        words[at..].rotate_left(2);
+        words.remove(words.len() - 2);
+    }
+    words
+}
+
 impl TryFrom<String> for Command {
     type Error = String;
 
@@ -45,14 +62,20 @@ impl TryFrom<String> for Command {
         let is_flag = |word: &&str| known.contains(word);
         let (flags, words): (Vec<&str>, Vec<&str>) = text.split_whitespace().partition(is_flag);
         let has = |flag| flags.contains(&flag);
-        let version = |at: usize| words.get(at).map(|word| number(word)).transpose();
+        let words = with_version_last(words);
+        let version = |at: usize| version(words.get(at).copied());
+        let unknown = || format!("unknown command `{text}`; expected {USAGE}");
+        if words.get(1).is_some_and(|word| word.starts_with('-')) {
+            return Err(unknown());
+        }
         let read = |path: &str, kind| {
             let watch = has("-w") || kind == WatchKind::Persistent;
             path.parse().map(|path| Call::Read { path, kind, watch })
         };
         Ok(Self::Call(match words[..] {
             ["create", path] | ["create", path, _] => Call::Create {
-                path: path.parse()?,
+                // `zkCli` needs the slash for a sequential child.
+                path: path.strip_suffix('/').filter(|_| has("-s")).unwrap_or(path).parse()?,
                 value: number(words.get(2).unwrap_or(&"0"))?,
                 is_ephemeral: has("-e"),
                 is_sequential: has("-s"),
@@ -67,12 +90,12 @@ impl TryFrom<String> for Command {
             ["exists", path] => read(path, WatchKind::Exists)?,
             ["ls", path] => read(path, WatchKind::Children)?,
             ["addWatch", path] => read(path, WatchKind::Persistent)?,
-            ["sync"] => Call::Sync,
+            ["sync"] | ["sync", _] => Call::Sync,
             ["close"] => Call::Close,
             ["lock", path] => return path.parse().map(Self::Lock),
             ["connect", server] => return Ok(Self::Connect(server.to_owned(), has("-k"))),
             ["mute"] => return Ok(Self::Mute),
-            _ => return Err(format!("unknown command `{text}`; expected {USAGE}")),
+            _ => return Err(unknown()),
         }))
     }
 }
@@ -84,6 +107,45 @@ impl fmt::Display for Command {
             Self::Lock(path) => write!(f, "lock {path}"),
             Self::Connect(server, _) => write!(f, "connect {server}"),
             Self::Mute => f.write_str("mute"),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn parse(text: &str) -> Result<Command, String> {
+        Command::try_from(text.to_owned())
+    }
+
+    #[test]
+    fn a_printed_command_is_accepted() {
+        let all = "create -e /a 1,create -s /a,set /a 1,set /a 1 2,delete /a/0000000001 3,get -w /a,\
+                   exists /a,ls /a,addWatch /a,sync,close,lock /a,connect -k n1,mute";
+        for text in all.split(',') {
+            let printed = parse(text).unwrap().to_string();
+            assert_eq!(parse(&printed).unwrap().to_string(), printed);
+        }
+    }
+
+    #[test]
+    fn the_spellings_of_the_real_client_are_accepted() {
+        for (real, own) in [
+            ("set -v 2 /a 1", "set /a 1 2"),
+            ("set /a 1 -v 2", "set /a 1 2"),
+            ("delete -v -1 /a", "delete /a"),
+            ("create -s /a/", "create -s /a"),
+            ("sync /a", "sync"),
+        ] {
+            assert_eq!(parse(real), Ok(parse(own).unwrap()));
+        }
+    }
+
+    #[test]
+    fn an_unsupported_command_is_answered_with_the_supported_ones() {
+        for text in ["reconfig -add 4", "deleteall /a", "create -c /a", "ls -R /a", "set -v", ""] {
+            assert!(parse(text).unwrap_err().ends_with(USAGE), "{text}");
         }
     }
 }

@@ -24,7 +24,8 @@ const COUNTER_MAX: u64 = 0xffff_fffa;
 pub struct ZabConfig {
     /// The unit of the other limits. The leader sends two pings per tick.
     pub tick_time: Duration,
-    /// Ticks within which a quorum must have connected and synchronized with a new leader.
+    /// Ticks for which a new leader waits for a quorum to connect, to accept its epoch, and to
+    /// store its history: each of the three waits has this limit.
     pub init_limit: u32,
     /// Ticks of silence after which a learner and its leader give each other up.
     pub sync_limit: u32,
@@ -46,9 +47,16 @@ pub struct ZabConfig {
     /// The counter at which each epoch begins, for tests of its overflow: ZooKeeper has
     /// `zookeeper.testingonly.initialZxid`.
     pub initial_counter: u64,
-    /// Time without contact after which the session of a client expires; servers grant 2 to 20
-    /// ticks.
+    /// The time without contact after which a client wants its session to expire. Servers grant
+    /// `min_session_timeout` to `max_session_timeout`.
     pub session_timeout: Duration,
+    /// The shortest session timeout that servers grant; default: 2 ticks.
+    pub min_session_timeout: Option<Duration>,
+    /// The longest session timeout that servers grant; default: 20 ticks.
+    pub max_session_timeout: Option<Duration>,
+    /// The longest random pause of a client before it connects again. It pauses this long once
+    /// more when it has tried all other servers.
+    pub client_backoff: Duration,
     /// Time until a client gives up; the outcome of its operation is then unknown.
     pub client_give_up: Duration,
 }
@@ -68,6 +76,9 @@ impl Default for ZabConfig {
             snap_count: 100_000,
             initial_counter: 0,
             session_timeout: Duration::secs(10),
+            min_session_timeout: None,
+            max_session_timeout: None,
+            client_backoff: Duration::secs(1),
             client_give_up: Duration::secs(5),
         }
     }
@@ -86,7 +97,26 @@ impl ZabConfig {
 
     /// The session timeout that servers grant a client that asks for `wanted`.
     pub fn granted(&self, wanted: Duration) -> Duration {
-        wanted.clamp(self.tick_time.times(2), self.tick_time.times(20))
+        wanted.max(self.shortest_session()).min(self.longest_session())
+    }
+
+    fn shortest_session(&self) -> Duration {
+        self.min_session_timeout.unwrap_or(self.tick_time.times(2))
+    }
+
+    fn longest_session(&self) -> Duration {
+        self.max_session_timeout.unwrap_or(self.tick_time.times(20))
+    }
+
+    /// The bound that changes the timeout of a client that asks for `wanted`, if one does.
+    pub(super) fn session_bound(&self, wanted: Duration) -> Option<&'static str> {
+        if wanted < self.shortest_session() {
+            let is_set = self.min_session_timeout.is_some();
+            return Some(if is_set { "min_session_timeout" } else { "the minimum of 2 ticks" });
+        }
+        let is_set = self.max_session_timeout.is_some();
+        let bound = if is_set { "max_session_timeout" } else { "the maximum of 20 ticks" };
+        (wanted > self.longest_session()).then_some(bound)
     }
 
     /// Checks the settings.
@@ -98,6 +128,8 @@ impl ZabConfig {
             ("finalize_wait", self.finalize_wait == Duration::ZERO),
             ("snap_count", self.snap_count < 2),
             ("session_timeout", self.session_timeout == Duration::ZERO),
+            ("min_session_timeout", self.min_session_timeout == Some(Duration::ZERO)),
+            ("client_backoff", self.client_backoff == Duration::ZERO),
             ("client_give_up", self.client_give_up == Duration::ZERO),
         ] {
             if is_zero {
@@ -108,6 +140,14 @@ impl ZabConfig {
                 };
                 return Err(format!("`{name}` must be {least}"));
             }
+        }
+        let shortest = self.shortest_session();
+        let longest = self.longest_session();
+        if shortest > longest {
+            return Err(format!(
+                "`min_session_timeout` ({shortest}) must be at most `max_session_timeout` \
+                 ({longest}); their defaults are 2 and 20 times `tick_time`"
+            ));
         }
         if self.initial_counter > COUNTER_MAX {
             return Err(format!("`initial_counter` must be at most {COUNTER_MAX}"));

@@ -1,9 +1,9 @@
 //! The facts that a server emits. Names are those of the recordings of ZooKeeper.
 
-use sim_engine::{Detail, Mark, Meaning, NodeId, Topics};
+use sim_engine::{Detail, Duration, Mark, Meaning, NodeId, Topics};
 
 use super::topics::{APPLIES, COMMITS, PROPOSALS, REPLIES, ROLES, SESSIONS};
-use crate::kit::{self, ToDetail};
+use crate::kit::{self, ToDetail, caption};
 use crate::zab::state::{Change, Path, Watched, Zxid};
 
 impl ToDetail for Zxid {
@@ -198,4 +198,29 @@ pub enum Fact {
     /// The client received the event of a watch.
     #[fact(weight = 70, caption = "A watch tells {node} that {key} was {what}.", topics = REPLIES)]
     WatchTriggered { key: Path, kind: &'static str, what: Watched, zxid: Zxid },
+    /// A session has another timeout than its client asked for. The leader reports this when it
+    /// opens the session, and again when it expires it.
+    #[fact(
+        weight = if *has_expired { 74 } else { 58 },
+        caption = Some(if *has_expired {
+            caption!(
+                "{node} expires the session of {client} after {granted} ({bound}), not {asked}.",
+                client, granted, bound, asked
+            )
+        } else {
+            caption!(
+                "{node} grants {client} a session timeout of {granted} ({bound}), not {asked}.",
+                client, granted, bound, asked
+            )
+        }),
+        topics = Topics::OTHER
+    )]
+    SessionTimeoutBounded {
+        client: NodeId,
+        asked: Duration,
+        granted: Duration,
+        bound: &'static str,
+        #[fact(hidden)]
+        has_expired: bool,
+    },
 }

@@ -165,6 +165,10 @@ pub enum Message {
     /// A watch was triggered.
     #[message(label = format!("{} {what}", watch.1))]
     WatchEvent { watch: Watch, what: Watched, zxid: Zxid },
+    /// The server does not lead, so its port for learners is closed. A simulated kernel accepts
+    /// every link; this message stands for the refusal.
+    #[message(routine)]
+    Refused,
 }
 
 impl Sync {

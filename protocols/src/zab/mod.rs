@@ -39,6 +39,7 @@
 //! nodes have no prefix and no children. `cas` is checked by the leader, where a client of
 //! ZooKeeper reads the version first. A server whose last transaction is of a later epoch than its
 //! current one starts, where ZooKeeper refuses to (`QuorumPeer.loadDataBase`).
+//! `docs/zookeeper.md` lists all known differences.
 
 mod admin;
 mod client;
@@ -168,6 +169,9 @@ impl Protocol for Zab {
         Setting::one_of("snap_count", &["2", "10", "1000"]),
         Setting::fixed("initial_counter", "for tests of the overflow"),
         Setting::one_of("session_timeout", &["400ms", "2s"]),
+        Setting::one_of("min_session_timeout", &["100ms", "800ms"]),
+        Setting::one_of("max_session_timeout", &["800ms", "5s"]),
+        Setting::one_of("client_backoff", &["100ms", "1s"]),
         Setting::one_of("client_give_up", &["400ms", "5s"]),
     ];
 
@@ -185,14 +189,21 @@ impl Protocol for Zab {
 
     fn recovery_time(
         config: &ZabConfig,
-        _: &NodeList<ZabRole>,
+        node_list: &NodeList<ZabRole>,
         link: &Link,
         disk: DiskSpec,
     ) -> Result<Duration, &'static str> {
-        invariants::recovery_time(config, link, disk)
+        invariants::recovery_time(config, node_list, link, disk)
     }
 
     fn subtitle(config: &ZabConfig) -> Vec<String> {
-        vec![format!("tick {}", config.tick_time)]
+        let mut parts = vec![format!("tick {}", config.tick_time)];
+        let wanted = config.session_timeout;
+        if wanted != ZabConfig::default().session_timeout
+            && let Some(bound) = config.session_bound(wanted)
+        {
+            parts.push(format!("session timeout {} ({bound})", config.granted(wanted)));
+        }
+        parts
     }
 }

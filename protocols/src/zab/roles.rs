@@ -4,6 +4,7 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 use sim_engine::{Duration, NodeId, NodeList, SetupError, SetupPart};
 
+use super::config::ZabConfig;
 use crate::kit::{self, quorum};
 
 /// The role of a node in a scenario file.
@@ -30,7 +31,7 @@ pub struct ClientSettings {
     pub give_up: Option<Duration>,
     /// Time without contact after which its session expires; default: the setting of the system.
     pub session_timeout: Option<Duration>,
-    /// The longest pause before it connects again; default: a tenth of the session timeout.
+    /// The longest pause before it connects again; default: the pauses of `client_backoff`.
     pub backoff: Option<Duration>,
     /// What it does when the connection is lost.
     pub reconnect: Reconnect,
@@ -72,6 +73,11 @@ impl ZabRole {
             Self::Client(settings) => settings.clone(),
             Self::Server {} | Self::Observer {} => ClientSettings::default(),
         }
+    }
+
+    /// The session timeout that a client asks for.
+    pub(super) fn wanted_timeout(&self, config: &ZabConfig) -> Duration {
+        self.client_settings().session_timeout.unwrap_or(config.session_timeout)
     }
 }
 
@@ -169,11 +175,11 @@ pub enum Alarm {
     Finalize,
     /// The queue of a peer is sent.
     Queue(u64),
-    /// A learner dials the leader again, or gives it up.
+    /// A learner dials the leader again.
     Connect,
     /// A learner has not heard from its leader, or a client from its server, for too long.
     Silence,
-    /// A new leader has no quorum in time.
+    /// One of the three waits of a new leader for a quorum is over.
     Init,
     /// Half a tick has passed: pings, the quorum check.
     Tick,

@@ -93,7 +93,10 @@ impl<'a> Timing<'a> {
 pub(super) fn expiry_time(config: &LockConfig) -> Duration {
     match config.design {
         // The session of a crashed client expires, and the others connect again.
-        Design::Zookeeper => config.session_timeout().times(2),
+        Design::Zookeeper => {
+            let pauses = config.zookeeper.client_backoff.times(4);
+            config.session_timeout() + config.session_timeout().max(pauses)
+        }
         _ => config.longest_ttl().max(config.restart_delay) + config.timeout.times(2),
     }
 }

@@ -1,5 +1,7 @@
 //! The commands of a scenario. Unlike operations they do not wait for each other.
 
+use sim_engine::Instant;
+
 use super::{CONNECTION_LOSS, Connector, State};
 use crate::kit::{Answer, Cx, Next, Out, Pending};
 use crate::zab::admin::Command;
@@ -50,7 +52,10 @@ impl Connector {
                 let call = Call::Create { path, value: 0, is_ephemeral: true, is_sequential: true };
                 self.issue(call, Some(path), out);
             }
-            Command::Mute => out.cancel_timer(Alarm::Ping),
+            Command::Mute => {
+                self.last_sent = Instant::NEVER;
+                out.cancel_timer(Alarm::Ping);
+            }
             Command::Connect(ref name, keeps) => {
                 let mut servers = (0..).zip(&self.servers);
                 if let Some((target, _)) = servers.find(|it| cx.node_list().name(*it.1) == name) {
@@ -112,7 +117,7 @@ impl Connector {
     /// Sends the calls that have waited for a connection.
     pub(super) fn send_commands(&mut self, out: &mut Out<Server>) {
         self.report_connection("ok", out);
-        for &Issued { seq, call, .. } in &self.issued {
+        for Issued { seq, call, .. } in self.issued.clone() {
             self.transmit(Message::ClientRequest { seq, call }, out);
         }
     }

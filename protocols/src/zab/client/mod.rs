@@ -1,10 +1,11 @@
 //! The connection of a client: a session that moves from server to server.
 
 mod commands;
+mod timing;
 
 use std::collections::{BTreeSet, VecDeque};
 
-use sim_engine::{Duration, Ending, Event, LinkId, NodeId, Operation, Row};
+use sim_engine::{Duration, Ending, Event, Instant, LinkId, NodeId, Operation, Row};
 
 use crate::kit::{Answer, ClientOptions, Cx, EventOf, Next, Out, Pending, Router};
 use crate::zab::facts::Fact;
@@ -24,8 +25,16 @@ pub struct Connector {
     servers: Vec<NodeId>,
     /// The position of the current server.
     target: u64,
+    /// The position of the server that last accepted its session.
+    last_connected: Option<u64>,
     settings: ClientSettings,
     timeout: Duration,
+    /// The setting `client_backoff`.
+    backoff: Duration,
+    /// The time of the current step.
+    now: Instant,
+    /// The time of the last message to a server; never after the command `mute`.
+    last_sent: Instant,
     session: Option<Session>,
     /// The last zxid that a server has named.
     seen: Zxid,
@@ -68,10 +77,6 @@ impl Connector {
         self.session
     }
 
-    fn third(&self) -> Duration {
-        Duration::nanos(self.timeout.as_nanos() / 3)
-    }
-
     fn is_automatic(&self) -> bool {
         self.settings.reconnect == Reconnect::Automatic
     }
@@ -80,10 +85,11 @@ impl Connector {
         self.servers.get(usize::try_from(self.target).ok()?).copied()
     }
 
-    fn transmit(&self, message: Message, out: &mut Out<Server>) {
+    fn transmit(&mut self, message: Message, out: &mut Out<Server>) {
         if let Some(server) = self.server() {
             out.transmit_now(LinkId::dialed(server, Port::Client), message);
             // Only an idle client pings.
+            self.last_sent = self.now;
             out.set_timer(Alarm::Ping, self.third());
         }
     }
@@ -94,55 +100,37 @@ impl Connector {
         }
     }
 
-    /// A server that is silent for two thirds of the timeout is given up.
-    fn await_server(&self, out: &mut Out<Server>) {
-        if self.is_automatic() {
-            out.set_timer(Alarm::Silence, self.third().times(2));
-        }
-    }
-
     /// Connects to the current server.
     fn dial(&mut self, out: &mut Out<Server>) {
         if let Some(server) = self.server() {
             self.state = State::Dialing;
             self.kept.remove(&server);
             out.dial(server, Port::Client);
-            out.set_timer(Alarm::Reconnect, self.third());
+            self.await_handshake(out);
         }
     }
 
-    /// The connection is lost. A write that was sent may take effect; a read is sent again.
+    /// The connection is lost, or an attempt has failed: all calls end (`ClientCnxn.cleanup`). A
+    /// write that was sent may take effect. The application holds back its operations while there
+    /// is no connection, and its commands until the first one.
     fn disconnect(&mut self, pending: Option<&Pending>, out: &mut Out<Server>) -> Next {
         if let (State::Connected, Some(from)) = (self.state, self.server()) {
             out.emit_now(Fact::Disconnected { from });
         }
-        if self.state == State::Connected || !self.is_automatic() {
+        if self.session.is_some() || !self.is_automatic() {
             self.fail_commands(CONNECTION_LOSS, out);
         }
-        self.pause(State::Closed, out);
         if self.is_automatic() && !self.settings.keeps_contact {
-            let n = u64::try_from(self.servers.len()).unwrap_or(1).max(1);
-            self.target = (self.target + 1) % n;
+            self.target = (self.target + 1) % self.server_count();
         }
+        self.pause(State::Closed, out);
         let was_sent = self.sent.take().is_some();
         match pending.map(|pending| pending.request.operation) {
-            Some(operation) if was_sent && !matches!(operation, Operation::Read { .. }) => {
-                Next::Finish(Ending::Unknown(CONNECTION_LOSS))
+            Some(Operation::Read { .. }) if was_sent => {
+                Next::Finish(Ending::Failed(CONNECTION_LOSS))
             }
+            Some(_) if was_sent => Next::Finish(Ending::Unknown(CONNECTION_LOSS)),
             Some(_) | None => Next::Wait,
-        }
-    }
-
-    /// Waits before the next connection, so that clients do not return all at once.
-    fn pause(&mut self, state: State, out: &mut Out<Server>) {
-        self.state = state;
-        for alarm in [Alarm::Ping, Alarm::Silence, Alarm::Reconnect] {
-            out.cancel_timer(alarm);
-        }
-        if self.is_automatic() {
-            let usual = Duration::nanos(self.timeout.as_nanos() / 10);
-            let pause = self.settings.backoff.unwrap_or(usual);
-            out.set_timer_between(Alarm::Reconnect, Duration::ZERO, pause);
         }
     }
 
@@ -174,6 +162,7 @@ impl Connector {
             return Next::Wait;
         }
         self.session = session;
+        self.last_connected = Some(self.target);
         out.emit_now(Fact::Connected { to: server });
         out.cancel_timer(Alarm::Reconnect);
         out.set_timer(Alarm::Ping, self.third());
@@ -214,6 +203,7 @@ impl Connector {
         out: &mut Out<Server>,
     ) -> Next {
         self.await_server(out);
+        self.advance_ping(out);
         match message {
             Message::Connected { session } => return self.on_connected(from, session, out),
             Message::ClientReply { seq, zxid, answer } => {
@@ -247,9 +237,11 @@ impl Router<Server> for Connector {
         Self {
             target: u64::try_from(target).unwrap_or(0),
             servers,
-            timeout: cx
-                .config()
-                .granted(settings.session_timeout.unwrap_or(cx.config().session_timeout)),
+            last_connected: None,
+            timeout: cx.config().granted(cx.node_spec().role.wanted_timeout(cx.config())),
+            backoff: cx.config().client_backoff,
+            now: Instant::ZERO,
+            last_sent: Instant::ZERO,
             session: None,
             seen: Zxid::default(),
             state: State::Closed,
@@ -268,7 +260,8 @@ impl Router<Server> for Connector {
         self.sent = None;
     }
 
-    fn send(&mut self, _: &mut Cx<'_, Server>, pending: &Pending, out: &mut Out<Server>) {
+    fn send(&mut self, cx: &mut Cx<'_, Server>, pending: &Pending, out: &mut Out<Server>) {
+        self.now = cx.monotonic();
         if self.state != State::Connected || self.sent.is_some() {
             return;
         }
@@ -288,8 +281,12 @@ impl Router<Server> for Connector {
         event: EventOf<Server>,
         out: &mut Out<Server>,
     ) -> Next {
+        self.now = cx.monotonic();
         match event {
-            Event::LinkUp(_) => self.transmit(self.greeting(), out),
+            Event::LinkUp(_) => {
+                self.await_handshake(out);
+                self.transmit(self.greeting(), out);
+            }
             Event::LinkDown { link, .. } if Some(link.peer) == self.server() => {
                 return self.disconnect(pending, out);
             }

@@ -83,8 +83,8 @@ impl SessionLifetime {
         let Some(signs) = self.leaders.get_mut(&look.node) else { return Ok(()) };
         let sign = signs.latest.remove(&session).unwrap_or(signs.began);
         let config = look.config();
-        let settings = look.node_list().node_spec(session.client).role.client_settings();
-        let timeout = config.granted(settings.session_timeout.unwrap_or(config.session_timeout));
+        let role = &look.node_list().node_spec(session.client).role;
+        let timeout = config.granted(role.wanted_timeout(config));
         let silence = look.machine(look.node).monotonic.since(sign.at);
         self.exercised += 1;
         if silence >= timeout {

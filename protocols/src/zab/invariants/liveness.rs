@@ -40,7 +40,8 @@ impl RecoveringService for Server {
         if let Some(id) = others.iter().find(|id| !is_whole(**id) && !is_silent(**id)) {
             return Some(format!("{} is only partially connected", node_list.name(*id)));
         }
-        let need = match establishment(config, recovery.usual_link(), recovery.usual_disk()) {
+        let link = recovery.usual_link();
+        let need = match establishment(config, node_list, link, recovery.usual_disk()) {
             Ok(need) => need,
             Err(why) => return Some(why.to_owned()),
         };

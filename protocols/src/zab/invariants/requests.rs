@@ -2,7 +2,7 @@
 
 use sim_engine::{Invariant, Look, Recovery, Violation};
 
-use super::backoff::Backoff;
+use super::backoff::{Backoff, late_client};
 use crate::kit::{RequestsAnswered, reply_limit};
 use crate::zab::ZabNode;
 
@@ -28,7 +28,9 @@ impl Invariant<ZabNode> for AnsweredAfterBackoff {
         self.backoff.note_recovery(recovery);
         self.late_election = None;
         let Err(violation) = self.requests.recovery(recovery) else { return Ok(()) };
-        self.late_election = self.backoff.late_election(reply_limit(recovery), recovery);
+        let limit = reply_limit(recovery);
+        let late_votes = self.backoff.late_election(limit, recovery);
+        self.late_election = late_votes.or_else(|| late_client(limit, recovery));
         if self.late_election.is_some() { Ok(()) } else { Err(violation) }
     }
 

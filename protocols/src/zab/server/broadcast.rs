@@ -11,6 +11,7 @@ use crate::zab::mutants::{
     CHECK_WITHOUT_PROPOSALS, COMMIT_OUT_OF_ORDER, COUNTER_OVERFLOW, OBSERVER_COUNTS,
     PROPOSE_TO_SYNCED_ONLY,
 };
+use crate::zab::roles::Alarm;
 use crate::zab::state::{Call, Change, Delta, Entry, Session, Txn, Zxid};
 
 impl Server {
@@ -75,7 +76,12 @@ impl Server {
             leader.own_writes.pop_front();
             leader.own_acked = index;
         }
-        if leader.phase == Phase::Synchronization && leader.own_writes.is_empty() {
+        let has_epoch = leader.epoch_write.take_if(|write| *write <= ticket).is_some();
+        if has_epoch && leader.phase != Phase::Broadcast {
+            out.set_timer(Alarm::Init, cx.config().init_time());
+        }
+        if has_epoch && leader.phase == Phase::Synchronization {
+            // A single voter is a quorum once its epoch and its history are on its disk.
             return self.establish(cx, out);
         }
         self.advance_commit(cx, out);
@@ -91,6 +97,7 @@ impl Server {
             && handler.stage == HandlerStage::Synced
         {
             handler.acked = handler.acked.max(index);
+            leader.acks.insert(from, handler.acked);
             self.advance_commit(cx, out);
         }
     }
@@ -98,9 +105,9 @@ impl Server {
     /// Commits what a quorum has stored.
     pub(super) fn advance_commit(&mut self, cx: &mut Cx<'_>, out: &mut Out) {
         let Role::Leader(leader) = &mut self.role else { return };
-        let acked = |id| match leader.learners.get(&id) {
+        let acked = |id| match leader.acks.get(&id) {
             _ if id == self.id => leader.own_acked,
-            Some(handler) => handler.acked,
+            Some(index) => *index,
             None => 0,
         };
         let voters = &self.ensemble.voters;

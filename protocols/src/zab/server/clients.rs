@@ -134,7 +134,15 @@ impl Server {
                 connection.calls.push_back((0, Call::Sync));
                 self.process_calls(cx, client, out);
             }
-            Message::ClientPing => send(client, Message::ClientPing, out),
+            // A ping queues behind the calls of its session (`CommitProcessor`). The reply to those
+            // is a sign of life as well.
+            Message::ClientPing if !connection.forwarded.is_empty() => {}
+            Message::ClientPing => {
+                let session = connection.session;
+                if session.is_none_or(|session| self.admits(session, out)) {
+                    send(client, Message::ClientPing, out);
+                }
+            }
             Message::Connect { session, timeout, seen } => {
                 self.on_connect(cx, client, (session, timeout, seen), out);
             }
@@ -210,12 +218,27 @@ impl Server {
                 self.forward(cx, session, (seq, call), out);
                 continue;
             }
+            if !self.admits(session, out) {
+                return;
+            }
             let outcome = self.tree.look_up(&call);
             if let Some(watch) = call.watch(&outcome) {
                 self.clients.watches.add(watch, client);
             }
             self.reply(client, seq, outcome, out);
         }
+    }
+
+    /// Returns `true` if reads and pings of a session are answered. Only the leader checks it
+    /// (`PrepRequestProcessor`): it closes a connection that the session has left, and answers
+    /// nothing between the expiry of the session and the commit that ends its connection.
+    fn admits(&mut self, session: Session, out: &mut Out) -> bool {
+        let Role::Leader(leader) = &self.role else { return true };
+        if leader.sessions.has_left(session, self.id) {
+            self.clients.disconnect(session, out);
+            return false;
+        }
+        leader.sessions.is_open(session)
     }
 
     fn forward(
@@ -226,7 +249,7 @@ impl Server {
         out: &mut Out,
     ) {
         match self.leader() {
-            Some(leader) if leader.sessions.has_left(session, self.id) => {
+            Some(leader) if call != Call::Close && leader.sessions.has_left(session, self.id) => {
                 self.clients.disconnect(session, out);
             }
             Some(_) => self.request(cx, session, (seq, call), out),

@@ -1,15 +1,18 @@
-//! Discovery: a quorum accepts a new epoch, and confirms that no follower has a later history.
+//! Discovery: a quorum without a later history than the leader's accepts a new epoch.
+//!
+//! The leader waits three times for a quorum: in `Leader.getEpochToPropose`, `waitForEpochAck` and
+//! `waitForNewLeaderAck`. Each wait has the whole `initLimit`, without the leader's own writes.
 
 use std::collections::{BTreeSet, VecDeque};
 
-use sim_engine::NodeId;
+use sim_engine::{LinkId, NodeId};
 
 use super::{Cx, Handler, HandlerStage, Leader, Out, Phase, Role, Server, Sessions};
 use crate::vec_map::VecMap;
 use crate::zab::facts::Fact;
 use crate::zab::message::Message;
 use crate::zab::mutants::{EPOCH_NOT_DURABLE, VOTE_WITHOUT_ZXID};
-use crate::zab::roles::Alarm;
+use crate::zab::roles::{Alarm, Port};
 use crate::zab::state::{Delta, Tree, Zxid};
 
 impl Server {
@@ -21,6 +24,9 @@ impl Server {
             accepted: self.durable.accepted_epoch,
             connected: BTreeSet::from([self.id]),
             learners: VecMap::new(),
+            supporters: BTreeSet::new(),
+            acks: VecMap::new(),
+            epoch_write: None,
             inherited: self.durable.log.last_index(),
             last: Zxid::default(),
             prepared: Tree::default(),
@@ -62,8 +68,11 @@ impl Server {
         leader.epoch = epoch;
         if cx.mutant(EPOCH_NOT_DURABLE) {
             self.durable.accepted_epoch = epoch;
+            out.set_timer(Alarm::Init, cx.config().init_time());
         } else {
-            out.persist(&mut self.durable, Delta::AcceptedEpoch(epoch));
+            let ticket = out.persist_with_ticket(&mut self.durable, Delta::AcceptedEpoch(epoch));
+            leader.epoch_write = Some(ticket);
+            out.cancel_timer(Alarm::Init);
         }
         out.emit_now(Fact::Phase { phase: Phase::Discovery.name(), epoch });
         for learner in leader.learners_at(HandlerStage::Connected) {
@@ -83,13 +92,17 @@ impl Server {
         let Role::Leader(leader) = &mut self.role else { return };
         let Some(handler) = leader.learners.get_mut(&from) else { return };
         (handler.stage, handler.last) = (HandlerStage::Accepted, last);
-        handler.supports = current.is_some();
         if leader.phase != Phase::Discovery {
             return self.synchronize(cx, from, out);
         }
         let is_ahead = current.is_some_and(|current| (current, last) > own);
         if is_ahead && !cx.mutant(VOTE_WITHOUT_ZXID) {
-            return self.stop_leading(cx, "a follower has a later history", out);
+            // Only this connection ends: the others can still form a quorum.
+            out.close(LinkId::accepted(from, Port::Quorum));
+            return self.remove_learner(from, out);
+        }
+        if current.is_some() {
+            leader.supporters.insert(from);
         }
         self.confirm_epoch(cx, out);
     }
@@ -97,19 +110,14 @@ impl Server {
     /// Begins the synchronization once a quorum has accepted the epoch for the first time.
     fn confirm_epoch(&mut self, cx: &mut Cx<'_>, out: &mut Out) {
         let Role::Leader(leader) = &mut self.role else { return };
-        let supports = |id| leader.learners.get(&id).is_some_and(|handler| handler.supports);
-        if !self.ensemble.is_quorum(|id| id == self.id || supports(id)) {
+        if !self.ensemble.is_quorum(|id| id == self.id || leader.supporters.contains(&id)) {
             return;
         }
         let epoch = leader.epoch;
         leader.phase = Phase::Synchronization;
-        if self.ensemble.is_quorum(|id| id == self.id) {
-            // No acknowledgement will prove that the epoch and the history are on its disk.
-            let ticket = out.persist_with_ticket(&mut self.durable, Delta::CurrentEpoch(epoch));
-            leader.own_writes.push_back((ticket, leader.inherited));
-        } else {
-            out.persist(&mut self.durable, Delta::CurrentEpoch(epoch));
-        }
+        let ticket = out.persist_with_ticket(&mut self.durable, Delta::CurrentEpoch(epoch));
+        leader.epoch_write = Some(ticket);
+        out.cancel_timer(Alarm::Init);
         out.emit_now(Fact::Phase { phase: Phase::Synchronization.name(), epoch });
         for learner in leader.learners_at(HandlerStage::Accepted) {
             self.synchronize(cx, learner, out);

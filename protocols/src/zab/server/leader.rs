@@ -21,6 +21,13 @@ pub struct Leader {
     /// The voters that have named their accepted epoch, with the leader.
     pub(super) connected: BTreeSet<NodeId>,
     pub(in crate::zab) learners: VecMap<NodeId, Handler>,
+    /// The learners that have accepted its epoch, and have supported no other leader in it.
+    pub(super) supporters: BTreeSet<NodeId>,
+    /// The last index that each learner has acknowledged, from NEWLEADER on. An acknowledgement
+    /// outlasts its connection (`Leader.processAck`).
+    pub(super) acks: VecMap<NodeId, u64>,
+    /// The write of an epoch after which the next wait for a quorum begins.
+    pub(super) epoch_write: Option<Ticket>,
     /// The index of the last transaction of earlier epochs.
     pub(super) inherited: u64,
     /// The last proposal.
@@ -43,13 +50,11 @@ pub struct Leader {
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Handler {
     pub(in crate::zab) stage: HandlerStage,
-    /// Its acknowledgement of the epoch counts: it has not supported another leader in it.
-    pub(super) supports: bool,
     /// The end of its history.
     pub(super) last: Zxid,
     /// The last index that it has received with the synchronization.
     pub(super) synced: u64,
-    /// The last index that it has acknowledged.
+    /// The last index that it has acknowledged on this connection.
     pub(in crate::zab) acked: u64,
     pub(super) heard: Instant,
     /// A proposal that it has not acknowledged, and since when.
@@ -73,7 +78,6 @@ impl Handler {
     pub(super) const fn new(heard: Instant) -> Self {
         Self {
             stage: HandlerStage::Connected,
-            supports: false,
             last: Zxid::new(0, 0),
             synced: 0,
             acked: 0,

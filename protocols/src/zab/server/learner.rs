@@ -3,7 +3,7 @@
 
 use std::sync::Arc;
 
-use sim_engine::{Duration, LinkId, NodeId};
+use sim_engine::{LinkId, NodeId, Ticket};
 
 use super::{Cx, Out, Phase, Role, Server};
 use crate::zab::facts::Fact;
@@ -12,20 +12,22 @@ use crate::zab::mutants::{
     ACK_BEFORE_FSYNC, ACK_NEWLEADER_UNLOGGED, COMMITTED_HOLE, EPOCH_BEFORE_LOG, EPOCH_NOT_DURABLE,
     NO_EPOCH_CHECK, PARTIAL_SNAP, TRUNC_LOG_ONLY, WRITER_SURVIVES,
 };
-use crate::zab::roles::{Alarm, Port};
+use crate::zab::roles::Port;
 use crate::zab::state::{Delta, Entry, Snapshot, Zxid};
-
-/// Failed connections after which a learner gives its leader up.
-const TRIES_MAX: u64 = 5;
-/// The time between them.
-const RETRY: Duration = Duration::millis(100);
 
 /// The state of a learner.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Learner {
     pub(in crate::zab) leader: NodeId,
     pub(in crate::zab) phase: Phase,
-    tries: u64,
+    /// The connections that the leader has refused.
+    pub(super) tries: u64,
+    /// The leader has accepted its connection.
+    pub(super) is_linked: bool,
+    /// It has received NEWLEADER.
+    pub(super) has_history: bool,
+    /// The write of an epoch that is not on disk yet.
+    pub(super) epoch_write: Option<Ticket>,
     /// The thread that writes its log has died; only with a mutant.
     is_broken: bool,
     /// The snapshot of the leader. It is written to disk at NEWLEADER.
@@ -41,62 +43,15 @@ impl Server {
             leader,
             phase: Phase::Discovery,
             tries: 0,
+            is_linked: false,
+            has_history: false,
+            epoch_write: None,
             is_broken: false,
             snapshot: None,
             received: Vec::new(),
         });
-        out.set_timer(Alarm::Silence, cx.config().init_time());
-        self.dial_leader(cx, out);
-    }
-
-    fn dial_leader(&self, cx: &Cx<'_>, out: &mut Out) {
-        if let Role::Learner(learner) = &self.role {
-            out.dial(learner.leader, Port::Quorum);
-            out.set_timer(Alarm::Connect, cx.config().sync_time());
-        }
-    }
-
-    /// The leader did not answer, or it is time to dial again.
-    pub(super) fn on_connect_timeout(&mut self, cx: &mut Cx<'_>, out: &mut Out) {
-        let Role::Learner(learner) = &self.role else { return };
-        if learner.tries >= TRIES_MAX {
-            return self.leave_leader(cx, out);
-        }
-        self.dial_leader(cx, out);
-    }
-
-    pub(super) fn connected(&mut self, cx: &Cx<'_>, out: &mut Out) {
-        out.cancel_timer(Alarm::Connect);
-        out.set_timer(Alarm::Silence, cx.config().init_time());
-        self.to_leader(Message::FollowerInfo { accepted: self.durable.accepted_epoch }, out);
-    }
-
-    /// Sends a message to the leader, after all earlier writes are on disk.
-    fn to_leader(&self, message: Message, out: &mut Out) {
-        if let Role::Learner(learner) = &self.role {
-            out.transmit(LinkId::dialed(learner.leader, Port::Quorum), message);
-        }
-    }
-
-    /// Sends a message that does not depend on the disk.
-    pub(super) fn to_leader_now(&self, message: Message, out: &mut Out) {
-        if let Role::Learner(learner) = &self.role {
-            out.transmit_now(LinkId::dialed(learner.leader, Port::Quorum), message);
-        }
-    }
-
-    /// The link is down. A new leader may not listen yet.
-    pub(super) fn leader_unlinked(&mut self, cx: &mut Cx<'_>, peer: NodeId, out: &mut Out) {
-        let Role::Learner(learner) = &mut self.role else { return };
-        if learner.leader != peer {
-            return;
-        }
-        if learner.phase == Phase::Discovery && learner.tries < TRIES_MAX {
-            out.emit_now(Fact::ConnectFailed { to: peer, tries: learner.tries });
-            learner.tries += 1;
-            return out.set_timer(Alarm::Connect, RETRY);
-        }
-        self.leave_leader(cx, out);
+        self.await_leader(cx, out);
+        self.dial_leader(out);
     }
 
     /// Gives up the leader.
@@ -154,14 +109,12 @@ impl Server {
         // Each one begins with LEADERINFO, and has only one.
         match (&message, learner.phase) {
             (Message::LeaderInfo { .. }, Phase::Discovery) => {}
+            (Message::Refused, Phase::Discovery) => return self.on_refused(cx, out),
             (Message::LeaderInfo { epoch }, _) if *epoch == self.durable.accepted_epoch => return,
             (Message::LeaderInfo { .. }, _) => return self.leave_leader(cx, out),
             (_, Phase::Discovery) => return,
             _ => {}
         }
-        let is_serving = learner.phase == Phase::Broadcast;
-        let patience = if is_serving { cx.config().sync_time() } else { cx.config().init_time() };
-        out.set_timer(Alarm::Silence, patience);
         match message {
             Message::Proposal(_) | Message::Ping if learner.is_broken => self.leave_leader(cx, out),
             Message::Proposal(entry) => self.on_proposal(cx, entry, out),
@@ -193,6 +146,7 @@ impl Server {
             // Others are not sent to learners.
             _ => {}
         }
+        self.await_leader(cx, out);
     }
 
     fn on_epoch(&mut self, cx: &mut Cx<'_>, epoch: u64, out: &mut Out) {
@@ -206,7 +160,7 @@ impl Server {
             if cx.mutant(EPOCH_NOT_DURABLE) {
                 self.durable.accepted_epoch = epoch;
             } else {
-                out.persist(&mut self.durable, Delta::AcceptedEpoch(epoch));
+                self.store_epoch(Delta::AcceptedEpoch(epoch), out);
             }
         }
         self.enter(Phase::Synchronization, out);
@@ -258,6 +212,7 @@ impl Server {
         let ack = Message::Ack { zxid: Zxid::new(epoch, 0) };
         let link = LinkId::dialed(learner.leader, Port::Quorum);
         let (snapshot, received) = (learner.snapshot.take(), std::mem::take(&mut learner.received));
+        learner.has_history = true;
         if cx.mutant(ACK_NEWLEADER_UNLOGGED) {
             out.transmit_now(link, ack.clone());
         }
@@ -278,7 +233,7 @@ impl Server {
             out.persist(&mut self.durable, Delta::Append(entry));
         }
         if !cx.mutant(EPOCH_BEFORE_LOG) {
-            out.persist(&mut self.durable, Delta::CurrentEpoch(epoch));
+            self.store_epoch(Delta::CurrentEpoch(epoch), out);
         }
         if !cx.mutant(ACK_NEWLEADER_UNLOGGED) {
             out.transmit(link, ack);

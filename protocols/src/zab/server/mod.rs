@@ -7,6 +7,7 @@ mod discovery;
 mod election;
 mod leader;
 mod learner;
+mod learner_link;
 mod peers;
 mod sessions;
 mod snapshots;
@@ -130,7 +131,8 @@ impl Server {
             Event::LinkUp(link) => self.on_link_up(cx, link, out),
             Event::LinkDown { link, .. } => self.on_link_down(cx, link, out),
             Event::Timer(alarm) => self.on_timer(cx, alarm, out),
-            Event::Synced(ticket) => self.on_synced(cx, ticket, out),
+            Event::Synced(ticket) if self.leader().is_some() => self.on_synced(cx, ticket, out),
+            Event::Synced(ticket) => self.on_learner_synced(cx, ticket, out),
             Event::DiskFailed if cx.mutant(FAILED_WRITE_KEPT) && self.leader().is_none() => {
                 self.survive_disk_error(cx, out);
             }
@@ -165,7 +167,11 @@ impl Server {
             (Port::Quorum, Role::Leader(leader))
                 if !link.is_dialed() && cx.monotonic() >= leader.listens => {}
             (Port::Client, _) if self.is_serving() => self.clients.accept(link.peer),
-            // The port is closed: the peer tries again later, or elsewhere.
+            (Port::Quorum, _) if !link.is_dialed() => {
+                out.transmit_now(link, Message::Refused);
+                out.close(link);
+            }
+            // A client tries again later, or elsewhere.
             (Port::Quorum | Port::Client, _) => out.close(link),
         }
     }
@@ -184,7 +190,7 @@ impl Server {
             Alarm::Notification => self.on_notification_timeout(cx, out),
             Alarm::Finalize => self.finish_election(cx, out),
             Alarm::Queue(peer) => self.peers.flush(peer, out),
-            Alarm::Connect => self.on_connect_timeout(cx, out),
+            Alarm::Connect => self.dial_leader(out),
             Alarm::Silence => self.leave_leader(cx, out),
             Alarm::Init => self.on_init_timeout(cx, out),
             Alarm::Tick => self.on_half_tick(cx, out),

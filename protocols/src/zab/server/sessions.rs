@@ -57,6 +57,10 @@ impl Sessions {
         owner.is_some_and(|owner| owner != server)
     }
 
+    pub(super) fn is_open(&self, session: Session) -> bool {
+        self.open.contains_key(&session)
+    }
+
     /// The client has been heard from. Returns `false` if its session is closed.
     pub(super) fn touch(&mut self, cx: &Cx<'_>, session: Session) -> bool {
         let Some(entry) = self.open.get_mut(&session) else { return false };
@@ -101,11 +105,22 @@ pub(super) fn set_expiry(cx: &Cx<'_>, out: &mut Out) {
     out.set_timer(Alarm::Expiry, rest.max(Duration::micros(1)));
 }
 
+/// Reports the bound that has changed the session timeout of a client, if one has.
+fn report_bound(cx: &Cx<'_>, client: NodeId, has_expired: bool, out: &mut Out) {
+    let config = cx.config();
+    let asked = cx.node_list().node_spec(client).role.wanted_timeout(config);
+    if let Some(bound) = config.session_bound(asked) {
+        let granted = config.granted(asked);
+        out.emit_now(Fact::SessionTimeoutBounded { client, asked, granted, bound, has_expired });
+    }
+}
+
 impl Server {
     pub(super) fn expire_sessions(&mut self, cx: &mut Cx<'_>, out: &mut Out) {
         let Role::Leader(leader) = &mut self.role else { return };
         set_expiry(cx, out);
         for session in leader.sessions.take_expired(due(cx)) {
+            report_bound(cx, session.client, true, out);
             out.emit_now(Fact::SessionExpired { client: session.client, session: session.number });
             self.propose(cx, (session, 0), Change::CloseSession, out);
         }
@@ -120,6 +135,7 @@ impl Server {
     ) {
         let Role::Leader(leader) = &mut self.role else { return };
         leader.sessions.add(cx, session, timeout, Some(owner));
+        report_bound(cx, session.client, false, out);
         self.propose(cx, (session, 0), Change::CreateSession { timeout }, out);
     }
 

@@ -26,6 +26,10 @@ impl Server {
         let committed = CommittedLog { first: self.first_cached.max(kept), last: applied };
         let log = &self.durable.log;
         let decision = decide(cx.config(), log, committed, last, handler.last);
+        if let Some(acked) = leader.acks.get_mut(&to) {
+            // A learner that returns removes the proposals that are not committed yet.
+            *acked = decision.after.min(*acked);
+        }
         // Observers receive committed transactions only.
         let end = if is_voter { log.last_index() } else { applied };
         let (from, to_index) = self.uncached;
@@ -59,6 +63,7 @@ impl Server {
         let Role::Leader(leader) = &mut self.role else { return };
         let Some(handler) = leader.learners.get_mut(&from) else { return };
         (handler.stage, handler.acked) = (HandlerStage::Synced, handler.synced);
+        leader.acks.insert(from, handler.acked);
         if leader.phase == Phase::Broadcast {
             leader.send(from, Message::UpToDate { epoch: leader.epoch }, out);
             self.advance_commit(cx, out);
@@ -70,7 +75,7 @@ impl Server {
     /// Begins to serve if a quorum has the history.
     pub(super) fn establish(&mut self, cx: &mut Cx<'_>, out: &mut Out) {
         let Role::Leader(leader) = &mut self.role else { return };
-        let mut supporters = leader.learners_at(HandlerStage::Synced);
+        let mut supporters: Vec<NodeId> = leader.acks.keys().copied().collect();
         if !cx.mutant(OBSERVER_COUNTS) {
             supporters.retain(|id| self.ensemble.is_voter(*id));
         }

@@ -7,6 +7,7 @@ use crate::zab::facts::Fact;
 use crate::zab::message::Message;
 use crate::zab::mutants::{KEEPS_SILENT_LEARNERS, NO_QUORUM_CHECK};
 use crate::zab::roles::{Alarm, Port};
+use crate::zab::state::Call;
 
 /// Sets the timer for the next half tick.
 pub(super) fn set_tick(cx: &Cx<'_>, out: &mut Out) {
@@ -38,7 +39,8 @@ impl Server {
             leader.learners.remove(&learner);
             out.emit_now(Fact::LearnerLost { learner });
         }
-        let follows = |id| id == self.id || leader.has_reached(id, HandlerStage::Synced);
+        // A follower counts while it synchronizes, too (`LearnerHandler.synced`).
+        let follows = |id| id == self.id || leader.learners.contains_key(&id);
         if is_full && !self.ensemble.is_quorum(follows) && !cx.mutant(NO_QUORUM_CHECK) {
             return self.stop_leading(cx, "no quorum follows", out);
         }
@@ -85,7 +87,10 @@ impl Server {
         }
         match message {
             Message::Ack { zxid } => self.on_ack(cx, from, zxid, out),
-            Message::Forward { session, .. } if leader.sessions.has_left(session, from) => {
+            // Any server may close a session.
+            Message::Forward { session, call, .. }
+                if call != Call::Close && leader.sessions.has_left(session, from) =>
+            {
                 leader.send(from, Message::SessionMoved { session }, out);
             }
             Message::Forward { session, seq, call } => {

@@ -37,7 +37,7 @@ pub enum Watched {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Tree {
     nodes: BTreeMap<Path, Znode>,
-    /// The number of the next sequential child, by parent.
+    /// The number of children that each node has had, which names its next sequential one.
     next_child: BTreeMap<Key, u64>,
     /// The transaction that last changed the children of a node.
     children_changed: BTreeMap<Path, Zxid>,
@@ -66,14 +66,16 @@ impl Tree {
         self.nodes.get(&path).map(|znode| (znode.value, znode.version))
     }
 
-    /// Returns the data of a node, or the data of all children if it has had any.
+    /// Returns the data of a node, or the data of its sequential children if it has any.
     pub fn read(&self, key: Key) -> Reply {
-        if !self.next_child.contains_key(&key) {
-            return Reply::Value(self.get(Path::of(key)).map(|(value, _)| value));
-        }
         let first = Path { key, child: Some(0) };
         let last = Path { key, child: Some(u64::MAX) };
-        Reply::List(self.nodes.range(first..=last).map(|(_, znode)| znode.value).collect())
+        let values: Vec<i64> =
+            self.nodes.range(first..=last).map(|(_, znode)| znode.value).collect();
+        if values.is_empty() {
+            return Reply::Value(self.get(Path::of(key)).map(|(value, _)| value));
+        }
+        Reply::List(values)
     }
 
     /// Returns what has happened to a node since `seen`, for a client that watched it: the net
@@ -112,9 +114,12 @@ impl Tree {
             (Change::Create { path, value, is_ephemeral }, session) => {
                 let owner = session.filter(|_| is_ephemeral);
                 self.insert(path, Znode { value, version: 0, modified: txn.zxid, owner });
+                self.count_child(path, txn.zxid);
                 self.touch_parent(path, txn.zxid);
-                if let Some(number) = path.child {
-                    self.count_child(path.key, number + 1);
+                if path.child.is_none() && path.key.as_str().starts_with('/') {
+                    // A node that is created again is a new one, also for watches on its children.
+                    self.next_child.remove(&path.key);
+                    self.children_changed.insert(path, txn.zxid);
                 }
             }
             (Change::Set { path, value, version }, _) => {
@@ -153,10 +158,6 @@ impl Tree {
 
     fn remove(&mut self, path: Path, zxid: Zxid) {
         self.touch_parent(path, zxid);
-        // The counter is part of the node: the children of a new one begin at 0 again.
-        if path.child.is_none() && path.key.as_str().starts_with('/') {
-            self.next_child.remove(&path.key);
-        }
         if let Some(old) = self.nodes.remove(&path) {
             self.digest.remove((path, old));
         }
@@ -169,9 +170,13 @@ impl Tree {
         }
     }
 
-    fn count_child(&mut self, key: Key, next: u64) {
-        let counter = self.next_child.entry(key).or_default();
-        *counter = next.max(*counter);
+    /// Every new child counts, sequential or not (`cversion` in `PrepRequestProcessor`), unless a
+    /// fuzzy snapshot contains it already.
+    fn count_child(&mut self, path: Path, zxid: Zxid) {
+        let Some(parent) = path.parent() else { return };
+        if self.children_changed.get(&parent).is_none_or(|changed| *changed < zxid) {
+            *self.next_child.entry(parent.key).or_default() += 1;
+        }
     }
 }
 
@@ -183,5 +188,52 @@ impl std::fmt::Display for Watched {
             Self::Deleted => "deleted",
             Self::Children => "changed in its children",
         })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn apply(tree: &mut Tree, changes: &[Change]) {
+        for (counter, change) in (1..).zip(changes) {
+            tree.apply(&Txn {
+                zxid: Zxid::new(1, counter),
+                session: None,
+                seq: 0,
+                change: *change,
+            });
+        }
+    }
+
+    fn path(text: &str) -> Path {
+        text.parse().unwrap()
+    }
+
+    fn create(text: &str) -> Change {
+        Change::Create { path: path(text), value: 0, is_ephemeral: false }
+    }
+
+    #[test]
+    fn a_replay_on_a_fuzzy_snapshot_counts_each_child_once() {
+        let delete = |text| Change::Delete { path: path(text) };
+        let history = [create("/a"), create("/a/b"), delete("/a/b"), create("/a/0000000001")];
+        for saved in 0..=history.len() {
+            let mut tree = Tree::default();
+            apply(&mut tree, &history[..saved]);
+            // The parent is older than the snapshot.
+            let first = if saved == 0 { history[0] } else { Change::Error("") };
+            apply(&mut tree, &[&[first], &history[1..]].concat());
+            assert_eq!(tree.next_child(path("/a").key), path("/a/0000000002"), "{saved}");
+        }
+    }
+
+    #[test]
+    fn a_watch_on_children_reports_a_node_that_was_created_again() {
+        let mut tree = Tree::default();
+        apply(&mut tree, &[create("/a"), Change::Delete { path: path("/a") }, create("/a")]);
+        let missed = |seen| tree.changed_since((WatchKind::Children, path("/a")), seen);
+        assert_eq!(missed(Zxid::new(1, 1)), Some(Watched::Children));
+        assert_eq!(missed(Zxid::new(1, 3)), None);
     }
 }

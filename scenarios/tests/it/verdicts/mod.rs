@@ -7,3 +7,4 @@ mod leases;
 mod outages;
 mod redis;
 mod stores;
+mod zookeeper;
