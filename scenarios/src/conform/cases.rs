@@ -28,7 +28,7 @@ pub(crate) fn judge_together(recordings: &[Recording], all: &mut [Conformity]) {
             too_wide(window, others.filter_map(|other| other.recorded_ms).collect(), recording)
         });
         let why: Vec<Option<String>> = why.collect();
-        if why.iter().any(Option::is_some) {
+        if why.iter().any(Option::is_some) && all[index].not_played.is_empty() {
             all[index].decide(Verdict::Differs);
         }
         for (window, why) in all[index].windows.iter_mut().zip(why) {
@@ -38,7 +38,10 @@ pub(crate) fn judge_together(recordings: &[Recording], all: &mut [Conformity]) {
 }
 
 fn too_wide(window: &Window, recorded: Vec<Micros>, recording: &Recording) -> Option<String> {
-    let simulated = window.simulated_ms.filter(|_| window.runs >= RUNS_MIN)?.width();
+    if window.runs < RUNS_MIN || window.start_up_ms.is_some() {
+        return None;
+    }
+    let simulated = window.simulated_ms?.width();
     let count = recorded.len();
     let (most, reason) = if count >= RECORDINGS_MIN {
         let real = Spread::of(recorded)?.width();

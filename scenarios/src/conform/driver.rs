@@ -5,6 +5,7 @@ use partitura::document::{Complaint, Path, Problem, quoted};
 use super::micros::Micros;
 use super::recording::{DriverActionFile, Recording};
 use super::replayed::{await_migrations, listed_commands};
+use super::set_up::omitted_commands;
 use super::words::{Links, count_in, every_in, links, timeout_in};
 
 /// The time between two attempts of a driver.
@@ -110,6 +111,7 @@ impl Driver {
                 .take(recording, action, (index, &path), &names)
                 .map_err(|complaint| recording.document.problem(complaint))?;
         }
+        driver.actions.extend(omitted_commands(recording, &driver.actions));
         driver.actions.sort_by_key(|action| action.at);
         await_migrations(&mut driver.actions);
         driver.complete_probe(recording);

@@ -33,8 +33,6 @@ const LIMITS: Widths = &[
     // A vote that is missed is repeated after 200 ms.
     ("leading after kill", &[("finalizeWait", 100)]),
     ("new-epoch after kill", &[("finalizeWait", 200)]),
-    ("new-epoch after start", &[("finalizeWait", 200)]),
-    ("new-epoch after restart", &[("finalizeWait", 200)]),
     ("new-epoch after", &[("tickTime", 50), ("finalizeWait", 200)]),
     // The ping of the client, the report of its follower, and the rounding to a tick.
     ("session-expired", &[("session_timeout", 33), ("tickTime", 150)]),

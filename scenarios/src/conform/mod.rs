@@ -16,6 +16,7 @@ mod clients;
 mod driver;
 mod edges;
 mod limits;
+mod losses;
 mod micros;
 mod observed;
 mod order;
@@ -25,6 +26,7 @@ mod recording;
 mod replayed;
 mod results;
 mod scene;
+mod set_up;
 mod settings;
 mod stage;
 #[cfg(test)]

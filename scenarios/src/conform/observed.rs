@@ -60,8 +60,10 @@ pub(super) struct Observed {
     pub(super) failed: Option<i64>,
     /// Further results by name: a recorded one must occur in a run.
     pub(super) results: BTreeMap<String, String>,
-    /// Further times by name: a recorded one must be in the range of the runs.
-    pub(super) times: BTreeMap<String, Micros>,
+    /// Further times by name, which timers decide: a recorded one must be in the range of the runs.
+    pub(super) timers: BTreeMap<String, Micros>,
+    /// The same for the replies to clients.
+    pub(super) replies: BTreeMap<String, Micros>,
     /// Of a recording: the entries of its `observations` that are compared.
     pub(super) compared: Vec<&'static str>,
     /// Of a run: the invariants that it violates.

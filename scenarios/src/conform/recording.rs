@@ -40,6 +40,8 @@ pub(crate) struct MemberFile {
     pub(crate) role: Option<String>,
     #[serde(default)]
     pub(crate) id: Value,
+    #[serde(default)]
+    pub(crate) replica_of: Option<String>,
 }
 
 /// An action of the driver.

@@ -8,6 +8,7 @@ use sim_engine::Replay;
 
 use super::driver::{DriverAction, EventKind};
 use super::edges::TOLERANCE;
+use super::losses::{share, simulated_share};
 use super::micros::Micros;
 use super::observed::{Observed, Seen};
 use super::recording::{DriverActionFile, Recording};
@@ -96,16 +97,26 @@ impl Stage<'_> {
         })
     }
 
-    /// The steps that inspect all nodes.
+    /// The steps that inspect all nodes, for each series of writes.
     pub(super) fn inspections(&self) -> Vec<Value> {
         let Some(replay) = self.recording.table.replay else { return Vec::new() };
         let writes = self.recording.file.faults.iter().filter(|action| action.action == "write");
         let is_series =
             |words: &&str| words.contains("..") || words.contains("<i") || is_flood(words);
-        let series = writes.map(|action| action.details.as_str()).rfind(is_series);
-        let command = read(&(replay.inspect)(series.unwrap_or_default()));
-        let step = |node| json!({"admin": {"node": node, "command": command}});
-        self.recording.names().into_iter().map(step).collect()
+        let series = writes.map(|action| action.details.as_str()).filter(is_series);
+        let mut commands: Vec<Value> = Vec::new();
+        for command in series.map(|words| read(&(replay.inspect)(words))) {
+            commands.retain(|earlier| *earlier != command);
+            commands.push(command);
+        }
+        if commands.is_empty() {
+            commands.push(read(&(replay.inspect)("")));
+        }
+        let names = self.recording.names();
+        let steps = commands.iter().flat_map(|command| {
+            names.iter().map(move |node| json!({"admin": {"node": node, "command": command}}))
+        });
+        steps.collect()
     }
 
     /// The time of the last snapshot: the recording lasted at least as long.
@@ -133,7 +144,8 @@ impl Observed {
         let tables = ["final_roles", "client_errors"].into_iter();
         self.compared.extend(tables.filter(|name| observation(name).is_some_and(Value::is_object)));
         for (node, role) in entries("final_roles") {
-            self.results.extend(role.as_str().map(|role| (final_role(node), own_role(role))));
+            let role = role.as_str().and_then(|role| own_role(recording, node, role));
+            self.results.extend(role.map(|role| (final_role(node), role)));
         }
         let events = self.take(CLIENT_REPLY);
         let replies = events.iter().map(|seen| (seen.at, after(seen, " => ")));
@@ -151,13 +163,12 @@ impl Observed {
             return self;
         }
         let (states, mut writes) = (self.take(STATE), self.take(CLIENT_REPLY));
-        let series = states.first().and_then(|state| state.detail("series"));
         let end = states.first().map(|state| state.at);
-        writes.retain(|seen| seen.detail("series") == series && Some(seen.at) <= end);
-        let number = |name| move |seen: &Seen| seen.detail(name)?.parse::<u64>().ok();
-        let acked: u64 = writes.iter().filter_map(number("acked")).sum();
-        let served = states.iter().filter_map(number("serves")).sum();
-        self.results.insert(LOST.to_owned(), share(acked.saturating_sub(served), acked));
+        writes.retain(|seen| Some(seen.at) <= end);
+        let acked = recording.file.observations.get("acked").and_then(Value::as_u64);
+        self.results.insert(LOST.to_owned(), simulated_share(&states, &writes, acked));
+        let last = states.last().and_then(|state| state.detail("series"));
+        writes.retain(|seen| seen.detail("series") == last);
         for node in recording.names() {
             let state = states.iter().find(|state| state.source == node);
             let role = state.map_or_else(|| "down".to_owned(), |state| after(state, "role="));
@@ -210,23 +221,20 @@ fn after(seen: &Seen, mark: &str) -> String {
     seen.details.split_once(mark).map_or("", |(_, rest)| rest).to_owned()
 }
 
-/// Some roles are the view of another node, in which a node that is down has the flag `fail`.
-fn own_role(role: &str) -> String {
-    if role.contains(", fail") { "down".to_owned() } else { role.replace(", ", ",") }
+/// Some roles are the view of another node. Its flags `pfail` and `fail` say that a killed node is
+/// down, and nothing about the state of one that is cut off or paused.
+fn own_role(recording: &Recording, node: &str, role: &str) -> Option<String> {
+    if !role.split(", ").any(|flag| ["pfail", "fail"].contains(&flag)) {
+        return Some(role.replace(", ", ","));
+    }
+    let mut own = recording.file.faults.iter().filter(|action| action.target == node);
+    let last =
+        own.rfind(|action| ["kill", "start", "restart"].contains(&action.action.as_str()))?;
+    (last.action == "kill").then(|| "down".to_owned())
 }
 
 fn final_role(node: &str) -> String {
     format!("{node} at the end")
-}
-
-/// The exact number of lost writes depends on the speed of the client.
-fn share(lost: u64, acked: u64) -> String {
-    let word = match lost {
-        0 => "none",
-        _ if lost < acked => "some",
-        _ => "all",
-    };
-    word.to_owned()
 }
 
 /// Compares all results.
@@ -266,8 +274,13 @@ fn reply_text(reply: &Seen) -> String {
 }
 
 /// Some recordings list the replies to both commands of `ASKING; GET x`, others only the last one.
-/// The order of listed keys is undefined.
+/// The order of listed keys is undefined. Simulated nodes have names, but no ports.
 fn normalized(text: &str) -> String {
+    if let Some((command, address)) = text.split_once(" => [")
+        && command.to_uppercase().contains("GET-MASTER-ADDR")
+    {
+        return format!("{command} => {}", address.split('"').nth(1).unwrap_or_default());
+    }
     if let Some((command, list)) = text.split_once(" => ").filter(|it| it.0.contains("GETKEYS")) {
         let keys: BTreeSet<&str> = list.split('"').skip(1).step_by(2).collect();
         return format!("{command} => {keys:?}");

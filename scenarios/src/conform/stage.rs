@@ -44,6 +44,8 @@ pub(super) struct Stage<'r> {
     pub(super) driver: Driver,
     pub(super) settings: Value,
     pub(super) key: Key,
+    /// The commands that the protocol does not have.
+    pub(super) not_played: Vec<String>,
     cues: Vec<Cue>,
 }
 
@@ -78,14 +80,40 @@ impl Written {
 
 impl<'r> Stage<'r> {
     pub(super) fn of(recording: &'r Recording) -> Result<Self, Problem> {
-        Self::set(recording, Driver::of(recording)?)
-            .map_err(|complaint| recording.document.problem(complaint))
+        let stage = Self::set(recording, Driver::of(recording)?);
+        let mut stage = stage.map_err(|complaint| recording.document.problem(complaint))?;
+        while let Err(problem) = stage.prepared(None) {
+            let Some(index) = stage.rejected_command(&problem) else { return Err(problem) };
+            stage.leave_out(index);
+        }
+        Ok(stage)
+    }
+
+    /// The driver action with the command that a problem of the scenario is about.
+    fn rejected_command(&self, problem: &Problem) -> Option<usize> {
+        let path = problem.path.to_string();
+        self.cues.iter().enumerate().find_map(|(step, cue)| {
+            let Cue::DriverAction(index) = *cue else { return None };
+            let command = Path::root().key("steps").index(step).key("do").key("admin");
+            path.starts_with(&command.key("command").to_string()).then_some(index)
+        })
+    }
+
+    /// Removes a command, and all equal ones.
+    fn leave_out(&mut self, index: usize) {
+        let command = self.driver.actions[index].what.clone();
+        self.driver.actions.retain(|action| action.what != command);
+        if let EventKind::Command { node, words } = command {
+            self.not_played.push(format!("command {node}: {words}"));
+        }
+        self.cues = self.steps_with_cues().into_iter().map(|(cue, _)| cue).collect();
     }
 
     fn set(recording: &'r Recording, driver: Driver) -> Result<Self, Complaint> {
         let settings = settings(recording)?;
         let key = KEY.parse().map_err(|what: String| Complaint::new(&Path::root(), what))?;
-        let mut stage = Self { recording, driver, settings, key, cues: Vec::new() };
+        let mut stage =
+            Self { recording, driver, settings, key, not_played: Vec::new(), cues: Vec::new() };
         stage.check_commands()?;
         stage.cues = stage.steps_with_cues().into_iter().map(|(cue, _)| cue).collect();
         Ok(stage)

@@ -15,7 +15,7 @@ use super::results::{ResultLine, results};
 use super::settings::ignored_options;
 use super::stage::Stage;
 use super::violations::{self, ViolationLine};
-use super::windows::{self, RUNS_MIN, Window, phases, windows};
+use super::windows::{self, Lateness, RUNS_MIN, Window, windows};
 
 /// What is compared, independent of how the recording is played.
 #[derive(Debug)]
@@ -29,6 +29,7 @@ pub(super) struct Subject<'r> {
     pub(super) ordered: &'static [&'static str],
     /// The actions and replies of the recording that the runs do not contain.
     pub(super) not_played: Vec<String>,
+    pub(super) lateness: Lateness,
 }
 
 /// Whether a recording conforms.
@@ -146,7 +147,7 @@ pub(super) fn judge(
         runs_with_the_same_orders,
         processes,
         edges: edges.collect(),
-        windows: windows(recorded, runs, &phases(&subject.actions), table.moments),
+        windows: windows(subject, recorded, runs),
         results: results(recorded, runs, table),
         violations: violations::of_all(runs),
         not_played: subject.not_played.clone(),
@@ -159,13 +160,16 @@ pub(super) fn judge(
     // One run is enough to show a violation.
     one.decide(if one.violations.iter().any(|line| line.exemption.is_none()) {
         Verdict::Differs
+    } else if !one.not_played.is_empty() {
+        // Any difference can be due to the part that is missing.
+        Verdict::Undecided
     } else if is_empty {
         Verdict::NothingCompared
     } else if runs.len() < RUNS_MIN {
         Verdict::Undecided
     } else if one.differs() {
         Verdict::Differs
-    } else if one.windows.iter().any(Window::is_undecided) || !one.not_played.is_empty() {
+    } else if one.windows.iter().any(Window::is_undecided) {
         Verdict::Undecided
     } else {
         Verdict::Conforms
@@ -206,7 +210,9 @@ impl Stage<'_> {
             members: names.into_iter().map(|name| (name, self.situation_of(name))).collect(),
             actions: actions.map(|action| (action.at, windows::name(&action.what))).collect(),
             ordered: self.recording.table.kinds,
-            not_played: Vec::new(),
+            not_played: self.not_played.clone(),
+            // These processes are ready when they write their first line.
+            lateness: Lateness::default(),
         }
     }
 
@@ -285,6 +291,7 @@ impl Window {
                 )
             },
         );
-        format!("{}: {system} {recorded}; simulator {simulated}", self.event)
+        let note = if self.start_up_ms.is_some() { " (start-up)" } else { "" };
+        format!("{}{note}: {system} {recorded}; simulator {simulated}", self.event)
     }
 }

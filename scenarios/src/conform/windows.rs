@@ -5,17 +5,19 @@ use serde::Serialize;
 use super::driver::EventKind;
 use super::micros::Micros;
 use super::observed::Observed;
+use super::verdict::Subject;
 
 /// The tolerance for recorded times: the load of a real machine is not modeled.
-const MARGIN: Micros = Micros::millis(50);
-/// The tolerance for the longest gap between writes, which depends more on the load.
-const GAP_MARGIN: Micros = Micros::millis(150);
+pub(super) const MARGIN: Micros = Micros::millis(50);
+/// The tolerance for what clients measure, which depends more on the load: the longest gap between
+/// writes, and a late reply.
+const CLIENT_MARGIN: Micros = Micros::millis(150);
 /// The resolution of recorded times.
 pub(super) const GRAIN: Micros = Micros::millis(10);
 /// The fewest runs with an event that give a window.
 pub(super) const RUNS_MIN: usize = 20;
 /// Actions within this time are one fault.
-const ONE_FAULT: Micros = Micros::millis(100);
+pub(super) const ONE_FAULT: Micros = Micros::millis(100);
 
 /// A recorded time beside the simulated ones.
 #[derive(Clone, Debug, Serialize)]
@@ -32,6 +34,42 @@ pub(crate) struct Window {
     pub(crate) outer: bool,
     /// Why the simulated times vary too much, if they do: a wide range would contain any time.
     pub(crate) too_wide: Option<String>,
+    /// How much later than in the runs the event may be, because a process was starting.
+    pub(crate) start_up_ms: Option<Micros>,
+}
+
+/// What the recording's machine adds to times, although no timer of the protocol is involved. A
+/// machine only delays events: a time before those of the runs is never excused.
+#[derive(Clone, Copy, Debug, Default)]
+pub(super) struct Lateness {
+    /// After the start of a process, which is slow while it loads its code.
+    pub(super) start_up: Option<Micros>,
+    /// After links were healed, until the kernel retransmits.
+    pub(super) retransmission: Micros,
+}
+
+/// How far a recorded time may be outside of the simulated ones.
+#[derive(Clone, Copy, Debug)]
+struct Tolerance {
+    early: Micros,
+    late: Micros,
+    start_up: Option<Micros>,
+}
+
+impl Tolerance {
+    const fn of(margin: Micros) -> Self {
+        Self { early: margin, late: margin, start_up: None }
+    }
+
+    /// The tolerance in a phase; `None` is the time before the first one.
+    fn during(phase: Option<&Phase>, lateness: Lateness) -> Self {
+        let usual = Self::of(MARGIN);
+        match phase.map(|phase| phase.name) {
+            Some("start" | "restart") => Self { start_up: lateness.start_up, ..usual },
+            Some("heal") => Self { late: MARGIN + lateness.retransmission, ..usual },
+            Some(_) | None => usual,
+        }
+    }
 }
 
 /// The distribution of simulated times.
@@ -60,8 +98,9 @@ impl Spread {
         self.p95 - self.p5
     }
 
-    fn holds(&self, time: Micros, margin: Micros) -> bool {
-        time >= self.min - margin && time <= self.max + margin
+    fn holds(&self, time: Micros, tolerance: Tolerance) -> bool {
+        let latest = self.max + tolerance.late + tolerance.start_up.unwrap_or_default();
+        (self.min - tolerance.early..=latest).contains(&time)
     }
 
     /// True if a time is outside p5 to p95 by more than the resolution.
@@ -72,7 +111,7 @@ impl Spread {
 
 /// The time from one fault to the next.
 #[derive(Clone, Debug)]
-pub(super) struct Phase {
+struct Phase {
     name: &'static str,
     /// The index of its first action.
     action: usize,
@@ -81,7 +120,7 @@ pub(super) struct Phase {
 }
 
 /// Groups the driver actions, each a time and a name, into phases.
-pub(super) fn phases(actions: &[(Micros, &'static str)]) -> Vec<Phase> {
+fn phases(actions: &[(Micros, &'static str)]) -> Vec<Phase> {
     let is_first = |index: &usize| {
         index.checked_sub(1).is_none_or(|before| actions[*index].0 - actions[before].0 > ONE_FAULT)
     };
@@ -124,60 +163,75 @@ impl Phase {
 
 /// Compares all times.
 pub(super) fn windows(
+    subject: &Subject<'_>,
     recorded: &Observed,
     runs: &[Observed],
-    phases: &[Phase],
-    moments: &[&str],
 ) -> Vec<Window> {
+    let phases = phases(&subject.actions);
+    let tolerance_at = |time: Micros| {
+        let phase = phases.iter().rfind(|phase| subject.actions[phase.action].0 <= time);
+        Tolerance::during(phase, subject.lateness)
+    };
     let mut windows = Vec::new();
-    for phase in phases {
+    for phase in &phases {
         let began = runs.iter().filter(|run| phase.began(run)).count();
-        for kind in moments {
+        let tolerance = Tolerance::during(Some(phase), subject.lateness);
+        for kind in subject.recording.table.moments {
             let times = runs.iter().filter_map(|run| phase.first(run, kind)).collect();
             let event = format!("{kind} after {}", phase.name);
-            windows.extend(window(event, phase.first(recorded, kind), times, (began, MARGIN)));
+            windows.extend(window(event, phase.first(recorded, kind), times, began, tolerance));
         }
     }
-    for (event, time) in &recorded.times {
-        let times = runs.iter().filter_map(|run| run.times.get(event).copied()).collect();
-        windows.extend(window(event.clone(), Some(*time), times, (runs.len(), MARGIN)));
+    for (event, time) in &recorded.timers {
+        let times = runs.iter().filter_map(|run| run.timers.get(event).copied()).collect();
+        let tolerance = Tolerance { start_up: None, ..tolerance_at(*time) };
+        windows.extend(window(event.clone(), Some(*time), times, runs.len(), tolerance));
     }
-    let writes: Vec<_> = runs.iter().filter_map(|run| run.first_write).collect();
-    windows.extend(window(
-        "first-write".to_owned(),
-        recorded.first_write,
-        writes,
-        (runs.len(), MARGIN),
-    ));
-    let gaps: Vec<_> = runs.iter().filter_map(|run| run.gap).collect();
-    windows.extend(window(
-        "max-write-gap".to_owned(),
-        recorded.gap,
-        gaps,
-        (usize::MAX, GAP_MARGIN),
-    ));
+    for (event, time) in &recorded.replies {
+        let times = runs.iter().filter_map(|run| run.replies.get(event).copied()).collect();
+        let usual = tolerance_at(*time);
+        let tolerance = Tolerance { late: usual.late - MARGIN + CLIENT_MARGIN, ..usual };
+        windows.extend(window(event.clone(), Some(*time), times, runs.len(), tolerance));
+    }
+    let written = recorded.first_write;
+    let writes = runs.iter().filter_map(|run| run.first_write).collect();
+    let tolerance = written.map_or(Tolerance::of(MARGIN), tolerance_at);
+    windows.extend(window("first-write".to_owned(), written, writes, runs.len(), tolerance));
+    let gaps = runs.iter().filter_map(|run| run.gap).collect();
+    let tolerance = Tolerance::of(CLIENT_MARGIN);
+    windows.extend(window("max-write-gap".to_owned(), recorded.gap, gaps, usize::MAX, tolerance));
     windows
 }
 
 /// Compares the times of one event. A recorded event must be in the range of the runs, and an event
-/// of all runs must be recorded.
+/// of all runs that `began` must be recorded.
 fn window(
     event: String,
     recorded: Option<Micros>,
     times: Vec<Micros>,
-    (began, margin): (usize, Micros),
+    began: usize,
+    tolerance: Tolerance,
 ) -> Option<Window> {
     let runs = times.len();
     let always = runs == began && runs >= RUNS_MIN;
     let simulated_ms = Spread::of(times);
     let inside = match (recorded, &simulated_ms) {
-        (None, _) if always => false,
-        (None, _) => return None,
-        (Some(_), None) => false,
-        (Some(time), Some(spread)) => spread.holds(time, margin),
+        (None, _) if !always => return None,
+        // A slow start moves events into the next phase. Orders and counts still contain them.
+        (None, _) | (Some(_), None) => tolerance.start_up.is_some(),
+        (Some(time), Some(spread)) => spread.holds(time, tolerance),
     };
     let outer = recorded.zip(simulated_ms).is_some_and(|(time, spread)| spread.is_outer(time));
-    Some(Window { event, recorded_ms: recorded, simulated_ms, runs, inside, outer, too_wide: None })
+    Some(Window {
+        event,
+        recorded_ms: recorded,
+        simulated_ms,
+        runs,
+        inside,
+        outer,
+        too_wide: None,
+        start_up_ms: tolerance.start_up,
+    })
 }
 
 impl Window {
@@ -193,7 +247,8 @@ mod tests {
 
     fn inside(recorded: Option<i64>, times: &[i64], began: usize) -> Option<bool> {
         let times = times.iter().map(|time| Micros::millis(*time)).collect();
-        let window = window("x".to_owned(), recorded.map(Micros::millis), times, (began, MARGIN));
+        let recorded = recorded.map(Micros::millis);
+        let window = window("x".to_owned(), recorded, times, began, Tolerance::of(MARGIN));
         window.map(|window| window.inside)
     }
 
@@ -207,6 +262,14 @@ mod tests {
         assert_eq!(inside(None, &times, 50), Some(false), "it always happens");
         assert_eq!(inside(None, &times, 60), None, "it does not always happen");
         assert_eq!(inside(Some(120), &[], 50), Some(false), "it never happens");
+    }
+
+    #[test]
+    fn a_start_up_excuses_only_later_times() {
+        let spread = Spread::of(vec![Micros::millis(400)]).unwrap();
+        let tolerance = Tolerance { start_up: Some(Micros::secs(1)), ..Tolerance::of(MARGIN) };
+        let holds = |time| spread.holds(Micros::millis(time), tolerance);
+        assert_eq!([349, 350, 1_450, 1_451].map(holds), [false, true, true, false]);
     }
 
     #[test]

@@ -14,6 +14,7 @@ mod closed_forms;
 mod comparison;
 mod concrete;
 mod conform;
+mod conform_staging;
 mod engine_file;
 mod exemptions;
 mod figures;

@@ -77,13 +77,22 @@ fn text(one: &Conformity) -> String {
         let names = one.ignored_observations.join(", ");
         let _infallible = writeln!(out, "    ignored observations: {names}");
     }
+    if let Some(most) = one.windows.iter().find_map(|window| window.start_up_ms) {
+        let most = most.round();
+        let _infallible = writeln!(
+            out,
+            "    start-up: a process took {most} ms to start; these times may be that much later"
+        );
+    }
+    // A difference decides nothing if a part of the recording was not played.
+    let cross = if one.not_played.is_empty() { "✕" } else { "?" };
     for window in &one.windows {
         let sign = if window.inside {
             " "
         } else if window.is_undecided() {
             "?"
         } else {
-            "✕"
+            cross
         };
         let _infallible = writeln!(out, "  {sign} {}", window.sentence(system));
         if let Some(why) = &window.too_wide {
@@ -95,17 +104,18 @@ fn text(one: &Conformity) -> String {
     }
     for process in &one.processes {
         if let Some(difference) = &process.first_difference {
-            let _infallible = writeln!(out, "  ✕ {}: {difference}", process.name);
+            let _infallible = writeln!(out, "  {cross} {}: {difference}", process.name);
         }
     }
     for edge in one.edges.iter().filter(|edge| !edge.ok) {
         let why = edge.why.as_deref().unwrap_or_default();
-        let _infallible = writeln!(out, "  ✕ `{}` before `{}`: {why}", edge.from, edge.to);
+        let _infallible = writeln!(out, "  {cross} `{}` before `{}`: {why}", edge.from, edge.to);
     }
     for line in one.results.iter().filter(|line| !line.ok) {
         let (what, recorded) = (&line.what, &line.recorded);
         let simulated = line.simulated.join(", ");
-        let _infallible = writeln!(out, "  ✕ {what}: {system} {recorded}; simulator {simulated}");
+        let _infallible =
+            writeln!(out, "  {cross} {what}: {system} {recorded}; simulator {simulated}");
     }
     for line in &one.violations {
         let sign = if line.exemption.is_some() { " " } else { "✕" };

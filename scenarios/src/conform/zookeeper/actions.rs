@@ -1,9 +1,10 @@
 //! The actions of the driver: faults, and its own writes.
 
 use partitura::document::{Complaint, Path};
+use protocols::zab::Zxid;
 use serde_json::json;
 
-use super::plan::{Plan, When, log_normal};
+use super::plan::{Plan, When};
 use super::servers::{DRIVER, WRITE};
 use crate::conform::driver::{members, target_links};
 use crate::conform::micros::Micros;
@@ -36,6 +37,7 @@ impl Plan<'_> {
                 self.not_played.push(format!("{action} {target}: {details}"));
             }
         }
+        self.add_start_phases();
         self.actions.sort_by_key(|(at, _)| *at);
         self.add_probe();
         Ok(())
@@ -59,7 +61,7 @@ impl Plan<'_> {
         for name in members(self.recording, &action.target, path)? {
             let node = json!({"node": name});
             match kind {
-                "start" | "restart" => self.add_start(kind, &name, action.at),
+                "start" | "restart" => self.add_start(&name, action.at),
                 "kill" => self.step(
                     When::Within(action.at, DYING),
                     "crash",
@@ -68,33 +70,49 @@ impl Plan<'_> {
                 "pause" | "resume" => self.step(when, kind, &node),
                 _ if says("disk full") => self.step(when, "full-disk", &node),
                 _ if says("room on the disk") => self.step(when, "clear-disk", &node),
-                _ if says("data directory") => self.step(when, "wipe-disk", &node),
+                _ if says("data directory") => {
+                    self.has_wipe = true;
+                    self.step(when, "wipe-disk", &node);
+                }
                 _ => return Ok(says("nothing")),
             }
         }
         Ok(true)
     }
 
-    /// A process runs from its first election on. A new virtual machine is slow, most of all when
-    /// it stores its first history and loads the code that serves clients.
-    fn add_start(&mut self, kind: &'static str, name: &str, at: Micros) {
-        let near = at - Micros::secs(1)..at + Micros::secs(1);
-        let starts = self.recording.file.faults.iter().filter(|it| it.action.ends_with("start"));
-        // First starts, and processes that compete for the CPU, vary more.
-        let is_calm = kind == "restart" && starts.filter(|it| near.contains(&it.at)).count() == 1;
-        let takes = if is_calm { log_normal("5ms", "22ms") } else { log_normal("4ms", "40ms") };
-        let first = self.events.iter().find(|seen| seen.source == name && seen.at >= at);
-        let at = first.map_or(at, |seen| seen.at);
-        self.actions.push((at, kind));
-        let when = When::Recorded(at);
-        let mut kills = self.recording.file.faults.iter().filter(|it| it.action == "kill");
-        let has_run = kills.any(|it| it.target == name && (Micros::ZERO..=at).contains(&it.at));
-        self.step(when, if has_run { "restart" } else { "start" }, &json!({"node": name}));
-        self.step(when, "slow-cpu", &json!({"node": name, "takes": takes}));
-        let slow = json!({"slow-disk": {"node": name, "takes": log_normal("60ms", "400ms")}});
-        let accepted = json!({"delivered": {"kind": "AckEpoch", "from": name}});
-        let step = json!({"when": accepted, "may_miss": true, "do": slow, "lasts": "100ms"});
-        self.steps.push((when, step));
+    /// Two threads of a real follower race: the acknowledgement of a transaction can overtake that
+    /// of NEWLEADER, which the leader then never counts. A run loses the same acknowledgement.
+    pub(super) fn add_overtaken_acks(&mut self) {
+        let events = self.recording.file.events.iter();
+        for ignored in events.filter(|event| event.event == "newleader-ack-ignored") {
+            let mut words = ignored.details.split(' ');
+            let Some(sender) = words.find_map(|word| word.strip_prefix("from=")) else { continue };
+            let looking = self.events.iter().rfind(|seen| {
+                seen.kind == "looking" && seen.source == sender && seen.at <= ignored.at
+            });
+            let Some(at) = looking.map(|seen| seen.at) else { continue };
+            let ack = json!({"kind": "Ack", "from": sender, "count": 1});
+            self.step(When::Recorded(at), "hold", &ack);
+        }
+    }
+
+    /// A recording with clients omits the sessions in which the driver inspects the servers. They
+    /// are transactions, so they decide between TRUNC and SNAP.
+    pub(super) fn add_omitted_sessions(&mut self) {
+        if self.counts_transactions() {
+            return;
+        }
+        let events = self.events.clone();
+        for led in events.iter().filter(|seen| seen.kind == "new-epoch" && seen.at >= Micros::ZERO)
+        {
+            let epoch = led.detail("epoch").and_then(|epoch| epoch.parse().ok());
+            let syncs = events.iter().filter(|seen| seen.kind == "sync");
+            let mut ends = syncs.filter_map(|seen| seen.detail("last")?.parse::<Zxid>().ok());
+            if ends.any(|last| Some(last.epoch) == epoch && !last.is_new_epoch()) {
+                let name = format!("{DRIVER}-{}", self.nodes.len());
+                self.add_writer(When::Recorded(led.at), (&name, &led.source), 0);
+            }
+        }
     }
 
     /// Writes at a server: in a session of their own, unless the server can no longer open one.
@@ -102,6 +120,10 @@ impl Plan<'_> {
         let (when, text) = (When::Recorded(action.at), &action.details);
         if !self.servers.contains(&action.target.as_str()) {
             return text.contains("until one succeeds");
+        }
+        // Other calls of the driver have no recorded results that could show their times.
+        if !text.contains("create") {
+            return false;
         }
         if text.contains("never acknowledged") && self.nodes.iter().any(|it| it["name"] == DRIVER) {
             for _ in 0..text.matches(" /").count().max(1) {

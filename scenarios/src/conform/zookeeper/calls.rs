@@ -8,6 +8,8 @@ use crate::conform::observed::Seen;
 /// The subjects of lines that are not results of commands.
 pub(super) const CONNECTION: &str = "connection";
 pub(super) const WATCHES: &str = "watch events";
+/// The path of the lock recipe, which recordings do not name in its calls.
+pub(super) const LOCK: &str = "/lock";
 /// The duration of a call if the recording contains none.
 const USUAL: Micros = Micros::millis(5);
 
@@ -71,14 +73,15 @@ impl Values {
         let line = |commands, subject: &str, result| {
             Some(Line { seen: seen.clone(), commands, subject: subject.to_owned(), result })
         };
+        let lock = format!("lock {LOCK}");
         let commands = match call {
             "connection state" => return line(vec![], CONNECTION, Some(state(&answer)?.into())),
             "lock" if answer == "waiting" => {
-                return line(vec!["lock /lock".into()], "lock /lock", None);
+                return line(vec![lock.clone()], &lock, None);
             }
             "lock" => {
-                let result = format!("{answer} /lock/{}", seen.detail("node")?);
-                return line(vec![], "lock /lock", Some(result));
+                let result = format!("{answer} {LOCK}/{}", seen.detail("node")?);
+                return line(vec![], &lock, Some(result));
             }
             "reconnect" | "open a session" => vec![format!("connect -k {}", seen.detail("via")?)],
             _ if call.starts_with("watch (") => {
@@ -100,6 +103,9 @@ impl Values {
             _ if answer.starts_with(char::is_uppercase) => answer.to_owned(),
             _ if answer.contains("expired") => "SessionExpired".to_owned(),
             (Some(parent), Some((_, number))) => format!("{parent}/{number}"),
+            // Drivers print the result of `exists` in different words.
+            _ if subject.starts_with("exists") && answer == "none" => "false".to_owned(),
+            _ if subject.starts_with("exists") && answer == "ok" => "true".to_owned(),
             _ if subject.starts_with("get") => self.number(answer).to_string(),
             _ => answer.to_owned(),
         }

@@ -1,14 +1,13 @@
 //! The recorded clients: their servers, their commands, and the nodes that these presuppose.
 
-use std::collections::BTreeMap;
-
 use serde_json::{Value, json};
 
 use super::calls::{CONNECTION, Line, subject_of};
-use super::plan::{Plan, SERVING, When};
+use super::plan::{Plan, When};
 use super::servers::DRIVER;
 use crate::conform::micros::Micros;
 use crate::conform::recording::DriverActionFile;
+use crate::conform::windows::GRAIN;
 use crate::conform::words::length_after;
 
 /// The interval of a call that a client repeats. The recording has a line when its result changes.
@@ -17,15 +16,17 @@ const POLL: Micros = Micros::millis(50);
 const WATCH_TAKES: Micros = Micros::millis(8);
 /// An action and a line within this time are the same call.
 const SAME_CALL: Micros = Micros::millis(30);
+/// The first pause of kazoo. The protocol has the pauses of the Java client.
+const OTHER_BACKOFF: &str = "100ms";
 /// The session timeout of clients whose sessions are not the subject.
 const LONG_SESSION: Micros = Micros::secs(40);
 
-fn path_in(text: &str) -> Option<&str> {
+pub(super) fn path_in(text: &str) -> Option<&str> {
     text.split(' ').find(|word| word.starts_with('/'))
 }
 
 impl Plan<'_> {
-    fn issue(&mut self, at: Micros, client: &str, command: &str) {
+    pub(super) fn issue(&mut self, at: Micros, client: &str, command: &str) {
         self.commands.push((at, client.to_owned(), command.to_owned()));
         self.command(When::Recorded(at), client, command);
     }
@@ -121,7 +122,9 @@ impl Plan<'_> {
 
     /// Returns `true` if the call is repeated until the end.
     fn add_call(&mut self, line: &Line) -> bool {
-        let (client, at, via) = (&line.seen.source, line.began(), line.seen.detail("via"));
+        let client = &line.seen.source;
+        let at = self.begin_of(line);
+        let via = line.seen.detail("via");
         if let Some(server) = via.filter(|_| !line.subject.starts_with("connect")) {
             self.issue(at, client, &format!("connect -k {server}"));
         }
@@ -129,13 +132,28 @@ impl Plan<'_> {
         let repeat = json!({"every": POLL.in_file(), "times": (self.until() - at).over(POLL) + 2});
         for command in &line.commands {
             // A client that waits for an ephemeral node to go creates its own.
-            let verb = if is_polled { "create -e" } else { "create" };
+            let is_ephemeral = is_polled || self.is_removed_with(client, command);
+            let verb = if is_ephemeral { "create -e" } else { "create" };
             self.issue(at, client, &command.replacen("create ", &format!("{verb} "), 1));
             if let Some((_, step)) = self.steps.last_mut().filter(|_| is_polled) {
                 step["repeat"] = repeat.clone();
             }
         }
         is_polled
+    }
+
+    /// When a call is issued. In a client that resumes, it races with the thread that notices the
+    /// lost connection; a call that failed with that connection was first.
+    fn begin_of(&self, line: &Line) -> Micros {
+        let began = line.began();
+        let actions = self.recording.file.faults.iter();
+        let mut own = actions.filter(|action| action.target == line.seen.source);
+        let resume = own.rfind(|action| action.action == "resume" && action.at <= line.seen.at);
+        let is_racing = resume.is_some_and(|resume| began - resume.at < GRAIN);
+        if !is_racing || !line.has_result("ConnectionLoss") {
+            return began;
+        }
+        own.rfind(|action| action.action == "pause").map_or(began, |pause| pause.at + GRAIN)
     }
 
     fn actions_of(&self, client: &str) -> impl Iterator<Item = &str> {
@@ -156,11 +174,12 @@ impl Plan<'_> {
         let is_subject = is_automatic || ended().next().is_some();
         let timeout = named.or(logged).or(self.option("session_timeout").filter(|_| is_subject));
         let library = self.recording.file.config.get("client").and_then(Value::as_str);
+        let is_java = library.is_some_and(|name| name.contains("Java"));
         json!({
             "contact": self.contact_of(client),
             "session_timeout": timeout.unwrap_or(LONG_SESSION).in_file(),
             "reconnect": if is_automatic { "automatic" } else { "manual" },
-            "backoff": if library.is_some_and(|it| it.contains("Java")) { "1s" } else { "100ms" },
+            "backoff": (!is_java).then_some(OTHER_BACKOFF),
         })
     }
 
@@ -183,56 +202,5 @@ impl Plan<'_> {
             .or_else(|| leader.filter(|_| client == "writer" || notes.contains("on the leader")))
             .or_else(|| observed("isolated").or_else(|| observed("lagging")))
             .or_else(|| self.servers.iter().copied().find(|name| Some(*name) != leader))
-    }
-
-    /// The paths in commands, and whether their first use shows that they existed.
-    fn used_paths(&self) -> BTreeMap<String, bool> {
-        let mut commands: Vec<_> = self.commands.iter().collect();
-        commands.sort_by_key(|(at, ..)| *at);
-        let mut paths = BTreeMap::new();
-        for (_, _, command) in commands {
-            let Some(path) = path_in(command) else { continue };
-            for (end, _) in path.match_indices('/').skip(1) {
-                paths.entry(path[..end].to_owned()).or_insert(true);
-            }
-            let first = self.lines.iter().find(|line| line.commands.contains(command));
-            let is_absent = command.starts_with("create") && !command.contains(" -s ")
-                || command.starts_with("exists -w")
-                || first.is_some_and(|line| line.has_result("false") || line.has_result("NoNode"));
-            paths.entry(path.to_owned()).or_insert(!is_absent);
-        }
-        paths
-    }
-
-    /// Creates the nodes that existed before the recording began.
-    fn add_initial_nodes(&mut self) {
-        let mut paths = self.used_paths();
-        for seen in self.events.clone().iter().filter(|seen| seen.kind == "ephemeral-removed") {
-            let (Some(path), Some(owner)) = (seen.detail("path"), seen.detail("session")) else {
-                continue;
-            };
-            let has = |verb| self.commands.iter().any(|it| it.1 == owner && it.2.starts_with(verb));
-            if has("lock")
-                || !self.clients.contains(&owner)
-                || paths.insert(path.into(), false) == Some(false)
-            {
-                continue;
-            }
-            let mut expired = self.events.iter().filter(|it| it.kind == "session-expired");
-            // The driver closes the remaining sessions at the end.
-            if !has("close") && !expired.any(|it| it.detail("session") == Some(owner)) {
-                self.issue(seen.at, owner, "close");
-            }
-            self.command(When::ClientsStart, owner, &format!("create -e {path}"));
-        }
-        for (path, _) in paths.iter().filter(|(_, existed)| **existed) {
-            // The initial data is what a client reads and no client writes.
-            let reads = self.lines.iter().filter(|line| line.subject == format!("get {path}"));
-            let mut values = reads.filter_map(|line| line.result.as_ref()?.parse::<i64>().ok());
-            let is_set =
-                |value: &i64| self.commands.iter().any(|it| it.2 == format!("set {path} {value}"));
-            let value = values.find(|value| !is_set(value)).unwrap_or(-1);
-            self.command(When::SetUp(SERVING), DRIVER, &format!("create {path} {value}"));
-        }
     }
 }

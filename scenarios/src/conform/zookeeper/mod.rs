@@ -7,6 +7,8 @@ mod decisions;
 mod observations;
 mod plan;
 mod servers;
+mod starts;
+mod znodes;
 
 use std::ops::Range;
 
@@ -16,10 +18,12 @@ use partitura::sweep::Workers;
 use protocols::zab::Zab;
 use sim_engine::Protocol;
 
+use super::micros::Micros;
 use super::observed::{Observed, simulated_events};
 use super::recording::Recording;
 use super::verdict::{Conformity, Subject, judge};
 use super::violations;
+use super::windows::Lateness;
 use plan::Plan;
 
 /// The events of the main thread of a server. The others have no order among them.
@@ -33,6 +37,13 @@ const ORDERED: &[&str] = &[
     "leader-lost",
     "leader-shutdown",
 ];
+
+/// Linux probes once before it begins to retransmit (RFC 8985), so each retransmission is later
+/// than that of a simulated kernel by the shortest retransmission timeout.
+const TAIL_LOSS_PROBE: Micros = Micros::millis(200);
+
+/// Why the epochs on a disk can go back.
+const WIPED: &str = "the driver has deleted a data directory";
 
 /// The options that the plan reads itself, or that repeat the list of nodes.
 const OPTIONS: &[&str] = &[
@@ -63,7 +74,13 @@ pub(super) fn conform(
         let (timetable, zero) = plan.timetable(seed);
         let (outcome, trace) = prepared.emitted(seed, recording.table.kinds, &timetable);
         let observed = plan.simulated(&simulated_events(&trace, recording.table, zero));
-        (Observed { violations: violations::of_run(prepared, &outcome), ..observed }, false)
+        let mut violations = violations::of_run(prepared, &outcome);
+        for line in &mut violations {
+            if plan.has_wipe && line.invariant == "epoch-order" {
+                line.exemption.get_or_insert(WIPED);
+            }
+        }
+        (Observed { violations, ..observed }, false)
     };
     let runs = workers.each(seeds.clone(), None, &|| plan.prepared(mutant), &work)?.results;
     // Votes are logged at a level that not all recordings have.
@@ -75,6 +92,7 @@ pub(super) fn conform(
         actions: plan.actions.clone(),
         ordered: &ORDERED[usize::from(!has_votes)..],
         not_played: plan.not_played.clone(),
+        lateness: Lateness { start_up: plan.start_up, retransmission: TAIL_LOSS_PROBE },
     };
     let mut one = judge(&subject, &plan.recorded(), &runs, &seeds);
     one.ignored_options.retain(|name| !OPTIONS.iter().any(|known| name.ends_with(known)));

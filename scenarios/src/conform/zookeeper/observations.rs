@@ -7,6 +7,7 @@ use super::calls::{CONNECTION, Line, WATCHES, reported};
 use super::plan::Plan;
 use crate::conform::micros::Micros;
 use crate::conform::observed::{Observed, Seen};
+use crate::conform::windows::{MARGIN, ONE_FAULT};
 
 /// How long after the last line of the recording the events of servers are still compared.
 const GRACE: Micros = Micros::millis(600);
@@ -70,6 +71,9 @@ impl Plan<'_> {
             let epoch = seen.detail("epoch").unwrap_or_default();
             add("leaders".to_owned(), format!("{} in epoch {epoch}", seen.source));
         }
+        if let Some(wait) = self.wait_for_votes(&observed.events) {
+            add("wait for a better vote".to_owned(), wait.to_owned());
+        }
         for seen in since_fault(&observed.events, "sync") {
             let learner = seen.detail("learner").unwrap_or_default();
             add(format!("synchronization of {learner}"), self.synchronization(seen));
@@ -77,17 +81,43 @@ impl Plan<'_> {
         for kind in ["session-expired", "ephemeral-removed"] {
             for seen in since_fault(events, kind) {
                 let client = seen.detail("session").or_else(|| seen.detail("client"));
-                // Some recordings name the session of their only client by its id.
-                let client =
-                    client.filter(|it| !it.starts_with("0x")).or(self.clients.first().copied());
+                let client = client.filter(|name| !name.starts_with("0x"));
+                let client = client.or_else(|| self.owner_of_unnamed_sessions());
                 let Some(client) = client.filter(|it| self.clients.contains(it)) else { continue };
-                observed.times.entry(format!("{kind} of {client}")).or_insert(seen.at);
+                observed.timers.entry(format!("{kind} of {client}")).or_insert(seen.at);
                 if self.servers.contains(&seen.source.as_str()) {
                     add(format!("{kind} of {client} at {}", seen.source), "yes".to_owned());
                 }
             }
         }
         observed
+    }
+
+    /// Whether the servers that end the first election have kept their votes for `finalizeWait`.
+    /// A slow start can delay an election, and so hide this timer from its window.
+    fn wait_for_votes(&self, events: &[Seen]) -> Option<&'static str> {
+        let least = self.option("finalizeWait")? - MARGIN;
+        let elected = since_fault(events, "leading").next()?.at;
+        // Later servers can join the new leader without any wait.
+        let ends = since_fault(events, "leading").chain(since_fault(events, "following"));
+        let near = elected - ONE_FAULT..=elected;
+        let mut waits = ends.filter(|end| near.contains(&end.at)).filter_map(|end| {
+            let mut own = events.iter().filter(|seen| seen.source == end.source);
+            let is_vote = |seen: &&Seen| ["looking", "vote-changed"].contains(&seen.kind);
+            let vote = own.rfind(|seen| is_vote(seen) && seen.at <= end.at)?;
+            Some(end.at - vote.at)
+        });
+        Some(if waits.all(|wait| wait >= least) { "whole" } else { "shorter than finalizeWait" })
+    }
+
+    /// The client of a session that a recording names by its id: the one that was stopped, or else
+    /// the only one. Other ids are left over from earlier runs on the same ensemble.
+    fn owner_of_unnamed_sessions(&self) -> Option<&str> {
+        let actions = self.recording.file.faults.iter();
+        let stops = actions.filter(|action| ["kill", "pause"].contains(&action.action.as_str()));
+        let mut targets = stops.map(|action| action.target.as_str());
+        let only = self.clients.first().copied().filter(|_| self.clients.len() == 1);
+        targets.find(|name| self.clients.contains(name)).or(only)
     }
 
     /// The leader and the kind; the zxids too, if the recording names all transactions.
@@ -158,6 +188,6 @@ fn note(observed: &mut Observed, line: &Line, results: Results) {
     let words: Vec<&str> = results.iter().map(|(_, result)| result.as_str()).collect();
     observed.results.insert(name.clone(), words.join("; "));
     for (at, result) in results {
-        observed.times.insert(format!("{name} => {result}"), at);
+        observed.replies.insert(format!("{name} => {result}"), at);
     }
 }

@@ -54,6 +54,10 @@ pub(super) struct Plan<'r> {
     /// The actions that begin a phase.
     pub(super) actions: Vec<(Micros, &'static str)>,
     pub(super) not_played: Vec<String>,
+    /// The longest time from the launch of a server to its first election.
+    pub(super) start_up: Option<Micros>,
+    /// The driver deletes a data directory.
+    pub(super) has_wipe: bool,
     pub(super) nodes: Vec<Value>,
     pub(super) steps: Vec<(When, Value)>,
     /// The time of the last line of the recording.
@@ -84,6 +88,8 @@ impl<'r> Plan<'r> {
             commands: Vec::new(),
             actions: Vec::new(),
             not_played: Vec::new(),
+            start_up: None,
+            has_wipe: false,
             nodes: Vec::new(),
             steps: Vec::new(),
             end: times.max().unwrap_or_default(),
@@ -92,8 +98,13 @@ impl<'r> Plan<'r> {
         let factor = file.config.get("zookeeper.snapshotSizeFactor").and_then(Value::as_i64);
         plan.settings["diff_from_disk"] = json!(factor.is_none_or(|factor| factor >= 0));
         plan.settings["initial_counter"] = json!(plan.initial_counter());
+        if !plan.leaders_listen_late() {
+            plan.settings["listen_delay"] = json!("0ms");
+        }
         plan.add_servers();
         plan.add_actions()?;
+        plan.add_overtaken_acks();
+        plan.add_omitted_sessions();
         plan.add_clients();
         Ok(plan)
     }

@@ -11,7 +11,7 @@ const LATER: Micros = Micros::millis(600);
 /// When the writes begin that ended just before the first fault.
 const BEFORE_FAULT: Micros = Micros::millis(-40);
 /// The most transactions of the set-up.
-const HISTORY_MAX: u64 = 2_000;
+pub(super) const HISTORY_MAX: u64 = 2_000;
 /// The client whose session is open from the set-up on.
 pub(super) const DRIVER: &str = "driver";
 /// A write of the driver. It takes a zxid even if the node exists.
