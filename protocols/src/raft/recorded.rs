@@ -1,22 +1,13 @@
 //! The comparison of Raft with recordings of etcd 3.4.
 
 use sim_engine::EdgeBy::{CauseNames, EachOther, EffectNames, SameNode};
-use sim_engine::{Recorded, RecordedEdge, RecordedOption, Scale};
+use sim_engine::{Recorded, RecordedEdge};
 
 /// Recordings of etcd, compared with the profile `etcd`.
 pub(super) const ETCD: Recorded = Recorded {
     system: "etcd",
     settings: &[("profile", r#""etcd""#)],
-    options: &[
-        option("heartbeat-interval", "heartbeat_interval", Scale::Millis { percent: 100 }),
-        // etcd's tick is the heartbeat interval.
-        option("heartbeat-interval", "tick", Scale::Millis { percent: 100 }),
-        // Whole ticks: 10 to 19 with etcd's defaults.
-        option("election-timeout", "election_timeout.min", Scale::Millis { percent: 100 }),
-        option("election-timeout", "election_timeout.max", Scale::Millis { percent: 190 }),
-        option("pre-vote", "pre_vote", Scale::Same),
-        option("check-quorum", "check_quorum", Scale::Same),
-    ],
+    options: &[],
     member: r#"{"server": {}}"#,
     client: r#"{"client": {
         "contact": "{contact}", "retry": "{retry}", "give_up": "{give_up}",
@@ -93,10 +84,6 @@ pub(super) const ETCD: Recorded = Recorded {
     epoch: "term",
     replay: None,
 };
-
-const fn option(option: &'static str, setting: &'static str, scale: Scale) -> RecordedOption {
-    RecordedOption { option, setting, scale }
-}
 
 const fn edge(
     from: &'static str,

@@ -23,8 +23,7 @@ pub enum SentinelEvent {
               "+failover-end-for-timeout", "+failover-end", "+config-update-from",
               "+failover-state-select-slave", "+failover-state-send-slaveof-noone",
               "+failover-state-reconf-slaves", "+failover-state-wait-promotion",
-              "+slave-reconf-sent", "+fix-slave-config", "-failover-abort-slave-timeout",
-              "master-loading"),
+              "+slave-reconf-sent", "+fix-slave-config", "master-loading"),
         weight = told(name).map_or(10, |(weight, _)| weight),
         caption = told(name).map(|(_, template)| caption(template, *of)),
         topics = FAILOVERS,
@@ -113,6 +112,33 @@ pub enum SentinelEvent {
         silent: Duration,
         /// The setting.
         down_after: Duration,
+    },
+    /// The SDOWN of a master that the Sentinel has not pinged yet. Redis does not log this.
+    #[fact(
+        weight = 89,
+        caption = "{node} considers {of} down before its first ping: it connects once a second, \
+                   and down-after is {down_after}.",
+        topics = Topics::OTHER
+    )]
+    DownBeforePing {
+        /// The master.
+        of: Subject,
+        /// The setting.
+        down_after: Duration,
+    },
+    /// The selected replica has not reported the role of a master in time.
+    #[fact(
+        name = "-failover-abort-slave-timeout",
+        weight = 84,
+        caption = "{replica} did not become a master within the failover timeout. {node} gives up.",
+        topics = FAILOVERS,
+        details = of.payload()
+    )]
+    PromotionTimedOut {
+        /// The master.
+        of: Subject,
+        /// The replica.
+        replica: NodeId,
     },
     /// Enough Sentinels consider the master down.
     #[fact(
@@ -347,9 +373,6 @@ fn told(name: &str) -> Option<(u8, &'static str)> {
         }
         "+slave-reconf-sent" => (60, "{node} connects {of} to the new master."),
         "+fix-slave-config" => (70, "{of} follows another master. {node} connects it to {master}."),
-        "-failover-abort-slave-timeout" => {
-            (84, "The selected replica did not become a master in time. {node} gives up.")
-        }
         "master-loading" => (83, "{of} replies LOADING, which {node} counts as a valid reply."),
         _ => return None,
     })

@@ -1,36 +1,13 @@
 //! The comparison with recordings of Redis 7.0.
 
 use sim_engine::EdgeBy::CauseNames;
-use sim_engine::{EdgeBy, Recorded, RecordedEdge, RecordedNode, RecordedOption, Replay, Scale};
+use sim_engine::{EdgeBy, Recorded, RecordedEdge, RecordedNode, Replay};
 
 /// Recordings of masters and replicas without Sentinel and Cluster.
 pub(super) const REPLICATION: Recorded = Recorded {
     system: "redis",
     settings: &[("repl_diskless_sync_delay", r#""0s""#)],
-    options: &[
-        option("repl-diskless-sync", Scale::Same, "repl_diskless_sync"),
-        option("repl-diskless-sync-delay", Scale::Seconds, "repl_diskless_sync_delay"),
-        option("repl-ping-replica-period", Scale::Seconds, "repl_ping_replica_period"),
-        option("repl-timeout", Scale::Seconds, "repl_timeout"),
-        option("repl-backlog-size", Scale::Same, "repl_backlog_size"),
-        option("rdb-key-save-delay", Scale::Micros, "rdb_key_save_delay"),
-        option("client-output-buffer-limit", Scale::Bytes, "replica_output_buffer_limit"),
-        option("min-replicas-to-write", Scale::Same, "min_replicas_to_write"),
-        option("min-replicas-max-lag", Scale::Seconds, "min_replicas_max_lag"),
-        option("repl-backlog-ttl", Scale::Seconds, "repl_backlog_ttl"),
-        option("replica-serve-stale-data", Scale::Same, "replica_serve_stale_data"),
-        option("cluster-node-timeout", MILLIS, "cluster.node_timeout"),
-        option("cluster-replica-validity-factor", Scale::Same, "cluster.replica_validity_factor"),
-        option("cluster-migration-barrier", Scale::Same, "cluster.migration_barrier"),
-        option("cluster-allow-replica-migration", Scale::Same, "cluster.allow_replica_migration"),
-        option("cluster-require-full-coverage", Scale::Same, "cluster.require_full_coverage"),
-        option("cluster-allow-reads-when-down", Scale::Same, "cluster.allow_reads_when_down"),
-        option("quorum", Scale::Same, "sentinel.quorum"),
-        option("down-after-milliseconds", MILLIS, "sentinel.down_after"),
-        option("failover-timeout", MILLIS, "sentinel.failover_timeout"),
-        option("parallel-syncs", Scale::Same, "sentinel.parallel_syncs"),
-        option("master-reboot-down-after-period", MILLIS, "sentinel.master_reboot_down_after"),
-    ],
+    options: &[],
     member: r#"{"server": {}}"#,
     client: "",
     disk: "{}",
@@ -87,12 +64,6 @@ pub(super) const REPLAY: Replay = Replay {
     ],
     is_verbatim: |_| false,
 };
-
-const MILLIS: Scale = Scale::Millis { percent: 100 };
-
-const fn option(option: &'static str, scale: Scale, setting: &'static str) -> RecordedOption {
-    RecordedOption { option, setting, scale }
-}
 
 const fn edge(from: &'static str, to: &'static str) -> RecordedEdge {
     let by: EdgeBy = CauseNames("to");

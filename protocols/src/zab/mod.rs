@@ -52,6 +52,7 @@ mod recorded;
 mod roles;
 mod script;
 mod server;
+mod spellings;
 mod state;
 mod topics;
 
@@ -156,6 +157,7 @@ impl Protocol for Zab {
         &["looking", "discovery", "synchronization", "leader", "follower", "observer", "client"];
 
     const RECORDED: &'static [Recorded] = &[recorded::ZOOKEEPER];
+    const SPELLINGS: sim_engine::Spellings = spellings::ZOOKEEPER;
     const SETTINGS: &'static [Setting] = &[
         Setting::one_of("tick_time", &["50ms", "200ms"]),
         Setting::one_of("init_limit", &["5", "10"]),

@@ -1,17 +1,12 @@
 //! The comparison of ZAB with recordings of ZooKeeper 3.8.
 
-use sim_engine::{EdgeBy, Recorded, RecordedEdge, RecordedOption, Scale};
+use sim_engine::{EdgeBy, Recorded, RecordedEdge};
 
 /// Recordings of ZooKeeper.
 pub(super) const ZOOKEEPER: Recorded = Recorded {
     system: "zookeeper",
     settings: &[("listen_delay", r#""40ms""#)],
-    options: &[
-        option("tickTime", "tick_time", Scale::Millis { percent: 100 }),
-        option("initLimit", "init_limit", Scale::Same),
-        option("syncLimit", "sync_limit", Scale::Same),
-        option("finalizeWait", "finalize_wait", Scale::Millis { percent: 100 }),
-    ],
+    options: &[],
     member: r#"{"server": {}}"#,
     // Clients and disks depend on the recording.
     client: "",
@@ -59,10 +54,6 @@ pub(super) const ZOOKEEPER: Recorded = Recorded {
     leads: "new-epoch",
     epoch: "epoch",
 };
-
-const fn option(option: &'static str, setting: &'static str, scale: Scale) -> RecordedOption {
-    RecordedOption { option, setting, scale }
-}
 
 /// A cause at the same node.
 const fn edge(from: &'static str, to: &'static str) -> RecordedEdge {

@@ -6,6 +6,7 @@ use sim_engine::{
     CrashCause, Duration, EventId, EventKind, FaultView, Instant, Meaning, NodeId, TraceEvent,
 };
 
+use super::groups::Shared;
 use super::scene::{Scene, StateSpan};
 use super::sign::Sign;
 use super::{fault_words, outcomes, recovery, wipes, words};
@@ -56,6 +57,8 @@ pub(super) struct Draft {
     /// The caption of two merged facts, of which `sentence` has the more important one. It is used
     /// only after the story is selected, which therefore does not depend on its length.
     pub(super) of_both: Option<String>,
+    /// Present if the caption says nothing that is special to its node.
+    pub(super) shared: Option<Shared>,
 }
 
 impl Draft {
@@ -236,6 +239,7 @@ impl<'a> Drafts<'_, 'a> {
             repeat_cost,
             is_merged: false,
             of_both: None,
+            shared: None,
         });
     }
 
@@ -338,6 +342,12 @@ impl<'a> Drafts<'_, 'a> {
             CrashCause::Halt => format!("{subject} exits; its files are kept."),
         };
         self.push(event, sentence, 90, (Kind::Crash, 6));
+        match death {
+            _ if role.is_some() || is_erased || writes_lost > 0 => {}
+            CrashCause::Machine => self.share(Shared::MachineCrash),
+            CrashCause::Process => self.share(Shared::ProcessCrash),
+            CrashCause::Halt => {}
+        }
     }
 
     fn add_disk_failure(&mut self, event: &TraceEvent, writes_lost: u32) {
@@ -370,6 +380,15 @@ impl<'a> Drafts<'_, 'a> {
             format!("{name} restarts with the state on its disk.")
         };
         self.push(event, sentence, 84, (Kind::Restart, 6));
+        if !is_erased {
+            self.share(Shared::Restart);
+        }
+    }
+
+    fn share(&mut self, shared: Shared) {
+        if let Some(draft) = self.list.last_mut() {
+            draft.shared = Some(shared);
+        }
     }
 }
 

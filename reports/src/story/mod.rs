@@ -7,6 +7,7 @@ pub(crate) mod episode;
 pub(crate) mod facts;
 mod failure;
 pub(crate) mod fault_words;
+mod groups;
 pub(crate) mod holdings;
 mod joint;
 mod outcomes;
@@ -108,6 +109,7 @@ impl Story {
         let outside = total - drafts.len();
         prefer_scenario(scene, &mut drafts);
         merge_violations(report, scene, &mut drafts);
+        groups::merge(scene, &mut drafts);
         merge_simultaneous(scene, &mut drafts);
         devalue_repeats(scene, &mut drafts);
         drafts.retain(|draft| draft.score >= SCORE_MIN);

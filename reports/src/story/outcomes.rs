@@ -59,5 +59,6 @@ fn draft(
         repeat_cost: 12,
         is_merged: false,
         of_both: None,
+        shared: None,
     }
 }

@@ -1,10 +1,11 @@
 //! Recordings of real systems in the format `partitura-recording/1`.
 
+use partitura::Entry;
 use partitura::check::read;
 use partitura::document::{Complaint, Document, Path, Problem, quoted};
 use serde::{Deserialize, Deserializer};
 use serde_json::{Map, Value};
-use sim_engine::Recorded;
+use sim_engine::{Recorded, Spellings};
 
 use super::micros::Micros;
 use crate::registry;
@@ -73,6 +74,7 @@ pub(crate) struct Recording {
     pub(crate) file: RecordingFile,
     pub(crate) protocol: &'static str,
     pub(crate) table: &'static Recorded,
+    pub(crate) spellings: Spellings,
 }
 
 fn micros<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Micros, D::Error> {
@@ -91,9 +93,9 @@ impl Recording {
         let document = Document::parse(origin, text)?;
         check_format(&document)?;
         let file: RecordingFile = document.typed()?;
-        let (protocol, table) = table(&file).map_err(|complaint| document.problem(complaint))?;
+        let (entry, table) = table(&file).map_err(|complaint| document.problem(complaint))?;
         check(&file).map_err(|complaint| document.problem(complaint))?;
-        Ok(Self { document, file, protocol, table })
+        Ok(Self { document, file, protocol: entry.name, table, spellings: entry.spellings })
     }
 
     /// The node that led just before the first fault.
@@ -134,11 +136,11 @@ fn check_format(document: &Document) -> Result<(), Problem> {
 }
 
 /// The protocol that stands in for the system, with its table.
-fn table(file: &RecordingFile) -> Result<(&'static str, &'static Recorded), Complaint> {
+fn table(file: &RecordingFile) -> Result<(&'static Entry, &'static Recorded), Complaint> {
     let all = || {
         registry::ALL
             .iter()
-            .flat_map(|entry| entry.recorded.iter().map(move |table| (entry.name, table)))
+            .flat_map(|entry| entry.recorded.iter().map(move |table| (entry, table)))
     };
     let system = file.system.split_whitespace().next().unwrap_or_default();
     let roles: Vec<&str> = file.nodes.iter().filter_map(|node| node.role.as_deref()).collect();

@@ -1,8 +1,8 @@
 //! Converts options of the recorded system to settings of the protocol.
 
 use partitura::document::{Complaint, Path};
-use serde_json::{Map, Value, json};
-use sim_engine::{RecordedNode, Scale};
+use serde_json::{Map, Value};
+use sim_engine::{Duration, RecordedNode, Spelling};
 
 use super::recording::{MemberFile, Recording};
 use super::replayed::stops_within_write;
@@ -13,41 +13,37 @@ pub(super) fn settings(recording: &Recording) -> Result<Value, Complaint> {
     for (setting, value) in recording.table.settings {
         config.insert((*setting).to_owned(), read(value));
     }
-    for option in recording.table.options {
-        let Some(value) = recording.file.config.get(option.option) else { continue };
-        let path = Path::root().key("config").key(option.option);
+    for (name, value) in &recording.file.config {
+        let Some(spelling) = spelling(recording, name) else { continue };
+        let path = Path::root().key("config").key(name);
         let value = common(value, &path)?;
-        let value = match option.scale {
-            Scale::Same => value.clone(),
-            Scale::Micros => json!(format!("{}us", value.as_u64().unwrap_or_default())),
-            Scale::Bytes => {
-                let what = "expected a size such as `512kb`";
-                let bytes = value.as_str().and_then(Scale::bytes);
-                json!(bytes.ok_or_else(|| Complaint::new(&path, what))?)
-            }
-            Scale::Seconds => {
-                let what = "expected a whole number of seconds, at most one hour";
-                let seconds = value.as_u64().filter(|seconds| *seconds <= 3600);
-                json!(format!("{}s", seconds.ok_or_else(|| Complaint::new(&path, what))?))
-            }
-            Scale::Millis { percent } => {
-                let millis = value.as_u64().filter(|millis| (1..=3_600_000).contains(millis));
-                let what = "expected a whole number of milliseconds, at most one hour";
-                let millis = millis.ok_or_else(|| Complaint::new(&path, what))?;
-                json!(format!("{}us", millis * 10 * percent))
-            }
-        };
-        match option.setting.split_once('.') {
-            None => {
-                config.insert(option.setting.to_owned(), value);
-            }
-            Some((outer, inner)) => {
-                let group = config.entry(outer).or_insert_with(|| json!({}));
-                group[inner] = value;
-            }
+        let settings = spelling.assign(value, &mut config).map_err(|expected| {
+            Complaint::new(&path, format!("expected {expected}; found `{value}`"))
+        })?;
+        if settings.iter().any(|setting| is_too_long(&config, setting)) {
+            return Err(Complaint::new(&path, "expected at most one hour"));
         }
     }
     Ok(Value::Object(config))
+}
+
+/// Finds an option that becomes a setting of all nodes. Others are part of a role or of a client.
+fn spelling(recording: &Recording, name: &str) -> Option<&'static Spelling> {
+    let is_staged = is_staged(recording, name) || name == "session_timeout";
+    recording.spellings.find(name).filter(|_| !is_staged)
+}
+
+fn is_staged(recording: &Recording, name: &str) -> bool {
+    recording.table.replay.is_some_and(|replay| replay.other_options.contains(&name))
+}
+
+/// Runs last for some timeouts, so these need a limit.
+fn is_too_long(config: &Map<String, Value>, setting: &str) -> bool {
+    let pointer = format!("/{}", setting.replace('.', "/"));
+    let config = Value::Object(config.clone());
+    let value = config.pointer(&pointer).map(|value| value.get("min").unwrap_or(value));
+    let length = value.and_then(Value::as_str).and_then(|text| text.parse::<Duration>().ok());
+    length > Some(Duration::secs(3600))
 }
 
 /// Returns the value of an option for all nodes. Nodes without a value do not use the option.
@@ -77,11 +73,7 @@ pub(super) fn role(recording: &Recording, node: &MemberFile) -> Value {
 
 /// Returns the options of a recording that have no effect on the runs.
 pub(super) fn ignored_options(recording: &Recording) -> Vec<String> {
-    let table = recording.table;
-    let is_known = |name: &str| {
-        table.options.iter().any(|option| option.option == name)
-            || table.replay.is_some_and(|replay| replay.other_options.contains(&name))
-    };
+    let is_known = |name: &str| spelling(recording, name).is_some() || is_staged(recording, name);
     let is_off = |value: &Value| *value == false || *value == "";
     let options = recording.file.config.iter();
     let ignored = options.filter(|(name, value)| !is_known(name) && !is_off(value));

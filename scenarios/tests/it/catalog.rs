@@ -36,10 +36,11 @@ fn every_regression_file_meets_its_expectation() {
     let mut failures = String::new();
     for file in files {
         let name = file.to_str().unwrap();
-        let scenario = Scenario::load(name).unwrap();
-        for prepared in systems(&scenario) {
-            for why in run(&prepared, scenario.seed(), Recording::Nothing).unmet {
-                writeln!(failures, "{name}: {why}").unwrap();
+        for scenario in Scenario::load(name).unwrap().with_variants().unwrap() {
+            for prepared in systems(&scenario) {
+                for why in run(&prepared, scenario.seed(), Recording::Nothing).unmet {
+                    writeln!(failures, "{}: {why}", scenario.argument()).unwrap();
+                }
             }
         }
     }

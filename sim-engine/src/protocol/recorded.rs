@@ -10,7 +10,7 @@ pub struct Recorded {
     pub system: &'static str,
     /// The settings of the protocol that correspond to this system, as fields and JSON values.
     pub settings: &'static [(&'static str, &'static str)],
-    /// The options of the system that correspond to settings of the protocol.
+    /// Superseded by [`Protocol::SPELLINGS`](crate::Protocol::SPELLINGS); leave it empty.
     pub options: &'static [RecordedOption],
     /// The role of a member as JSON.
     pub member: &'static str,

@@ -41,6 +41,8 @@ type Assignments = Vec<(&'static str, Value)>;
 pub enum Unit {
     /// A whole number.
     Number,
+    /// A whole number, which the real system raises to this minimum.
+    AtLeast(u64),
     /// `yes` or `no`, `true` or `false`.
     YesNo,
     /// A name, such as `everysec`.
@@ -71,16 +73,21 @@ impl Spellings {
     }
 
     /// Finds an option by its name or by that of its setting. Case, `-` and `_` do not matter, and
-    /// `slave` stands for `replica`.
+    /// `slave` stands for `replica`. The name of the system and a dot can precede it.
     pub fn find(&self, name: &str) -> Option<&'static Spelling> {
-        let name = name.to_ascii_lowercase().replace("slave", "replica");
+        let name = self.without_prefix(name).to_ascii_lowercase().replace("slave", "replica");
         let by_option = self.options.iter().find(|known| is_same(known.option, &name));
         by_option.or_else(|| self.options.iter().find(|known| is_same(known.field(), &name)))
     }
 
     /// Returns `true` for an option of the real system that the protocol does not model.
     pub fn leaves_out(&self, name: &str) -> bool {
-        self.left_out.iter().any(|known| is_same(known, name))
+        self.left_out.iter().any(|known| is_same(known, self.without_prefix(name)))
+    }
+
+    fn without_prefix<'n>(&self, name: &'n str) -> &'n str {
+        let parts = name.split_once('.');
+        parts.filter(|(prefix, _)| is_same(prefix, self.system)).map_or(name, |(_, rest)| rest)
     }
 }
 
@@ -137,6 +144,9 @@ impl Unit {
     pub fn convert(self, text: &str) -> Result<Value, &'static str> {
         match self {
             Self::Number => text.parse::<u64>().map(Value::from).or(Err("a whole number")),
+            Self::AtLeast(least) => {
+                text.parse::<u64>().map(|number| number.max(least).into()).or(Err("a whole number"))
+            }
             Self::YesNo => match text.to_ascii_lowercase().as_str() {
                 "yes" | "true" => Ok(json!(true)),
                 "no" | "false" => Ok(json!(false)),

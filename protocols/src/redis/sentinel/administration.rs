@@ -65,6 +65,7 @@ impl Sentinel {
                 peer.instance.link.close(out);
             }
             self.sentinels.clear();
+            self.vanished = 0;
         }
         out.emit(about("+reset-master", self.master.subject(master)));
         "1".to_owned()
@@ -79,7 +80,7 @@ impl Sentinel {
             problems += ". Not enough available Sentinels to reach the specified quorum for this \
                          master";
         }
-        if usable < majority(self.sentinels.len() + 1) {
+        if usable < majority(self.voters()) {
             problems += ". Not enough available Sentinels to reach the majority and authorize a \
                          failover";
         }

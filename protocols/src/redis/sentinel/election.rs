@@ -159,7 +159,7 @@ impl Sentinel {
             *count.entry(leader).or_default() += 1;
         }
         let reachable = self.sentinels.iter().filter(|peer| !peer.instance.is_down()).count();
-        let others = if cx.mutant(COUNT_REACHABLE) { reachable } else { self.sentinels.len() };
+        let others = if cx.mutant(COUNT_REACHABLE) { reachable } else { self.voters() - 1 };
         let quorum = cx.config().sentinel.quorum;
         let half = u32::try_from(majority(others + 1)).unwrap_or(u32::MAX);
         let needed = match () {

@@ -179,9 +179,9 @@ impl Sentinel {
     /// Gives up if the promotion takes too long. The replica may still become a master.
     fn check_timeout(&mut self, cx: &Cx<'_>, now: Instant, out: &mut Out) {
         let is_over = now.since(self.failover.since) > cx.config().sentinel.failover_timeout;
-        if is_over {
+        if let Some(replica) = self.failover.promoted.filter(|_| is_over) {
             let of = self.master.subject(self.master.node);
-            out.emit(about("-failover-abort-slave-timeout", of));
+            out.emit(Fact::Sentinel(SentinelEvent::PromotionTimedOut { of, replica }));
             self.abort_failover(now);
         }
     }

@@ -26,6 +26,7 @@ impl Sentinel {
         Hello {
             address: cx.node_list().address(self.id),
             master_address: self.address_of(self.current_master()),
+            id: cx.node_list().wipes(self.id),
             sentinel: self.id,
             epoch: self.current_epoch,
             master: self.current_master(),
@@ -47,23 +48,7 @@ impl Sentinel {
         if hello.sentinel == self.id {
             return;
         }
-        let known = self.peer_mut(hello.sentinel).map(|peer| peer.instance.link.address);
-        // A server can relay a message long after its sender has moved.
-        if known.is_none_or(|address| address < hello.address) {
-            let instance = Monitored::new(
-                hello.sentinel,
-                hello.address,
-                SubjectKind::Sentinel,
-                cx.local_now(),
-            );
-            out.emit(match known {
-                Some(_) => ProcessFact::AddressUpdated { peer: hello.sentinel }.into(),
-                None => about("+sentinel", instance.subject(self.master.node)),
-            });
-            self.sentinels.retain(|peer| peer.instance.node != hello.sentinel);
-            self.sentinels.push(Peer::new(instance));
-            self.save(out);
-        }
+        self.note_peer(cx, hello, out);
         self.raise_epoch(hello.epoch, out);
         let is_newer = hello.config_epoch > self.config_epoch || cx.mutant(ACCEPT_OLD_CONFIG);
         if !is_newer {
@@ -76,6 +61,32 @@ impl Sentinel {
             out.emit(about("+config-update-from", of));
             self.switch_master(cx, hello.master, hello.master_address, out);
         }
+    }
+
+    /// Adds the sender of a hello message. It replaces a peer with its ID or with its address.
+    fn note_peer(&mut self, cx: &Cx<'_>, hello: &Hello, out: &mut Out) {
+        let Hello { sentinel: node, address, id, .. } = *hello;
+        let known = self.peer_mut(node);
+        let is_unknown = known.is_none();
+        // A server can relay a message long after its sender has changed.
+        let has_moved = known.as_ref().is_some_and(|peer| peer.instance.link.address < address);
+        let has_new_id = known.as_ref().is_some_and(|peer| peer.id < id);
+        if !is_unknown && !has_moved && !has_new_id {
+            return;
+        }
+        if let Some(peer) = known {
+            peer.instance.link.close(out);
+        }
+        self.vanished += usize::from(has_moved && has_new_id);
+        let instance = Monitored::new(node, address, SubjectKind::Sentinel, cx.local_now());
+        out.emit(if is_unknown || has_new_id {
+            about("+sentinel", instance.subject(self.master.node))
+        } else {
+            ProcessFact::AddressUpdated { peer: node }.into()
+        });
+        self.sentinels.retain(|peer| peer.instance.node != node);
+        self.sentinels.push(Peer::new(instance, id));
+        self.save(out);
     }
 
     pub(super) fn peer_mut(&mut self, node: NodeId) -> Option<&mut Peer> {

@@ -16,6 +16,11 @@ impl Sentinel {
         &self.replicas
     }
 
+    /// The number of Sentinels of which a leader needs a majority, this one included.
+    pub(super) const fn voters(&self) -> usize {
+        self.sentinels.len() + self.vanished + 1
+    }
+
     /// The other Sentinels.
     pub fn peers(&self) -> &[Peer] {
         &self.sentinels

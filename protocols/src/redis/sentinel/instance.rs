@@ -193,6 +193,9 @@ impl Monitored {
                 };
                 let silent = tenths(time);
                 out.emit(Fact::Sentinel(SentinelEvent::SubjectivelyDown { of, why, silent }));
+                if self.kind == SubjectKind::Master && self.link.awaits_first_attempt() {
+                    out.emit(Fact::Sentinel(SentinelEvent::DownBeforePing { of, down_after }));
+                }
                 (self.down_since, self.last_down) = (Some(now), Some(now));
             }
         } else if self.down_since.take().is_some() {

@@ -108,6 +108,11 @@ impl Link {
         self.is_connected() && !is_new && now.since(self.available_at) <= REPLY_AGE
     }
 
+    /// Returns `true` if only the pause between attempts has kept the Sentinel from connecting.
+    pub(super) const fn awaits_first_attempt(&self) -> bool {
+        self.last_ping.is_none() && !self.is_known_old
+    }
+
     /// Opens missing connections, at most once a second.
     pub(super) fn reconnect(&mut self, tick: &Tick<'_>, out: &mut Out) {
         let now = tick.now;

@@ -82,6 +82,8 @@ pub struct Sentinel {
     is_odown: bool,
     replicas: Vec<Replica>,
     sentinels: Vec<Peer>,
+    /// Peers that have returned with a new ID at a new address. Their old entries stay down.
+    vanished: usize,
     /// The highest known epoch.
     current_epoch: u64,
     /// The epoch of the failover that made the master the master.
@@ -133,6 +135,8 @@ pub struct Peer {
     pub answered_at: Option<Instant>,
     /// The Sentinel that it voted for, and the epoch.
     pub vote: Option<(NodeId, u64)>,
+    /// Its [ID](crate::redis::state::Hello::id).
+    id: u32,
 }
 
 impl Sentinel {
@@ -262,7 +266,10 @@ impl Sentinel {
         let master = self.current_master();
         let servers = self.replicas.iter().map(|replica| replica.instance.node);
         let addresses = self.instances().map(|instance| (instance.node, instance.link.address));
+        let ids = self.sentinels.iter().map(|peer| (peer.instance.node, peer.id));
         let monitor = Monitor {
+            ids: ids.filter(|(_, id)| *id > 0).collect(),
+            vanished: self.vanished,
             addresses: addresses.filter(|(_, address)| *address > 0).collect(),
             master,
             config_epoch: self.config_epoch,

@@ -22,14 +22,18 @@ impl Sentinel {
         let address = |node| monitor.addresses.get(&node).copied().unwrap_or(0);
         let instance = |kind| move |node| Monitored::new(node, address(node), kind, now);
         let replicas = monitor.replicas.iter().copied().map(instance(SubjectKind::Slave));
-        let sentinels = monitor.sentinels.iter().copied().map(instance(SubjectKind::Sentinel));
+        let peer = |node: &NodeId| {
+            let id = monitor.ids.get(node).copied().unwrap_or(0);
+            Peer::new(instance(SubjectKind::Sentinel)(*node), id)
+        };
         Self {
             id: cx.id(),
             own_config: RedisConfig::at_boot(cx, disk),
             master: instance(SubjectKind::Master)(monitor.master),
             is_odown: false,
             replicas: replicas.map(Replica::new).collect(),
-            sentinels: sentinels.map(Peer::new).collect(),
+            sentinels: monitor.sentinels.iter().map(peer).collect(),
+            vanished: monitor.vanished,
             current_epoch: monitor.current_epoch,
             config_epoch: monitor.config_epoch,
             vote: None,
@@ -61,8 +65,8 @@ impl Replica {
 }
 
 impl Peer {
-    pub(super) const fn new(instance: Monitored) -> Self {
-        Self { instance, says_down: false, answered_at: None, vote: None }
+    pub(super) const fn new(instance: Monitored, id: u32) -> Self {
+        Self { instance, says_down: false, answered_at: None, vote: None, id }
     }
 }
 
@@ -87,16 +91,18 @@ pub(super) fn first_master(node_list: &NodeList<RedisRole>, sentinel: NodeId) ->
     named.or_else(first).unwrap_or(sentinel)
 }
 
-/// The initial `sentinel.conf`. Unless the Sentinel is to discover them, it lists all replicas and
-/// Sentinels, as after some time of operation.
+/// The initial `sentinel.conf`. Unless the Sentinel is to discover them or has lost its disk, it
+/// lists all replicas and Sentinels, as after some time of operation.
 pub(super) fn configured(node_list: &NodeList<RedisRole>, sentinel: NodeId) -> Monitor {
     let settings = settings(node_list, sentinel);
     let master = first_master(node_list, sentinel);
-    let is_known = |_: &NodeId| !settings.discovers;
+    let is_known = |_: &NodeId| !settings.discovers && node_list.wipes(sentinel) == 0;
     let name = node_list.name(master);
     Monitor {
         master,
         addresses: BTreeMap::new(),
+        ids: BTreeMap::new(),
+        vanished: 0,
         config_epoch: 0,
         leader_epoch: 0,
         current_epoch: 0,

@@ -18,6 +18,8 @@ pub struct Hello {
     pub address: u32,
     /// The address that it has for the master.
     pub master_address: u32,
+    /// Its ID, which changes when its disk is [wiped](sim_engine::NodeList::wipes).
+    pub id: u32,
 }
 
 impl Hello {

@@ -24,6 +24,10 @@ pub struct Monitor {
     pub sentinels: BTreeSet<NodeId>,
     /// The [addresses](sim_engine::NodeList::address) of all these, unless they are the first ones.
     pub addresses: BTreeMap<NodeId, u32>,
+    /// The [IDs](super::Hello::id) of the other Sentinels, unless they are the first ones.
+    pub ids: BTreeMap<NodeId, u32>,
+    /// The number of further Sentinels whose ID and address no longer exist.
+    pub vanished: usize,
 }
 
 /// A command that only Sentinels execute.

@@ -158,7 +158,9 @@ impl Speller<'_> {
 fn is_ours(key: &str, spelling: &Spelling, value: &Value) -> bool {
     key == spelling.field()
         && match (value, spelling.unit) {
-            (Value::Number(_), unit) => matches!(unit, Unit::Number | Unit::Bytes),
+            (Value::Number(_), unit) => {
+                matches!(unit, Unit::Number | Unit::AtLeast(_) | Unit::Bytes)
+            }
             (Value::String(text), Unit::Word) => *text == text.to_ascii_lowercase(),
             (Value::String(text), _) => text.parse::<Duration>().is_ok(),
             _ => true,

@@ -46,14 +46,8 @@ const TAIL_LOSS_PROBE: Micros = Micros::millis(200);
 const WIPED: &str = "the driver has deleted a data directory";
 
 /// The options that the plan reads itself, or that repeat the list of nodes.
-const OPTIONS: &[&str] = &[
-    "servers",
-    "client",
-    "session_timeout",
-    "reconfigEnabled",
-    "snapshotSizeFactor",
-    "initialZxid",
-];
+const OPTIONS: &[&str] =
+    &["servers", "client", "session_timeout", "reconfigEnabled", "initialZxid"];
 
 /// True for a recording of ZooKeeper.
 pub(super) fn has_made(recording: &Recording) -> bool {

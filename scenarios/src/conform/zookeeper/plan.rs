@@ -95,8 +95,6 @@ impl<'r> Plan<'r> {
             end: times.max().unwrap_or_default(),
             settings: settings(recording)?,
         };
-        let factor = file.config.get("zookeeper.snapshotSizeFactor").and_then(Value::as_i64);
-        plan.settings["diff_from_disk"] = json!(factor.is_none_or(|factor| factor >= 0));
         plan.settings["initial_counter"] = json!(plan.initial_counter());
         if !plan.leaders_listen_late() {
             plan.settings["listen_delay"] = json!("0ms");

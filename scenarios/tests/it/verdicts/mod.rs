@@ -6,5 +6,6 @@ mod judged;
 mod leases;
 mod outages;
 mod redis;
+mod servers;
 mod stores;
 mod zookeeper;

@@ -100,6 +100,9 @@ impl<N: Node> Simulation<N> {
             DiskCondition::Wipe => {
                 let host = &mut self.hosts[id.index()];
                 let is_wiped = !host.is_up() && host.disk.wipe();
+                if host.has_started && !host.is_up() {
+                    *self.node_list.wipes.entry(id).or_default() += 1;
+                }
                 if is_wiped {
                     self.check_and_dispatch(id, cause, Moment::Crash);
                 }

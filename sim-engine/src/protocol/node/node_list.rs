@@ -41,6 +41,8 @@ pub struct NodeList<R> {
     pub moving_steps: Vec<u32>,
     /// The addresses that have changed.
     pub(crate) addresses: BTreeMap<NodeId, u32>,
+    /// How often the disks of nodes were wiped.
+    pub(crate) wipes: BTreeMap<NodeId, u32>,
 }
 
 /// What measurements need to know of a run, whatever events were recorded.
@@ -105,7 +107,14 @@ impl<R> NodeList<R> {
             notes: None,
             moving_steps: Vec::new(),
             addresses: BTreeMap::new(),
+            wipes: BTreeMap::new(),
         }
+    }
+
+    /// Returns how often the disk of a node was wiped. A node can use this in place of the random
+    /// ID that a real one creates when it finds no files.
+    pub fn wipes(&self, id: NodeId) -> u32 {
+        self.wipes.get(&id).copied().unwrap_or(0)
     }
 
     /// Returns the number of restarts of a node with a new address. The engine delivers by id: a

@@ -136,7 +136,7 @@ fn agreeing(sentinel: &Sentinel) -> usize {
 
 /// Names the rule that prevents the failover.
 fn obstacle(sentinel: &Sentinel, config: &RedisConfig, exclusions: Option<&String>) -> String {
-    let known = sentinel.peers().len() + 1;
+    let known = sentinel.voters();
     let reachable = 1 + sentinel.peers().iter().filter(|peer| !peer.instance.is_down()).count();
     let quorum = usize::try_from(config.sentinel.quorum).unwrap_or(usize::MAX);
     let needed = majority(known).max(quorum);

@@ -54,6 +54,8 @@ impl FactInvariant<RedisNode> for OneLeaderPerEpoch {
 #[derive(Debug, Default)]
 pub struct OneVotePerEpoch {
     votes: BTreeMap<(NodeId, u64), (NodeId, EventId)>,
+    /// The wipes of each disk before these votes. A Sentinel without its file is a new one.
+    wipes: VecMap<NodeId, u32>,
     unsaved: Unsaved,
 }
 
@@ -75,6 +77,10 @@ impl FactInvariant<RedisNode> for OneVotePerEpoch {
         let Fact::Sentinel(SentinelEvent::VoteForLeader { leader, epoch, .. }) = fact else {
             return Ok(false);
         };
+        let wipes = look.node_list().wipes(look.node);
+        if self.wipes.insert(look.node, wipes).is_some_and(|earlier| earlier != wipes) {
+            self.votes.retain(|(voter, _), _| *voter != look.node);
+        }
         let mut later = self.votes.range((look.node, epoch + 1)..=(look.node, u64::MAX));
         if let Some(((_, later), (_, at))) = later.next() {
             let name = look.node_list().name(look.node);

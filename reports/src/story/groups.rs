@@ -1,0 +1,44 @@
+//! One caption for the crash or the restart of several nodes at the same time.
+
+use super::draft::Draft;
+use super::scene::Scene;
+use super::words;
+
+/// The smallest group. Two nodes keep their own numbers in the figure.
+const NODES_MIN: usize = 3;
+
+/// An event that several nodes can have in common.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Shared {
+    MachineCrash,
+    ProcessCrash,
+    Restart,
+}
+
+impl Shared {
+    fn sentence(self, nodes: &str) -> String {
+        match self {
+            Self::MachineCrash => format!("{nodes} crash and lose their memory."),
+            Self::ProcessCrash => format!("The processes of {nodes} crash; their files are kept."),
+            Self::Restart => format!("{nodes} restart with the state on their disks."),
+        }
+    }
+}
+
+/// Replaces each group by its first caption, so that the limit of steps hides none of its nodes.
+pub(super) fn merge(scene: &Scene<'_>, drafts: &mut Vec<Draft>) {
+    let mut index = 0;
+    while let Some(first) = drafts.get(index).cloned() {
+        let is_member = |draft: &Draft| draft.at == first.at && draft.shared == first.shared;
+        let members = || drafts[index..].iter().take_while(|draft| draft.at == first.at);
+        let nodes: Vec<_> =
+            members().filter(|draft| is_member(draft)).filter_map(|draft| draft.node).collect();
+        if let Some(shared) = first.shared.filter(|_| nodes.len() >= NODES_MIN) {
+            let names = words::and_list(&words::names(&scene.trace.node_list, &nodes));
+            drafts.retain(|draft| draft.event == first.event || !is_member(draft));
+            drafts[index].sentence = shared.sentence(&names);
+            drafts[index].is_merged = true;
+        }
+        index += 1;
+    }
+}

@@ -1,0 +1,128 @@
+//! The options and commands of real servers as input, and what stories tell about their incidents.
+
+#![expect(clippy::unwrap_used, reason = "a test that cannot be set up must fail")]
+
+use serde_json::{Value, json};
+
+use crate::folder::{Folder, assert_result};
+
+fn scenario(protocol: &str, config: &Value, steps: &Value) -> Value {
+    json!({
+        "format": 2, "name": "s", "family": "redis", "title": "T", "lesson": "L",
+        "systems": [{"name": "s", "protocol": protocol, "config": config}],
+        "nodes": [{"count": 3, "prefix": "n", "role": {"server": {}}}],
+        "duration": "20s",
+        "steps": steps
+    })
+}
+
+fn folder(scenario: &Value) -> Folder {
+    let folder = Folder::new("verdicts-servers");
+    folder.file("s.json", &scenario.to_string());
+    folder
+}
+
+/// The settings of a file after it was read.
+fn settings(protocol: &str, config: &Value) -> Value {
+    let text = scenario(protocol, config, &json!([])).to_string();
+    let scenario = scenarios::Scenario::parse("s.json", &text).unwrap();
+    scenario.value()["systems"][0]["config"].clone()
+}
+
+#[test]
+fn options_of_redis_have_the_units_of_its_files() {
+    let real = json!({
+        "down-after-milliseconds": 5000, "repl-timeout": 60, "repl-backlog-size": "1mb",
+        "min-slaves-to-write": 1, "appendonly": "yes", "save": "900 1",
+        "client-output-buffer-limit": "replica 2m 64kb 60", "cluster-require-full-coverage": "no"
+    });
+    let ours = json!({
+        "sentinel": {"down_after": "5s"}, "repl_timeout": "60s", "repl_backlog_size": 1_048_576,
+        "min_replicas_to_write": 1, "appendonly": true, "save": "0s", "save_rules": "900 1",
+        "replica_output_buffer_limit": 2_000_000, "replica_output_buffer_soft_limit": 65_536,
+        "replica_output_buffer_soft_time": "60s", "cluster": {"require_full_coverage": false}
+    });
+    assert_eq!(settings("redis-replication", &real), ours);
+    assert_eq!(settings("redis-replication", &ours), ours);
+}
+
+#[test]
+fn options_of_zookeeper_have_its_special_values() {
+    let real = json!({
+        "tickTime": 3000, "maxSessionTimeout": 60000, "minSessionTimeout": -1,
+        "zookeeper.commitLogCount": 3, "zookeeper.snapshotSizeFactor": -1
+    });
+    let ours = json!({
+        "tick_time": "3s", "max_session_timeout": "60s", "min_session_timeout": null,
+        "commit_log_count": 500, "diff_from_disk": false
+    });
+    assert_eq!(settings("zab", &real), ours);
+    assert_eq!(settings("zab", &json!({"commit_log_count": 3})), json!({"commit_log_count": 3}));
+}
+
+#[test]
+fn the_heartbeat_of_etcd_is_its_tick() {
+    let real = json!({"profile": "etcd", "heartbeat-interval": 250, "election-timeout": 5000});
+    let folder = folder(&scenario("raft", &real, &json!([])));
+    assert_result(&folder, "s.json --no-files", 0, "election timeout 5000–9750 ms");
+}
+
+#[test]
+fn an_option_on_the_command_line_replaces_the_setting_of_the_file() {
+    let folder = folder(&scenario("zab", &json!({"tick_time": "1s"}), &json!([])));
+    assert_result(&folder, "s.json --no-files --set config.tickTime=500", 0, "tick 500 ms");
+}
+
+#[test]
+fn wrong_options_are_refused_with_their_name() {
+    for (config, part) in [
+        (json!({"maxmemory": "4gb"}), "`maxmemory` is an option of Redis that is not modeled"),
+        (json!({"repl-backlog-size": "1 meg"}), "expected a size such as"),
+        (json!({"repl-timeout": 5, "repl_timeout": "6s"}), "this sets `repl_timeout` again"),
+    ] {
+        let folder = folder(&scenario("redis-replication", &config, &json!([])));
+        assert_result(&folder, "s.json --no-files", 2, part);
+    }
+}
+
+#[test]
+fn an_unsupported_command_is_answered_with_the_supported_ones() {
+    for (protocol, command, supported) in [
+        ("redis-replication", "LPUSH x 1", "CONFIG SET"),
+        ("redis-replication", "CONFIG SET maxmemory 1gb", "appendfsync"),
+        ("redis-cluster", "CLUSTER LINKS", "FORGET"),
+        ("raft", "defrag", "transfer to NODE"),
+        ("zab", "setAcl /a", "create"),
+    ] {
+        let steps = json!([{"at": "1s", "do": {"admin": {"node": "n1", "command": command}}}]);
+        let folder = folder(&scenario(protocol, &json!({}), &steps));
+        assert_result(&folder, "s.json --no-files", 2, supported);
+    }
+}
+
+/// The story of a regression file on one line, as a user gets it who expects nothing.
+fn story(file: &str) -> String {
+    let mut scenario: Value = file.parse().unwrap();
+    scenario.as_object_mut().unwrap().remove("expect");
+    let (_, story, _) = folder(&scenario).texts("s.json --no-files");
+    story.split_whitespace().collect::<Vec<_>>().join(" ")
+}
+
+#[test]
+fn a_story_tells_all_nodes_that_crash_together() {
+    let story = story(include_str!("../../testdata/regressions/sentinels-return-late.json"));
+    assert!(story.contains("The processes of s1, s2 and s3 crash"), "{story}");
+    assert!(story.contains("r1, the master, crashes"), "{story}");
+}
+
+#[test]
+fn a_story_tells_why_a_new_master_is_replaced() {
+    let story = story(include_str!("../../testdata/regressions/sentinel-short-down-after.json"));
+    assert!(story.contains("considers r3 down before its first ping"), "{story}");
+}
+
+#[test]
+fn a_story_tells_why_a_wiped_member_of_etcd_stops() {
+    let story = story(include_str!("../../testdata/regressions/raft-etcd-wiped-member.json"));
+    assert!(story.contains("restarts with an empty disk") && story.contains("exits"), "{story}");
+}
