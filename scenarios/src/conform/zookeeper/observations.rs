@@ -100,7 +100,7 @@ impl Plan<'_> {
         let elected = since_fault(events, "leading").next()?.at;
         // Later servers can join the new leader without any wait.
         let ends = since_fault(events, "leading").chain(since_fault(events, "following"));
-        let near = elected - ONE_FAULT..=elected;
+        let near = elected - ONE_FAULT..=elected + MARGIN;
         let mut waits = ends.filter(|end| near.contains(&end.at)).filter_map(|end| {
             let mut own = events.iter().filter(|seen| seen.source == end.source);
             let is_vote = |seen: &&Seen| ["looking", "vote-changed"].contains(&seen.kind);
