@@ -121,8 +121,8 @@ mod tests {
 
     #[test]
     fn a_printed_command_is_accepted() {
-        let all = "create -e /a 1,create -s /a,set /a 1,set /a 1 2,delete /a/0000000001 3,get -w /a,\
-                   exists /a,ls /a,addWatch /a,sync,close,lock /a,connect -k n1,mute";
+        let all = "create -e /a 1,create -s /a,set /a 1,set /a 1 2,delete /a/0000000001 3,\
+                   get -w /a,exists /a,ls /a,addWatch /a,sync,close,lock /a,connect -k n1,mute";
         for text in all.split(',') {
             let printed = parse(text).unwrap().to_string();
             assert_eq!(parse(&printed).unwrap().to_string(), printed);
