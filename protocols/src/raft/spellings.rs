@@ -1,7 +1,7 @@
 //! The flags of etcd.
 
 use serde_json::{Value, json};
-use sim_engine::{Spelling, Spellings, Unit};
+use sim_engine::{Duration, Spelling, Spellings, Unit};
 
 /// The flags of etcd 3.4, which are also the keys of its YAML file.
 pub(super) const ETCD: Spellings = Spellings::new(
@@ -32,5 +32,9 @@ fn heartbeat(text: &str) -> Result<Vec<(&'static str, Value)>, &'static str> {
 }
 
 fn election_timeout(text: &str) -> Result<Vec<(&'static str, Value)>, &'static str> {
-    Ok(vec![("election_timeout", json!({ "min": Unit::Millis.convert(text)? }))])
+    let timeout = Unit::Millis.convert(text)?;
+    if timeout.as_str().and_then(|text| text.parse().ok()) > Some(Duration::secs(50)) {
+        return Err("at most 50000 milliseconds");
+    }
+    Ok(vec![("election_timeout", json!({ "min": timeout }))])
 }

@@ -191,6 +191,8 @@ pub enum Timer {
     Inbox,
     /// `SHUTDOWN` checks whether the replicas have all writes.
     Shutdown,
+    /// A process has written the first append-only file.
+    Rewritten,
     /// The time limit of `FAILOVER`.
     Failover,
 }

@@ -84,7 +84,7 @@ fn save(text: &str) -> Assignments {
     if text.parse::<Duration>().is_ok() {
         return Ok(vec![("save", json!(text))]);
     }
-    let rules = text.trim_matches('"');
+    let rules = text.trim_matches(['"', '\'']);
     if rules.parse::<super::SaveRules>().is_err() {
         return Err("up to 8 pairs of seconds and changes such as `900 1`, or a duration");
     }
@@ -96,6 +96,10 @@ pub(super) fn buffer_limits(text: &str) -> Assignments {
     const EXPECTED: &str = "a size, or limits such as `replica 256mb 64mb 60`";
     let words: Vec<&str> = text.split_whitespace().collect();
     let is_replica = |class: &&[&str]| ["replica", "slave"].contains(&class[0]);
+    let is_other = |class: &[&str]| class.len() == 4 && ["normal", "pubsub"].contains(&class[0]);
+    if !words.is_empty() && words.chunks(4).all(is_other) {
+        return Ok(Vec::new());
+    }
     let limits = words.chunks(4).rfind(is_replica).map_or(&words[..], |class| &class[1..]);
     let hard = Bytes.convert(limits.first().ok_or(EXPECTED)?).or(Err(EXPECTED))?;
     let mut settings = vec![("replica_output_buffer_limit", hard)];

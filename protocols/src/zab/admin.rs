@@ -7,8 +7,9 @@ use serde::Deserialize;
 use super::state::{Call, Path, WatchKind};
 
 const USAGE: &str = "`create [-e] [-s] PATH [VALUE]`, `set [-v VERSION] PATH VALUE`, \
-    `delete [-v VERSION] PATH`, `get [-w] PATH`, `exists [-w] PATH`, `ls [-w] PATH`, \
-    `addWatch PATH`, `sync [PATH]`, `close`, `lock PATH`, `connect [-k] SERVER` or `mute`";
+    `delete [-v VERSION] PATH`, `get [-w] PATH`, `stat [-w] PATH`, `ls [-w] PATH`, \
+    `addWatch -m PERSISTENT PATH`, `sync [PATH]`, `close`, `lock PATH`, `connect [-k] SERVER` \
+    or `mute`";
 
 /// A command for a client, such as `create -e /service`. The fact `client-reply` has its result.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Deserialize, schemars::JsonSchema)]
@@ -49,13 +50,18 @@ fn with_version_last(mut words: Vec<&str>) -> Vec<&str> {
     words
 }
 
+fn is_sequential(path: &str) -> bool {
+    path.trim_end_matches('/').parse::<Path>().is_ok_and(|path| path.child.is_some())
+}
+
 impl TryFrom<String> for Command {
     type Error = String;
 
     fn try_from(text: String) -> Result<Self, String> {
         let known: &[&str] = match text.split_whitespace().next() {
             Some("create") => &["-e", "-s"],
-            Some("get" | "exists" | "ls") => &["-w"],
+            Some("get" | "exists" | "stat" | "ls") => &["-w"],
+            Some("addWatch") if text.contains(" -m PERSISTENT ") => &["-m", "PERSISTENT"],
             Some("connect") => &["-k"],
             _ => &[],
         };
@@ -73,6 +79,9 @@ impl TryFrom<String> for Command {
             path.parse().map(|path| Call::Read { path, kind, watch })
         };
         Ok(Self::Call(match words[..] {
+            ["create", path] | ["create", path, _] if has("-s") && is_sequential(path) => {
+                return Err(format!("a sequential node cannot have children here; found `{path}`"));
+            }
             ["create", path] | ["create", path, _] => Call::Create {
                 // `zkCli` needs the slash for a sequential child.
                 path: path.strip_suffix('/').filter(|_| has("-s")).unwrap_or(path).parse()?,
@@ -87,7 +96,7 @@ impl TryFrom<String> for Command {
                 Call::Delete { path: path.parse()?, version: version(2)? }
             }
             ["get", path] => read(path, WatchKind::Data)?,
-            ["exists", path] => read(path, WatchKind::Exists)?,
+            ["exists" | "stat", path] => read(path, WatchKind::Exists)?,
             ["ls", path] => read(path, WatchKind::Children)?,
             ["addWatch", path] => read(path, WatchKind::Persistent)?,
             ["sync"] | ["sync", _] => Call::Sync,
@@ -137,6 +146,8 @@ mod tests {
             ("delete -v -1 /a", "delete /a"),
             ("create -s /a/", "create -s /a"),
             ("sync /a", "sync"),
+            ("stat -w /a", "exists -w /a"),
+            ("addWatch -m PERSISTENT /a", "addWatch /a"),
         ] {
             assert_eq!(parse(real), Ok(parse(own).unwrap()));
         }

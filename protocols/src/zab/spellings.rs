@@ -16,6 +16,7 @@ pub(super) const ZOOKEEPER: Spellings = Spellings::new(
         Spelling::new("sessionTimeout", "session_timeout", Unit::Millis),
         Spelling::new("snapCount", "snap_count", Unit::AtLeast(2)),
         Spelling::new("commitLogCount", "commit_log_count", Unit::AtLeast(500)),
+        Spelling::new("testingonly.initialZxid", "initial_counter", Unit::Number),
         Spelling::new("snapshotSizeFactor", "diff_from_disk", Unit::Custom(size_factor)),
     ],
     &[

@@ -3,7 +3,8 @@
 use std::collections::BTreeSet;
 
 use sim_engine::{
-    CrashCause, Duration, EventId, EventKind, FaultView, Instant, Meaning, NodeId, TraceEvent,
+    CrashCause, Duration, EventId, EventKind, FaultView, Instant, Meaning, NodeId, RoleClass,
+    TraceEvent,
 };
 
 use super::groups::Shared;
@@ -185,7 +186,8 @@ impl<'a> Drafts<'_, 'a> {
             self.push(event, sentence, score, (Kind::Fact(fact.name), repeat_cost));
         } else if let EventKind::Violated { invariant, why, .. } = &event.what {
             let why = words::first_clauses(why);
-            let sentence = format!("{}; {}", self.report.violated(invariant), full_stop(&why));
+            let sentence =
+                format!("{}; {}", self.report.violated(invariant), words::full_stop(&why));
             // Further violations mostly follow from the explained one.
             let is_explained = self.scene.violation.is_some_and(|it| it.id == event.id);
             self.push(event, sentence, 100 + i32::from(is_explained), (Kind::Violation, 14));
@@ -254,7 +256,7 @@ impl<'a> Drafts<'_, 'a> {
         let fact = self.fact_behind(step, node);
         let mut steps = self.list.iter().rev().filter(|draft| draft.kind == Kind::ScenarioStep);
         let previous = steps.find_map(|draft| draft.node);
-        self.push(step, full_stop(say), 96, (Kind::ScenarioStep, 2));
+        self.push(step, words::full_stop(say), 96, (Kind::ScenarioStep, 2));
         let Some(draft) = self.list.last_mut() else { return };
         if let Some(effect) = effect {
             draft.node = effect.node;
@@ -325,7 +327,11 @@ impl<'a> Drafts<'_, 'a> {
         // Without epochs the role is the state of a transaction.
         let has_roles = !trace.lexicon.epoch_sign.is_empty() || self.scene.has_hues_of_leaders();
         let kind = trace.node_list.node_spec(node).kind.as_str();
-        let role = led.map(|state| if has_roles { state.standing.role } else { kind });
+        let role = led.map(|state| match state.standing.class {
+            RoleClass::Observer => kind,
+            _ if has_roles => state.standing.role,
+            _ => kind,
+        });
         let subject = role.map_or_else(|| name.clone(), |role| format!("{name}, the {role},"));
         let lost = match writes_lost {
             0 => String::new(),
@@ -389,15 +395,5 @@ impl<'a> Drafts<'_, 'a> {
         if let Some(draft) = self.list.last_mut() {
             draft.shared = Some(shared);
         }
-    }
-}
-
-/// Adds a missing full stop.
-fn full_stop(text: &str) -> String {
-    let text = text.trim();
-    if text.ends_with(['.', '!', '?', '…', '。', '！', '？']) {
-        text.to_owned()
-    } else {
-        format!("{text}.")
     }
 }

@@ -8,6 +8,16 @@ pub(crate) fn name(node_list: &NodeList<()>, id: NodeId) -> String {
     if id.index() < node_list.len() { node_list.name(id).to_owned() } else { id.to_string() }
 }
 
+/// Adds a missing full stop.
+pub(super) fn full_stop(text: &str) -> String {
+    let text = text.trim();
+    if text.ends_with(['.', '!', '?', '…', '。', '！', '？']) {
+        text.to_owned()
+    } else {
+        format!("{text}.")
+    }
+}
+
 /// True if a sentence has the long verb with which a predicate begins.
 pub(crate) fn has_verb_of(sentence: &str, predicate: &str) -> bool {
     predicate.split(' ').next().is_some_and(|verb| verb.len() > 6 && sentence.contains(verb))

@@ -29,8 +29,9 @@ pub(super) fn settings(recording: &Recording) -> Result<Value, Complaint> {
 
 /// Finds an option that becomes a setting of all nodes. Others are part of a role or of a client.
 fn spelling(recording: &Recording, name: &str) -> Option<&'static Spelling> {
-    let is_staged = is_staged(recording, name) || name == "session_timeout";
-    recording.spellings.find(name).filter(|_| !is_staged)
+    let is_planned =
+        |known: &Spelling| ["session_timeout", "initial_counter"].contains(&known.setting);
+    recording.spellings.find(name).filter(|known| !is_staged(recording, name) && !is_planned(known))
 }
 
 fn is_staged(recording: &Recording, name: &str) -> bool {

@@ -249,9 +249,9 @@ fn errors_in_options_name_the_option() {
     exit 2
     error: --set duration=3: `duration`: invalid type: integer `3`, expected a string
     "#);
-    assert_snapshot!(folder.answer("split-brain --set config.prevote=true"), @r#"
+    assert_snapshot!(folder.answer("split-brain --set config.pre_votes=true"), @r#"
     exit 2
-    error: --set config.prevote=true: `systems[0].config.prevote`: unknown field `prevote`
+    error: --set config.pre_votes=true: `systems[0].config.pre_votes`: unknown field `pre_votes`
     hint: did you mean `pre_vote`?
     "#);
     assert_snapshot!(folder.answer("split-brain --set steps.20.at=3ms"), @r#"

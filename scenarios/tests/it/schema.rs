@@ -121,7 +121,7 @@ fn invalid_values_are_rejected() {
         ("/nodes/0/count", 4_001.into()),
         ("/nodes/0/role", serde_json::json!({ "sever": {} })),
         ("/systems/0/protocol", "rafft".into()),
-        ("/systems/0/config", serde_json::json!({ "prevote": true })),
+        ("/systems/0/config", serde_json::json!({ "pre_votes": true })),
         ("/systems", serde_json::json!([])),
         ("/network", serde_json::json!({ "loss": "200%" })),
         ("/steps/0/do", "heal".into()),

@@ -4,7 +4,7 @@ use sim_engine::NodeId;
 
 use super::request;
 use crate::kit::{self, details};
-use crate::raft::topics::ROLES;
+use crate::raft::topics::{APPLIES, ROLES};
 
 /// A fact that only etcd logs. Two share their names with facts of the paper, which list them.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, kit::Fact)]
@@ -24,7 +24,7 @@ pub enum EtcdFact {
     #[fact(name = "message-lower-term")]
     LowerTerm { message: &'static str, from: NodeId, term: u64, own_term: u64 },
     /// The server panics, because it has lost entries that it had acknowledged.
-    #[fact(weight = 95)]
+    #[fact(weight = 95, topics = ROLES.and(APPLIES))]
     #[fact(
         caption = "{node} is told to commit index {commit}, but its log ends at {last}. It has \
                       lost entries and halts."

@@ -6,7 +6,7 @@ use sim_engine::{EventId, Invariant, Look, Meaning, Moment, NodeId, Reads, Viola
 
 use super::{entry_mut, server};
 use crate::raft::config::RaftConfig;
-use crate::raft::facts::Fact;
+use crate::raft::facts::{EtcdFact, Fact};
 use crate::raft::server::Role;
 use crate::raft::state::{Delta, Durable, Log};
 use crate::raft::{RaftNode, topics};
@@ -196,6 +196,12 @@ pub(super) struct CommittedLogAppendOnly {
     exercised: u64,
 }
 
+/// Returns `true` if the configuration of a running server contains this one.
+fn is_member(look: &Look<'_, RaftNode>) -> bool {
+    let mut servers = look.node_list().ids().filter_map(|id| server(look, id)).peekable();
+    servers.peek().is_none() || servers.any(|other| other.members.all_nodes().contains(&look.node))
+}
+
 impl CommittedLogAppendOnly {
     /// Records new commits. Returns whether there are any.
     fn note_commits(&mut self, look: &Look<'_, RaftNode>) -> bool {
@@ -257,6 +263,16 @@ impl Invariant<RaftNode> for CommittedLogAppendOnly {
             let why = format!("{name} has commit index {commit}, but its log ends at index {last}");
             return Err(Violation::new(why, [look.event]));
         }
+        // The etcd server halts instead, which is right only if it has lost its disk.
+        if look.config().etcd_server && look.node_list().wipes(look.node) == 0 {
+            for (event, fact) in look.facts() {
+                let Fact::Etcd(EtcdFact::LogLost { commit, last }) = fact else { continue };
+                let name = look.node_list().name(look.node);
+                let why =
+                    format!("{name} has commit index {commit}, but its log ends at index {last}");
+                return Err(Violation::new(why, [event]));
+            }
+        }
         if !has_new_commits && !look.has(Reads::DISKS) {
             return Ok(());
         }
@@ -266,9 +282,21 @@ impl Invariant<RaftNode> for CommittedLogAppendOnly {
             && !log.covers(held, digest)
         {
             let name = look.node_list().name(look.node);
-            let why = format!(
-                "{name} removed committed entries at or before log index {held} from its disk"
-            );
+            let is_wiped = look.moment == Moment::Crash
+                && look.node_list().wipes(look.node) > 0
+                && log.last_index() == 0;
+            // This is how an administrator replaces a server.
+            if is_wiped && !is_member(look) {
+                *entry_mut(&mut self.held, look.node) = 0;
+                return Ok(());
+            }
+            let why = if is_wiped {
+                format!("{name} is a member, and its disk had committed entries up to index {held}")
+            } else {
+                format!(
+                    "{name} removed committed entries at or before log index {held} from its disk"
+                )
+            };
             return Err(Violation::new(why, [event, look.event]));
         }
         let truncates =

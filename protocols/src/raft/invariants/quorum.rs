@@ -50,6 +50,10 @@ impl IsolatedLeaderStepsDown {
     /// Checks a step in which a server sends as leader of `term`.
     fn check(&mut self, term: u64, look: &Look<'_, RaftNode>) -> Result<(), Violation> {
         let Some(leader) = server(look, look.node) else { return Ok(()) };
+        // The etcd server releases messages after a sync, when their term can be over.
+        if leader.durable.term != term && look.config().etcd_server {
+            return Ok(());
+        }
         let machine = look.machine(look.node);
         let now = machine.monotonic;
         let latest = entry_mut(&mut self.leaders, look.node);

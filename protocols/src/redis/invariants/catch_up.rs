@@ -72,6 +72,8 @@ pub(in crate::redis) fn server_fault(recovery: &Recovery<'_, RedisNode>) -> Opti
         let delayed_for = server.last_delay().map(|at| recovery.machine(id).monotonic.since(at));
         let what = if server.disk_error(&config).is_some() {
             "has not saved since a disk error"
+        } else if server.awaits_successor() {
+            "waits in FAILOVER without a timeout, and lets no replica connect"
         } else if server.master().is_some_and(is_old) {
             "has an old address of its master"
         } else if delayed_for.is_some_and(|time| time < recovery.window.length()) {

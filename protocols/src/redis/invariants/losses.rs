@@ -83,7 +83,7 @@ impl Write {
                 keyspace.get(*key).is_some_and(|found| found.value == item.value)
             }
             Entry::Del(key) => keyspace.get(*key).is_none(),
-            Entry::FlushAll => keyspace.is_empty(),
+            Entry::FlushAll | Entry::FlushDb => keyspace.is_empty(),
             other => other.key().is_some_and(|key| keyspace.get(key).is_some()),
         }
     }
@@ -145,7 +145,7 @@ pub(super) fn last_of_keys<'a>(
     writes: impl DoubleEndedIterator<Item = &'a Write>,
 ) -> impl Iterator<Item = &'a Write> {
     let mut keys = BTreeSet::new();
-    let since_flush = writes.rev().take_while(|write| write.entry != Entry::FlushAll);
+    let since_flush = writes.rev().take_while(|write| !write.entry.is_flush());
     since_flush.filter(move |write| keys.insert(write.entry.key()))
 }
 

@@ -11,8 +11,10 @@ use crate::redis::config::RedisConfig;
 use crate::redis::events::SentinelEvent;
 use crate::redis::facts::Fact;
 use crate::redis::roles::{RedisRole, SentinelSettings, Timer, sentinels, servers};
-use crate::redis::state::{Disk, Monitor, SubjectKind};
+use crate::redis::state::{Change, Disk, Monitor, SubjectKind};
 use crate::redis::{Cx, Out};
+
+const TICK: Duration = Duration::millis(100);
 
 impl Sentinel {
     /// Creates a Sentinel from its disk.
@@ -49,11 +51,18 @@ impl Sentinel {
     pub(super) fn start(&mut self, cx: &mut Cx<'_>, out: &mut Out) {
         let of = self.master.subject(self.master.node);
         let quorum = cx.config().sentinel.quorum;
+        // The file now has the ID of this Sentinel, which a wipe deletes.
+        if self.disk.monitor.is_none() {
+            let monitor = configured(cx.node_list(), self.id);
+            out.persist_in_background(&mut self.disk, Change::Monitor(monitor));
+        }
         out.emit(Fact::Ready);
         out.emit(Fact::Sentinel(SentinelEvent::Monitor { of, quorum }));
         // A deployment that begins with known replicas has run before: its phases differ.
         let is_settled = cx.incarnation() == 0 && !self.replicas.is_empty();
-        let latest = Duration::millis(if is_settled { 1000 } else { 100 });
+        // Silence counts from now on, so the first ping must precede `down_after`.
+        let spread = cx.config().sentinel.down_after.clamp(TICK, Duration::secs(1));
+        let latest = if is_settled { spread } else { TICK };
         out.set_timer_between(Timer::Tick, Duration::millis(1), latest);
     }
 }

@@ -23,6 +23,7 @@ type Outcome = Result<Option<Reply>, Refusal>;
 /// Stands for the end of a script that blocks the server without a limit.
 const NEVER: Duration = Duration::secs(365 * 86_400);
 const SAVING: Refusal = Refusal::Invalid("ERR Background save already in progress");
+const REWRITING: Refusal = Refusal::Invalid("ERR Another child process is active (AOF?)");
 
 /// The flags of a command. `None` if the server checks each of its parts, or never sees it.
 fn access(admin: &Admin) -> Option<Access> {
@@ -120,6 +121,7 @@ impl Server {
             Order::Configure(changes) => return self.configure(cx, changes, out),
             Order::ConfigureSentinel(_) => return Err(Refusal::UnknownCommand),
             Order::Save | Order::SaveInBackground if self.save.is_some() => return Err(SAVING),
+            Order::SaveInBackground if self.is_rewriting => return Err(REWRITING),
             Order::SaveInBackground => {
                 self.fork(cx, true, out);
                 return Ok(Some(Reply::Text("Background saving started".to_owned())));
@@ -155,7 +157,7 @@ impl Server {
         // A server that loads opens the file afterwards.
         if config.appendonly != cx.config().appendonly && !self.is_loading() {
             self.flush_append_only(cx, true, out);
-            self.rewrite_append_only(&config, out);
+            self.switch_append_only(&config, out);
         }
         self.own_config = Some(config.into());
         Ok(Some(Reply::Ok))

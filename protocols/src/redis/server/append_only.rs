@@ -6,6 +6,7 @@ use sim_engine::{Duration, Instant, Ticket};
 use super::Server;
 use crate::redis::config::{AppendFsync, RedisConfig};
 use crate::redis::process::ProcessFact;
+use crate::redis::roles::Timer;
 use crate::redis::state::{Change, Entry, Position, Rdb};
 use crate::redis::{Cx, Out};
 
@@ -50,6 +51,21 @@ impl Server {
             let syncing = Some(out.persist_in_background(&mut self.disk, Change::AppendOnly(base)));
             self.append_only =
                 Some(AppendOnly { syncing, has_failed, ..AppendOnly::new(self.position) });
+        }
+    }
+
+    /// `CONFIG SET appendonly`. A restart finds no file until a process has written all keys.
+    pub(super) fn switch_append_only(&mut self, config: &RedisConfig, out: &mut Out) {
+        self.append_only = None;
+        self.is_rewriting = config.appendonly;
+        if config.appendonly {
+            out.set_timer(Timer::Rewritten, config.fork + self.save_time(config));
+        }
+    }
+
+    pub(super) fn on_rewritten(&mut self, cx: &Cx<'_>, out: &mut Out) {
+        if std::mem::take(&mut self.is_rewriting) && !self.is_loading() {
+            self.rewrite_append_only(cx.config(), out);
         }
     }
 

@@ -87,6 +87,10 @@ impl Server {
                 self.read(cx, *key, out).map_or(Reply::Nil, |item| Reply::Value(item.value))
             }
             Command::Set { expires: Some(Duration::ZERO), .. } => Reply::Error(NO_LIFETIME),
+            Command::FlushDb => {
+                self.write(cx, Entry::FlushDb, out);
+                Reply::Ok
+            }
             Command::FlushAll => {
                 self.write(cx, Entry::FlushAll, out);
                 self.on_flushed(cx, out);
@@ -138,7 +142,7 @@ impl Server {
                 self.clients.disconnect_others(caller, out);
                 Reply::Ok
             }
-            Command::ScriptKill => self.kill_script(caller, out),
+            Command::ScriptKill => self.kill_script(cx, caller, out),
             Command::Publish(hello) => self.publish(cx, hello, out),
             Command::Sentinel(_) => Reply::Error(Refusal::UnknownCommand),
             Command::Cluster(_) => Reply::Error(NO_CLUSTER),
@@ -155,11 +159,12 @@ impl Server {
         Reply::Number(self.keyspace.get(key).map_or(0, |item| item.value.number))
     }
 
-    fn kill_script(&mut self, caller: LinkId<Port>, out: &mut Out) -> Reply {
+    fn kill_script(&mut self, cx: &Cx<'_>, caller: LinkId<Port>, out: &mut Out) -> Reply {
         if !std::mem::take(&mut self.is_busy) {
             return Reply::Error(Refusal::Invalid("NOTBUSY No scripts in execution right now."));
         }
         out.emit(Fact::ScriptKilled { by: caller.peer });
+        self.read_stream(cx, out);
         Reply::Ok
     }
 

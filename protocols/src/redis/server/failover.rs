@@ -24,6 +24,12 @@ pub(super) struct Failover {
 }
 
 impl Server {
+    /// Returns `true` if only a connected replica or `FAILOVER ABORT` can end its failover.
+    pub(in crate::redis) fn awaits_successor(&self) -> bool {
+        let waits = |failover: &Failover| failover.deadline.is_none() && !failover.is_handing_over;
+        self.failover.as_ref().is_some_and(waits)
+    }
+
     /// Begins a failover to `target`, or to the first replica that has the whole stream. With
     /// `is_forced`, the target takes over after the timeout even if it does not.
     pub fn fail_over(

@@ -305,6 +305,12 @@ impl Server {
         master.is_failure_known = false;
         master.heard_at = cx.local_now();
         out.emit(Fact::LinkUp { master: master.node, after });
+        self.read_stream(cx, out);
+    }
+
+    /// Executes what has arrived during a load or a script.
+    pub(super) fn read_stream(&mut self, cx: &Cx<'_>, out: &mut Out) {
+        let Some(master) = self.master.as_mut().filter(|master| master.is_up()) else { return };
         for entry in std::mem::take(&mut master.unread) {
             self.on_stream(cx, entry, out);
         }
@@ -313,9 +319,13 @@ impl Server {
     /// Executes a command of the stream and relays it.
     pub(super) fn on_stream(&mut self, cx: &Cx<'_>, entry: Entry, out: &mut Out) {
         let Some(master) = &mut self.master else { return };
+        // A blocked master can send this before it notices that the connection is a new one.
+        if master.state == LinkState::Handshake {
+            return;
+        }
         master.heard_at = cx.local_now();
         master.partial = 0;
-        if !master.is_up() {
+        if !master.is_up() || self.is_busy {
             master.unread.push(entry);
             return;
         }

@@ -98,6 +98,8 @@ pub struct Server {
     is_starting: bool,
     /// Whether a script runs for longer than `busy-reply-threshold`.
     is_busy: bool,
+    /// Whether a process writes the first append-only file.
+    is_rewriting: bool,
     disk: Disk,
     /// How often the periodic work was done.
     cron_loops: u64,
@@ -214,6 +216,7 @@ impl Server {
             Timer::Loaded => self.on_loaded(cx, out),
             Timer::Wait(client) => self.on_wait_timeout(cx, client, out),
             Timer::Shutdown => self.continue_shutdown(cx, out),
+            Timer::Rewritten => self.on_rewritten(cx, out),
             Timer::Failover => self.continue_failover(cx, out),
             // The timers of Sentinels and clients, and those of a server that is blocked.
             Timer::Tick | Timer::Retry | Timer::GiveUp | Timer::Unblock | Timer::Inbox => {}

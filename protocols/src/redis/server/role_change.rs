@@ -82,7 +82,8 @@ impl Server {
         }
     }
 
-    /// `CLUSTER RESET` at a replica: becomes a master without data. No history leads to that.
+    /// `CLUSTER RESET` at a replica: becomes a master without data. No history leads to that, and
+    /// its files keep the keys.
     pub(in crate::redis) fn reset(&mut self, cx: &mut Cx<'_>, out: &mut Out) {
         self.promote(cx, out);
         self.kill_save(cx, out);
@@ -91,7 +92,6 @@ impl Server {
         self.earlier = None;
         self.backlog = None;
         self.resets += 1;
-        self.rewrite_append_only(cx.config(), out);
     }
 
     /// `CONFIG REWRITE`: the role and the settings survive a restart.

@@ -64,6 +64,7 @@ impl Server {
             cron_loops: 0,
             is_starting: false,
             is_busy: false,
+            is_rewriting: false,
             series_next: 0,
             administered: Vec::new(),
         }

@@ -68,12 +68,14 @@ pub enum Command {
     CompareAndExpire(Key, Value, Duration),
     /// Deletes all keys.
     FlushAll,
+    /// The same, but the snapshot on disk remains.
+    FlushDb,
 }
 
 /// The commands that an administrator can type.
 const SUPPORTED: &str = "GET, MGET, SET [NX] [EX | PX], DEL, INCR, EXPIRE, PEXPIRE, KEYS PREFIX*, \
-                         DBSIZE, FLUSHALL, PING, WAIT, REPLICAOF, FAILOVER, SHUTDOWN, SAVE, \
-                         BGSAVE, CONFIG SET, CONFIG REWRITE, CLIENT KILL [TYPE replica], \
+                         DBSIZE, FLUSHALL, FLUSHDB, PING, WAIT, REPLICAOF, FAILOVER, SHUTDOWN, \
+                         SAVE, BGSAVE, CONFIG SET, CONFIG REWRITE, CLIENT KILL [TYPE replica], \
                          DEBUG SLEEP, SCRIPT KILL, MIGRATE, CLUSTER ..., and SENTINEL FAILOVER, \
                          RESET, CKQUORUM, SET and GET-MASTER-ADDR-BY-NAME";
 
@@ -88,7 +90,8 @@ impl Command {
             | Self::CompareAndSet(..)
             | Self::CompareAndExpire(..)
             | Self::CompareAndDelete(..)
-            | Self::FlushAll => true,
+            | Self::FlushAll
+            | Self::FlushDb => true,
             Self::Transaction(commands) => commands.iter().any(Self::is_write),
             Self::Cluster(command) => command.is_write(),
             Self::Ping
@@ -115,6 +118,7 @@ impl Command {
             (Self::CompareAndSet(key, _, value), Reply::Number(1)) => set(*key, *value, None),
             (Self::Del(key) | Self::CompareAndDelete(key, _), Reply::Number(1)) => Entry::Del(*key),
             (Self::FlushAll, Reply::Ok) => Entry::FlushAll,
+            (Self::FlushDb, Reply::Ok) => Entry::FlushDb,
             (Self::Incr(key), Reply::Number(_)) => Entry::Incr(*key),
             (Self::Expire(key, _) | Self::CompareAndExpire(key, ..), Reply::Number(1)) => {
                 Entry::ExpireAt(*key, 0)
@@ -155,6 +159,7 @@ impl Command {
             | Self::Publish(_)
             | Self::Cluster(_)
             | Self::FlushAll
+            | Self::FlushDb
             | Self::Sentinel(_) => None,
         }
     }
@@ -176,7 +181,8 @@ impl FromStr for Command {
             ["PING"] => Self::Ping,
             ["SCRIPT", "KILL"] => Self::ScriptKill,
             ["DBSIZE"] => Self::DbSize,
-            ["FLUSHALL" | "FLUSHDB"] | ["FLUSHALL" | "FLUSHDB", "SYNC" | "ASYNC"] => Self::FlushAll,
+            ["FLUSHALL"] | ["FLUSHALL", "SYNC" | "ASYNC"] => Self::FlushAll,
+            ["FLUSHDB"] | ["FLUSHDB", "SYNC" | "ASYNC"] => Self::FlushDb,
             ["CONFIG", "REWRITE"] => Self::ConfigRewrite,
             ["CLIENT", "KILL"] | ["CLIENT", "KILL", "TYPE", "NORMAL"] => Self::ClientKill,
             ["GET", _] => Self::Get(key()?),
@@ -220,6 +226,7 @@ impl fmt::Display for Command {
             Self::Incr(key) => write!(f, "INCR {key}"),
             Self::Expire(key, after) => write!(f, "PEXPIRE {key} {}", after.as_millis()),
             Self::FlushAll => f.write_str("FLUSHALL"),
+            Self::FlushDb => f.write_str("FLUSHDB"),
             Self::DbSize => f.write_str("DBSIZE"),
             Self::CompareAndSet(key, old, new) => {
                 write!(f, "EVAL {key} {}→{}", old.number, new.number)

@@ -41,6 +41,8 @@ pub enum Entry {
     Part(u32),
     /// Deletes all keys.
     FlushAll,
+    /// The same, but snapshots on disk remain.
+    FlushDb,
 }
 
 impl Entry {
@@ -63,6 +65,7 @@ impl Entry {
             Self::Del(key) => array(2) + string(3) + key_bytes(key),
             Self::Incr(key) => array(2) + string(4) + key_bytes(key),
             Self::FlushAll => array(1) + string(8),
+            Self::FlushDb => array(1) + string(7),
             Self::Multi => array(1) + string(5),
             Self::Publish(hello) => array(3) + string(7) + string(18) + string(hello.bytes()),
             Self::Part(bytes) => u64::from(*bytes),
@@ -71,7 +74,12 @@ impl Entry {
 
     /// Returns `true` if the command changes keys.
     pub const fn is_write(&self) -> bool {
-        self.key().is_some() || matches!(self, Self::FlushAll)
+        self.key().is_some() || self.is_flush()
+    }
+
+    /// Returns `true` if it deletes all keys.
+    pub(in crate::redis) const fn is_flush(&self) -> bool {
+        matches!(self, Self::FlushAll | Self::FlushDb)
     }
 
     /// Returns the key that the command changes.
@@ -102,7 +110,7 @@ impl Entry {
                 let expires_at = old.and_then(|item| item.expires_at);
                 keyspace.set(*key, Item { value: Value::from(number), expires_at });
             }
-            Self::FlushAll => *keyspace = Keyspace::default(),
+            Self::FlushAll | Self::FlushDb => *keyspace = Keyspace::default(),
             Self::Ping
             | Self::Select
             | Self::GetAck
@@ -139,6 +147,7 @@ impl fmt::Display for Entry {
             Self::Del(key) => write!(f, "DEL {key}"),
             Self::Incr(key) => write!(f, "INCR {key}"),
             Self::FlushAll => f.write_str("FLUSHALL"),
+            Self::FlushDb => f.write_str("FLUSHDB"),
             Self::Multi => f.write_str("MULTI"),
             Self::Exec => f.write_str("EXEC"),
             Self::Publish(_) => f.write_str("PUBLISH"),

@@ -124,6 +124,8 @@ impl Server {
                 out.persist(&mut self.durable, Delta::Append(entry));
                 self.on_commit(cx, zxid, out);
             }
+            // The thread that would answer waits for the history to reach the disk.
+            Message::Ping if learner.has_history && learner.epoch_write.is_some() => {}
             Message::Ping => {
                 let sessions = self.clients.take_touched();
                 self.to_leader_now(Message::PingReply { sessions }, out);

@@ -87,7 +87,11 @@ impl std::str::FromStr for Path {
         let Some((parent, name)) = parts.filter(|_| text.starts_with('/')) else {
             return Err(format!("expected a path such as `/a/b`; found `{text}`"));
         };
-        let child = name.parse().ok().filter(|_| name.len() == 10);
+        let number = |name: &str| name.parse().ok().filter(|_| name.len() == 10);
+        if parent.split('/').any(|name| number(name).is_some()) {
+            return Err(format!("a sequential node cannot have children here; found `{text}`"));
+        }
+        let child = number(name);
         Ok(Self { key: if child.is_some() { parent } else { text }.parse()?, child })
     }
 }

@@ -97,6 +97,14 @@ impl Speller<'_> {
         let stays = |key: &str, spelling: &Spelling, value: &Value| {
             key == spelling.setting && is_ours(key, spelling, value)
         };
+        // `--set` splits `zookeeper.snapCount` at its dot.
+        let prefix = self.table.system.to_ascii_lowercase();
+        if let Some(Value::Object(group)) = config.get_mut(&prefix) {
+            written.extend(self.take(group, &path.key(&prefix), &|_, _, _| false)?);
+            if group.is_empty() {
+                config.remove(&prefix);
+            }
+        }
         written.extend(self.take(config, path, &stays)?);
         for (name, group) in config.iter_mut() {
             let is_member = |spelling: &Spelling| {

@@ -314,7 +314,9 @@ fn command<A: serde::de::DeserializeOwned>(value: &Value, path: &Path) -> Result
             return Err(complaint);
         }
         typed(&json!({ "cli": value }), path).map_err(|of_line| {
-            let has_lines = !of_line.what.starts_with("unknown name `cli`");
+            // Only a protocol that reads the text can find another fault in a number.
+            let of_number = typed::<A>(&json!({ "cli": 0 }), path).err();
+            let has_lines = of_number.is_none_or(|of_number| of_number.what != of_line.what);
             if has_lines { Complaint { path: path.clone(), ..of_line } } else { complaint }
         })
     })

@@ -74,7 +74,7 @@ impl Plan<'_> {
                     self.has_wipe = true;
                     self.step(when, "wipe-disk", &node);
                 }
-                _ => return Ok(says("nothing")),
+                _ => return Ok(action.details.starts_with("nothing")),
             }
         }
         Ok(true)

@@ -33,15 +33,21 @@ fn main_properties_are_judged_in_70_percent_of_the_seeds() {
     let folder = Folder::new("judged");
     let mut too_rare = Vec::new();
     for [scenario, safety, liveness] in MAIN {
-        let words = format!("sweep {scenario} --randomize --seeds 0..50 --format json --no-files");
-        let (code, out, notes) = folder.texts(&words);
-        assert_eq!(code, 0, "{scenario}: {out}{notes}");
-        let summary: Value = out.parse().unwrap();
-        for invariant in [safety, liveness] {
-            let percent = summary["judged"][invariant]["percent"].as_u64();
-            if percent.is_none_or(|percent| percent < 70) {
-                too_rare.push(format!("{scenario}: `{invariant}` in {percent:?} %"));
-            }
+        let too_rare_in = |seeds: u64| {
+            let words =
+                format!("sweep {scenario} --randomize --seeds 0..{seeds} --format json --no-files");
+            let (code, out, notes) = folder.texts(&words);
+            assert_eq!(code, 0, "{scenario}: {out}{notes}");
+            let summary: Value = out.parse().unwrap();
+            let is_rare = |invariant: &&str| {
+                summary["judged"][invariant]["percent"].as_u64().is_none_or(|percent| percent < 70)
+            };
+            let rare = [safety, liveness].into_iter().filter(is_rare);
+            rare.map(|invariant| format!("{scenario}: `{invariant}`")).collect::<Vec<_>>()
+        };
+        // A share of 80 % is below 70 % in one of thirty small samples, so a large one decides.
+        if !too_rare_in(50).is_empty() {
+            too_rare.extend(too_rare_in(500));
         }
     }
     assert_eq!(too_rare, [""; 0]);

@@ -64,13 +64,13 @@ fn options_of_zookeeper_have_its_special_values() {
 fn the_heartbeat_of_etcd_is_its_tick() {
     let real = json!({"profile": "etcd", "heartbeat-interval": 250, "election-timeout": 5000});
     let folder = folder(&scenario("raft", &real, &json!([])));
-    assert_result(&folder, "s.json --no-files", 0, "election timeout 5000–9750 ms");
+    assert_result(&folder, "s.json", 0, "election timeout 5000–9750 ms");
 }
 
 #[test]
 fn an_option_on_the_command_line_replaces_the_setting_of_the_file() {
     let folder = folder(&scenario("zab", &json!({"tick_time": "1s"}), &json!([])));
-    assert_result(&folder, "s.json --no-files --set config.tickTime=500", 0, "tick 500 ms");
+    assert_result(&folder, "s.json --set config.tickTime=500", 0, "tick 500 ms");
 }
 
 #[test]
@@ -81,7 +81,7 @@ fn wrong_options_are_refused_with_their_name() {
         (json!({"repl-timeout": 5, "repl_timeout": "6s"}), "this sets `repl_timeout` again"),
     ] {
         let folder = folder(&scenario("redis-replication", &config, &json!([])));
-        assert_result(&folder, "s.json --no-files", 2, part);
+        assert_result(&folder, "s.json", 2, part);
     }
 }
 
@@ -96,7 +96,7 @@ fn an_unsupported_command_is_answered_with_the_supported_ones() {
     ] {
         let steps = json!([{"at": "1s", "do": {"admin": {"node": "n1", "command": command}}}]);
         let folder = folder(&scenario(protocol, &json!({}), &steps));
-        assert_result(&folder, "s.json --no-files", 2, supported);
+        assert_result(&folder, "s.json", 2, supported);
     }
 }
 
@@ -123,6 +123,7 @@ fn a_story_tells_why_a_new_master_is_replaced() {
 
 #[test]
 fn a_story_tells_why_a_wiped_member_of_etcd_stops() {
-    let story = story(include_str!("../../testdata/regressions/raft-etcd-wiped-member.json"));
-    assert!(story.contains("restarts with an empty disk") && story.contains("exits"), "{story}");
+    let file = include_str!("../../testdata/regressions/raft-etcd-wiped-member.json");
+    assert!(story(file).contains("is a member, and its disk had committed entries"));
+    assert_result(&folder(&file.parse().unwrap()), "s.json", 0, "It has lost entries and halts");
 }

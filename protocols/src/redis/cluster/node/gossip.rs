@@ -174,7 +174,7 @@ impl Member {
                     self.add_node(node, identity, out);
                 }
             } else if moved.is_some() && !gossip.failing.contains(&node) {
-                self.on_rumor(node, identity, out);
+                self.on_rumor(cx, node, identity, out);
             }
         }
     }

@@ -38,15 +38,22 @@ impl Member {
         }
     }
 
-    /// Gossip corrects the address of a suspected node, but not that of the replication link.
-    pub(super) fn on_rumor(&mut self, node: NodeId, told: Identity, out: &mut Out) {
+    /// Gossip corrects the address of a suspected node, but not that of the replication link. It
+    /// also adds a new ID, in place of one that no longer replies.
+    pub(super) fn on_rumor(&mut self, cx: &Cx<'_>, node: NodeId, told: Identity, out: &mut Out) {
         let known = self.conf().identity(node);
-        if let Some(address) = told.address
-            && known.id == told.id
-            && known != told
-            && self.is_failing(node)
-        {
-            self.set_address(node, address, out);
+        let Some(address) = told.address.filter(|_| known != told) else { return };
+        if known.id == told.id {
+            if self.is_failing(node) {
+                self.set_address(node, address, out);
+            }
+            return;
+        }
+        let is_gone = self.is_failing(node) || !self.has_address_of(cx, node);
+        let is_needed = self.conf().has_slots(node) || self.master() == Some(node);
+        if is_gone && !is_needed && !self.is_banned(cx, node, told.id) {
+            self.remove_node(node, out);
+            self.add_node(node, told, out);
         }
     }
 

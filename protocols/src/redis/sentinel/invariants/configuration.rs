@@ -6,10 +6,11 @@ use sim_engine::{
     Duration, EventId, Instant, InvariantInfo, InvariantKind, Look, NodeId, Reads, Violation,
 };
 
+use super::unsaved::{UNSAVED, Unsaved};
 use crate::kit::{Checked, FactInvariant};
 use crate::redis::RedisNode;
 use crate::redis::config::RedisConfig;
-use crate::redis::events::{SWITCHES, SentinelEvent};
+use crate::redis::events::SentinelEvent;
 use crate::redis::facts::Fact;
 use crate::redis::roles::RedisRole;
 use crate::redis::state::SubjectKind;
@@ -58,7 +59,9 @@ impl FactInvariant<RedisNode> for PromotedBeforeAnnounced {
 /// Of two configurations, the one with the greater epoch wins at every Sentinel.
 #[derive(Debug, Default)]
 pub struct ConfigEpochOrder {
-    last: VecMap<NodeId, (u64, EventId)>,
+    /// By the Sentinel and its ID, which a wipe changes.
+    last: VecMap<(NodeId, u32), (u64, EventId)>,
+    unsaved: Unsaved,
 }
 
 impl FactInvariant<RedisNode> for ConfigEpochOrder {
@@ -70,20 +73,23 @@ impl FactInvariant<RedisNode> for ConfigEpochOrder {
     };
 
     fn reads(_: &RedisConfig) -> Reads {
-        Reads::facts(SWITCHES)
+        Reads::FACTS
     }
 
     fn check(&mut self, fact: &Fact, event: EventId, look: &Look<'_, RedisNode>) -> Checked {
+        self.unsaved.note(fact, look);
         let Fact::Sentinel(SentinelEvent::SwitchMaster { epoch, .. }) = fact else {
             return Ok(false);
         };
-        let last = self.last.insert(look.node, (*epoch, event));
+        let sentinel = (look.node, look.node_list().wipes(look.node));
+        let last = self.last.insert(sentinel, (*epoch, event));
         match last.filter(|(last, _)| last >= epoch) {
             None => Ok(true),
             Some((last, earlier)) => {
                 let name = look.node_list().name(look.node);
                 let why = format!("{name} replaces configuration {last} by {epoch}");
-                Err(Violation::new(why, [earlier, event]))
+                let has_forgotten = self.unsaved.has(look.node);
+                Err(Violation::new(why, [earlier, event]).exempt_if(has_forgotten, UNSAVED))
             }
         }
     }

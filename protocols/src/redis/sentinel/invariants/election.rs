@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use sim_engine::{EventId, InvariantInfo, InvariantKind, Look, NodeId, Reads, Violation};
 
-use super::unsaved::{UNSAVED, Unsaved};
+use super::unsaved::{UNSAVED, Unsaved, WIPED};
 use crate::kit::quorum::majority;
 use crate::kit::{Checked, FactInvariant};
 use crate::redis::RedisNode;
@@ -12,6 +12,7 @@ use crate::redis::config::RedisConfig;
 use crate::redis::events::SentinelEvent;
 use crate::redis::facts::Fact;
 use crate::redis::invariants::own_config;
+use crate::redis::roles::sentinels;
 use crate::redis::sentinel::start::configured;
 use crate::vec_map::VecMap;
 
@@ -46,7 +47,11 @@ impl FactInvariant<RedisNode> for OneLeaderPerEpoch {
         }
         let name = |node| look.node_list().name(node);
         let why = format!("{} and {} lead in epoch {epoch}", name(first), name(look.node));
-        Err(Violation::new(why, [at, event]).exempt_if(self.unsaved.has_any(), UNSAVED))
+        let violation = Violation::new(why, [at, event]);
+        if sentinels(look.node_list()).any(|node| look.node_list().wipes(node) > 0) {
+            return Err(violation.exempt_if(true, WIPED));
+        }
+        Err(violation.exempt_if(self.unsaved.has_any(), UNSAVED))
     }
 }
 

@@ -10,6 +10,8 @@ use crate::vec_map::VecMap;
 
 pub(super) const UNSAVED: &str = "a Sentinel continues if it cannot save its configuration (Redis, \
                                   sentinel.c, sentinelFlushConfig)";
+pub(super) const WIPED: &str =
+    "a Sentinel without its file begins at epoch 0 (Redis, sentinel.c, initSentinel)";
 
 /// The Sentinels whose disk has refused a write, and whether they have restarted since.
 #[derive(Clone, Debug, Default)]
