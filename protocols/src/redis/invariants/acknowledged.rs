@@ -14,7 +14,7 @@ use crate::redis::config::RedisConfig;
 use crate::redis::facts::Fact;
 use crate::redis::message::Message;
 use crate::redis::server::{Replica, Server};
-use crate::redis::state::{Command, Entry, ReplicaState, Reply};
+use crate::redis::state::{Command, Entry, Position, ReplicaState, Reply};
 use crate::redis::{MasterLink, RedisNode};
 use crate::vec_map::VecMap;
 
@@ -210,7 +210,10 @@ impl AcknowledgedWrites {
                 fact
             {
                 let parent = self.histories.latest(*before);
-                self.histories.begin(*replid, Some(parent));
+                let counts_anew =
+                    matches!(fact, Fact::IdChange { cause: "restart", second_offset: None, .. });
+                let offset = if counts_anew { 0 } else { before.offset };
+                self.histories.begin(Position { id: *replid, offset }, Some(parent));
             }
         }
         for released in look.released {

@@ -4,7 +4,7 @@ use sim_engine::{Duration, NodeId, Recovery, Violation};
 
 use super::server;
 use crate::kit::{RecoveryInvariant, connection_fault, node_fault};
-use crate::redis::config::{Extremes, RedisConfig};
+use crate::redis::config::{AppendFsync, Extremes, RedisConfig};
 use crate::redis::roles::servers;
 use crate::redis::{MasterLink, RedisNode};
 
@@ -72,6 +72,8 @@ pub(in crate::redis) fn server_fault(recovery: &Recovery<'_, RedisNode>) -> Opti
         let delayed_for = server.last_delay().map(|at| recovery.machine(id).monotonic.since(at));
         let what = if server.disk_error(&config).is_some() {
             "has not saved since a disk error"
+        } else if is_slowed_by_log(&config, recovery) {
+            "can wait for its append-only file until it is suspected"
         } else if server.awaits_successor() {
             "waits in FAILOVER without a timeout, and lets no replica connect"
         } else if server.master().is_some_and(is_old) {
@@ -83,6 +85,17 @@ pub(in crate::redis) fn server_fault(recovery: &Recovery<'_, RedisNode>) -> Opti
         };
         Some(format!("{} {what}", node_spec.name))
     })
+}
+
+/// With `appendfsync always`, a reply waits for a running sync, for that of a snapshot, and for
+/// that of the writes before it.
+fn is_slowed_by_log(config: &RedisConfig, recovery: &Recovery<'_, RedisNode>) -> bool {
+    let shortest = Extremes::after(recovery).shortest;
+    let patience = shortest.sentinel.down_after.min(shortest.cluster.node_timeout);
+    let round_trip = recovery.usual_link().delay.longest().times(2);
+    config.appendonly
+        && config.appendfsync == AppendFsync::Always
+        && round_trip + recovery.usual_disk().sync.longest().times(3) > patience
 }
 
 /// A side notices a silent link after `repl_timeout`, in the worst case one after the other.

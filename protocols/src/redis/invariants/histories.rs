@@ -17,6 +17,8 @@ pub(super) struct Version {
 pub(super) struct Histories {
     /// The data with which each history began; `None` if it began empty.
     parents: VecMap<ReplicationId, Option<Version>>,
+    /// The histories that count anew, after a start from a file without an offset.
+    restarted: Vec<ReplicationId>,
     /// The digest of the data after each change that is in no stream.
     unstreamed: VecMap<ReplicationId, Vec<u64>>,
 }
@@ -27,8 +29,14 @@ pub(super) struct Lineage(Vec<Version>);
 
 impl Histories {
     /// Notes the origin of a history, unless the history is known.
-    pub(super) fn begin(&mut self, id: ReplicationId, parent: Option<Version>) {
-        self.parents.entry(id).or_insert(parent);
+    pub(super) fn begin(&mut self, start: Position, parent: Option<Version>) {
+        if self.parents.contains_key(&start.id) {
+            return;
+        }
+        self.parents.insert(start.id, parent);
+        if parent.is_some_and(|parent| start.offset < parent.position.offset) {
+            self.restarted.push(start.id);
+        }
     }
 
     /// Notes a change of a master without a backlog.
@@ -59,7 +67,9 @@ impl Histories {
             versions.push(version);
             next = self.parents.get(&id).copied().flatten();
             // A replica takes the ID of its master before it has reached the begin of that history.
-            if let Some(parent) = next.as_mut().filter(|parent| parent.unstreamed == 0) {
+            if let Some(parent) = next.as_mut().filter(|parent| parent.unstreamed == 0)
+                && !self.restarted.contains(&id)
+            {
                 parent.position.offset = parent.position.offset.min(offset);
             }
         }

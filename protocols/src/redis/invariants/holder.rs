@@ -100,7 +100,7 @@ impl Holder {
         self.version = if now.is_loading {
             saved()
         } else {
-            histories.begin(now.position.id, earlier.map(|version| origin(server, version)));
+            histories.begin(now.position, earlier.map(|version| origin(server, version)));
             let has_changed = before.is_some_and(|before| before.digest != now.digest);
             if has_changed && !now.is_streamed && server.master().is_none() {
                 histories.change(now.position.id, now.digest);

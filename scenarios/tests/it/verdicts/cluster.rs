@@ -42,7 +42,7 @@ fn a_limit_of_redis_is_reported_with_its_source() {
 #[test]
 fn keys_of_a_takeover_without_slots_are_a_known_limit() {
     let source = "clusterFailoverReplaceYourMaster";
-    assert_result(&with_case("takeovers"), "s.json --seed 99", 0, source);
+    assert_result(&with_case("takeovers"), "s.json --seed 187", 0, source);
 }
 
 #[test]

@@ -180,8 +180,6 @@ fn rounds_shorter_than_a_reply_suspend_the_termination_of_three_phase_commit() {
 
 #[test]
 fn member_with_an_old_configuration_can_outrun_the_candidates_of_etcd() {
-    for seed in [13_000_888, 13_005_654] {
-        let words = format!("raft-chaos-members --randomize --seed {seed}");
-        assert_result(&Folder::new("outrun"), &words, 0, "old members");
-    }
+    let folder = with_regression("raft-member-outruns-the-candidates");
+    assert_result(&folder, "s.json --format json", 0, "n5 has old members and keeps the voters");
 }

@@ -5,6 +5,7 @@ use std::fmt::Debug;
 use sim_engine::{Delivery, Duration, Instant, Invariant, NodeId, Reads, Recovery, Violation};
 
 use super::Step;
+use super::elections::VOTES_KEPT;
 use super::evidence::header;
 use super::recovery::views;
 use crate::kit::{RecoveryWatch, too_slow};
@@ -15,6 +16,7 @@ use crate::redis::invariants::slot;
 use crate::redis::roles::servers;
 use crate::redis::state::cluster::NodesConf;
 use crate::redis::{RedisConfig, RedisNode};
+use crate::vec_map::VecMap;
 
 pub(super) const BORROWED_EPOCH: &str = "a node takes the epoch in the packet of a replica for \
                                          that of its sender (Redis, cluster.c, \
@@ -84,12 +86,23 @@ pub(super) struct Settled<C> {
     epochs: BorrowedEpochs,
     /// The last failover or migration of a replica.
     changed_at: Option<Instant>,
+    /// How often each node has won with each epoch.
+    wins: VecMap<(NodeId, u32), u32>,
     /// Why the last recovery was not judged, although its conditions were met.
     unsettled: Option<String>,
     exercised: u64,
 }
 
 impl<C: Condition> Settled<C> {
+    /// Returns `true` if a master has promoted itself again with the votes of an old epoch. The
+    /// others keep the master that it has replaced, and only that one can correct it.
+    fn has_old_winner(&self, recovery: &Recovery<'_, RedisNode>) -> bool {
+        views(recovery).iter().any(|(id, node)| {
+            let wins = self.wins.get(&(*id, node.conf().config_epoch(*id)));
+            node.master().is_none() && wins.is_some_and(|wins| *wins > 1)
+        })
+    }
+
     /// Votes can split any number of times, so no time limit covers the replacement of a node that
     /// stays down. Without such a node, a late change of roles is no excuse.
     fn late_change(&self, recovery: &Recovery<'_, RedisNode>) -> Option<String> {
@@ -131,6 +144,11 @@ impl<C: Condition> Invariant<RedisNode> for Settled<C> {
         if look.facts().any(|(_, fact)| is_change(fact)) {
             self.changed_at = Some(look.at);
         }
+        for (_, fact) in look.facts() {
+            if let Fact::Cluster(ElectionWon { epoch, .. }) = fact {
+                *self.wins.entry((look.node, *epoch)).or_default() += 1;
+            }
+        }
         Ok(())
     }
 
@@ -148,7 +166,12 @@ impl<C: Condition> Invariant<RedisNode> for Settled<C> {
             return Ok(());
         }
         self.exercised += result.as_ref().unwrap_or(&1);
-        result.map(drop)
+        match result {
+            Err(violation) if self.has_old_winner(recovery) => {
+                Err(violation.exempt_if(true, VOTES_KEPT))
+            }
+            other => other.map(drop),
+        }
     }
 
     fn suspension_reason(&self) -> Option<&str> {
