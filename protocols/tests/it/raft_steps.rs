@@ -371,7 +371,7 @@ fn etcd_server_ignores_candidates_during_the_lease() {
 
 #[test]
 fn etcd_leader_checks_its_quorum_every_ten_ticks() {
-    let (mut rehearsal, mut node) = leader(RaftConfig::etcd());
+    let (mut rehearsal, mut node) = leader(RaftConfig { etcd_server: false, ..RaftConfig::etcd() });
     let ticks = (0..40).take_while(|_| {
         rehearsal.step(&mut node, Event::Timer(Alarm::Tick));
         node.standing().leads

@@ -18,6 +18,9 @@ use crate::vec_map::VecMap;
 /// A failover without obstacles is shorter.
 const PATIENCE: Duration = Duration::secs(4);
 
+const MOVED: &str = "a master with a new address stays down if no replica may be promoted (Redis, \
+                     sentinel.c, sentinelSelectSlave)";
+
 /// At the end no Sentinel waits for the replacement of a failed master. A violation names the rule
 /// that prevented the failover.
 #[derive(Clone, Debug, Default)]
@@ -104,6 +107,10 @@ impl Invariant<RedisNode> for FailedMasterReplaced {
         let violation = Violation::new(why, []);
         if is_running && self.reverted.contains(sentinel.master().node) {
             return Err(violation.exempt_if(true, REVERTED));
+        }
+        let address = end.node_list().address(sentinel.master().node);
+        if sentinel.master().link.address != address && exclusions.is_some() {
+            return Err(violation.exempt_if(true, MOVED));
         }
         Err(violation.exempt_if(overlap.is_some(), OVERLAP))
     }
