@@ -29,7 +29,8 @@
 //! | handshake, partial synchronization, second replication ID | `master_link`, `psync` |
 //! | snapshots for replicas, with or without a file; buffer limit | `full_sync`, `replicas` |
 //! | backlog with its blocks, time to live | `backlog`, `cron` |
-//! | `REPLICAOF`, `FAILOVER`, `CONFIG REWRITE`, `SHUTDOWN` | `role_change`, `failover`, `shutdown` |
+//! | `REPLICAOF`, `CONFIG REWRITE` | `role_change` |
+//! | `FAILOVER`, `SHUTDOWN` | `failover`, `shutdown` |
 //! | `save` rules, the append-only file, disk errors | `snapshots`, `append_only` |
 //! | refusals and pauses; commands that block the server | `admission`, `blocking` |
 //! | strings with `NX`, `PX` and expiry, transactions, three scripts, `WAIT` | `commands` |
@@ -50,6 +51,7 @@ pub mod invariants;
 mod message;
 pub mod mutants;
 mod nodes;
+mod own_config;
 mod process;
 mod random;
 mod recorded;
@@ -80,7 +82,7 @@ use sim_engine::{
     Meaning, MutantInfo, NodeList, NodeView, Operation, Protocol, Recorded, SetupError, Standing,
 };
 
-use self::config::Extremes;
+use self::own_config::Extremes;
 use self::state::Disk;
 use crate::kit::{
     self, CAS, ClientOptions, INCREMENT, LOCKS, Only, READ, Service, ServiceNode, WRITE,

@@ -38,10 +38,10 @@ const LAYERS: [(&str, &str); 6] = [
 ];
 
 /// The same within a protocol; where it has a part, this is its place.
-const PARTS: &str = "map config random mutants state operation admin roles directory topics \
-                     message durable events facts resolution group standing node server sentinel \
-                     participant coordinator client sentinel/client router invariants \
-                     sentinel/invariants view details recorded nodes script \
+const PARTS: &str = "map config spellings random mutants state operation admin roles own_config \
+                     directory topics message durable events process facts resolution group \
+                     standing node server sentinel participant coordinator client sentinel/client \
+                     router invariants sentinel/invariants view details recorded nodes script \
                      sentinel/recorded sentinel/protocol cluster deprecated";
 
 /// The place of `path` in a list: that of the longest name which it begins with.

@@ -43,10 +43,10 @@ const ALLOWED: [(&str, &str); 20] = [
     ("figure/tables/owners.rs", "table"),
     ("story/fault_words.rs", "declared"),
     ("story/why.rs", "fact"),
-    ("story/words.rs", "first_clauses fmt has_verb_of ranges rounded serialize two"),
+    ("story/words.rs", "first_clauses fmt full_stop has_verb_of ranges rounded serialize two"),
     // `nodes_in` finds the nodes that a caption names, and `is_about` the invariant
     // that an unmet expectation names. Both are identifiers from the scenario.
-    ("story/draft.rs", "full_stop nodes_in predicate"),
+    ("story/draft.rs", "nodes_in predicate"),
     ("report.rs", "finding is_about"),
     // Decimal numbers for JSON, headings, and keywords of scenario files.
     ("comparison/holders.rs", "from"),

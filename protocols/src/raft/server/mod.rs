@@ -362,8 +362,7 @@ impl Server {
                 && let Some(answer) =
                     self.machine.sessions.answered(request_id.session, request_id.seq)
             {
-                // The reply depends on entries already synced on a majority, not on pending local
-                // writes.
+                // The reply depends on entries that a majority has synced, not on pending writes.
                 let reply = Message::ClientReply { seq: request_id.seq, answer: answer.clone() };
                 match &self.role {
                     Role::Leader(leadership) => leadership.send(request_id.client, reply, out),

@@ -6,7 +6,7 @@ use sim_engine::{
 };
 
 use super::{invariants, layout, mutants, recorded};
-use crate::redis::config::Extremes;
+use crate::redis::own_config::Extremes;
 use crate::redis::state::Disk;
 use crate::redis::{RedisConfig, RedisNode, RedisReplication, RedisRole, nodes, random};
 

@@ -3,7 +3,6 @@
 mod overrides;
 mod persistence;
 
-pub(super) use overrides::Extremes;
 pub use overrides::Overrides;
 pub use persistence::{AppendFsync, SaveRules};
 

@@ -4,7 +4,8 @@ use sim_engine::{Duration, NodeId, Recovery, Violation};
 
 use super::server;
 use crate::kit::{RecoveryInvariant, connection_fault, node_fault};
-use crate::redis::config::{AppendFsync, Extremes, RedisConfig};
+use crate::redis::config::{AppendFsync, RedisConfig};
+use crate::redis::own_config::Extremes;
 use crate::redis::roles::servers;
 use crate::redis::{MasterLink, RedisNode};
 

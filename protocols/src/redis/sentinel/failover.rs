@@ -235,7 +235,8 @@ impl Sentinel {
         for index in 0..self.replicas.len() {
             let Replica { instance, reconfiguration, is_given_up } = &self.replicas[index];
             let node = instance.node;
-            let is_late = matches!(reconfiguration, Reconfiguration::Sent(at) if now.since(*at) > RECONF_TIMEOUT);
+            let is_old = |at: Instant| now.since(at) > RECONF_TIMEOUT;
+            let is_late = matches!(reconfiguration, Reconfiguration::Sent(at) if is_old(*at));
             let is_due = is_late || *reconfiguration == Reconfiguration::None;
             if free == 0 || node == promoted || *is_given_up || !is_due {
                 continue;

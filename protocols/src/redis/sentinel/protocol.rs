@@ -7,9 +7,9 @@ use sim_engine::{
 
 use super::{invariants, mutants, recorded};
 use crate::redis::client::REFUSALS;
-use crate::redis::config::Extremes;
 use crate::redis::facts::Fact;
 use crate::redis::message::Message;
+use crate::redis::own_config::Extremes;
 use crate::redis::roles::{RedisRole, Timer, sentinels};
 use crate::redis::state::Disk;
 use crate::redis::{RedisConfig, RedisNode, nodes};

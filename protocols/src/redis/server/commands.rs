@@ -87,15 +87,8 @@ impl Server {
                 self.read(cx, *key, out).map_or(Reply::Nil, |item| Reply::Value(item.value))
             }
             Command::Set { expires: Some(Duration::ZERO), .. } => Reply::Error(NO_LIFETIME),
-            Command::FlushDb => {
-                self.write(cx, Entry::FlushDb, out);
-                Reply::Ok
-            }
-            Command::FlushAll => {
-                self.write(cx, Entry::FlushAll, out);
-                self.on_flushed(cx, out);
-                Reply::Ok
-            }
+            Command::FlushDb => self.flush(cx, Entry::FlushDb, out),
+            Command::FlushAll => self.flush(cx, Entry::FlushAll, out),
             Command::Set { key, value, if_absent, expires } => {
                 if *if_absent && self.read(cx, *key, out).is_some() {
                     return Reply::Nil;
@@ -157,6 +150,15 @@ impl Server {
         }
         self.write(cx, Entry::Incr(key), out);
         Reply::Number(self.keyspace.get(key).map_or(0, |item| item.value.number))
+    }
+
+    fn flush(&mut self, cx: &Cx<'_>, entry: Entry, out: &mut Out) -> Reply {
+        let empties_snapshot = entry == Entry::FlushAll;
+        self.write(cx, entry, out);
+        if empties_snapshot {
+            self.on_flushed(cx, out);
+        }
+        Reply::Ok
     }
 
     fn kill_script(&mut self, cx: &Cx<'_>, caller: LinkId<Port>, out: &mut Out) -> Reply {

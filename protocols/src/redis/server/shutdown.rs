@@ -75,7 +75,8 @@ impl Server {
 
     /// Ends the command that waits for this sync, or for any if the disk has failed.
     pub(super) fn end_sync(&mut self, cx: &Cx<'_>, synced: Option<Ticket>, out: &mut Out) {
-        let is_over = |task: &mut Task| matches!(task, Task::Syncing(_, ticket) if synced.is_none_or(|synced| synced == *ticket));
+        let is_meant = |ticket: Ticket| synced.is_none_or(|synced| synced == ticket);
+        let is_over = |task: &mut Task| matches!(task, Task::Syncing(_, own) if is_meant(*own));
         let Some(Task::Syncing(command, _)) = self.blocking.task.take_if(is_over) else { return };
         let reply = match (command.exit(), synced) {
             (Some(Exit { is_forced: false, saves, .. }), None)

@@ -5,6 +5,7 @@ use crate::engine::step::code;
 use crate::id::{EventId, NodeId};
 use crate::protocol::invariants::Moment;
 use crate::protocol::node::{Node, Standing};
+use crate::scenario::Selector;
 use crate::scenario::faults::Fault;
 use crate::time::Instant;
 use crate::trace::{CrashCause, EventKind, FaultCount, FaultView};
@@ -181,7 +182,7 @@ impl<N: Node> Simulation<N> {
     }
 
     /// Gives new addresses to the crashed ones of these nodes.
-    pub(super) fn change_addresses(&mut self, nodes: &[crate::Selector]) {
+    pub(super) fn change_addresses(&mut self, nodes: &[Selector]) {
         for id in nodes.iter().flat_map(|nodes| self.find(nodes, &[])).collect::<Vec<_>>() {
             let host = &self.hosts[id.index()];
             if host.has_started && !host.is_up() {

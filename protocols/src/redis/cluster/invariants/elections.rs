@@ -21,8 +21,8 @@ use crate::redis::message::Message;
 use crate::redis::{RedisConfig, RedisNode};
 use crate::vec_map::VecMap;
 
-pub(super) const VOTES_KEPT: &str = "a node keeps the votes of an election that it has won (Redis, cluster.c, \
-     clusterHandleSlaveFailover)";
+pub(super) const VOTES_KEPT: &str = "a node keeps the votes of an election that it has won \
+                                     (Redis, cluster.c, clusterHandleSlaveFailover)";
 const VOTERS_CHANGE: &str = "majorities need not overlap while the masters change (Redis, \
                              cluster.c, clusterSendFailoverAuthIfNeeded)";
 const UNELECTED_EPOCH: &str = "a master resolves an epoch collision without votes (Redis, \

@@ -7,7 +7,7 @@ use serde::{Deserialize, Deserializer};
 use sim_engine::{Duration, Key, NodeId};
 
 use super::slots::{Slots, parse_range, parse_slot};
-use crate::redis::admin::Admin;
+use crate::redis::Admin;
 use crate::redis::state::{Command, Item};
 
 /// A command. Names of nodes stand for their IDs and addresses.
