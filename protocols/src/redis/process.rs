@@ -41,7 +41,7 @@ pub enum ProcessFact {
     #[fact(weight = 70)]
     #[fact(caption = "{node} cannot write sentinel.conf and continues.")]
     ConfigNotSaved,
-    /// A node dials an address at which nobody listens. It is reported once for each address.
+    /// A node dials an address at which no node listens. It is reported once for each address.
     #[fact(weight = 80, caption = "{node} has only the old address of {peer}.")]
     OldAddress { peer: NodeId },
     /// A node has learned the new address of another one.

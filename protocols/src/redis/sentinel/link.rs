@@ -38,7 +38,7 @@ pub struct Link {
     node: NodeId,
     /// The [address](sim_engine::NodeList::address) that the Sentinel dials.
     pub(super) address: u32,
-    /// Whether it was reported that nobody listens there.
+    /// Whether it was reported that no node listens there.
     is_known_old: bool,
     commands: Option<Open>,
     /// The subscription to `__sentinel__:hello`. Sentinels have none.
