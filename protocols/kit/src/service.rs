@@ -60,6 +60,9 @@ pub trait Service: Data {
     /// Processes one event.
     fn step(&mut self, cx: &mut Cx<'_, Self>, event: EventOf<Self>, out: &mut Out<Self>);
 
+    /// See [`Node::reread`].
+    fn reread(&mut self, _durable: &Self::Durable) {}
+
     /// Returns the current role and epoch. The default suits servers that elect no leader.
     fn standing(&self) -> Standing {
         Standing { role: "server", class: RoleClass::Follower, leads: false, epoch: 0 }
@@ -143,6 +146,12 @@ impl<S: Service> Node for ServiceNode<S> {
         match self {
             Self::Server(server) => server.step(cx, event, out),
             Self::Client(client) => client.step(cx, event, out),
+        }
+    }
+
+    fn reread(&mut self, durable: &S::Durable) {
+        if let Self::Server(server) = self {
+            server.reread(durable);
         }
     }
 

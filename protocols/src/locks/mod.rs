@@ -91,6 +91,12 @@ impl Node for LockNode {
         }
     }
 
+    fn reread(&mut self, disk: &Disk) {
+        if let Self::Server(server) = self {
+            server.reread(disk);
+        }
+    }
+
     fn standing(&self) -> Standing {
         match self {
             Self::Client(client) => client.standing(),

@@ -15,9 +15,8 @@ pub struct Spellings {
     pub options: &'static [Spelling],
     /// Options that the protocol does not model.
     pub left_out: &'static [&'static str],
-    /// Present if a role can have a `config` with settings of that node alone: the settings that
-    /// are also fields of a role.
-    pub role_fields: Option<&'static [&'static str]>,
+    /// Whether a role can have a `config` with settings of that node alone.
+    pub has_node_settings: bool,
 }
 
 /// An option of a real system.
@@ -69,25 +68,26 @@ impl Spellings {
         options: &'static [Spelling],
         left_out: &'static [&'static str],
     ) -> Self {
-        Self { system, options, left_out, role_fields: None }
+        Self { system, options, left_out, has_node_settings: false }
     }
 
     /// Finds an option by its name or by that of its setting. Case, `-` and `_` do not matter, and
     /// `slave` stands for `replica`. The name of the system and a dot can precede it.
     pub fn find(&self, name: &str) -> Option<&'static Spelling> {
-        let name = self.without_prefix(name).to_ascii_lowercase().replace("slave", "replica");
+        let name = self.normalized(name);
         let by_option = self.options.iter().find(|known| is_same(known.option, &name));
         by_option.or_else(|| self.options.iter().find(|known| is_same(known.field(), &name)))
     }
 
     /// Returns `true` for an option of the real system that the protocol does not model.
     pub fn leaves_out(&self, name: &str) -> bool {
-        self.left_out.iter().any(|known| is_same(known, self.without_prefix(name)))
+        let name = self.normalized(name);
+        self.left_out.iter().any(|known| is_same(known, &name))
     }
 
-    fn without_prefix<'n>(&self, name: &'n str) -> &'n str {
-        let parts = name.split_once('.');
-        parts.filter(|(prefix, _)| is_same(prefix, self.system)).map_or(name, |(_, rest)| rest)
+    fn normalized(&self, name: &str) -> String {
+        let parts = name.split_once('.').filter(|(prefix, _)| is_same(prefix, self.system));
+        parts.map_or(name, |(_, rest)| rest).to_ascii_lowercase().replace("slave", "replica")
     }
 }
 

@@ -17,7 +17,8 @@ const LAYERS: [(&str, &str); 6] = [
     ),
     (
         "protocols/src",
-        "kit vec_map time_bounds echo raft atomic_commit multi_raft paxos quorum quorum_primary \
+        "kit vec_map time_bounds command_text \
+         echo raft atomic_commit multi_raft paxos quorum quorum_primary \
          dynamo zab redis primary_backup lease locks sharding chord gossip compiled",
     ),
     (

@@ -7,7 +7,7 @@ pub(super) mod store;
 
 pub(super) use embedded::Embedded;
 
-use sim_engine::{Duration, Event, Instant, NodeId, RoleClass, Row, Standing, Tone};
+use sim_engine::{Duration, Event, Instant, Node, NodeId, RoleClass, Row, Standing, Tone};
 
 use self::keys::RedisHost;
 use super::durable::{Disk, LockRow};
@@ -58,6 +58,12 @@ impl Server {
             }
         }
         self.hue = self.lock().map_or(0, |(owner, _)| hue(cx.node_list(), owner));
+    }
+
+    pub(super) fn reread(&mut self, disk: &Disk) {
+        if let System::Zookeeper(server) = &mut self.system {
+            server.node.reread(&disk.zookeeper);
+        }
     }
 
     /// The owner of the lock at this server, and the time of day at which it expires.

@@ -248,6 +248,14 @@ impl<N: Node> Simulation<N> {
         let event = self.next_id();
         self.count(id, code::DISK_FAILED);
         self.record(event, id, None, |_| EventKind::DiskFailed { writes_lost: 1 });
+        self.report_disk_failure(id, event);
+    }
+
+    pub(super) fn report_disk_failure(&mut self, id: NodeId, event: EventId) {
+        let host = &mut self.hosts[id.index()];
+        if let Some(node) = &mut host.node {
+            node.reread(&host.disk.seen());
+        }
         self.step(id, Event::DiskFailed, event);
     }
 

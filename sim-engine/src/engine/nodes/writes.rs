@@ -106,7 +106,7 @@ impl<N: Node> Simulation<N> {
         }
         if result == SyncResult::Failed {
             self.hosts[id.index()].disk.end_refusal();
-            self.step(id, Event::DiskFailed, event);
+            self.report_disk_failure(id, event);
         }
     }
 

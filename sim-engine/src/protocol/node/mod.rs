@@ -98,6 +98,10 @@ pub trait Node: Data {
         effects: &mut Effects<Self>,
     );
 
+    /// Shows the node what it can read from its disk, just before [`Event::DiskFailed`]. A node
+    /// that goes on after the failure can start over from this state.
+    fn reread(&mut self, _durable: &Self::Durable) {}
+
     /// Returns the current role and epoch. Called after every step, so it must not allocate.
     fn standing(&self) -> Standing;
 
@@ -182,8 +186,8 @@ pub enum Event<N: Node> {
     Synced(Ticket),
     /// A sync failed, or the disk is full. Writes that were not on disk are lost, and so are the
     /// effects that waited for them, but the memory of the node still contains these changes. The
-    /// node must call [`Effects::halt`] or write everything again that it relies on. For the
-    /// exception see [`Durable::may_fail`].
+    /// node must call [`Effects::halt`], write everything again that it relies on, or return to
+    /// the state of [`Node::reread`]. For the exception see [`Durable::may_fail`].
     DiskFailed,
 }
 

@@ -30,6 +30,10 @@ pub(crate) enum Act {
     WriteAndTell(u32),
     /// Write a number without waiting for it.
     WriteLazily(u32),
+    /// Write and sync a number without waiting for it.
+    WriteInBackground(u32),
+    /// Report the numbers in memory.
+    TellNotes,
     /// Set a timer to this many milliseconds.
     Set(Alarm, u64),
     /// Cancel a timer.
@@ -271,6 +275,10 @@ impl Node for Puppet {
         }
     }
 
+    fn reread(&mut self, durable: &Notebook) {
+        self.notebook.clone_from(durable);
+    }
+
     fn standing(&self) -> Standing {
         let role = if self.leads { "leader" } else { "follower" };
         let class = if self.leads { RoleClass::Leader } else { RoleClass::Follower };
@@ -294,6 +302,10 @@ impl Puppet {
                 effects.persist_with_ticket(&mut self.notebook, n);
             }
             Act::WriteLazily(n) => effects.persist_lazily(&mut self.notebook, n),
+            Act::WriteInBackground(n) => {
+                effects.persist_in_background(&mut self.notebook, n);
+            }
+            Act::TellNotes => effects.emit(News::Woke { notes: self.notebook.0.clone() }),
             Act::Set(alarm, ms) => effects.set_timer(alarm, Duration::millis(ms)),
             Act::Cancel(alarm) => effects.cancel_timer(alarm),
             Act::Tell(n) => effects.emit(News::Told(n)),

@@ -95,6 +95,17 @@ fn effects_waiting_for_failed_sync_are_discarded() {
 }
 
 #[test]
+fn node_rereads_pending_writes_but_not_refused_ones() {
+    let (_, trace) = play(vec![
+        tell(10, "n0", [Act::Write(1)]),
+        condition(15, "n0", DiskCondition::Full),
+        tell(20, "n0", [Act::Write(2)]),
+        tell(40, "n0", [Act::TellNotes]),
+    ]);
+    assert_eq!(lines(&trace).last().unwrap(), "40 n0 woke [1]");
+}
+
+#[test]
 fn failed_sync_loses_later_writes() {
     let (_, trace) = play(vec![
         tell(5, "n0", [Act::Write(1), Act::Tell(1)]),

@@ -79,6 +79,18 @@ fn disk_without_latency_reports_tickets() {
 }
 
 #[test]
+fn write_in_background_delays_nothing_and_is_synced() {
+    let (_, trace) = play(vec![
+        tell(10, "n0", [Act::WriteInBackground(8), Act::Tell(1)]),
+        crash(40, "n0"),
+        restart(41, "n0"),
+    ]);
+    let expected =
+        ["10 n0 told 1", "30 n0 on-disk 1", "40 n0 crashes and loses 0", "41 n0 woke [8]"];
+    assert_eq!(lines(&trace), expected);
+}
+
+#[test]
 fn lazy_writes_delay_nothing_and_join_next_forced_sync() {
     let (_, trace) = play(vec![
         tell(10, "n0", [Act::WriteLazily(7), Act::Send(1, 1)]),
