@@ -8,7 +8,7 @@ use super::state::{Call, Path, WatchKind};
 
 const USAGE: &str = "`create [-e] [-s] PATH [VALUE]`, `set [-v VERSION] PATH VALUE`, \
     `delete [-v VERSION] PATH`, `get [-w] PATH`, `stat [-w] PATH`, `ls [-w] PATH`, \
-    `addWatch -m PERSISTENT PATH`, `sync [PATH]`, `close`, `lock PATH`, `connect [-k] SERVER` \
+    `addWatch [-m MODE] PATH`, `sync [PATH]`, `close`, `lock PATH`, `connect [-k] SERVER` \
     or `mute`";
 
 /// A command for a client, such as `create -e /service`. The fact `client-reply` has its result.
@@ -38,16 +38,20 @@ fn version(word: Option<&str>) -> Result<Option<u64>, String> {
     word.filter(|word| *word != "-1").map(number).transpose()
 }
 
-/// Moves `-v VERSION` to the end, where older versions of `zkCli` expect it.
-fn with_version_last(mut words: Vec<&str>) -> Vec<&str> {
-    if let Some(at) = words.iter().position(|word| *word == "-v")
-        && at + 1 < words.len()
-        && ["set", "delete"].contains(&words[0])
-    {
-        words[at..].rotate_left(2);
-        words.remove(words.len() - 2);
+/// Removes an option such as `-v VERSION` from the words, and returns its value.
+fn take_option<'w>(words: &mut Vec<&'w str>, flag: &str) -> Option<&'w str> {
+    let at = words.iter().position(|word| *word == flag).filter(|at| at + 1 < words.len())?;
+    words.drain(at..=at + 1).next_back()
+}
+
+fn watch_kind(mode: Option<&str>) -> Result<WatchKind, String> {
+    match mode {
+        None | Some("PERSISTENT_RECURSIVE") => Ok(WatchKind::Recursive),
+        Some("PERSISTENT") => Ok(WatchKind::Persistent),
+        Some(other) => {
+            Err(format!("expected `PERSISTENT` or `PERSISTENT_RECURSIVE`; found `{other}`"))
+        }
     }
-    words
 }
 
 fn is_sequential(path: &str) -> bool {
@@ -61,21 +65,25 @@ impl TryFrom<String> for Command {
         let known: &[&str] = match text.split_whitespace().next() {
             Some("create") => &["-e", "-s"],
             Some("get" | "exists" | "stat" | "ls") => &["-w"],
-            Some("addWatch") if text.contains(" -m PERSISTENT ") => &["-m", "PERSISTENT"],
             Some("connect") => &["-k"],
             _ => &[],
         };
         let is_flag = |word: &&str| known.contains(word);
-        let (flags, words): (Vec<&str>, Vec<&str>) = text.split_whitespace().partition(is_flag);
+        let (flags, mut words): (Vec<&str>, Vec<&str>) = text.split_whitespace().partition(is_flag);
         let has = |flag| flags.contains(&flag);
-        let words = with_version_last(words);
-        let version = |at: usize| version(words.get(at).copied());
+        let option = match words.first() {
+            Some(&("set" | "delete")) => take_option(&mut words, "-v"),
+            Some(&"addWatch") => take_option(&mut words, "-m"),
+            _ => None,
+        };
+        // Older versions of `zkCli` expect the version at the end.
+        let version = |at: usize| version(option.or(words.get(at).copied()));
         let unknown = || format!("unknown command `{text}`; expected {USAGE}");
         if words.get(1).is_some_and(|word| word.starts_with('-')) {
             return Err(unknown());
         }
-        let read = |path: &str, kind| {
-            let watch = has("-w") || kind == WatchKind::Persistent;
+        let read = |path: &str, kind: WatchKind| {
+            let watch = has("-w") || kind.stays();
             path.parse().map(|path| Call::Read { path, kind, watch })
         };
         Ok(Self::Call(match words[..] {
@@ -98,7 +106,7 @@ impl TryFrom<String> for Command {
             ["get", path] => read(path, WatchKind::Data)?,
             ["exists" | "stat", path] => read(path, WatchKind::Exists)?,
             ["ls", path] => read(path, WatchKind::Children)?,
-            ["addWatch", path] => read(path, WatchKind::Persistent)?,
+            ["addWatch", path] => read(path, watch_kind(option)?)?,
             ["sync"] | ["sync", _] => Call::Sync,
             ["close"] => Call::Close,
             ["lock", path] => return path.parse().map(Self::Lock),
@@ -131,7 +139,8 @@ mod tests {
     #[test]
     fn a_printed_command_is_accepted() {
         let all = "create -e /a 1,create -s /a,set /a 1,set /a 1 2,delete /a/0000000001 3,\
-                   get -w /a,exists /a,ls /a,addWatch /a,sync,close,lock /a,connect -k n1,mute";
+                   get -w /a,exists /a,ls /a,addWatch /a,sync,close,lock /a,connect -k n1,mute,\
+                   addWatch -m PERSISTENT /a";
         for text in all.split(',') {
             let printed = parse(text).unwrap().to_string();
             assert_eq!(parse(&printed).unwrap().to_string(), printed);
@@ -147,7 +156,7 @@ mod tests {
             ("create -s /a/", "create -s /a"),
             ("sync /a", "sync"),
             ("stat -w /a", "exists -w /a"),
-            ("addWatch -m PERSISTENT /a", "addWatch /a"),
+            ("addWatch -m PERSISTENT_RECURSIVE /a", "addWatch /a"),
         ] {
             assert_eq!(parse(real), Ok(parse(own).unwrap()));
         }
@@ -155,7 +164,9 @@ mod tests {
 
     #[test]
     fn an_unsupported_command_is_answered_with_the_supported_ones() {
-        for text in ["reconfig -add 4", "deleteall /a", "create -c /a", "ls -R /a", "set -v", ""] {
+        for text in
+            ["reconfig -add 4", "deleteall /a", "create -c /a", "ls -R /a", "set -v 2 /a", ""]
+        {
             assert!(parse(text).unwrap_err().ends_with(USAGE), "{text}");
         }
     }

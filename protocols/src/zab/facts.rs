@@ -116,6 +116,9 @@ pub enum Fact {
     /// The leader stepped down.
     #[fact(weight = 85, caption = "{node} stops leading: {reason}.", topics = ROLES)]
     LeaderShutdown { reason: &'static str },
+    /// A server got a command that is for clients.
+    #[fact(weight = 90, caption = "{node} ignores `{command}`: only a client takes commands.")]
+    CommandIgnored { command: String },
     /// The leader proposed a transaction.
     #[fact(weight = 40, caption = "{node} proposes {zxid}: {change}.", topics = PROPOSALS)]
     Proposed { zxid: Zxid, change: Change },

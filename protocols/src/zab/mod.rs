@@ -119,6 +119,10 @@ impl Service for Server {
         self.step(cx, event, out);
     }
 
+    fn reread(&mut self, durable: &Durable) {
+        self.reread(durable);
+    }
+
     fn standing(&self) -> Standing {
         self.standing()
     }

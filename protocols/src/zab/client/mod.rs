@@ -216,7 +216,7 @@ impl Connector {
                 }
             }
             Message::WatchEvent { watch: watch @ (kind, key), what, zxid } => {
-                if kind != WatchKind::Persistent {
+                if !kind.stays() {
                     self.watches.remove(&watch);
                 }
                 out.emit_now(Fact::WatchTriggered { key, kind: kind.name(), what, zxid });

@@ -63,6 +63,10 @@ impl Server {
                 leader.send(*id, Message::Proposal(entry.clone()), out);
             }
         }
+        if self.after_error.is_some() {
+            // The followers can still commit it.
+            return self.durable.log.append(&[entry]);
+        }
         let ticket = out.persist_with_ticket(&mut self.durable, Delta::Append(entry));
         leader.own_writes.push_back((ticket, self.durable.log.last_index()));
     }

@@ -28,8 +28,8 @@ pub struct Learner {
     pub(super) has_history: bool,
     /// The write of an epoch that is not on disk yet.
     pub(super) epoch_write: Option<Ticket>,
-    /// The thread that writes its log has died; only with a mutant.
-    is_broken: bool,
+    /// Its history begins with a snapshot of the leader.
+    pub(super) has_snapshot_to_write: bool,
     /// The snapshot of the leader. It is written to disk at NEWLEADER.
     snapshot: Option<Arc<Snapshot>>,
     /// The transactions that the leader sent before NEWLEADER. They are logged then.
@@ -46,7 +46,7 @@ impl Server {
             is_linked: false,
             has_history: false,
             epoch_write: None,
-            is_broken: false,
+            has_snapshot_to_write: false,
             snapshot: None,
             received: Vec::new(),
         });
@@ -59,7 +59,8 @@ impl Server {
         let Role::Learner(learner) = &mut self.role else { return };
         let (leader, is_partial) = (learner.leader, learner.snapshot.is_some());
         out.close(LinkId::dialed(leader, Port::Quorum));
-        if !learner.is_broken {
+        // A learner that serves ends its loop without an exception after a disk error.
+        if self.after_error.is_none() || learner.phase != Phase::Broadcast {
             out.emit_now(Fact::LeaderLost { leader });
         }
         if is_partial {
@@ -71,36 +72,6 @@ impl Server {
             }
         }
         self.start_over(cx, out);
-    }
-
-    /// A follower that serves notices the error with the next proposal or ping.
-    pub(super) fn survive_disk_error(&mut self, cx: &mut Cx<'_>, out: &mut Out) {
-        match &mut self.role {
-            Role::Learner(learner) if learner.phase == Phase::Broadcast => learner.is_broken = true,
-            _ => self.leave_leader(cx, out),
-        }
-    }
-
-    /// A log is read only up to a record that could not be written: later transactions are lost.
-    pub(super) fn cut_at_tear(&mut self, out: &mut Out) {
-        let log = &self.durable.log;
-        let zxid = |index| log.entry(index).map(|entry| entry.payload().zxid);
-        let is_torn = |index: &u64| {
-            let pair = zxid(*index).zip(zxid(index + 1));
-            pair.is_some_and(|(one, next)| one.epoch == next.epoch && one.next() != next)
-        };
-        if let Some(last) = (log.start().index..log.last_index()).find(is_torn) {
-            out.persist(&mut self.durable, Delta::TruncateAfter(last));
-            self.reload();
-        }
-    }
-
-    /// Reads the tree from disk again.
-    fn reload(&mut self) {
-        self.tree = self.durable.restore();
-        self.applied = self.durable.log.last_index();
-        self.first_cached = self.durable.replayed().first;
-        self.new_leader = Zxid::default();
     }
 
     pub(super) fn on_leader_message(&mut self, cx: &mut Cx<'_>, message: Message, out: &mut Out) {
@@ -116,7 +87,11 @@ impl Server {
             _ => {}
         }
         match message {
-            Message::Proposal(_) | Message::Ping if learner.is_broken => self.leave_leader(cx, out),
+            Message::Proposal(_) | Message::Inform(_) | Message::Ping
+                if self.after_error.is_some() =>
+            {
+                self.leave_leader(cx, out);
+            }
             Message::Proposal(entry) => self.on_proposal(cx, entry, out),
             Message::Commit { zxid } => self.on_commit(cx, zxid, out),
             Message::Inform(entry) => {
@@ -215,6 +190,7 @@ impl Server {
         let link = LinkId::dialed(learner.leader, Port::Quorum);
         let (snapshot, received) = (learner.snapshot.take(), std::mem::take(&mut learner.received));
         learner.has_history = true;
+        learner.has_snapshot_to_write = snapshot.is_some();
         if cx.mutant(ACK_NEWLEADER_UNLOGGED) {
             out.transmit_now(link, ack.clone());
         }

@@ -4,6 +4,7 @@ mod broadcast;
 mod clients;
 mod details;
 mod discovery;
+mod disk_errors;
 mod election;
 mod leader;
 mod learner;
@@ -43,6 +44,8 @@ pub struct Server {
     pub(in crate::zab) ensemble: Ensemble,
     /// The copy of the disk in memory.
     pub(in crate::zab) durable: Durable,
+    /// What the disk really has, after a write has failed.
+    after_error: Option<Box<Durable>>,
     pub(in crate::zab) tree: Tree,
     /// The log index of the last transaction in the tree.
     pub(in crate::zab) applied: u64,
@@ -99,6 +102,7 @@ impl Server {
         Self {
             id,
             durable: durable.clone(),
+            after_error: None,
             tree: durable.restore(),
             applied: durable.log.last_index(),
             committed: 0,
@@ -133,13 +137,12 @@ impl Server {
             Event::Timer(alarm) => self.on_timer(cx, alarm, out),
             Event::Synced(ticket) if self.leader().is_some() => self.on_synced(cx, ticket, out),
             Event::Synced(ticket) => self.on_learner_synced(cx, ticket, out),
-            Event::DiskFailed if cx.mutant(FAILED_WRITE_KEPT) && self.leader().is_none() => {
-                self.survive_disk_error(cx, out);
+            Event::DiskFailed => self.on_disk_error(cx, out),
+            Event::Admin(command) => {
+                out.emit_now(Fact::CommandIgnored { command: command.to_string() });
             }
-            // The log on disk is unknown. It is read again after the restart.
-            Event::DiskFailed => out.halt(),
             // Messages travel on links; clients issue the commands.
-            Event::Message { .. } | Event::Command { .. } | Event::Admin(_) => {}
+            Event::Message { .. } | Event::Command { .. } => {}
         }
     }
 
@@ -283,6 +286,7 @@ impl Server {
             out.cancel_timer(alarm);
         }
         self.clients.close_all(out);
+        self.return_to_disk(cx);
         if !cx.mutant(RETAINED_DATABASE) {
             for entry in self.durable.log.entries_after(self.applied, u32::MAX) {
                 self.tree.apply(entry.payload());

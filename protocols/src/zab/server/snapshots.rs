@@ -46,6 +46,9 @@ impl Server {
 
     pub(super) fn write_snapshot(&mut self, out: &mut Out) {
         let Some((last, zxid)) = self.snapshots.begun.take() else { return };
+        if self.has_disk_error() {
+            return;
+        }
         let snapshot = Arc::new(Snapshot { last, zxid, tree: self.tree.clone() });
         out.persist_lazily(&mut self.durable, Delta::Snapshot(snapshot));
         out.emit_now(Fact::SnapshotWritten { zxid });

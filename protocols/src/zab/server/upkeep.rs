@@ -16,6 +16,9 @@ pub(super) fn set_tick(cx: &Cx<'_>, out: &mut Out) {
 
 impl Server {
     pub(super) fn on_half_tick(&mut self, cx: &mut Cx<'_>, out: &mut Out) {
+        if self.has_disk_error() {
+            return self.stop_leading(cx, "it cannot write its log", out);
+        }
         let (now, patience) = (cx.monotonic(), cx.config().sync_time());
         let Role::Leader(leader) = &mut self.role else { return };
         set_tick(cx, out);

@@ -9,7 +9,7 @@ use super::clients::send;
 use super::{Cx, Out, Server};
 use crate::zab::message::Message;
 use crate::zab::mutants::FORGOTTEN_CHANGE;
-use crate::zab::state::{Change, Watch, WatchKind, Watched, Zxid};
+use crate::zab::state::{Change, Path, Watch, WatchKind, Watched, Zxid};
 
 /// The clients of each watch.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
@@ -39,6 +39,7 @@ impl Watches {
         for kind in kinds {
             self.trigger((*kind, path), what, zxid, out);
         }
+        self.report_to_ancestors(path, what, zxid, out);
         if let Some(parent) = path.parent().filter(|_| what != Watched::Changed) {
             // The list of an operation begins to exist with its first child.
             for kind in [Exists, Children, Persistent] {
@@ -47,11 +48,21 @@ impl Watches {
         }
     }
 
+    /// The event of a recursive watch names the node that has changed, once for each client.
+    fn report_to_ancestors(&self, path: Path, what: Watched, zxid: Zxid, out: &mut Out) {
+        let ancestors = std::iter::successors(Some(path), |below| below.parent());
+        let watchers = ancestors.filter_map(|above| self.0.get(&(WatchKind::Recursive, above)));
+        let watch = (WatchKind::Recursive, path);
+        for client in watchers.flatten().collect::<BTreeSet<_>>() {
+            send(*client, Message::WatchEvent { watch, what, zxid }, out);
+        }
+    }
+
     fn trigger(&mut self, watch: Watch, what: Watched, zxid: Zxid, out: &mut Out) {
         for client in self.0.get(&watch).into_iter().flatten() {
             send(*client, Message::WatchEvent { watch, what, zxid }, out);
         }
-        if watch.0 != WatchKind::Persistent {
+        if !watch.0.stays() {
             self.0.remove(&watch);
         }
     }

@@ -38,6 +38,8 @@ pub enum WatchKind {
     Children,
     /// All changes of a node, as long as the client is connected.
     Persistent,
+    /// The same for the node and all below it, without the lists of children.
+    Recursive,
 }
 
 /// A watch on a node.
@@ -95,6 +97,7 @@ impl WatchKind {
             Self::Exists => "exists",
             Self::Children => "children",
             Self::Persistent => "persistent",
+            Self::Recursive => "recursive",
         }
     }
 
@@ -104,8 +107,14 @@ impl WatchKind {
             Self::Data => "get",
             Self::Exists => "exists",
             Self::Children => "ls",
-            Self::Persistent => "addWatch",
+            Self::Persistent => "addWatch -m PERSISTENT",
+            Self::Recursive => "addWatch",
         }
+    }
+
+    /// Returns `true` if the watch stays after an event.
+    pub(in crate::zab) const fn stays(self) -> bool {
+        matches!(self, Self::Persistent | Self::Recursive)
     }
 }
 

@@ -34,7 +34,7 @@ impl Tree {
         match *call {
             Call::Operation { operation: Operation::Read { key }, .. } => applied(self.read(key)),
             Call::Read { path, kind, .. } => match (kind, self.node(path)) {
-                (WatchKind::Persistent, _) => Outcome::DONE,
+                (WatchKind::Persistent | WatchKind::Recursive, _) => Outcome::DONE,
                 (WatchKind::Exists, znode) => Outcome::Stat(znode.copied()),
                 (_, None) => Outcome::Answer(Answer::Refused(NO_NODE)),
                 (WatchKind::Data, Some(znode)) => applied(Reply::Value(Some(znode.value))),

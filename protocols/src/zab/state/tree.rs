@@ -85,7 +85,7 @@ impl Tree {
         // The list of an operation consists of children only.
         let is_list = children.is_some() && !path.key.as_str().starts_with('/');
         match (kind, self.node(path)) {
-            (WatchKind::Persistent, _) => None,
+            (WatchKind::Persistent | WatchKind::Recursive, _) => None,
             (WatchKind::Exists, znode) => (znode.is_some() || is_list).then_some(Watched::Created),
             (_, None) if !is_list => Some(Watched::Deleted),
             (WatchKind::Data, znode) => (znode?.modified > seen).then_some(Watched::Changed),

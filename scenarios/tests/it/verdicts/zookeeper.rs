@@ -202,3 +202,26 @@ fn a_story_tells_a_wipe_and_the_refusal_that_follows() {
     }
     assert!(!story.contains("files are kept") && !story.contains("state on its disk"), "{story}");
 }
+
+/// What a watch of `c1` reports while `c2` changes the nodes below `/a`.
+fn watch_events(watch: &str) -> Vec<String> {
+    let changes = ["create /a/b", "create /a/b/c", "set /a/b/c 1", "create /d", "set /a 1"];
+    let mut steps = vec![command("5s", "c1", "create /a"), command("6s", "c1", watch)];
+    steps.extend(changes.map(|change| command("7s", "c2", change)));
+    let Facts(facts) = Facts::of(&scenario(&json!({}), &json!(steps)), 1);
+    let events = facts.iter().filter(|line| line["event"] == "watch-triggered");
+    let key = |details: &str| Some(details.split_once("key=")?.1.split(' ').next()?.to_owned());
+    events.map(|line| key(line["details"].as_str().unwrap()).unwrap()).collect()
+}
+
+#[test]
+fn a_watch_is_recursive_unless_its_mode_says_otherwise() {
+    assert_eq!(watch_events("addWatch /a"), ["/a/b", "/a/b/c", "/a/b/c", "/a"]);
+    assert_eq!(watch_events("addWatch -m PERSISTENT /a"), ["/a", "/a"]);
+}
+
+#[test]
+fn a_story_tells_that_a_server_takes_no_command() {
+    let steps = json!([command("5s", "n1", "create /a")]);
+    assert_result(&folder(&scenario(&json!({}), &steps)), "s.json", 0, "n1 ignores `create /a`");
+}
