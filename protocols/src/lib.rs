@@ -9,6 +9,7 @@ extern crate self as protocols;
 
 pub mod atomic_commit;
 pub mod chord;
+mod command_text;
 #[doc(hidden)]
 pub mod compiled;
 pub mod dynamo;

@@ -3,9 +3,9 @@
 use std::fmt;
 
 use schemars::JsonSchema;
-use serde::de::value::MapAccessDeserializer;
-use serde::de::{self, MapAccess, Visitor};
 use serde::{Deserialize, Deserializer};
+
+use crate::command_text::{self, TextOrObject};
 
 /// An administrator's command in a scenario file: `{"transfer": {"to": "n2"}}`. Only the leader
 /// accepts them, except `snapshot`.
@@ -46,25 +46,21 @@ pub enum Admin {
 /// Reads the name of a command with its fields, or a text that a story prints.
 impl<'de> Deserialize<'de> for Admin {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        struct TextOrObject;
-        impl<'de> Visitor<'de> for TextOrObject {
-            type Value = Admin;
+        command_text::deserialize(deserializer)
+    }
+}
 
-            fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-                f.write_str("a command such as `transfer to n2`")
-            }
+impl TextOrObject for Admin {
+    const EXAMPLE: &'static str = "transfer to n2";
 
-            fn visit_str<E: de::Error>(self, text: &str) -> Result<Admin, E> {
-                let what = || format!("unsupported command `{text}`; supported: {SUPPORTED}");
-                Admin::parse(text).ok_or_else(|| E::custom(what()))
-            }
+    fn of_text(text: &str) -> Result<Self, String> {
+        let unsupported = || format!("unsupported command `{text}`; supported: {SUPPORTED}");
+        Self::parse(text).ok_or_else(unsupported)
+    }
 
-            fn visit_map<A: MapAccess<'de>>(self, object: A) -> Result<Admin, A::Error> {
-                // The derived function: `remote = "Self"` makes it an inherent one.
-                Admin::deserialize(MapAccessDeserializer::new(object))
-            }
-        }
-        deserializer.deserialize_any(TextOrObject)
+    fn of_object<'de, D: Deserializer<'de>>(object: D) -> Result<Self, D::Error> {
+        // The derived function: `remote = "Self"` makes it an inherent one.
+        Self::deserialize(object)
     }
 }
 

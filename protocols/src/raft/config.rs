@@ -136,15 +136,15 @@ impl From<Written> for RaftConfig {
             Profile::Etcd => Self::etcd(),
         };
         let tick = written.tick.unwrap_or(base.tick);
-        let span = |Range { min, max }| {
-            let twice = Duration::nanos(min.times(2).as_nanos().saturating_sub(tick.as_nanos()));
-            Span { min, max: max.unwrap_or(twice.max(min)) }
+        let span = |Range { min, max }: Range| match max {
+            Some(max) => Span { min, max },
+            None => in_whole_ticks(min, tick),
         };
         Self {
             profile: base.profile,
             election_timeout: written.election_timeout.map_or(base.election_timeout, span),
             tick,
-            etcd_server: base.etcd_server && written.etcd_server != Some(false),
+            etcd_server: written.etcd_server.unwrap_or(base.etcd_server),
             strict_reconfig_check: written.strict_reconfig_check != Some(false),
             heartbeat_interval: written.heartbeat_interval.unwrap_or(base.heartbeat_interval),
             pre_vote: written.pre_vote.unwrap_or(base.pre_vote),
@@ -167,6 +167,15 @@ impl From<Written> for RaftConfig {
 impl Default for RaftConfig {
     fn default() -> Self {
         Self::paper()
+    }
+}
+
+/// The range that etcd derives from one timeout: its whole ticks, up to twice as many less one.
+fn in_whole_ticks(timeout: Duration, tick: Duration) -> Span {
+    match timeout.as_nanos().checked_div(tick.as_nanos()) {
+        None => Span { min: timeout, max: timeout.times(2) },
+        Some(0) => Span { min: timeout, max: timeout },
+        Some(ticks) => Span { min: tick.times(ticks), max: tick.times(2 * ticks - 1) },
     }
 }
 
@@ -250,6 +259,9 @@ impl RaftConfig {
                 "`heartbeat_interval` must be greater than 0 and less than \
                  `election_timeout.min`, {min}; found {interval}"
             ));
+        }
+        if self.etcd_server && self.profile != Profile::Etcd {
+            return fail("`etcd_server` needs `\"profile\": \"etcd\"`".to_owned());
         }
         if self.tick > min {
             return fail(format!(

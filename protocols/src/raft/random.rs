@@ -22,7 +22,7 @@ pub(super) const SETTINGS: &[Setting] = &[
     Setting::one_of("compact_after", &["1", "3", "10"]),
     Setting::one_of("compact_keeps", &["0", "1", "20"]),
     Setting::one_of("snapshot_chunk", &["1", "2", "64"]),
-    Setting::one_of("etcd_server", &["true", "false"]),
+    Setting::one_of("etcd_server", &["false"]),
     Setting::one_of("strict_reconfig_check", &["true", "false"]),
     Setting::one_of("client_retry", &["20ms", "300ms"]),
     Setting::one_of("client_give_up", &["400ms", "5s"]),

@@ -30,4 +30,11 @@ pub enum EtcdFact {
                       lost entries and halts."
     )]
     LogLost { commit: u64, last: u64 },
+    /// The server exits after its removal.
+    #[fact(weight = 90)]
+    #[fact(
+        caption = "{node} has been removed from the cluster and exits. It can return only with \
+                      an empty disk."
+    )]
+    MemberRemoved,
 }

@@ -196,10 +196,11 @@ pub(super) struct CommittedLogAppendOnly {
     exercised: u64,
 }
 
-/// Returns `true` if the configuration of a running server contains this one.
+/// Returns `true` if the latest configuration that a running server has applied contains this one.
 fn is_member(look: &Look<'_, RaftNode>) -> bool {
-    let mut servers = look.node_list().ids().filter_map(|id| server(look, id)).peekable();
-    servers.peek().is_none() || servers.any(|other| other.members.all_nodes().contains(&look.node))
+    let servers = look.node_list().ids().filter_map(|id| server(look, id));
+    let latest = servers.max_by_key(|other| other.applied);
+    latest.is_none_or(|other| other.members.all_nodes().contains(&look.node))
 }
 
 impl CommittedLogAppendOnly {

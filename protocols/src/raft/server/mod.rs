@@ -3,17 +3,19 @@
 
 mod accessors;
 mod append;
+mod connections;
 mod details;
 mod election;
 mod etcd;
-mod health;
 mod install;
 mod leader;
+mod member_checks;
 mod progress;
 mod reads;
 mod reconfigure;
 mod replication;
 mod requests;
+mod stalls;
 mod ticks;
 mod transfer;
 
@@ -31,9 +33,9 @@ use self::leader::Leader;
 use super::RaftNode;
 use crate::kit::{Machine, RequestId};
 use crate::raft::config::Profile;
-use crate::raft::facts::{Fact, LogEnd, StepDown};
+use crate::raft::facts::{EtcdFact, Fact, LogEnd, StepDown};
 use crate::raft::message::Message;
-use crate::raft::mutants::{FORGETS_COMMIT, SAME_TIMEOUTS, TERM_NOT_DURABLE, WRITES_AFTER_FAILURE};
+use crate::raft::mutants::{FORGETS_COMMIT, TERM_NOT_DURABLE, WRITES_AFTER_FAILURE};
 use crate::raft::roles::Alarm;
 use crate::raft::state::{Delta, Durable, Incoming, Membership, Payload};
 use crate::raft::state::{apply, restore};
@@ -81,7 +83,9 @@ pub struct Server {
     /// The received part of a snapshot.
     pub(super) incoming: Option<Incoming>,
     /// Only the etcd server keeps them up to date.
-    pub(super) connections: health::Connections,
+    pub(super) connections: connections::Connections,
+    /// When an etcd server that has been removed exits.
+    pub(super) exits_at: Option<Instant>,
 }
 
 /// The role of a server in its current term.
@@ -133,7 +137,8 @@ impl Server {
             queued: Vec::new(),
             client_reads: ClientReads::default(),
             incoming: None,
-            connections: health::Connections::new(cx),
+            exits_at: None,
+            connections: connections::Connections::new(cx),
         };
         if let Some(snapshot) = &durable.snapshot {
             server.applied = snapshot.last.index;
@@ -148,6 +153,10 @@ impl Server {
     pub(super) fn step(&mut self, cx: &mut Cx<'_>, event: Event<RaftNode>, out: &mut Out) {
         let leader = self.leader;
         if cx.config().etcd_server {
+            if self.exits_at.is_some_and(|at| cx.monotonic() >= at) {
+                out.emit_now(Fact::Etcd(EtcdFact::MemberRemoved));
+                return out.halt();
+            }
             self.note_disk(cx, matches!(event, Event::Synced(_)));
             if let (Event::Message { from, .. }, Role::Leader(_)) = (&event, &self.role) {
                 self.connections.note(cx, *from);
@@ -295,36 +304,6 @@ impl Server {
         self.leader = leader;
         // The previous leader can no longer confirm them.
         self.client_reads.clear_forwarded();
-    }
-
-    /// Draws a new election timeout if timeouts are whole ticks.
-    pub(super) fn draw_timeout(&mut self, cx: &mut Cx<'_>) {
-        let span = cx.config().election_timeout;
-        let tick = cx.config().tick;
-        if tick > Duration::ZERO {
-            let ticks = (span.max.as_nanos() - span.min.as_nanos()) / tick.as_nanos() + 1;
-            let drawn = if cx.mutant(SAME_TIMEOUTS) { 0 } else { cx.choose(ticks) };
-            self.timeout = span.min + tick.times(drawn);
-        }
-    }
-
-    /// Notes contact with a leader, or a granted vote, and restarts the election timeout.
-    pub(super) fn reset_election_timer(&mut self, cx: &mut Cx<'_>, out: &mut Out) {
-        self.last_contact = cx.monotonic();
-        self.restart_election_timer(cx, out);
-    }
-
-    /// Restarts the election timeout.
-    pub(super) fn restart_election_timer(&mut self, cx: &mut Cx<'_>, out: &mut Out) {
-        if ticks::are_counted(cx) {
-            self.election_elapsed = 0;
-            return;
-        }
-        let span = cx.config().election_timeout;
-        if cx.mutant(SAME_TIMEOUTS) {
-            return out.set_timer(Alarm::Election, span.min);
-        }
-        out.set_timer(Alarm::Election, span);
     }
 
     /// Increases the commit index. In etcd's profile it is persisted together with the entries of

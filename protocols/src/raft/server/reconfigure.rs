@@ -121,6 +121,9 @@ impl Server {
         if members == self.members {
             return;
         }
+        if cx.config().etcd_server {
+            self.note_removal(cx, &members);
+        }
         self.members = Arc::clone(&members);
         out.emit(Fact::Upkeep(Upkeep::MembersChanged { members: Arc::clone(&members) }));
         let (me, last) = (self.id, self.durable.log.last_index());

@@ -1,4 +1,4 @@
-//! Timeouts in whole ticks, as in etcd (`tickElection` and `tickHeartbeat` of etcd/raft 3.4).
+//! Election timeouts: a timer, or whole ticks as in etcd (`tickElection` and `tickHeartbeat`).
 //!
 //! A paused process misses its ticks: its counters continue where they stopped.
 
@@ -6,7 +6,7 @@ use sim_engine::Duration;
 
 use super::{Cx, Out, Role, Server};
 use crate::raft::config::Profile;
-use crate::raft::mutants::CANDIDATE_GIVES_UP;
+use crate::raft::mutants::{CANDIDATE_GIVES_UP, SAME_TIMEOUTS};
 use crate::raft::roles::Alarm;
 
 /// Minimum number of ticks until the first election timeout. etcd advances its election clock when
@@ -24,6 +24,36 @@ fn ticks(cx: &Cx<'_>, length: Duration) -> u64 {
 }
 
 impl Server {
+    /// Draws a new election timeout if timeouts are whole ticks.
+    pub(super) fn draw_timeout(&mut self, cx: &mut Cx<'_>) {
+        let span = cx.config().election_timeout;
+        let tick = cx.config().tick;
+        if tick > Duration::ZERO {
+            let ticks = (span.max.as_nanos() - span.min.as_nanos()) / tick.as_nanos() + 1;
+            let drawn = if cx.mutant(SAME_TIMEOUTS) { 0 } else { cx.choose(ticks) };
+            self.timeout = span.min + tick.times(drawn);
+        }
+    }
+
+    /// Notes contact with a leader, or a granted vote, and restarts the election timeout.
+    pub(super) fn reset_election_timer(&mut self, cx: &mut Cx<'_>, out: &mut Out) {
+        self.last_contact = cx.monotonic();
+        self.restart_election_timer(cx, out);
+    }
+
+    /// Restarts the election timeout.
+    pub(super) fn restart_election_timer(&mut self, cx: &mut Cx<'_>, out: &mut Out) {
+        if are_counted(cx) {
+            self.election_elapsed = 0;
+            return;
+        }
+        let span = cx.config().election_timeout;
+        if cx.mutant(SAME_TIMEOUTS) {
+            return out.set_timer(Alarm::Election, span.min);
+        }
+        out.set_timer(Alarm::Election, span);
+    }
+
     /// Starts the ticks. The first one comes after a random part of a tick, as servers do not start
     /// at the same time.
     pub(super) fn start_ticks(&mut self, cx: &mut Cx<'_>, out: &mut Out) {
