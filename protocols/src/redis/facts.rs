@@ -324,7 +324,8 @@ pub enum Fact {
         bytes: u64,
     },
     /// `SCRIPT KILL` has ended a script.
-    #[fact(weight = 70, topics = Topics::OTHER, caption = "{by} ends the script of {node}.")]
+    #[fact(weight = 70, topics = Topics::OTHER)]
+    #[fact(caption = "SCRIPT KILL from {by} ends the script on {node}.")]
     ScriptKilled {
         /// The sender.
         by: NodeId,

@@ -13,6 +13,9 @@ pub enum ProcessFact {
     /// A command takes time.
     #[fact(weight = 85, caption = "{node} runs `{command}` and answers nothing for {length}.")]
     Blocked { command: String, length: Duration },
+    /// A script runs without `busy-reply-threshold`.
+    #[fact(weight = 85, caption = "{node} runs `{command}` and never answers again.")]
+    BlockedForever { command: String },
     /// `SHUTDOWN` has paused writes.
     #[fact(weight = 65)]
     #[fact(caption = "{node} stops writes, and waits up to {timeout} for its replicas before it \
@@ -37,6 +40,11 @@ pub enum ProcessFact {
     #[fact(caption = "{node} has loaded its append-only file, which has no replication offset. \
                       Number of keys: {keys}.")]
     AofLoaded { keys: u64 },
+    /// The server has started from the file with fewer keys, or without data.
+    #[fact(weight = 86)]
+    #[fact(caption = "{node} ignores {file}, which has more keys: its configuration file has \
+                      `{setting}`.")]
+    FileIgnored { file: &'static str, setting: &'static str },
     /// A Sentinel continues without its configuration on disk.
     #[fact(weight = 70)]
     #[fact(caption = "{node} cannot write sentinel.conf and continues.")]

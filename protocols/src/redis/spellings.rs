@@ -11,7 +11,7 @@ const fn option(option: &'static str, setting: &'static str, unit: Unit) -> Spel
 /// The options of Redis 7.0.
 pub(super) const REDIS: Spellings = {
     let mut table = Spellings::new("Redis", OPTIONS, LEFT_OUT);
-    table.role_fields = Some(&["replica_priority"]);
+    table.has_node_settings = true;
     table
 };
 
@@ -72,7 +72,6 @@ const LEFT_OUT: &[&str] = &[
     "replica-read-only",
     "requirepass",
     "resolve-hostnames",
-    "slave-read-only",
     "tcp-keepalive",
     "timeout",
 ];

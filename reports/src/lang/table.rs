@@ -5,11 +5,14 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::is_wide;
 
 /// Texts of a release with their current wording, without full stops. Old files keep working.
-const REWORDED: [[&str; 2]; 1] = [[
-    "Without writes: from an operation that fails or takes at least 100 ms until the next \
+const REWORDED: [[&str; 2]; 2] = [
+    ["{by} ends the script of {node}", "SCRIPT KILL from {by} ends the script on {node}"],
+    [
+        "Without writes: from an operation that fails or takes at least 100 ms until the next \
      acknowledged write",
-    "Without writes: from an operation that fails or stalls until the next acknowledged write",
-]];
+        "Without writes: from an operation that fails or stalls until the next acknowledged write",
+    ],
+];
 
 /// The translations of one file.
 #[derive(Clone, Debug, Default)]
@@ -168,8 +171,8 @@ mod tests {
     fn translation_of_an_old_wording_serves_the_current_one() {
         let mut table = Table::default();
         for [old, current] in REWORDED {
-            table.insert(&format!("{old}."), "译文。").unwrap();
-            assert_eq!(table.get(current), Some("译文"));
+            table.insert(&format!("{old}."), &format!("译{old}。")).unwrap();
+            assert_eq!(table.get(current), Some(format!("译{old}").as_str()));
         }
     }
 }

@@ -37,6 +37,25 @@ fn a_known_limit_is_accepted_only_on_request() {
 }
 
 #[test]
+fn limits_of_wipes_addresses_and_old_votes_are_named() {
+    let folder = Folder::new("exemptions-named");
+    let sentinels = "sentinel-settings-and-addresses";
+    for (file, variant, invariant, source) in [
+        (sentinels, "@wiped-sentinels-repeat-an-epoch", "one-leader-per-epoch", "initSentinel"),
+        (sentinels, "@all-servers-move", "failed-master-replaced", "sentinelSelectSlave"),
+        ("cluster-votes-of-a-won-election", "", "views-converge", "clusterHandleSlaveFailover"),
+    ] {
+        let run = read(&format!("tests/testdata/regressions/{file}.json"));
+        folder.file("s.json", &run.to_string());
+        let (_, out, _) = folder.texts(&format!("s.json{variant} --no-files --format json"));
+        let outcome: Value = out.parse().unwrap();
+        let mut results = outcome[0]["invariants"].as_array().unwrap().iter();
+        let result = results.find(|result| result["name"] == invariant).unwrap();
+        assert!(result.to_string().contains(source), "{result}");
+    }
+}
+
+#[test]
 fn the_violation_of_a_mutant_is_no_known_limit() {
     let folder = Folder::new("exemptions-mutants");
     for (words, invariant) in [

@@ -80,6 +80,9 @@ impl Admin {
             }),
             ["EVAL", "WHILE TRUE DO END", "0"] => Self::EndlessScript {},
             ["RM", "DUMP.RDB"] => Self::DeleteSnapshot {},
+            ["KEYS", "*"] => {
+                return Err("`KEYS` needs a prefix; `DBSIZE` counts all keys".to_owned());
+            }
             ["KEYS", pattern] if pattern.len() > 1 && pattern.ends_with('*') => {
                 Self::Inspect { key: words[1].trim_end_matches('*').parse()? }
             }
@@ -189,10 +192,12 @@ fn bounded(length: Duration) -> Result<Duration, String> {
 
 /// `k`, or `k0..19`.
 fn series(keys: &str) -> Result<Series, String> {
-    let (key, count) = match keys.split_once("0..") {
-        Some((key, last)) => (key, last.parse::<u16>().map(|last| u32::from(last) + 1)),
-        None => (keys, Ok(1)),
+    let series = |key, count| Series { key, count, value_bytes: 0, one_of: 0, next: false };
+    let Some((first, last)) = keys.split_once("..") else {
+        return Ok(series(keys.parse()?, 1));
     };
-    let count = count.map_err(|_| format!("expected keys such as `k0..19`; found `{keys}`"))?;
-    Ok(Series { key: key.parse()?, count, value_bytes: 0, one_of: 0, next: false })
+    let invalid = || format!("expected keys that count from 0, such as `k0..19`; found `{keys}`");
+    let prefix = first.strip_suffix('0').filter(|prefix| !prefix.ends_with(char::is_numeric));
+    let last: u16 = last.parse().map_err(|_| invalid())?;
+    Ok(series(prefix.ok_or_else(invalid)?.parse()?, u32::from(last) + 1))
 }

@@ -13,6 +13,7 @@ use sim_engine::{Duration, Key};
 
 use super::state::Command;
 use super::state::cluster::{CommandLine, Reshard};
+use crate::command_text::{self, TextOrObject};
 
 /// A command that an administrator sends to one server: `{"replicaof": {"master": "redis2"}}`.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Deserialize, JsonSchema)]
@@ -139,8 +140,7 @@ fn of_client<'de, D: Deserializer<'de>>(deserializer: D) -> Result<CommandLine, 
 
 impl<'de> Deserialize<'de> for Admin {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        // The derived function: `remote = "Self"` makes it an inherent one.
-        Ok(match Self::deserialize(deserializer)? {
+        Ok(match command_text::deserialize(deserializer)? {
             Self::Cli(CommandLine { admin: Some(admin), .. })
             | Self::RunLine(CommandLine { admin: Some(admin), .. }) => *admin,
             Self::RunLine(line @ CommandLine { command: Command::Cluster(_), .. }) => {
@@ -149,6 +149,19 @@ impl<'de> Deserialize<'de> for Admin {
             Self::RunLine(line) => Self::Run(line.command),
             other => other,
         })
+    }
+}
+
+impl TextOrObject for Admin {
+    const EXAMPLE: &'static str = "REPLICAOF NO ONE";
+
+    fn of_text(text: &str) -> Result<Self, String> {
+        CommandLine::try_from(text.to_owned()).map(Self::Cli)
+    }
+
+    fn of_object<'de, D: Deserializer<'de>>(object: D) -> Result<Self, D::Error> {
+        // The derived function: `remote = "Self"` makes it an inherent one.
+        Self::deserialize(object)
     }
 }
 

@@ -1,6 +1,6 @@
 //! Mutants: a cluster with one bug each. Several of them were bugs of Redis.
 
-use sim_engine::{Mutant, MutantInfo};
+use sim_engine::{Mutant, MutantClass, MutantInfo};
 
 use crate::kit::bug;
 
@@ -29,6 +29,7 @@ pub(super) const ASK_UPDATES_MAP: Mutant = Mutant("ask-updates-map");
 pub(super) const NO_ASK: Mutant = Mutant("no-ask");
 pub(super) const SERVE_WITHOUT_ASKING: Mutant = Mutant("serve-without-asking");
 pub(super) const KEEP_LOST_KEYS: Mutant = Mutant("keep-lost-keys");
+pub(super) const LOST_KEYS_NOT_PROPAGATED: Mutant = Mutant("lost-keys-not-propagated");
 pub(super) const LAST_BRACE: Mutant = Mutant("last-brace");
 pub(super) const DEMOTE_WITH_SLOTS: Mutant = Mutant("demote-with-slots");
 pub(super) const FOLLOW_ITSELF: Mutant = Mutant("follow-itself");
@@ -126,6 +127,12 @@ pub const ALL: &[MutantInfo] = &[
         &["keys-at-owner"],
     ),
     bug(KEEP_LOST_KEYS, "a master keeps the keys of a slot that it has lost", &["keys-at-owner"]),
+    MutantInfo {
+        mutant: LOST_KEYS_NOT_PROPAGATED,
+        about: "replicas keep the keys of a slot that their master has lost, as in Redis 7.0",
+        class: MutantClass::ExpectedFinding,
+        violates: &["keys-at-owner"],
+    },
     bug(LAST_BRACE, "a hash tag ends at the last closing brace", &["keys-at-owner"]),
     bug(
         DEMOTE_WITH_SLOTS,

@@ -97,7 +97,7 @@ impl Sentinel {
     /// other Sentinels remain, so that the new master can be ODOWN early.
     pub(super) fn switch_master(&mut self, cx: &Cx<'_>, to: NodeId, address: u32, out: &mut Out) {
         let (from, epoch) = (self.master.node, self.config_epoch);
-        let old_master = Some(&self.master).filter(|_| !cx.mutant(FORGET_OLD_MASTER));
+        let old_master = if cx.mutant(FORGET_OLD_MASTER) { None } else { Some(&self.master) };
         let servers = self.replicas.iter().map(|replica| &replica.instance).chain(old_master);
         let new = |server: &Monitored| {
             let address = server.link.address;

@@ -11,6 +11,7 @@ use super::{Caller, Server};
 use crate::redis::admin::{Admin, AdminLine, Order, Series};
 use crate::redis::config::Overrides;
 use crate::redis::facts::Fact;
+use crate::redis::process::ProcessFact;
 use crate::redis::roles::Port;
 use crate::redis::spellings::REDIS;
 use crate::redis::state::cluster::CommandLine;
@@ -103,10 +104,11 @@ impl Server {
                 return self.configure(cx, &buffer_limits(limit), out);
             }
             Admin::Line(line) => return self.obey(cx, admin, &line.order, out),
-            Admin::EndlessScript {} => {
-                let threshold = cx.config().busy_reply_threshold;
-                self.stall(admin, if threshold == Duration::ZERO { NEVER } else { threshold }, out);
+            Admin::EndlessScript {} if cx.config().busy_reply_threshold == Duration::ZERO => {
+                self.block(admin, NEVER, out);
+                out.emit(ProcessFact::BlockedForever { command: admin.to_string() }.into());
             }
+            Admin::EndlessScript {} => self.stall(admin, cx.config().busy_reply_threshold, out),
             Admin::Slow { takes, .. } => self.stall(admin, *takes, out),
             Admin::DeleteSnapshot {} => out.persist(&mut self.disk, Change::Rdb(None)),
             Admin::Shutdown { .. } => self.shut_down(cx, admin, out),

@@ -145,7 +145,11 @@ impl Server {
     }
 
     fn increment(&mut self, cx: &Cx<'_>, key: Key, out: &mut Out) -> Reply {
-        if self.read(cx, key, out).is_some_and(|item| !item.value.is_incrementable()) {
+        let value = self.read(cx, key, out).map(|item| item.value);
+        if value.is_some_and(|value| value.number == i64::MAX) {
+            return Reply::Error(Refusal::Invalid("ERR increment or decrement would overflow"));
+        }
+        if value.is_some_and(|value| !value.is_incrementable()) {
             return Reply::Error(Refusal::Invalid("ERR value is not an integer or out of range"));
         }
         self.write(cx, Entry::Incr(key), out);
@@ -208,12 +212,16 @@ impl Server {
 
     /// Changes the data and appends the change to the replication stream.
     pub(in crate::redis) fn write(&mut self, cx: &Cx<'_>, entry: Entry, out: &mut Out) {
-        entry.apply(Arc::make_mut(&mut self.keyspace));
+        self.change_keys(&entry);
         if !std::mem::replace(&mut self.is_selected, true) {
             self.append(cx, Entry::Select, out);
         }
         self.log(cx, &entry, out);
         self.append(cx, entry, out);
+    }
+
+    pub(in crate::redis) fn change_keys(&mut self, entry: &Entry) {
+        entry.apply(Arc::make_mut(&mut self.keyspace));
     }
 
     /// Lets a key expire, unless it lacks the expected value. Returns whether it did.

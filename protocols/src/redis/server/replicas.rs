@@ -21,6 +21,8 @@ pub struct Replica {
     /// The last acknowledged offset, and its time.
     pub(super) acked: u64,
     pub(super) acked_at: Instant,
+    /// The offset of the master when that acknowledgement arrived.
+    sent_by_then: u64,
     /// The offset at which its stream began.
     pub(super) synced: u64,
     /// The [address](sim_engine::NodeList::address) of its connection.
@@ -64,12 +66,14 @@ impl Replica {
         matches!(self.state, ReplicaState::SendBulk(_))
     }
 
-    /// The size of its output buffer. A replica that acknowledges in time reads all that it gets.
+    /// The size of its output buffer. A replica that acknowledges in time is taken to be as far
+    /// behind as at its last acknowledgement.
     fn buffered(&self, backlog: &Backlog, offset: u64, now: Instant) -> u64 {
         match self.next_unsent() {
             Some(next) => backlog.buffered(next),
-            None if self.is_streaming() && self.lag(now) > 1 => {
-                offset.saturating_sub(self.acked.max(self.synced) + SOCKET_BUFFER)
+            None if self.is_streaming() => {
+                let sent = if self.lag(now) > 1 { offset } else { self.sent_by_then };
+                sent.saturating_sub(self.acked.max(self.synced) + SOCKET_BUFFER)
             }
             None => 0,
         }
@@ -108,6 +112,7 @@ impl Server {
             state,
             acked: 0,
             acked_at: cx.local_now(),
+            sent_by_then: 0,
             synced: self.position.offset,
             address: cx.node_list().address(node),
             crowded_since: None,
@@ -147,7 +152,9 @@ impl Server {
     /// starts the stream.
     pub(super) fn on_ack(&mut self, cx: &mut Cx<'_>, node: NodeId, offset: u64, out: &mut Out) {
         let now = cx.local_now();
+        let sent = self.position.offset;
         let Some(replica) = self.replica_mut(node) else { return };
+        replica.sent_by_then = sent;
         replica.acked = replica.acked.max(offset);
         replica.acked_at = now;
         if let ReplicaState::Loading(sent) = replica.state {

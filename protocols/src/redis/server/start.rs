@@ -103,12 +103,25 @@ impl Server {
         self.loaded.as_ref().filter(|rdb| rdb.is_resumable)?.position
     }
 
+    fn report_ignored_file(&self, cx: &Cx<'_>, out: &mut Out) {
+        let (ignored, file, setting) = if cx.config().appendonly {
+            (&self.disk.rdb, "dump.rdb", "appendonly yes")
+        } else {
+            (&self.disk.append_only, "appendonly.aof", "appendonly no")
+        };
+        let loaded = self.loaded.as_ref().map_or(0, |data| data.keyspace.len());
+        if ignored.as_ref().is_some_and(|data| data.keyspace.len() > loaded) {
+            out.emit(ProcessFact::FileIgnored { file, setting }.into());
+        }
+    }
+
     /// A replica continues at the position of its snapshot. A master begins a new history there,
     /// which its replicas can continue.
     pub(super) fn finish_start(&mut self, cx: &Cx<'_>, out: &mut Out) {
         if !std::mem::take(&mut self.is_starting) {
             return;
         }
+        self.report_ignored_file(cx, out);
         let saved = self.saved_position();
         let has_log = cx.config().appendonly && self.loaded == self.disk.append_only;
         if let Some(rdb) = &self.loaded {

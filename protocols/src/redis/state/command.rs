@@ -189,6 +189,9 @@ impl FromStr for Command {
             ["DEL" | "UNLINK", _] => Self::Del(key()?),
             ["INCR", _] => Self::Incr(key()?),
             ["PEXPIRE", _, after] => Self::Expire(key()?, millis(after)?),
+            ["EXPIRE", _, after] if after.parse::<i64>().is_ok_and(|seconds| seconds <= 0) => {
+                Self::Del(key()?)
+            }
             ["EXPIRE", _, after] => Self::Expire(key()?, millis(after)?.times(1000)),
             ["WAIT", replicas, timeout] => Self::Wait(number(replicas)?, millis(timeout)?),
             ["SET", _, _, ref options @ ..] => {

@@ -94,12 +94,15 @@ pub(super) struct Settled<C> {
 }
 
 impl<C: Condition> Settled<C> {
-    /// Returns `true` if a master has promoted itself again with the votes of an old epoch. The
-    /// others keep the master that it has replaced, and only that one can correct it.
+    /// Returns `true` if a master has promoted itself again with the votes of an old epoch, and
+    /// another node still names the master that it has replaced. Only that one can correct it.
     fn has_old_winner(&self, recovery: &Recovery<'_, RedisNode>) -> bool {
-        views(recovery).iter().any(|(id, node)| {
+        let views = views(recovery);
+        views.iter().any(|(id, node)| {
             let wins = self.wins.get(&(*id, node.conf().config_epoch(*id)));
-            node.master().is_none() && wins.is_some_and(|wins| *wins > 1)
+            let slots = node.conf().map.slots(*id);
+            let is_disputed = views.values().any(|other| other.conf().map.slots(*id) != slots);
+            node.master().is_none() && wins.is_some_and(|wins| *wins > 1) && is_disputed
         })
     }
 

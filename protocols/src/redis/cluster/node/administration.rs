@@ -42,7 +42,7 @@ impl Member {
             ClusterCommand::DelSlots(slots) => self.assign(slots, None)?,
             ClusterCommand::SetConfigEpoch(epoch) => self.set_first_epoch((*epoch).into(), out)?,
             ClusterCommand::BumpEpoch => {
-                let word = if self.bump_epoch(out) { "BUMPED" } else { "STILL" };
+                let word = if self.bump_epoch(None, out) { "BUMPED" } else { "STILL" };
                 reply = Reply::Text(format!("{word} {}", self.conf().config_epoch(self.id)));
             }
             ClusterCommand::Failover(mode) => self.fail_over(cx, *mode, out)?,

@@ -124,8 +124,15 @@ impl Member {
     }
 
     fn rank(&self, cx: &Cx<'_>, master: NodeId) -> u32 {
-        let least = self.server.cluster_offset() + u64::from(!cx.mutant(RANK_COUNTS_TIES));
-        count(self.rivals(cx, master).iter().filter(|it| **it >= least && !cx.mutant(IGNORE_RANK)))
+        if cx.mutant(IGNORE_RANK) {
+            return 0;
+        }
+        let own = self.server.cluster_offset();
+        let rivals = self.rivals(cx, master);
+        if cx.mutant(RANK_COUNTS_TIES) {
+            return count(rivals.iter().filter(|offset| **offset >= own));
+        }
+        count(rivals.iter().filter(|offset| **offset > own))
     }
 
     /// The delay lets FAIL reach the voters, and the replica with the most data begin first.

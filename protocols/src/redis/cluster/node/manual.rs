@@ -55,8 +55,7 @@ impl Member {
             FailoverMode::Takeover => {
                 let (epoch, slots) = (self.bumped_epoch(), self.claim.slots.clone());
                 self.take_slots();
-                self.bump_epoch(out);
-                ClusterFact::Takeover { epoch, slots }.emit(out);
+                self.bump_epoch(Some(ClusterFact::Takeover { epoch, slots }), out);
                 self.replace_master(cx, out);
                 return Ok(());
             }

@@ -88,7 +88,7 @@ impl Member {
         self.edit(&Edit::Assign(slots, Some(owner)));
         if is_importing && owner == self.id {
             self.edit(&Edit::Open(slot, None));
-            self.bump_epoch(out);
+            self.bump_epoch(None, out);
             ClusterFact::ImportClosed { slot: slot.into(), epoch: self.claim.epoch }.emit(out);
             self.announce(cx, self.peers(), out);
         } else if !is_importing && !has_keys {

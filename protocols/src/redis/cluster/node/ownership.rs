@@ -9,7 +9,7 @@ use crate::redis::cluster::facts::{BUMP, ClusterFact};
 use crate::redis::cluster::layout::node_id;
 use crate::redis::cluster::mutants::{
     DATA_AGE_RESET, DEMOTE_WITH_SLOTS, FOLLOW_ITSELF, KEEP_COLLISION, KEEP_LOST_KEYS,
-    KEEP_OLD_LINK, KEEP_UNCLAIMED,
+    KEEP_OLD_LINK, KEEP_UNCLAIMED, LOST_KEYS_NOT_PROPAGATED,
 };
 use crate::redis::message::Message;
 use crate::redis::state::Entry;
@@ -113,7 +113,11 @@ impl Member {
             ClusterFact::KeysDeleted { slots: slots.clone(), keys: count(&keys), owner }.emit(out);
         }
         for key in keys {
-            self.server.write(cx, Entry::Del(key), out);
+            if cx.mutant(LOST_KEYS_NOT_PROPAGATED) {
+                self.server.change_keys(&Entry::Del(key));
+            } else {
+                self.server.write(cx, Entry::Del(key), out);
+            }
         }
     }
 
@@ -202,14 +206,18 @@ impl Member {
         if own == current && own > 0 { own } else { current + 1 }
     }
 
-    /// Saves the new epoch together with earlier edits. Returns whether the epoch has changed.
-    pub(super) fn bump_epoch(&mut self, out: &mut Out) -> bool {
+    /// Saves the new epoch together with earlier edits, and reports it after its `cause`. Returns
+    /// whether the epoch has changed.
+    pub(super) fn bump_epoch(&mut self, cause: Option<ClusterFact>, out: &mut Out) -> bool {
         let epoch = self.bumped_epoch();
         let is_needed = epoch != self.conf().config_epoch(self.id);
         if is_needed {
             self.set_config_epoch(epoch);
         }
         self.save(out);
+        if let Some(cause) = cause {
+            cause.emit(out);
+        }
         if is_needed {
             ClusterFact::ConfigEpoch { epoch, cause: BUMP }.emit(out);
         }

@@ -12,7 +12,6 @@ use crate::redis::config::RedisConfig;
 use crate::redis::events::SentinelEvent;
 use crate::redis::facts::Fact;
 use crate::redis::invariants::own_config;
-use crate::redis::roles::sentinels;
 use crate::redis::sentinel::start::configured;
 use crate::vec_map::VecMap;
 
@@ -21,6 +20,18 @@ use crate::vec_map::VecMap;
 pub struct OneLeaderPerEpoch {
     leaders: VecMap<u64, (NodeId, EventId)>,
     unsaved: Unsaved,
+    /// The epochs with a vote of a Sentinel that can have forgotten an earlier one, and why.
+    forgetful_votes: BTreeMap<u64, &'static str>,
+}
+
+impl OneLeaderPerEpoch {
+    fn note_vote(&mut self, epoch: u64, look: &Look<'_, RedisNode>) {
+        if look.node_list().wipes(look.node) > 0 {
+            self.forgetful_votes.insert(epoch, WIPED);
+        } else if self.unsaved.has(look.node) {
+            self.forgetful_votes.insert(epoch, UNSAVED);
+        }
+    }
 }
 
 impl FactInvariant<RedisNode> for OneLeaderPerEpoch {
@@ -37,6 +48,9 @@ impl FactInvariant<RedisNode> for OneLeaderPerEpoch {
 
     fn check(&mut self, fact: &Fact, event: EventId, look: &Look<'_, RedisNode>) -> Checked {
         self.unsaved.note(fact, look);
+        if let Fact::Sentinel(SentinelEvent::VoteForLeader { epoch, .. }) = fact {
+            self.note_vote(*epoch, look);
+        }
         let Fact::Sentinel(SentinelEvent::ElectedLeader { epoch, is_forced: false, .. }) = fact
         else {
             return Ok(false);
@@ -47,11 +61,8 @@ impl FactInvariant<RedisNode> for OneLeaderPerEpoch {
         }
         let name = |node| look.node_list().name(node);
         let why = format!("{} and {} lead in epoch {epoch}", name(first), name(look.node));
-        let violation = Violation::new(why, [at, event]);
-        if sentinels(look.node_list()).any(|node| look.node_list().wipes(node) > 0) {
-            return Err(violation.exempt_if(true, WIPED));
-        }
-        Err(violation.exempt_if(self.unsaved.has_any(), UNSAVED))
+        let exemption = self.forgetful_votes.get(epoch).copied();
+        Err(Violation { exemption, ..Violation::new(why, [at, event]) })
     }
 }
 

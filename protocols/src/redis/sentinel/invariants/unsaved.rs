@@ -32,8 +32,4 @@ impl Unsaved {
     pub(super) fn has(&self, sentinel: NodeId) -> bool {
         self.0.get(&sentinel) == Some(&true)
     }
-
-    pub(super) fn has_any(&self) -> bool {
-        self.0.values().any(|has_restarted| *has_restarted)
-    }
 }
