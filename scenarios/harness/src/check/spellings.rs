@@ -44,6 +44,7 @@ struct Speller<'t> {
 /// An option that was taken out of its object.
 struct Written {
     spelling: &'static Spelling,
+    has_our_name: bool,
     value: Value,
     path: Path,
 }
@@ -55,7 +56,9 @@ impl Speller<'_> {
         if let Some(Value::Object(config)) = system.get_mut("config") {
             self.config(config, Vec::new(), &path.key("config"))?;
         }
-        let Some(role_fields) = self.table.role_fields else { return Ok(()) };
+        if !self.table.has_node_settings {
+            return Ok(());
+        }
         let (nodes, path) = if system["nodes"].is_array() {
             (system.get_mut("nodes"), path.key("nodes"))
         } else {
@@ -66,7 +69,7 @@ impl Speller<'_> {
             let roles = group.get_mut("role").and_then(Value::as_object_mut).into_iter().flatten();
             for (kind, role) in roles.filter(|(kind, _)| *kind != "client") {
                 if let Value::Object(role) = role {
-                    self.role(role, role_fields, &path.index(index).key("role").key(kind))?;
+                    self.role(role, &path.index(index).key("role").key(kind))?;
                 }
             }
         }
@@ -74,11 +77,8 @@ impl Speller<'_> {
     }
 
     /// Moves the settings among the fields of a role to its `config`.
-    fn role(&self, role: &mut Object, fields: &[&str], path: &Path) -> Result<(), Complaint> {
-        let stays = |key: &str, spelling: &Spelling, value: &Value| {
-            fields.contains(&key) && is_ours(key, spelling, value)
-        };
-        let written = self.take(role, path, &stays)?;
+    fn role(&self, role: &mut Object, path: &Path) -> Result<(), Complaint> {
+        let written = self.take(role, path, &|_, _, _| false)?;
         if !written.is_empty() {
             role.entry("config").or_insert_with(|| json!({}));
         }
@@ -97,9 +97,10 @@ impl Speller<'_> {
         let stays = |key: &str, spelling: &Spelling, value: &Value| {
             key == spelling.setting && is_ours(key, spelling, value)
         };
-        // `--set` splits `zookeeper.snapCount` at its dot.
+        // `--set` splits `zookeeper.snapCount` at its dots.
         let prefix = self.table.system.to_ascii_lowercase();
         if let Some(Value::Object(group)) = config.get_mut(&prefix) {
+            *group = with_dotted_keys(std::mem::take(group));
             written.extend(self.take(group, &path.key(&prefix), &|_, _, _| false)?);
             if group.is_empty() {
                 config.remove(&prefix);
@@ -119,6 +120,8 @@ impl Speller<'_> {
                 written.extend(self.take(group, &path.key(name), &stays)?);
             }
         }
+        // An earlier pass has left only our names, so another spelling is the later change.
+        written.sort_by_key(|option| !option.has_our_name);
         written.iter().try_for_each(|option| self.assign(option, config))
     }
 
@@ -138,7 +141,9 @@ impl Speller<'_> {
         object.retain(|key, value| {
             let found = self.table.find(key).filter(|spelling| !stays(key, spelling, value));
             if let Some(spelling) = found {
-                written.push(Written { spelling, value: value.take(), path: path.key(key) });
+                let has_our_name = key == spelling.field();
+                let path = path.key(key);
+                written.push(Written { spelling, has_our_name, value: value.take(), path });
             }
             found.is_none()
         });
@@ -146,7 +151,7 @@ impl Speller<'_> {
     }
 
     fn assign(&self, option: &Written, config: &mut Object) -> Result<(), Complaint> {
-        let Written { spelling, value, path } = option;
+        let Written { spelling, value, path, .. } = option;
         let before = Value::Object(config.clone());
         let settings = spelling.assign(value, config).map_err(|expected| {
             Complaint::new(path, format!("expected {expected}; found `{value}`"))
@@ -160,6 +165,22 @@ impl Speller<'_> {
             None => Ok(()),
         }
     }
+}
+
+/// Converts `{"a": {"b": 1}}` to `{"a.b": 1}`.
+fn with_dotted_keys(object: Object) -> Object {
+    let mut flat = Object::new();
+    for (key, value) in object {
+        match value {
+            Value::Object(group) => {
+                flat.extend(
+                    group.into_iter().map(|(name, value)| (format!("{key}.{name}"), value)),
+                );
+            }
+            value => drop(flat.insert(key, value)),
+        }
+    }
+    flat
 }
 
 /// Returns `true` if a field has the name and the form of a setting.

@@ -14,6 +14,7 @@ mod schema;
 mod standalone;
 mod steps;
 mod subjects;
+mod subtitle;
 mod targets;
 #[cfg(test)]
 mod tests;

@@ -1,6 +1,5 @@
 //! The generic part. It is small because it is compiled for each protocol.
 
-use serde_json::{Value, json};
 use sim_engine::{
     Action, Chaos, DiskSpec, Durable, Duration, Fault, Instant, Link, Mutant, Node, NodeId,
     NodeList, NodeSpec, Outcome, PlannedOperation, Protocol, Recording, Role, SetupError,
@@ -50,7 +49,7 @@ pub fn build_with<P: Protocol + 'static>(
     let Planned { steps, lines, subjects } = plan_steps(file, system, &names)?;
     node_list.moving_steps = moving_steps(draft, &lines, P::KEEPS_ADDRESSES)?;
     let steps = steps.into_iter().map(administered).collect::<Result<_, _>>()?;
-    let subtitle = subtitle::<P>(draft, &config, &node_list);
+    let subtitle = super::subtitle::subtitle::<P>(draft, &config, &node_list);
     let faults = file.chaos.iter().flat_map(|chaos| &chaos.kinds).map(String::as_str);
     let exemptions = P::exemptions(&config, &faults.collect::<Vec<_>>());
     let late = node_list.ids().zip(&draft.node_specs).filter(|(_, node_spec)| node_spec.is_late);
@@ -285,7 +284,7 @@ fn administered<A: serde::de::DeserializeOwned>(
 ) -> Result<Step<A>, Complaint> {
     let action = match step.action {
         Action::Admin { nodes, command: AdminFile { value, path } } => {
-            Action::Admin { nodes, command: command(&value, &path)? }
+            Action::Admin { nodes, command: typed(&value, &path)? }
         }
         Action::Fault(fault) => Action::Fault(fault),
         Action::Client { client, operation } => Action::Client { client, operation },
@@ -305,43 +304,4 @@ fn administered<A: serde::de::DeserializeOwned>(
         say: step.say,
         may_miss: step.may_miss,
     })
-}
-
-/// A text stands for `{"cli": text}` if the protocol has such commands.
-fn command<A: serde::de::DeserializeOwned>(value: &Value, path: &Path) -> Result<A, Complaint> {
-    typed(value, path).or_else(|complaint| {
-        if !value.is_string() {
-            return Err(complaint);
-        }
-        typed(&json!({ "cli": value }), path).map_err(|of_line| {
-            // Only a protocol that reads the text can find another fault in a number.
-            let of_number = typed::<A>(&json!({ "cli": 0 }), path).err();
-            let has_lines = of_number.is_none_or(|of_number| of_number.what != of_line.what);
-            if has_lines { Complaint { path: path.clone(), ..of_line } } else { complaint }
-        })
-    })
-}
-
-/// The number of nodes, the main settings, and the message delay.
-pub(crate) fn subtitle<P: Protocol>(
-    draft: &Draft<'_>,
-    config: &<P::Node as Node>::Config,
-    node_list: &NodeList<<P::Node as Node>::Role>,
-) -> Vec<String> {
-    let (file, topology) = (draft.file, draft.topology);
-    let nodes = node_list.iter().filter(|(_, node_spec)| !node_spec.is_client).count();
-    let mut words = vec![format!("{nodes} node{}", if nodes == 1 { "" } else { "s" })];
-    words.extend(P::subtitle(config));
-    words.push(match topology {
-        None => format!("message delay {}", file.network.delay.words()),
-        Some(_) => format!("message delay {} within a room", file.network.delay.words()),
-    });
-    words.extend(topology.map(|topology| format!("{} rooms", topology.rooms().len())));
-    if file.disk.sync != sim_engine::Delay::Fixed(Duration::ZERO) {
-        words.push(format!("disk sync {}", file.disk.sync.words()));
-    }
-    if file.network.loss.0 > 0 {
-        words.push(format!("loss {}", file.network.loss));
-    }
-    words
 }

@@ -73,10 +73,67 @@ fn an_option_on_the_command_line_replaces_the_setting_of_the_file() {
     assert_result(&folder, "s.json --set config.tickTime=500", 0, "tick 500 ms");
 }
 
+/// The settings of a file after `--set`.
+fn changed(protocol: &str, config: &Value, set: &str) -> Value {
+    let text = scenario(protocol, config, &json!([])).to_string();
+    let scenario = scenarios::Scenario::parse("s.json", &text).unwrap().with_sets(&[set]).unwrap();
+    scenario.value()["systems"][0]["config"].clone()
+}
+
+#[test]
+fn an_option_for_several_settings_replaces_that_of_the_file() {
+    let file = json!({"replica_output_buffer_limit": 1000});
+    let set = "config.client-output-buffer-limit=replica 2m 0 0";
+    assert_eq!(changed("redis-replication", &file, set)["replica_output_buffer_limit"], 2_000_000);
+}
+
+#[test]
+fn an_option_with_dots_can_be_set() {
+    let set = "config.zookeeper.testingonly.initialZxid=5";
+    assert_eq!(changed("zab", &json!({}), set), json!({"initial_counter": 5}));
+}
+
+#[test]
+fn the_election_timeout_of_etcd_is_whole_ticks() {
+    let real = json!({"profile": "etcd", "heartbeat-interval": 150, "election-timeout": 1000});
+    let folder = folder(&scenario("raft", &real, &json!([])));
+    assert_result(&folder, "s.json", 0, "election timeout 900–1650 ms");
+}
+
+#[test]
+fn only_the_profile_etcd_has_a_server() {
+    let folder = folder(&scenario("raft", &json!({"etcd_server": true}), &json!([])));
+    assert_result(&folder, "s.json", 2, "`etcd_server` needs");
+}
+
+#[test]
+fn a_subtitle_omits_a_setting_that_a_node_does_not_have() {
+    let mut scenario = scenario("redis-replication", &json!({}), &json!([]));
+    scenario["nodes"][0]["role"]["server"] = json!({"repl-timeout": 30});
+    assert_result(&folder(&scenario), "s.json", 0, "3 nodes · nodes with their own settings ·");
+}
+
+#[test]
+fn a_node_can_return_to_the_default_priority() {
+    let mut scenario = scenario("redis-replication", &json!({"replica-priority": 0}), &json!([]));
+    scenario["nodes"][0]["role"]["server"] = json!({"replica_priority": 100});
+    let read = scenarios::Scenario::parse("s.json", &scenario.to_string()).unwrap();
+    let role = &read.value()["nodes"][0]["role"]["server"];
+    assert_eq!(*role, json!({"config": {"replica_priority": 100}}));
+}
+
+#[test]
+fn a_range_of_keys_begins_at_zero() {
+    let steps = json!([{"at": "1s", "do": {"admin": {"node": "n1", "command": "SET k10..19"}}}]);
+    let folder = folder(&scenario("redis-replication", &json!({}), &steps));
+    assert_result(&folder, "s.json", 2, "keys that count from 0");
+}
+
 #[test]
 fn wrong_options_are_refused_with_their_name() {
     for (config, part) in [
         (json!({"maxmemory": "4gb"}), "`maxmemory` is an option of Redis that is not modeled"),
+        (json!({"slave-read-only": "no"}), "is an option of Redis that is not modeled"),
         (json!({"repl-backlog-size": "1 meg"}), "expected a size such as"),
         (json!({"repl-timeout": 5, "repl_timeout": "6s"}), "this sets `repl_timeout` again"),
     ] {

@@ -18,7 +18,7 @@ impl Draw<'_> {
         }
         let text = self.pick(self.entry.incidents)?.replace("{target}", self.pick(servers)?);
         let text = text.replace("{server}", self.pick(servers)?);
-        let actions: Vec<Value> = serde_json::from_str(&text).ok()?;
+        let actions: Vec<Value> = serde_json::from_str(&text).expect("an incident is a list");
         let (from, until) = self.window();
         let begin = self.rng.between(from, from.midpoint(until));
         let times = (0..).map(|n| begin + n * PAUSE);
@@ -27,7 +27,7 @@ impl Draw<'_> {
 
     /// Gives a group of nodes another value of one setting, if the protocol allows that.
     pub(super) fn own_setting(&mut self, group: &Value, path: &str) -> Option<()> {
-        self.entry.spellings.role_fields?;
+        self.entry.spellings.has_node_settings.then_some(())?;
         let kind = group["role"].as_object()?.keys().next().filter(|_| self.is(PERCENT))?;
         let setting = self.pick(self.entry.settings)?;
         let text = self.pick(setting.values)?;

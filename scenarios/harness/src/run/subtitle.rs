@@ -1,0 +1,63 @@
+//! The line under the title of a run.
+
+use serde::Deserialize;
+use serde_json::Value;
+use sim_engine::{Duration, Node, NodeList, Protocol};
+
+use super::Draft;
+
+type Config<P> = <<P as Protocol>::Node as Node>::Config;
+
+/// The number of nodes, the main settings, and the message delay.
+pub(crate) fn subtitle<P: Protocol>(
+    draft: &Draft<'_>,
+    config: &Config<P>,
+    node_list: &NodeList<<P::Node as Node>::Role>,
+) -> Vec<String> {
+    let (file, topology) = (draft.file, draft.topology);
+    let nodes = node_list.iter().filter(|(_, node_spec)| !node_spec.is_client).count();
+    let mut words = vec![format!("{nodes} node{}", if nodes == 1 { "" } else { "s" })];
+    words.extend(settings::<P>(draft, config));
+    words.push(match topology {
+        None => format!("message delay {}", file.network.delay.words()),
+        Some(_) => format!("message delay {} within a room", file.network.delay.words()),
+    });
+    words.extend(topology.map(|topology| format!("{} rooms", topology.rooms().len())));
+    if file.disk.sync != sim_engine::Delay::Fixed(Duration::ZERO) {
+        words.push(format!("disk sync {}", file.disk.sync.words()));
+    }
+    if file.network.loss.0 > 0 {
+        words.push(format!("loss {}", file.network.loss));
+    }
+    words
+}
+
+/// The main settings, without those that are different for some node.
+fn settings<P: Protocol>(draft: &Draft<'_>, config: &Config<P>) -> Vec<String> {
+    let mut common = P::subtitle(config);
+    let all = common.len();
+    let roles = draft.node_specs.iter().filter_map(|node| node.role.as_object()?.values().next());
+    for own in roles.filter_map(|role| role.get("config")) {
+        let mut merged = draft.file.systems[draft.system].config.clone();
+        merge(&mut merged, own);
+        if let Ok(own) = Config::<P>::deserialize(&merged) {
+            let words = P::subtitle(&P::configure(own));
+            common.retain(|setting| words.contains(setting));
+        }
+    }
+    if common.len() < all {
+        common.push("nodes with their own settings".to_owned());
+    }
+    common
+}
+
+fn merge(base: &mut Value, changes: &Value) {
+    match (base, changes) {
+        (Value::Object(base), Value::Object(changes)) => {
+            for (name, change) in changes {
+                merge(base.entry(name).or_insert(Value::Null), change);
+            }
+        }
+        (base, _) => base.clone_from(changes),
+    }
+}
