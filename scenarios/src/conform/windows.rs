@@ -61,6 +61,18 @@ impl Tolerance {
         Self { early: margin, late: margin, start_up: None }
     }
 
+    /// True if a slow start can have moved the event out of a phase of this length, or into it.
+    /// Orders and counts still contain it.
+    fn crosses_phase(self, window: &Window, length: Micros) -> bool {
+        let Some(start_up) = self.start_up else { return false };
+        let delay = start_up + self.late;
+        match (window.recorded_ms, window.simulated_ms) {
+            (None, Some(simulated)) => simulated.max + delay >= length,
+            (Some(recorded), None) => recorded <= delay,
+            (Some(_), Some(_)) | (None, None) => false,
+        }
+    }
+
     /// The tolerance in a phase; `None` is the time before the first one.
     fn during(phase: Option<&Phase>, lateness: Lateness) -> Self {
         let usual = Self::of(MARGIN);
@@ -155,6 +167,13 @@ impl Phase {
         own.find(|seen| until.is_none_or(|until| seen.at < until)).map(|seen| seen.at - from)
     }
 
+    /// The time until the next phase, or until the last event.
+    fn length(&self, observed: &Observed) -> Micros {
+        let next = self.next.and_then(|next| observed.actions.get(next).copied());
+        let end = next.or_else(|| observed.events.last().map(|seen| seen.at));
+        end.unwrap_or_default() - observed.actions.get(self.action).copied().unwrap_or_default()
+    }
+
     /// True if the phase was reached.
     fn began(&self, observed: &Observed) -> bool {
         observed.actions.len() > self.action
@@ -179,7 +198,11 @@ pub(super) fn windows(
         for kind in subject.recording.table.moments {
             let times = runs.iter().filter_map(|run| phase.first(run, kind)).collect();
             let event = format!("{kind} after {}", phase.name);
-            windows.extend(window(event, phase.first(recorded, kind), times, began, tolerance));
+            let window = window(event, phase.first(recorded, kind), times, began, tolerance);
+            windows.extend(window.map(|window| Window {
+                inside: window.inside || tolerance.crosses_phase(&window, phase.length(recorded)),
+                ..window
+            }));
         }
     }
     for (event, time) in &recorded.timers {
@@ -217,8 +240,7 @@ fn window(
     let simulated_ms = Spread::of(times);
     let inside = match (recorded, &simulated_ms) {
         (None, _) if !always => return None,
-        // A slow start moves events into the next phase. Orders and counts still contain them.
-        (None, _) | (Some(_), None) => tolerance.start_up.is_some(),
+        (None, _) | (Some(_), None) => false,
         (Some(time), Some(spread)) => spread.holds(time, tolerance),
     };
     let outer = recorded.zip(simulated_ms).is_some_and(|(time, spread)| spread.is_outer(time));

@@ -13,6 +13,8 @@ use crate::conform::{Conformity, Recording, Verdict, conform, judge_together};
 
 /// The most seeds: all runs are kept in memory until they are compared.
 const SEEDS_MAX: u64 = 100_000;
+/// Fewer seeds often miss what a correct model does rarely.
+const SEEDS_USUAL: u64 = 1_000;
 
 pub(crate) fn answer(arguments: &ConformArguments) -> Result<Answer, Problem> {
     let seeds = arguments.seeds.from..arguments.seeds.to;
@@ -40,7 +42,12 @@ pub(crate) fn answer(arguments: &ConformArguments) -> Result<Answer, Problem> {
         Some(Verdict::Undecided) => UNDECIDED,
         Some(Verdict::NothingCompared | Verdict::Differs) | None => UNMET,
     };
-    Ok(Answer { out, code, ..Answer::default() })
+    let mut answer = Answer { out, code, ..Answer::default() };
+    if code == UNMET && seeds.end - seeds.start < SEEDS_USUAL {
+        answer.notes += "hint: a recording can show an order or a time that few runs have; \
+                         repeat this with at least 1000 seeds\n";
+    }
+    Ok(answer)
 }
 
 fn summary(all: &[Conformity]) -> String {

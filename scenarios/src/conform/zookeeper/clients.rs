@@ -63,7 +63,7 @@ impl Plan<'_> {
                 "data" => "get -w",
                 "children" => "ls -w",
                 "exists" => "exists -w",
-                "persistent" => "addWatch",
+                "persistent" => "addWatch -m PERSISTENT",
                 other => other,
             };
             names.split(',').map(move |name| format!("{verb} /{parent}/{name}"))
@@ -77,6 +77,9 @@ impl Plan<'_> {
             let first = self.lines.iter().find(|line| line.seen.source == name);
             let opens = first.filter(|line| line.seen.details.starts_with("open a session"));
             let when = opens.map_or(When::ClientsStart, |line| When::Recorded(line.began()));
+            if self.contact_of(name).is_none() {
+                self.unplaced.push(self.nodes.len());
+            }
             self.client(when, name, &self.settings_of(name));
         }
         let (lines, given) = (self.lines.clone(), self.commands.clone());
@@ -183,24 +186,22 @@ impl Plan<'_> {
         })
     }
 
-    /// The first server of a client. Recordings name it in different places.
+    /// The first server of a client, if the recording names it in one of its usual places.
     fn contact_of(&self, client: &str) -> Option<&str> {
-        let (file, leader) = (&self.recording.file, self.recording.leader());
-        let observed = |name: &str| self.server_in(file.observations.get(name)?.as_str()?);
-        let first = self.lines.iter().find(|line| line.seen.source == client);
-        let notes = self.recording.document.value["notes"].as_str().unwrap_or_default();
+        let observed = || {
+            let server = self.recording.file.observations.get(&format!("server_of_{client}"))?;
+            self.server_in(server.as_str()?)
+        };
+        let commanded =
+            || self.actions_of(client).find_map(|text| self.server_in(text.split_once(" at ")?.1));
+        let asked = || {
+            let first = self.lines.iter().find(|line| line.seen.source == client)?;
+            self.server_in(first.seen.detail("via")?)
+        };
         let numbered = || {
             let number: usize = client.strip_prefix("observer")?.parse().ok()?;
             self.servers.get(number.checked_sub(1)?).copied()
         };
-        observed(&format!("server_of_{client}"))
-            .or_else(|| {
-                self.actions_of(client).find_map(|it| self.server_in(it.split_once(" at ")?.1))
-            })
-            .or_else(|| self.server_in(first?.seen.detail("via")?))
-            .or_else(numbered)
-            .or_else(|| leader.filter(|_| client == "writer" || notes.contains("on the leader")))
-            .or_else(|| observed("isolated").or_else(|| observed("lagging")))
-            .or_else(|| self.servers.iter().copied().find(|name| Some(*name) != leader))
+        observed().or_else(commanded).or_else(asked).or_else(numbered)
     }
 }

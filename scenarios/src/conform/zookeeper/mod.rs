@@ -64,7 +64,8 @@ pub(super) fn conform(
         return decisions::compare(recording);
     }
     let plan = Plan::of(recording).map_err(|complaint| recording.document.problem(complaint))?;
-    let work = |prepared: &Prepared, seed| {
+    let work = |placements: &Vec<Prepared>, seed| {
+        let prepared = &placements[usize::try_from(seed).unwrap_or(0) % placements.len()];
         let (timetable, zero) = plan.timetable(seed);
         let (outcome, trace) = prepared.emitted(seed, recording.table.kinds, &timetable);
         let observed = plan.simulated(&simulated_events(&trace, recording.table, zero));

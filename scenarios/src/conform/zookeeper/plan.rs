@@ -23,6 +23,8 @@ const CREATED: Micros = Micros::secs(2);
 const SET_UP: Micros = Micros::millis(4_500);
 /// The range of the times at which clients start.
 const STARTS: Micros = Micros::secs(2);
+/// The most scenarios among which the seeds of a recording are divided.
+const PLACEMENTS_MAX: usize = 27;
 
 /// The time of a step.
 #[derive(Clone, Copy, Debug)]
@@ -59,6 +61,8 @@ pub(super) struct Plan<'r> {
     /// The driver deletes a data directory.
     pub(super) has_wipe: bool,
     pub(super) nodes: Vec<Value>,
+    /// The indexes in `nodes` of the clients whose server the recording does not name.
+    pub(super) unplaced: Vec<usize>,
     pub(super) steps: Vec<(When, Value)>,
     /// The time of the last line of the recording.
     pub(super) end: Micros,
@@ -91,6 +95,7 @@ impl<'r> Plan<'r> {
             start_up: None,
             has_wipe: false,
             nodes: Vec::new(),
+            unplaced: Vec::new(),
             steps: Vec::new(),
             end: times.max().unwrap_or_default(),
             settings: settings(recording)?,
@@ -130,7 +135,23 @@ impl<'r> Plan<'r> {
         self.step(when, "start", &json!({"node": name}));
     }
 
-    pub(super) fn prepared(&self, mutant: Option<&str>) -> Result<Prepared, Problem> {
+    /// One scenario for each way to give servers to the clients that have none.
+    pub(super) fn prepared(&self, mutant: Option<&str>) -> Result<Vec<Prepared>, Problem> {
+        let choices = self.servers.len().max(1);
+        let ways = self.unplaced.iter().fold(1, |ways, _| (ways * choices).min(PLACEMENTS_MAX));
+        let placed = |mut way: usize| {
+            let mut nodes = self.nodes.clone();
+            for client in &self.unplaced {
+                nodes[*client]["role"]["client"]["contact"] =
+                    json!(self.servers.get(way % choices));
+                way /= choices;
+            }
+            self.with_nodes(&nodes, mutant)
+        };
+        (0..ways).map(placed).collect()
+    }
+
+    fn with_nodes(&self, nodes: &[Value], mutant: Option<&str>) -> Result<Prepared, Problem> {
         let Recording { file, protocol, .. } = self.recording;
         let scenario = json!({
             "format": 2,
@@ -139,7 +160,7 @@ impl<'r> Plan<'r> {
             "title": file.case,
             "lesson": "A simulated recording of ZooKeeper.",
             "systems": [{"name": protocol, "protocol": protocol, "config": self.settings}],
-            "nodes": self.nodes,
+            "nodes": nodes,
             "network": {"delay": log_normal("1ms", "12ms")},
             "disk": {"sync": log_normal("1ms", "12ms")},
             "duration": "7200s",
