@@ -191,6 +191,14 @@ fn is_ours(key: &str, spelling: &Spelling, value: &Value) -> bool {
                 matches!(unit, Unit::Number | Unit::AtLeast(_) | Unit::Bytes)
             }
             (Value::String(text), Unit::Word) => *text == text.to_ascii_lowercase(),
+            // `1m` is a size here.
+            (Value::String(_), Unit::Bytes) => false,
+            (Value::String(text), Unit::Custom(convert))
+                if convert(text)
+                    .is_ok_and(|all| all.iter().any(|(_, value)| value.is_number())) =>
+            {
+                false
+            }
             (Value::String(text), _) => text.parse::<Duration>().is_ok(),
             _ => true,
         }

@@ -1,12 +1,13 @@
 //! Simulated time in whole nanoseconds.
 
+mod reading;
+
 use std::borrow::Cow;
 use std::fmt;
 use std::ops::{Add, Sub};
-use std::str::FromStr;
 
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
-use serde::{Deserialize, Deserializer, Serialize, Serializer};
+use serde::{Serialize, Serializer};
 
 /// A point in simulated time: nanoseconds since the start of the run.
 ///
@@ -21,13 +22,13 @@ pub struct Instant(u64);
 
 /// A duration of simulated time in nanoseconds.
 ///
-/// In scenario files it is a string with a unit: `"150ms"`, `"10us"`, `"2s"`, `"500ns"`.
+/// In scenario files it is a string with a unit: `"150ms"`, `"10 us"`, `"1.5s"`, `"2min"`.
 ///
 /// ```
 /// use sim_engine::Duration;
 /// assert_eq!("150ms".parse(), Ok(Duration::millis(150)));
 /// assert_eq!(Duration::micros(1_500).to_string(), "1.5 ms");
-/// assert!("5 minutes".parse::<Duration>().is_err());
+/// assert!("5".parse::<Duration>().is_err());
 /// ```
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Duration(u64);
@@ -149,41 +150,9 @@ impl fmt::Display for Duration {
     }
 }
 
-impl FromStr for Duration {
-    type Err = String;
-
-    fn from_str(text: &str) -> Result<Self, String> {
-        let wrong = || {
-            format!(
-                "`{text}` is not a duration; write a whole number and ns, us, ms or s, such as \
-                 `150ms`"
-            )
-        };
-        let number = text.trim_end_matches(|c: char| c.is_ascii_alphabetic());
-        let scale = match &text[number.len()..] {
-            "ns" => 1,
-            "us" => 1_000,
-            "ms" => 1_000_000,
-            "s" => 1_000_000_000,
-            _ => return Err(wrong()),
-        };
-        let n: u64 = number.parse().map_err(|_| wrong())?;
-        n.checked_mul(scale)
-            .map(Self)
-            .ok_or_else(|| format!("`{text}` is too long; the maximum is about 584 years"))
-    }
-}
-
 impl Serialize for Duration {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         serializer.serialize_str(&self.exact())
-    }
-}
-
-impl<'de> Deserialize<'de> for Duration {
-    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        let text = String::deserialize(deserializer)?;
-        text.parse().map_err(serde::de::Error::custom)
     }
 }
 
@@ -194,9 +163,9 @@ impl JsonSchema for Duration {
 
     fn json_schema(_: &mut SchemaGenerator) -> Schema {
         json_schema!({
-            "description": "A length of simulated time: `150ms`, `10us`, `2s`, `500ns`.",
+            "description": "A length of simulated time: `150ms`, `10 us`, `1.5s`, `2min`.",
             "type": "string",
-            "pattern": r"^\+?[0-9]+(ns|us|ms|s)$"
+            "pattern": r"^\s*\+?(0|([0-9._]+\s*[^0-9\s.,-]+\s*)+)$"
         })
     }
 }
@@ -216,7 +185,7 @@ mod tests {
 
     #[test]
     fn error_of_invalid_duration_contains_the_text() {
-        for text in ["", "150", "ms", "1.5s", "-1ms", "5 minutes", "99999999999999999s"] {
+        for text in ["", "150", "ms", "1,5s", "-1ms", "5 weeks", "0.5ns", "99999999999999999s"] {
             let error = text.parse::<Duration>().unwrap_err();
             assert!(error.contains(text), "{error}");
         }
