@@ -7,16 +7,15 @@ mod set;
 mod spellings;
 mod topology;
 
+pub use crate::document::{read, read_at_most};
 pub(crate) use nodes::nodes_path;
 pub use nodes::{NodeFile, nodes_of};
 pub(crate) use rules::check_delay;
 pub(crate) use topology::{check_links, topology};
 
-use std::io::Read;
-
 use serde_json::Value;
 
-use crate::document::{BYTES_MAX, Document, Editor, Path, Problem, suggest};
+use crate::document::{BYTES_MAX, Document, Editor, Path, Problem, STDIN, suggest};
 use crate::file::{
     ScenarioFile, VariantFile, current_variant, in_current_format, is_failure_file, or_old_fields,
 };
@@ -236,7 +235,7 @@ impl Scenario {
 
     /// The text of its file.
     pub fn source(&self) -> &str {
-        self.document.text()
+        self.document.written()
     }
 
     /// The scenario as JSON, with the variant and the changes applied.
@@ -262,8 +261,12 @@ impl Scenario {
 }
 
 pub fn is_path(text: &str) -> bool {
-    text.contains(['/', '\\'])
-        || std::path::Path::new(text).extension().is_some_and(|end| end == "json")
+    let is_json = |end: &std::ffi::OsStr| {
+        ["json", "jsonc"].iter().any(|known| end.eq_ignore_ascii_case(known))
+    };
+    text == STDIN
+        || text.contains(['/', '\\'])
+        || std::path::Path::new(text).extension().is_some_and(is_json)
 }
 
 fn split_variant(argument: &str) -> (&str, Option<&str>) {
@@ -271,55 +274,4 @@ fn split_variant(argument: &str) -> (&str, Option<&str>) {
         Some((base, variant)) if !variant.contains(['/', '\\', '.']) => (base, Some(variant)),
         Some(_) | None => (argument, None),
     }
-}
-
-pub fn read(path: &str) -> Result<String, Problem> {
-    read_at_most(path, BYTES_MAX)
-}
-
-/// Reads a text file of at most `most` bytes.
-pub fn read_at_most(path: &str, most: usize) -> Result<String, Problem> {
-    let problem = |what: String| Problem { origin: Some(path.to_owned()), ..Problem::new(what) };
-    let about = std::fs::metadata(path).map_err(|error| problem(io_words(&error)))?;
-    if about.is_dir() {
-        return Err(problem("this is a directory, not a file".to_owned()));
-    }
-    if is_named_pipe(path, &about) {
-        let hint = "use `/dev/stdin` to read from a pipe".to_owned();
-        return Err(problem("this is a named pipe, not a file".to_owned()).hint(hint));
-    }
-    if usize::try_from(about.len()).is_ok_and(|bytes| bytes > most) {
-        let what = format!("a file can have at most {most} bytes; found {}", about.len());
-        return Err(problem(what));
-    }
-    // The length of a pipe or a device is unknown, and it may be endless.
-    let limit = u64::try_from(most).unwrap_or(u64::MAX).saturating_add(1);
-    let mut bytes = Vec::new();
-    let file = std::fs::File::open(path).map_err(|error| problem(io_words(&error)))?;
-    file.take(limit).read_to_end(&mut bytes).map_err(|error| problem(io_words(&error)))?;
-    if bytes.len() > most {
-        return Err(problem(format!("a file can have at most {most} bytes")));
-    }
-    String::from_utf8(bytes).map_err(|_| problem("this file is not UTF-8 text".to_owned()))
-}
-
-/// True for a named pipe: opening one without a writer blocks.
-#[cfg(unix)]
-fn is_named_pipe(path: &str, about: &std::fs::Metadata) -> bool {
-    use std::os::unix::fs::FileTypeExt;
-    // The files in these directories are open already.
-    let is_open = ["/dev/", "/proc/"].iter().any(|folder| path.starts_with(folder));
-    about.file_type().is_fifo() && !is_open
-}
-
-#[cfg(not(unix))]
-fn is_named_pipe(_: &str, _: &std::fs::Metadata) -> bool {
-    false
-}
-
-/// The error of the operating system; that of a missing file is reworded.
-fn io_words(error: &std::io::Error) -> String {
-    use std::io::ErrorKind;
-    let kind = error.kind();
-    if kind == ErrorKind::NotFound { "no such file".to_owned() } else { error.to_string() }
 }

@@ -35,7 +35,7 @@ pub(crate) fn visit_values(text: &str, visit: &mut Visit<'_>) {
     Scanner::new(text).walk(visit);
 }
 
-fn position(text: &str, at: usize) -> Position {
+pub(super) fn position(text: &str, at: usize) -> Position {
     let before = &text[..at.min(text.len())];
     let line_start = before.rfind('\n').map_or(0, |newline| newline + 1);
     Position {

@@ -3,15 +3,20 @@
 mod compact;
 mod locate;
 mod path;
+mod plain;
 mod problem;
+mod text;
 
 pub use compact::compact;
 pub(crate) use locate::{Found, visit_values};
 pub(crate) use path::split;
 pub use path::{Part, Path};
+pub use plain::plain_json;
+pub(crate) use plain::value_of;
 pub(crate) use problem::list;
 pub use problem::{Complaint, nearest, quoted, suggest};
 pub use problem::{Position, Problem};
+pub use text::{STDIN, read, read_at_most};
 
 use serde::de::DeserializeOwned;
 use serde_json::Value;
@@ -22,7 +27,10 @@ use locate::{duplicate_key, locate};
 #[derive(Clone, Debug)]
 pub struct Document {
     origin: String,
+    /// Without comments, but with the same offsets as in the file.
     text: String,
+    /// The text of the file, if it is not plain JSON.
+    written: Option<String>,
     pub value: Value,
     /// The changed paths with their sources.
     edits: Vec<(Path, Editor)>,
@@ -63,11 +71,8 @@ impl Document {
             let what = format!("a file can have at most {most} bytes; found {}", text.len());
             return Err(problem(None, what));
         }
-        if text.starts_with('\u{feff}') {
-            let what = "the file begins with a byte order mark".to_owned();
-            return Err(problem(Some(Position { line: 1, column: 1 }), what)
-                .hint("save it as UTF-8 without one".to_owned()));
-        }
+        let written = text.trim_start_matches('\u{feff}');
+        let text = &*plain_json(written);
         let value = serde_json::from_str(text).map_err(|error| {
             // The parser reports column 0 for an empty text.
             let position = Position { line: error.line(), column: error.column().max(1) };
@@ -77,8 +82,14 @@ impl Document {
             let what = "duplicate key".to_owned();
             return Err(Problem { path, ..problem(Some(position), what) });
         }
-        let (origin, text) = (origin.to_owned(), text.to_owned());
-        Ok(Self { origin, text, value, edits: Vec::new(), moved: Vec::new() })
+        Ok(Self {
+            origin: origin.to_owned(),
+            text: text.to_owned(),
+            written: (written != text).then(|| written.to_owned()),
+            value,
+            edits: Vec::new(),
+            moved: Vec::new(),
+        })
     }
 
     /// The document with its value in the current format.
@@ -100,9 +111,14 @@ impl Document {
         &self.origin
     }
 
-    /// The text of its file.
+    /// The text of its file as plain JSON.
     pub(crate) fn text(&self) -> &str {
         &self.text
+    }
+
+    /// The text of its file with its comments.
+    pub(crate) fn written(&self) -> &str {
+        self.written.as_deref().unwrap_or(&self.text)
     }
 
     /// Records the source of the value at `path`.

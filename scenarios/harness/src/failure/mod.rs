@@ -206,17 +206,14 @@ impl Failure {
     pub fn parse(registry: &Registry, origin: &str, text: &str) -> Result<Self, Problem> {
         let problem =
             |what: String| Problem { origin: Some(origin.to_owned()), ..Problem::new(what) };
-        let mut value: Value =
-            serde_json::from_str(text).map_err(|error| problem(format!("not JSON: {error}")))?;
-        if !is_failure(&value) {
+        let document = Document::parse_at_most(origin, text, BYTES_MAX)?;
+        if !is_failure(&document.value) {
             let hint =
                 format!("`sweep` and `shrink` write failure files of format `{FAILURE_FORMAT}`");
             return Err(problem("this is not a failure file".to_owned()).hint(hint));
         }
-        check_newer_failure(origin, &value)?;
-        if value["format"] != FAILURE_FORMAT {
-            value = in_current_format(Document::parse(origin, text)?)?.value;
-        }
+        check_newer_failure(origin, &document.value)?;
+        let value = in_current_format(document)?.value;
         let failure = serde_json::from_value(value).map_err(|error| problem(error.to_string()))?;
         Ok(Self { registry: registry.clone(), ..failure })
     }

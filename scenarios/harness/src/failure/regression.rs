@@ -42,7 +42,8 @@ pub fn failure_files(folder: &Path) -> Result<Vec<String>, Problem> {
 }
 
 fn is_failure(path: &Path) -> bool {
-    std::fs::read_to_string(path).is_ok_and(|text| is_failure_file(&text))
+    let text = crate::document::read_at_most(&path.to_string_lossy(), super::BYTES_MAX);
+    text.is_ok_and(|text| is_failure_file(&text))
 }
 
 /// Replays a failure file. One with a mutant must violate its invariant again, in its own run or a

@@ -2,7 +2,7 @@
 
 use serde_json::Value;
 
-use crate::document::Problem;
+use crate::document::{Problem, value_of};
 
 /// The format of scenario files that is read and written.
 pub(crate) const FORMAT: u64 = 2;
@@ -15,7 +15,7 @@ const FAMILY: &str = "partitura-failure/";
 
 /// True for the text of a failure file of any version.
 pub fn is_failure_file(text: &str) -> bool {
-    serde_json::from_str(text).is_ok_and(|value| is_failure(&value))
+    value_of(text).is_some_and(|value| is_failure(&value))
 }
 
 pub(crate) fn is_failure(value: &Value) -> bool {
@@ -23,6 +23,10 @@ pub(crate) fn is_failure(value: &Value) -> bool {
 }
 
 pub(super) fn check_newer(origin: &str, format: &Value) -> Result<(), Problem> {
+    if format.as_str().is_some_and(|format| format.parse::<u64>().is_ok()) {
+        let what = format!("`format` must be a number; found the text {format}");
+        return Err(problem(origin, what).hint("remove the quotes".to_owned()));
+    }
     if format.as_u64().is_some_and(|format| format > FORMAT) {
         let what = format!("this file has format {format}, written for a newer version");
         return Err(problem(origin, what).hint(format!("this version reads format {FORMAT}")));

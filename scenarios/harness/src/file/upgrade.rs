@@ -10,11 +10,11 @@ use super::formats::{
 };
 use super::old_defaults::{Edit, OldDefaults};
 use super::renamed::{Named, current_command, current_key, current_name, has_only_old_protocols};
-use crate::document::{Document, Found, Moved, Part, Path, Problem, split, visit_values};
+use crate::document::{Document, Found, Moved, Part, Path, Problem, split, value_of, visit_values};
 
 /// True for the text of a scenario or failure file of format 1.
 pub fn is_outdated(text: &str) -> bool {
-    serde_json::from_str(text).is_ok_and(|value| has_format_1(&value))
+    value_of(text).is_some_and(|value| has_format_1(&value))
 }
 
 fn has_format_1(value: &Value) -> bool {
@@ -29,7 +29,7 @@ pub(crate) fn in_current_format(document: Document) -> Result<Document, Problem>
     if !has_format_1(&document.value) {
         return check_newer(document.origin(), &document.value["format"]).map(|()| document);
     }
-    let upgrade = Upgrade::of(document.text(), &document.value).edit();
+    let upgrade = Upgrade::of(document.text(), &document.value).edit(document.text());
     let Some(text) = upgrade.text else { return Ok(document) };
     let value = parse_upgraded(&document, &text)?;
     Ok(document.converted(value, upgrade.moved))
@@ -67,7 +67,7 @@ pub fn upgrade(document: &Document) -> Result<Option<String>, Problem> {
     } else {
         return Err(problem(origin, "this is neither a scenario nor a failure file".to_owned()));
     }
-    let text = Upgrade::of(document.text(), value).edit().text;
+    let text = Upgrade::of(document.text(), value).edit(document.written()).text;
     text.as_deref().map(|text| parse_upgraded(document, text)).transpose()?;
     Ok(text)
 }
@@ -92,7 +92,7 @@ impl Change {
         upgrade.has_old_protocols = has_only_old_protocols(scenario);
         upgrade.known_names = Some(scenario);
         upgrade.renames_selectors = true;
-        let upgraded = upgrade.edit().text.and_then(|text| serde_json::from_str(&text).ok());
+        let upgraded = upgrade.edit(&text).text.and_then(|text| serde_json::from_str(&text).ok());
         let upgraded: Value = upgraded.unwrap_or_default();
         match upgraded["variants"][0]["set"].as_object().and_then(|set| set.iter().next()) {
             Some((path, value)) => Self { path: path.clone(), value: value.clone() },
@@ -144,17 +144,18 @@ impl<'t> Upgrade<'t> {
         }
     }
 
-    fn edit(mut self) -> Upgraded {
+    /// `written` is the text itself, or the one with comments that it was made from.
+    fn edit(mut self, written: &str) -> Upgraded {
         visit_values(self.text, &mut |found| self.visit(&found));
         self.edits.sort_by_key(|edit| (edit.range.start, edit.range.end));
         let mut out = String::new();
         let mut end = 0;
         for edit in &self.edits {
-            out.push_str(&self.text[end..edit.range.start]);
+            out.push_str(&written[end..edit.range.start]);
             out.push_str(&edit.new);
             end = edit.range.end;
         }
-        out.push_str(&self.text[end..]);
+        out.push_str(&written[end..]);
         Upgraded { text: (!self.edits.is_empty()).then_some(out), moved: self.moved }
     }
 

@@ -4,7 +4,8 @@ use std::ffi::OsString;
 use std::io::Write;
 use std::path::{Path, PathBuf};
 
-use partitura::document::Problem;
+use partitura::document::{Document, Problem};
+use partitura::failure::BYTES_MAX;
 use reports::sweep;
 use reports::sweep::{FORMAT, Judgment, Seeds, SweepSummary, replayed};
 use serde_json::Value;
@@ -145,8 +146,7 @@ fn summarize(file: Option<OsString>, summaries: &[SweepSummary]) {
 
 /// The summaries in a file: one, or a list.
 pub(super) fn read_summaries(file: &str) -> Result<Vec<SweepSummary>, Problem> {
-    let value = serde_json::from_str(&input::read(file)?)
-        .map_err(|error| problem_in(file, format!("not JSON: {error}")))?;
+    let value = Document::parse_at_most(file, &input::read(file)?, BYTES_MAX)?.value;
     let is_outdated = has_format(&value, OLD_FORMAT);
     let summaries = parse_summaries(file, value)?;
     if is_outdated {

@@ -1,0 +1,139 @@
+//! The one way in for text: files and standard input, in the encodings that editors write.
+
+use std::io::Read;
+use std::sync::OnceLock;
+
+use super::locate::position;
+use super::{BYTES_MAX, Problem};
+
+/// The path that stands for standard input.
+pub const STDIN: &str = "-";
+
+/// Reads a text file of the size of a scenario.
+pub fn read(path: &str) -> Result<String, Problem> {
+    read_at_most(path, BYTES_MAX)
+}
+
+/// Reads a text file of at most `most` bytes, or standard input for `-`. It can be UTF-8 or UTF-16,
+/// with a byte order mark or without.
+pub fn read_at_most(path: &str, most: usize) -> Result<String, Problem> {
+    // A command can read its file twice, but a pipe has its data only once.
+    static PIPED: OnceLock<Result<String, Problem>> = OnceLock::new();
+    let text = match path {
+        STDIN | "/dev/stdin" => PIPED.get_or_init(|| text_of(std::io::stdin(), most)).clone(),
+        _ => open(path, most).and_then(|file| text_of(file, most)),
+    };
+    text.map_err(|problem| Problem { origin: Some(path.to_owned()), ..problem })
+}
+
+fn open(path: &str, most: usize) -> Result<std::fs::File, Problem> {
+    let about = std::fs::metadata(path).map_err(|error| io_problem(&error))?;
+    if about.is_dir() {
+        return Err(Problem::new("this is a directory, not a file"));
+    }
+    if is_named_pipe(path, &about) {
+        let hint = "use `-` to read from standard input".to_owned();
+        return Err(Problem::new("this is a named pipe, not a file").hint(hint));
+    }
+    if usize::try_from(about.len()).is_ok_and(|bytes| bytes > most) {
+        let found = about.len();
+        return Err(Problem::new(format!("a file can have at most {most} bytes; found {found}")));
+    }
+    std::fs::File::open(path).map_err(|error| io_problem(&error))
+}
+
+fn text_of(source: impl Read, most: usize) -> Result<String, Problem> {
+    // The length of a pipe or a device is unknown, and it may be endless.
+    let limit = u64::try_from(most).unwrap_or(u64::MAX).saturating_add(1);
+    let mut bytes = Vec::new();
+    source.take(limit).read_to_end(&mut bytes).map_err(|error| io_problem(&error))?;
+    if bytes.len() > most {
+        return Err(Problem::new(format!("a file can have at most {most} bytes")));
+    }
+    decode(bytes)
+}
+
+/// Every format begins with an ASCII character, which shows UTF-16 without a byte order mark.
+fn decode(bytes: Vec<u8>) -> Result<String, Problem> {
+    let mut text = match bytes[..] {
+        [0x1f, 0x8b, ..] | [b'P', b'K', 3, 4, ..] => {
+            let hint = "unpack it first; `-` reads from a pipe".to_owned();
+            return Err(Problem::new("this file is compressed").hint(hint));
+        }
+        [0xff, 0xfe, 0, 0, ..] | [0, 0, 0xfe, 0xff, ..] => return Err(not_text("")),
+        [0xff, 0xfe, ..] | [1..=0x7f, 0, ..] => of_utf_16(&bytes, u16::from_le_bytes)?,
+        [0xfe, 0xff, ..] | [0, 1..=0x7f, ..] => of_utf_16(&bytes, u16::from_be_bytes)?,
+        _ => String::from_utf8(bytes).map_err(|error| {
+            let valid = &error.as_bytes()[..error.utf8_error().valid_up_to()];
+            not_text(&String::from_utf8_lossy(valid))
+        })?,
+    };
+    if text.starts_with('\u{feff}') {
+        text.remove(0);
+    }
+    Ok(text)
+}
+
+fn of_utf_16(bytes: &[u8], unit: fn([u8; 2]) -> u16) -> Result<String, Problem> {
+    let (pairs, rest) = bytes.as_chunks();
+    let mut text = String::new();
+    for letter in char::decode_utf16(pairs.iter().copied().map(unit)) {
+        text.push(letter.map_err(|_| not_text(&text))?);
+    }
+    if rest.is_empty() { Ok(text) } else { Err(not_text(&text)) }
+}
+
+/// The problem of a file that is `valid` up to some byte.
+fn not_text(valid: &str) -> Problem {
+    let problem = Problem::new("this file is not UTF-8 or UTF-16 text");
+    Problem { position: Some(position(valid, valid.len())), ..problem }
+        .hint("if it has another encoding, such as GBK or Latin-1, save it as UTF-8".to_owned())
+}
+
+/// True for a named pipe: opening one without a writer blocks.
+#[cfg(unix)]
+fn is_named_pipe(path: &str, about: &std::fs::Metadata) -> bool {
+    use std::os::unix::fs::FileTypeExt;
+    // The files in these directories are open already.
+    let is_open = ["/dev/", "/proc/"].iter().any(|folder| path.starts_with(folder));
+    about.file_type().is_fifo() && !is_open
+}
+
+#[cfg(not(unix))]
+fn is_named_pipe(_: &str, _: &std::fs::Metadata) -> bool {
+    false
+}
+
+/// The error of the operating system; that of a missing file is reworded.
+fn io_problem(error: &std::io::Error) -> Problem {
+    let is_missing = error.kind() == std::io::ErrorKind::NotFound;
+    Problem::new(if is_missing { "no such file".to_owned() } else { error.to_string() })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const TEXT: &str = "{\"title\": \"脑裂 🧠\"}\r\n";
+
+    #[test]
+    fn each_encoding_gives_the_same_text() {
+        for text in [TEXT.to_owned(), format!("\u{feff}{TEXT}")] {
+            let little = text.encode_utf16().flat_map(u16::to_le_bytes).collect();
+            let big = text.encode_utf16().flat_map(u16::to_be_bytes).collect();
+            for bytes in [text.into_bytes(), little, big] {
+                assert_eq!(decode(bytes).unwrap(), TEXT);
+            }
+        }
+    }
+
+    #[test]
+    fn the_first_invalid_byte_is_located() {
+        for (bytes, line, column) in
+            [(&b"{\n \"\xc4\xd4\xc1\xd1\""[..], 2, 3), (b"a\0b\0c", 1, 3), (b"a\0\0\xd8", 1, 2)]
+        {
+            let position = decode(bytes.to_vec()).unwrap_err().position.unwrap();
+            assert_eq!((position.line, position.column), (line, column));
+        }
+    }
+}
