@@ -42,6 +42,7 @@ fn limits_of_wipes_addresses_and_old_votes_are_named() {
     let sentinels = "sentinel-settings-and-addresses";
     for (file, variant, invariant, source) in [
         (sentinels, "@wiped-sentinels-repeat-an-epoch", "one-leader-per-epoch", "initSentinel"),
+        (sentinels, "@wiped-sentinels-promote-another", "sentinels-agree", "initSentinel"),
         (sentinels, "@all-servers-move", "failed-master-replaced", "sentinelSelectSlave"),
         ("cluster-votes-of-a-won-election", "", "views-converge", "clusterHandleSlaveFailover"),
     ] {

@@ -138,7 +138,7 @@ impl Invariant<RedisNode> for SentinelsAgree {
     fn look(&mut self, look: &Look<'_, RedisNode>) -> Result<(), Violation> {
         self.reverted.look(look);
         for (_, fact) in look.facts() {
-            self.failovers.record(look.node, fact);
+            self.failovers.record(look, fact);
             self.forgotten.record(look, fact);
         }
         for (event, _, message) in look.sent() {

@@ -53,7 +53,7 @@ impl Invariant<RedisNode> for FailedMasterReplaced {
     fn look(&mut self, look: &Look<'_, RedisNode>) -> Result<(), Violation> {
         self.reverted.look(look);
         for (_, fact) in look.facts() {
-            self.failovers.record(look.node, fact);
+            self.failovers.record(look, fact);
             match fact {
                 Fact::Sentinel(SentinelEvent::SubjectivelyDown { of, .. }) => {
                     self.exercised += u64::from(of.kind == SubjectKind::Master);

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use sim_engine::{EventId, InvariantInfo, InvariantKind, Look, NodeId, Reads, Violation};
 
-use super::unsaved::{UNSAVED, Unsaved, WIPED};
+use super::unsaved::{UNSAVED, Unsaved};
 use crate::kit::quorum::majority;
 use crate::kit::{Checked, FactInvariant};
 use crate::redis::RedisNode;
@@ -20,18 +20,6 @@ use crate::vec_map::VecMap;
 pub struct OneLeaderPerEpoch {
     leaders: VecMap<u64, (NodeId, EventId)>,
     unsaved: Unsaved,
-    /// The epochs with a vote of a Sentinel that can have forgotten an earlier one, and why.
-    forgetful_votes: BTreeMap<u64, &'static str>,
-}
-
-impl OneLeaderPerEpoch {
-    fn note_vote(&mut self, epoch: u64, look: &Look<'_, RedisNode>) {
-        if look.node_list().wipes(look.node) > 0 {
-            self.forgetful_votes.insert(epoch, WIPED);
-        } else if self.unsaved.has(look.node) {
-            self.forgetful_votes.insert(epoch, UNSAVED);
-        }
-    }
 }
 
 impl FactInvariant<RedisNode> for OneLeaderPerEpoch {
@@ -48,9 +36,6 @@ impl FactInvariant<RedisNode> for OneLeaderPerEpoch {
 
     fn check(&mut self, fact: &Fact, event: EventId, look: &Look<'_, RedisNode>) -> Checked {
         self.unsaved.note(fact, look);
-        if let Fact::Sentinel(SentinelEvent::VoteForLeader { epoch, .. }) = fact {
-            self.note_vote(*epoch, look);
-        }
         let Fact::Sentinel(SentinelEvent::ElectedLeader { epoch, is_forced: false, .. }) = fact
         else {
             return Ok(false);
@@ -61,7 +46,7 @@ impl FactInvariant<RedisNode> for OneLeaderPerEpoch {
         }
         let name = |node| look.node_list().name(node);
         let why = format!("{} and {} lead in epoch {epoch}", name(first), name(look.node));
-        let exemption = self.forgetful_votes.get(epoch).copied();
+        let exemption = self.unsaved.limit_of(*epoch);
         Err(Violation { exemption, ..Violation::new(why, [at, event]) })
     }
 }

@@ -2,9 +2,10 @@
 
 use std::collections::BTreeSet;
 
-use sim_engine::{Delivery, NodeId, NodeList};
+use sim_engine::{Delivery, Look, NodeId, NodeList};
 
 use super::sentinel;
+use super::unsaved::Unsaved;
 use crate::redis::RedisNode;
 use crate::redis::events::SentinelEvent;
 use crate::redis::facts::Fact;
@@ -58,6 +59,7 @@ pub(super) struct Failovers {
     replaced: VecMap<NodeId, Configuration>,
     /// Those of them to which a leader has returned by `SENTINEL RESET`.
     abandoned: BTreeSet<Configuration>,
+    unsaved: Unsaved,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -73,7 +75,9 @@ impl View {
 }
 
 impl Failovers {
-    pub(super) fn record(&mut self, sentinel: NodeId, fact: &Fact) {
+    pub(super) fn record(&mut self, look: &Look<'_, RedisNode>, fact: &Fact) {
+        let sentinel = look.node;
+        self.unsaved.note(fact, look);
         match fact {
             Fact::Sentinel(SentinelEvent::PromotedSlave { of, epoch }) => {
                 self.promoted.insert(Configuration { epoch: *epoch, master: of.node });
@@ -131,8 +135,12 @@ impl Failovers {
             Some(RESET)
         } else if epoch == 0 && views.iter().all(is_configured) {
             Some(CONFIGURED)
+        } else if !views.iter().all(is_promoted) {
+            None
+        } else if self.forced.contains(&epoch) {
+            Some(FORCED)
         } else {
-            (self.forced.contains(&epoch) && views.iter().all(is_promoted)).then_some(FORCED)
+            self.unsaved.limit_of(epoch)
         }
     }
 }
