@@ -257,12 +257,16 @@ impl Writer {
         if !report.files.is_empty() {
             self.entry("files", &fragment(report.files.join(" ")));
         }
-        self.entry("repeat", &report.full_command());
+        // A command stays on one line, so that it can be pasted.
+        self.line(&format!("{} {}", self.name_of_entry("repeat"), report.full_command()));
     }
 
     fn entry(&mut self, name: &str, text: &str) {
-        let head = self.paint(Style::Dim, &format!("  {}", padded(name, 11)));
-        self.wrapped(&format!("{head} "), 14, text);
+        self.wrapped(&format!("{} ", self.name_of_entry(name)), 14, text);
+    }
+
+    fn name_of_entry(&self, name: &str) -> String {
+        self.paint(Style::Dim, &format!("  {}", padded(name, 11)))
     }
 }
 

@@ -1,7 +1,8 @@
 //! The frame of a web page, in the colors of the figures.
 
 use crate::lang::{self, translate};
-use crate::svg::{escape_into, page_style};
+pub(super) use crate::svg::escaped;
+use crate::svg::page_style;
 
 /// A complete document.
 pub(super) fn page(title: &str, style: &str, body: &str) -> String {
@@ -31,11 +32,4 @@ pub(super) fn words() -> String {
         let text = serde_json::json!(lang::template(text)).to_string().replace('<', "\\u003c");
         script + ": " + &text + rest
     })
-}
-
-/// Text for an element or an attribute.
-pub(super) fn escaped(text: &str) -> String {
-    let mut out = String::new();
-    escape_into(&mut out, text);
-    out
 }

@@ -24,7 +24,9 @@ pub(crate) fn words(
     let font = ("sans-serif", size).into_font();
     let ink = color(ink);
     let style = TextStyle::from(font).color(&ink).pos(Pos::new(edge, VPos::Center));
-    area.draw(&Text::new(crate::lang::translate(text), at, style))?;
+    // The backend escapes markup, but leaves control characters.
+    let text: String = crate::lang::translate(text).chars().map(super::allowed).collect();
+    area.draw(&Text::new(text, at, style))?;
     Ok(())
 }
 

@@ -155,11 +155,21 @@ pub(crate) fn escape_into(out: &mut String, text: &str) {
             '<' => out.push_str("&lt;"),
             '>' => out.push_str("&gt;"),
             '"' => out.push_str("&quot;"),
-            // XML 1.0 does not allow other control characters.
-            c if c.is_control() => out.push(' '),
-            c => out.push(c),
+            c => out.push(allowed(c)),
         }
     }
+}
+
+/// Text for an element or an attribute of SVG or HTML.
+pub(crate) fn escaped(text: &str) -> String {
+    let mut out = String::new();
+    escape_into(&mut out, text);
+    out
+}
+
+/// XML 1.0 does not allow most control characters, nor the last two of the basic plane.
+fn allowed(c: char) -> char {
+    if c.is_control() || matches!(c, '\u{fffe}' | '\u{ffff}') { ' ' } else { c }
 }
 
 #[cfg(test)]

@@ -129,8 +129,8 @@ fn draw_cell(
 /// Adds what the backend lacks: title, description and the dark theme.
 fn finish(svg: &str, sweep: &SweepSummary) -> String {
     let out = themed(svg);
-    let title = escaped(&title(sweep));
-    let about = escaped(&sweep.label());
+    let title = crate::svg::escaped(&title(sweep));
+    let about = crate::svg::escaped(&sweep.label());
     let head = format!(
         "<title>{title}</title>\n<desc>Violations by invariant and fault: {about}</desc>\n\
          <style>text{{font-family:system-ui,sans-serif}}{}</style>\n",
@@ -143,10 +143,6 @@ fn finish(svg: &str, sweep: &SweepSummary) -> String {
         }
         None => out,
     }
-}
-
-fn escaped(text: &str) -> String {
-    text.replace('&', "&amp;").replace('<', "&lt;")
 }
 
 #[cfg(test)]
