@@ -5,7 +5,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::is_wide;
 
 /// Texts of a release with their current wording, without full stops. Old files keep working.
-const REWORDED: [[&str; 2]; 2] = [
+const REWORDED: [[&str; 2]; 3] = [
+    [
+        "The network splits. {old} can reach only one other server",
+        "The network splits. {old} is on the side of the minority",
+    ],
     ["{by} ends the script of {node}", "SCRIPT KILL from {by} ends the script on {node}"],
     [
         "Without writes: from an operation that fails or takes at least 100 ms until the next \

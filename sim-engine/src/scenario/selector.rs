@@ -30,11 +30,15 @@ pub enum Selector {
     AllNodes,
     /// All nodes on the same side of the partition as the selected one.
     Side(Box<Selector>),
-    /// The nodes with this name, bound name, role, room or data center.
+    /// The nodes with this name, bound name, role, room or data center; or
+    /// [`MINORITY`](Self::MINORITY).
     Named(String),
 }
 
 impl Selector {
+    /// Selects the leader and as many running followers as leave the others a majority.
+    pub const MINORITY: &'static str = "a minority with the leader";
+
     /// Parses a selector. Unknown words are names.
     pub fn parse(text: &str) -> Self {
         match text {
@@ -55,7 +59,7 @@ impl Selector {
     /// Returns the name that the selector contains, for validation before the run.
     pub fn name(&self) -> Option<&str> {
         match self {
-            Self::Named(name) => Some(name),
+            Self::Named(name) => Some(name.as_str()).filter(|name| *name != Self::MINORITY),
             Self::Side(selector) => selector.name(),
             Self::Node(_)
             | Self::Leader

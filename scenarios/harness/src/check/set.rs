@@ -2,7 +2,9 @@
 
 use serde_json::{Map, Value};
 
-use crate::document::{Complaint, Document, Editor, Path, Problem, quoted, split, suggest};
+use crate::document::{
+    Complaint, Document, Editor, Path, Problem, quoted, split, suggest, value_of,
+};
 use crate::file::{Change, FIELDS};
 
 /// Short paths that stand for longer ones.
@@ -20,7 +22,13 @@ pub(crate) fn set_words_in(
         return Err(Problem { origin: Some(origin), ..Problem::new("expected PATH=VALUE") }
             .hint(Some("for example `--set duration=2s`".to_owned())));
     };
-    let value = serde_json::from_str(value).unwrap_or_else(|_| Value::String(value.to_owned()));
+    let value = serde_json::from_str(value)
+        .ok()
+        .or_else(|| {
+            // In a plain text, `//` begins no comment.
+            value_of(value).filter(|value| value.is_array() || value.is_object())
+        })
+        .unwrap_or_else(|| Value::String(value.to_owned()));
     let change = Change { path: path.trim().to_owned(), value }.in_current_format(&document.value);
     set(document, &format!("{owner}{}", change.path), &change.value, &Editor::Flag(origin))
 }
@@ -38,7 +46,34 @@ pub(crate) fn set(
     for path in paths {
         document.note_edit(path, editor);
     }
+    if is_node_count(&split(path), value) {
+        document.value.get_mut("nodes").into_iter().for_each(keep_contacts);
+        let systems = document.value["systems"].as_array_mut().into_iter().flatten();
+        systems.filter_map(|system| system.get_mut("nodes")).for_each(keep_contacts);
+    }
     Ok(())
+}
+
+fn is_node_count(parts: &[String], value: &Value) -> bool {
+    parts == ["nodes"] && value.is_number()
+}
+
+/// A client whose `contact` is beyond the end of a smaller group gets the last node of that group.
+fn keep_contacts(nodes: &mut Value) {
+    let Some(groups) = nodes.as_array_mut() else { return };
+    let Some(counted) = groups.iter().find(|group| group.get("count").is_some()) else { return };
+    let count = counted["count"].as_u64().unwrap_or(u64::MAX);
+    let prefix = counted["prefix"].as_str().unwrap_or("n").to_owned();
+    let named = groups.iter().flat_map(|group| {
+        group.get("name").into_iter().chain(group["names"].as_array().into_iter().flatten())
+    });
+    let named: Vec<Value> = named.cloned().collect();
+    for contact in groups.iter_mut().filter_map(|group| group.pointer_mut("/role/client/contact")) {
+        let number = contact.as_str().and_then(|name| name.strip_prefix(&prefix)?.parse().ok());
+        if number > Some(count) && !named.contains(contact) {
+            *contact = Value::from(format!("{prefix}{count}"));
+        }
+    }
 }
 
 /// The fields that `path` stands for: several if it is a short path.
@@ -46,7 +81,7 @@ fn full_paths(document: &Value, path: &str, value: &Value) -> Result<Vec<Vec<Str
     let parts = split(path);
     let first = parts[0].as_str();
     match first {
-        "nodes" if parts.len() == 1 && value.is_number() => node_counts(document),
+        _ if is_node_count(&parts, value) => node_counts(document),
         "config" => {
             let systems = document["systems"].as_array().map_or(0, Vec::len);
             let of_system = |system: usize| {

@@ -10,8 +10,15 @@ use crate::document::{Complaint, Path};
 use crate::file::operation_name;
 
 /// The selectors without a name.
-const SELECTORS: [&str; 6] =
-    ["leader", "a follower", "followers", "rest", "all nodes", "the side with leader"];
+const SELECTORS: [&str; 7] = [
+    "leader",
+    "a follower",
+    "followers",
+    Selector::MINORITY,
+    "rest",
+    "all nodes",
+    "the side with leader",
+];
 
 /// The known names of a scenario.
 pub(crate) struct Names<'n> {

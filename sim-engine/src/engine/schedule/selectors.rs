@@ -25,6 +25,7 @@ impl<N: Node> Simulation<N> {
                 }
                 None => Vec::new(),
             },
+            Selector::Named(name) if name == Selector::MINORITY => self.minority(named),
             Selector::Named(name) => self.find_named(name),
         }
     }
@@ -35,6 +36,14 @@ impl<N: Node> Simulation<N> {
         }
         let rooms = self.network.rooms.as_ref();
         nodes_named(&self.node_list, name, rooms.map(|rooms| &rooms.topology))
+    }
+
+    fn minority(&self, named: &[NodeId]) -> Vec<NodeId> {
+        let Some(leader) = self.leader() else { return Vec::new() };
+        let size = self.followers().count() / 2;
+        let is_free = |id: &NodeId| !named.contains(id) && self.hosts[id.index()].is_up();
+        let followers = self.followers().filter(is_free).take(size.saturating_sub(1));
+        std::iter::once(leader).chain(followers).collect()
     }
 
     fn leader(&self) -> Option<NodeId> {

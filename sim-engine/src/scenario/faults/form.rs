@@ -45,7 +45,8 @@ impl<S> JsonSchema for Selectors<S> {
 
     fn json_schema(_: &mut SchemaGenerator) -> Schema {
         json_schema!({
-            "description": "One selector or several: `leader`, `a follower`, `[\"n1\", \"n2\"]`.",
+            "description": "One selector or several: `leader`, `a follower`, \
+                            `a minority with the leader`, `[\"n1\", \"n2\"]`.",
             "type": ["string", "array"],
             "items": { "type": "string" }
         })
