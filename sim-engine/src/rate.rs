@@ -6,6 +6,7 @@ use std::str::FromStr;
 
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
+use serde_json::Value;
 
 /// A rate per million. In files a percentage with at most four decimals: `"1%"`, `"0.05%"`.
 ///
@@ -21,12 +22,23 @@ impl FromStr for PerMillion {
     type Err = String;
 
     fn from_str(text: &str) -> Result<Self, String> {
-        read_percent(text).filter(|rate| *rate <= 1_000_000).map(Self).ok_or_else(|| {
-            format!(
-                "`{text}` is not a rate; write 0% to 100% with at most four decimals, such as \
-                 `0.05%`"
-            )
-        })
+        let rate = read_percent(text).filter(|rate| *rate <= 1_000_000);
+        rate.map(Self).ok_or_else(|| not_a_rate(text))
+    }
+}
+
+fn not_a_rate(text: &str) -> String {
+    let percent = |rate| PerMillion(rate).to_string().replace(' ', "");
+    match read_percent(&format!("{text}%")) {
+        // Up to 1, a number can be a fraction or a percentage.
+        Some(rate @ 1..=10_000) => {
+            let as_fraction = percent(rate * 100);
+            format!("`{text}` lacks a unit; write `{as_fraction}`, or `{}`", percent(rate))
+        }
+        Some(rate @ ..=1_000_000) => format!("`{text}` lacks a unit; write `{}`", percent(rate)),
+        _ => format!(
+            "`{text}` is not a rate; write 0% to 100% with at most four decimals, such as `0.05%`"
+        ),
     }
 }
 
@@ -53,7 +65,11 @@ impl fmt::Display for PerMillion {
 
 impl<'de> Deserialize<'de> for PerMillion {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        String::deserialize(deserializer)?.parse().map_err(de::Error::custom)
+        match Value::deserialize(deserializer)? {
+            Value::String(text) => text.parse().map_err(de::Error::custom),
+            Value::Number(number) if number.as_u64() == Some(0) => Ok(Self(0)),
+            other => Err(de::Error::custom(not_a_rate(&other.to_string()))),
+        }
     }
 }
 

@@ -37,7 +37,7 @@ fn invalid_combination_of_fields_is_rejected() {
             "`wipe-disk` has no option `lasts`",
         ),
         (r#"{"at": "1ms", "lasts": "5ms"}"#.to_owned(), "lasts", "`lasts` requires `do`"),
-        (format!(r#"{{"at": "1ms", "lasts": "1h", {cut}}}"#), "lasts", "`1h` is not a duration"),
+        (format!(r#"{{"at": "1ms", "lasts": "1d", {cut}}}"#), "lasts", "`1d` is not a duration"),
         (
             format!(r#"{{"at": "1ms", "lasts": "3600s", {cut}}}"#),
             "lasts",

@@ -43,8 +43,7 @@ const WRONG: [(&str, &str, &str); 21] = [
     (
         "40ms",
         "40",
-        "f.json:4:74: `systems[0].config.patience`: `40` is not a duration; write a whole \
-             number and ns, us, ms or s, such as `150ms`",
+        "f.json:4:74: `systems[0].config.patience`: `40` lacks a unit; write `40ms` or `40s`",
     ),
     (
         r#"{"server": {}}"#,

@@ -341,7 +341,8 @@ pub(crate) struct ConformArguments {
 
 /// Parses a seed.
 fn seed(word: &str) -> Result<u64, String> {
-    word.parse().map_err(|_| format!("a seed is a whole number from 0 to {}", u64::MAX))
+    super::ranges::whole_number(word)
+        .ok_or_else(|| format!("a seed is a whole number from 0 to {}", u64::MAX))
 }
 
 impl RunArguments {

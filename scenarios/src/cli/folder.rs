@@ -2,7 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
-use partitura::document::Problem;
+use partitura::document::{Problem, STDIN};
 use serde_json::Value;
 
 use crate::scenario::Scenario;
@@ -15,13 +15,18 @@ const LENGTH_MAX: usize = 100;
 
 /// The name of a scenario in output paths: copies of a scenario file differ only in their paths.
 pub(super) fn scenario_name(scenario: &Scenario) -> String {
-    let path = Path::new(scenario.argument());
-    let name = path.file_stem().unwrap_or_default().to_string_lossy();
+    let name = stem(scenario.argument());
     let name = name.split('@').next().unwrap_or_default();
     match scenario.label().split_once('@') {
         Some((_, variant)) => format!("{name}@{variant}"),
         None => name.to_owned(),
     }
+}
+
+/// The name of a file without its folder and extension.
+pub(super) fn stem(file: &str) -> String {
+    let file = if file.split('@').next() == Some(STDIN) { "stdin" } else { file };
+    Path::new(file).file_stem().unwrap_or_default().to_string_lossy().into_owned()
 }
 
 /// `partitura-out/split-brain-42+nodes=7`.
@@ -42,12 +47,15 @@ pub(super) fn with_changes<'c>(name: &'c str, changes: impl Iterator<Item = &'c 
 
 /// The name itself if it is short and plain. Otherwise a hash keeps it different from others.
 fn file_name(name: &str) -> String {
-    let is_plain = |c: char| c.is_ascii_alphanumeric() || "-_.,=+@".contains(c);
+    let is_plain = |c: char| c.is_alphanumeric() || "-_.,=+@".contains(c);
     if name.len() <= LENGTH_MAX && name.chars().all(is_plain) {
         return name.to_owned();
     }
     let plain = name.chars().map(|c| if is_plain(c) { c } else { '-' });
-    let cut: String = plain.take(LENGTH_MAX - 9).collect();
+    let mut cut: String = plain.collect();
+    while cut.len() > LENGTH_MAX - 9 {
+        cut.pop();
+    }
     format!("{cut}-{:08x}", fnv(name))
 }
 
@@ -56,36 +64,46 @@ fn fnv(text: &str) -> u32 {
     text.bytes().fold(0x811c_9dc5, |hash, byte| (hash ^ u32::from(byte)).wrapping_mul(0x0100_0193))
 }
 
-/// Refuses a folder with the files of another run. The same run replaces its own files.
-pub(super) fn check_run(folder: &Path, command: &str) -> Result<(), Problem> {
-    check_path(folder)?;
-    let Ok(systems) = std::fs::read_dir(folder) else { return Ok(()) };
-    let outcomes = systems.flatten().filter_map(|system| read(&system.path().join("outcome.json")));
-    for outcome in outcomes {
-        let kept = outcome["command"].as_str().unwrap_or_default();
-        // Versions before this check wrote `cargo run`: their files are replaced.
-        if kept.starts_with("partitura ") && plain(kept) != plain(command) {
-            return Err(other(folder, kept));
+/// The folder of `--out`, unless it has the files of another run. Without that option, the first of
+/// `usual`, `usual-2` and so on that has none.
+pub(super) fn choose(
+    out: Option<&Path>,
+    usual: &Path,
+    other_run: &dyn Fn(&Path) -> Option<String>,
+) -> Result<PathBuf, Problem> {
+    let mut folder = out.unwrap_or(usual).to_owned();
+    for number in 2.. {
+        check_path(&folder)?;
+        match other_run(&folder) {
+            None => break,
+            Some(kept) if out.is_some() => return Err(other(&folder, &kept)),
+            Some(_) => folder = format!("{}-{number}", usual.display()).into(),
         }
     }
-    Ok(())
+    Ok(folder)
 }
 
-/// Refuses a folder with the summary of another sweep. More seeds of the same sweep are welcome.
-pub(super) fn check_sweep(folder: &Path, file: &str, labels: &[String]) -> Result<(), Problem> {
-    check_path(folder)?;
-    let Some(kept) = read(&folder.join(file)) else { return Ok(()) };
+/// The command of another run whose files a folder has. The same run replaces its own files.
+pub(super) fn other_run(folder: &Path, command: &str) -> Option<String> {
+    let systems = std::fs::read_dir(folder).ok()?;
+    let outcomes = systems.flatten().filter_map(|system| read(&system.path().join("outcome.json")));
+    let mut commands = outcomes.filter_map(|outcome| Some(outcome["command"].as_str()?.to_owned()));
+    // Versions before this check wrote `cargo run`: their files are replaced.
+    commands.find(|kept| kept.starts_with("partitura ") && plain(kept) != plain(command))
+}
+
+/// The label of another sweep in a summary. More seeds of the same sweep are welcome.
+pub(super) fn other_sweep(summary: &Path, labels: &[String]) -> Option<String> {
+    let kept = read(summary)?;
     let kept = kept.as_array().cloned().unwrap_or_else(|| vec![kept]);
     let label = |one: Value| {
         serde_json::from_value(one).ok().map(|one: reports::sweep::SweepSummary| one.label())
     };
     let kept: Vec<String> = kept.into_iter().filter_map(label).collect();
     match kept.as_slice() {
-        [one] if kept != labels => Err(other(folder, one)),
-        [first, rest @ ..] if kept != labels => {
-            Err(other(folder, &format!("{first} and {} more", rest.len())))
-        }
-        _ => Ok(()),
+        [one] if kept != labels => Some(one.clone()),
+        [first, rest @ ..] if kept != labels => Some(format!("{first} and {} more", rest.len())),
+        _ => None,
     }
 }
 

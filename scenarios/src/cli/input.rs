@@ -7,7 +7,7 @@ use std::cell::RefCell;
 use std::collections::BTreeSet;
 
 use partitura::check::{is_path, read_at_most};
-use partitura::document::Problem;
+use partitura::document::{Problem, was_read};
 use partitura::failure::{BYTES_MAX, Failure, replay};
 use partitura::file::is_outdated;
 use partitura::sweep::Workers;
@@ -62,6 +62,15 @@ pub(super) fn replayed(file: &str, workers: &Workers) -> Result<Replayed, Proble
         note_outdated(file);
     }
     Ok(replayed)
+}
+
+/// Refuses an output that would replace a file that this command has read.
+pub(super) fn check_not_read(output: &std::path::Path) -> Result<(), Problem> {
+    if !was_read(output) {
+        return Ok(());
+    }
+    let what = format!("`{}` is an input of this command", output.display());
+    Err(Problem::new(what).hint("write to another file".to_owned()))
 }
 
 /// Records that a file has format 1.

@@ -3,6 +3,7 @@
 mod advice;
 mod answer;
 mod args;
+mod captions;
 mod charts;
 mod commands;
 mod comparison;
@@ -64,9 +65,8 @@ pub fn main_with<A: Into<OsString> + Clone>(
     let arguments = match parse(arguments, called) {
         Ok(arguments) => arguments,
         Err(error) => {
-            // An error of the terminal itself cannot be reported.
-            let _ignored = error.print();
-            return u8::try_from(error.exit_code()).unwrap_or(BAD_INPUT);
+            let code = u8::try_from(error.exit_code()).unwrap_or(BAD_INPUT);
+            return after_printing(error.print(), code);
         }
     };
     let mut answer = match answer(arguments) {
@@ -76,8 +76,7 @@ pub fn main_with<A: Into<OsString> + Clone>(
         }
     };
     answer.notes.insert_str(0, &input::take_note());
-    print(&answer);
-    answer.code
+    print(&answer)
 }
 
 /// Parses the arguments. Help shows the name that the program was called by.
@@ -170,13 +169,30 @@ fn answer(arguments: Arguments) -> Result<Answer, Problem> {
     }
 }
 
-/// A closed pipe is no error: `partitura list | head -1`.
-fn print(answer: &Answer) {
+/// Returns the exit code.
+fn print(answer: &Answer) -> u8 {
     let mut out = anstream::stdout().lock();
-    let _ignored = out.write_all(answer.out.as_bytes()).and_then(|()| out.flush());
+    let printed = out.write_all(answer.out.as_bytes()).and_then(|()| out.flush());
+    print_note(&program::localize(&answer.notes));
+    after_printing(printed, answer.code)
+}
+
+/// The exit code after a write to stdout. A closed pipe is no error: `partitura list | head -1`.
+fn after_printing(printed: std::io::Result<()>, code: u8) -> u8 {
+    match printed {
+        Err(error) if error.kind() != std::io::ErrorKind::BrokenPipe => {
+            print_note(&format!("error: cannot write to stdout: {error}\n"));
+            // As with files, a failed run stays a failed run.
+            if code == answer::UNMET { code } else { BAD_INPUT }
+        }
+        Ok(()) | Err(_) => code,
+    }
+}
+
+/// An error of stderr itself cannot be reported.
+fn print_note(note: &str) {
     let mut notes = anstream::stderr().lock();
-    let _ignored =
-        notes.write_all(program::localize(&answer.notes).as_bytes()).and_then(|()| notes.flush());
+    let _ignored = notes.write_all(note.as_bytes()).and_then(|()| notes.flush());
 }
 
 #[cfg(test)]

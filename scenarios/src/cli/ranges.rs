@@ -19,9 +19,12 @@ impl FromStr for SeedRange {
     fn from_str(text: &str) -> Result<Self, String> {
         let number = |word: &str| {
             let hint = "expected A..B, or N for 0..N";
-            word.parse().map_err(|_| format!("`{word}` is not a seed; {hint}"))
+            whole_number(word).ok_or_else(|| format!("`{word}` is not a seed; {hint}"))
         };
         let (from, to) = match text.split_once("..") {
+            Some((from, last)) if last.starts_with('=') => {
+                (number(from)?, number(&last[1..])?.saturating_add(1))
+            }
             Some((from, to)) => (number(from)?, number(to)?),
             None => (0, number(text)?),
         };
@@ -30,6 +33,23 @@ impl FromStr for SeedRange {
         }
         Ok(Self { from, to })
     }
+}
+
+/// Reads `10000`, `10,000`, `10_000`, `10k`, `1.5M` or `1e4`.
+pub(super) fn whole_number(text: &str) -> Option<u64> {
+    let text = text.trim();
+    let (number, zeros) = match text.split_once(['e', 'E']) {
+        Some((number, exponent)) => (number, exponent.parse().ok()?),
+        None if text.ends_with(['k', 'K']) => (&text[..text.len() - 1], 3),
+        None if text.ends_with(['m', 'M']) => (&text[..text.len() - 1], 6),
+        None => (text, 0_usize),
+    };
+    let (whole, decimals) = number.split_once('.').unwrap_or((number, ""));
+    // `1,2` and `1.000` can mean other things.
+    let is_grouped = whole.split(',').skip(1).all(|group| group.len() == 3);
+    let zeros = zeros.checked_sub(decimals.len()).filter(|zeros| *zeros < 20 && is_grouped)?;
+    let digits = whole.replace([',', '_'], "") + decimals;
+    digits.parse::<u64>().ok()?.checked_mul(10_u64.pow(u32::try_from(zeros).ok()?))
 }
 
 impl From<SeedRange> for Whole {
@@ -79,17 +99,7 @@ impl Shard {
 
 /// Parses a time limit.
 pub(super) fn budget(text: &str) -> Result<Duration, String> {
-    let wrong = || format!("`{text}` is not a time; expected a whole number and ms, s, m or h");
-    let number = text.trim_end_matches(|c: char| c.is_ascii_alphabetic());
-    let n: u64 = number.parse().map_err(|_| wrong())?;
-    let scale = match &text[number.len()..] {
-        "ms" => 1,
-        "s" => 1_000,
-        "m" => 60_000,
-        "h" => 3_600_000,
-        _ => return Err(wrong()),
-    };
-    n.checked_mul(scale).map(Duration::from_millis).ok_or_else(wrong)
+    text.parse().map(|time: sim_engine::Duration| Duration::from_nanos(time.as_nanos()))
 }
 
 #[cfg(test)]
@@ -104,6 +114,17 @@ mod tests {
         {
             assert!(text.parse::<SeedRange>().is_err(), "{text}");
         }
+    }
+
+    #[test]
+    fn numbers_are_read_as_people_write_them() {
+        for text in ["15000", "15,000", "15_000", "15k", "15K", "0.015M", "1.5e4", " 15000 "] {
+            assert_eq!(whole_number(text), Some(15_000), "{text}");
+        }
+        for text in ["k", "1,5", "1,50k", "1.000", "1.2345k", "1e20", "1e-1", "-1k", "1kk", "万"] {
+            assert_eq!(whole_number(text), None, "{text}");
+        }
+        assert_eq!("1k..=2k".parse(), Ok(SeedRange { from: 1_000, to: 2_001 }));
     }
 
     #[test]
@@ -128,7 +149,8 @@ mod tests {
     fn time_limits_have_units() {
         assert_eq!(budget("90s"), Ok(Duration::from_secs(90)));
         assert_eq!(budget("2m"), Ok(Duration::from_secs(120)));
-        for text in ["", "s", "90", "1.5s", "-1s", "3 s", "1d", "99999999999999999999h"] {
+        assert_eq!(budget("1.5 s"), Ok(Duration::from_millis(1_500)));
+        for text in ["", "s", "90", "-1s", "1d", "99999999999999999999h"] {
             assert!(budget(text).is_err(), "{text}");
         }
     }

@@ -185,8 +185,8 @@ fn texts_that_are_no_scenario_are_rejected() {
     let cases: [(&str, Vec<u8>); 9] = [
         ("cut off", RIGHT.as_bytes()[..100].to_vec()),
         ("not UTF-8", b"{\"name\": \"\xff\"}".to_vec()),
-        ("a byte order mark", format!("\u{feff}{RIGHT}").into_bytes()),
-        ("UTF-16", RIGHT.encode_utf16().flat_map(u16::to_le_bytes).collect()),
+        ("compressed", vec![0x1f, 0x8b, 8, 0]),
+        ("UTF-32", [0xfeff, 0x7b, 0x7d].into_iter().flat_map(u32::to_le_bytes).collect()),
         ("a list", b"[]".to_vec()),
         ("a number", b"42".to_vec()),
         ("null", b"null".to_vec()),
@@ -298,7 +298,7 @@ fn named_pipe_without_writer_does_not_block() {
     assert_eq!(
         folder.refused("mine.json"),
         "error: mine.json: this is a named pipe, not a file\n\
-         hint: use `/dev/stdin` to read from a pipe\n"
+         hint: use `-` to read from standard input\n"
     );
 }
 

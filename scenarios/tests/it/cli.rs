@@ -247,7 +247,7 @@ fn errors_in_options_name_the_option() {
     "#);
     assert_snapshot!(folder.answer("split-brain --set duration=3"), @r#"
     exit 2
-    error: --set duration=3: `duration`: invalid type: integer `3`, expected a string
+    error: --set duration=3: `duration`: `3` lacks a unit; write `3ms` or `3s`
     "#);
     assert_snapshot!(folder.answer("split-brain --set config.pre_votes=true"), @r#"
     exit 2
@@ -315,17 +315,17 @@ fn malformed_files_are_refused() {
     "#);
     assert_snapshot!(changed(
         r#""1s""#,
-        r#""1 second""#,
+        r#""1 week""#,
     ), @r#"
     exit 2
-    error: mine.json:5:15: `duration`: `1 second` is not a duration; write a whole number and ns, us, ms or s, such as `150ms`
+    error: mine.json:5:15: `duration`: `1 week` is not a duration; write a number and ns, us, ms, s, min or h, such as `150ms`
     "#);
     assert_snapshot!(changed(
         r#""1s""#,
-        r#""2000h""#,
+        r#""2000""#,
     ), @r#"
     exit 2
-    error: mine.json:5:15: `duration`: `2000h` is not a duration; write a whole number and ns, us, ms or s, such as `150ms`
+    error: mine.json:5:15: `duration`: `2000` lacks a unit; write `2000ms` or `2000s`
     "#);
     assert_snapshot!(changed(
         r#"{"crash": {"node": "leader"}}"#,
@@ -544,8 +544,8 @@ fn show_describes_a_scenario() {
     Steps
        0  at 0 ms: the election timer of n1 fires
        1  at 60 ms: c1: write x=1
-       2  at 210 ms, old is leader: partition c1, leader, a follower | rest
-          "The network splits. {old} can reach only one other server."
+       2  at 210 ms, old is leader: partition c1, a minority with the leader | rest
+          "The network splits. {old} is on the side of the minority."
        3  at 220 ms: c1: write x=2
        4  old emits entry-appended: mark
           "{node} leads term {term}, accepts {value} and appends it at index {index}."

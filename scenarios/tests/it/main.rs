@@ -29,6 +29,7 @@ mod mutant_seeds;
 mod mutants;
 mod mutate;
 mod node;
+mod other_people;
 mod pages;
 mod readme;
 mod regressions;

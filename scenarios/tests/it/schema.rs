@@ -112,7 +112,7 @@ fn invalid_values_are_rejected() {
     let validator = validator();
     let right = every_file().find(|(name, _)| *name == "split-brain").unwrap().1;
     for (place, value) in [
-        ("/duration", "3 s".into()),
+        ("/duration", "1,5s".into()),
         ("/duration", 3.into()),
         ("/events_max", 0.into()),
         ("/events_max", 1_000_000_001.into()),

@@ -78,6 +78,7 @@ fn names(group: &NodeListFile, first: u32, path: &Path) -> Result<Vec<(String, P
                 return Err(Complaint::new(&at, what));
             }
             let prefix = group.prefix.as_deref().unwrap_or("n");
+            let at = if group.prefix.is_some() { path.key("prefix") } else { at };
             Ok((first..first + count).map(|n| (format!("{prefix}{n}"), at.clone())).collect())
         }
         (Some(_), ..) | (None, Some(_), Some(_)) | (None, None, None) => {

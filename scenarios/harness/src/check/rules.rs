@@ -351,8 +351,8 @@ fn filled(text: &str, path: &Path) -> Checked {
 
 /// Checks a name that selectors refer to. It must not be a selector itself.
 pub(crate) fn plain_name(name: &str, thing: &str, path: &Path) -> Checked {
-    let fits = |c: char| c.is_ascii_alphanumeric() || "-_.".contains(c);
-    let is_plain = !name.is_empty() && name.len() <= 24 && name.chars().all(fits);
+    let fits = |c: char| c.is_alphanumeric() || "-_.".contains(c);
+    let is_plain = (1..=24).contains(&name.chars().count()) && name.chars().all(fits);
     if !is_plain || Selector::parse(name).name() != Some(name) {
         let hint = "use up to 24 letters, digits, `-`, `_` and `.`; selectors such as `leader` are \
                     reserved";

@@ -1,13 +1,24 @@
 //! The one way in for text: files and standard input, in the encodings that editors write.
 
+use std::collections::BTreeSet;
 use std::io::Read;
-use std::sync::OnceLock;
+use std::path::{Path, PathBuf};
+use std::sync::{Mutex, OnceLock, PoisonError};
 
 use super::locate::position;
 use super::{BYTES_MAX, Problem};
 
 /// The path that stands for standard input.
 pub const STDIN: &str = "-";
+
+/// The real paths of the files that this process has read.
+static READ: Mutex<BTreeSet<PathBuf>> = Mutex::new(BTreeSet::new());
+
+/// True if this process has read a file, by whichever path.
+pub fn was_read(file: &Path) -> bool {
+    let read = READ.lock().unwrap_or_else(PoisonError::into_inner);
+    file.canonicalize().is_ok_and(|file| read.contains(&file))
+}
 
 /// Reads a text file of the size of a scenario.
 pub fn read(path: &str) -> Result<String, Problem> {
@@ -39,6 +50,7 @@ fn open(path: &str, most: usize) -> Result<std::fs::File, Problem> {
         let found = about.len();
         return Err(Problem::new(format!("a file can have at most {most} bytes; found {found}")));
     }
+    READ.lock().unwrap_or_else(PoisonError::into_inner).extend(std::fs::canonicalize(path));
     std::fs::File::open(path).map_err(|error| io_problem(&error))
 }
 

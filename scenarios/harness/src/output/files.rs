@@ -87,6 +87,10 @@ impl Drafts {
 
     /// Creates the empty draft of one file.
     pub fn create(&mut self, path: &Path) -> Result<fs::File> {
+        // A draft must not take the place of a device or a pipe, such as `/dev/stdout`.
+        if fs::metadata(path).is_ok_and(|about| !about.is_file() && !about.is_dir()) {
+            return fs::OpenOptions::new().write(true).open(path);
+        }
         let name = path.file_name().unwrap_or_default().to_string_lossy();
         let n = self.list.len();
         let draft = path.with_file_name(format!(".{name}-{}-{n}", std::process::id()));

@@ -1,5 +1,6 @@
 //! A scenario and a protocol become a judged run.
 
+mod captions;
 mod custom;
 mod entry;
 mod incident;

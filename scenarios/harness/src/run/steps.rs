@@ -96,8 +96,7 @@ fn plan_step(
     bound.extend(step.bind.keys().cloned());
     let targets = Targets { names, bound };
     if let Some(say) = &step.say {
-        let has_trigger = step.when.is_some();
-        targets.caption(say, has_trigger, &path.key("say"))?;
+        super::captions::check(say, step.when.as_ref(), names, bound, &path.key("say"))?;
     }
     let kind = step.action.kind();
     let action = targets.action(&step.action, &path.key("do").key(kind))?;

@@ -10,7 +10,7 @@ use sim_engine::{
 use super::names::{Bound, Names};
 use super::steps::{AdminFile, Found};
 use crate::check::{check_delay, check_links};
-use crate::document::{Complaint, Path, suggest};
+use crate::document::{Complaint, Path};
 use crate::file::{ActionFile, ChooseFile, ReleaseFile, WhenFile};
 
 /// The names that are known at a step.
@@ -205,23 +205,5 @@ impl Targets<'_> {
             self.names.message(kind, &path.key("kind"))?;
         }
         Ok(kind.cloned())
-    }
-
-    /// Checks the placeholders of a caption: `{name}` is a node, `{name.detail}` a detail of it. A
-    /// step that waits for a fact or a delivery can also show its details.
-    pub(crate) fn caption(&self, say: &str, has_trigger: bool, path: &Path) -> Found<()> {
-        for rest in say.split('{').skip(1) {
-            let name = rest.split('}').next().unwrap_or_default();
-            let node = name.split('.').next().unwrap_or_default();
-            let is_node = self.bound.contains(node) || self.names.node_list.find(node).is_some();
-            let is_detail = has_trigger && !name.is_empty() && (node == name || node == "node");
-            if !is_node && !is_detail {
-                let nodes = self.names.node_list.iter().map(|(_, spec)| spec.name.as_str());
-                let known = self.bound.iter().map(String::as_str).chain(nodes);
-                let what = format!("unknown placeholder `{{{name}}}`");
-                return Err(Complaint::new(path, what).hint(suggest(node, known)));
-            }
-        }
-        Ok(())
     }
 }

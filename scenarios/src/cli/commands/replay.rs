@@ -54,11 +54,9 @@ pub(crate) fn answer(arguments: &ReplayArguments) -> Result<Answer, Problem> {
     let ready = failure.ready().map_err(|problem| in_file(problem, &arguments.file))?;
     let scenario = Scenario::parse(&arguments.file, &failure.run.to_string()).ok();
     let _language = arguments.language.load()?.enter(scenario.as_ref());
-    let command = format!("partitura replay {}", command::quoted(&arguments.file));
-    let folder = (!arguments.no_files).then(|| folder(arguments));
-    if let Some(folder) = &folder {
-        folder::check_run(folder, &command)?;
-    }
+    let command = command_of(&arguments.file);
+    let folder = || folder_of(&arguments.file, arguments.out.as_deref());
+    let folder = (!arguments.no_files).then(folder).transpose()?;
     let report = report_of(&ready.prepared, ready.seed, command);
     panics_are_results();
     let recheck = recheck(&failure, &ready, &report.outcome, &Workers::new(None))?;
@@ -169,7 +167,11 @@ pub(super) fn report_of_failure(failure: &Failure, command: String) -> Result<Re
 }
 
 /// The folder has the name of the failure file: a minimized failure has another one.
-fn folder(arguments: &ReplayArguments) -> PathBuf {
-    let name = Path::new(&arguments.file).file_stem().unwrap_or_default().to_string_lossy();
-    arguments.out.clone().unwrap_or_else(|| folder::of_run(&name, &[], None))
+pub(super) fn folder_of(file: &str, out: Option<&Path>) -> Result<PathBuf, Problem> {
+    let usual = folder::of_run(&folder::stem(file), &[], None);
+    folder::choose(out, &usual, &|folder| folder::other_run(folder, &command_of(file)))
+}
+
+fn command_of(file: &str) -> String {
+    format!("partitura replay {}", command::quoted(file))
 }

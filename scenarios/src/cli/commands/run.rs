@@ -16,7 +16,8 @@ use crate::cli::commands::contrast::contrast;
 use crate::cli::engine::Location;
 use crate::cli::program::localize;
 use crate::cli::{
-    charts, command, comparison, engine, files, folder, input, output, panic, steps, trace,
+    captions, charts, command, comparison, engine, files, folder, input, output, panic, steps,
+    trace,
 };
 use crate::compare::compared;
 use crate::scenario::Scenario;
@@ -43,10 +44,7 @@ pub(super) fn answer_for(scenario: &Scenario, arguments: &RunArguments) -> Resul
         return Err(Problem::new("`--export` writes one system, and this scenario has several")
             .hint(Some(format!("choose one with `--system {}`", systems[0].prepared.system))));
     }
-    let folder = (!arguments.no_files).then(|| folder(arguments, scenario, seed));
-    if let Some(folder) = &folder {
-        folder::check_run(folder, &command_of(scenario, seed, arguments))?;
-    }
+    let folder = (!arguments.no_files).then(|| folder(arguments, scenario, seed)).transpose()?;
     let mut reports = Vec::new();
     for system in &systems {
         let contrast = (arguments.preset == Preset::Poster)
@@ -99,6 +97,9 @@ pub(super) fn answer_for(scenario: &Scenario, arguments: &RunArguments) -> Resul
         return if code == UNMET { Ok(unwritten(&reports, &problem)) } else { Err(problem) };
     }
     let mut notes = drawn(&systems) + &notes(&reports, arguments) + too_long;
+    if partitura::check::is_path(scenario.argument()) && !arguments.randomize {
+        notes.extend(reports.iter().map(|report| captions::left_out(scenario, report)));
+    }
     if arguments.randomize {
         notes += &crate::cli::advice::on_random_settings(scenario);
     }
@@ -222,11 +223,12 @@ const fn page(preset: Preset) -> reports::figure::Preset {
     }
 }
 
-fn folder(arguments: &RunArguments, scenario: &Scenario, seed: u64) -> PathBuf {
+fn folder(arguments: &RunArguments, scenario: &Scenario, seed: u64) -> Result<PathBuf, Problem> {
     let name = format!("{}-{seed}", folder::scenario_name(scenario));
     let name = folder::randomized(name, arguments.randomize);
-    let usual = || folder::of_run(&name, &arguments.sets, arguments.mutant.as_deref());
-    arguments.out.clone().unwrap_or_else(usual)
+    let usual = folder::of_run(&name, &arguments.sets, arguments.mutant.as_deref());
+    let command = command_of(scenario, seed, arguments);
+    folder::choose(arguments.out.as_deref(), &usual, &|folder| folder::other_run(folder, &command))
 }
 
 /// Adds the paths of the files to each report: its outcome lists them.
@@ -283,6 +285,10 @@ pub(super) fn exports(
     let mut exports = Vec::new();
     for words in kinds_and_files {
         let (kind, file) = kind_and_file(words)?;
+        if file != "-" && exports.iter().any(|(_, earlier)| earlier == file) {
+            let hint = "give each export a file of its own".to_owned();
+            return Err(Problem::new(format!("two exports go to `{file}`")).hint(hint));
+        }
         exports.push((output::find(kind)?, file.to_owned()));
         check_target(kind, file)?;
     }
@@ -330,6 +336,7 @@ pub(super) fn draft_exports(
         if file == "-" {
             printed = Some(text);
         } else {
+            input::check_not_read(Path::new(file))?;
             drafts
                 .add(Path::new(file), &text)
                 .map_err(|error| io_problem(Path::new(file), &error))?;

@@ -47,7 +47,9 @@ impl Printing {
             let hint = "use `--out DIR`; for shards, pass `--baseline` to `merge`".to_owned();
             return Err(Problem::new("`--baseline` needs a report, but none is written").hint(hint));
         }
+        let baseline = self.baseline.as_deref().map_or(Ok(Vec::new()), read_summaries)?;
         if let Some(file) = &self.junit {
+            input::check_not_read(file)?;
             let folder = file.parent().filter(|folder| !folder.as_os_str().is_empty());
             if let Some(folder) = folder.filter(|folder| !folder.is_dir() && out != Some(*folder)) {
                 return Err(Problem::new(format!(
@@ -60,7 +62,7 @@ impl Printing {
             }
             remove(file)?;
         }
-        self.baseline.as_deref().map_or(Ok(Vec::new()), read_summaries)
+        Ok(baseline)
     }
 
     /// Writes the JUnit report. On GitHub, returns the annotations of the workflow.

@@ -66,11 +66,7 @@ pub(crate) fn answer(arguments: &SweepArguments) -> Result<Answer, Problem> {
     let SweepArguments { seeds, limits, fail_fast: fails_fast, .. } = *arguments;
     let cases = &cases(arguments)?;
     let plan = Plan { cases, seeds, limits, fails_fast, saves_expected: true, replayed: &[] };
-    let folder = (!arguments.no_files).then(|| folder(arguments, cases));
-    if let Some(folder) = &folder {
-        let labels: Vec<String> = sweeps(&plan)?.iter().map(|(sweep, _)| label(sweep)).collect();
-        folder::check_sweep(folder, &format!("summary{}.json", limits.suffix()), &labels)?;
-    }
+    let folder = (!arguments.no_files).then(|| folder(arguments, &plan)).transpose()?;
     let baseline = arguments.printing.prepare(folder.as_deref(), limits.is_whole())?;
     let mut mishaps = Mishaps::default();
     let summaries = plan.run(folder.as_deref(), &baseline, &mut mishaps)?;
@@ -118,15 +114,18 @@ fn cases(arguments: &SweepArguments) -> Result<Vec<Case>, Problem> {
 }
 
 /// The output folder.
-fn folder(arguments: &SweepArguments, cases: &[Case]) -> PathBuf {
+fn folder(arguments: &SweepArguments, plan: &Plan<'_>) -> Result<PathBuf, Problem> {
     let seeds = arguments.seeds;
-    let name = match cases {
+    let name = match plan.cases {
         [one] => folder::scenario_name(&one.scenario),
         _ => "sweep".to_owned(),
     };
     let name = format!("{name}-{}..{}", seeds.from, seeds.to);
     let name = folder::randomized(name, arguments.randomize);
     let changes = || arguments.sets.iter().chain(&arguments.vary).cloned().collect::<Vec<_>>();
-    let usual = || folder::of_run(&name, &changes(), arguments.mutant.as_deref());
-    arguments.out.clone().unwrap_or_else(usual)
+    let usual = folder::of_run(&name, &changes(), arguments.mutant.as_deref());
+    let labels: Vec<String> = sweeps(plan)?.iter().map(|(sweep, _)| label(sweep)).collect();
+    let summary = format!("summary{}.json", plan.limits.suffix());
+    let other = |folder: &Path| folder::other_sweep(&folder.join(&summary), &labels);
+    folder::choose(arguments.out.as_deref(), &usual, &other)
 }

@@ -4,7 +4,7 @@ use std::fmt::Write;
 use std::fs;
 
 use clap::Args;
-use partitura::document::{Document, Problem};
+use partitura::document::{Document, Problem, STDIN};
 use partitura::failure::BYTES_MAX;
 use partitura::file::upgrade;
 use reports::sweep::FORMAT;
@@ -17,7 +17,7 @@ use crate::cli::old_summary::OLD_FORMAT;
 
 #[derive(Debug, Args)]
 pub(crate) struct UpgradeArguments {
-    /// Scenario files, failure files or summaries of sweeps
+    /// Scenario files, failure files or summaries of sweeps; `-` converts stdin to stdout
     #[arg(value_name = "FILE", required = true)]
     pub(super) files: Vec<String>,
 }
@@ -27,6 +27,11 @@ pub(crate) fn answer(arguments: &UpgradeArguments) -> Result<Answer, Problem> {
     let (mut drafts, mut permissions) = (Drafts::default(), Vec::new());
     let mut out = String::new();
     for file in &arguments.files {
+        if file == STDIN && arguments.files.len() == 1 {
+            let text = input::read(file)?;
+            let new = upgraded(&Document::parse_at_most(file, &text, BYTES_MAX)?)?;
+            return Ok(Answer { out: new.unwrap_or(text), ..Answer::default() });
+        }
         let text = upgraded(&Document::parse_at_most(file, &input::read(file)?, BYTES_MAX)?)?;
         let result = if text.is_some() { "upgraded" } else { "up to date" };
         let _infallible = writeln!(out, "{file}: {result}");

@@ -1,6 +1,6 @@
 //! `partitura why`: finds the time at which a violation became inevitable.
 
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 use partitura::document::Problem;
 use partitura::failure::curve;
@@ -38,8 +38,8 @@ pub(crate) struct WhyArguments {
 
 pub(crate) fn answer(arguments: &WhyArguments) -> Result<Answer, Problem> {
     let failure = input::failure(&arguments.file)?;
-    let name = Path::new(&arguments.file).file_stem().unwrap_or_default().to_string_lossy();
-    let folder = arguments.out.clone().unwrap_or_else(|| folder::of_run(&name, &[], None));
+    let usual = || super::replay::folder_of(&arguments.file, None);
+    let folder = arguments.out.clone().map_or_else(usual, Ok)?;
     folder::check_path(&folder)?;
     let workers = Workers::new(arguments.jobs);
     let (failure, mut notes) = recurring(&failure, &workers)?.unwrap_or((failure, String::new()));
