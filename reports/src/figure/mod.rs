@@ -36,6 +36,7 @@ mod tests;
 pub use crate::preset::{Detail, Options, Preset, Theme};
 
 use crate::report::Report;
+use crate::story::{Scene, Story};
 use layout::Layout;
 
 /// A rendered figure.
@@ -71,6 +72,31 @@ pub fn steps(report: &Report) -> Vec<String> {
 pub(crate) fn side_by_side(reports: &[&Report], preset: Preset) -> Vec<String> {
     let pages = plan::best(reports, preset).into_iter().zip(["first", "second"]);
     pages.map(|(page, id)| crate::svg::without_rules(&draw::draw(&[(&page, 0)], id))).collect()
+}
+
+/// The figure of a run as a file and as a part of the player, with its story.
+pub(crate) struct Drawing {
+    pub(crate) file: String,
+    pub(crate) in_player: String,
+    pub(crate) story: Story,
+}
+
+impl Drawing {
+    /// Lays the run out once. `None` if the player needs another layout than the file.
+    pub(crate) fn of(report: &Report) -> Option<Self> {
+        let preset = report.preset;
+        if report.contrast.is_some() || !matches!(preset, Preset::Figure | Preset::Readme) {
+            return None;
+        }
+        let scene = Scene::of(report);
+        let story = Story::from_scene(report, &scene);
+        let run = panel::Run::with(report, scene, story.clone(), preset);
+        let layout = plan::best_of(&[run], preset).pop()?;
+        let in_player = crate::svg::without_rules(&draw::draw(&[(&layout, 0)], "first"));
+        let page = slide::pages(layout).pop()?;
+        let file = draw::draw(&[(&page, 0)], &Options::on(preset).id_prefix);
+        Some(Self { file, in_player, story })
+    }
 }
 
 fn drawn(report: &Report, options: &Options) -> Figure {

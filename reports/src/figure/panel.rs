@@ -39,8 +39,12 @@ pub(super) struct Panel<'a> {
 impl<'a> Run<'a> {
     pub(super) fn of(report: &'a Report, preset: Preset) -> Self {
         let scene = Scene::of(report);
-        let story = Story::from_scene(report, &scene).on(preset);
-        Self { report, story, pace: Pace::of(&scene), scene }
+        let story = Story::from_scene(report, &scene);
+        Self::with(report, scene, story, preset)
+    }
+
+    pub(super) fn with(report: &'a Report, scene: Scene<'a>, story: Story, preset: Preset) -> Self {
+        Self { report, story: story.on(preset), pace: Pace::of(&scene), scene }
     }
 }
 

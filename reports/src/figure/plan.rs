@@ -18,14 +18,20 @@ const SLIDE_MAX: Px = crate::preset::SLIDE.1 * 9 / 8;
 /// Lays the runs out with the first density at which all labels fit, or else the best one.
 pub(super) fn best(reports: &[&Report], preset: Preset) -> Vec<Layout> {
     let runs: Vec<Run<'_>> = reports.iter().map(|report| Run::of(report, preset)).collect();
+    best_of(&runs, preset)
+}
+
+/// Does the same as [`best`] for runs that are indexed already.
+pub(super) fn best_of(runs: &[Run<'_>], preset: Preset) -> Vec<Layout> {
+    let reports: Vec<&Report> = runs.iter().map(|run| run.report).collect();
     let rankings: Vec<_> =
         runs.iter().map(|run| Ranking::of(run.report, &run.scene, &run.story)).collect();
-    let titles = titles(reports);
+    let titles = titles(&reports);
     let mut best: Option<(usize, Vec<Layout>)> = None;
     for density in preset.densities().iter().copied() {
         let (mut layouts, mut total) = (Vec::new(), 0);
         let selections = rankings.iter().map(|ranking| ranking.choose(density)).collect();
-        let wholes = panels(&runs, selections, preset, density).into_iter().zip(&rankings);
+        let wholes = panels(runs, selections, preset, density).into_iter().zip(&rankings);
         let mut divided: Vec<_> =
             wholes.map(|(whole, ranking)| lens::divide(whole, ranking, preset, density)).collect();
         if preset != Preset::Poster {

@@ -73,6 +73,23 @@ pub fn find(name: &str) -> Option<&'static Format> {
     ALL.iter().find(|format| format.name == name)
 }
 
+/// Renders a run in several formats. The texts are those of [`Format::render`], but the figure,
+/// the player and the outcome share one story and one layout.
+pub fn render_each(report: &Report, formats: &[&Format]) -> Vec<String> {
+    let has_figure = formats.iter().any(|format| ["svg", "html"].contains(&format.name));
+    let drawing = has_figure.then(|| figure::Drawing::of(report)).flatten();
+    let render = |format: &&Format| match (format.name, &drawing) {
+        ("svg", Some(drawing)) => drawing.file.clone(),
+        ("html", Some(drawing)) => crate::player::html_with(report, drawing),
+        // The caption of a violation is shortened by language, and the outcome is English.
+        ("outcome", Some(drawing)) if crate::report::violations(&report.trace).next().is_none() => {
+            pretty(&outcome_json::with_story(report, drawing.story.clone()))
+        }
+        (_, _) => (format.render)(report),
+    };
+    formats.iter().map(render).collect()
+}
+
 fn svg(report: &Report) -> String {
     in_theme(report, Theme::Auto)
 }
@@ -91,7 +108,11 @@ fn in_theme(report: &Report, theme: Theme) -> String {
 }
 
 fn outcome(report: &Report) -> String {
-    let json = serde_json::to_string_pretty(&outcome_json(report)).unwrap_or_default();
+    pretty(&outcome_json(report))
+}
+
+fn pretty(outcome: &OutcomeJson) -> String {
+    let json = serde_json::to_string_pretty(outcome).unwrap_or_default();
     format!("{json}\n")
 }
 
@@ -131,6 +152,17 @@ mod tests {
             assert!(others.iter().all(|color| !one.contains(color)), "{ground}");
         }
         assert_eq!(light.lines().count(), dark.lines().count());
+    }
+
+    #[test]
+    fn formats_that_are_rendered_together_equal_those_rendered_alone() {
+        use crate::preset::Preset;
+        let formats: Vec<&Format> = ALL.iter().collect();
+        for preset in [Preset::Figure, Preset::Readme, Preset::Slide] {
+            let report = Report { preset, ..sample::split_brain() };
+            let alone: Vec<String> = ALL.iter().map(|format| (format.render)(&report)).collect();
+            assert_eq!(render_each(&report, &formats), alone, "{preset:?}");
+        }
     }
 
     #[test]

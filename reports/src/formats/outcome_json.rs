@@ -115,11 +115,16 @@ impl OutcomeJson {
 
 /// Converts the outcome of a run to JSON.
 pub fn outcome_json(report: &Report) -> OutcomeJson {
+    let _english = crate::lang::english();
+    with_story(report, Story::of(report))
+}
+
+pub(super) fn with_story(report: &Report, story: Story) -> OutcomeJson {
     let outcome = &report.outcome;
     let counts = outcome.history.counts();
     let measured = &outcome.measurements;
     let _english = crate::lang::english();
-    let story = Story::of(report).steps.into_iter().map(|step| Step {
+    let story = story.steps.into_iter().map(|step| Step {
         number: step.number,
         at_ms: Millis::from(step.at),
         sentence: step.sentence,

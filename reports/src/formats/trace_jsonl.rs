@@ -1,8 +1,12 @@
 //! The complete trace as JSON lines.
 
+use std::collections::BTreeMap;
+
+use serde::Serialize;
 use serde_json::{Map, Value, json};
 use sim_engine::{
-    Ending, EventKind, FactView, FaultView, LinkView, NodeId, NodeList, SelectorMatch, TraceEvent,
+    Ending, EventKind, FactView, FaultView, LinkView, NodeId, NodeList, NodeView, SelectorMatch,
+    TraceEvent,
 };
 
 use crate::report::Report;
@@ -13,7 +17,11 @@ pub fn trace_jsonl(report: &Report) -> String {
     let node_list = &report.trace.node_list;
     let mut out = String::new();
     for event in &report.trace.events {
-        out.push_str(&line(node_list, event).to_string());
+        let text = match &event.what {
+            EventKind::Viewed(view) => serde_json::to_string(&viewed(node_list, event, view)),
+            _ => serde_json::to_string(&line(node_list, event)),
+        };
+        out.push_str(&text.unwrap_or_default());
         out.push('\n');
     }
     out
@@ -95,7 +103,7 @@ fn details(node_list: &NodeList<()>, what: &EventKind) -> (&'static str, Value) 
             "state-changed",
             json!({ "role": standing.role, "leads": standing.leads, "epoch": standing.epoch }),
         ),
-        EventKind::Viewed(view) => ("viewed", viewed(view)),
+        EventKind::Viewed(_) => unreachable!("a view has a line of its own type"),
         EventKind::FaultBegan(view) => ("fault-began", json!({ "fault": fault(node_list, view) })),
         EventKind::FaultEnded { began, fault: view } => {
             ("fault-ended", json!({ "began": began.0, "fault": fault(node_list, view) }))
@@ -138,20 +146,47 @@ fn finished(op: u32, ending: &Ending) -> (&'static str, Value) {
     ("finished", json!({ "op": op, "ending": how, "answer": words }))
 }
 
-fn viewed(view: &sim_engine::NodeView) -> Value {
-    let cells: Vec<Value> = view
-        .cells
-        .iter()
-        .map(|cell| {
-            json!({
-                "index": cell.index, "value": cell.value, "epoch": cell.epoch,
-                "committed": cell.committed,
-            })
-        })
-        .collect();
-    let rows: Map<String, Value> =
-        view.rows.iter().map(|row| (row.name.to_owned(), Value::from(row.value.clone()))).collect();
-    json!({ "cells": cells, "rows": rows })
+/// The line of a view, with its keys in the order of all lines. Views are most of a trace, so they
+/// are written without a tree of values.
+#[derive(Serialize)]
+struct ViewLine<'a> {
+    #[serde(skip_serializing_if = "Option::is_none")]
+    cause: Option<u64>,
+    cells: Vec<CellFields<'a>>,
+    id: u64,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    node: Option<String>,
+    rows: BTreeMap<&'a str, &'a str>,
+    t_ms: Value,
+    what: &'static str,
+}
+
+#[derive(Serialize)]
+struct CellFields<'a> {
+    committed: bool,
+    epoch: u64,
+    index: u64,
+    value: &'a str,
+}
+
+fn viewed<'a>(node_list: &NodeList<()>, event: &TraceEvent, view: &'a NodeView) -> ViewLine<'a> {
+    let cells = view.cells.iter().map(|cell| CellFields {
+        committed: cell.committed,
+        epoch: cell.epoch,
+        index: cell.index,
+        value: &cell.value,
+    });
+    let mut rows = BTreeMap::new();
+    rows.extend(view.rows.iter().map(|row| (row.name, row.value.as_str())));
+    ViewLine {
+        cause: event.cause.map(|cause| cause.0),
+        cells: cells.collect(),
+        id: event.id.0,
+        node: event.node.map(|node| words::name(node_list, node)),
+        rows,
+        t_ms: json!(Millis::from(event.at)),
+        what: "viewed",
+    }
 }
 
 /// The nodes that a word of a step referred to.

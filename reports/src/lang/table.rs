@@ -5,10 +5,14 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::is_wide;
 
 /// Texts of a release with their current wording, without full stops. Old files keep working.
-const REWORDED: [[&str; 2]; 3] = [
+const REWORDED: [[&str; 2]; 4] = [
     [
         "The network splits. {old} can reach only one other server",
         "The network splits. {old} is on the side of the minority",
+    ],
+    [
+        "the run stopped at the limit of {events} events",
+        "the run stopped at the limit of {events} events (`events_max`)",
     ],
     ["{by} ends the script of {node}", "SCRIPT KILL from {by} ends the script on {node}"],
     [

@@ -4,11 +4,12 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde::Serialize;
 use sim_engine::{
-    CauseEdge, CauseGraph, EventId, EventKind, Instant, NodeId, NodeView, Trace, TraceEvent,
+    CauseEdge, CauseGraph, EventId, EventKind, Instant, NodeId, NodeList, NodeView, Trace,
+    TraceEvent,
 };
 
 use super::parts::{self, Part};
-use crate::story::words;
+use crate::story::{EventMap, words};
 
 /// Distinct values in the order of their first use.
 #[derive(Debug, Default, Serialize)]
@@ -53,14 +54,21 @@ impl Events {
     /// kept; each gap becomes one event that has the state at its end.
     pub(super) fn of(
         trace: &Trace,
-        graph: &CauseGraph,
+        graph: Option<&CauseGraph>,
         anchors: &BTreeSet<EventId>,
         most: usize,
     ) -> Self {
-        let mut builder = Builder::new(trace, graph);
         let inputs: Vec<&[TraceEvent]> = trace.events.chunk_by(|_, next| !is_input(next)).collect();
         let mut rest = trace.events.as_slice();
         let inputs: Vec<_> = inputs.iter().zip(kept(&inputs, anchors, most)).collect();
+        let smaller;
+        let graph = if let Some(graph) = graph {
+            graph
+        } else {
+            smaller = graph_of_kept(trace, &inputs);
+            &smaller
+        };
+        let mut builder = Builder::new(trace, graph);
         for stretch in inputs.chunk_by(|a, b| a.1 == b.1) {
             let records;
             (records, rest) = rest.split_at(stretch.iter().map(|(input, _)| input.len()).sum());
@@ -79,6 +87,27 @@ impl Events {
     pub(super) fn containing(&self, record: EventId) -> Option<usize> {
         self.of_record.get(&record).copied()
     }
+}
+
+/// A graph with the direct causes of the kept inputs. Of the others, only records that are causes
+/// without being named as such are needed.
+fn graph_of_kept(trace: &Trace, inputs: &[(&&[TraceEvent], bool)]) -> CauseGraph {
+    let is_needed = |record: &TraceEvent, is_kept: bool| match record.what {
+        EventKind::Viewed(_) => false,
+        EventKind::TimerSet { .. }
+        | EventKind::Written { .. }
+        | EventKind::Crashed { .. }
+        | EventKind::Started { .. }
+        | EventKind::FaultBegan(_)
+        | EventKind::FaultEnded { .. } => true,
+        _ => is_kept,
+    };
+    let end = inputs.iter().rposition(|(_, is_kept)| *is_kept).map_or(0, |last| last + 1);
+    let mut events = Vec::new();
+    for (records, is_kept) in &inputs[..end] {
+        events.extend(records.iter().filter(|record| is_needed(record, *is_kept)).cloned());
+    }
+    CauseGraph::of(&Trace { node_list: NodeList::new(Vec::new()), events, ..*trace })
 }
 
 /// True if the record begins a step of a node or of the scenario.
@@ -122,13 +151,14 @@ struct Builder<'t> {
     open: BTreeMap<Option<NodeId>, usize>,
     views: BTreeMap<Option<NodeId>, &'t NodeView>,
     /// The labels of messages.
-    labels: BTreeMap<EventId, &'t str>,
+    labels: EventMap<&'t str>,
 }
 
 impl<'t> Builder<'t> {
     fn new(trace: &'t Trace, graph: &'t CauseGraph) -> Self {
         let (events, now) = (Events::default(), Instant::ZERO);
-        let (open, views, labels) = Default::default();
+        let (open, views) = Default::default();
+        let labels = EventMap::new(trace);
         let mut builder = Self { trace, graph, events, now, open, views, labels };
         let first = builder.begin(now);
         builder.put(first, None, ("begin", Vec::new()));

@@ -63,8 +63,18 @@ pub fn html(report: &Report) -> String {
     if let Some(contrast) = &report.contrast {
         reports.insert(usize::from(!contrast.comes_first), &contrast.report);
     }
+    page_of(report, &runs_json(&reports))
+}
+
+/// The player of a run that is drawn already.
+pub(crate) fn html_with(report: &Report, drawing: &figure::Drawing) -> String {
+    let run = run_data(report, &drawing.story, &drawing.in_player);
+    page_of(report, &serde_json::to_string(&[run]).unwrap_or_default())
+}
+
+fn page_of(report: &Report, runs_json: &str) -> String {
     let (words, notice) = (page::words(), page::translated("The player needs JavaScript."));
-    let runs = compress_to_vec_zlib(runs_json(&reports).as_bytes(), COMPRESSION_LEVEL);
+    let runs = compress_to_vec_zlib(runs_json.as_bytes(), COMPRESSION_LEVEL);
     let runs = BASE64_STANDARD.encode(runs);
     let engine = report.source.as_ref().map(|source| engine_element(source, runs.len()));
     let engine = engine.unwrap_or_default();
@@ -101,18 +111,19 @@ pub fn runs_json(reports: &[&Report]) -> String {
     let is_narrow = reports.len() > 1 || reports.iter().any(|run| run.preset == Preset::Readme);
     let preset = if is_narrow { Preset::Readme } else { Preset::Figure };
     let figures = figure::side_by_side(reports, preset);
-    let runs = reports.iter().zip(&figures).map(|(run, figure)| run_data(run, figure));
+    let runs =
+        reports.iter().zip(&figures).map(|(run, figure)| run_data(run, &Story::of(run), figure));
     serde_json::to_string(&runs.collect::<Vec<_>>()).unwrap_or_default()
 }
 
 /// What the player shows of one run.
-fn run_data(report: &Report, figure: &str) -> RunData {
-    let (trace, story) = (&report.trace, Story::of(report));
-    let graph = CauseGraph::of(trace);
-    let chains = chains(report, &graph);
+fn run_data(report: &Report, story: &Story, figure: &str) -> RunData {
+    let trace = &report.trace;
+    let graph = violations(trace).next().map(|_| CauseGraph::of(trace));
+    let chains = graph.as_ref().map(|graph| chains(report, graph)).unwrap_or_default();
     let anchors = story.steps.iter().map(|step| step.event);
     let anchors = anchors.chain(chains.iter().flatten().copied()).collect();
-    let events = Events::of(trace, &graph, &anchors, EVENTS_MAX);
+    let events = Events::of(trace, graph.as_ref(), &anchors, EVENTS_MAX);
 
     let story = story.steps.iter().filter_map(|step| {
         Some(json!({ "event": events.containing(step.event)?, "text": translate(&step.sentence) }))

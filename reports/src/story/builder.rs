@@ -1,23 +1,36 @@
 //! Fills a scene from the events of a trace.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use sim_engine::{EventId, EventKind, Instant, NodeId, RoleClass, TraceEvent};
 
 use super::holdings::Holding;
+use super::lookup::ByNode;
 use super::scene::{Condition, Down, Fate, Fired, Message, Op, Scene, StateSpan};
 use super::sides::blocks;
-use crate::sort::IntoSet;
+use crate::sort::{IntoSet, Sort};
 
 /// Adds all events of its trace to an empty scene.
 pub(super) fn fill(scene: &mut Scene<'_>) {
     let trace = scene.trace;
-    let mut builder = Builder { scene, by_id: BTreeMap::new() };
+    let mut builder = Builder { scene };
     for event in &trace.events {
         builder.add(event);
     }
     builder.close();
     end_at_cuts(scene);
+    index(scene);
+}
+
+fn index(scene: &mut Scene<'_>) {
+    scene.states_by_node = ByNode::of(scene.states.iter().map(|state| (state.node, state.from)));
+    scene.views_by_node = ByNode::of(scene.views.iter().map(|(node, at, _)| (*node, *at)));
+    if !scene.by_time.is_sorted_by_key(|event| event.at) {
+        scene.by_time.order_by(|event| event.at);
+    }
+    let begins = scene.conditions.iter().map(|condition| condition.from);
+    let crashes = scene.downs.iter().filter(|down| down.is_crash).map(|down| down.from);
+    scene.first_fault = begins.chain(crashes).min();
 }
 
 /// A link repeats a message that meets a cut. If it never arrives, it is lost there.
@@ -41,14 +54,18 @@ fn end_at_cuts(scene: &mut Scene<'_>) {
 
 struct Builder<'s, 'a> {
     scene: &'s mut Scene<'a>,
-    by_id: BTreeMap<EventId, usize>,
 }
 
 impl<'a> Builder<'_, 'a> {
     fn add(&mut self, event: &'a TraceEvent) {
         let n = self.scene.trace.node_list.len();
         if !matches!(event.what, EventKind::Viewed(_)) {
-            self.scene.causes.entry(event.id).or_insert(event);
+            self.scene.causes.get_or_insert(event.id, event);
+            if event.node.is_none_or(|node| node.index() < n) {
+                self.scene.by_time.push(event);
+                self.scene.has_captions |=
+                    matches!(event.what, EventKind::Step { say: Some(_), .. });
+            }
         }
         match (event.node, &event.what) {
             (_, EventKind::FaultBegan(view)) => self.scene.conditions.push(Condition {
@@ -58,7 +75,7 @@ impl<'a> Builder<'_, 'a> {
                 view,
             }),
             (_, EventKind::FaultEnded { began, .. }) => {
-                if let Some(open) = self.scene.conditions.iter_mut().find(|t| t.event == *began) {
+                if let Some(open) = self.scene.conditions.iter_mut().rfind(|t| t.event == *began) {
                     open.to = Some(event.at.max(open.from));
                 }
             }
@@ -76,7 +93,7 @@ impl<'a> Builder<'_, 'a> {
             && to.index() < n
         {
             let routine = *routine && !self.is_reply_to_event(event);
-            self.by_id.insert(event.id, self.scene.messages.len());
+            self.scene.message_indexes.insert(event.id, self.scene.messages.len());
             self.scene.messages.push(Message {
                 id: event.id,
                 from: node,
@@ -92,9 +109,9 @@ impl<'a> Builder<'_, 'a> {
                 meanings: self.scene.trace.meanings(event),
             });
         } else if let EventKind::Duplicated { message } = what
-            && let Some(original) = self.by_id.get(message).map(|i| self.scene.messages[*i].clone())
+            && let Some(original) = self.scene.message(*message).cloned()
         {
-            self.by_id.insert(event.id, self.scene.messages.len());
+            self.scene.message_indexes.insert(event.id, self.scene.messages.len());
             self.scene.messages.push(Message {
                 id: event.id,
                 copy_of: Some(*message),
@@ -114,11 +131,11 @@ impl<'a> Builder<'_, 'a> {
         let Some(EventKind::Delivered { message, .. }) = cause.map(|cause| &cause.what) else {
             return false;
         };
-        self.by_id.get(message).is_some_and(|i| !self.scene.messages[*i].routine)
+        self.scene.message(*message).is_some_and(|request| !request.routine)
     }
 
     fn end(&mut self, message: EventId, fate: impl Fn(Instant) -> Fate) {
-        if let Some(i) = self.by_id.get(&message) {
+        if let Some(i) = self.scene.message_indexes.get(&message) {
             let sent = &mut self.scene.messages[*i];
             sent.fate = fate(sent.sent_at);
         }

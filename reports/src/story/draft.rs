@@ -85,6 +85,9 @@ impl Draft {
         if (caption.at, caption.node) == (self.at, self.node) {
             return true;
         }
+        if !self.is_shortly_before(caption) {
+            return false;
+        }
         let names_no_node = nodes_in(&caption.sentence, scene).next().is_none();
         let mut subjects = caption.sources.iter().flat_map(|source| scene.meanings(*source));
         let is_subject = subjects.any(|subject| match (subject, self.kind) {
@@ -92,9 +95,7 @@ impl Draft {
             (Meaning::AboutCrashes, Kind::Crash) => true,
             _ => false,
         });
-        self.is_shortly_before(caption)
-            && (names_no_node || caption.names(node, scene))
-            && (self.kind == Kind::FaultEnd || is_subject)
+        (names_no_node || caption.names(node, scene)) && (self.kind == Kind::FaultEnd || is_subject)
     }
 
     /// True if the caption names a node.
@@ -248,9 +249,10 @@ impl<'a> Drafts<'_, 'a> {
     /// The caption of a step describes all its immediate effects.
     fn add_step(&mut self, step: &TraceEvent, say: &str) {
         self.described.insert(step.id);
-        let mut effects = self.scene.events().filter(|event| {
-            event.cause == Some(step.id) && event.at == step.at && Sign::of(event).is_some()
-        });
+        let mut effects = self
+            .scene
+            .events_at(step.at)
+            .filter(|event| event.cause == Some(step.id) && Sign::of(event).is_some());
         let effect = effects.next();
         let node = nodes_in(say, self.scene).next();
         let fact = self.fact_behind(step, node);
@@ -275,7 +277,7 @@ impl<'a> Drafts<'_, 'a> {
 
     /// The fact that a step waited for: the one with the greatest weight at the same time.
     fn fact_behind(&self, step: &TraceEvent, node: Option<NodeId>) -> Option<&'a TraceEvent> {
-        let facts = self.scene.events().filter(|event| event.at == step.at && event.id < step.id);
+        let facts = self.scene.events_at(step.at).filter(|event| event.id < step.id);
         let facts = facts.filter(|event| node.is_none() || event.node == node);
         facts
             .filter_map(|event| {

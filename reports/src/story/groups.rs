@@ -28,7 +28,9 @@ impl Shared {
 /// Replaces each group by its first caption, so that the limit of steps hides none of its nodes.
 pub(super) fn merge(scene: &Scene<'_>, drafts: &mut Vec<Draft>) {
     let mut index = 0;
-    while let Some(first) = drafts.get(index).cloned() {
+    while let Some(next) = drafts[index..].iter().position(|draft| draft.shared.is_some()) {
+        index += next;
+        let first = drafts[index].clone();
         let is_member = |draft: &Draft| draft.at == first.at && draft.shared == first.shared;
         let members = || drafts[index..].iter().take_while(|draft| draft.at == first.at);
         let nodes: Vec<_> =
@@ -39,6 +41,6 @@ pub(super) fn merge(scene: &Scene<'_>, drafts: &mut Vec<Draft>) {
             drafts[index].sentence = shared.sentence(&names);
             drafts[index].is_merged = true;
         }
-        index += 1;
+        index = drafts.len().min(index + 1);
     }
 }

@@ -55,7 +55,7 @@ impl<'a> Holding<'a> {
 impl<'a> Scene<'a> {
     /// What a node has declared with its last view up to a time.
     pub(crate) fn holding(&self, node: NodeId, at: Instant) -> Option<Holding<'a>> {
-        self.holdings.iter().rfind(|holding| holding.node == node && holding.at <= at).copied()
+        self.views_by_node.back_from(node, at).next().map(|i| self.holdings[i])
     }
 
     /// True if any view has this meaning.

@@ -10,6 +10,7 @@ pub(crate) mod fault_words;
 mod groups;
 pub(crate) mod holdings;
 mod joint;
+mod lookup;
 mod outcomes;
 pub(crate) mod recovery;
 mod scene;
@@ -22,6 +23,7 @@ mod window;
 mod wipes;
 pub(crate) mod words;
 
+pub(crate) use lookup::EventMap;
 pub(crate) use scene::{Condition, Fate, Fired, Message, Op, Scene, StateSpan};
 pub(crate) use sides::{Sides, group_names, named, sides};
 pub(crate) use sign::Sign;

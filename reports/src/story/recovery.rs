@@ -27,7 +27,8 @@ fn has_entries(scene: &Scene<'_>, node: NodeId, up: Window) -> Option<Instant> {
     if scene.view(node, up.from).is_some_and(has_it) {
         return None;
     }
-    let mut views = scene.views.iter().filter(|(of, at, _)| *of == node && up.holds(*at));
+    let later = scene.views_by_node.onward_from(node, up.from).map(|i| &scene.views[i]);
+    let mut views = later.take_while(|(_, at, _)| up.holds(*at));
     views.find(|(.., view)| has_it(view)).map(|(_, at, _)| *at)
 }
 
@@ -35,7 +36,7 @@ fn has_entries(scene: &Scene<'_>, node: NodeId, up: Window) -> Option<Instant> {
 pub(super) fn catch_ups<'a>(scene: &Scene<'a>) -> Vec<(&'a TraceEvent, NodeId)> {
     let delivery = |(node, up)| {
         let at = has_entries(scene, node, up)?;
-        let mut events = scene.events().filter(|event| (event.at, event.node) == (at, Some(node)));
+        let mut events = scene.events_at(at).filter(|event| event.node == Some(node));
         Some((events.find(|event| matches!(event.what, EventKind::Delivered { .. }))?, node))
     };
     restarts(scene).filter_map(delivery).collect()

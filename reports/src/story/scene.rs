@@ -2,8 +2,6 @@
 //!
 //! Events with an unknown node or message are skipped.
 
-use std::collections::BTreeMap;
-
 use sim_engine::{
     Action, CauseGraph, Chain, ChainLink, DropCause, Duration, Ending, EventId, EventKind,
     FaultView, How, Instant, Meaning, NodeId, NodeView, OpId, Operation, RoleClass, Standing, Tone,
@@ -13,6 +11,7 @@ use sim_engine::{
 use super::detection::Detection;
 use super::holdings::Holding;
 use super::joint::Joint;
+use super::lookup::{ByNode, EventMap};
 use crate::report::Report;
 
 /// A message with its end.
@@ -143,7 +142,16 @@ pub(crate) struct Scene<'a> {
     /// The meanings of each of the views.
     pub(crate) holdings: Vec<Holding<'a>>,
     /// All events but views, by id.
-    pub(crate) causes: BTreeMap<EventId, &'a TraceEvent>,
+    pub(crate) causes: EventMap<&'a TraceEvent>,
+    /// The positions in `states`, and those in `views` and `holdings`.
+    pub(super) states_by_node: ByNode,
+    pub(super) views_by_node: ByNode,
+    /// The positions in `messages`.
+    pub(super) message_indexes: EventMap<usize>,
+    /// All events but views, in the order of time.
+    pub(super) by_time: Vec<&'a TraceEvent>,
+    pub(super) first_fault: Option<Instant>,
+    pub(super) has_captions: bool,
     /// The violation that is explained.
     pub(crate) violation: Option<&'a TraceEvent>,
     /// The event at which it shows, if no caption of the scenario explains it.
@@ -170,7 +178,13 @@ impl<'a> Scene<'a> {
             fired: Vec::new(),
             views: Vec::new(),
             holdings: Vec::new(),
-            causes: BTreeMap::new(),
+            causes: EventMap::new(trace),
+            states_by_node: ByNode::default(),
+            views_by_node: ByNode::default(),
+            message_indexes: EventMap::new(trace),
+            by_time: Vec::new(),
+            first_fault: None,
+            has_captions: false,
             violation: report.explained_violation().map(|(event, _)| event),
             failure: None,
             chain: Chain::default(),
@@ -190,6 +204,21 @@ impl<'a> Scene<'a> {
     pub(crate) fn events(&self) -> impl Iterator<Item = &'a TraceEvent> + use<'a> {
         let n = self.trace.node_list.len();
         self.trace.events.iter().filter(move |event| event.node.is_none_or(|id| id.index() < n))
+    }
+
+    /// The events at a time, without views.
+    pub(super) fn events_at(&self, at: Instant) -> impl Iterator<Item = &'a TraceEvent> {
+        self.events_between(at, at)
+    }
+
+    /// The events from one time up to and including another, without views.
+    pub(crate) fn events_between(
+        &self,
+        from: Instant,
+        to: Instant,
+    ) -> impl Iterator<Item = &'a TraceEvent> {
+        let first = self.by_time.partition_point(|event| event.at < from);
+        self.by_time[first..].iter().copied().take_while(move |event| event.at <= to)
     }
 
     /// What an event means, other than a view.
@@ -214,8 +243,8 @@ impl<'a> Scene<'a> {
     }
 
     /// True if a step of the scenario has a caption.
-    pub(crate) fn has_captions(&self) -> bool {
-        self.events().any(|event| matches!(event.what, EventKind::Step { say: Some(_), .. }))
+    pub(crate) const fn has_captions(&self) -> bool {
+        self.has_captions
     }
 
     /// True if clients send more operations than a script would.
@@ -224,10 +253,8 @@ impl<'a> Scene<'a> {
     }
 
     /// The time of the first fault or crash.
-    pub(crate) fn first_fault(&self) -> Option<Instant> {
-        let begins = self.conditions.iter().map(|condition| condition.from);
-        let crashes = self.downs.iter().filter(|down| down.is_crash).map(|down| down.from);
-        begins.chain(crashes).min()
+    pub(crate) const fn first_fault(&self) -> Option<Instant> {
+        self.first_fault
     }
 
     /// The message of a link of the causal chain.
@@ -260,10 +287,7 @@ impl<'a> Scene<'a> {
 
     /// The message with this id.
     pub(crate) fn message(&self, id: EventId) -> Option<&Message<'a>> {
-        self.messages
-            .binary_search_by_key(&id, |message| message.id)
-            .ok()
-            .map(|i| &self.messages[i])
+        self.message_indexes.get(&id).map(|i| &self.messages[*i])
     }
 
     /// The message whose delivery is this event or, on the same node, led to it.
@@ -295,7 +319,8 @@ impl<'a> Scene<'a> {
 
     /// The state of a node at a time.
     pub(crate) fn state(&self, node: NodeId, at: Instant) -> Option<&StateSpan> {
-        self.states.iter().rfind(|state| state.node == node && state.from <= at && at <= state.to)
+        let mut earlier = self.states_by_node.back_from(node, at).map(|i| &self.states[i]);
+        earlier.find(|state| state.from <= at && at <= state.to)
     }
 
     /// The role and epoch of a node at a time.
@@ -320,9 +345,7 @@ impl<'a> Scene<'a> {
 
     /// The last view of a node up to a time, since its last start.
     pub(crate) fn view(&self, node: NodeId, at: Instant) -> Option<&'a NodeView> {
-        self.views
-            .iter()
-            .rfind(|(of, when, _)| *of == node && *when <= at)
-            .map(|(_, _, view)| *view)
+        let (.., view) = self.views[self.views_by_node.back_from(node, at).next()?];
+        Some(view)
     }
 }

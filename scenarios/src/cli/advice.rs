@@ -1,7 +1,5 @@
 //! Notes before a search: on the optimized program, and on what random settings do not check.
 
-use std::io::Write;
-
 use partitura::run::prepare;
 
 use super::program::optimized_command;
@@ -23,8 +21,7 @@ pub(super) fn before_long_work() {
         let command = optimized_command();
         let note = "this build is not optimized; an optimized one compiles in minutes, and runs \
                     about ten times faster";
-        // The search does not depend on the note.
-        let _ignored = writeln!(anstream::stderr(), "note: {note}:\n  {command}");
+        super::progress::note(&format!("note: {note}:\n  {command}"));
     }
 }
 

@@ -20,6 +20,7 @@ mod output;
 mod pages;
 mod panic;
 mod program;
+mod progress;
 mod ranges;
 mod records;
 mod steps;
@@ -69,7 +70,7 @@ pub fn main_with<A: Into<OsString> + Clone>(
             return after_printing(error.print(), code);
         }
     };
-    let mut answer = match answer(arguments) {
+    let mut answer = match progress::during(|| answer(arguments)) {
         Ok(answer) => answer,
         Err(problem) => {
             Answer { notes: format!("error: {problem}\n"), code: BAD_INPUT, ..Answer::default() }

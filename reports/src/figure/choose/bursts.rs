@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use sim_engine::{EventId, EventKind, Instant, NodeId};
 
 use super::pick::causes_of;
-use crate::sort::IntoSet;
+use crate::sort::{IntoSet, Sort};
 use crate::story::{Fate, Message, Scene, Story, Window};
 
 /// The minimum number of messages in a burst.
@@ -15,18 +15,26 @@ const LEAST: usize = 3;
 /// The common properties of a burst.
 type Key<'a> = (Instant, NodeId, NodeId, &'a str, &'a str);
 
+fn key<'a>(message: &Message<'a>) -> Key<'a> {
+    (message.sent_at, message.from, message.to, message.kind, message.label)
+}
+
 /// The number of messages that each arrow stands for; 0 if a message is represented by another.
 pub(super) fn find(scene: &Scene<'_>, window: Window) -> BTreeMap<EventId, usize> {
-    let mut bursts: BTreeMap<Key<'_>, Vec<&Message<'_>>> = BTreeMap::new();
-    for message in scene.messages.iter().filter(|message| window.holds(message.sent_at)) {
-        // Lost messages and duplicates have their own marks.
-        if message.copy_of.is_none() && matches!(message.fate, Fate::Arrived { .. }) {
-            let key = (message.sent_at, message.from, message.to, message.kind, message.label);
-            bursts.entry(key).or_default().push(message);
+    // Lost messages and duplicates have their own marks.
+    let is_plain = |message: &&Message<'_>| {
+        message.copy_of.is_none() && matches!(message.fate, Fate::Arrived { .. })
+    };
+    let shown = scene.messages.iter().filter(|message| window.holds(message.sent_at));
+    let mut messages: Vec<&Message<'_>> = shown.filter(is_plain).collect();
+    messages.order_by(|message| message.sent_at);
+    for together in messages.chunk_by_mut(|a, b| a.sent_at == b.sent_at) {
+        if together.len() >= LEAST {
+            together.order_by(|message| key(message));
         }
     }
     let mut found = BTreeMap::new();
-    for burst in bursts.into_values().filter(|burst| burst.len() >= LEAST) {
+    for burst in messages.chunk_by(|a, b| key(a) == key(b)).filter(|burst| burst.len() >= LEAST) {
         found.extend(burst.iter().map(|message| (message.id, 0)));
         // The arrow shows the first arrival.
         let first = burst.iter().min_by_key(|message| arrival(message));
@@ -68,6 +76,9 @@ pub(super) fn retries(
         if senders.get(&(kind, label)).is_none_or(|sender| *sender == from) {
             found.insert(ids[0], ids.len());
         }
+    }
+    if found.is_empty() {
+        return found;
     }
     for reply in messages.filter(|m| !told.contains(&m.id)) {
         if scene.request_of(reply).is_some_and(|request| found.get(&request.id) == Some(&0)) {

@@ -244,6 +244,9 @@ impl<'s, 'a> Ranking<'s, 'a> {
         chosen.ops.truncate(density.ops);
         chosen.ops.order();
         for round in rounds {
+            if chosen.messages.len() >= density.arrows {
+                break;
+            }
             let fresh = round.iter().copied().filter(|i| !chosen.messages.contains(i));
             let fresh =
                 fresh.filter(|i| self.chain.contains(i) || has_box(self.scene, &chosen.ops, *i));
@@ -290,7 +293,6 @@ pub(crate) fn moments_of(scene: &Scene<'_>, i: usize) -> impl Iterator<Item = In
 }
 
 fn rounds_of(scene: &Scene<'_>, window: Window, bursts: &BTreeMap<EventId, usize>) -> Vec<Round> {
-    let mut rounds: BTreeMap<(Instant, NodeId, &str, bool), Round> = BTreeMap::new();
     let messages = scene.messages.iter().enumerate();
     // If the figure ends before the run, messages that arrive later are not drawn.
     let is_cut = window.to < scene.trace.end;
@@ -298,23 +300,34 @@ fn rounds_of(scene: &Scene<'_>, window: Window, bursts: &BTreeMap<EventId, usize
     let messages = messages.filter(|(i, message)| {
         window.holds(message.sent_at) && is_shown(*i) && bursts.get(&message.id) != Some(&0)
     });
-    for (i, message) in messages {
-        let key = (message.sent_at, message.from, message.kind, message.routine);
-        let round = rounds.entry(key).or_insert_with(|| Round {
+    let key = |i: &usize| {
+        let message = &scene.messages[*i];
+        (message.sent_at, message.from, message.kind, message.routine)
+    };
+    let mut indices: Vec<usize> = messages.map(|(i, _)| i).collect();
+    // A run is almost in the order of time, so only simultaneous messages need a full sort.
+    indices.order_by(|i| scene.messages[*i].sent_at);
+    let is_together =
+        |a: &usize, b: &usize| scene.messages[*a].sent_at == scene.messages[*b].sent_at;
+    for together in indices.chunk_by_mut(is_together).filter(|together| together.len() > 1) {
+        together.order_by(key);
+    }
+    let mut rounds = Vec::new();
+    for round in indices.chunk_by(|a, b| key(a) == key(b)) {
+        let message = &scene.messages[round[0]];
+        rounds.push(Round {
             sender: message.from,
             at: message.sent_at,
             kind: message.kind,
             epoch: message.epoch,
             is_routine: message.routine,
-            messages: Vec::new(),
+            messages: round.to_vec(),
             score: 0,
             is_told_loss: false,
         });
-        round.messages.push(i);
     }
     // Simultaneous rounds are not ordered by the names of their kinds: those with an epoch come
     // first, then those that were sent first.
-    let mut rounds: Vec<Round> = rounds.into_values().collect();
     rounds.order_by(|round| (round.at, round.sender, round.epoch.is_none(), round.messages[0]));
     rounds
 }

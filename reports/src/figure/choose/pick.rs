@@ -11,7 +11,7 @@ use super::lens::becomes;
 use super::lesson;
 use crate::preset::Detail;
 use crate::sort::{IntoSet, Sort};
-use crate::story::{Fate, Op, Scene, Sign, Story, Window};
+use crate::story::{EventMap, Fate, Op, Scene, Sign, Story, Window};
 
 /// The maximum length of a chain of causes.
 const HOPS_MAX: i32 = 10;
@@ -19,7 +19,7 @@ const HOPS_MAX: i32 = 10;
 /// The relevance of events.
 struct Weights {
     /// The relevance of the events that a delivery caused.
-    effects: BTreeMap<EventId, i32>,
+    effects: EventMap<i32>,
     /// Messages that led to a step of the story; direct causes count more.
     towards_steps: BTreeMap<EventId, i32>,
     /// Direct causes of steps: other messages sent at the same time are relevant, too.
@@ -120,7 +120,7 @@ pub(super) fn causes_of(scene: &Scene<'_>, event: EventId) -> Vec<(EventId, i32)
 impl Weights {
     fn of(scene: &Scene<'_>, story: &Story, ops: &[usize]) -> Self {
         let mut weights = Self {
-            effects: BTreeMap::new(),
+            effects: EventMap::new(scene.trace),
             towards_steps: BTreeMap::new(),
             step_causes: BTreeSet::new(),
             root: BTreeMap::new(),
@@ -139,7 +139,7 @@ impl Weights {
             if let Some(op) = weights.root.get(&cause).copied() {
                 weights.root.entry(event.id).or_insert(op);
             }
-            *weights.effects.entry(cause).or_default() += relevance(&event.what);
+            *weights.effects.get_or_insert(cause, 0) += relevance(&event.what);
         }
         for step in &story.steps {
             weights.step_causes.extend(scene.causes.get(&step.event).and_then(|event| event.cause));
@@ -287,7 +287,7 @@ pub(super) fn lost_in(scene: &Scene<'_>, round: &Round) -> Option<Instant> {
 
 /// Raises the score of all replies to a round if one of them is relevant.
 fn lift_answers(scene: &Scene<'_>, rounds: &mut [Round]) {
-    let mut round_of: BTreeMap<EventId, usize> = BTreeMap::new();
+    let mut round_of = EventMap::new(scene.trace);
     for (i, round) in rounds.iter().enumerate() {
         for message in round.messages.iter().map(|m| &scene.messages[*m]) {
             if let Fate::Arrived { event, .. } = message.fate {

@@ -118,8 +118,7 @@ fn wait(frame: &Frame<'_>, op: &Op<'_>, free: (Px, Px), y: Px) -> Option<((Px, P
 /// The time at which an operation begins to wait, the node, and the reason.
 pub(crate) fn wait_of(scene: &Scene<'_>, op: &Op<'_>) -> Option<(Instant, NodeId, &'static str)> {
     let end = op.end.map_or(Instant::NEVER, |(at, ..)| at);
-    let mut facts = scene.events().filter(|event| op.from <= event.at && event.at <= end);
-    facts.find_map(|event| {
+    scene.events_between(op.from, end).find_map(|event| {
         let EventKind::Fact(fact) = &event.what else { return None };
         let sim_engine::Mark::Waits(what) = fact.mark else { return None };
         comes_from(scene, event, op).then_some((event.at, event.node?, what))

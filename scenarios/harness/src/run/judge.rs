@@ -134,7 +134,7 @@ pub(super) fn judge_outcome(expectation: &Expectation, outcome: &Outcome) -> Vec
         Stopped::Time | Stopped::Quiet => {}
         Stopped::EventLimit => {
             let events = outcome.events;
-            unmet.push(format!("the run stopped at the limit of {events} events"));
+            unmet.push(format!("the run stopped at the limit of {events} events (`events_max`)"));
         }
         Stopped::MailLimit => unmet.push(format!(
             "the run stopped at the limit of {} messages in flight",

@@ -1,12 +1,14 @@
 //! A run with everything that figures and other formats need.
 
 use reports::Report;
-use sim_engine::{Meaning, Recording};
+use sim_engine::{Meaning, Outcome, Recording, Stopped};
 
 use super::prepared::{Prepared, Run, run};
 
 /// Of longer runs only the last events are recorded, without their labels.
 const RECORDED_MAX: u64 = 1_000_000;
+/// The same for a run that a limit has stopped: its finding is the limit.
+const RECORDED_AT_LIMIT_MAX: u64 = 100_000;
 
 /// Runs one seed and records it. `command` repeats the run.
 pub fn recorded(prepared: &Prepared, seed: u64, command: String) -> Report {
@@ -44,6 +46,12 @@ pub fn report(prepared: &Prepared, run: Run, command: String) -> Report {
     }
 }
 
+fn recorded_max(outcome: &Outcome) -> u64 {
+    let is_limited = matches!(outcome.stopped, Stopped::EventLimit | Stopped::MailLimit);
+    let has_violation = outcome.invariants.iter().any(|result| result.violation.is_some());
+    if is_limited && !has_violation { RECORDED_AT_LIMIT_MAX } else { RECORDED_MAX }
+}
+
 /// Runs twice: the first run determines how much can be recorded, and its outcome must recur.
 fn record(prepared: &Prepared, seed: u64) -> Run {
     // A program may not repeat.
@@ -51,10 +59,11 @@ fn record(prepared: &Prepared, seed: u64) -> Run {
         return run(prepared, seed, Recording::Everything);
     }
     let first = run(prepared, seed, Recording::Nothing);
-    let recording = if first.outcome.events <= RECORDED_MAX {
+    let recorded_max = recorded_max(&first.outcome);
+    let recording = if first.outcome.events <= recorded_max {
         Recording::Everything
     } else {
-        Recording::Ring(usize::try_from(RECORDED_MAX).unwrap_or(usize::MAX))
+        Recording::Ring(usize::try_from(recorded_max).unwrap_or(usize::MAX))
     };
     let run = run(prepared, seed, recording);
     assert_eq!(first.outcome, run.outcome, "recording must not change a run");

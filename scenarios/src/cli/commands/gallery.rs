@@ -4,7 +4,7 @@ use std::fmt::Write;
 use std::path::{Path, PathBuf};
 
 use clap::Args;
-use indicatif::ProgressIterator;
+use indicatif::{ProgressBar, ProgressIterator};
 use partitura::document::Problem;
 use partitura::run::{Prepared, prepare};
 use reports::Report;
@@ -49,7 +49,8 @@ pub(crate) fn answer(arguments: &GalleryArguments) -> Result<Answer, Problem> {
     advice::before_runs(u64::try_from(20 * matching.len()).unwrap_or(u64::MAX));
     let (mut exhibits, mut notes) = (Vec::new(), String::new());
     let _language = translations.enter(None);
-    for found in matching.iter().progress() {
+    let bar = ProgressBar::new(u64::try_from(matching.len()).unwrap_or(u64::MAX));
+    for found in matching.iter().progress_with(crate::cli::progress::add(bar)) {
         let scenario = Scenario::load(&found.name)?;
         let _language = translations.enter(Some(&scenario));
         let name = &found.name;

@@ -40,7 +40,7 @@ pub(crate) fn answer(arguments: &MutantsArguments) -> Result<Answer, Problem> {
     let mutants: usize = selection.iter().map(|(entry, _)| entry.mutants.len()).sum();
     let runs = u64::try_from(mutants).unwrap_or(u64::MAX).saturating_mul(seeds.to - seeds.from);
     advice::before_runs(runs);
-    let bar = progress(mutants);
+    let bar = crate::cli::progress::add(progress(mutants));
     let mut verdicts = Vec::new();
     for (entry, stages) in selection {
         for info in entry.mutants {

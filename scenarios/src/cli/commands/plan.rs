@@ -1,12 +1,11 @@
 //! The sweeps of `sweep` and `test`: checks them, runs them and writes their files.
 
 use std::collections::BTreeMap;
-use std::io::Write;
 use std::path::Path;
 use std::time::Duration;
 
 use clap::Args;
-use indicatif::{ProgressBar, ProgressDrawTarget, ProgressStyle};
+use indicatif::{ProgressBar, ProgressStyle};
 use partitura::document::Problem;
 use partitura::failure::Failure;
 use partitura::sweep::{Clock, Extent, Kept, Sweep, Workers, guarded, panics_are_results, run_all};
@@ -173,8 +172,7 @@ fn announce_long_failures(summaries: &[SweepSummary]) -> bool {
     let mut has_any = false;
     for Violated { invariant, command, .. } in violations.filter(|violated| !violated.expected) {
         let note = format!("`{invariant}` is violated; writing the files of this long run");
-        // The result does not depend on the note.
-        let _ignored = writeln!(anstream::stderr(), "note: {note}:\n  {}", localize(command));
+        crate::cli::progress::note(&format!("note: {note}:\n  {}", localize(command)));
         has_any = true;
     }
     has_any
@@ -238,7 +236,7 @@ fn seed_count(sweeps: &[(Sweep<'_>, &[String])]) -> u64 {
 
 /// A progress bar on stderr, if that is a terminal.
 fn progress(sweeps: &[(Sweep<'_>, &[String])]) -> ProgressBar {
-    let bar = ProgressBar::with_draw_target(Some(seed_count(sweeps)), ProgressDrawTarget::stderr());
+    let bar = crate::cli::progress::add(ProgressBar::new(seed_count(sweeps)));
     let style =
         ProgressStyle::with_template("{bar:32} {pos} of {len} seeds, {per_sec}, {eta} left");
     if let Ok(style) = style {

@@ -16,8 +16,8 @@ use crate::cli::commands::contrast::contrast;
 use crate::cli::engine::Location;
 use crate::cli::program::localize;
 use crate::cli::{
-    captions, charts, command, comparison, engine, files, folder, input, output, panic, steps,
-    trace,
+    captions, charts, command, comparison, engine, files, folder, input, output, panic, progress,
+    steps, trace,
 };
 use crate::compare::compared;
 use crate::scenario::Scenario;
@@ -210,7 +210,10 @@ fn command_of(scenario: &Scenario, seed: u64, arguments: &RunArguments) -> Strin
 /// Runs one seed and records it. `command` repeats the run.
 pub(super) fn report_of(prepared: &Prepared, seed: u64, command: String) -> Report {
     panic::now_running(&command);
-    Report { source: engine::source(prepared, seed), ..recorded(prepared, seed, command) }
+    progress::stage("simulating");
+    let report = recorded(prepared, seed, command);
+    progress::stage("working");
+    Report { source: engine::source(prepared, seed), ..report }
 }
 
 const fn page(preset: Preset) -> reports::figure::Preset {
@@ -256,15 +259,13 @@ pub(super) fn write_files(
         let system = PathBuf::from(&report.system);
         let is_alone = systems == 1;
         engine::locate(report, if is_alone { Location::PageOrBeside } else { Location::Parent });
-        for format in output::kept(report, systems) {
-            if all.contains(&system.join(format.file)) {
-                continue;
-            }
-            let text = if format.name == "trace" {
-                trace::cut_trace(report, trace_max)
-            } else {
-                (format.render)(report)
-            };
+        progress::stage("drawing");
+        let kept = output::kept(report, systems);
+        let missing = kept.filter(|format| !all.contains(&system.join(format.file)));
+        let (traces, whole): (Vec<_>, Vec<_>) = missing.partition(|format| format.name == "trace");
+        let mut texts = reports::formats::render_each(report, &whole);
+        texts.extend(traces.iter().map(|_| trace::cut_trace(report, trace_max)));
+        for (format, text) in whole.iter().chain(&traces).zip(texts) {
             if format.name == "html" && player::links_engine(&text) {
                 engine::add_file(&mut all, if is_alone { &system } else { Path::new("") });
             }
@@ -274,6 +275,7 @@ pub(super) fn write_files(
             steps::add(&mut all, &system, report)?;
         }
     }
+    progress::stage("working");
     all.write(folder).map_err(|error| io_problem(folder, &error))
 }
 
