@@ -22,6 +22,8 @@ mod conform;
 #[cfg(all(feature = "cli", unix))]
 mod external;
 mod lang;
+#[cfg(feature = "cli")]
+mod program_line;
 pub mod registry;
 mod scenario;
 pub mod what_if;

@@ -1,7 +1,5 @@
 //! Builds a system whose servers are external programs.
 
-use std::collections::BTreeMap;
-
 use partitura::document::{Complaint, Path, typed};
 use partitura::file::ActionFile;
 use partitura::run::{Built, Draft, Logs, build_with};
@@ -37,7 +35,7 @@ fn check_operations(draft: &Draft<'_>, built: &Built) -> Result<(), Complaint> {
         _ => None,
     });
     let mut all = steps.chain(built.operations(file.seed));
-    all.find(|it| Call::new(workload, *it, &BTreeMap::new()).is_none()).map_or(Ok(()), |it| {
+    all.find(|it| Call::new(workload, *it).is_none()).map_or(Ok(()), |it| {
         let what = format!("the workload `{workload}` has no operation `{it}`");
         Err(Complaint::new(&path.key("workload"), what))
     })

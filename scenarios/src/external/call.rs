@@ -13,6 +13,9 @@ use super::message::Message;
 /// The errors of `cas` that depend on the state.
 pub(super) const REFUSALS: &[&str] = &["no such key", "value differs"];
 
+/// The errors that are about the request itself, which no fault explains.
+pub(super) const REJECTIONS: &[&str] = &["not-supported", "malformed-request"];
+
 /// The definite errors. After all others the outcome is unknown.
 const DEFINITE: [(i64, &str); 9] = [
     (1, "node-not-found"),
@@ -52,7 +55,7 @@ pub(crate) enum Call {
 
 impl Call {
     /// Returns the request for an operation; `None` if the workload does not have it.
-    pub(crate) fn new(workload: Workload, operation: Operation, next: &Positions) -> Option<Self> {
+    pub(crate) fn new(workload: Workload, operation: Operation) -> Option<Self> {
         Some(match (workload, operation) {
             (Workload::LinKv, Operation::Read { key }) => Self::Read(key),
             (Workload::LinKv, Operation::Write { key, value }) => Self::Write(key, value),
@@ -60,7 +63,7 @@ impl Call {
             (Workload::Broadcast, Operation::Read { .. }) => Self::ReadSet("messages"),
             (Workload::GSet, Operation::Read { .. }) => Self::ReadSet("value"),
             (_, Operation::Read { .. }) if workload.is_counter() => Self::ReadCounter,
-            (Workload::Kafka, Operation::Custom(words)) => Self::Kafka(kafka(words.split(), next)?),
+            (Workload::Kafka, Operation::Custom(words)) => Self::Kafka(kafka(words.split())?),
             (_, Operation::Custom(words)) => Self::custom(workload, words.split())?,
             _ => return None,
         })
@@ -83,6 +86,39 @@ impl Call {
             }
             _ => return None,
         })
+    }
+
+    /// Returns the `type` of the request.
+    pub(super) const fn type_name(&self) -> &'static str {
+        match self {
+            Self::Echo { .. } => "echo",
+            Self::Generate(_) => "generate",
+            Self::Broadcast(_) => "broadcast",
+            Self::AddElement(_) | Self::AddDelta(_) => "add",
+            Self::ReadSet(_) | Self::ReadCounter | Self::Read(_) => "read",
+            Self::Write(..) => "write",
+            Self::Cas(..) => "cas",
+            Self::Txn(_) => "txn",
+            Self::Kafka(KafkaCall::Send { .. }) => "send",
+            Self::Kafka(KafkaCall::Poll { .. }) => "poll",
+            Self::Kafka(KafkaCall::CommitOffsets(_)) => "commit_offsets",
+            Self::Kafka(KafkaCall::ListCommittedOffsets(_)) => "list_committed_offsets",
+        }
+    }
+
+    /// Returns the field of the reply that has the result.
+    pub(super) const fn result_field(&self) -> Option<&'static str> {
+        match self {
+            Self::Echo { .. } => Some("echo"),
+            Self::Generate(_) => Some("id"),
+            Self::ReadSet(name) => Some(*name),
+            Self::ReadCounter | Self::Read(_) => Some("value"),
+            Self::Txn(_) => Some("txn"),
+            Self::Kafka(KafkaCall::Send { .. }) => Some("offset"),
+            Self::Kafka(KafkaCall::Poll { .. }) => Some("msgs"),
+            Self::Kafka(KafkaCall::ListCommittedOffsets(_)) => Some("offsets"),
+            _ => None,
+        }
     }
 
     pub(super) fn body(&self) -> Value {
@@ -190,19 +226,16 @@ where
     field(reply, name, form).map(Option::unwrap_or_default)
 }
 
-/// Parses `send 1 17`, or the name of another request with its keys.
-fn kafka((name, rest): (&str, &str), next: &Positions) -> Option<KafkaCall> {
-    let offsets = rest.split_whitespace().map(|key| (key.to_owned(), *next.get(key).unwrap_or(&0)));
+/// Parses `send 1 17`, or the name of another request with its keys. The client adds the offsets.
+fn kafka((name, rest): (&str, &str)) -> Option<KafkaCall> {
+    let offsets = rest.split_whitespace().map(|key| (key.to_owned(), 0));
     Some(match name {
         "send" => {
             let (key, message) = rest.split_once(' ')?;
             KafkaCall::Send { key: key.to_owned(), message: message.parse().ok()?, offset: None }
         }
         "poll" => KafkaCall::Poll { offsets: offsets.collect(), messages: BTreeMap::new() },
-        "commit-offsets" => {
-            let polled = offsets.filter(|(_, next)| *next > 0);
-            KafkaCall::CommitOffsets(polled.map(|(key, next)| (key, next - 1)).collect())
-        }
+        "commit-offsets" => KafkaCall::CommitOffsets(offsets.collect()),
         "list-offsets" => KafkaCall::ListCommittedOffsets(offsets.collect()),
         _ => return None,
     })
@@ -219,6 +252,16 @@ fn micro_operation(workload: Workload, word: &str) -> Option<MicroOp> {
         (Workload::TxnListAppend, "a", &[key, value]) => MicroOp::Append(key, value),
         _ => return None,
     })
+}
+
+/// Writes a transaction as a scenario does.
+pub(super) fn transaction_words(parts: &[MicroOp]) -> String {
+    let words = parts.iter().map(|part| match part {
+        MicroOp::Read(key, _) | MicroOp::ReadList(key, _) => format!(" r{key}"),
+        MicroOp::Write(key, value) => format!(" w{key}={value}"),
+        MicroOp::Append(key, value) => format!(" a{key}={value}"),
+    });
+    std::iter::once("txn".to_owned()).chain(words).collect()
 }
 
 fn triple(part: &MicroOp) -> Value {

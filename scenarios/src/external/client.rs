@@ -1,23 +1,48 @@
 //! Clients. Each sends one request at a time to its server, and never repeats it.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, VecDeque};
 
 use history_checkers::KafkaCall;
-use sim_engine::{Action, Ending, Fault, Never, NodeId, NodeList, OpId, Operation, Selector};
+use sim_engine::{
+    Action, Duration, Ending, Fault, Never, NodeId, NodeList, OpId, Operation, PlannedOperation,
+    Selector,
+};
 
 use super::call::{Call, Positions};
 use super::config::{Role, servers};
+use super::drain::Drain;
 use super::facts::Fact;
+use super::keys::Keys;
 use super::message::{Message, excerpt};
 use super::node::{Step, Timer};
+use super::overdue::OVERDUE;
+
+/// How often a client with a request checks whether the servers are initialized.
+const READINESS_INTERVAL: Duration = Duration::millis(5);
 
 /// A client.
 #[derive(Debug, Default)]
 pub(super) struct Client {
-    /// All its requests, with their results.
-    pub(super) calls: BTreeMap<OpId, Call>,
-    open: Option<(OpId, Operation, Message)>,
+    /// The requests of its operations, with their results. Only a final poll has several.
+    pub(super) calls: BTreeMap<OpId, Vec<Call>>,
+    /// The operations that it has not begun, in order.
+    pub(super) planned: VecDeque<PlannedOperation>,
+    open: Option<Open>,
+    /// The number of its requests.
+    sent: u64,
     positions: Positions,
+    drain: Option<Drain>,
+    has_begun_finals: bool,
+}
+
+/// An operation without a result.
+#[derive(Clone, Copy, Debug)]
+struct Open {
+    op: OpId,
+    operation: Operation,
+    /// It counts for the messages per operation.
+    is_measured: bool,
+    is_sent: bool,
 }
 
 /// Returns the number of a client: 0 for `c1`.
@@ -52,49 +77,106 @@ pub(crate) fn keep_clients_connected(action: &mut Action<Never>, nodes: &NodeLis
 }
 
 impl Client {
-    pub(super) fn invoke(&mut self, step: &mut Step<'_, '_>, op: OpId, operation: Operation) {
-        let (config, nodes) = (step.cx.config(), step.cx.node_list());
-        let Some(call) = Call::new(config.workload, operation, &self.positions) else {
+    /// Returns `true` if it has ended all its operations.
+    pub(super) fn is_done(&self) -> bool {
+        self.planned.is_empty() && self.open.is_none()
+    }
+
+    pub(super) fn invoke(
+        &mut self,
+        step: &mut Step<'_, '_>,
+        keys: &mut Keys,
+        op: OpId,
+        operation: Operation,
+    ) {
+        let (config, now) = (step.cx.config(), step.cx.monotonic());
+        let is_final = config.is_final(now);
+        let is_planned = self.planned.front().is_some_and(|next| next.operation == operation);
+        let planned = if is_planned { self.planned.pop_front() } else { None };
+        if is_final && planned.is_some_and(|planned| !config.is_final(planned.at)) {
+            step.tally.dropped += 1;
+            return step.out.finish(op, OVERDUE);
+        }
+        let Some(mut call) = Call::new(config.workload, operation) else {
             return step.out.finish(op, Ending::Failed("not-supported"));
         };
+        keys.assign(&mut call, config, &self.positions);
         if matches!(&call, Call::Kafka(KafkaCall::CommitOffsets(offsets)) if offsets.is_empty()) {
             return step.out.finish(op, Ending::Failed("nothing polled"));
         }
-        let mut body = call.body();
-        self.calls.insert(op, call);
+        if is_final && matches!(call, Call::Kafka(KafkaCall::Poll { .. })) {
+            let client = number(step.name()).unwrap_or(0);
+            let begin = || Drain::new(keys.logs.iter().cloned(), client, now);
+            call = self.drain.get_or_insert_with(begin).next(now).unwrap_or(call);
+        }
+        // Maelstrom has one final read of a set for each client. More would lower its cost.
+        let is_extra = self.has_begun_finals && config.workload.is_set();
+        self.has_begun_finals = is_final;
+        let is_measured = config.is_measured(now) && !is_extra;
+        self.calls.insert(op, vec![call]);
+        self.open = Some(Open { op, operation, is_measured, is_sent: false });
+        self.send(step);
+    }
+
+    /// Sends the last request of the open operation, once all servers are initialized.
+    pub(super) fn send(&mut self, step: &mut Step<'_, '_>) {
+        let Some(open) = &mut self.open else { return };
+        let Some(call) = self.calls.get(&open.op).and_then(|calls| calls.last()) else { return };
+        if !step.is_ready {
+            return step.out.set_timer(Timer::Init, READINESS_INTERVAL);
+        }
+        open.is_sent = true;
+        step.tally.operations += u64::from(open.is_measured);
+        step.tally.client_messages += u64::from(open.is_measured);
         // Ids begin at 1: for the Go library, 0 is the absence of an id.
-        body["msg_id"] = self.calls.len().into();
+        self.sent += 1;
+        let mut body = call.body();
+        body["msg_id"] = self.sent.into();
+        let nodes = step.cx.node_list();
         let server = contact(nodes, step.cx.id());
-        let request = Message::new(step.name(), nodes.name(server), body);
-        self.open = Some((op, operation, request.clone()));
-        step.send(server, request);
-        step.out.set_timer(Timer::Timeout, config.client_give_up);
+        step.send(server, Message::new(step.name(), nodes.name(server), body));
+        step.out.set_timer(Timer::Timeout, step.cx.config().client_give_up);
     }
 
     pub(super) fn give_up(&mut self, step: &mut Step<'_, '_>) {
-        if let Some((op, ..)) = self.open.take() {
-            step.out.finish(op, Ending::Unknown("timeout"));
+        if let Some(open) = self.open.take() {
+            step.out.finish(open.op, Ending::Unknown("timeout"));
         }
     }
 
-    /// Completes the open operation if the message is its reply.
+    /// Completes the open request if the message is its reply.
     pub(super) fn receive(
         &mut self,
         step: &mut Step<'_, '_>,
         reply: &Message,
     ) -> Result<(), String> {
-        let id = &reply.body["in_reply_to"];
-        let open = self.open.take_if(|(.., request)| request.body["msg_id"] == *id);
-        let Some((op, operation, request)) = open else { return Ok(()) };
-        let Some(call) = self.calls.get_mut(&op) else { return Ok(()) };
+        let is_awaited = reply.body["in_reply_to"] == self.sent;
+        let Some(open) = self.open.take_if(|open| open.is_sent && is_awaited) else {
+            return Ok(());
+        };
+        let Open { op, operation, .. } = open;
+        let Some(call) = self.calls.get_mut(&op).and_then(|calls| calls.last_mut()) else {
+            return Ok(());
+        };
         let server = excerpt(&reply.src, 20);
-        let ending = call.complete(request.type_name(), reply).map_err(|rule| {
+        let ending = call.complete(call.type_name(), reply).map_err(|rule| {
             let body = excerpt(&reply.body.to_string(), 200);
             format!("received `{body}` from {server} in reply to `{operation}`: {rule}")
         })?;
+        step.tally.client_messages += u64::from(open.is_measured);
+        step.check_fields(reply, call.result_field());
         if let Call::Kafka(KafkaCall::Poll { messages, .. }) = call {
             let last = messages.iter().filter_map(|(key, log)| Some((key.clone(), log.last()?.0)));
             self.positions.extend(last.map(|(key, offset)| (key, offset.saturating_add(1))));
+            if let (Some(drain), Ending::Ok(_)) = (&mut self.drain, &ending) {
+                drain.advance(call);
+                if let Some(next) = drain.next(step.cx.monotonic()) {
+                    self.calls.entry(op).or_default().push(next);
+                    self.open = Some(open);
+                    self.send(step);
+                    return Ok(());
+                }
+            }
         }
         step.out.cancel_timer(Timer::Timeout);
         let (request, reply) = (operation.to_string(), reply.to_string());

@@ -1,15 +1,17 @@
 //! The settings and the roles in scenario files.
 
 use std::fmt;
+use std::num::{NonZeroU8, NonZeroU32};
 
 use clap::ValueEnum;
 use history_checkers::Isolation;
 use partitura::document::quoted;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use sim_engine::{Duration, NodeId, NodeList};
+use sim_engine::{Delay, Duration, Instant, NodeId, NodeList, PerMillion};
 
 use super::node::SharedSession;
+use super::topology::Topology;
 
 /// The settings of an external program.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
@@ -35,9 +37,30 @@ pub(crate) struct Config {
     /// The time until a client gives up; the outcome of its operation is then unknown.
     #[serde(default = "seconds::<1>")]
     pub(super) client_give_up: Duration,
-    /// The age of the oldest state that `seq-kv` and `lww-kv` return.
-    #[serde(default = "seconds::<1>")]
-    pub(super) staleness: Duration,
+    /// The age of the oldest state that `seq-kv` and `lww-kv` return. By default it is 1 s for
+    /// `lww-kv`, and unlimited for `seq-kv`.
+    #[serde(default)]
+    pub(super) staleness: Option<Duration>,
+    /// The end of the time for requests. Those that are due but have not begun are dropped. Later
+    /// ones are the final requests, and the run ends with the last of them.
+    #[serde(default)]
+    pub(super) requests_until: Option<Duration>,
+    /// An additional delay of the messages among servers and services.
+    #[serde(default)]
+    pub(super) latency: Option<Delay>,
+    /// The neighbors that `broadcast` suggests.
+    #[serde(default)]
+    pub(super) topology: Topology,
+    /// The share of requests that must succeed.
+    #[serde(default)]
+    pub(super) availability: Option<PerMillion>,
+    /// The number of writes after which key 1 of a log or of transactions is replaced by 1001, that
+    /// by 2001, and so on.
+    #[serde(default)]
+    pub(super) max_writes_per_key: Option<NonZeroU32>,
+    /// The largest number of reads and writes in a transaction.
+    #[serde(default)]
+    pub(super) max_txn_length: Option<NonZeroU8>,
     /// The time for a program to start and to answer `init`.
     #[serde(default = "seconds::<10>")]
     pub(super) init_timeout: Duration,
@@ -63,10 +86,24 @@ impl Config {
         if let Some((name, _)) = times.iter().find(|(_, time)| *time == Duration::ZERO) {
             return Err(format!("`{name}` must be greater than 0"));
         }
+        if matches!(self.latency, Some(Delay::Uniform { min, max }) if min > max) {
+            return Err("`min` of `latency` must not exceed its `max`".to_owned());
+        }
         self.level().map(drop).ok_or_else(|| {
             let names = quoted(&Isolation::ALL.map(|(name, _)| name));
             format!("`isolation` must be one of {names}; found `{}`", self.isolation)
         })
+    }
+
+    /// Returns `true` if the time for requests has ended.
+    pub(super) fn is_final(&self, at: Instant) -> bool {
+        self.requests_until.is_some_and(|until| at > Instant::ZERO + until)
+    }
+
+    /// Returns `true` if Maelstrom's test would still run: it has final requests only for updates
+    /// that converge.
+    pub(super) fn is_measured(&self, at: Instant) -> bool {
+        self.workload.converges() || !self.is_final(at)
     }
 
     pub(super) fn level(&self) -> Option<Isolation> {
@@ -91,7 +128,7 @@ pub(crate) enum Workload {
 }
 
 impl Workload {
-    pub(super) const fn has_transactions(self) -> bool {
+    pub(crate) const fn has_transactions(self) -> bool {
         matches!(self, Self::TxnRwRegister | Self::TxnListAppend)
     }
 

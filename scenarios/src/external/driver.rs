@@ -4,19 +4,21 @@
 
 use std::time;
 
-use sim_engine::{Duration, Instant, NodeId, Outcome, Simulation, Spec, Trace};
+use partitura::run::LAG_MS;
+use sim_engine::{Action, Duration, Instant, NodeId, Outcome, Simulation, Spec, Trace, Trigger};
 
+use super::client::Client;
 use super::config::servers;
 use super::node::{Proxy, Session, SharedSession, Timer};
+use super::pace::LAG_MAX;
+use super::{overdue, results};
 
 const SLICE: Duration = Duration::millis(1);
 const WALL_SLICE: time::Duration = time::Duration::from_millis(1);
 /// How often a run that waits for the wall clock checks whether it still has to.
 const EXAMINATION_INTERVAL: Duration = Duration::millis(5);
-/// A run that is late catches up by at most this much: to a program it is a jump in time.
-const LAG_MAX: time::Duration = time::Duration::from_millis(100);
 
-/// Executes a run. Also returns what each server wrote to stderr.
+/// Executes a run. Also returns what each server wrote to stderr, and the results.
 pub(crate) fn drive(
     mut spec: Spec<Proxy>,
     mut reseed: Option<(Instant, u64)>,
@@ -24,14 +26,20 @@ pub(crate) fn drive(
     let shared = SharedSession::default();
     spec.config.session = shared.clone();
     let (until, clock, servers) = (spec.until, spec.config.clock, servers(&spec.node_list));
+    let earliest_end = earliest_end(&spec);
+    prepare(&mut shared.lock(), &spec);
     let mut simulation = Simulation::new(spec);
     let mut now = Instant::ZERO;
-    let mut due = time::Instant::now();
     while simulation.run_until(now) && now < until && !shared.lock().has_failed {
         let mut session = shared.lock();
+        if now > earliest_end && session.is_ready && session.clients.values().all(Client::is_done) {
+            break;
+        }
         session.services.now = now;
+        session.measure_lag(clock);
         apply_faults(&mut session, &simulation, &servers);
         let is_paced = session.servers.values().any(|server| server.needs_wall_clock(clock));
+        let mut due = session.pace.due;
         let (wall, lag) = (time::Instant::now(), due.elapsed());
         if is_paced {
             due += WALL_SLICE + lag.saturating_sub(LAG_MAX);
@@ -39,6 +47,7 @@ pub(crate) fn drive(
         } else if lag >= WALL_SLICE {
             due = wall;
         }
+        session.pace.due = due;
         if is_paced && now.nanos().is_multiple_of(EXAMINATION_INTERVAL.as_nanos()) {
             reexamine(&mut session);
         }
@@ -61,10 +70,40 @@ pub(crate) fn drive(
     for id in servers {
         shared.lock().kill(id);
     }
-    let (outcome, trace) = simulation.finish();
-    let logs = std::mem::take(&mut shared.lock().logs).into_iter();
-    let logs = logs.map(|(id, log)| (trace.node_list.name(id).to_owned(), log)).collect();
+    let (mut outcome, mut trace) = simulation.finish();
+    let mut session = shared.lock();
+    let results = results::text(&session, &outcome.history);
+    overdue::remove(&mut outcome, &mut trace);
+    if let Some(lag) = session.pace.lag.filter(|_| !session.tally.doubts.is_empty()) {
+        outcome.measurements.counts.insert(LAG_MS, lag.as_millis().try_into().unwrap_or(u64::MAX));
+    }
+    let logs = std::mem::take(&mut session.logs).into_iter();
+    let logs = logs.map(|(id, log)| (trace.node_list.name(id).to_owned(), log));
+    let logs = logs.chain([(results::LOG.to_owned(), results.into_bytes())]).collect();
     (outcome, trace, logs)
+}
+
+/// Tells the nodes what the engine does not.
+fn prepare(session: &mut Session, spec: &Spec<Proxy>) {
+    session.services.network_delay = spec.link.delay.longest();
+    let mut operations = spec.operations.clone();
+    operations.sort_by_key(|planned| planned.at);
+    for planned in operations {
+        session.clients.entry(planned.client).or_default().planned.push_back(planned);
+    }
+}
+
+/// Returns the time after which a run only waits for its final requests. Its duration allows for
+/// their timeouts, and would otherwise be spent waiting for the wall clock.
+fn earliest_end(spec: &Spec<Proxy>) -> Instant {
+    let requests = spec.config.requests_until.map_or(Instant::NEVER, |end| Instant::ZERO + end);
+    let steps = spec.steps.iter().map(|step| match (&step.trigger, &step.action, step.repeat) {
+        (Trigger::At(at), Action::Fault(_), None) => {
+            *at + step.after + step.lasts.unwrap_or_default()
+        }
+        _ => Instant::NEVER,
+    });
+    steps.fold(requests, Instant::max)
 }
 
 fn apply_faults(session: &mut Session, simulation: &Simulation<Proxy>, servers: &[NodeId]) {

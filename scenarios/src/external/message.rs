@@ -8,6 +8,8 @@ use std::sync::{Mutex, PoisonError};
 use serde_json::{Value, json};
 use sim_engine::{DigestHasher, Payload};
 
+use super::digits;
+
 /// Concurrent threads number their messages in any order, so labels and digests omit these fields.
 const NUMBERS: [&str; 2] = ["msg_id", "in_reply_to"];
 /// The largest number of message types that traces distinguish.
@@ -29,13 +31,14 @@ pub(crate) struct Message {
 
 impl Message {
     pub(super) fn new(src: &str, dest: &str, body: Value) -> Self {
-        let line = format!(r#"{{"src":{},"dest":{},"body":{body}}}"#, json!(src), json!(dest));
+        let text = digits::text(&body);
+        let line = format!(r#"{{"src":{},"dest":{},"body":{text}}}"#, json!(src), json!(dest));
         Self { src: src.to_owned(), dest: dest.to_owned(), body, nonce: 0, line, has_id: false }
     }
 
     /// Parses a line of a program. An error continues a sentence about the node.
     pub(super) fn parse(line: &str) -> Result<Self, String> {
-        let Ok(Value::Object(mut fields)) = serde_json::from_str(line) else {
+        let Ok(Value::Object(mut fields)) = serde_json::from_str(&digits::protect(line)) else {
             let line = excerpt(line, 120);
             return Err(format!("wrote `{line}` to stdout, not a JSON object; logs go to stderr"));
         };
@@ -69,12 +72,9 @@ impl Message {
         self.body["type"].as_str().unwrap_or("message")
     }
 
-    /// Returns a field of the body as text, with all digits of an integer beyond 64 bits.
+    /// Returns a field of the body as text, with all digits of its numbers.
     pub(super) fn exact(&self, field: &str) -> Option<String> {
-        let value = self.body.get(field)?;
-        let mut numbers = self.line.split(|c: char| !c.is_ascii_digit());
-        let long = numbers.find(|digits| value.is_f64() && digits.len() >= 19);
-        Some(long.map_or_else(|| value.to_string(), str::to_owned))
+        self.body.get(field).map(digits::text)
     }
 
     /// Returns a hash of the body.
@@ -90,7 +90,8 @@ pub(super) fn error(code: u32, text: &str) -> Value {
 
 /// Returns at most `length` characters of a text, without control characters.
 pub(super) fn excerpt(text: &str, length: usize) -> String {
-    let mut chars = text.trim().chars().map(|c| if c.is_control() { ' ' } else { c });
+    let chars = text.trim().chars().filter(|c| *c != digits::MARK);
+    let mut chars = chars.map(|c| if c.is_control() { ' ' } else { c });
     let start: String = chars.by_ref().take(length).collect();
     if chars.next().is_some() { start + "…" } else { start }
 }

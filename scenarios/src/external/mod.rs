@@ -8,20 +8,30 @@ mod build;
 mod call;
 mod client;
 mod config;
+mod digits;
+mod drain;
 mod driver;
 mod facts;
 mod invariants;
+mod keys;
 mod message;
 mod node;
+mod overdue;
+mod pace;
 mod process;
+mod results;
 mod server;
 mod services;
+mod topology;
+mod transit;
 
 pub(crate) use build::build;
 pub(crate) use config::{Clock, Config, Workload};
 pub(crate) use invariants::of_workload;
-pub(crate) use process::allow_programs;
+pub(crate) use process::{allow_programs, announce_programs, withhold_programs};
+pub(crate) use results::results;
 pub(crate) use services::SERVICES;
+pub(crate) use topology::Topology;
 
 use sim_engine::{
     Invariant, InvariantInfo, Lexicon, MutantInfo, NodeList, Protocol, SetupError, SetupPart,

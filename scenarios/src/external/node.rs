@@ -9,12 +9,19 @@ use sim_engine::{
 };
 
 use super::client::Client;
-use super::config::{Config, Role};
+use super::config::{Clock, Config, Role};
 use super::facts::Fact;
-use super::message::Message;
+use super::keys::Keys;
+use super::message::{Message, excerpt};
+use super::pace::Pace;
 use super::process::Launcher;
+use super::results::Tally;
 use super::server::Server;
 use super::services::Services;
+
+/// The fields that every reply may have.
+const USUAL_FIELDS: [&str; 3] = ["type", "msg_id", "in_reply_to"];
+const WARNINGS_MAX: usize = 10;
 
 /// A timer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, protocols::kit::Timer)]
@@ -27,10 +34,15 @@ pub(crate) enum Timer {
     Sleep(u64),
     /// A reply of a service that is not a node, or a message to the server itself, is due.
     Local(u64),
+    /// A server has started, or a client waits until all are initialized.
+    Init,
+    /// The latency of a message is over.
+    Transit(u64),
 }
 
 /// The state of a run.
 #[derive(Debug, Default)]
+#[expect(clippy::struct_excessive_bools, reason = "the conditions are independent")]
 pub(super) struct Session {
     pub(super) servers: BTreeMap<NodeId, Server>,
     pub(super) clients: BTreeMap<NodeId, Client>,
@@ -40,6 +52,15 @@ pub(super) struct Session {
     pub(super) logs: BTreeMap<NodeId, Vec<u8>>,
     /// A program has violated the protocol.
     pub(super) has_failed: bool,
+    /// A program has ended, and the lag of the simulator may be the cause.
+    pub(super) is_undecided: bool,
+    /// A program has acted on a timer of its own.
+    pub(super) has_own_timer: bool,
+    /// All servers have been initialized.
+    pub(super) is_ready: bool,
+    pub(super) pace: Pace,
+    pub(super) tally: Tally,
+    keys: Keys,
     delivered: BTreeSet<u64>,
 }
 
@@ -57,6 +78,9 @@ impl SharedSession {
 pub(super) struct Step<'s, 'c> {
     pub(super) cx: &'s mut StepContext<'c, Proxy>,
     pub(super) out: &'s mut Effects<Proxy>,
+    pub(super) tally: &'s mut Tally,
+    /// All servers have been initialized.
+    pub(super) is_ready: bool,
 }
 
 impl<'c> Step<'_, 'c> {
@@ -68,6 +92,19 @@ impl<'c> Step<'_, 'c> {
         message.nonce = self.cx.nonce();
         self.out.send(to, message);
     }
+
+    /// Warns of the fields of a reply that Maelstrom's schemas do not allow.
+    pub(super) fn check_fields(&mut self, reply: &Message, result: Option<&str>) {
+        let kind = reply.type_name();
+        let fields = reply.body.as_object().into_iter().flatten().map(|(name, _)| name.as_str());
+        for field in fields.filter(|name| !USUAL_FIELDS.contains(name) && Some(*name) != result) {
+            if kind != "error" && self.tally.warnings.len() < WARNINGS_MAX {
+                let field = excerpt(field, 40);
+                let warning = format!("`{kind}` has the field `{field}`, which Maelstrom rejects");
+                self.tally.warnings.insert(warning);
+            }
+        }
+    }
 }
 
 impl Session {
@@ -76,6 +113,49 @@ impl Session {
         if let Some(server) = self.servers.remove(&id) {
             self.logs.entry(id).or_default().extend(self.launcher.kill(server.process));
         }
+    }
+
+    /// Notes how late the run is, if a program can notice it.
+    pub(super) fn measure_lag(&mut self, clock: Clock) {
+        self.pace.measure(|| self.servers.values().any(|server| server.may_have_timer(clock)));
+    }
+
+    /// Sends `init` to all new processes at the same time, once they have started. Otherwise the
+    /// timeouts of the first ones would run while the others start.
+    fn greet(&mut self) {
+        if self.servers.values().all(|server| server.is_greeted) {
+            return;
+        }
+        for server in self.servers.values_mut().filter(|server| !server.is_greeted) {
+            server.process.await_start();
+        }
+        self.servers.values_mut().for_each(Server::greet);
+        self.pace.resume();
+    }
+
+    fn step_server(&mut self, step: &mut Step<'_, '_>, event: Event<Proxy>) -> Result<(), String> {
+        let id = step.cx.id();
+        if event == Event::Started {
+            self.kill(id);
+            self.servers.insert(id, Server::start(step, &mut self.launcher)?);
+            return Ok(());
+        }
+        self.greet();
+        self.measure_lag(step.cx.config().clock);
+        let is_restart = self.is_ready && event == Event::Timer(Timer::Init);
+        let Some(server) = self.servers.get_mut(&id) else { return Ok(()) };
+        let result = server.step(step, &mut self.services, event);
+        self.has_own_timer |= server.has_own_timer;
+        self.is_undecided = server.has_ended && self.pace.lag.is_some();
+        // The time that a program needs to start is no lag: a crash delays the others anyway.
+        if is_restart {
+            self.pace.resume();
+        }
+        if !self.is_ready && !self.servers.values().any(Server::delays_requests) {
+            self.is_ready = true;
+            self.pace = Pace::default();
+        }
+        result
     }
 
     /// The requests of clients and those to services are not idempotent, so only messages between
@@ -92,25 +172,30 @@ impl Session {
         let id = step.cx.id();
         match (step.cx.node_spec().role, event) {
             (_, Event::Message { message, .. }) if self.is_duplicate(step, &message) => {}
-            (Role::Server {}, event) => {
-                if event == Event::Started {
-                    self.kill(id);
-                    self.servers.insert(id, Server::start(step, &mut self.launcher)?);
-                }
-                if let Some(server) = self.servers.get_mut(&id) {
-                    server.step(step, &mut self.services, event)?;
-                }
-            }
+            (Role::Server {}, event) => self.step_server(step, event)?,
             (Role::Service {}, Event::Message { from, message }) => {
                 let reply = self.services.execute(step.cx, &message);
-                step.send(step.cx.node_list().find(&reply.dest).unwrap_or(from), reply);
+                let to = step.cx.node_list().find(&reply.dest).unwrap_or(from);
+                if let Some(reply) = self.services.transit.enter(step, reply) {
+                    step.send(to, reply);
+                }
+            }
+            (Role::Service {}, Event::Timer(Timer::Transit(key))) => {
+                if let Some(reply) = self.services.transit.leave(key)
+                    && let Some(to) = step.cx.node_list().find(&reply.dest)
+                {
+                    step.send(to, reply);
+                }
             }
             (Role::Service {}, _) => {}
             (Role::Client {}, event) => {
                 let client = self.clients.entry(id).or_default();
                 match event {
-                    Event::Command { op, command } => client.invoke(step, op, command.0),
+                    Event::Command { op, command } => {
+                        client.invoke(step, &mut self.keys, op, command.0)
+                    }
                     Event::Message { message, .. } => client.receive(step, &message)?,
+                    Event::Timer(Timer::Init) => client.send(step),
                     Event::Timer(_) => client.give_up(step),
                     _ => {}
                 }
@@ -156,10 +241,18 @@ impl Node for Proxy {
         out: &mut Effects<Self>,
     ) {
         let mut session = cx.config().session.lock();
-        if !session.has_failed
-            && let Err(what) = session.step(&mut Step { cx, out }, event)
-        {
-            session.has_failed = true;
+        if session.has_failed {
+            return;
+        }
+        let mut tally = std::mem::take(&mut session.tally);
+        let is_ready = session.is_ready;
+        let result = session.step(&mut Step { cx, out, tally: &mut tally, is_ready }, event);
+        session.tally = tally;
+        let Err(what) = result else { return };
+        session.has_failed = true;
+        if session.is_undecided {
+            session.tally.doubts.push(format!("{} {what}", cx.node_spec().name));
+        } else {
             out.emit(Fact::Failed { what });
         }
     }

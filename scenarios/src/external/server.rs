@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, VecDeque};
 
-use serde_json::{Value, json};
+use serde_json::json;
 use sim_engine::{Duration, Event};
 
 use super::config::{Clock, Workload, servers};
@@ -11,16 +11,20 @@ use super::message::{Message, error, excerpt};
 use super::node::{Proxy, Step, Timer};
 use super::process::{Launcher, Process};
 use super::services::{SERVICES, Services};
+use super::transit::Transit;
 
 /// The sender of `init` and `topology`.
 const SETUP_CLIENT: &str = "c0";
 const SIM_CLOCK: &str = "sim-clock";
 const DELAY_MIN: Duration = Duration::micros(200);
+/// A service that is not a node answers within this time, or sooner if the network is faster.
+const DELAY_MAX: Duration = Duration::millis(3);
 /// The longest sleep, about a month.
 const SLEEP_MS_MAX: u64 = 1 << 31;
 
 /// One incarnation of a server.
 #[derive(Debug)]
+#[expect(clippy::struct_excessive_bools, reason = "the conditions are independent")]
 pub(super) struct Server {
     pub(super) process: Process,
     /// The requests `init` and `topology` until they are answered. No fault affects them.
@@ -29,7 +33,13 @@ pub(super) struct Server {
     held: Vec<Message>,
     /// The inputs that wait for a timer.
     due: BTreeMap<Timer, Vec<Message>>,
+    transit: Transit,
     delivered: u64,
+    /// It has been sent `init`.
+    pub(super) is_greeted: bool,
+    is_restarted: bool,
+    /// The program has exited, or exceeded a limit.
+    pub(super) has_ended: bool,
     uses_sim_clock: bool,
     pub(super) has_own_timer: bool,
     has_forked: bool,
@@ -41,19 +51,52 @@ impl Server {
         let process = launcher.start(&config.bin, &config.args, name, step.cx.choose(1 << 31));
         let names: Vec<&str> = servers(nodes).into_iter().map(|id| nodes.name(id)).collect();
         let init = json!({ "type": "init", "msg_id": 1, "node_id": name, "node_ids": names });
-        let topology = (config.workload == Workload::Broadcast)
-            .then(|| json!({ "type": "topology", "msg_id": 2, "topology": grid(&names) }));
+        let topology = (config.workload == Workload::Broadcast).then(|| {
+            let neighbors = config.topology.neighbors(&names);
+            json!({ "type": "topology", "msg_id": 2, "topology": neighbors })
+        });
+        let is_restarted = step.cx.incarnation() > 0;
+        step.out.set_timer(Timer::Init, Duration::ZERO);
+        // After a restart, faults can delay a setup that depends on other nodes.
+        if !is_restarted {
+            step.out.set_timer(Timer::Timeout, config.init_timeout);
+        }
         let setup = std::iter::once(init).chain(topology);
         Ok(Self {
             process: process.map_err(|error| format!("cannot start `{}`: {error}", config.bin))?,
             setup: setup.map(|body| Message::new(SETUP_CLIENT, name, body)).collect(),
             held: Vec::new(),
             due: BTreeMap::new(),
+            transit: Transit::default(),
             delivered: 0,
+            is_greeted: false,
+            is_restarted,
+            has_ended: false,
             uses_sim_clock: false,
             has_own_timer: false,
             has_forked: false,
         })
+    }
+
+    /// Sends `init`, unless that has been done.
+    pub(super) fn greet(&mut self) {
+        if !std::mem::replace(&mut self.is_greeted, true)
+            && let Some(init) = self.setup.front().cloned()
+        {
+            self.write(&init);
+            self.process.flush();
+        }
+    }
+
+    /// Returns `true` during its first setup.
+    pub(super) fn delays_requests(&self) -> bool {
+        !self.setup.is_empty() && !self.is_restarted
+    }
+
+    /// Returns `true` if a timeout of the program may be running on the wall clock.
+    pub(super) fn may_have_timer(&self, clock: Clock) -> bool {
+        let may_have = clock != Clock::Simulated && !self.uses_sim_clock;
+        self.has_own_timer || may_have && self.process.is_asleep()
     }
 
     /// Returns `true` if simulated time must not run ahead of the wall clock.
@@ -75,11 +118,15 @@ impl Server {
     ) -> Result<(), String> {
         let mut inputs = VecDeque::new();
         match event {
-            Event::Started => {
-                inputs.extend(self.setup.front().cloned());
-                // After a restart, faults can delay a setup that depends on other nodes.
-                if step.cx.incarnation() == 0 {
-                    step.out.set_timer(Timer::Timeout, step.cx.config().init_timeout);
+            Event::Timer(Timer::Init) => {
+                if self.setup.front().is_some_and(|request| request.type_name() == "init") {
+                    self.await_setup(step)?;
+                }
+                inputs.extend(self.collect(step, services)?);
+            }
+            Event::Timer(Timer::Transit(key)) => {
+                if let Some(message) = self.transit.leave(key) {
+                    self.route(step, services, message);
                 }
             }
             Event::Message { from, message } => {
@@ -106,13 +153,17 @@ impl Server {
         }
         while let Some(message) = inputs.pop_front() {
             self.write(&message);
-            let limit = std::time::Duration::from_nanos(step.cx.config().init_timeout.as_nanos());
-            if self.setup.front() == Some(&message) && !self.process.await_output(limit) {
-                return Err(self.silence(step));
+            if self.setup.front() == Some(&message) {
+                self.await_setup(step)?;
             }
             inputs.extend(self.collect(step, services)?);
         }
         Ok(())
+    }
+
+    fn await_setup(&mut self, step: &Step<'_, '_>) -> Result<(), String> {
+        let limit = std::time::Duration::from_nanos(step.cx.config().init_timeout.as_nanos());
+        if self.process.await_output(limit) { Ok(()) } else { Err(self.silence(step)) }
     }
 
     fn write(&mut self, message: &Message) {
@@ -139,7 +190,7 @@ impl Server {
         let output = self.process.collect();
         let lines = output.lines().filter(|line| !line.trim().is_empty());
         let mut messages = lines.map(Message::parse).collect::<Result<Vec<_>, _>>()?;
-        self.process.check()?;
+        self.process.check().inspect_err(|_| self.has_ended = true)?;
         if self.process.has_children() && !std::mem::replace(&mut self.has_forked, true) {
             step.out.emit(Fact::Forked);
         }
@@ -148,7 +199,9 @@ impl Server {
         for message in messages {
             if message.dest == SETUP_CLIENT {
                 inputs.extend(self.continue_setup(step, &message)?);
-            } else {
+            } else if !is_among_servers(step, &message) {
+                self.route(step, services, message);
+            } else if let Some(message) = self.transit.enter(step, message) {
                 self.route(step, services, message);
             }
         }
@@ -167,6 +220,8 @@ impl Server {
             let body = excerpt(&reply.body.to_string(), 200);
             return Err(format!("answered `{name}` with `{body}` instead of `{name}_ok`"));
         }
+        step.check_fields(reply, None);
+        step.tally.client_messages += 2;
         self.setup.pop_front();
         if let Some(next) = self.setup.front() {
             return Ok(vec![next.clone()]);
@@ -177,30 +232,33 @@ impl Server {
 
     fn route(&mut self, step: &mut Step<'_, '_>, services: &mut Services, message: Message) {
         if step.cx.node_list().find(&message.dest).is_some() {
-            self.send(step, message);
+            self.send(step, services, message);
         } else if message.dest == SIM_CLOCK {
             self.serve_clock(step, &message);
         } else if SERVICES.contains(&message.dest.as_str()) {
             let reply = services.execute(step.cx, &message);
             let (request, service) = (message.to_string(), message.dest);
             step.out.emit(Fact::Served { service, request, reply: reply.to_string() });
-            self.send(step, reply);
+            if let Some(reply) = self.transit.enter(step, reply) {
+                self.send(step, services, reply);
+            }
         } else {
             step.out.emit(Fact::NodeNotFound { dest: excerpt(&message.dest, 40) });
             if !message.body["msg_id"].is_null() && message.type_name() != "error" {
-                self.send(step, message.reply(error(1, "node not found")));
+                self.send(step, services, message.reply(error(1, "node not found")));
             }
         }
     }
 
     /// A message to the server itself also takes time: an endless series would stop the clock.
-    fn send(&mut self, step: &mut Step<'_, '_>, message: Message) {
+    fn send(&mut self, step: &mut Step<'_, '_>, services: &Services, message: Message) {
         if let Some(to) = step.cx.node_list().find(&message.dest).filter(|to| *to != step.cx.id()) {
             return step.send(to, message);
         }
         let key = step.cx.nonce();
         self.due.insert(Timer::Local(key), vec![message]);
-        step.out.set_timer_between(Timer::Local(key), DELAY_MIN, Duration::millis(3));
+        let longest = services.network_delay.clamp(DELAY_MIN, DELAY_MAX);
+        step.out.set_timer_between(Timer::Local(key), DELAY_MIN, longest);
     }
 
     fn serve_clock(&mut self, step: &mut Step<'_, '_>, request: &Message) {
@@ -220,11 +278,10 @@ impl Server {
     }
 }
 
-/// Maelstrom's default topology: the neighbors of each node in a square grid.
-fn grid(names: &[&str]) -> Value {
-    let side = (names.len() - 1).isqrt() + 1;
-    let distance =
-        |a: usize, b: usize| (a / side).abs_diff(b / side) + (a % side).abs_diff(b % side);
-    let neighbors = |a| (0..names.len()).filter(move |b| distance(a, *b) == 1).map(|b| names[b]);
-    names.iter().enumerate().map(|(a, name)| (*name, neighbors(a).collect::<Value>())).collect()
+/// Returns `true` if a message goes to a server or a service, and is not that of a client.
+fn is_among_servers(step: &Step<'_, '_>, message: &Message) -> bool {
+    let nodes = step.cx.node_list();
+    let is_client = |name: &str| nodes.find(name).map(|id| nodes.node_spec(id).is_client);
+    let is_service = SERVICES.contains(&message.dest.as_str());
+    is_client(&message.src) != Some(true) && (is_service || is_client(&message.dest) == Some(false))
 }

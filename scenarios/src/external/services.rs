@@ -3,13 +3,20 @@
 use std::collections::BTreeMap;
 
 use serde_json::{Value, json};
-use sim_engine::{Instant, StepContext};
+use sim_engine::{Duration, Instant, StepContext};
 
-use super::message::{Message, error};
+use super::digits;
+use super::message::{Message, error, excerpt};
 use super::node::Proxy;
+use super::transit::Transit;
 
 /// The names of the services.
 pub(crate) const SERVICES: [&str; 4] = ["lin-kv", "seq-kv", "lww-kv", "lin-tso"];
+
+/// The number of states that `seq-kv` keeps, as in Maelstrom.
+const SEQUENTIAL_STATES: usize = 32;
+/// The time in which `lww-kv` converges, unless the settings have another.
+const LWW_STALENESS: Duration = Duration::secs(1);
 
 /// The state of all services.
 #[derive(Debug, Default)]
@@ -18,6 +25,10 @@ pub(super) struct Services {
     timestamp: u64,
     /// The time, which no fault of a clock affects.
     pub(super) now: Instant,
+    /// The longest usual delay of the network.
+    pub(super) network_delay: Duration,
+    /// The replies of the services that are nodes.
+    pub(super) transit: Transit,
 }
 
 /// A key-value store with its past states. State `n` is the result of the first `n` writes.
@@ -58,34 +69,70 @@ impl Store {
         now: Instant,
     ) -> Value {
         let latest = self.written.len();
-        let expired = self.written.partition_point(|at| *at + cx.config().staleness <= now);
-        let observed = self.observed.entry(request.src.clone()).or_default();
-        let oldest = match (request.dest.as_str(), request.type_name()) {
-            ("seq-kv", "read") => expired.max(*observed),
-            ("lww-kv", _) => expired,
+        let staleness = cx.config().staleness;
+        let expired = |age: Duration| self.written.partition_point(|at| *at + age <= now);
+        let is_sequential = request.dest == "seq-kv";
+        let kept = match request.dest.as_str() {
+            "seq-kv" => {
+                staleness.map_or(0, expired).max(latest.saturating_sub(SEQUENTIAL_STATES - 1))
+            }
+            "lww-kv" => expired(staleness.unwrap_or(LWW_STALENESS)),
             _ => latest,
         };
-        // Half of the requests see the latest state.
-        let age = cx.choose(2) * cx.choose(u64::try_from(latest - oldest).unwrap_or(0) + 1);
-        *observed = latest - usize::try_from(age).unwrap_or(0);
+        let observed = self.observed.entry(request.src.clone()).or_default();
+        let oldest = if is_sequential { kept.max(*observed) } else { kept };
+        // Half of the requests to `lww-kv` see the latest state.
+        let may_be_stale = is_sequential || cx.choose(2) == 1;
+        let age = cx.choose(u64::try_from(latest - oldest).unwrap_or(0) + 1);
+        *observed = latest - usize::try_from(age).ok().filter(|_| may_be_stale).unwrap_or(0);
         let versions = self.versions.entry(request.exact("key").unwrap_or_default()).or_default();
-        let current = versions.iter().rfind(|(state, _)| state <= observed).map(|(_, value)| value);
+        let value_in = |state: usize| {
+            versions.iter().rfind(|(since, _)| *since <= state).map(|(_, value)| value)
+        };
+        let past = value_in(*observed);
+        let mut effect = Effect::of(request, past);
+        // In a sequential store, only a request that changes nothing can take place in the past.
+        if is_sequential && effect.written.is_some() {
+            if effect.written == past {
+                return effect.reply;
+            }
+            *observed = latest;
+            effect = Effect::of(request, value_in(latest));
+        }
+        let Effect { written, reply } = effect;
+        if let Some(value) = written {
+            let forgotten = versions.partition_point(|(state, _)| *state <= kept);
+            versions.drain(..forgotten.saturating_sub(1));
+            versions.push((latest + 1, value.clone()));
+            self.written.push(now);
+            *observed = latest + 1;
+        }
+        reply
+    }
+}
+
+/// What a request does to its key.
+struct Effect<'r> {
+    written: Option<&'r Value>,
+    reply: Value,
+}
+
+impl<'r> Effect<'r> {
+    fn of(request: &'r Message, current: Option<&Value>) -> Self {
         let body = &request.body;
-        let value = match (request.type_name(), current) {
-            ("read", Some(value)) => return json!({ "type": "read_ok", "value": value }),
+        let answer = |reply| Self { written: None, reply };
+        let written = match (request.type_name(), current) {
+            ("read", Some(value)) => return answer(json!({ "type": "read_ok", "value": value })),
             ("write", _) => &body["value"],
             ("cas", Some(value)) if *value == body["from"] => &body["to"],
             ("cas", None) if body["create_if_not_exists"] == true => &body["to"],
             (_, Some(value)) => {
-                return error(22, &format!("current value {value} is not {}", body["from"]));
+                let [found, from] = [value, &body["from"]].map(|v| excerpt(&digits::text(v), 200));
+                return answer(error(22, &format!("current value {found} is not {from}")));
             }
-            (_, None) => return error(20, "key does not exist"),
+            (_, None) => return answer(error(20, "key does not exist")),
         };
-        versions
-            .drain(..versions.partition_point(|(state, _)| *state <= expired).saturating_sub(1));
-        versions.push((latest + 1, value.clone()));
-        self.written.push(now);
-        *observed = latest + 1;
-        json!({ "type": format!("{}_ok", request.type_name()) })
+        let reply = json!({ "type": format!("{}_ok", request.type_name()) });
+        Self { written: Some(written), reply }
     }
 }

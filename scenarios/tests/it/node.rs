@@ -112,6 +112,90 @@ fn saved_scenario_works_with_other_commands_but_not_in_the_library() {
     assert!(problem.what.contains("only the command line"), "{problem}");
 }
 
+/// A folder with `faulty.py`, whose argument selects its behavior.
+fn faulty() -> Folder {
+    let folder = folder();
+    folder.file("faulty.py", include_str!("../testdata/faulty.py"));
+    folder
+}
+
+/// Runs each line `BEHAVIOR ARGUMENTS => CODE TEXT`.
+fn expect_of_faulty(cases: &str) {
+    let folder = faulty();
+    for (words, result) in cases.lines().filter_map(|line| line.trim().split_once(" => ")) {
+        let (behavior, flags) = words.split_once(' ').unwrap();
+        let (code, part) = result.split_once(' ').unwrap();
+        let words = format!("node --no-files --bin python3 {flags} -- faulty.py {behavior}");
+        expect(&folder, &words, code.parse().unwrap(), part);
+    }
+}
+
+#[test]
+fn faults_that_maelstrom_finds_are_found() {
+    expect_of_faulty(
+        "forgetful -w g-counter --rate 100 --nemesis partition => 1 violated eventual-visibility
+        stale -w g-counter --rate 30 --time-limit 1 --test-count 12 => 1 violated eventual-vis
+        stale-cas -w g-counter --rate 30 --time-limit 1 --test-count 12 => 1 violated eventual-vis
+        refusing -w broadcast --time-limit 1 => 1 violated each-type-succeeds
+        refusing -w broadcast --time-limit 1 --nemesis partition => 1 violated each-type-succeeds
+        short-logs -w kafka --nodes 1 --rate 100 => 1 violated eventual-visibility
+        central -w unique-ids --nemesis partition --availability total => 1 violated availability",
+    );
+}
+
+#[test]
+fn correct_programs_pass_with_the_flags_of_maelstrom() {
+    expect_of_faulty(
+        "central -w unique-ids --nemesis partition --availability 0.1 => 0 requests were not sent
+        central -w unique-ids --nodes n1 --nemesis partition --availability total => 0 held avail
+        short-logs -w kafka --nodes 1 --concurrency 2n --max-writes-per-key 16 => 0 held log-offsets
+        flood -w broadcast --rate 0 --topology tree4 --log-stderr => 0 servers 0.00
+        flood -w broadcast --nodes 2 --rate 2.5 --set network.delay=150ms => 0 held eventual-vis
+        flood -w broadcast --nodes 1 --time-limit 1 => 0 `broadcast_ok` has the field `message`
+        long-numbers -w unique-ids --time-limit 1 => 0 held unique-ids
+        slow-init -w unique-ids --time-limit 2 --latency 200 --availability total => 0 held avail",
+    );
+}
+
+#[test]
+fn statistics_are_those_of_maelstrom() {
+    let broadcast = r#"{"at":"1s","client":"c1","do":{"custom":"broadcast 7"}}"#;
+    let read = |at| format!(r#"{{"at":"{at}ms","client":"c2","do":{{"read":{{"key":"k"}}}}}}"#);
+    let operations = [broadcast.to_owned(), read(1040), read(1082), read(1200)].join(",");
+    let words = format!(
+        "node --no-files --bin python3 -w broadcast --latency 100 --set network.delay=1ms \
+         --set workload=[] --set operations=[{operations}] --set expect={{}} -- faulty.py flood"
+    );
+    // Two copies for four operations. The broadcast is acknowledged at 1,002 ms.
+    expect(&faulty(), &words, 0, "servers 0.50, all 5.50");
+    expect(&faulty(), &words, 0, "median 80 ms");
+}
+
+#[test]
+fn failure_during_a_lag_is_undecided() {
+    expect_of_faulty("impatient -w unique-ids --nodes 2 --rate 5 => 3 the simulator lagged");
+}
+
+#[test]
+fn programs_of_found_files_start_only_if_asked_or_named() {
+    let folder = folder();
+    folder.file("script", "touch started");
+    let has_started = || fs::remove_file(folder.0.join("started")).is_ok();
+    expect(&folder, "node -w echo --nodes 1 --save a.json --bin sh -- script", 1, "exited");
+    expect(&folder, "sweep a.json --seeds 1 --out found", 1, "node-protocol");
+    assert!(has_started());
+    let names = folder.names("found/failures");
+    let failure = names.iter().find(|name| name.ends_with("protocol.json")).unwrap();
+    expect(&folder, "show a.json", 0, "program sh script");
+    expect(&folder, &format!("show found/failures/{failure}"), 0, "program sh script");
+    expect(&folder, "merge found/summary.json --out merged", 1, "only with `--run-programs`");
+    assert!(!has_started());
+    expect(&folder, "merge found/summary.json --out again --run-programs", 1, "program sh script");
+    assert!(has_started());
+    let test = "test raft-elect-split-vote --seeds 1 --no-files --regressions found/failures";
+    expect(&folder, test, 1, "starting the program sh script");
+}
+
 #[test]
 fn run_with_real_timer_may_not_repeat() {
     let tick = r#"echo '{"src":"n0","dest":"lin-tso","body":{"type":"ts","msg_id":1}}'"#;

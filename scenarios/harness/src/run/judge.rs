@@ -8,6 +8,10 @@ use super::protocol::Entry;
 use crate::document::{Complaint, Path, quoted};
 use crate::file::{ExpectFile, Holds};
 
+/// The measurement of a run that is undecided because real programs had to wait for the simulator.
+#[doc(hidden)]
+pub const LAG_MS: &str = "lag_ms";
+
 /// The expected outcome of a run.
 #[derive(Clone, Debug)]
 pub struct Expectation {
@@ -145,9 +149,9 @@ pub(super) fn judge_outcome(expectation: &Expectation, outcome: &Outcome) -> Vec
     let may_be_broken = |invariant: &&InvariantResult| {
         matches!(invariant.status(), Status::Violated | Status::Undecided)
     };
-    unmet.extend(
-        outcome.invariants.iter().filter_map(|invariant| judge_invariant(expectation, invariant)),
-    );
+    let lag_ms = outcome.measurements.counts.get(LAG_MS).copied();
+    let invariants = outcome.invariants.iter();
+    unmet.extend(invariants.filter_map(|one| judge_invariant(expectation, one, lag_ms)));
     let violates = expectation.expect.violates.iter().filter(|name| {
         !outcome
             .invariants
@@ -167,7 +171,11 @@ pub(super) fn judge_outcome(expectation: &Expectation, outcome: &Outcome) -> Vec
     unmet
 }
 
-fn judge_invariant(expectation: &Expectation, invariant: &InvariantResult) -> Option<String> {
+fn judge_invariant(
+    expectation: &Expectation,
+    invariant: &InvariantResult,
+    lag_ms: Option<u64>,
+) -> Option<String> {
     let expect = &expectation.expect;
     let names = |list: &[String]| list.iter().any(|name| name == invariant.name);
     let is_named = match &expect.holds {
@@ -182,7 +190,10 @@ fn judge_invariant(expectation: &Expectation, invariant: &InvariantResult) -> Op
             Some(format!("`{name}` was violated at {}: {}", violation.at, violation.why))
         }
         None if invariant.status() == Status::Undecided && !names(&expect.may_violate) => {
-            Some(format!("`{name}` is undecided: the time limit was reached"))
+            Some(match lag_ms {
+                Some(lag) => format!("`{name}` is undecided: the simulator lagged by {lag} ms"),
+                None => format!("`{name}` is undecided: the time limit was reached"),
+            })
         }
         None if is_named && invariant.status() == Status::NotExercised => {
             Some(format!("`{name}` was not exercised"))

@@ -22,6 +22,8 @@ mod tests;
 mod typed;
 mod workload;
 
+#[doc(hidden)]
+pub use judge::LAG_MS;
 pub use judge::{Expectation, judge};
 pub(crate) use prepared::run_with_deviations;
 pub use prepared::{Prepared, Run, prepare, run};

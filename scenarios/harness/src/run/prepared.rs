@@ -157,7 +157,8 @@ impl Prepared {
     }
 
     /// What external programs wrote to stderr in the latest run, with the names of their nodes.
-    pub(crate) fn logs(&self) -> Vec<(String, Vec<u8>)> {
+    #[doc(hidden)]
+    pub fn logs(&self) -> Vec<(String, Vec<u8>)> {
         self.logs.as_ref().and_then(|logs| Some(logs.lock().ok()?.clone())).unwrap_or_default()
     }
 

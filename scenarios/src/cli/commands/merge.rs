@@ -30,6 +30,9 @@ pub(crate) struct MergeArguments {
     /// Write the summary, the report and the failures to this directory
     #[arg(long, value_name = "DIR")]
     out: Option<PathBuf>,
+    /// Start the programs that failure files name, to minimize and draw them for the report
+    #[arg(long, requires = "out")]
+    run_programs: bool,
 }
 
 /// The sum of the parts of one sweep.
@@ -51,6 +54,12 @@ struct SummaryFile<'p> {
 }
 
 pub(crate) fn answer(arguments: &MergeArguments) -> Result<Answer, Problem> {
+    #[cfg(unix)]
+    if arguments.run_programs {
+        crate::external::announce_programs();
+    } else {
+        crate::external::withhold_programs("`merge` starts a program only with `--run-programs`");
+    }
     let baseline = arguments.printing.prepare(arguments.out.as_deref(), true)?;
     arguments.out.as_deref().map_or(Ok(()), check_path)?;
     if arguments.files.is_empty() {

@@ -20,6 +20,8 @@ use crate::cli::{
     steps, trace,
 };
 use crate::compare::compared;
+#[cfg(unix)]
+use crate::external::results as program_results;
 use crate::scenario::Scenario;
 use crate::scenario::{Randomized, randomized};
 
@@ -103,7 +105,14 @@ pub(super) fn answer_for(scenario: &Scenario, arguments: &RunArguments) -> Resul
     if arguments.randomize {
         notes += &crate::cli::advice::on_random_settings(scenario);
     }
-    Ok(Answer { out, notes, code })
+    Ok(with_results(Answer { out, notes, code }, &systems, arguments))
+}
+
+/// Adds the statistics and warnings of external programs.
+fn with_results(mut answer: Answer, systems: &[Randomized], arguments: &RunArguments) -> Answer {
+    let text = if is_in_words(arguments) { &mut answer.out } else { &mut answer.notes };
+    text.extend(systems.iter().map(|system| program_results(&system.prepared)));
+    answer
 }
 
 /// What runs did not meet, if their files could not be written. Their reports would list these.
@@ -347,10 +356,20 @@ pub(super) fn draft_exports(
     Ok((printed, drafts))
 }
 
+/// Returns `true` if stdout has the report for people.
+fn is_in_words(arguments: &RunArguments) -> bool {
+    arguments.format == Printed::Text
+        && !arguments.exports.iter().any(|words| words.ends_with("=-"))
+}
+
+#[cfg(not(unix))]
+fn program_results(_: &Prepared) -> String {
+    String::new()
+}
+
 /// Unmet expectations, if stdout does not contain them in words.
 fn notes(reports: &[Report], arguments: &RunArguments) -> String {
-    let is_printed = arguments.format == Printed::Text
-        && !arguments.exports.iter().any(|words| words.ends_with("=-"));
+    let is_printed = is_in_words(arguments);
     let mut notes = String::new();
     for report in reports.iter().filter(|_| !is_printed) {
         for sentence in &report.unmet {

@@ -1,22 +1,27 @@
 //! `partitura show`: describes a scenario.
 
+use std::collections::BTreeSet;
 use std::fmt::Write;
 
 use partitura::check::nodes_of;
 use partitura::document::Problem;
-use partitura::file::{Holds, ScenarioFile, StepFile, SystemFile, VariantFile};
+use partitura::file::{EXTERNAL, Holds, ScenarioFile, StepFile, SystemFile, VariantFile};
 use partitura::run::prepare;
 use reports::lang::{padded, template, translate};
+use serde_json::Value;
 
 use crate::cli::answer::Answer;
 use crate::cli::args::ShowArguments;
 use crate::cli::output::wrapped;
 use crate::cli::words::{action, lasting, when};
 use crate::cli::{input, output};
+use crate::program_line::program_line;
 use crate::scenario::Scenario;
 
 pub(crate) fn answer(arguments: &ShowArguments) -> Result<Answer, Problem> {
-    let scenario = input::scenario(&arguments.name)?;
+    let of_failure = || input::failure(&arguments.name)?.scenario().map(Scenario::from);
+    let scenario =
+        input::scenario(&arguments.name).or_else(|problem| of_failure().map_err(|_| problem))?;
     let _language = arguments.language.load()?.enter(Some(&scenario));
     let mut out = match (arguments.source, &scenario.variant) {
         (true, None) => scenario.source().to_owned(),
@@ -35,6 +40,9 @@ fn in_words(scenario: &Scenario) -> String {
     let mut out = format!("{title}\n\n{}\n\n", wrapped(&lesson, 0));
     for (head, words) in settings(scenario) {
         let _infallible = writeln!(out, "  {}{}", padded(head, 10), wrapped(&words, 12));
+    }
+    for line in programs(scenario) {
+        let _infallible = writeln!(out, "  {}{line}", padded("program", 10));
     }
     let file = &scenario.file;
     if !file.steps.is_empty() {
@@ -55,6 +63,17 @@ fn in_words(scenario: &Scenario) -> String {
         let _infallible = writeln!(out, "  {}@{name:width$}  {title}", file.name);
     }
     out
+}
+
+/// The programs that the scenario and its variants start, with their arguments.
+fn programs(scenario: &Scenario) -> BTreeSet<String> {
+    let variants = scenario.clone().with_variants().unwrap_or_default();
+    let systems = std::iter::once(scenario).chain(&variants).flat_map(|one| &one.file.systems);
+    let line = |system: &SystemFile| {
+        let args = system.config["args"].as_array().into_iter().flatten();
+        program_line(std::iter::once(&system.config["bin"]).chain(args).filter_map(Value::as_str))
+    };
+    systems.filter(|system| system.protocol == EXTERNAL).map(line).collect()
 }
 
 /// `at 60 ms: crash n1, for 200 ms`.

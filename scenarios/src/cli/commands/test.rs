@@ -54,6 +54,8 @@ pub(crate) struct TestArguments {
 }
 
 pub(crate) fn answer(arguments: &TestArguments) -> Result<Answer, Problem> {
+    #[cfg(unix)]
+    crate::external::announce_programs();
     let TestArguments { seeds, limits, ref printing, .. } = *arguments;
     let folder = (!arguments.no_files).then(|| arguments.out.clone());
     let baseline = printing.prepare(folder.as_deref(), limits.is_whole())?;

@@ -4,17 +4,23 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use history_checkers::KafkaCall;
-use sim_engine::{Ending, Reply, Violation};
+use sim_engine::{Reply, Violation};
 
 use super::Judged;
 use super::observed::{Exchange, Observed, violation};
-use crate::external::call::{Call, REFUSALS};
+use crate::external::call::Call;
 use crate::external::config::Workload;
 
 /// Beyond this number of possible sums, only the least and the greatest one are checked.
 const SUMS_MAX: usize = 1_000;
 
 pub(super) fn visibility(run: &Observed<'_>) -> Judged {
+    let mut sends = BTreeMap::<_, Vec<_>>::new();
+    for send in run.acknowledged() {
+        if let Call::Kafka(KafkaCall::Send { key, offset, .. }) = send.call {
+            sends.entry(key).or_default().push((*offset, send));
+        }
+    }
     let mut reads = 0;
     for read in run.recovered() {
         let mut due = run.acknowledged().filter(|update| run.is_due(update.ended_at(), read));
@@ -23,13 +29,13 @@ pub(super) fn visibility(run: &Observed<'_>) -> Judged {
                 due.find(|add| add.element().is_some_and(|it| values.binary_search(&it).is_err()))
             }
             // A poll may return few messages, but not none. A gap violates `log-offsets`.
-            (Call::Kafka(KafkaCall::Poll { offsets, messages }), Some(_)) => due.find(|send| {
-                let Call::Kafka(KafkaCall::Send { key, offset, .. }) = send.call else {
-                    return false;
-                };
-                offsets.get(key).is_some_and(|from| Some(*from) <= *offset)
-                    && messages.get(key).is_none_or(Vec::is_empty)
-            }),
+            (Call::Kafka(KafkaCall::Poll { offsets, messages }), Some(_)) => {
+                let is_empty = |key: &String| messages.get(key).is_none_or(Vec::is_empty);
+                offsets.iter().filter(|(key, _)| is_empty(key)).find_map(|(key, from)| {
+                    let later = sends.get(key)?.iter().filter(|(at, _)| Some(*from) <= *at);
+                    later.map(|(_, send)| *send).find(|send| run.is_due(send.ended_at(), read))
+                })
+            }
             (Call::ReadCounter, Some(Reply::Value(Some(value)))) => {
                 check_sum(run, read, *value)?;
                 None
@@ -40,7 +46,7 @@ pub(super) fn visibility(run: &Observed<'_>) -> Judged {
             let why = format!(
                 "{} acknowledged `{}` at {}, but {} does not return it at {}",
                 run.server(update),
-                update.record.operation,
+                update.words(),
                 update.ended_at(),
                 run.server(read),
                 read.ended_at(),
@@ -92,10 +98,7 @@ pub(super) fn progress(run: &Observed<'_>) -> Judged {
     }
     let mut judged = 0;
     for (server, operations) in by_server {
-        let errors = operations.iter().map(|operation| match operation.ending()? {
-            Ending::Failed(why) | Ending::Unknown(why) if !REFUSALS.contains(why) => Some(why),
-            _ => None,
-        });
+        let errors = operations.iter().map(|operation| operation.error());
         match errors.collect::<Option<Vec<_>>>().as_deref() {
             Some([first, _, ..]) => {
                 let (count, since) = (operations.len(), operations[0].record.invoked_at);

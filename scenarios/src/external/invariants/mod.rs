@@ -4,6 +4,7 @@
 mod liveness;
 mod observed;
 mod safety;
+mod success;
 
 use history_checkers::Model;
 use protocols::kit::{
@@ -53,6 +54,16 @@ const PROGRESS: InvariantInfo = kit::liveness(
     "requests succeed after recovery",
     "after the time `convergence` without faults, requests succeed",
 );
+const EACH_TYPE: InvariantInfo = kit::liveness(
+    "each-type-succeeds",
+    "each type of request succeeds",
+    "each type of request succeeds at least once",
+);
+const AVAILABILITY: InvariantInfo = kit::liveness(
+    "availability",
+    "enough requests succeed",
+    "the share `availability` of all requests succeeds, even under faults",
+);
 
 pub(super) const ALL: &[InvariantInfo] = &[
     NodeProtocol::INFO,
@@ -64,6 +75,8 @@ pub(super) const ALL: &[InvariantInfo] = &[
     LOG_OFFSETS,
     VISIBILITY,
     PROGRESS,
+    EACH_TYPE,
+    AVAILABILITY,
 ];
 
 /// Returns the invariants that apply to the history of a workload.
@@ -77,6 +90,12 @@ pub(crate) fn of_workload(workload: Workload) -> &'static [InvariantInfo] {
         Workload::TxnRwRegister | Workload::TxnListAppend => &[ISOLATION, PROGRESS],
         Workload::Kafka => &[LOG_OFFSETS, VISIBILITY, PROGRESS],
     }
+}
+
+fn applies(info: &InvariantInfo, config: &Config) -> bool {
+    of_workload(config.workload).contains(info)
+        || *info == EACH_TYPE && config.requests_until.is_some()
+        || *info == AVAILABILITY && config.availability.is_some()
 }
 
 pub(super) fn all() -> Vec<Box<dyn Invariant<Proxy>>> {
@@ -93,6 +112,8 @@ pub(super) fn all() -> Vec<Box<dyn Invariant<Proxy>>> {
         at_end(LOG_OFFSETS, safety::log_offsets),
         at_end(VISIBILITY, liveness::visibility),
         at_end(PROGRESS, liveness::progress),
+        at_end(EACH_TYPE, success::each_type),
+        at_end(AVAILABILITY, success::availability),
     ]
 }
 
@@ -146,8 +167,9 @@ impl Invariant<Proxy> for AtEnd {
     }
 
     fn recovery(&mut self, recovery: &Recovery<'_, Proxy>) -> Result<(), Violation> {
-        let applies = of_workload(recovery.config().workload).contains(&self.info);
-        if applies && self.info.kind == InvariantKind::Liveness {
+        // What is required under any faults is never suspended.
+        let is_liveness = self.info.kind == InvariantKind::Liveness && self.info != AVAILABILITY;
+        if is_liveness && applies(&self.info, recovery.config()) {
             self.window = Some(recovery.window.clone());
             let earlier = self.suspension.take().filter(|_| recovery.phase != Phase::Begins);
             self.suspension = earlier.or_else(|| suspension(recovery));
@@ -156,13 +178,24 @@ impl Invariant<Proxy> for AtEnd {
     }
 
     fn at_end(&mut self, end: &End<'_, Proxy>) -> Result<(), Violation> {
-        if self.suspension.is_none() && of_workload(end.config().workload).contains(&self.info) {
-            let session = end.config().session.lock();
-            let judged = (self.check)(&Observed::new(end, &session, self.window.as_ref()));
-            self.exercised = judged.clone().unwrap_or(Some(1));
-            judged?;
+        if self.suspension.is_some() || !applies(&self.info, end.config()) {
+            return Ok(());
         }
-        Ok(())
+        let mut session = end.config().session.lock();
+        let mut judged = (self.check)(&Observed::new(end, &session, self.window.as_ref()));
+        // A timeout can lose a request silently. To give a wrong answer, it has to send something.
+        let may_be_timeout = self.info.kind == InvariantKind::Liveness || session.has_own_timer;
+        if let Err(violation) = &judged
+            && may_be_timeout
+            && session.pace.lag.is_some()
+        {
+            session.tally.doubts.push(format!("`{}`: {}", self.info.name, violation.why));
+            judged = Ok(None);
+        } else if session.is_undecided && judged.is_ok() {
+            judged = Ok(None);
+        }
+        self.exercised = judged.clone().unwrap_or(Some(1));
+        judged.map(drop)
     }
 
     fn suspension_reason(&self) -> Option<&str> {

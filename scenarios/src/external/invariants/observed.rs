@@ -1,9 +1,9 @@
 //! The client history, together with the requests and results of the workload.
 
-use history_checkers::Completion;
+use history_checkers::{Completion, KafkaCall};
 use sim_engine::{End, Ending, Instant, OperationRecord, Reply, Violation, Window};
 
-use crate::external::call::Call;
+use crate::external::call::{Call, REFUSALS, REJECTIONS, transaction_words};
 use crate::external::client::contact;
 use crate::external::node::{Proxy, Session};
 
@@ -28,6 +28,28 @@ impl<'r> Exchange<'r> {
 
     pub(super) fn reply(self) -> Option<&'r Reply> {
         if let Ending::Ok(reply) = self.ending()? { Some(reply) } else { None }
+    }
+
+    /// Returns why it was not served. A comparison that fails is an answer.
+    pub(super) fn error(self) -> Option<&'static str> {
+        match self.ending()? {
+            Ending::Failed(why) | Ending::Unknown(why) if !REFUSALS.contains(why) => Some(*why),
+            _ => None,
+        }
+    }
+
+    /// Returns the operation with the keys that it used.
+    pub(super) fn words(self) -> String {
+        match self.call {
+            Call::Txn(parts) => transaction_words(parts),
+            Call::Kafka(KafkaCall::Send { key, message, .. }) => format!("send {key} {message}"),
+            _ => self.record.operation.to_string(),
+        }
+    }
+
+    /// Returns `true` if the program does not understand the request.
+    pub(super) fn is_rejected(self) -> bool {
+        self.error().is_some_and(|why| REJECTIONS.contains(&why))
     }
 
     pub(super) fn ended_at(self) -> Instant {
@@ -60,15 +82,24 @@ impl<'r> Observed<'r> {
         session: &'r Session,
         recovery: Option<&'r Window>,
     ) -> Self {
-        let operations = end.history.operations.iter().filter_map(|record| {
-            let call = session.clients.get(&record.client)?.calls.get(&record.op)?;
-            Some(Exchange { record, call })
+        let operations = end.history.operations.iter().flat_map(|record| {
+            let calls = session.clients.get(&record.client).and_then(|of| of.calls.get(&record.op));
+            calls.into_iter().flatten().map(move |call| Exchange { record, call })
         });
         Self { end, operations: operations.collect(), recovery }
     }
 
     pub(super) fn acknowledged(&self) -> impl Iterator<Item = Exchange<'r>> {
         self.operations.iter().copied().filter(|it| it.reply().is_some())
+    }
+
+    pub(super) fn ended(&self) -> impl Iterator<Item = Exchange<'r>> {
+        self.operations.iter().copied().filter(|operation| operation.ending().is_some())
+    }
+
+    /// Returns `true` if the run had no faults, or an operation began after they had ended.
+    pub(super) fn is_without_faults(&self, operation: Exchange<'_>) -> bool {
+        self.recovery.is_some_and(|window| window.since <= operation.record.invoked_at)
     }
 
     /// Returns the operations that ran without faults, after the time for convergence.

@@ -75,9 +75,11 @@ fn judge(run: &Observed<'_>, result: Result<(), Anomaly>) -> Judged {
     let mut parts = vec![anomaly.to_string()];
     let witnesses: Vec<_> = anomaly.witnesses.iter().map(|at| run.operations[*at]).collect();
     if run.end.config().workload.has_transactions() {
-        parts.extend(anomaly.witnesses.iter().zip(&witnesses).map(|(index, txn)| {
-            format!("T{index} is `{}` at {}", txn.record.operation, run.server(*txn))
-        }));
+        parts.extend(
+            anomaly.witnesses.iter().zip(&witnesses).map(|(index, txn)| {
+                format!("T{index} is `{}` at {}", txn.words(), run.server(*txn))
+            }),
+        );
     }
     Err(violation(parts.join("; "), &witnesses))
 }

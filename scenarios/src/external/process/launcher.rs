@@ -7,7 +7,8 @@ use std::os::unix::fs::DirBuilderExt;
 use std::os::unix::process::CommandExt;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
-use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use rustix::fs::{Access, access};
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
@@ -30,17 +31,51 @@ rm -rf "$1"
 /// Each thread of a program needs four open files.
 const FILES: u64 = 65_536;
 
-static IS_ALLOWED: AtomicBool = AtomicBool::new(false);
+/// Whether scenarios may start programs.
+#[derive(Debug)]
+enum Permission {
+    /// They may not, for this reason.
+    Refused(&'static str),
+    Allowed,
+    /// Each is named on stderr before its first start. These have been.
+    Announced(BTreeSet<String>),
+}
+
+fn permission() -> MutexGuard<'static, Permission> {
+    static PERMISSION: Mutex<Permission> =
+        Mutex::new(Permission::Refused("only the command line runs external programs"));
+    PERMISSION.lock().unwrap_or_else(PoisonError::into_inner)
+}
 
 /// Lets scenarios start programs. Only the command line does: to the library, a scenario is data.
 pub(crate) fn allow_programs() {
-    IS_ALLOWED.store(true, Ordering::Relaxed);
+    *permission() = Permission::Allowed;
+}
+
+/// Names each program before it starts, for commands that find their files by themselves.
+pub(crate) fn announce_programs() {
+    *permission() = Permission::Announced(BTreeSet::new());
+}
+
+/// Starts no more programs. A scenario with one is refused for this reason.
+pub(crate) fn withhold_programs(reason: &'static str) {
+    *permission() = Permission::Refused(reason);
+}
+
+fn announce(bin: &str, args: &[String]) {
+    let Permission::Announced(named) = &mut *permission() else { return };
+    let words = std::iter::once(bin).chain(args.iter().map(String::as_str));
+    let line = crate::program_line::program_line(words);
+    if named.insert(line.clone()) {
+        // An error of the terminal itself cannot be reported.
+        let _ignored = writeln!(io::stderr(), "starting the program {line}");
+    }
 }
 
 /// Checks that a program can be started.
 pub(crate) fn check_program(bin: &str) -> Result<(), String> {
-    if !IS_ALLOWED.load(Ordering::Relaxed) {
-        return Err("only the command line runs external programs".to_owned());
+    if let Permission::Refused(reason) = *permission() {
+        return Err(reason.to_owned());
     }
     let path = locate(bin).ok_or_else(|| format!("`bin` must name a file; found `{bin}`"))?;
     access(&path, Access::EXEC_OK).map_err(|_| format!("`{bin}` is not executable; try `chmod +x`"))
@@ -71,6 +106,7 @@ impl Launcher {
         node: &str,
         seed: u64,
     ) -> io::Result<Process> {
+        announce(bin, args);
         if self.watchdog.is_none() {
             self.prepare()?;
         }

@@ -4,8 +4,8 @@
 mod launcher;
 mod threads;
 
-pub(crate) use launcher::allow_programs;
 pub(super) use launcher::{Launcher, check_program};
+pub(crate) use launcher::{allow_programs, announce_programs, withhold_programs};
 
 use std::io::{self, ErrorKind, Read, Write};
 use std::os::fd::AsFd;
@@ -74,6 +74,19 @@ impl Process {
 
     pub(super) fn write(&mut self, line: &str) {
         self.input.extend(line.as_bytes());
+    }
+
+    /// Passes its input to the program without waiting for an answer.
+    pub(super) fn flush(&mut self) {
+        self.transfer();
+    }
+
+    /// Waits until a new program has loaded.
+    pub(super) fn await_start(&mut self) {
+        self.await_idle();
+        if self.is_busy() {
+            self.activity = Activity::Unknown;
+        }
     }
 
     /// Moves bytes through the three pipes without blocking. Returns `true` if there were any.
@@ -169,6 +182,11 @@ impl Process {
     /// Returns `true` unless only input can wake the program.
     pub(super) fn may_wake(&self) -> bool {
         self.activity != Activity::Blocked
+    }
+
+    /// Returns `true` if the program is idle, and a timer may wake it.
+    pub(super) fn is_asleep(&self) -> bool {
+        self.may_wake() && !self.is_busy()
     }
 
     /// Examines a sleeping program again: the timers of a runtime end soon after its last input.
