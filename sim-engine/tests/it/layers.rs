@@ -34,7 +34,8 @@ const LAYERS: [(&str, &str); 6] = [
     ),
     (
         "scenarios/src",
-        "catalog external registry scenario lang what_if compare client_history conform cli main",
+        "catalog program_line external registry scenario lang what_if compare client_history \
+         conform cli main",
     ),
 ];
 
