@@ -16,6 +16,7 @@ MUTANT = mutant("no-retry")
 class Gossip(Node):
     def start(self):
         self.updates = {}
+        self.result = "value"
         self.unacknowledged = set()
         if MUTANT != "no-retry":
             self.every(200, lambda: [self.offer(*pair) for pair in sorted(self.unacknowledged)])
@@ -26,6 +27,8 @@ class Gossip(Node):
         self.call(peer, body, lambda _: self.unacknowledged.discard((peer, update)))
 
     def on_topology(self, _src, _body):
+        # Only `broadcast` has a topology, and it has another name for the result of a read.
+        self.result = "messages"
         return {}
 
     def on_add(self, src, body):
@@ -42,8 +45,7 @@ class Gossip(Node):
         return {}
 
     def on_read(self, _src, _body):
-        value = COMBINE(self.updates.values())
-        return {"messages": value, "value": value}
+        return {self.result: COMBINE(self.updates.values())}
 
 
 Gossip().run()

@@ -148,7 +148,7 @@ fn correct_programs_pass_with_the_flags_of_maelstrom() {
     expect_of_faulty(
         "central -w unique-ids --nemesis partition --availability 0.1 => 0 requests were not sent
         central -w unique-ids --nodes n1 --nemesis partition --availability total => 0 held avail
-        short-logs -w kafka --nodes 1 --concurrency 2n --max-writes-per-key 16 => 0 held log-offsets
+        short-logs -w kafka --nodes 1 --concurrency 2n --max-writes-per-key 16 => 0 held log-off
         flood -w broadcast --rate 0 --topology tree4 --log-stderr => 0 servers 0.00
         flood -w broadcast --nodes 2 --rate 2.5 --set network.delay=150ms => 0 held eventual-vis
         flood -w broadcast --nodes 1 --time-limit 1 => 0 `broadcast_ok` has the field `message`
