@@ -160,7 +160,8 @@ fn correct_programs_pass_with_the_flags_of_maelstrom() {
 #[test]
 fn statistics_are_those_of_maelstrom() {
     let broadcast = r#"{"at":"1s","client":"c1","operation":{"custom":"broadcast 7"}}"#;
-    let read = |at| format!(r#"{{"at":"{at}ms","client":"c2","operation":{{"read":{{"key":"k"}}}}}}"#);
+    let read = r#""client":"c2","operation":{"read":{"key":"k"}}"#;
+    let read = |at| format!(r#"{{"at":"{at}ms",{read}}}"#);
     let operations = [broadcast.to_owned(), read(1040), read(1082), read(1200)].join(",");
     let words = format!(
         "node --no-files --bin python3 -w broadcast --latency 100 --set network.delay=1ms \
