@@ -192,7 +192,7 @@ impl Session {
                 let client = self.clients.entry(id).or_default();
                 match event {
                     Event::Command { op, command } => {
-                        client.invoke(step, &mut self.keys, op, command.0)
+                        client.invoke(step, &mut self.keys, op, command.0);
                     }
                     Event::Message { message, .. } => client.receive(step, &message)?,
                     Event::Timer(Timer::Init) => client.send(step),
