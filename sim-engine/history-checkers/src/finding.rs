@@ -1,7 +1,11 @@
 //! Explains an illegal history: the longest linearizable prefix, the operation that cannot follow
 //! it, and a minimal set of contradicting operations.
 
-use crate::history::{ClientHistory, ClientOperation, Model, index, open, to_u32};
+use std::collections::BTreeSet;
+
+use crate::history::{
+    Answer, Call, ClientHistory, ClientOperation, Model, Value, ValueId, index, open, to_u32,
+};
 use crate::search::{Budget, LongestPrefix, Minimizer, Progress, Rule, Search, is_open};
 
 /// Why a history is illegal. Operations are indices into the history.
@@ -62,6 +66,18 @@ pub(crate) fn explain(
     }
     let refused = answered.get(unexplained).copied();
     let refused = index(refused?);
+    let mut finding = Finding {
+        why: format!("no order explains `{}` in state {state}", history.describe(refused)),
+        prefix: best.order.iter().map(|at| index(*at)).collect(),
+        longest_prefix: index(best.answers),
+        refused,
+        state,
+        minimal: Vec::new(),
+        is_minimal: true,
+    };
+    if let Some((insertion, why)) = lost_insertion(history, partition, refused) {
+        return Some(Finding { why, minimal: vec![insertion, refused], ..finding });
+    }
     let within =
         |at: &&u32| history.operations[index(**at)].invoked <= history.operations[refused].ended;
     let candidates: Vec<u32> = partition.iter().filter(within).copied().collect();
@@ -71,17 +87,47 @@ pub(crate) fn explain(
     }
     let rule = Rule::RealTime;
     let mut minimizer = Minimizer::new((model, &then), rule, (candidates, to_u32(refused)), budget);
-    let is_minimal = minimizer.minimize();
-    let why = format!("no order explains `{}` in state {state}", history.describe(refused));
-    Some(Finding {
-        why,
-        prefix: best.order.iter().map(|at| index(*at)).collect(),
-        longest_prefix: index(best.answers),
-        refused,
-        state,
-        minimal: minimizer.kept().iter().map(|at| index(*at)).collect(),
-        is_minimal,
-    })
+    finding.is_minimal = minimizer.minimize();
+    finding.minimal = minimizer.kept().iter().map(|at| index(*at)).collect();
+    Some(finding)
+}
+
+/// A read of a set with more elements than this is not explained by the insertions of them all.
+const ELEMENTS_EXPLAINED: usize = 16;
+
+/// Returns an insertion that a large read lacks, although it had ended and nothing removes its
+/// element, and the reason in words.
+fn lost_insertion(
+    history: &ClientHistory,
+    partition: &[u32],
+    refused: usize,
+) -> Option<(usize, String)> {
+    let read = history.operations[refused];
+    let (Call::Read, Answer::Ok(result)) = (read.call, read.answer) else { return None };
+    let Value::List(elements) = history.value_of(result) else { return None };
+    if elements.len() <= ELEMENTS_EXPLAINED {
+        return None;
+    }
+    let operations = partition.iter().map(|at| (index(*at), history.operations[index(*at)]));
+    let mut excused: BTreeSet<ValueId> =
+        elements.iter().filter_map(|element| history.find_value(element)).collect();
+    for (_, operation) in operations.clone() {
+        if let Call::Remove(element) = operation.call {
+            excused.insert(element);
+        }
+    }
+    let mut lost = operations.filter(|(_, operation)| {
+        let is_earlier =
+            matches!(operation.answer, Answer::Ok(_)) && operation.ended < read.invoked;
+        is_earlier && matches!(operation.call, Call::Insert(element) if excused.insert(element))
+    });
+    let (at, insertion) = lost.next()?;
+    let element = history.value_of(insertion.call.values()[0]);
+    let more = match lost.count() {
+        0 => String::new(),
+        count => format!(", and {count} more"),
+    };
+    Some((at, format!("the read lacks {element}, which was inserted before it began{more}")))
 }
 
 /// The operations with a response, sorted by response time.

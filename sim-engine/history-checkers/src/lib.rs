@@ -42,5 +42,7 @@ pub use kafka::{KafkaCall, KafkaOperation, check_kafka};
 pub use linearizability::{Linearizability, Unsupported, Verdict, linearizable};
 pub use sequential::Sequential;
 pub use session::Sessions;
-pub use transactions::{Isolation, MicroOp, Transaction, check_transactions};
+pub use transactions::{
+    Isolation, MicroOp, Transaction, check_named_transactions, check_transactions,
+};
 pub use versions::Guarantee;

@@ -82,6 +82,8 @@ pub struct Linearizability<'h> {
     next_round: Vec<usize>,
     /// The steps per turn in this round.
     turn: u64,
+    /// The steps that the next partition has used of its turn.
+    turn_used: u64,
     illegal: Option<usize>,
     /// True if a partition exceeded the memory limit.
     is_out_of_memory: bool,
@@ -138,6 +140,7 @@ impl<'h> Linearizability<'h> {
             this_round,
             next_round,
             turn,
+            turn_used: 0,
             illegal,
             is_out_of_memory,
             bytes,
@@ -159,7 +162,9 @@ impl<'h> Linearizability<'h> {
                 self.turn = self.turn.saturating_mul(2);
                 continue;
             };
-            let mut turn = self.turn.min(left);
+            let used = std::mem::take(&mut self.turn_used);
+            let granted = (self.turn - used).min(left);
+            let mut turn = granted;
             left -= turn;
             match self.take_turn(partition, &mut turn) {
                 Progress::Legal => {}
@@ -170,7 +175,13 @@ impl<'h> Linearizability<'h> {
                     self.is_out_of_memory = true;
                 }
                 Progress::Undecided if left == 0 => {
-                    self.this_round.push(partition);
+                    // A turn can span many calls, but it must end.
+                    if used + granted < self.turn {
+                        self.turn_used = used + granted;
+                        self.this_round.push(partition);
+                    } else {
+                        self.next_round.push(partition);
+                    }
                     return Verdict::Undecided;
                 }
                 Progress::Undecided => self.next_round.push(partition),

@@ -144,7 +144,9 @@ impl<'h> KeyHistory<'h> {
             (_, _) => return None,
         };
         let is_empty = *self.history.value_of(value) == Value::from("");
-        let is_start = value == ValueId::NIL || (self.model == Model::Kv && is_empty);
+        let initial = self.history.initial();
+        let is_blank = self.model == Model::Kv && is_empty && initial == ValueId::NIL;
+        let is_start = value == initial || is_blank;
         let writers = self.writers.get(&value).map(Vec::as_slice).unwrap_or_default();
         Some(match (is_start, writers) {
             (true, []) => Observed::Start,

@@ -155,6 +155,7 @@ pub struct ClientHistory {
     values: Vec<Value>,
     value_ids: Numbers<Value, ValueId>,
     processes: BTreeMap<u64, String>,
+    initial: ValueId,
 }
 
 impl Default for ClientHistory {
@@ -166,6 +167,7 @@ impl Default for ClientHistory {
             values: vec![Value::Nil],
             value_ids: Numbers::from_iter([(Value::Nil, ValueId::NIL)]),
             processes: BTreeMap::new(),
+            initial: ValueId::NIL,
         }
     }
 }
@@ -192,6 +194,22 @@ impl ClientHistory {
         self.values.push(value.clone());
         self.value_ids.insert(value, id);
         id
+    }
+
+    /// Sets the value that every key has at first: a list for a set, queue or log, and for a bank a
+    /// balance or a map of balances. The models `lock` and `store` ignore it.
+    pub fn set_initial(&mut self, value: Value) {
+        if let Value::List(elements) = &value {
+            for element in elements {
+                self.value(element.clone());
+            }
+        }
+        self.initial = self.value(value);
+    }
+
+    /// The value that every key has at first; nil stands for the default of the model.
+    pub const fn initial(&self) -> ValueId {
+        self.initial
     }
 
     /// Sets the display name of a process.

@@ -20,7 +20,16 @@ pub enum Value {
     Map(Vec<(Value, Value)>),
 }
 
+/// Marks a text as the digits of a number. Unicode reserves this character for internal use.
+const DECIMAL: char = '\u{fdd0}';
+
 impl Value {
+    /// A number that is not an `i64`. It equals no text, and another number only if that has the
+    /// same `digits`.
+    pub fn decimal(digits: &str) -> Self {
+        Self::Text(format!("{DECIMAL}{digits}"))
+    }
+
     /// The number, if the value is one.
     pub const fn as_int(&self) -> Option<i64> {
         if let Self::Int(n) = self { Some(*n) } else { None }
@@ -33,7 +42,10 @@ impl fmt::Display for Value {
             Self::Nil => f.write_str("nil"),
             Self::Bool(value) => write!(f, "{value}"),
             Self::Int(value) => write!(f, "{value}"),
-            Self::Text(text) => write!(f, "{text:?}"),
+            Self::Text(text) => match text.strip_prefix(DECIMAL) {
+                Some(digits) => f.write_str(digits),
+                None => write!(f, "{text:?}"),
+            },
             Self::List(values) => {
                 f.write_str("[")?;
                 for (i, value) in values.iter().enumerate() {

@@ -28,6 +28,12 @@ impl Word for i64 {
     }
 }
 
+impl Word for u32 {
+    fn hash(sequence: &[Self]) -> u64 {
+        sequence.iter().fold(length(sequence), |hash, word| mix(hash, u64::from(*word)))
+    }
+}
+
 fn length<T>(sequence: &[T]) -> u64 {
     u64::try_from(sequence.len()).unwrap_or(0)
 }
@@ -96,21 +102,6 @@ impl<T: Word> Arena<T> {
         }
     }
 
-    /// Returns the id of the concatenation of two sequences.
-    pub(crate) fn joined(&mut self, id: u32, more: u32) -> u32 {
-        let start = self.words.len();
-        self.words.extend_from_within(self.range(id));
-        self.words.extend_from_within(self.range(more));
-        self.note_work(self.words.len() - start);
-        match self.find(&self.words[start..]) {
-            Ok(known) => {
-                self.words.truncate(start);
-                known
-            }
-            Err(slot) => self.add(slot),
-        }
-    }
-
     /// The id of a known sequence, or the free slot for it.
     fn find(&self, sequence: &[T]) -> Result<u32, usize> {
         let mut slot = first_slot(T::hash(sequence), self.bits);
@@ -152,20 +143,12 @@ mod tests {
     use super::*;
 
     #[test]
-    fn equal_content_has_one_number_however_it_was_made() {
+    fn equal_content_has_one_number() {
         let mut arena = Arena::<u8>::new();
-        let empty = arena.intern(b"");
-        let ab = arena.intern(b"ab");
-        let (a, b) = (arena.intern(b"a"), arena.intern(b"b"));
-        assert_eq!(arena.joined(empty, a), a);
-        assert_eq!(arena.joined(a, b), ab);
-        assert_eq!(arena.get(ab), b"ab");
         let many: Vec<u32> = (0..200_u8).map(|n| arena.intern(&[n; 20])).collect();
         for (n, id) in (0..200_u8).zip(many) {
             assert_eq!(arena.get(id), [n; 20]);
-            let joined = arena.joined(ab, id);
-            assert_eq!(arena.get(joined).len(), 22);
-            assert_eq!(arena.joined(ab, id), joined);
+            assert_eq!(arena.intern(&[n; 20]), id);
         }
     }
 }

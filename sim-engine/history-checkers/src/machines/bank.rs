@@ -14,6 +14,8 @@ pub(crate) struct Accounts {
     balances: BTreeMap<ValueId, BTreeMap<KeyId, i64>>,
     /// The number in each value that is one.
     amounts: BTreeMap<ValueId, i64>,
+    /// The initial balance of each account, or a map of them; nil if they are unknown.
+    initial: ValueId,
 }
 
 /// The numbers per account in a state.
@@ -73,8 +75,15 @@ impl Account {
 
 impl Accounts {
     pub(crate) fn new(history: &ClientHistory, operations: &[ClientOperation]) -> Self {
-        let mut accounts =
-            Self { indices: BTreeMap::new(), balances: BTreeMap::new(), amounts: BTreeMap::new() };
+        let mut accounts = Self {
+            indices: BTreeMap::new(),
+            balances: BTreeMap::new(),
+            amounts: BTreeMap::new(),
+            initial: history.initial(),
+        };
+        if accounts.initial != ValueId::NIL {
+            accounts.add_value(history, history.initial());
+        }
         for operation in operations {
             accounts.add_key(operation.key);
             operation.call.target().into_iter().for_each(|to| accounts.add_key(to));
@@ -204,7 +213,14 @@ impl Accounts {
 
 impl Rules for Accounts {
     fn initial(&self) -> Vec<i64> {
-        [0, 0, i64::MIN, i64::MAX].repeat(self.indices.len())
+        let mut numbers = [0, 0, i64::MIN, i64::MAX].repeat(self.indices.len());
+        let each = self.amounts.get(&self.initial).filter(|_| self.initial != ValueId::NIL);
+        for (key, index) in &self.indices {
+            if let Some(balance) = each.or_else(|| self.balances.get(&self.initial)?.get(key)) {
+                Account::holding(*balance).put(&mut numbers, *index);
+            }
+        }
+        numbers
     }
 
     fn apply(&self, numbers: &mut Vec<i64>, operation: &ClientOperation) -> bool {

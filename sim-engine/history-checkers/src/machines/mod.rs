@@ -2,17 +2,23 @@
 
 mod arena;
 mod bank;
+mod prefixes;
+mod queue;
 mod records;
+mod set;
 mod store;
 mod sums;
 mod text;
+mod tree;
 
 pub(crate) use arena::{first_slot, mix};
 
 use std::fmt::Debug;
 
-use crate::history::{Answer, Call, ClientHistory, ClientOperation, Model, ValueId};
+use crate::history::{Answer, Call, ClientHistory, ClientOperation, Model, Value, ValueId};
+use queue::Queue;
 use records::Records;
+use set::Set;
 use sums::Sums;
 use text::Text;
 
@@ -75,6 +81,11 @@ pub(crate) trait Machine: Debug {
         None
     }
 
+    /// The result, if the responses determine it in a way that is special to the machine.
+    fn direct(&self, _operations: &[ClientOperation]) -> Option<Direct> {
+        None
+    }
+
     /// The work so far that depends on the size of the states.
     fn work(&self) -> u64 {
         0
@@ -89,6 +100,30 @@ pub(crate) trait Machine: Debug {
     fn describe(&self, history: &ClientHistory, state: State) -> String;
 }
 
+/// A result that needed no search.
+#[derive(Debug)]
+pub(crate) enum Direct {
+    /// Indices into the partition.
+    Order(Vec<u32>),
+    NoOrder,
+}
+
+/// The ids of the elements of a list; nil has none. `None` for any other value, and for a list with
+/// an element that no operation names.
+fn elements(history: &ClientHistory, list: ValueId) -> Option<Vec<u32>> {
+    match history.value_of(list) {
+        Value::Nil => Some(Vec::new()),
+        Value::List(values) => {
+            values.iter().map(|value| Some(history.find_value(value)?.0)).collect()
+        }
+        Value::Bool(_) | Value::Int(_) | Value::Text(_) | Value::Map(_) => None,
+    }
+}
+
+fn describe_list(history: &ClientHistory, ids: impl Iterator<Item = u32>) -> String {
+    Value::List(ids.map(|id| history.value_of(ValueId(id)).clone()).collect()).to_string()
+}
+
 /// Creates the state machine of a model for the operations of one partition.
 pub(crate) fn machine(
     model: Model,
@@ -97,9 +132,12 @@ pub(crate) fn machine(
 ) -> Box<dyn Machine> {
     match model {
         Model::Register | Model::CasRegister => {
-            Box::new(Register::new(operations, |value| value.0))
+            let initial = history.initial().0;
+            Box::new(Register { initial, ..Register::new(operations, |value| value.0) })
         }
-        Model::Kv => Box::new(Text::new(history, operations)),
+        Model::Kv | Model::Log => Box::new(Text::new(model, history, operations)),
+        Model::Set => Box::new(Set::new(history, operations)),
+        Model::Queue => Box::new(Queue::new(history, operations)),
         // A store whose keys are only used as registers needs no more than a register.
         Model::Store if operations.iter().all(is_of_register) => {
             Box::new(Register::new(operations, |value| value.0))
@@ -107,13 +145,9 @@ pub(crate) fn machine(
         Model::Store if operations.iter().all(|op| is_of_register(op) || is_addition(op)) => {
             Box::new(Sums::new(history, operations))
         }
-        Model::Set
-        | Model::Queue
-        | Model::Lock
-        | Model::Log
-        | Model::Counter
-        | Model::Bank
-        | Model::Store => Box::new(Records::new(model, history, operations)),
+        Model::Lock | Model::Counter | Model::Bank | Model::Store => {
+            Box::new(Records::new(model, history, operations))
+        }
     }
 }
 
@@ -143,6 +177,7 @@ fn is_addition(operation: &ClientOperation) -> bool {
 #[derive(Debug)]
 pub(crate) struct Register {
     steps: Vec<RegisterStep>,
+    initial: State,
 }
 
 /// The precondition and effect of an operation.
@@ -173,13 +208,13 @@ impl Register {
                 RegisterStep::Equals(State::MAX)
             }
         };
-        Self { steps: operations.iter().map(step).collect() }
+        Self { steps: operations.iter().map(step).collect(), initial: ValueId::NIL.0 }
     }
 }
 
 impl Machine for Register {
     fn initial(&mut self) -> State {
-        ValueId::NIL.0
+        self.initial
     }
 
     #[inline]

@@ -1,5 +1,6 @@
-//! Models whose states are lists of numbers: sets, queues, locks, lists, counters, accounts and the
-//! combined store.
+//! Models whose states are lists of numbers: locks, counters, accounts and the combined store.
+
+use std::collections::BTreeMap;
 
 use super::arena::Arena;
 use super::bank::Accounts;
@@ -17,16 +18,6 @@ pub(crate) trait Rules: std::fmt::Debug {
 
     /// The state as text.
     fn describe(&self, history: &ClientHistory, numbers: &[i64]) -> String;
-
-    /// See [`Machine::has_lookahead`].
-    fn has_lookahead(&self) -> bool {
-        false
-    }
-
-    /// See [`Machine::can_reach`].
-    fn can_reach(&self, _numbers: &[i64], _next_read: &ClientOperation) -> bool {
-        true
-    }
 }
 
 /// A machine whose states are lists of numbers.
@@ -75,14 +66,6 @@ impl Machine for Records {
         is_legal.then(|| self.states.intern(&self.scratch))
     }
 
-    fn has_lookahead(&self) -> bool {
-        self.rules.has_lookahead()
-    }
-
-    fn can_reach(&self, state: State, next_read: usize) -> bool {
-        self.rules.can_reach(self.states.get(state), &self.operations[next_read])
-    }
-
     fn work(&self) -> u64 {
         self.copied + self.states.work()
     }
@@ -96,154 +79,59 @@ impl Machine for Records {
     }
 }
 
-/// A single set, queue, lock, list or counter. Elements are value ids.
+/// A single lock or counter.
 #[derive(Debug)]
 struct SingleObject {
-    model: Model,
-    /// The elements of each returned value.
-    answers: Vec<(ValueId, Vec<i64>)>,
+    /// The initial number of a counter; `None` for a lock.
+    initial: Option<i64>,
+    /// The number in each returned value that is one; nil is 0.
+    answers: BTreeMap<ValueId, i64>,
 }
 
 impl SingleObject {
     fn new(model: Model, history: &ClientHistory, operations: &[ClientOperation]) -> Self {
-        let replies = operations.iter().filter_map(|operation| match operation.answer {
-            Answer::Ok(value) => Some(value),
+        let number = |id| match history.value_of(id) {
+            Value::Nil => Some(0),
+            value => value.as_int(),
+        };
+        let answers = operations.iter().filter_map(|operation| match operation.answer {
+            Answer::Ok(value) => Some((value, number(value)?)),
             Answer::Refused | Answer::Failed | Answer::Unknown => None,
         });
-        let mut answers: Vec<_> =
-            replies.map(|value| (value, numbers(model, history, value))).collect();
-        answers.sort_unstable();
-        answers.dedup();
-        Self { model, answers }
+        let initial = (model == Model::Counter).then(|| number(history.initial()).unwrap_or(0));
+        Self { initial, answers: answers.collect() }
     }
 
-    /// The elements of a returned value.
-    fn answered(&self, value: ValueId) -> &[i64] {
-        let found = self.answers.binary_search_by_key(&value, |(id, _)| *id);
-        found.map_or(&[], |at| &self.answers[at].1)
-    }
-
-    fn is_reply(&self, numbers: &[i64], value: ValueId) -> bool {
-        self.answered(value) == numbers
-    }
-}
-
-/// Stands for a value that was never written.
-const UNKNOWN_VALUE: i64 = -1;
-
-fn element(history: &ClientHistory, value: &Value) -> i64 {
-    history.find_value(value).map_or(UNKNOWN_VALUE, |id| i64::from(id.0))
-}
-
-/// The elements of a list or set, the value of a counter, or 1 for true.
-fn numbers(model: Model, history: &ClientHistory, value: ValueId) -> Vec<i64> {
-    match (model, history.value_of(value)) {
-        (Model::Counter, Value::Nil) => vec![0],
-        (_, Value::Nil) => Vec::new(),
-        (_, Value::Bool(is)) => vec![i64::from(*is)],
-        (Model::Set | Model::Log, Value::List(values)) => {
-            let mut list: Vec<i64> = values.iter().map(|value| element(history, value)).collect();
-            if model == Model::Set {
-                list.sort_unstable();
-                list.dedup();
-            }
-            list
-        }
-        (Model::Counter, Value::Int(n)) => vec![*n],
-        (_, Value::Int(_) | Value::Text(_) | Value::List(_) | Value::Map(_)) => vec![UNKNOWN_VALUE],
+    fn is_reply(&self, number: i64, answer: Answer) -> bool {
+        matches!(answer, Answer::Ok(value) if self.answers.get(&value) == Some(&number))
     }
 }
 
 impl Rules for SingleObject {
     fn initial(&self) -> Vec<i64> {
-        if self.model == Model::Counter { vec![0] } else { Vec::new() }
+        self.initial.into_iter().collect()
     }
 
     fn apply(&self, numbers: &mut Vec<i64>, operation: &ClientOperation) -> bool {
         let answer = operation.answer;
-        match operation.call {
-            Call::Read => matches!(answer, Answer::Ok(value) if self.is_reply(numbers, value)),
-            Call::Contains(value) => {
-                let has = numbers.binary_search(&i64::from(value.0)).is_ok();
-                matches!(answer, Answer::Ok(reply) if *self.answered(reply) == [i64::from(has)])
+        match (operation.call, numbers.as_mut_slice()) {
+            (Call::Read, [number]) => self.is_reply(*number, answer),
+            (Call::Add(by), [number]) => {
+                *number = number.wrapping_add(by);
+                matches!(answer, Answer::Ok(ValueId::NIL) | Answer::Unknown)
+                    || self.is_reply(*number, answer)
             }
-            Call::Insert(value) => match numbers.binary_search(&i64::from(value.0)) {
-                Ok(_) => true,
-                Err(at) => {
-                    numbers.insert(at, i64::from(value.0));
-                    answer != Answer::Refused
-                }
-            },
-            Call::Remove(value) => match numbers.binary_search(&i64::from(value.0)) {
-                Ok(at) => {
-                    numbers.remove(at);
-                    answer != Answer::Refused
-                }
-                Err(_) => true,
-            },
-            Call::Append(value) | Call::Enqueue(value) => {
-                numbers.push(i64::from(value.0));
-                answer != Answer::Refused
-            }
-            Call::Dequeue => dequeue(numbers, answer),
-            Call::Add(by) => self.add(numbers, by, answer),
-            Call::Acquire | Call::Release => lock(numbers, operation),
-            Call::Write(_) | Call::Cas { .. } | Call::Transfer { .. } => false,
-        }
-    }
-
-    fn has_lookahead(&self) -> bool {
-        self.model == Model::Log
-    }
-
-    fn can_reach(&self, numbers: &[i64], next_read: &ClientOperation) -> bool {
-        match next_read.answer {
-            // Lists are append-only.
-            Answer::Ok(value) => self.answered(value).starts_with(numbers),
-            Answer::Refused | Answer::Failed | Answer::Unknown => true,
+            (Call::Acquire | Call::Release, _) => lock(numbers, operation),
+            (_, _) => false,
         }
     }
 
     fn describe(&self, history: &ClientHistory, numbers: &[i64]) -> String {
-        match (self.model, numbers) {
-            (Model::Counter, [n]) => n.to_string(),
-            (Model::Lock, []) => "free".to_owned(),
-            (Model::Lock, [owner, ..]) => {
-                format!("held by {}", history.process_name(owner.cast_unsigned()))
-            }
-            (_, elements) => {
-                let value = |id: &i64| {
-                    let id = u32::try_from(*id).map_or(ValueId::NIL, ValueId);
-                    history.value_of(id).to_string()
-                };
-                let words: Vec<String> = elements.iter().map(value).collect();
-                format!("[{}]", words.join(" "))
-            }
+        match numbers.first() {
+            Some(number) if self.initial.is_some() => number.to_string(),
+            Some(owner) => format!("held by {}", history.process_name(owner.cast_unsigned())),
+            None => "free".to_owned(),
         }
-    }
-}
-
-impl SingleObject {
-    fn add(&self, numbers: &mut [i64], by: i64, answer: Answer) -> bool {
-        let [n] = numbers else { return false };
-        *n = n.wrapping_add(by);
-        match answer {
-            Answer::Ok(ValueId::NIL) | Answer::Unknown => true,
-            Answer::Ok(value) => self.is_reply(numbers, value),
-            Answer::Refused | Answer::Failed => false,
-        }
-    }
-}
-
-fn dequeue(numbers: &mut Vec<i64>, answer: Answer) -> bool {
-    if numbers.is_empty() {
-        return matches!(answer, Answer::Ok(ValueId::NIL) | Answer::Refused);
-    }
-    let head = numbers.remove(0);
-    match answer {
-        Answer::Ok(value) => head == i64::from(value.0),
-        Answer::Unknown => true,
-        Answer::Refused | Answer::Failed => false,
     }
 }
 

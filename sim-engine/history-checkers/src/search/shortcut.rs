@@ -5,7 +5,7 @@ use super::pending::Pending;
 use super::spending::BYTES_MAX;
 use super::{Progress, clusters, contradiction};
 use crate::history::index;
-use crate::machines::{Machine, State};
+use crate::machines::{Direct, Machine, State};
 
 /// The verdict and its order, if the responses contradict each other or determine the order.
 pub(crate) fn decide(
@@ -15,8 +15,12 @@ pub(crate) fn decide(
     if contradiction::has_contradiction(machine, &pending.operations) {
         return Some((Progress::Illegal, LongestPrefix::default()));
     }
-    let observations = machine.observations()?;
-    let Some(order) = clusters::order(&pending.operations, &observations) else {
+    let order = match machine.direct(&pending.operations) {
+        Some(Direct::Order(order)) => Some(order),
+        Some(Direct::NoOrder) => None,
+        None => clusters::order(&pending.operations, &machine.observations()?),
+    };
+    let Some(order) = order else {
         return Some((Progress::Illegal, LongestPrefix::default()));
     };
     let Some(state) = replay(machine, &order) else {

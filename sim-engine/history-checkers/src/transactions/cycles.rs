@@ -23,10 +23,14 @@ struct Step {
 type Forbidden = DiGraph<(), Step>;
 
 /// Checks one level after the other, so that the most severe anomaly is returned.
-pub(super) fn check(graph: &Graph, level: Isolation) -> Result<(), Anomaly> {
+pub(super) fn check(
+    graph: &Graph,
+    level: Isolation,
+    key_name: &dyn Fn(i64) -> String,
+) -> Result<(), Anomaly> {
     let mut levels = Isolation::ALL.into_iter().filter(|(_, weaker)| *weaker <= level);
     let cycle = levels.find_map(|(_, level)| short_cycle(&restrict(graph, level)));
-    cycle.map_or(Ok(()), |cycle| Err(describe(cycle)))
+    cycle.map_or(Ok(()), |cycle| Err(describe(cycle, key_name)))
 }
 
 /// Snapshot isolation allows cycles with two adjacent anti-dependencies (Cerone and Gotsman 2016).
@@ -92,16 +96,18 @@ fn name(cycle: &[Step]) -> &'static str {
     if count(Kind::RealTime) == 0 { plain } else { real_time }
 }
 
-fn describe(mut cycle: Vec<Step>) -> Anomaly {
+fn describe(mut cycle: Vec<Step>, key_name: &dyn Fn(i64) -> String) -> Anomaly {
     let earliest = (0..cycle.len()).min_by_key(|at| cycle[*at].txn).unwrap_or(0);
     cycle.rotate_left(earliest);
-    let clauses =
-        with_next(&cycle).map(|(Step { txn, kind, key }, Step { txn: next, .. })| match kind {
+    let clauses = with_next(&cycle).map(|(Step { txn, kind, key }, Step { txn: next, .. })| {
+        let key = key_name(*key);
+        match kind {
             Kind::WriteWrite => format!("T{txn} wrote key {key} before T{next} did"),
             Kind::WriteRead => format!("T{txn}'s write of key {key} was read by T{next}"),
             Kind::ReadWrite => format!("T{txn} read key {key} without T{next}'s write"),
             Kind::RealTime | Kind::Junction => format!("T{txn} completed before T{next} began"),
-        });
+        }
+    });
     let mut clauses: Vec<_> = clauses.collect();
     let last = clauses.pop().unwrap_or_default();
     let message = format!("{}, but {last}", clauses.join(", "));

@@ -18,7 +18,16 @@ use crate::anomaly::Anomaly;
 /// follow only the initial state and the version that its writer has read. Anomalies that depend on
 /// the order of blind writes to a register are not found.
 pub fn check_transactions(history: &[Transaction], level: Isolation) -> Result<(), Anomaly> {
+    check_named_transactions(history, level, &|key| key.to_string())
+}
+
+/// Like [`check_transactions`], with a name for each key in the message.
+pub fn check_named_transactions(
+    history: &[Transaction],
+    level: Isolation,
+    key_name: &dyn Fn(i64) -> String,
+) -> Result<(), Anomaly> {
     let index = history::Index::new(history, level);
-    reads::check(&index, level)?;
-    cycles::check(&dependencies::infer(&index, level), level)
+    reads::check(&index, level, key_name)?;
+    cycles::check(&dependencies::infer(&index, level), level, key_name)
 }

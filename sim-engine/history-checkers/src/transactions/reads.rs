@@ -6,8 +6,12 @@ use super::history::{Index, Isolation, Key, Read};
 use crate::anomaly::Anomaly;
 
 /// Checks one level after the other, so that the most severe anomaly is returned.
-pub(super) fn check(index: &Index<'_>, level: Isolation) -> Result<(), Anomaly> {
-    let keys = || index.keys.iter().map(|(id, key)| Reads { id: *id, key });
+pub(super) fn check(
+    index: &Index<'_>,
+    level: Isolation,
+    key_name: &dyn Fn(i64) -> String,
+) -> Result<(), Anomaly> {
+    let keys = || index.keys.iter().map(|(id, key)| Reads { name: key_name(*id), key });
     keys().try_for_each(|reads| reads.check_written_once())?;
     if level >= Isolation::ReadCommitted {
         keys().try_for_each(|reads| reads.check_committed(index))?;
@@ -21,7 +25,7 @@ pub(super) fn check(index: &Index<'_>, level: Isolation) -> Result<(), Anomaly> 
 }
 
 struct Reads<'a> {
-    id: i64,
+    name: String,
     key: &'a Key<'a>,
 }
 
@@ -32,7 +36,7 @@ impl Reads<'_> {
         witnesses.dedup();
         Anomaly {
             name,
-            message: format!("T{txn} read {seen} from key {}{rest}", self.id),
+            message: format!("T{txn} read {seen} from key {}{rest}", self.name),
             witnesses,
         }
     }

@@ -5,6 +5,7 @@
 
 mod additions;
 mod commit;
+mod growth;
 mod hand;
 mod kafka;
 mod large;
