@@ -3,7 +3,7 @@
 use history_checkers::Finding;
 use serde::Serialize;
 
-use super::{HistoryReport, end_of, outcome};
+use super::{HistoryReport, Remarks, end_of, outcome};
 
 #[derive(Serialize)]
 struct CheckJson<'r> {
@@ -25,6 +25,8 @@ struct CheckJson<'r> {
     /// The order found, as indices into the history.
     order: &'r [usize],
     micros: u64,
+    #[serde(flatten)]
+    remarks: &'r Remarks,
 }
 
 #[derive(Serialize)]
@@ -50,6 +52,11 @@ struct OperationJson {
 
 /// Renders the result as one JSON object, with a newline at the end.
 pub fn json(report: &HistoryReport) -> String {
+    json_with(report, &Remarks::default())
+}
+
+/// Like [`json`], with remarks.
+pub fn json_with(report: &HistoryReport, remarks: &Remarks) -> String {
     let finding = report.finding.as_ref();
     let refused = |finding: &Finding| Refused {
         operation: operation(report, finding.refused),
@@ -63,7 +70,7 @@ pub fn json(report: &HistoryReport) -> String {
     let object = CheckJson {
         format: "partitura-history-check/1",
         file: &report.source,
-        model: report.model.name(),
+        model: remarks.model.unwrap_or(report.model.name()),
         consistency: report.level.name(),
         verdict: report.verdict.word(),
         operations: report.history.operations.len(),
@@ -75,6 +82,7 @@ pub fn json(report: &HistoryReport) -> String {
         is_minimal: finding.map(|finding| finding.is_minimal),
         order: report.order_shown(),
         micros: report.micros,
+        remarks,
     };
     let mut text = serde_json::to_string_pretty(&object).unwrap_or_default();
     text.push('\n');

@@ -3,14 +3,18 @@
 //! Independent of protocols and input formats.
 
 mod draw;
+mod isolation;
 mod json;
 mod layout;
+mod remarks;
 #[cfg(test)]
 mod tests;
 mod text;
 
-pub use json::json;
-pub use text::text;
+pub use isolation::IsolationReport;
+pub use json::{json, json_with};
+pub use remarks::Remarks;
+pub use text::{text, text_with};
 
 use history_checkers::{
     Answer, ClientHistory, ClientOperation, Consistency, Finding, Model, ValueId, Verdict,

@@ -4,7 +4,7 @@ use std::fmt::Write;
 
 use history_checkers::{Answer, Finding, Verdict};
 
-use super::{HistoryReport, end_of};
+use super::{HistoryReport, Remarks, end_of};
 use crate::sort::Sort;
 use crate::story::words;
 
@@ -12,9 +12,16 @@ use crate::story::words;
 const ORDER_MAX: usize = 12;
 /// The maximum size of a contradiction; larger ones are shortened.
 const MINIMAL_MAX: usize = 20;
+/// The maximum length of an operation or a reason; a read can return thousands of elements.
+const LETTERS_MAX: usize = 400;
 
 /// Renders the result: verdict, reason, smallest contradiction and order.
 pub fn text(report: &HistoryReport) -> String {
+    text_with(report, &Remarks::default())
+}
+
+/// Like [`text`], with remarks.
+pub fn text_with(report: &HistoryReport, remarks: &Remarks) -> String {
     let mut out = String::new();
     let sign = match report.verdict {
         Verdict::Legal => "✓",
@@ -23,11 +30,11 @@ pub fn text(report: &HistoryReport) -> String {
     };
     let _infallible = writeln!(
         out,
-        "{sign} {}: {} ({}, model {})",
+        "{sign} {}: {} ({}, {})",
         report.source,
         report.verdict.word(),
         report.level.name(),
-        report.model.name()
+        remarks.model_words(report.model.name())
     );
     let count = |n: usize, noun| words::count(u64::try_from(n).unwrap_or(u64::MAX), noun);
     let _infallible = writeln!(
@@ -38,6 +45,7 @@ pub fn text(report: &HistoryReport) -> String {
         count(report.partitions, "partition"),
         report.micros
     );
+    remarks.write(&mut out);
     if let Some(finding) = &report.finding {
         write_finding(&mut out, report, finding);
     }
@@ -48,10 +56,21 @@ pub fn text(report: &HistoryReport) -> String {
         );
     }
     if report.verdict == Verdict::Undecided {
-        out.push_str("\nThe check ran out of time; `--budget` raises the limit.\n");
+        let time = "The check ran out of time; `--budget` raises the limit.";
+        let _infallible = writeln!(out, "\n{}", remarks.obstacle.unwrap_or(time));
     }
     write_order(&mut out, report);
     out
+}
+
+/// The text, without its middle if it is long.
+pub(super) fn shortened(text: &str) -> String {
+    let letters: Vec<char> = text.chars().collect();
+    if letters.len() <= LETTERS_MAX {
+        return text.to_owned();
+    }
+    let start = String::from_iter(&letters[..LETTERS_MAX / 2]);
+    format!("{start} ... {}", String::from_iter(&letters[letters.len() - LETTERS_MAX / 2..]))
 }
 
 fn write_finding(out: &mut String, report: &HistoryReport, finding: &Finding) {
@@ -59,7 +78,7 @@ fn write_finding(out: &mut String, report: &HistoryReport, finding: &Finding) {
         out,
         "\n{}: {}",
         words::capital(&report.process_name(finding.refused)),
-        finding.why
+        shortened(&finding.why)
     );
     let explained = u64::try_from(finding.longest_prefix).unwrap_or(u64::MAX);
     if !finding.state.is_empty() {
@@ -103,7 +122,10 @@ fn draw_window(out: &mut String, report: &HistoryReport, finding: &Finding) {
         bar.push_str(&if is_open { "." } else { "=" }.repeat(length));
         bar.push(if is_open { '?' } else { '|' });
         let mark = if *at == finding.refused { "   <- refused" } else { "" };
-        let line = format!("  {name:<longest$}  {bar:<width$}  {}", report.history.describe(*at));
+        let line = format!(
+            "  {name:<longest$}  {bar:<width$}  {}",
+            shortened(&report.history.describe(*at))
+        );
         let _infallible = writeln!(out, "{line}{mark}");
     }
     let hidden = finding.minimal.len() - shown.len();
@@ -131,7 +153,7 @@ fn write_order(out: &mut String, report: &HistoryReport) {
         let _infallible = writeln!(out, "     ... {hidden} earlier");
     }
     for (number, at) in order.iter().enumerate().take(to).skip(from) {
-        let words = report.history.describe(*at);
+        let words = shortened(&report.history.describe(*at));
         let _infallible =
             writeln!(out, "{:>4}  {words}  ({})", number + 1, report.process_name(*at));
     }

@@ -1,6 +1,8 @@
-//! Parses EDN, the format of Jepsen's histories, with the position of every value.
+//! Parses EDN, the format of Jepsen's histories, and JSON, with the position of every value.
 
 use history_checkers::Value;
+
+use super::number::number;
 
 /// The deepest nesting.
 const DEPTH_MAX: u32 = 64;
@@ -20,10 +22,13 @@ pub(super) enum Edn {
     Bool(bool),
     Int(i64),
     Text(String),
-    /// A keyword, a symbol or a decimal number in its original form.
+    /// Any other number.
+    Decimal(Value),
+    /// A keyword, a symbol or a character in its original form.
     Word(String),
-    /// A list, vector or set.
+    /// A list or vector.
     List(Vec<Node>),
+    Set(Vec<Node>),
     Map(Vec<(Node, Node)>),
 }
 
@@ -52,57 +57,106 @@ impl Node {
         pairs.iter().find(|(key, _)| key.word() == Some(keyword)).map(|(_, value)| value)
     }
 
-    /// The keyword or symbol, without its colon.
     pub(super) fn word(&self) -> Option<&str> {
-        if let Edn::Word(word) = &self.edn { Some(word.trim_start_matches(':')) } else { None }
+        self.edn.word()
+    }
+
+    /// The elements of a list or set; none of any other value.
+    pub(super) fn items(&self) -> &[Self] {
+        if let Edn::List(items) | Edn::Set(items) = &self.edn { items } else { &[] }
     }
 
     /// The two values of a pair.
     pub(super) fn pair(&self) -> Option<(&Self, &Self)> {
-        match &self.edn {
-            Edn::List(list) => match list.as_slice() {
-                [first, second] => Some((first, second)),
-                _ => None,
-            },
-            Edn::Nil | Edn::Bool(_) | Edn::Int(_) | Edn::Text(_) | Edn::Word(_) | Edn::Map(_) => {
-                None
-            }
+        match (&self.edn, self.items()) {
+            (Edn::List(_), [first, second]) => Some((first, second)),
+            _ => None,
         }
     }
 
-    /// Converts to a value of a history.
     pub(super) fn value(&self) -> Value {
-        match &self.edn {
-            Edn::Nil => Value::Nil,
-            Edn::Bool(is) => Value::Bool(*is),
-            Edn::Int(n) => Value::Int(*n),
-            Edn::Text(text) => Value::Text(text.clone()),
-            Edn::Word(word) => Value::Text(word.trim_start_matches(':').to_owned()),
-            Edn::List(list) => Value::List(list.iter().map(Self::value).collect()),
-            Edn::Map(pairs) => {
-                Value::Map(pairs.iter().map(|(key, value)| (key.value(), value.value())).collect())
-            }
+        self.edn.value()
+    }
+}
+
+impl Edn {
+    /// The keyword without its colon, the symbol or the text.
+    pub(super) fn word(&self) -> Option<&str> {
+        match self {
+            Self::Word(word) => Some(word.trim_start_matches(':')),
+            Self::Text(text) => Some(text.strip_prefix(':').unwrap_or(text)),
+            _ => None,
+        }
+    }
+
+    /// Converts to a value of a history. Sets and maps are sorted.
+    pub(super) fn value(&self) -> Value {
+        match self {
+            Self::Nil => Value::Nil,
+            Self::Bool(is) => Value::Bool(*is),
+            Self::Int(n) => Value::Int(*n),
+            Self::Decimal(value) => value.clone(),
+            Self::Text(text) => Value::Text(text.clone()),
+            Self::Word(word) => Value::Text(word.trim_start_matches(':').to_owned()),
+            Self::List(list) => Value::List(list.iter().map(Node::value).collect()),
+            Self::Set(set) => Value::List(sorted(set.iter().map(Node::value).collect())),
+            Self::Map(pairs) => Value::Map(sorted(
+                pairs.iter().map(|(key, value)| (key.value(), value.value())).collect(),
+            )),
         }
     }
 }
 
+fn sorted<T: Ord>(mut all: Vec<T>) -> Vec<T> {
+    all.sort();
+    all
+}
+
 /// Parses all values of a text.
 pub(super) fn read_all(text: &str) -> Result<Vec<Node>, Fault> {
-    let mut reader = Reader { text, at: 0 };
-    let mut nodes = Vec::new();
-    while reader.skip().is_some() {
-        nodes.push(reader.node(0)?);
-    }
-    Ok(nodes)
+    Reader { text, at: 0, is_json: false }.all()
+}
+
+/// Parses all values of a JSON text without comments.
+pub(super) fn read_json(text: &str) -> Result<Vec<Node>, Fault> {
+    Reader { text, at: 0, is_json: true }.all()
+}
+
+/// Parses the next value from an offset.
+pub(super) fn read_one(text: &str, at: usize) -> Result<Node, Fault> {
+    Reader { text, at, is_json: false }.node(0)
 }
 
 struct Reader<'t> {
     text: &'t str,
     at: usize,
+    /// In JSON, a colon separates like a comma, and there are no symbols.
+    is_json: bool,
 }
 
-impl Reader<'_> {
-    fn rest(&self) -> &str {
+impl<'t> Reader<'t> {
+    fn all(mut self) -> Result<Vec<Node>, Fault> {
+        let mut nodes = Vec::new();
+        while self.next(0)?.is_some() {
+            nodes.push(self.node(0)?);
+        }
+        Ok(nodes)
+    }
+
+    /// Also skips discarded values and metadata. Returns the first character of the next value.
+    fn next(&mut self, depth: u32) -> Result<Option<char>, Fault> {
+        loop {
+            let first = self.skip();
+            match self.rest().as_bytes() {
+                [b'#', b'_', ..] => self.at += 2,
+                [b'^', ..] => self.at += 1,
+                _ => return Ok(first),
+            }
+            self.node(depth + 1)?;
+        }
+    }
+
+    fn rest(&self) -> &'t str {
         self.text.get(self.at..).unwrap_or_default()
     }
 
@@ -110,7 +164,7 @@ impl Reader<'_> {
     fn skip(&mut self) -> Option<char> {
         loop {
             let rest = self.rest();
-            let blank = |c: char| c.is_whitespace() || c == ',';
+            let blank = |c: char| c.is_whitespace() || c == ',' || (self.is_json && c == ':');
             self.at += rest.len() - rest.trim_start_matches(blank).len();
             if !self.rest().starts_with(';') {
                 return self.rest().chars().next();
@@ -123,12 +177,12 @@ impl Reader<'_> {
         if depth > DEPTH_MAX {
             return Err(Fault::new(self.at, "values are nested too deeply"));
         }
-        let Some(first) = self.skip() else {
+        let Some(first) = self.next(depth)? else {
             return Err(Fault::new(self.at, "unexpected end of the text; expected a value"));
         };
         let at = self.at;
         let edn = match first {
-            '[' | '(' => self.list(if first == '[' { ']' } else { ')' }, depth)?,
+            '[' | '(' => Edn::List(self.list(if first == '[' { ']' } else { ')' }, depth)?),
             '{' => self.map(depth)?,
             '"' => self.string()?,
             '#' => {
@@ -136,41 +190,43 @@ impl Reader<'_> {
                 return Ok(Node { at, ..node });
             }
             ']' | ')' | '}' => return Err(Fault::new(at, format!("unexpected `{first}`"))),
-            '\\' | '\'' | '`' | '~' | '@' | '^' => {
-                return Err(Fault::new(at, format!("unexpected `{first}`; expected a value")));
-            }
-            _ => self.atom(),
+            _ => self.atom()?,
         };
         Ok(Node { at, end: self.at, edn })
     }
 
-    /// Parses a set, or skips a discarded value or a tag.
+    /// Parses a set or what else Clojure prints after `#`. A tag is skipped.
     fn dispatch(&mut self, depth: u32) -> Result<Node, Fault> {
         let at = self.at;
         self.at += 1;
-        if self.rest().starts_with('{') {
-            let edn = self.list('}', depth)?;
-            return Ok(Node { at, end: self.at, edn });
-        }
-        if self.rest().starts_with('_') {
-            self.at += 1;
-            self.node(depth + 1)?;
-        } else if let Edn::Word(_) = self.atom() {
-        } else {
-            return Err(Fault::new(at, "expected a set `#{...}` or a tag after `#`"));
-        }
-        self.node(depth + 1)
+        let edn = match self.rest().chars().next() {
+            Some('{') => Edn::Set(self.list('}', depth)?),
+            Some('"') => self.string()?,
+            Some('#' | '\'') => self.atom()?,
+            Some('<') => {
+                let length =
+                    self.rest().find('>').ok_or_else(|| Fault::new(at, "`>` is missing"))?;
+                self.at += length + 1;
+                Edn::Word(self.text[at..self.at].to_owned())
+            }
+            Some(first) if first.is_alphabetic() || first == ':' => {
+                self.atom()?;
+                return self.node(depth + 1);
+            }
+            _ => return Err(Fault::new(at, "expected a set `#{...}` or a tag after `#`")),
+        };
+        Ok(Node { at, end: self.at, edn })
     }
 
-    fn list(&mut self, close: char, depth: u32) -> Result<Edn, Fault> {
+    fn list(&mut self, close: char, depth: u32) -> Result<Vec<Node>, Fault> {
         let opened = self.at;
         self.at += 1;
         let mut list = Vec::new();
         loop {
-            match self.skip() {
+            match self.next(depth)? {
                 Some(c) if c == close => {
                     self.at += 1;
-                    return Ok(Edn::List(list));
+                    return Ok(list);
                 }
                 Some(_) => list.push(self.node(depth + 1)?),
                 None => return Err(Fault::new(opened, format!("`{close}` is missing"))),
@@ -180,12 +236,12 @@ impl Reader<'_> {
 
     fn map(&mut self, depth: u32) -> Result<Edn, Fault> {
         let at = self.at;
-        let Edn::List(list) = self.list('}', depth)? else { return Ok(Edn::Nil) };
+        let list = self.list('}', depth)?;
         if list.len() % 2 == 1 {
             return Err(Fault::new(at, "a key of this map has no value"));
         }
         let mut list = list.into_iter();
-        let mut pairs = Vec::new();
+        let mut pairs = Vec::with_capacity(list.len() / 2);
         while let (Some(key), Some(value)) = (list.next(), list.next()) {
             pairs.push((key, value));
         }
@@ -195,6 +251,7 @@ impl Reader<'_> {
     fn string(&mut self) -> Result<Edn, Fault> {
         let opened = self.at;
         let mut text = String::new();
+        let mut half = None;
         let mut characters = self.rest().char_indices().skip(1);
         while let Some((at, c)) = characters.next() {
             match c {
@@ -206,10 +263,18 @@ impl Reader<'_> {
                     Some((_, 'n')) => text.push('\n'),
                     Some((_, 't')) => text.push('\t'),
                     Some((_, 'r')) => text.push('\r'),
+                    Some((_, 'b')) => text.push('\u{8}'),
+                    Some((_, 'f')) => text.push('\u{c}'),
                     Some((_, 'u')) => {
                         let digits: String = characters.by_ref().take(4).map(|(_, c)| c).collect();
-                        let code = u32::from_str_radix(&digits, 16).ok().and_then(char::from_u32);
-                        text.push(code.unwrap_or(char::REPLACEMENT_CHARACTER));
+                        let unit = u16::from_str_radix(&digits, 16).unwrap_or(0xfffd);
+                        // The first half of a surrogate pair waits for the second.
+                        if (0xd800..0xdc00).contains(&unit) {
+                            half = Some(unit);
+                        } else {
+                            let units: Vec<u16> = half.take().into_iter().chain([unit]).collect();
+                            text.push_str(&String::from_utf16_lossy(&units));
+                        }
                     }
                     Some((_, c)) => text.push(c),
                     None => break,
@@ -220,20 +285,30 @@ impl Reader<'_> {
         Err(Fault::new(opened, "`\"` is missing at the end of this text"))
     }
 
-    fn atom(&mut self) -> Edn {
-        let rest = self.rest();
-        let ends = |c: char| c.is_whitespace() || ",;()[]{}\"".contains(c);
-        let word = rest.get(..rest.find(ends).unwrap_or(rest.len())).unwrap_or_default().to_owned();
+    fn atom(&mut self) -> Result<Edn, Fault> {
+        let (at, rest) = (self.at, self.rest());
+        let ends = |c: char| {
+            c.is_whitespace() || matches!(c, ',' | ';' | '(' | ')' | '[' | ']' | '{' | '}' | '"')
+        };
+        // A character can be a delimiter: `\(`.
+        let character = rest.strip_prefix('\\').and_then(|rest| rest.chars().next());
+        let start = character.map_or(0, |c| 1 + c.len_utf8());
+        let word = &rest[..rest[start..].find(ends).map_or(rest.len(), |end| start + end)];
         self.at += word.len();
-        match word.as_str() {
+        Ok(match word {
             "nil" => Edn::Nil,
+            "null" if self.is_json => Edn::Nil,
             "true" => Edn::Bool(true),
             "false" => Edn::Bool(false),
-            number => match number.trim_end_matches('N').parse() {
-                Ok(n) => Edn::Int(n),
-                Err(_) => Edn::Word(word),
+            _ => match word.parse().ok().map(Value::Int).or_else(|| number(word)) {
+                Some(Value::Int(n)) => Edn::Int(n),
+                Some(other) => Edn::Decimal(other),
+                None if self.is_json && !["NaN", "Infinity", "-Infinity"].contains(&word) => {
+                    return Err(Fault::new(at, "not JSON: expected a value"));
+                }
+                None => Edn::Word(word.to_owned()),
             },
-        }
+        })
     }
 }
 
@@ -248,7 +323,7 @@ mod tests {
         assert_eq!(nodes.len(), 1);
         assert_eq!(
             nodes[0].value().to_string(),
-            r#"{"a" 1, "b" [nil true -3 "k"], "x" [1 2], "c" ["1.5"]}"#
+            r#"{"a" 1, "b" [nil true -3 "k"], "c" [1.5], "x" [1 2]}"#
         );
         assert_eq!(nodes[0].get("a").map(|node| node.at), Some(16));
         assert_eq!(read_all(r#""é\"\u0041\n""#).unwrap()[0].value().to_string(), r#""é\"A\n""#);
@@ -261,7 +336,7 @@ mod tests {
         assert_eq!(fault("[1 \"ab"), 3);
         assert_eq!(fault("{:a}"), 0);
         assert_eq!(fault("1 ]"), 2);
-        assert_eq!(fault("#"), 1);
+        assert_eq!(fault("#"), 0);
         assert_eq!(fault(&"[".repeat(100_000)), 65);
     }
 }

@@ -1,139 +1,139 @@
-//! Combines invocations and completions to operations.
+//! Converts invocations and completions to the operations of a model.
 
-use std::collections::BTreeMap;
-
-use history_checkers::{Answer, Call, ClientHistory, KeyId, Model, Value, ValueId};
+use history_checkers::{
+    Answer, Call, ClientHistory, ClientOperation, KeyId, Model, Value, ValueId,
+};
 
 use super::edn::{Edn, Fault, Node};
-use super::{Annotation, Recorded, Written};
+use super::infer::{self, Evidence};
+use super::pairs::Pair;
+use super::source::Event;
+use super::{Options, Recorded, Remarks, Workload, transactions};
 
-/// An event of a history.
-#[derive(Clone, Debug)]
-pub(super) struct Event {
-    /// The position in the text.
-    pub(super) at: usize,
-    pub(super) process: Edn,
-    /// The name of the process, if it has one.
-    pub(super) client: Option<String>,
-    pub(super) kind: String,
-    pub(super) f: String,
-    pub(super) key: Option<Node>,
-    pub(super) value: Node,
-    /// True if the system rejected the operation because of its state.
-    pub(super) is_refusal: bool,
-    /// The original event.
-    pub(super) written: Written,
-}
+/// The states of a mutex.
+const FREE: &str = "free";
+const HELD: &str = "held";
 
-/// Joins the processes of a named client: after `:info` it continues as a new process, but its
-/// session guarantees still apply.
-#[derive(Default)]
-struct Sessions<'e> {
-    /// The first process of the session of each process.
-    first: BTreeMap<u64, u64>,
-    /// The sessions whose latest event is `:info`, by client.
-    interrupted: BTreeMap<&'e str, u64>,
-}
-
-impl<'e> Sessions<'e> {
-    fn of(&mut self, process: u64, event: &'e Event) -> u64 {
-        let Some(client) = event.client.as_deref() else { return process };
-        let earlier = self.interrupted.remove(client);
-        let session = *self.first.entry(process).or_insert(earlier.unwrap_or(process));
-        if event.kind == "info" {
-            self.interrupted.insert(client, session);
-        }
-        session
+/// Adds the operations to `recorded`, in the same order. Returns the workload.
+pub(super) fn operations(
+    pairs: &[Pair<'_>],
+    options: &Options,
+    recorded: &mut Recorded,
+    remarks: &mut Remarks,
+) -> Result<Workload, Fault> {
+    let is_keyed = options.is_keyed.unwrap_or_else(|| infer::is_keyed(pairs, remarks));
+    let workload =
+        options.workload.unwrap_or_else(|| Workload::Objects(evidence(pairs, is_keyed).model()));
+    let history = &mut recorded.history;
+    if workload == Workload::Mutex {
+        history.set_initial(FREE.into());
     }
+    for pair in pairs {
+        let (key, call) = call(history, pair, workload, is_keyed)?;
+        let answer = answer(history, pair, call, is_keyed);
+        history.push(pair.session, key, call, (pair.invoked, pair.ended, answer));
+    }
+    for (at, pair) in pairs.iter().enumerate().filter(|(_, pair)| pair.invocation.f == "drain") {
+        expand_drain(
+            history,
+            pairs,
+            at,
+            pair.result().map(|result| bare(result, is_keyed)),
+            remarks,
+        )?;
+    }
+    Ok(workload)
 }
 
-/// Converts events to operations, in the same order.
-pub(super) fn operations(events: &[Event], model: Model) -> Result<Recorded, Fault> {
-    let is_keyed = is_keyed(events);
-    let mut recorded = Recorded::default();
-    let mut open: BTreeMap<u64, (usize, &Event)> = BTreeMap::new();
-    let mut sessions = Sessions::default();
-    for (now, event) in (0..).zip(events) {
-        let Some(process) = process(event)? else {
-            let text = format!("{} {}", event.f, event.value.value()).replace(" nil", "");
-            recorded.events.push(event.written.clone());
-            recorded.annotations.push(Annotation { at: now, text });
-            continue;
-        };
-        let (history, session) = (&mut recorded.history, sessions.of(process, event));
-        if let Some(name) = &event.client {
-            history.name_process(session, name.as_str());
+fn evidence(pairs: &[Pair<'_>], is_keyed: bool) -> Evidence {
+    let mut evidence = Evidence::default();
+    for pair in pairs {
+        evidence.names.insert(pair.invocation.f.clone());
+        if pair.is_read() {
+            evidence.results.extend(pair.result().map(|result| bare(result, is_keyed).value()));
+        } else {
+            evidence.arguments.push(bare(&pair.invocation.value, is_keyed).value());
         }
-        if event.kind == "invoke" {
-            recorded.events.push(Written {
-                operation: Some(history.operations.len()),
-                ..event.written.clone()
-            });
-            let (key, call) = call(history, event, model, is_keyed)?;
-            if open.insert(process, (history.operations.len(), event)).is_some() {
-                let what = format!(
-                    "process {process} invokes an operation before the previous one has ended"
-                );
-                return Err(Fault::new(event.at, what).hint(
-                    "operations of one process are sequential; after `:info`, use a new process",
-                ));
+    }
+    evidence
+}
+
+/// Counts the operations that say nothing about the state.
+pub(super) fn discount(
+    history: &mut ClientHistory,
+    ignores_nil_reads: bool,
+    remarks: &mut Remarks,
+) {
+    for operation in &mut history.operations {
+        match operation.answer {
+            Answer::Ok(ValueId::NIL) if ignores_nil_reads && operation.call == Call::Read => {
+                operation.answer = Answer::Unknown;
+                remarks.ignore("nil read");
             }
-            history.push(session, key, call, (now, 0, Answer::Unknown));
-            continue;
-        }
-        let Some((index, invoked)) = open.remove(&process) else {
-            let what = format!("process {process} completes an operation that it has not invoked");
-            return Err(Fault::new(event.at, what));
-        };
-        if invoked.f != event.f {
-            let what = format!("process {process} invoked `{}`, not `{}`", invoked.f, event.f);
-            return Err(Fault::new(event.at, what));
-        }
-        recorded.events.push(Written { operation: Some(index), ..event.written.clone() });
-        complete(history, index, (invoked, event), (now, is_keyed))?;
-    }
-    Ok(recorded)
-}
-
-fn process(event: &Event) -> Result<Option<u64>, Fault> {
-    match &event.process {
-        Edn::Int(n) => u64::try_from(*n)
-            .map(Some)
-            .map_err(|_| Fault::new(event.at, "`:process` must not be negative")),
-        Edn::Word(_) | Edn::Text(_) => Ok(None),
-        Edn::Nil | Edn::Bool(_) | Edn::List(_) | Edn::Map(_) => {
-            Err(Fault::new(event.at, "`:process` must be a number or `:nemesis`"))
+            Answer::Unknown if operation.call.only_looks() => remarks.ignore("unanswered read"),
+            Answer::Failed => remarks.ignore("failed operation"),
+            Answer::Ok(_) | Answer::Refused | Answer::Unknown => {}
         }
     }
 }
 
-/// True if all values are pairs of a key and a value, as in Jepsen's `independent`.
-fn is_keyed(events: &[Event]) -> bool {
-    let mut invoked = events.iter().filter(|event| {
-        event.kind == "invoke" && matches!(event.process, Edn::Int(_)) && event.f != "transfer"
-    });
-    let is_pair = |event: &Event| match event.value.pair() {
-        Some((_, value)) => event.f != "cas" || value.pair().is_some(),
-        None => false,
+/// A drain is a dequeue of each of its values, and one that finds the queue empty. They have an
+/// order only if no other operation on the queue is concurrent with the drain.
+fn expand_drain(
+    history: &mut ClientHistory,
+    pairs: &[Pair<'_>],
+    at: usize,
+    result: Option<&Node>,
+    remarks: &mut Remarks,
+) -> Result<(), Fault> {
+    let drain = history.operations[at];
+    let Some(values) = result.map(Node::items) else {
+        if pairs[at].has_failed() {
+            return Ok(());
+        }
+        return Err(Fault::new(pairs[at].invocation.at, "the outcome of this `drain` is unknown")
+            .hint("it can have removed any values; check the history before it"));
     };
-    invoked.clone().next().is_some() && invoked.all(|event| event.key.is_none() && is_pair(event))
+    let is_concurrent = |(index, other): (usize, &ClientOperation)| {
+        index != at
+            && other.key == drain.key
+            && other.invoked <= drain.ended
+            && other.ended >= drain.invoked
+    };
+    let has_moments = drain.ended - drain.invoked > u64::try_from(values.len()).unwrap_or(u64::MAX);
+    let is_alone =
+        has_moments && !history.operations[..pairs.len()].iter().enumerate().any(is_concurrent);
+    let warning = "the order of the values is not checked in a `drain` that is concurrent with another operation";
+    if !is_alone && !remarks.warnings.iter().any(|known| known == warning) {
+        remarks.warnings.push(warning.to_owned());
+    }
+    let mut dequeue = drain;
+    for (now, value) in (drain.invoked..).zip(values) {
+        if is_alone {
+            (dequeue.invoked, dequeue.ended) = (now, now);
+            history.operations[at].invoked = now + 1;
+        }
+        dequeue.answer = Answer::Ok(history.value(value.value()));
+        history.operations.push(dequeue);
+    }
+    Ok(())
 }
 
 /// The value without its key.
-fn bare(event: &Event, is_keyed: bool) -> &Node {
-    match event.value.pair() {
-        Some((_, value)) if is_keyed => value,
-        Some(_) | None => &event.value,
-    }
+fn bare(value: &Node, is_keyed: bool) -> &Node {
+    value.pair().filter(|_| is_keyed).map_or(value, |(_, value)| value)
 }
 
-fn key(history: &mut ClientHistory, event: &Event, is_keyed: bool) -> KeyId {
-    let name = match (&event.key, event.value.pair()) {
-        (Some(key), _) => key,
-        (None, Some((key, _))) if is_keyed => key,
-        (None, _) => return history.key("value"),
-    };
-    history.key(&plain(&name.value()))
+fn key(history: &mut ClientHistory, pair: &Pair<'_>, is_keyed: bool) -> Result<KeyId, Fault> {
+    let event = pair.invocation;
+    let tuple = event.value.pair().or_else(|| pair.result()?.pair()).filter(|_| is_keyed);
+    match event.key.as_ref().or(tuple.map(|(key, _)| key)) {
+        Some(name) => Ok(history.key(&plain(&name.value()))),
+        None if is_keyed && (!pair.is_read() || pair.result().is_some()) => {
+            Err(Fault::new(event.at, "the value of this operation must be `[key value]`"))
+        }
+        None => Ok(history.key("value")),
+    }
 }
 
 /// A name without quotes.
@@ -143,27 +143,50 @@ pub(super) fn plain(value: &Value) -> String {
 
 fn call(
     history: &mut ClientHistory,
-    event: &Event,
-    model: Model,
+    pair: &Pair<'_>,
+    workload: Workload,
     is_keyed: bool,
 ) -> Result<(KeyId, Call), Fault> {
+    let event = pair.invocation;
+    let model = workload.model().filter(|_| workload != Workload::Mutex).unwrap_or(Model::Lock);
     if event.f == "transfer" {
         return transfer(history, event);
     }
-    let node = bare(event, is_keyed);
     if model == Model::Bank && event.key.is_none() && !is_keyed && event.f == "read" {
         return Ok((KeyId::ALL, Call::Read));
     }
-    let key = key(history, event, is_keyed);
-    let amount = |sign: i64| match node.edn {
+    let key = key(history, pair, is_keyed)?;
+    let call = named_call(history, pair, model, is_keyed)?;
+    if !model.serves(call) {
+        let what = format!("the model `{}` has no operation `{}`", workload.name(), event.f);
+        return Err(Fault::new(event.at, what).hint("choose another `--model`"));
+    }
+    if workload == Workload::Mutex {
+        let states = if call == Call::Acquire { [FREE, HELD] } else { [HELD, FREE] };
+        let [from, to] = states.map(|state| history.value(state));
+        return Ok((key, Call::Cas { from, to }));
+    }
+    Ok((key, call))
+}
+
+fn named_call(
+    history: &mut ClientHistory,
+    pair: &Pair<'_>,
+    model: Model,
+    is_keyed: bool,
+) -> Result<Call, Fault> {
+    let event = pair.invocation;
+    let argument = bare(&event.value, is_keyed);
+    let amount = |sign: i64| match argument.edn {
         Edn::Nil => Ok(Call::Add(sign)),
         Edn::Int(n) => Ok(Call::Add(n.wrapping_mul(sign))),
-        Edn::Bool(_) | Edn::Text(_) | Edn::Word(_) | Edn::List(_) | Edn::Map(_) => {
-            Err(Fault::new(node.at, "the amount must be a whole number"))
-        }
+        _ => Err(Fault::new(argument.at, "the amount must be a whole number")),
     };
+    // A client can choose the value, and report it in the completion.
+    let chosen = pair.result().filter(|_| argument.edn == Edn::Nil);
+    let node = chosen.map_or(argument, |result| bare(result, is_keyed));
     let id = |history: &mut ClientHistory| history.value(node.value());
-    let call = match event.f.as_str() {
+    Ok(match event.f.as_str() {
         "read" | "get" | "r" => Call::Read,
         "write" | "put" | "w" => Call::Write(id(history)),
         "cas" => {
@@ -177,22 +200,27 @@ fn call(
         "insert" => Call::Insert(id(history)),
         "add" | "increment" | "inc" => amount(1)?,
         "decrement" | "dec" => amount(-1)?,
+        "delete" if model != Model::Set => Call::Write(ValueId::NIL),
         "remove" | "delete" => Call::Remove(id(history)),
         "contains" => Call::Contains(id(history)),
         "enqueue" => Call::Enqueue(id(history)),
-        "dequeue" => Call::Dequeue,
+        "dequeue" | "drain" => Call::Dequeue,
         "acquire" | "lock" => Call::Acquire,
         "release" | "unlock" => Call::Release,
-        other => {
-            return Err(Fault::new(event.at, format!("unknown operation `{other}`"))
-                .hint("`partitura check-history --help` lists the operations of each model"));
+        _ if transactions::workload(std::slice::from_ref(pair)).is_some() => {
+            return Err(Fault::new(
+                event.at,
+                format!("the model `{}` has no transactions", model.name()),
+            )
+            .hint("use `--model list-append` or `--model rw-register`, or leave out `--model`"));
         }
-    };
-    if !model.serves(call) {
-        let what = format!("the model `{}` has no operation `{}`", model.name(), event.f);
-        return Err(Fault::new(event.at, what).hint("choose another `--model`"));
-    }
-    Ok((key, call))
+        other => {
+            return Err(Fault::new(event.at, format!("unknown operation `{other}`")).hint(
+                "`partitura check-history --help` lists the operations of each model; `--ignore F` \
+                 leaves out an operation",
+            ));
+        }
+    })
 }
 
 fn transfer(history: &mut ClientHistory, event: &Event) -> Result<(KeyId, Call), Fault> {
@@ -207,38 +235,24 @@ fn transfer(history: &mut ClientHistory, event: &Event) -> Result<(KeyId, Call),
     Ok((history.key(&plain(&from)), Call::Transfer { to, amount }))
 }
 
-fn complete(
-    history: &mut ClientHistory,
-    index: usize,
-    (invoked, event): (&Event, &Event),
-    (now, is_keyed): (u64, bool),
-) -> Result<(), Fault> {
-    let call = history.operations[index].call;
-    let node = bare(event, is_keyed);
+fn answer(history: &mut ClientHistory, pair: &Pair<'_>, call: Call, is_keyed: bool) -> Answer {
+    let Some(event) = pair.completion else { return Answer::Unknown };
+    let node = bare(&event.value, is_keyed);
     if let (Edn::Map(pairs), Call::Read) = (&node.edn, call) {
         for (name, _) in pairs {
             history.key(&plain(&name.value()));
         }
     }
-    let is_echo = node.value() == bare(invoked, is_keyed).value();
-    let answer = match event.kind.as_str() {
-        "ok" if call.only_looks()
-            || call == Call::Dequeue
-            || (matches!(call, Call::Add(_)) && !is_echo) =>
-        {
-            Answer::Ok(history.value(node.value()))
-        }
+    let has_result = match call {
+        Call::Dequeue => event.f != "drain",
+        Call::Add(_) => node.value() != bare(&pair.invocation.value, is_keyed).value(),
+        _ => call.only_looks(),
+    };
+    match event.kind.as_str() {
+        "ok" if has_result => Answer::Ok(history.value(node.value())),
         "ok" => Answer::Ok(ValueId::NIL),
         "fail" if event.is_refusal => Answer::Refused,
-        "fail" if call.only_looks() => Answer::Unknown,
-        "fail" => Answer::Failed,
-        "info" => Answer::Unknown,
-        other => {
-            return Err(Fault::new(event.at, format!("unknown type `{other}`"))
-                .hint("expected `:invoke`, `:ok`, `:fail` or `:info`"));
-        }
-    };
-    let operation = &mut history.operations[index];
-    (operation.ended, operation.answer) = (now, answer);
-    Ok(())
+        "fail" if !call.only_looks() => Answer::Failed,
+        _ => Answer::Unknown,
+    }
 }

@@ -15,34 +15,38 @@
 //! A transfer has `key`, `to` and `amount`; `add` has an `amount`. An operation that ends when
 //! another one begins is concurrent with it.
 
-use history_checkers::{Answer, Call, ClientHistory, KeyId, Model, Value};
+use history_checkers::{Answer, Call, ClientHistory, KeyId, Model, Value, ValueId};
 use partitura::document::{Position, Problem, suggest};
 use serde::Deserialize;
+use serde::de::IgnoredAny;
 
-use super::Recorded;
+use super::edn::Node;
+use super::infer::Evidence;
+use super::{Options, Reading, Recorded, Remarks, Transactions, Workload};
 
 #[derive(Debug, Deserialize)]
 struct File {
     operations: Vec<Line>,
 }
 
+/// Values are taken from the parsed nodes, which keep all digits.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 struct Line {
     process: u64,
     call: String,
     key: Option<String>,
-    #[serde(default)]
-    value: serde_json::Value,
-    #[serde(default)]
-    from: serde_json::Value,
+    #[serde(default, rename = "value")]
+    _value: IgnoredAny,
+    #[serde(default, rename = "from")]
+    _from: IgnoredAny,
     to: Option<String>,
     amount: Option<i64>,
     invoked: u64,
     ended: Option<u64>,
     outcome: Outcome,
-    #[serde(default)]
-    answer: serde_json::Value,
+    #[serde(default, rename = "answer")]
+    _answer: IgnoredAny,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
@@ -54,38 +58,75 @@ enum Outcome {
     Unknown,
 }
 
-pub(super) fn read(text: &str, model: Model) -> Result<Recorded, Problem> {
+/// `nodes` are the parsed operations of `text`.
+pub(super) fn read(text: &str, nodes: &[Node], options: &Options) -> Result<Reading, Problem> {
     let file: File = serde_json::from_str(text).map_err(|error| Problem {
         position: Some(Position { line: error.line(), column: error.column() }),
         ..Problem::new(error.to_string())
     })?;
+    let workload =
+        options.workload.unwrap_or_else(|| Workload::Objects(evidence(&file, nodes).model()));
+    let Workload::Objects(model) = workload else {
+        return Err(Problem::new(format!(
+            "the model `{}` needs a history of events",
+            workload.name()
+        )));
+    };
     let mut recorded = Recorded::default();
-    for (at, line) in file.operations.iter().enumerate() {
-        operation(&mut recorded.history, line, model).map_err(|problem| Problem {
+    let mut remarks = Remarks::default();
+    for (at, (line, node)) in file.operations.iter().zip(nodes).enumerate() {
+        if options.ignored.contains(&line.call) {
+            remarks.ignore("excluded operation");
+            continue;
+        }
+        operation(&mut recorded.history, line, node, model).map_err(|problem| Problem {
             path: partitura::document::Path::root().key("operations").index(at),
             ..problem
         })?;
     }
-    if recorded.history.operations.is_empty() {
-        return Err(Problem::new("the file contains no client operation"));
+    if file.operations.iter().all(|line| line.outcome != Outcome::Ok) {
+        remarks.warn_of_no_success();
     }
-    Ok(recorded)
+    Ok(Reading { workload, recorded, transactions: Transactions::default(), remarks })
 }
 
-fn operation(history: &mut ClientHistory, line: &Line, model: Model) -> Result<(), Problem> {
-    let call = call(history, line, model)?;
+fn evidence(file: &File, nodes: &[Node]) -> Evidence {
+    let mut evidence = Evidence::default();
+    for (line, node) in file.operations.iter().zip(nodes) {
+        evidence.names.insert(line.call.clone());
+        evidence.arguments.extend(node.get("value").map(Node::value));
+        evidence
+            .results
+            .extend(node.get("answer").filter(|_| line.call == "read").map(Node::value));
+    }
+    evidence
+}
+
+fn operation(
+    history: &mut ClientHistory,
+    line: &Line,
+    node: &Node,
+    model: Model,
+) -> Result<(), Problem> {
+    let call = call(history, line, node, model)?;
+    let has_result = line.outcome == Outcome::Ok && matches!(call, Call::Read | Call::Dequeue);
+    if has_result && node.get("answer").is_none() && value(node, "value") != Value::Nil {
+        return Err(Problem::new(format!("this `{}` has a `value`, but no `answer`", line.call))
+            .hint("write its result as `answer`".to_owned()));
+    }
+    let result = value(node, "answer");
     let key = match &line.key {
         Some(key) => history.key(key),
         None if model == Model::Bank && call == Call::Read => KeyId::ALL,
         None => history.key("value"),
     };
-    if let serde_json::Value::Object(map) = &line.answer {
-        for name in map.keys() {
-            history.key(name);
+    if let Value::Map(map) = &result {
+        for (name, _) in map {
+            history.key(&super::events::plain(name));
         }
     }
     let answer = match line.outcome {
-        Outcome::Ok => Answer::Ok(history.value(value(&line.answer))),
+        Outcome::Ok => Answer::Ok(history.value(result)),
         Outcome::Refused => Answer::Refused,
         Outcome::Failed => Answer::Failed,
         Outcome::Unknown => Answer::Unknown,
@@ -102,9 +143,14 @@ fn operation(history: &mut ClientHistory, line: &Line, model: Model) -> Result<(
     Ok(())
 }
 
-fn call(history: &mut ClientHistory, line: &Line, model: Model) -> Result<Call, Problem> {
-    let id = history.value(value(&line.value));
-    let from = history.value(value(&line.from));
+fn call(
+    history: &mut ClientHistory,
+    line: &Line,
+    node: &Node,
+    model: Model,
+) -> Result<Call, Problem> {
+    let id = history.value(value(node, "value"));
+    let from = history.value(value(node, "from"));
     let missing = |name| Problem::new(format!("`{}` needs `{name}`", line.call));
     let call = match line.call.as_str() {
         "read" => Call::Read,
@@ -113,7 +159,8 @@ fn call(history: &mut ClientHistory, line: &Line, model: Model) -> Result<Call, 
         "append" => Call::Append(id),
         "add" => Call::Add(line.amount.ok_or_else(|| missing("amount"))?),
         "insert" => Call::Insert(id),
-        "remove" => Call::Remove(id),
+        "delete" if model != Model::Set => Call::Write(ValueId::NIL),
+        "remove" | "delete" => Call::Remove(id),
         "contains" => Call::Contains(id),
         "enqueue" => Call::Enqueue(id),
         "dequeue" => Call::Dequeue,
@@ -136,18 +183,6 @@ fn call(history: &mut ClientHistory, line: &Line, model: Model) -> Result<Call, 
     Err(Problem::new(what).hint("choose another `--model`".to_owned()))
 }
 
-fn value(json: &serde_json::Value) -> Value {
-    match json {
-        serde_json::Value::Null => Value::Nil,
-        serde_json::Value::Bool(is) => Value::Bool(*is),
-        serde_json::Value::Number(n) => {
-            n.as_i64().map_or_else(|| Value::Text(n.to_string()), Value::Int)
-        }
-        serde_json::Value::String(text) => Value::Text(text.clone()),
-        serde_json::Value::Array(list) => Value::List(list.iter().map(value).collect()),
-        serde_json::Value::Object(map) => {
-            let pair = |(name, inner): (&String, _)| (Value::from(name.as_str()), value(inner));
-            Value::Map(map.iter().map(pair).collect())
-        }
-    }
+fn value(operation: &Node, name: &str) -> Value {
+    operation.get(name).map_or(Value::Nil, Node::value)
 }

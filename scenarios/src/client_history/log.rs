@@ -1,58 +1,99 @@
-//! Reads the log format of old Jepsen versions: `INFO  jepsen.util - PROCESS :TYPE :F VALUE`, with
-//! tabs.
+//! Reads events that Jepsen prints as lines, `PROCESS :TYPE :F VALUE ERROR`: alone in `history.txt`,
+//! and after the name of a logger in `jepsen.log`.
 
-use super::edn::{Edn, Fault, Node};
-use super::events::Event;
-use super::{Written, edn};
+use super::edn::{self, Edn, Fault, Node};
+use super::source::Event;
+use super::{Remarks, Written};
 
-/// Parses the events of a log. Skips the lines of other loggers.
-pub(super) fn events(text: &str) -> Result<Vec<Event>, Fault> {
+/// The loggers of operations.
+const LOGGERS: [&str; 3] = ["jepsen.util", "jepsen.print", "jepsen.core"];
+/// The head of a line in the logs of Jepsen's first versions.
+const OLD_HEAD: &str = "jepsen.util - ";
+
+/// The offset of the event in a line, if it has one.
+pub(super) fn event_start(line: &str) -> Option<usize> {
+    let logged = LOGGERS.iter().filter_map(|logger| {
+        let rest = &line[line.find(logger)? + logger.len()..];
+        Some(rest.strip_prefix(':').or_else(|| rest.strip_prefix(" - ")).unwrap_or(rest))
+    });
+    let rest = std::iter::once(line).chain(logged).find(|rest| is_event(rest))?;
+    Some(line.len() - rest.trim_start().len())
+}
+
+fn is_event(text: &str) -> bool {
+    let mut words = text.split_whitespace();
+    let (Some(process), Some(kind)) = (words.next(), words.next()) else { return false };
+    if process.parse::<i64>().is_ok() {
+        return kind.starts_with(':');
+    }
+    // A log also has the printed maps of the analysis.
+    let is_name = !process.ends_with(":type") && !process.starts_with(['{', '[', '(']);
+    is_name && [":invoke", ":ok", ":fail", ":info"].contains(&kind) && words.next().is_some()
+}
+
+/// Parses the events, and counts the other lines.
+pub(super) fn events(text: &str, remarks: &mut Remarks) -> Result<Vec<Event>, Fault> {
     let mut events = Vec::new();
     let mut at = 0;
     for line in text.split_inclusive('\n') {
-        if let Some((head, rest)) = line.split_once(" - ")
-            && head.contains("jepsen.util")
-        {
-            events.push(event(rest, at + head.len() + 3)?);
+        match event_start(line) {
+            Some(start) => {
+                let is_old = line[..start].ends_with(OLD_HEAD);
+                events.push(event(&text[..at + line.trim_end().len()], at + start, is_old)?);
+            }
+            None if line.trim().is_empty() => {}
+            None => remarks.ignore("other line"),
         }
         at += line.len();
     }
     Ok(events)
 }
 
-fn event(text: &str, at: usize) -> Result<Event, Fault> {
-    let shifted = |fault: Fault| Fault { at: fault.at + at, ..fault };
-    let nodes = edn::read_all(text).map_err(shifted)?;
-    let [process, kind, f, rest @ ..] = nodes.as_slice() else {
-        return Err(Fault::new(at, "this line is not an event")
-            .hint("expected `INFO  jepsen.util - 0 :invoke :read nil`"));
+/// Parses the event from `at` to the end of the text.
+fn event(text: &str, at: usize, is_old: bool) -> Result<Event, Fault> {
+    let process = edn::read_one(text, at)?;
+    let kind = edn::read_one(text, process.end)?;
+    let f = edn::read_one(text, kind.end)?;
+    let rest = text[f.end..].trim();
+    let source = |node: &Node| &text[node.at..node.end];
+    let (value, written) = match edn::read_one(text, f.end) {
+        Ok(value) => {
+            let written = source(&value).to_owned();
+            (value, written)
+        }
+        Err(_) if rest.is_empty() => (Node { at, end: text.len(), edn: Edn::Nil }, "nil".into()),
+        // A nemesis can print any object.
+        Err(_) if process.word() == Some("nemesis") => {
+            (Node { at, end: text.len(), edn: Edn::Text(rest.to_owned()) }, format!("{rest:?}"))
+        }
+        Err(fault) => return Err(fault),
     };
-    let (Some(kind), Some(f)) = (kind.word(), f.word()) else {
-        return Err(Fault::new(at + kind.at, "the type and the function must be keywords")
-            .hint("expected `:invoke :read`"));
+    let error = text[value.end..].trim();
+    let name = |node: &Node| node.word().unwrap_or(source(node)).to_owned();
+    // In these logs a failed comparison is an answer; a timeout or another error is not.
+    let is_comparison = name(&f) == "cas" && value.pair().is_some() && error.is_empty();
+    let is_refusal = is_old && name(&kind) == "fail" && is_comparison;
+    let ending = match error {
+        _ if is_refusal => ", :error :refused, :reason \"comparison\"".to_owned(),
+        "" => String::new(),
+        error => format!(", :error {error:?}"),
     };
-    let value = rest.first().cloned().unwrap_or(Node { at: 0, end: 0, edn: Edn::Nil });
-    let written = text.get(value.at..value.end).filter(|word| !word.is_empty()).unwrap_or("nil");
-    let written = Written {
-        text: format!(
-            "{{:process {}, :type :{kind}, :f :{f}, :value {written}}}",
-            text.get(process.at..process.end).unwrap_or_default()
-        ),
-        ..Written::default()
-    };
-    let value = Node { at: value.at + at, end: value.end + at, ..value };
-    // A failed comparison is an answer; a timeout is not.
-    let is_refusal = kind == "fail" && f == "cas" && value.word().is_none();
-    let (kind, f) = (kind.to_owned(), f.to_owned());
+    let text = format!(
+        "{{:process {}, :type {}, :f {}, :value {written}{ending}}}",
+        source(&process),
+        source(&kind),
+        source(&f)
+    );
     Ok(Event {
         at,
-        process: process.edn.clone(),
+        kind: name(&kind),
+        f: name(&f),
+        process: process.edn,
         client: None,
-        kind,
-        f,
         key: None,
+        time: None,
         value,
         is_refusal,
-        written,
+        written: Written { text, ..Written::default() },
     })
 }

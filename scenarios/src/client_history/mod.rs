@@ -1,30 +1,39 @@
-//! Reads client histories: Jepsen's EDN, its old log format, key-value text and JSON.
+//! Reads client histories: what Jepsen writes as EDN and as lines, and JSON.
 //!
 //! The EDN parser is our own because error messages need the positions of values.
 
 mod edn;
 mod events;
+mod infer;
 mod json;
 mod log;
+mod number;
+mod pairs;
+#[cfg(test)]
+mod properties;
+mod source;
 #[cfg(test)]
 mod tests;
+mod transactions;
 
-use history_checkers::{ClientHistory, Model};
-use partitura::document::{Position, Problem};
+use history_checkers::{ClientHistory, Model, Value};
+use partitura::document::{Position, Problem, plain_json};
+use reports::history::Remarks;
 
-use edn::{Edn, Fault, Node};
-use events::Event;
+use edn::Fault;
+use source::Event;
+pub use transactions::Transactions;
 
 /// The format of a history.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum InputFormat {
     /// Maps with `:process`, `:type`, `:f` and `:value`, in a vector or one per line.
     Edn,
-    /// The log format of old Jepsen versions.
+    /// Events as lines: Jepsen's `history.txt` and `jepsen.log`.
     JepsenLog,
     /// Maps of `get`, `put` and `append` with a `:key`, one per line.
     KvText,
-    /// JSON: `{"operations": [{"process", "call", "key", "value", "invoked", ...}]}`.
+    /// The maps of Jepsen as JSON, or `{"operations": [{"process", "call", "key", "value", "invoked", ...}]}`.
     Json,
 }
 
@@ -90,9 +99,6 @@ impl Recorded {
     }
 }
 
-/// The known keys of an event.
-const KEYS: [&str; 7] = ["process", "type", "f", "value", "key", "client", "error"];
-
 /// An event that is not an operation.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Annotation {
@@ -102,36 +108,183 @@ pub struct Annotation {
     pub text: String,
 }
 
+/// What a history is checked against.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Workload {
+    /// Single operations on objects.
+    Objects(Model),
+    /// The lock of Knossos: it is not reentrant, and any process can release it. It is checked as a
+    /// compare-and-set register.
+    Mutex,
+    /// Transactions that read lists and append to them.
+    ListAppend,
+    /// Transactions that read and write registers.
+    RwRegister,
+}
+
+impl Workload {
+    /// All workloads.
+    pub fn all() -> impl Iterator<Item = Self> {
+        Model::ALL.map(Self::Objects).into_iter().chain([
+            Self::Mutex,
+            Self::ListAppend,
+            Self::RwRegister,
+        ])
+    }
+
+    /// Its name: `list-append`.
+    pub const fn name(self) -> &'static str {
+        match self {
+            Self::Objects(model) => model.name(),
+            Self::Mutex => "mutex",
+            Self::ListAppend => "list-append",
+            Self::RwRegister => "rw-register",
+        }
+    }
+
+    /// The model that checks it; `None` for transactions.
+    pub const fn model(self) -> Option<Model> {
+        match self {
+            Self::Objects(model) => Some(model),
+            Self::Mutex => Some(Model::CasRegister),
+            Self::ListAppend | Self::RwRegister => None,
+        }
+    }
+}
+
+/// How a history is read. What is `None` is inferred.
+#[derive(Clone, Debug, Default)]
+#[non_exhaustive]
+pub struct Options {
+    /// The format.
+    pub format: Option<InputFormat>,
+    /// The model.
+    pub workload: Option<Workload>,
+    /// The value that every key has at first.
+    pub initial: Option<Value>,
+    /// Whether values are pairs of a key and a value.
+    pub is_keyed: Option<bool>,
+    /// True if a read of nil says nothing about the state.
+    pub ignores_nil_reads: bool,
+    /// The names of operations that are left out.
+    pub ignored: Vec<String>,
+}
+
+/// A history with what was found out while reading it.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct Reading {
+    /// The given or inferred model.
+    pub workload: Workload,
+    /// The events, and the operations unless they are transactions.
+    pub recorded: Recorded,
+    /// The transactions, if the workload has them.
+    pub transactions: Transactions,
+    /// What was ignored, and what is doubtful.
+    pub remarks: Remarks,
+}
+
 /// Reads a history of a `model`. Detects the format if none is given.
 pub fn read(text: &str, format: Option<InputFormat>, model: Model) -> Result<Recorded, Problem> {
-    let recorded = match format.unwrap_or_else(|| detect(text)) {
-        InputFormat::Json => return json::read(text, model),
-        InputFormat::JepsenLog => log::events(text).and_then(|all| events::operations(&all, model)),
-        InputFormat::Edn | InputFormat::KvText => {
-            edn_events(text).and_then(|all| events::operations(&all, model))
-        }
-    };
-    let recorded = recorded.map_err(|fault| Problem {
+    let options =
+        Options { format, workload: Some(Workload::Objects(model)), ..Options::default() };
+    Ok(read_with(text, &options)?.recorded)
+}
+
+/// Reads a history of any workload.
+pub fn read_with(text: &str, options: &Options) -> Result<Reading, Problem> {
+    let text = text.trim_start_matches('\u{feff}');
+    let located = |fault: Fault| Problem {
         position: Some(position(text, fault.at)),
         hint: fault.hint.map(str::to_owned),
         ..Problem::new(fault.what)
-    })?;
-    if recorded.history.operations.is_empty() {
-        return Err(Problem::new("the file contains no client operation")
-            .hint("set the format with `--input-format`".to_owned()));
-    }
-    Ok(recorded)
+    };
+    let mut remarks = Remarks::default();
+    let events = match options.format.unwrap_or_else(|| source::detect(text)) {
+        InputFormat::Json => {
+            let text = plain_json(text);
+            let nodes = edn::read_json(&text).map_err(located)?;
+            if let Some(operations) = nodes.first().and_then(|file| file.get("operations")) {
+                return finish(json::read(&text, operations.items(), options)?, options);
+            }
+            source::events(nodes, &text, true)
+        }
+        InputFormat::JepsenLog => log::events(text, &mut remarks),
+        InputFormat::Edn | InputFormat::KvText => {
+            edn::read_all(text).and_then(|nodes| source::events(nodes, text, false))
+        }
+    };
+    let reading = events.and_then(|events| of_events(text, &events, options, remarks));
+    finish(reading.map_err(located)?, options)
 }
 
-fn detect(text: &str) -> InputFormat {
-    let start = text.trim_start();
-    if start.starts_with("INFO") || start.contains("jepsen.util") {
-        InputFormat::JepsenLog
-    } else if start.starts_with('{') && start.contains("\"operations\"") {
-        InputFormat::Json
-    } else {
-        InputFormat::Edn
+/// Reads one value in EDN or JSON, such as `0` or `[1 2]`.
+pub fn read_value(text: &str) -> Result<Value, Problem> {
+    let nodes = edn::read_json(text).or_else(|_| edn::read_all(text));
+    match nodes.map_err(|fault| Problem::new(fault.what))?.as_slice() {
+        [node] => Ok(node.value()),
+        _ => Err(Problem::new("expected one value, such as `0`")),
     }
+}
+
+fn of_events(
+    text: &str,
+    events: &[Event],
+    options: &Options,
+    mut remarks: Remarks,
+) -> Result<Reading, Fault> {
+    let mut recorded = Recorded::default();
+    let pairs = pairs::pairs(events, options, &mut recorded, &mut remarks)?;
+    let mut transactions = Transactions::default();
+    let workload = match options.workload.or_else(|| transactions::workload(&pairs)) {
+        Some(workload) if workload.model().is_none() => {
+            transactions =
+                transactions::read(text, &pairs, workload, (options, &recorded.history))?;
+            workload
+        }
+        _ => events::operations(&pairs, options, &mut recorded, &mut remarks)?,
+    };
+    let has_answer = |pair: &pairs::Pair<'_>| pair.result().is_some();
+    if !pairs.iter().any(has_answer) {
+        remarks.warn_of_no_success();
+    }
+    Ok(Reading { workload, recorded, transactions, remarks })
+}
+
+/// Applies the options that do not depend on the format.
+fn finish(mut reading: Reading, options: &Options) -> Result<Reading, Problem> {
+    let Reading { workload, recorded, transactions, remarks } = &mut reading;
+    if recorded.history.operations.is_empty() && transactions.history.is_empty() {
+        let hint =
+            recorded.events.is_empty().then(|| "set the format with `--input-format`".to_owned());
+        return Err(Problem::new("the file contains no client operation").hint(hint));
+    }
+    remarks.model = Some(workload.name());
+    remarks.is_model_inferred = options.workload.is_none();
+    events::discount(&mut recorded.history, options.ignores_nil_reads, remarks);
+    if let Some(initial) = &options.initial {
+        let fits = match workload {
+            Workload::Objects(Model::Register | Model::CasRegister | Model::Kv)
+            | Workload::RwRegister => true,
+            Workload::Objects(Model::Counter) => matches!(initial, Value::Int(_)),
+            Workload::Objects(Model::Bank) => matches!(initial, Value::Int(_) | Value::Map(_)),
+            Workload::Objects(Model::Set | Model::Queue | Model::Log) => {
+                matches!(initial, Value::List(_))
+            }
+            Workload::Objects(Model::Lock | Model::Store)
+            | Workload::Mutex
+            | Workload::ListAppend => false,
+        };
+        if !fits {
+            return Err(Problem::new(format!(
+                "the model `{}` cannot begin with {initial}",
+                workload.name()
+            )));
+        }
+        recorded.history.set_initial(initial.clone());
+    }
+    Ok(reading)
 }
 
 fn position(text: &str, at: usize) -> Position {
@@ -141,71 +294,4 @@ fn position(text: &str, at: usize) -> Position {
         line: before.matches('\n').count() + 1,
         column: before[line_start..].chars().count() + 1,
     }
-}
-
-fn edn_events(text: &str) -> Result<Vec<Event>, Fault> {
-    let mut nodes = edn::read_all(text)?;
-    if let [Node { edn: Edn::List(_), .. }] = nodes.as_slice()
-        && let Some(Node { edn: Edn::List(list), .. }) = nodes.pop()
-    {
-        nodes = list;
-    }
-    nodes.iter().map(|node| edn_event(node, text)).collect()
-}
-
-fn written(node: &Node, pairs: &[(Node, Node)], text: &str) -> Written {
-    let words = |node: &Node| one_line(text.get(node.at..node.end).unwrap_or_default());
-    let is_other = |key: &Node| key.word().is_none_or(|word| !KEYS.contains(&word));
-    let others = pairs.iter().filter(|(key, _)| is_other(key));
-    Written {
-        operation: None,
-        text: words(node),
-        others: others.map(|(key, value)| (words(key), words(value))).collect(),
-    }
-}
-
-/// The same values on one line, without comments.
-fn one_line(text: &str) -> String {
-    let (mut line, mut is_text, mut is_comment, mut is_escaped) =
-        (String::new(), false, false, false);
-    for c in text.chars() {
-        match c {
-            '\n' if is_text => line.push_str("\\n"),
-            '\n' | '\r' => {
-                is_comment = false;
-                line.push(' ');
-            }
-            _ if is_comment => {}
-            ';' if !is_text => is_comment = true,
-            _ => line.push(c),
-        }
-        is_text ^= c == '"' && !is_escaped && !is_comment;
-        is_escaped = c == '\\' && !is_escaped;
-    }
-    line
-}
-
-fn edn_event(node: &Node, text: &str) -> Result<Event, Fault> {
-    let Edn::Map(pairs) = &node.edn else {
-        return Err(Fault::new(node.at, "an event must be a map")
-            .hint("expected `{:process 0, :type :invoke, :f :read, :value nil}`"));
-    };
-    let missing = |name: &str| Fault::new(node.at, format!("`:{name}` is missing"));
-    let word = |name: &str| {
-        let node = node.get(name).ok_or_else(|| missing(name))?;
-        let what = format!("`:{name}` must be a keyword");
-        node.word().map(str::to_owned).ok_or_else(|| Fault::new(node.at, what))
-    };
-    let nil = || Node { at: node.at, end: node.at, edn: Edn::Nil };
-    Ok(Event {
-        at: node.at,
-        process: node.get("process").ok_or_else(|| missing("process"))?.edn.clone(),
-        client: node.get("client").map(|client| events::plain(&client.value())),
-        kind: word("type")?,
-        f: word("f")?,
-        key: node.get("key").cloned(),
-        value: node.get("value").cloned().unwrap_or_else(nil),
-        is_refusal: node.get("error").is_some_and(|error| error.word() == Some("refused")),
-        written: written(node, pairs, text),
-    })
 }

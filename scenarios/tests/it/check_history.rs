@@ -157,6 +157,19 @@ fn the_figure_and_the_verdict_are_written() {
     std::fs::remove_dir_all(folder).unwrap();
 }
 
+#[test]
+fn a_directory_is_read_and_no_output_replaces_its_history() {
+    let folder = folder("store");
+    let text = "0\t:invoke\t:txn\t[[:r :x nil]]\r\n0\t:ok\t:txn\t[[:r :x [1]]]\r\n";
+    std::fs::write(folder.join("history.txt"), text).unwrap();
+    let (code, out, _) = partitura(&folder, "check-history .");
+    assert!(code == 1 && out.contains("inferred model list-append"), "{out}");
+    let (code, _, notes) = partitura(&folder, "check-history . --export json=history.txt");
+    assert!(code == 2 && notes.contains("would replace the history"), "{notes}");
+    assert_eq!(std::fs::read_to_string(folder.join("history.txt")).unwrap(), text);
+    std::fs::remove_dir_all(folder).unwrap();
+}
+
 fn dequeued(value: u64) -> String {
     let invoked = "{:process 0 :type :invoke :f :dequeue :value nil}\n";
     format!("{invoked}{{:process 0 :type :ok :f :dequeue :value {value}}}\n")

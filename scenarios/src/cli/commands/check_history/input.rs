@@ -1,0 +1,99 @@
+//! Finds and reads the history.
+
+use std::path::Path;
+use std::sync::mpsc;
+use std::thread;
+use std::time::Duration;
+
+use partitura::document::{Problem, STDIN, read_at_most, suggest};
+
+use super::CheckHistoryArguments;
+use crate::client_history::{InputFormat, Options, Reading, Workload, read_value, read_with};
+
+/// The largest file.
+const BYTES_MAX: usize = 256 << 20;
+/// The files of a Jepsen test that have its history, the most exact one first.
+const NAMES: [&str; 4] = ["history.edn", "history.json", "history.txt", "jepsen.log"];
+
+pub(super) fn options(arguments: &CheckHistoryArguments) -> Result<Options, Problem> {
+    let initial = arguments.initial.as_deref().map(read_value).transpose();
+    Ok(Options {
+        workload: arguments.model.as_deref().map(workload).transpose()?,
+        format: arguments.input_format.as_deref().map(format).transpose()?,
+        initial: initial
+            .map_err(|problem| Problem { origin: Some("--initial".to_owned()), ..problem })?,
+        is_keyed: arguments.independent,
+        ignores_nil_reads: arguments.ignore_nil_reads,
+        ignored: arguments.ignored.iter().map(|f| f.trim_start_matches(':').to_owned()).collect(),
+    })
+}
+
+fn workload(name: &str) -> Result<Workload, Problem> {
+    Workload::all().find(|workload| workload.name() == name).ok_or_else(|| {
+        Problem::new(format!("unknown model `{name}`"))
+            .hint(suggest(name, Workload::all().map(Workload::name)))
+    })
+}
+
+fn format(name: &str) -> Result<InputFormat, Problem> {
+    InputFormat::named(name).ok_or_else(|| {
+        Problem::new(format!("unknown input format `{name}`"))
+            .hint(suggest(name, InputFormat::ALL.iter().map(|format| format.name())))
+    })
+}
+
+/// The file itself, or the history in the directory of a test, or in that of the latest test.
+pub(super) fn history_file(given: &str) -> Result<String, Problem> {
+    let path = Path::new(given);
+    if given == STDIN || !path.is_dir() {
+        return Ok(given.to_owned());
+    }
+    let folders = [path.to_owned(), path.join("latest")];
+    let mut files = folders.iter().flat_map(|folder| NAMES.map(|name| folder.join(name)));
+    files.find(|file| file.is_file()).map(|file| file.display().to_string()).ok_or_else(|| {
+        Problem {
+            origin: Some(given.to_owned()),
+            ..Problem::new("this directory has no history").hint(format!(
+                "expected one of {}; the binary test.jepsen is not read",
+                NAMES.join(", ")
+            ))
+        }
+    })
+}
+
+fn read(file: &str, options: &Options) -> Result<Reading, Problem> {
+    let text = read_at_most(file, BYTES_MAX)?;
+    if text.trim().is_empty() {
+        return Err(Problem::new("the file is empty"));
+    }
+    if text.contains('\0') {
+        return Err(Problem::new("the file is not text")
+            .hint("supported formats are EDN, Jepsen logs, key-value text and JSON".to_owned()));
+    }
+    read_with(&text, options)
+}
+
+/// Reads the history in a separate thread. `None` if the time limit is reached first; the thread
+/// then ends with the process.
+#[expect(clippy::disallowed_methods, reason = "the thread is no part of a run")]
+pub(super) fn read_within(
+    file: &str,
+    options: Options,
+    budget: Duration,
+) -> Result<Option<Reading>, Problem> {
+    let file = file.to_owned();
+    let located =
+        move || read(&file, &options).map_err(|problem| Problem { origin: Some(file), ..problem });
+    let (sender, receiver) = mpsc::channel();
+    let reader = thread::spawn(move || {
+        let _is_late = sender.send(located());
+    });
+    match receiver.recv_timeout(budget) {
+        Ok(reading) => reading.map(Some),
+        Err(mpsc::RecvTimeoutError::Timeout) => Ok(None),
+        Err(mpsc::RecvTimeoutError::Disconnected) => match reader.join() {
+            Ok(()) => Ok(None),
+            Err(panic) => std::panic::resume_unwind(panic),
+        },
+    }
+}

@@ -1,0 +1,124 @@
+//! The outputs of a check, and the files that they go to.
+
+use std::path::{Path, PathBuf};
+
+use history_checkers::Verdict;
+use partitura::document::{Problem, STDIN, suggest};
+use reports::history::{HistoryReport, IsolationReport, Remarks};
+
+use super::CheckHistoryArguments;
+use crate::cli::answer::io_problem;
+use crate::cli::files;
+
+/// The files of `--out`.
+const FILES: [(&str, Kind); 2] = [("figure.svg", Kind::Svg), ("check.json", Kind::Json)];
+
+/// The result of a check.
+pub(super) enum Report {
+    Objects { report: Box<HistoryReport>, remarks: Remarks },
+    Transactions { report: Box<IsolationReport>, edn: Option<String> },
+}
+
+impl Report {
+    pub(super) fn verdict(&self) -> Verdict {
+        match self {
+            Self::Objects { report, .. } => report.verdict,
+            Self::Transactions { report, .. } => report.verdict(),
+        }
+    }
+
+    pub(super) fn text(&self) -> String {
+        match self {
+            Self::Objects { report, remarks } => reports::history::text_with(report, remarks),
+            Self::Transactions { report, .. } => report.text(),
+        }
+    }
+}
+
+/// The formats of a result.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Kind {
+    Svg,
+    Json,
+    Edn,
+}
+
+impl Kind {
+    const ALL: [(Self, &'static str); 3] =
+        [(Self::Svg, "svg"), (Self::Json, "json"), (Self::Edn, "edn")];
+
+    pub(super) fn render(self, report: &Report) -> String {
+        match (self, report) {
+            (Self::Svg, Report::Objects { report, .. }) => reports::history::figure(report),
+            (Self::Json, Report::Objects { report, remarks }) => {
+                reports::history::json_with(report, remarks)
+            }
+            (Self::Edn, Report::Objects { report, .. }) => report.edn.clone().unwrap_or_default(),
+            (Self::Svg, Report::Transactions { report, .. }) => report.figure(),
+            (Self::Json, Report::Transactions { report, .. }) => report.json(),
+            (Self::Edn, Report::Transactions { edn, .. }) => edn.clone().unwrap_or_default(),
+        }
+    }
+}
+
+pub(super) fn exports(arguments: &CheckHistoryArguments) -> Result<Vec<(Kind, String)>, Problem> {
+    let mut exports = Vec::new();
+    for words in &arguments.exports {
+        let (name, file) = crate::cli::commands::run::kind_and_file(words)?;
+        let found = Kind::ALL.into_iter().find(|(_, other)| *other == name);
+        let (kind, _) = found.ok_or_else(|| {
+            Problem::new(format!("unknown export kind `{name}`"))
+                .hint(suggest(name, Kind::ALL.iter().map(|(_, name)| *name)))
+        })?;
+        crate::cli::commands::run::check_target(name, file)?;
+        exports.push((kind, file.to_owned()));
+    }
+    if exports.iter().filter(|(_, file)| file == "-").count() > 1 {
+        return Err(Problem::new("only one output can go to stdout")
+            .hint("write the others to files".to_owned()));
+    }
+    Ok(exports)
+}
+
+/// Writes all files or none.
+pub(super) fn write_files(
+    report: &Report,
+    arguments: &CheckHistoryArguments,
+    exports: &[(Kind, String)],
+) -> Result<(), Problem> {
+    let mut drafts = files::Drafts::default();
+    for (kind, file) in exports.iter().filter(|(_, file)| file != "-") {
+        let path = Path::new(file);
+        drafts.add(path, &kind.render(report)).map_err(|error| io_problem(path, &error))?;
+    }
+    if let Some(folder) = &arguments.out {
+        let mut all = files::Files::default();
+        for (name, kind) in FILES {
+            all.add(name, kind.render(report));
+        }
+        all.write(folder).map_err(|error| io_problem(folder, &error))?;
+    }
+    drafts.keep().map_err(|(path, error)| io_problem(&path, &error))
+}
+
+/// Refuses an output that is the input, by whatever path.
+pub(super) fn protect_input(
+    input: &str,
+    arguments: &CheckHistoryArguments,
+    exports: &[(Kind, String)],
+) -> Result<(), Problem> {
+    let input = if input == STDIN { "/dev/stdin" } else { input };
+    let Ok(input) = std::fs::canonicalize(input) else { return Ok(()) };
+    let exported =
+        exports.iter().filter(|(_, file)| file != "-").map(|(_, file)| PathBuf::from(file));
+    let in_folder =
+        arguments.out.iter().flat_map(|folder| FILES.map(|(name, _)| folder.join(name)));
+    match exported.chain(in_folder).find(|path| path.canonicalize().is_ok_and(|path| path == input))
+    {
+        Some(path) => {
+            Err(Problem::new(format!("the output `{}` would replace the history", path.display()))
+                .hint("choose another name".to_owned()))
+        }
+        None => Ok(()),
+    }
+}

@@ -1,0 +1,201 @@
+//! Joins invocations and completions to operations, whatever their model, and gives them times.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use super::edn::{Edn, Fault, Node};
+use super::source::Event;
+use super::{Annotation, Options, Recorded, Remarks, Written};
+
+/// An invocation with its completion.
+#[derive(Clone, Debug)]
+pub(super) struct Pair<'e> {
+    /// The first process of its client.
+    pub(super) session: u64,
+    pub(super) invocation: &'e Event,
+    pub(super) completion: Option<&'e Event>,
+    pub(super) invoked: u64,
+    /// 0 without a completion.
+    pub(super) ended: u64,
+}
+
+impl<'e> Pair<'e> {
+    /// The value of a successful completion.
+    pub(super) fn result(&self) -> Option<&'e Node> {
+        self.completion.filter(|event| event.kind == "ok").map(|event| &event.value)
+    }
+
+    pub(super) fn has_failed(&self) -> bool {
+        self.completion.is_some_and(|event| event.kind == "fail" && !event.is_refusal)
+    }
+
+    pub(super) fn is_read(&self) -> bool {
+        matches!(self.invocation.f.as_str(), "read" | "get" | "r")
+    }
+}
+
+/// Joins the processes of a named client: after `:info` it continues as a new process, but its
+/// session guarantees still apply.
+#[derive(Default)]
+struct Sessions<'e> {
+    /// The first process of the session of each process.
+    first: BTreeMap<u64, u64>,
+    /// The sessions whose latest event is `:info`, by client.
+    interrupted: BTreeMap<&'e str, u64>,
+}
+
+impl<'e> Sessions<'e> {
+    fn of(&mut self, process: u64, event: &'e Event) -> u64 {
+        let Some(client) = event.client.as_deref() else { return process };
+        let earlier = self.interrupted.remove(client);
+        let session = *self.first.entry(process).or_insert(earlier.unwrap_or(process));
+        if event.kind == "info" {
+            self.interrupted.insert(client, session);
+        }
+        session
+    }
+}
+
+/// Returns the operations in the order of their invocations. Adds the events, the annotations and
+/// the names of the processes to `recorded`.
+pub(super) fn pairs<'e>(
+    events: &'e [Event],
+    options: &Options,
+    recorded: &mut Recorded,
+    remarks: &mut Remarks,
+) -> Result<Vec<Pair<'e>>, Fault> {
+    let named = named_clients(events);
+    let mut pairs: Vec<Pair<'e>> = Vec::new();
+    let mut open = BTreeMap::new();
+    let mut sessions = Sessions::default();
+    let mut next = 0;
+    for event in events {
+        let now = next + moments_before(event);
+        next = now + 1;
+        let mut keep =
+            |operation| recorded.events.push(Written { operation, ..event.written.clone() });
+        let Some(process) = process(event, &named)? else {
+            keep(None);
+            let text = format!("{} {}", event.f, event.value.value()).replace(" nil", "");
+            recorded.annotations.push(Annotation { at: now, text });
+            remarks.ignore("nemesis event");
+            continue;
+        };
+        if options.ignored.contains(&event.f) {
+            keep(None);
+            remarks.ignore("excluded event");
+            continue;
+        }
+        let session = sessions.of(process, event);
+        let name = || event.process.word().map_or_else(|| process.to_string(), str::to_owned);
+        if let Some(name) = event.client.as_deref().or(event.process.word()) {
+            recorded.history.name_process(session, name);
+        }
+        if event.kind == "invoke" {
+            keep(Some(pairs.len()));
+            if open.insert(process, pairs.len()).is_some() {
+                let what = "invokes an operation before the previous one has ended";
+                return Err(Fault::new(event.at, format!("process {} {what}", name())).hint(
+                    "operations of one process are sequential; after `:info`, use a new process",
+                ));
+            }
+            pairs.push(Pair {
+                session,
+                invocation: event,
+                completion: None,
+                invoked: now,
+                ended: 0,
+            });
+            continue;
+        }
+        let Some(index) = open.remove(&process) else {
+            let what = format!("process {} completes an operation that it has not invoked", name());
+            return Err(Fault::new(event.at, what));
+        };
+        let invoked = &pairs[index].invocation.f;
+        if *invoked != event.f {
+            let what = format!("process {} invoked `{invoked}`, not `{}`", name(), event.f);
+            return Err(Fault::new(event.at, what));
+        }
+        keep(Some(index));
+        (pairs[index].completion, pairs[index].ended) = (Some(event), now);
+    }
+    compare_with_times(&mut pairs, recorded, remarks);
+    Ok(pairs)
+}
+
+/// A drain needs a moment for each of its dequeues.
+fn moments_before(event: &Event) -> u64 {
+    if event.f != "drain" || event.kind != "ok" {
+        return 0;
+    }
+    let keyed = event.value.pair().map_or(0, |(_, values)| values.items().len());
+    u64::try_from(1 + keyed + event.value.items().len()).unwrap_or(0)
+}
+
+/// Numbers the processes that have a name and are no nemesis, after the numbered ones.
+fn named_clients(events: &[Event]) -> BTreeMap<&str, u64> {
+    let numbers = events.iter().filter_map(|event| event.process.value().as_int());
+    let first = numbers.max().map_or(0, |last| last.max(0).unsigned_abs() + 1);
+    let active = events.iter().filter(|event| event.kind != "info");
+    let names: BTreeSet<&str> = active.filter_map(|event| event.process.word()).collect();
+    names.into_iter().filter(|name| !name.starts_with("nemesis")).zip(first..).collect()
+}
+
+/// The number of the client of an event; `None` for a nemesis.
+fn process(event: &Event, named: &BTreeMap<&str, u64>) -> Result<Option<u64>, Fault> {
+    if !["invoke", "ok", "fail", "info"].contains(&event.kind.as_str()) {
+        return Err(Fault::new(event.at, format!("unknown type `{}`", event.kind))
+            .hint("expected `:invoke`, `:ok`, `:fail` or `:info`"));
+    }
+    match (&event.process, event.process.word()) {
+        (Edn::Int(n), _) => u64::try_from(*n)
+            .map(Some)
+            .map_err(|_| Fault::new(event.at, "`:process` must not be negative")),
+        (_, Some(name)) => Ok(named.get(name).copied()),
+        (_, None) => Err(Fault::new(event.at, "`:process` must be a number or a name")),
+    }
+}
+
+/// Jepsen takes `:time` shortly before it records an event, so its lines can be slightly out of
+/// order. But an operation never ends before one on earlier lines begins: such a file was joined
+/// from several logs, and only `:time` has the order.
+fn compare_with_times(pairs: &mut [Pair<'_>], recorded: &mut Recorded, remarks: &mut Remarks) {
+    let mut completed: Vec<&Pair<'_>> = pairs.iter().filter(|pair| pair.ended > 0).collect();
+    completed.sort_by_key(|pair| pair.ended);
+    let mut earlier = completed.into_iter().peekable();
+    let (mut last_begin, mut last_end) = (None, None);
+    let (mut reversed, mut overlapping) = (0, 0);
+    for pair in pairs.iter() {
+        while let Some(before) = earlier.next_if(|before| before.ended < pair.invoked) {
+            last_begin = last_begin.max(before.invocation.time);
+            last_end = last_end.max(before.completion.and_then(|event| event.time));
+        }
+        let end = pair.completion.and_then(|event| event.time);
+        reversed += usize::from(end.is_some() && end < last_begin);
+        overlapping +=
+            usize::from(pair.invocation.time.is_some() && pair.invocation.time < last_end);
+    }
+    let times = |pair: &Pair<'_>| {
+        let begin = pair.invocation.time?;
+        let end =
+            pair.completion.map_or(Some(0), |event| event.time.filter(|end| *end >= begin))?;
+        Some([begin, end])
+    };
+    let all: Option<Vec<[u64; 2]>> = pairs.iter().map(times).collect();
+    if let Some(all) = all.filter(|_| reversed > 0) {
+        for (pair, [begin, end]) in pairs.iter_mut().zip(all) {
+            (pair.invoked, pair.ended) = (begin, end);
+        }
+        recorded.annotations.clear();
+        remarks.warnings.push(
+            "`:time` contradicts the order of the lines, so the operations are ordered by `:time`"
+                .to_owned(),
+        );
+    } else if reversed + overlapping > 0 {
+        remarks.warnings.push(format!(
+            "`:time` contradicts the order of the lines for {} of the operations; the order of the \
+             lines counts",
+            overlapping.max(reversed)
+        ));
+    }
+}

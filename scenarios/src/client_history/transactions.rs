@@ -1,0 +1,220 @@
+//! Converts operations whose values are lists of `[f key value]` to transactions.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use history_checkers::{
+    Anomaly, ClientHistory, Completion, Isolation, MicroOp, Transaction, Value,
+    check_named_transactions,
+};
+
+use super::edn::{Edn, Fault, Node};
+use super::events::plain;
+use super::pairs::Pair;
+use super::{Options, Workload};
+
+/// The transactions of a file, in the order of their invocations.
+#[derive(Clone, Debug, Default)]
+#[non_exhaustive]
+pub struct Transactions {
+    /// The transactions, with numbers for keys and values.
+    pub history: Vec<Transaction>,
+    /// The name of the process of each.
+    pub processes: Vec<String>,
+    /// The line of the last event of each, from 1.
+    pub lines: Vec<usize>,
+    keys: Vec<String>,
+    /// The values that are not whole numbers, by the numbers that stand for them.
+    stand_ins: BTreeMap<i64, Value>,
+}
+
+impl Transactions {
+    /// Returns an anomaly that `level` forbids, if there is one.
+    pub fn check(&self, level: Isolation) -> Result<(), Anomaly> {
+        check_named_transactions(&self.history, level, &|key| self.key_name(key).to_owned())
+    }
+
+    fn key_name(&self, key: i64) -> &str {
+        usize::try_from(key).ok().and_then(|at| self.keys.get(at)).map_or("", String::as_str)
+    }
+
+    /// The operations of a transaction: `append x 1, read y [2]`.
+    pub fn describe(&self, index: usize) -> String {
+        let value = |number: &i64| match self.stand_ins.get(number) {
+            Some(value) => format!("{number}={value}"),
+            None => number.to_string(),
+        };
+        let operations = self.history[index].operations.iter().map(|operation| {
+            let (name, key, words) = match operation {
+                MicroOp::Append(key, number) => ("append", key, value(number)),
+                MicroOp::Write(key, number) => ("write", key, value(number)),
+                MicroOp::Read(key, seen) => {
+                    ("read", key, seen.as_ref().map_or("nil".into(), value))
+                }
+                MicroOp::ReadList(key, seen) => {
+                    let seen: Vec<String> = seen.iter().map(value).collect();
+                    ("read", key, format!("[{}]", seen.join(" ")))
+                }
+            };
+            format!("{name} {} {words}", self.key_name(*key))
+        });
+        operations.collect::<Vec<_>>().join(", ")
+    }
+}
+
+/// The micro-operations of a value, and its key if it is a pair of `independent`.
+fn steps(value: &Node) -> (Option<&Node>, &[Node]) {
+    match value.pair() {
+        Some((key, steps)) if !matches!(key.edn, Edn::List(_)) => (Some(key), steps.items()),
+        Some(_) | None => (None, value.items()),
+    }
+}
+
+/// The workload, if the operations are transactions.
+pub(super) fn workload(pairs: &[Pair<'_>]) -> Option<Workload> {
+    let is_step = |step: &Node| matches!(step.items(), [f, _, _] if matches!(f.word(), Some("r" | "w" | "append")));
+    let is_transaction = |pair: &Pair<'_>| {
+        pair.invocation.f == "txn" || pair.invocation.value.items().first().is_some_and(is_step)
+    };
+    let is_of_list = |step: &Node| {
+        matches!(step.items(), [f, _, value] if f.word() == Some("append")
+            || (f.word() == Some("r") && matches!(value.edn, Edn::List(_))))
+    };
+    let values = pairs.iter().map(|pair| pair.result().unwrap_or(&pair.invocation.value));
+    pairs.iter().any(is_transaction).then(|| {
+        let has_lists = values.flat_map(|value| steps(value).1).any(is_of_list);
+        if has_lists { Workload::ListAppend } else { Workload::RwRegister }
+    })
+}
+
+struct Converter<'o> {
+    is_list: bool,
+    initial: Option<&'o Value>,
+    keys: BTreeMap<String, i64>,
+    numbers: BTreeMap<Value, i64>,
+    /// The whole numbers in the file, which cannot stand for another value.
+    taken: BTreeSet<i64>,
+    last_stand_in: i64,
+    written: BTreeSet<[i64; 2]>,
+    result: Transactions,
+}
+
+pub(super) fn read(
+    text: &str,
+    pairs: &[Pair<'_>],
+    workload: Workload,
+    (options, names): (&Options, &ClientHistory),
+) -> Result<Transactions, Fault> {
+    let value_of = |pair: &Pair<'_>| pair.result().is_some_and(|result| result.edn != Edn::Nil);
+    let last_events = pairs
+        .iter()
+        .map(|pair| pair.completion.filter(|_| value_of(pair)).unwrap_or(pair.invocation));
+    let values = last_events
+        .clone()
+        .flat_map(|event| steps(&event.value).1)
+        .filter_map(|step| step.items().get(2));
+    let elements = values.flat_map(|value| std::iter::once(value).chain(value.items()));
+    let whole = |node: &Node| if let Edn::Int(n) = node.edn { Some(n) } else { None };
+    let mut converter = Converter {
+        is_list: workload == Workload::ListAppend,
+        initial: options.initial.as_ref(),
+        keys: BTreeMap::new(),
+        numbers: BTreeMap::new(),
+        taken: elements.filter_map(whole).collect(),
+        last_stand_in: 0,
+        written: BTreeSet::new(),
+        result: Transactions::default(),
+    };
+    let line_ends: Vec<usize> = text.match_indices('\n').map(|(at, _)| at).collect();
+    for (pair, event) in pairs.iter().zip(last_events) {
+        let (scope, steps) = steps(&event.value);
+        if !matches!(event.value.edn, Edn::List(_)) {
+            return Err(Fault::new(event.at, format!("`{}` is not a transaction", event.f)).hint(
+                "expected a value such as `[[:r :x nil]]`; `--ignore F` leaves out an operation",
+            ));
+        }
+        let mut operations = Vec::new();
+        for step in steps {
+            operations.extend(converter.step(scope, step, event.kind == "ok")?);
+        }
+        let completion = match pair.completion.map(|event| event.kind.as_str()) {
+            Some("ok") => Completion::Ok(pair.ended),
+            Some("fail") => Completion::Failed,
+            Some(_) | None => Completion::Unknown,
+        };
+        let result = &mut converter.result;
+        result.history.push(Transaction { invoked: pair.invoked, completion, operations });
+        result.processes.push(names.process_name(pair.session));
+        result.lines.push(1 + line_ends.partition_point(|end| *end < event.at));
+    }
+    Ok(converter.result)
+}
+
+impl Converter<'_> {
+    /// `None` for a read without a result.
+    fn step(
+        &mut self,
+        scope: Option<&Node>,
+        step: &Node,
+        has_results: bool,
+    ) -> Result<Option<MicroOp>, Fault> {
+        let [f, key, value] = step.items() else {
+            return Err(Fault::new(step.at, "a part of a transaction must be `[f key value]`"));
+        };
+        let key = self.key(scope, key);
+        Ok(Some(match (f.word().unwrap_or_default(), self.is_list) {
+            ("r" | "read", _) if !has_results => return Ok(None),
+            ("r" | "read", true) if matches!(value.edn, Edn::Nil | Edn::List(_)) => {
+                MicroOp::ReadList(key, value.items().iter().map(|item| self.number(item)).collect())
+            }
+            ("r" | "read", true) => return Err(Fault::new(value.at, "expected a list or nil")),
+            ("r" | "read", false) => {
+                let is_initial = value.edn == Edn::Nil || self.initial == Some(&value.value());
+                MicroOp::Read(key, (!is_initial).then(|| self.number(value)))
+            }
+            ("append", true) => MicroOp::Append(key, self.unique(key, value)?),
+            ("w" | "write", false) => MicroOp::Write(key, self.unique(key, value)?),
+            (_, is_list) => {
+                let known =
+                    if is_list { "`list-append` has `append`" } else { "`rw-register` has `w`" };
+                let what = format!("the model {known} and `r`; found `{}`", plain(&f.value()));
+                return Err(Fault::new(f.at, what));
+            }
+        }))
+    }
+
+    fn key(&mut self, scope: Option<&Node>, key: &Node) -> i64 {
+        let names: Vec<String> =
+            scope.into_iter().chain([key]).map(|node| plain(&node.value())).collect();
+        let next = i64::try_from(self.keys.len()).unwrap_or(i64::MAX);
+        *self.keys.entry(names.join("/")).or_insert_with_key(|name| {
+            self.result.keys.push(name.clone());
+            next
+        })
+    }
+
+    fn number(&mut self, node: &Node) -> i64 {
+        if let Edn::Int(number) = node.edn {
+            return number;
+        }
+        *self.numbers.entry(node.value()).or_insert_with_key(|value| {
+            self.last_stand_in += 1;
+            while self.taken.contains(&self.last_stand_in) {
+                self.last_stand_in += 1;
+            }
+            self.result.stand_ins.insert(self.last_stand_in, value.clone());
+            self.last_stand_in
+        })
+    }
+
+    fn unique(&mut self, key: i64, node: &Node) -> Result<i64, Fault> {
+        let number = self.number(node);
+        let value = node.value();
+        let is_initial = !self.is_list && (value == Value::Nil || self.initial == Some(&value));
+        if self.written.insert([key, number]) && !is_initial {
+            return Ok(number);
+        }
+        let what = format!("key {} gets the value {value} twice", self.result.key_name(key));
+        Err(Fault::new(node.at, what)
+            .hint("transactions can be checked only if each write of a key has a new value"))
+    }
+}
