@@ -249,10 +249,8 @@ impl<'a> Drafts<'_, 'a> {
     /// The caption of a step describes all its immediate effects.
     fn add_step(&mut self, step: &TraceEvent, say: &str) {
         self.described.insert(step.id);
-        let mut effects = self
-            .scene
-            .events_at(step.at)
-            .filter(|event| event.cause == Some(step.id) && Sign::of(event).is_some());
+        let caused = self.scene.events_at(step.at).filter(|event| event.cause == Some(step.id));
+        let mut effects = caused.filter(|event| Sign::of(event).is_some());
         let effect = effects.next();
         let node = nodes_in(say, self.scene).next();
         let fact = self.fact_behind(step, node);

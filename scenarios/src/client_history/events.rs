@@ -103,7 +103,8 @@ fn expand_drain(
     let has_moments = drain.ended - drain.invoked > u64::try_from(values.len()).unwrap_or(u64::MAX);
     let is_alone =
         has_moments && !history.operations[..pairs.len()].iter().enumerate().any(is_concurrent);
-    let warning = "the order of the values is not checked in a `drain` that is concurrent with another operation";
+    let warning = "the order of the values is not checked in a `drain` that is concurrent with \
+                   another operation";
     if !is_alone && !remarks.warnings.iter().any(|known| known == warning) {
         remarks.warnings.push(warning.to_owned());
     }
@@ -127,6 +128,13 @@ fn bare(value: &Node, is_keyed: bool) -> &Node {
 fn key(history: &mut ClientHistory, pair: &Pair<'_>, is_keyed: bool) -> Result<KeyId, Fault> {
     let event = pair.invocation;
     let tuple = event.value.pair().or_else(|| pair.result()?.pair()).filter(|_| is_keyed);
+    let completed = pair.result().and_then(Node::pair).filter(|_| is_keyed && pair.is_read());
+    if let (Some((invoked, _)), Some((completed, _))) = (tuple, completed)
+        && invoked.value() != completed.value()
+    {
+        let what = format!("the read of key {} ends with another key", invoked.value());
+        return Err(Fault::new(completed.at, what));
+    }
     match event.key.as_ref().or(tuple.map(|(key, _)| key)) {
         Some(name) => Ok(history.key(&plain(&name.value()))),
         None if is_keyed && (!pair.is_read() || pair.result().is_some()) => {

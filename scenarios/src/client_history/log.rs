@@ -1,5 +1,5 @@
-//! Reads events that Jepsen prints as lines, `PROCESS :TYPE :F VALUE ERROR`: alone in `history.txt`,
-//! and after the name of a logger in `jepsen.log`.
+//! Reads events that Jepsen prints as lines, `PROCESS :TYPE :F VALUE ERROR`: alone in
+//! `history.txt`, and after the name of a logger in `jepsen.log`.
 
 use super::edn::{self, Edn, Fault, Node};
 use super::source::Event;

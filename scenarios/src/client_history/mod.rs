@@ -33,7 +33,8 @@ pub enum InputFormat {
     JepsenLog,
     /// Maps of `get`, `put` and `append` with a `:key`, one per line.
     KvText,
-    /// The maps of Jepsen as JSON, or `{"operations": [{"process", "call", "key", "value", "invoked", ...}]}`.
+    /// The maps of Jepsen as JSON, or
+    /// `{"operations": [{"process", "call", "key", "value", "invoked", ...}]}`.
     Json,
 }
 

@@ -71,7 +71,10 @@ fn steps(value: &Node) -> (Option<&Node>, &[Node]) {
 
 /// The workload, if the operations are transactions.
 pub(super) fn workload(pairs: &[Pair<'_>]) -> Option<Workload> {
-    let is_step = |step: &Node| matches!(step.items(), [f, _, _] if matches!(f.word(), Some("r" | "w" | "append")));
+    let is_step = |step: &Node| match step.items() {
+        [f, _, _] => matches!(f.word(), Some("r" | "w" | "append")),
+        _ => false,
+    };
     let is_transaction = |pair: &Pair<'_>| {
         pair.invocation.f == "txn" || pair.invocation.value.items().first().is_some_and(is_step)
     };

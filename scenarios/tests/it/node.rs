@@ -159,7 +159,8 @@ fn correct_programs_pass_with_the_flags_of_maelstrom() {
 
 #[test]
 fn statistics_are_those_of_maelstrom() {
-    let broadcast = r#"{"at":"1s","client":"c1","operation":{"custom":"broadcast 7"}}"#;
+    // The words of a command are split at spaces.
+    let broadcast = r#"{"at":"1s","client":"c1","operation":{"custom":"broadcast\u00207"}}"#;
     let read = r#""client":"c2","operation":{"read":{"key":"k"}}"#;
     let read = |at| format!(r#"{{"at":"{at}ms",{read}}}"#);
     let operations = [broadcast.to_owned(), read(1040), read(1082), read(1200)].join(",");

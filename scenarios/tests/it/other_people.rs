@@ -152,6 +152,9 @@ fn an_export_replaces_neither_an_input_nor_another_export() {
     ] {
         assert_result(&folder, words, 2, "is an input of this command");
     }
+    let redirected = File::open(folder.0.join("s.json")).unwrap();
+    let output = folder.command("- --export svg=s.json").stdin(redirected).output().unwrap();
+    assert_eq!(output.status.code(), Some(2));
     assert_result(&folder, "s.json --export svg=x --export html=x", 2, "two exports go to `x`");
     assert_eq!(std::fs::read_to_string(folder.0.join("s.json")).unwrap(), small().to_string());
 }

@@ -304,7 +304,7 @@ fn invalid_input_is_refused_and_writes_no_files() {
         ("sweep chaos.json --seeds 3 --jobs 0", "--jobs"),
         ("sweep chaos.json --seeds 3 --shard 0/2", "1/2 to 2/2"),
         ("sweep chaos.json --seeds 3 --shard 1/4", "cannot be divided"),
-        ("sweep chaos.json --seeds 3 --budget soon", "not a time"),
+        ("sweep chaos.json --seeds 3 --budget soon", "not a duration"),
         ("sweep chaos.json --seeds 3 --vary nodes", "PATH=A..B"),
         ("sweep chaos.json --seeds 3 --vary nodse=3,5", "did you mean `nodes`?"),
         ("sweep chaos.json --seeds 3 --set nodes=0", "between 1 and"),

@@ -30,6 +30,10 @@ pub fn read(path: &str) -> Result<String, Problem> {
 pub fn read_at_most(path: &str, most: usize) -> Result<String, Problem> {
     // A command can read its file twice, but a pipe has its data only once.
     static PIPED: OnceLock<Result<String, Problem>> = OnceLock::new();
+    // Standard input can be redirected from a file.
+    let file = std::fs::canonicalize(if path == STDIN { "/dev/stdin" } else { path });
+    let file = file.ok().filter(|file| file.is_file());
+    READ.lock().unwrap_or_else(PoisonError::into_inner).extend(file);
     let text = match path {
         STDIN | "/dev/stdin" => PIPED.get_or_init(|| text_of(std::io::stdin(), most)).clone(),
         _ => open(path, most).and_then(|file| text_of(file, most)),
@@ -50,7 +54,6 @@ fn open(path: &str, most: usize) -> Result<std::fs::File, Problem> {
         let found = about.len();
         return Err(Problem::new(format!("a file can have at most {most} bytes; found {found}")));
     }
-    READ.lock().unwrap_or_else(PoisonError::into_inner).extend(std::fs::canonicalize(path));
     std::fs::File::open(path).map_err(|error| io_problem(&error))
 }
 

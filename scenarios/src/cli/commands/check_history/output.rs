@@ -71,6 +71,10 @@ pub(super) fn exports(arguments: &CheckHistoryArguments) -> Result<Vec<(Kind, St
                 .hint(suggest(name, Kind::ALL.iter().map(|(_, name)| *name)))
         })?;
         crate::cli::commands::run::check_target(name, file)?;
+        if file != "-" && exports.iter().any(|(_, earlier)| earlier == file) {
+            let hint = "give each export a file of its own".to_owned();
+            return Err(Problem::new(format!("two exports go to `{file}`")).hint(hint));
+        }
         exports.push((kind, file.to_owned()));
     }
     if exports.iter().filter(|(_, file)| file == "-").count() > 1 {
