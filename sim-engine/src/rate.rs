@@ -130,7 +130,7 @@ mod tests {
 
     #[test]
     fn invalid_percentages_are_rejected() {
-        for text in ["", "%", "1", "101%", "-1%", "1.%", ".5%", "0.00001%", "1e1%", "ten %"] {
+        for text in ["", "%", "101", "101%", "-1%", "1.%", ".5%", "0.00001%", "1e1%", "ten %"] {
             let error = text.parse::<PerMillion>().unwrap_err();
             assert!(error.contains("is not a rate"), "{text}: {error}");
         }

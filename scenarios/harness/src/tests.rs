@@ -216,7 +216,7 @@ fn problem_of_a_changed_value_names_its_source() {
     let wrong = fake::registry().parse("f.json", &text).unwrap().at_variant("liar").unwrap_err();
     assert_eq!(
         wrong.to_string(),
-        "f.json:20:73: `variants[0].set.duration`: invalid type: integer `3`, expected a string"
+        "f.json:20:73: `variants[0].set.duration`: `3` lacks a unit; write `3ms` or `3s`"
     );
 }
 

@@ -1,5 +1,7 @@
 //! Converts invocations and completions to the operations of a model.
 
+use std::collections::BTreeSet;
+
 use history_checkers::{
     Answer, Call, ClientHistory, ClientOperation, KeyId, Model, Value, ValueId,
 };
@@ -247,8 +249,10 @@ fn answer(history: &mut ClientHistory, pair: &Pair<'_>, call: Call, is_keyed: bo
     let Some(event) = pair.completion else { return Answer::Unknown };
     let node = bare(&event.value, is_keyed);
     if let (Edn::Map(pairs), Call::Read) = (&node.edn, call) {
-        for (name, _) in pairs {
-            history.key(&plain(&name.value()));
+        // The ids of keys must not depend on the order of a map.
+        let names: BTreeSet<String> = pairs.iter().map(|(name, _)| plain(&name.value())).collect();
+        for name in &names {
+            history.key(name);
         }
     }
     let has_result = match call {
