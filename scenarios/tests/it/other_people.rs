@@ -58,7 +58,7 @@ fn a_scenario_from_an_editor_or_a_pipe_gives_the_same_run() {
 fn with_failure() -> Folder {
     let folder = Folder::new("other-people");
     folder.run("sweep raft-figure8-indirect-commit --mutant commit-old-term --seeds 1 --out sweep");
-    let name = folder.names("sweep/failures").into_iter().find(|name| name.ends_with(".json"));
+    let name = folder.names("sweep/failures").into_iter().find(|name| name.contains(".json"));
     std::fs::create_dir(folder.0.join("a")).unwrap();
     let from = folder.0.join("sweep/failures").join(name.unwrap());
     std::fs::copy(from, folder.0.join("a/f.json")).unwrap();
