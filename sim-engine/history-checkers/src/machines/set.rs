@@ -204,8 +204,8 @@ mod tests {
             let invoked = rng.below(12);
             let ended = invoked + rng.below(6);
             let (call, answer) = if rng.below(3) == 0 {
-                let seen = (0..3).filter(|_| rng.below(2) == 0).map(Value::Int).collect();
-                (Call::Read, Answer::Ok(history.value(Value::List(seen))))
+                let elements = (0..3).filter(|_| rng.below(2) == 0).map(Value::Int).collect();
+                (Call::Read, Answer::Ok(history.value(Value::List(elements))))
             } else {
                 let call = Call::Insert(values[usize::try_from(rng.below(3)).unwrap()]);
                 (call, if rng.below(4) == 0 { Answer::Unknown } else { Answer::Ok(ValueId::NIL) })
