@@ -33,7 +33,7 @@ impl NodeArguments {
         self.clients.map_or((self.nodes * each).max(2), |clients| clients.total(self.nodes))
     }
 
-    /// As in Maelstrom, a single server has nobody to be separated from.
+    /// As in Maelstrom, a single server is never partitioned.
     fn faults(&self) -> Vec<&str> {
         let is_alone = self.nodes == 1 && self.services.is_empty();
         let kinds = self.chaos.iter().map(String::as_str);
