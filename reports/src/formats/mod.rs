@@ -15,9 +15,9 @@ pub use causes_dot::causes_dot;
 pub use facts::facts;
 pub use jepsen::jepsen;
 pub use outcome_json::{OutcomeJson, outcome_json};
-pub use terminal::terminal;
+pub use terminal::{terminal, terminal_with};
 pub use topology_dot::topology_dot;
-pub use trace_jsonl::trace_jsonl;
+pub use trace_jsonl::{trace_jsonl, trace_lines};
 
 use crate::figure;
 use crate::lang::translate;
@@ -73,21 +73,34 @@ pub fn find(name: &str) -> Option<&'static Format> {
     ALL.iter().find(|format| format.name == name)
 }
 
+/// A run in several formats.
+#[derive(Debug)]
+#[non_exhaustive]
+pub struct Rendered {
+    /// The text of each format.
+    pub texts: Vec<String>,
+    /// The story, if the formats have shared one.
+    pub story: Option<Story>,
+}
+
 /// Renders a run in several formats. The texts are those of [`Format::render`], but the figure,
 /// the player and the outcome share one story and one layout.
-pub fn render_each(report: &Report, formats: &[&Format]) -> Vec<String> {
+pub fn render_each(report: &Report, formats: &[&Format]) -> Rendered {
     let has_figure = formats.iter().any(|format| ["svg", "html"].contains(&format.name));
     let drawing = has_figure.then(|| figure::Drawing::of(report)).flatten();
+    // The caption of a violation is shortened by language, and the outcome is English.
+    let is_english = crate::lang::current().is_none()
+        || crate::report::violations(&report.trace).next().is_none();
     let render = |format: &&Format| match (format.name, &drawing) {
         ("svg", Some(drawing)) => drawing.file.clone(),
         ("html", Some(drawing)) => crate::player::html_with(report, drawing),
-        // The caption of a violation is shortened by language, and the outcome is English.
-        ("outcome", Some(drawing)) if crate::report::violations(&report.trace).next().is_none() => {
+        ("outcome", Some(drawing)) if is_english => {
             pretty(&outcome_json::with_story(report, drawing.story.clone()))
         }
         (_, _) => (format.render)(report),
     };
-    formats.iter().map(render).collect()
+    let texts = formats.iter().map(render).collect();
+    Rendered { texts, story: drawing.map(|drawing| drawing.story) }
 }
 
 fn svg(report: &Report) -> String {
@@ -161,7 +174,7 @@ mod tests {
         for preset in [Preset::Figure, Preset::Readme, Preset::Slide] {
             let report = Report { preset, ..sample::split_brain() };
             let alone: Vec<String> = ALL.iter().map(|format| (format.render)(&report)).collect();
-            assert_eq!(render_each(&report, &formats), alone, "{preset:?}");
+            assert_eq!(render_each(&report, &formats).texts, alone, "{preset:?}");
         }
     }
 

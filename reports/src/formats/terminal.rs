@@ -29,9 +29,14 @@ struct Writer {
 
 /// The report as text, with ANSI styles if `styled`.
 pub fn terminal(report: &Report, styled: bool) -> String {
+    terminal_with(report, &Story::of(report), styled)
+}
+
+/// Like [`terminal`], with the story of the run.
+pub fn terminal_with(report: &Report, story: &Story, styled: bool) -> String {
     let mut writer = Writer { out: String::new(), styled };
     writer.head(report);
-    writer.story(report);
+    writer.story(story);
     writer.invariants(report);
     writer.numbers(report);
     writer.end(report);
@@ -87,8 +92,7 @@ impl Writer {
         self.wrapped_in(Style::Dim, &details.join(" · "));
     }
 
-    fn story(&mut self, report: &Report) {
-        let story = Story::of(report);
+    fn story(&mut self, story: &Story) {
         if story.steps.is_empty() {
             return;
         }

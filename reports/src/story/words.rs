@@ -242,7 +242,15 @@ impl std::fmt::Display for Millis {
 
 impl Serialize for Millis {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        // Parsing the decimal text gives the nearest number on every platform.
+        // Both the quotient of exact numbers and the parsed decimal text are the nearest number, on
+        // every platform.
+        if let Ok(millis) = u32::try_from(self.nanos / 1_000_000)
+            && let Ok(nanos) = u32::try_from(self.nanos % 1_000_000)
+            && !self.is_before
+        {
+            #[expect(clippy::float_arithmetic, reason = "only the last division rounds")]
+            return serializer.serialize_f64((f64::from(millis) * 1e6 + f64::from(nanos)) / 1e6);
+        }
         let number: f64 = self.to_string().parse().map_err(serde::ser::Error::custom)?;
         serializer.serialize_f64(number)
     }

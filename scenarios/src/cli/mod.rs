@@ -8,6 +8,7 @@ mod charts;
 mod commands;
 mod comparison;
 mod engine;
+mod exports;
 mod folder;
 mod index;
 mod input;

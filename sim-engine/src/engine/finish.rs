@@ -20,13 +20,13 @@ impl<N: Node> Simulation<N> {
     fn view(&mut self, id: NodeId, cause: EventId) {
         let host = &mut self.hosts[id.index()];
         let Some(view) = host.memory().map(Node::view) else { return };
-        if host.last_view.as_ref() == Some(&view) {
+        let view = EventKind::Viewed(view.with_names(&self.node_list));
+        if host.last_view.is_some_and(|index| self.sink.get(index).what == view) {
             return;
         }
-        host.last_view = Some(view.clone());
+        host.last_view = Some(self.sink.len());
         // A snapshot is not an event of its own: it has the id of the event that led to it.
-        let view = view.with_names(&self.node_list);
-        self.record(cause, id, Some(cause), |_| EventKind::Viewed(view));
+        self.record(cause, id, Some(cause), |_| view);
         self.sink.declare_snapshot(cause, id, self.meanings_of(id));
     }
 

@@ -2,8 +2,6 @@
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
-use petgraph::graphmap::DiGraphMap;
-
 use super::events::{DropCause, EventKind, FaultView, Trace, TraceEvent};
 use crate::id::{EventId, NodeId};
 
@@ -27,51 +25,81 @@ pub enum CauseEdge {
 /// The causal graph of a recorded run.
 #[derive(Clone, Debug)]
 pub struct CauseGraph {
-    graph: DiGraphMap<EventId, CauseEdge>,
+    /// The recorded events, in order.
+    events: Vec<EventId>,
+    /// Sorted by effect and cause. A trace has nearly this order, so that nothing is searched while
+    /// the graph is built.
+    edges: Vec<Edge>,
+}
+
+#[derive(Clone, Copy, Debug)]
+struct Edge {
+    effect: EventId,
+    cause: EventId,
+    kind: CauseEdge,
 }
 
 impl CauseGraph {
     /// Builds the graph of a trace.
     pub fn of(trace: &Trace) -> Self {
-        let mut graph = DiGraphMap::new();
+        let mut events = Vec::with_capacity(trace.events.len());
+        let mut edges: Vec<Edge> = Vec::with_capacity(2 * trace.events.len());
         let mut last_at_node = BTreeMap::new();
         let mut implicit_causes = ImplicitCauses::default();
         // A snapshot shares the number of its cause and is not an event of its own.
         let is_event = |what: &EventKind| !matches!(what, EventKind::Viewed(_));
         for event in trace.events.iter().filter(|event| is_event(&event.what)) {
-            graph.add_node(event.id);
+            events.push(event.id);
+            let first = edges.len();
+            let mut add = |cause, kind| edges.push(Edge { effect: event.id, cause, kind });
             if let Some(node) = event.node
                 && !matches!(event.what, EventKind::Dropped { .. } | EventKind::Held { .. })
                 && let Some(earlier) = last_at_node.insert(node, event.id)
             {
-                graph.add_edge(earlier, event.id, CauseEdge::Order);
+                add(earlier, CauseEdge::Order);
             }
             if let Some(cause) = event.cause {
-                graph.add_edge(cause, event.id, CauseEdge::Cause);
+                add(cause, CauseEdge::Cause);
             }
             if let EventKind::Delivered { message, .. } | EventKind::Dropped { message, .. } =
                 event.what
             {
-                graph.add_edge(message, event.id, CauseEdge::Message);
+                add(message, CauseEdge::Message);
             }
-            if let Some((earlier, edge)) = implicit_causes.record(event) {
-                graph.add_edge(earlier, event.id, edge);
+            if let Some((earlier, kind)) = implicit_causes.record(event) {
+                add(earlier, kind);
             }
+            edges[first..].sort_by_key(|edge| edge.cause);
         }
-        Self { graph }
+        if !events.is_sorted_by(|earlier, later| earlier < later) {
+            events.sort_unstable();
+            events.dedup();
+            edges.sort_by_key(|edge| (edge.effect, edge.cause));
+        }
+        // Of two edges between the same events, the later one is more specific.
+        edges.dedup_by(|later, kept| {
+            let is_parallel = (later.effect, later.cause) == (kept.effect, kept.cause);
+            if is_parallel {
+                kept.kind = later.kind;
+            }
+            is_parallel
+        });
+        Self { events, edges }
     }
 
     /// Returns `true` if a path of causes leads from `earlier` to `later`.
     pub fn happens_before(&self, earlier: EventId, later: EventId) -> bool {
-        earlier != later && petgraph::algo::has_path_connecting(&self.graph, earlier, later, None)
+        earlier != later && self.slice(&[later], usize::MAX).contains(&earlier)
     }
 
     /// Returns the causes of `events`, including `events` themselves: breadth-first, and at most
     /// `max` of them.
     pub fn slice(&self, events: &[EventId], max: usize) -> BTreeSet<EventId> {
+        let is_known = |event: &EventId| {
+            self.is_recorded(*event) || self.edges.iter().any(|edge| edge.cause == *event)
+        };
         let mut slice = BTreeSet::new();
-        let mut next: VecDeque<EventId> =
-            events.iter().copied().filter(|event| self.graph.contains_node(*event)).collect();
+        let mut next: VecDeque<EventId> = events.iter().copied().filter(is_known).collect();
         while let Some(event) = next.pop_front()
             && slice.len() < max
         {
@@ -84,18 +112,20 @@ impl CauseGraph {
 
     /// Returns the direct causes of `event`, oldest first.
     pub fn causes_of(&self, event: EventId) -> Vec<(EventId, CauseEdge)> {
-        let mut causes: Vec<_> = self
-            .graph
-            .edges_directed(event, petgraph::Direction::Incoming)
-            .map(|(from, _, edge)| (from, *edge))
-            .collect();
-        causes.sort_unstable_by_key(|(from, _)| *from);
-        causes
+        let first = self.edges.partition_point(|edge| edge.effect < event);
+        let edges = self.edges[first..].iter().take_while(|edge| edge.effect == event);
+        edges.map(|edge| (edge.cause, edge.kind)).collect()
     }
 
     /// Returns the number of events and the number of edges.
     pub fn size(&self) -> (usize, usize) {
-        (self.graph.node_count(), self.graph.edge_count())
+        let causes = self.edges.iter().map(|edge| edge.cause);
+        let forgotten: BTreeSet<EventId> = causes.filter(|id| !self.is_recorded(*id)).collect();
+        (self.events.len() + forgotten.len(), self.edges.len())
+    }
+
+    fn is_recorded(&self, event: EventId) -> bool {
+        self.events.binary_search(&event).is_ok()
     }
 }
 

@@ -48,7 +48,7 @@ impl Sink {
             is_full,
             facts,
             events: Vec::new(),
-            declared: Declared::new(),
+            declared: Declared::default(),
             capacity,
             oldest: 0,
             forgotten: 0,
@@ -75,10 +75,22 @@ impl Sink {
 
     #[inline]
     pub(crate) fn push(&mut self, event: TraceEvent) {
-        if self.events.len() < self.capacity {
-            self.events.push(event);
-        } else {
-            self.replace_oldest(event);
+        if self.events.len() >= self.capacity {
+            return self.replace_oldest(event);
+        }
+        if self.events.len() == self.events.capacity() {
+            self.grow();
+        }
+        self.events.push(event);
+    }
+
+    /// Growing copies all events, whereas memory that is never used costs nothing.
+    #[cold]
+    fn grow(&mut self) {
+        const FACTOR: usize = if usize::BITS >= 64 { 8 } else { 2 };
+        let room = (self.events.len().max(1) * FACTOR).min(self.capacity);
+        if self.events.try_reserve_exact(room - self.events.len()).is_err() {
+            self.events.reserve(1);
         }
     }
 
@@ -86,7 +98,7 @@ impl Sink {
     fn replace_oldest(&mut self, event: TraceEvent) {
         self.forgotten += 1;
         if let Some(oldest) = self.events.get_mut(self.oldest) {
-            self.declared.remove(&oldest.subject());
+            self.declared.set(oldest.subject(), Vec::new());
             *oldest = event;
             self.oldest += 1;
             if self.oldest == self.capacity {
@@ -98,18 +110,23 @@ impl Sink {
     /// Stores the meanings of the event that was just pushed.
     pub(crate) fn declare(&mut self, event: EventId, meanings: Vec<Meaning>) {
         if !meanings.is_empty() && self.capacity > 0 {
-            self.declared.insert(Subject { event, snapshot_of: None }, meanings);
+            self.declared.set(Subject { event, snapshot_of: None }, meanings);
         }
     }
 
     /// Stores the meanings of a snapshot. They replace those of an earlier one with the same cause.
     pub(crate) fn declare_snapshot(&mut self, cause: EventId, node: NodeId, all: Vec<Meaning>) {
-        let subject = Subject { event: cause, snapshot_of: Some(node) };
-        if all.is_empty() {
-            self.declared.remove(&subject);
-        } else {
-            self.declared.insert(subject, all);
-        }
+        self.declared.set(Subject { event: cause, snapshot_of: Some(node) }, all);
+    }
+
+    /// Returns the number of stored events.
+    pub(crate) fn len(&self) -> usize {
+        self.events.len()
+    }
+
+    /// Returns the event that was stored at this index. Only for a recording of everything.
+    pub(crate) fn get(&self, index: usize) -> &TraceEvent {
+        &self.events[index]
     }
 
     /// Removes and returns the meanings of the recorded events.
@@ -126,7 +143,12 @@ impl Sink {
     pub(crate) fn into_parts(mut self) -> (Vec<TraceEvent>, u64) {
         self.events.rotate_left(self.oldest);
         // Effects get their ids when they are released, but are recorded when they are dispatched.
-        self.events.sort_by_key(|event| event.id);
+        // Each is only a few places late, and the standard sort would copy all of them.
+        for end in 1..self.events.len() {
+            let id = self.events[end].id;
+            let later = self.events[..end].iter().rev().take_while(|event| event.id > id).count();
+            self.events[end - later..=end].rotate_right(1);
+        }
         (self.events, self.forgotten)
     }
 }
@@ -145,7 +167,7 @@ mod tests {
             sink.push(TraceEvent { id, at: Instant::ZERO, node: None, cause: None, what });
             sink.declare(id, vec![Meaning::Workload]);
         }
-        let declared: Vec<u64> = sink.take_declared().keys().map(|key| key.event.0).collect();
+        let declared: Vec<u64> = sink.take_declared().events().map(|event| event.0).collect();
         let in_order: Vec<u64> = sink.since(0).map(|event| event.id.0).collect();
         let (events, forgotten) = sink.into_parts();
         assert_eq!(in_order, events.iter().map(|event| event.id.0).collect::<Vec<_>>());

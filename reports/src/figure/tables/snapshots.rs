@@ -257,8 +257,14 @@ pub(crate) fn committed(scene: &Scene<'_>, upto: Instant) -> BTreeSet<Entry> {
     let views = scene.views.iter().zip(&scene.holdings);
     for ((node, at, view), holding) in views.filter(|(_, holding)| holding.at <= upto) {
         let known = view.cells.iter().rev().filter(|cell| cell.committed).take(64);
-        committed.extend(known.map(entry));
         let before = logs.insert(*node, &view.cells).unwrap_or_default();
+        // Most cells are those of the previous view.
+        let mut earlier = before.iter().rev().peekable();
+        let is_new = |cell: &&Cell| {
+            while earlier.next_if(|old| old.index > cell.index).is_some() {}
+            earlier.peek() != Some(cell)
+        };
+        committed.extend(known.filter(is_new).map(entry));
         let compacted = compacted(before, view, holding.commit_index().unwrap_or(0));
         committed.extend(compacted.filter(|_| leads(scene, *node, *at)).map(entry));
     }

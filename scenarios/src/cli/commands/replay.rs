@@ -13,7 +13,8 @@ use reports::sweep::Judgment;
 
 use crate::cli::answer::{Answer, MET, UNDECIDED, UNMET, io_problem};
 use crate::cli::args::Format;
-use crate::cli::commands::run::{draft_exports, exports, name_files, report_of, write_files};
+use crate::cli::commands::run::{locate_engine, name_files, report_of, write_files};
+use crate::cli::exports::{draft_exports, exports};
 use crate::cli::files::{self, Files};
 use crate::cli::language::LanguageArguments;
 use crate::cli::mishaps::Mishaps;
@@ -71,7 +72,8 @@ pub(crate) fn answer(arguments: &ReplayArguments) -> Result<Answer, Problem> {
         if let Some(nearby) = recheck.nearby() {
             others.add(NEARBY, nearby.text());
         }
-        let is_written = mishaps.keep(write_files(&mut reports, others, folder)).is_some();
+        locate_engine(&mut reports);
+        let is_written = mishaps.keep(write_files(&reports, others, folder)).is_some();
         if !is_written {
             reports[0].files.clear();
         } else if recheck.nearby().is_some() {

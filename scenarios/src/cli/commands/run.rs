@@ -6,14 +6,15 @@ use std::path::{Path, PathBuf};
 use partitura::document::Problem;
 use partitura::run::{Prepared, prepare, recorded};
 use reports::comparison::{Compared, Comparison};
-use reports::formats::Format;
+use reports::formats::{Format, Rendered};
 use reports::lang::translate;
-use reports::{Report, player};
+use reports::{Report, Story, player};
 
 use crate::cli::answer::{Answer, MET, UNDECIDED, UNMET, io_problem};
 use crate::cli::args::{Detail, Format as Printed, Preset, RunArguments};
 use crate::cli::commands::contrast::contrast;
 use crate::cli::engine::Location;
+use crate::cli::exports::{draft_exports, exports};
 use crate::cli::program::localize;
 use crate::cli::{
     captions, charts, command, comparison, engine, files, folder, input, output, panic, progress,
@@ -33,11 +34,17 @@ pub(crate) fn answer(arguments: &RunArguments) -> Result<Answer, Problem> {
     let scenario = input::scenario(argument)
         .map_err(|problem| suggest_command(argument, problem))?
         .with_sets(&arguments.sets)?;
-    answer_for(&scenario, arguments)
+    Ok(run(&scenario, arguments)?.answer)
+}
+
+/// The runs of a scenario.
+pub(super) struct Ran {
+    pub(super) answer: Answer,
+    pub(super) reports: Vec<Report>,
 }
 
 /// Runs a scenario that has its changes.
-pub(super) fn answer_for(scenario: &Scenario, arguments: &RunArguments) -> Result<Answer, Problem> {
+pub(super) fn run(scenario: &Scenario, arguments: &RunArguments) -> Result<Ran, Problem> {
     let exports = exports(&arguments.exports, arguments.format)?;
     let _language = arguments.language.load()?.enter(Some(scenario));
     let seed = arguments.seed.unwrap_or(scenario.seed());
@@ -61,18 +68,33 @@ pub(super) fn answer_for(scenario: &Scenario, arguments: &RunArguments) -> Resul
     let is_changed =
         !arguments.sets.is_empty() || arguments.randomize || arguments.mutant.is_some();
     let declared = charts::of_run(&systems, seed, is_changed)?;
+    // The exports are drafted first: no file is left behind if one of them fails.
+    let (exported, drafts) = draft_exports(&exports, &reports)?;
+    locate_engine(&mut reports);
     let is_measured = arguments.charts || (reports.len() > 1 && declared.is_empty());
     let measured = compared(scenario, if is_measured { &reports } else { &[] });
     let too_long = if measured.is_none() { comparison::TOO_LONG } else { "" };
     let measured = measured.unwrap_or_default();
-    // The exports are drafted first: no file is left behind if one of them fails.
-    let (exported, drafts) = draft_exports(&exports, &reports)?;
-    let code = if reports.iter().all(Report::is_met) {
-        MET
-    } else if reports.iter().all(|report| report.is_met() || report.is_undecided()) {
-        UNDECIDED
-    } else {
-        UNMET
+    let code = code(&reports);
+    let mut written = Ok(Vec::new());
+    if let Some(folder) = &folder {
+        let mut others = comparison::files(&measured);
+        for system in &systems {
+            others.add_logs(&system.prepared);
+        }
+        let subtitle = format!("One run: {}", reports[0].command);
+        charts::add_files(&declared, &subtitle, Path::new(charts::FOLDER), &mut others);
+        written = write_files(&reports, others, folder);
+    }
+    let keep = |stories| {
+        drafts.keep().map(|()| stories).map_err(|(path, error)| io_problem(&path, &error))
+    };
+    let stories = match written.and_then(keep) {
+        Ok(stories) => stories,
+        Err(problem) if code == UNMET => {
+            return Ok(Ran { answer: unwritten(&reports, &problem), reports });
+        }
+        Err(problem) => return Err(problem),
     };
     let out = match (exported, arguments.format) {
         (Some(exported), _) => exported,
@@ -81,23 +103,10 @@ pub(super) fn answer_for(scenario: &Scenario, arguments: &RunArguments) -> Resul
         (None, Printed::Text) if !declared.is_empty() => {
             localize(&charts::text(&declared, &reports, folder.as_deref()))
         }
-        (None, Printed::Text) => localize(&text(scenario, &reports, &measured, folder.as_deref())),
-    };
-    let mut written = Ok(());
-    if let Some(folder) = &folder {
-        let mut others = comparison::files(&measured);
-        for system in &systems {
-            others.add_logs(&system.prepared);
+        (None, Printed::Text) => {
+            localize(&text(scenario, &reports, &stories, &measured, folder.as_deref()))
         }
-        let subtitle = format!("One run: {}", reports[0].command);
-        charts::add_files(&declared, &subtitle, Path::new(charts::FOLDER), &mut others);
-        written = write_files(&mut reports, others, folder);
-    }
-    if let Err(problem) =
-        written.and_then(|()| drafts.keep().map_err(|(path, error)| io_problem(&path, &error)))
-    {
-        return if code == UNMET { Ok(unwritten(&reports, &problem)) } else { Err(problem) };
-    }
+    };
     let mut notes = drawn(&systems) + &notes(&reports, arguments) + too_long;
     if partitura::check::is_path(scenario.argument()) && !arguments.randomize {
         notes.extend(reports.iter().map(|report| captions::left_out(scenario, report)));
@@ -105,7 +114,18 @@ pub(super) fn answer_for(scenario: &Scenario, arguments: &RunArguments) -> Resul
     if arguments.randomize {
         notes += &crate::cli::advice::on_random_settings(scenario);
     }
-    Ok(with_results(Answer { out, notes, code }, &systems, arguments))
+    let answer = with_results(Answer { out, notes, code }, &systems, arguments);
+    Ok(Ran { answer, reports })
+}
+
+fn code(reports: &[Report]) -> u8 {
+    if reports.iter().all(Report::is_met) {
+        MET
+    } else if reports.iter().all(|report| report.is_met() || report.is_undecided()) {
+        UNDECIDED
+    } else {
+        UNMET
+    }
 }
 
 /// Adds the statistics and warnings of external programs.
@@ -129,6 +149,7 @@ fn unwritten(reports: &[Report], problem: &Problem) -> Answer {
 fn text(
     scenario: &Scenario,
     reports: &[Report],
+    stories: &[Option<Story>],
     measured: &[Compared<'_>],
     folder: Option<&Path>,
 ) -> String {
@@ -143,7 +164,11 @@ fn text(
                 writeln!(files, "{} {}", translate("Wrote"), folder.join(name).display());
         }
     }
-    let reports = reports.iter().filter(|_| has_reports).map(output::text);
+    let text = |(index, report)| match stories.get(index) {
+        Some(Some(story)) => reports::formats::terminal_with(report, story, true),
+        Some(None) | None => output::text(report),
+    };
+    let reports = reports.iter().enumerate().filter(|_| has_reports).map(text);
     reports.chain(table).collect::<Vec<_>>().join("\n") + &files
 }
 
@@ -256,23 +281,33 @@ pub(super) fn name_files(reports: &mut [Report], folder: &Path) {
     }
 }
 
+/// Tells the players of a folder where their engine is. An exported page contains it instead.
+pub(super) fn locate_engine(reports: &mut [Report]) {
+    let is_alone = reports.len() == 1;
+    for report in reports {
+        engine::locate(report, if is_alone { Location::PageOrBeside } else { Location::Parent });
+    }
+}
+
 /// Writes the files of every system that `all` lacks, together with `all`: all of them or none.
+/// Returns the story of each system, if its files needed it.
 pub(super) fn write_files(
-    reports: &mut [Report],
+    reports: &[Report],
     mut all: files::Files,
     folder: &Path,
-) -> Result<(), Problem> {
+) -> Result<Vec<Option<Story>>, Problem> {
+    let mut stories = Vec::new();
     let systems = reports.len();
     let trace_max = trace::BYTES_MAX / systems.max(1);
     for report in reports {
         let system = PathBuf::from(&report.system);
         let is_alone = systems == 1;
-        engine::locate(report, if is_alone { Location::PageOrBeside } else { Location::Parent });
         progress::stage("drawing");
         let kept = output::kept(report, systems);
         let missing = kept.filter(|format| !all.contains(&system.join(format.file)));
         let (traces, whole): (Vec<_>, Vec<_>) = missing.partition(|format| format.name == "trace");
-        let mut texts = reports::formats::render_each(report, &whole);
+        let Rendered { mut texts, story, .. } = reports::formats::render_each(report, &whole);
+        stories.push(story);
         texts.extend(traces.iter().map(|_| trace::cut_trace(report, trace_max)));
         for (format, text) in whole.iter().chain(&traces).zip(texts) {
             if format.name == "html" && player::links_engine(&text) {
@@ -285,75 +320,8 @@ pub(super) fn write_files(
         }
     }
     progress::stage("working");
-    all.write(folder).map_err(|error| io_problem(folder, &error))
-}
-
-/// The formats to export, each with its file.
-pub(super) fn exports(
-    kinds_and_files: &[String],
-    printed: Printed,
-) -> Result<Vec<(&'static Format, String)>, Problem> {
-    let mut exports = Vec::new();
-    for words in kinds_and_files {
-        let (kind, file) = kind_and_file(words)?;
-        if file != "-" && exports.iter().any(|(_, earlier)| earlier == file) {
-            let hint = "give each export a file of its own".to_owned();
-            return Err(Problem::new(format!("two exports go to `{file}`")).hint(hint));
-        }
-        exports.push((output::find(kind)?, file.to_owned()));
-        check_target(kind, file)?;
-    }
-    let to_stdout = exports.iter().filter(|(_, file)| file == "-").count();
-    if to_stdout > 1 || (to_stdout == 1 && printed == Printed::Json) {
-        let what = "only one output can go to stdout";
-        return Err(Problem::new(what).hint(Some("write the others to files".to_owned())));
-    }
-    Ok(exports)
-}
-
-/// Splits `KIND=FILE`.
-pub(super) fn kind_and_file(words: &str) -> Result<(&str, &str), Problem> {
-    words.split_once('=').filter(|(_, file)| !file.is_empty()).ok_or_else(|| {
-        Problem::new(format!("`--export {words}` is not KIND=FILE"))
-            .hint(Some("for example `--export svg=a.svg`".to_owned()))
-    })
-}
-
-/// Refuses a file that cannot be written before anything else is written.
-pub(super) fn check_target(kind: &str, file: &str) -> Result<(), Problem> {
-    let folder = Path::new(file).parent().filter(|folder| !folder.as_os_str().is_empty());
-    if let Some(folder) = folder.filter(|folder| !folder.is_dir()) {
-        return Err(Problem::new(format!("directory `{}` does not exist", folder.display())));
-    }
-    if Path::new(file).is_dir() {
-        return Err(Problem::new(format!("`{file}` is a directory"))
-            .hint(Some(format!("add a file name, such as `--export {kind}={file}/{kind}`"))));
-    }
-    Ok(())
-}
-
-/// Writes drafts of the exports. Also returns the export that is printed instead of the report.
-pub(super) fn draft_exports(
-    exports: &[(&'static Format, String)],
-    reports: &[Report],
-) -> Result<(Option<String>, files::Drafts), Problem> {
-    let mut printed = None;
-    let mut drafts = files::Drafts::default();
-    for ((format, file), report) in
-        exports.iter().flat_map(|export| reports.iter().map(move |r| (export, r)))
-    {
-        format.check(report).map_err(|(what, hint)| Problem::new(what).hint(hint.to_owned()))?;
-        let text = (format.render)(report);
-        if file == "-" {
-            printed = Some(text);
-        } else {
-            input::check_not_read(Path::new(file))?;
-            drafts
-                .add(Path::new(file), &text)
-                .map_err(|error| io_problem(Path::new(file), &error))?;
-        }
-    }
-    Ok((printed, drafts))
+    all.write(folder).map_err(|error| io_problem(folder, &error))?;
+    Ok(stories)
 }
 
 /// Returns `true` if stdout has the report for people.

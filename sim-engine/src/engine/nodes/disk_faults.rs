@@ -224,6 +224,7 @@ impl<N: Node> Simulation<N> {
             self.plan.injected_faults.record_effect("full-disk");
         }
         host.disk.refuse(is_required);
+        self.node_list.disk_errors.insert(id);
         if !was_refusing {
             host.refused_at = self.now;
             self.queue.push(self.now, Kind::Disk, u32::from(id.number()));

@@ -13,7 +13,7 @@ use std::collections::VecDeque;
 
 use crate::id::{EventId, NodeId, OpId, Ticket};
 use crate::protocol::invariants::{MachineTimes, Nodes};
-use crate::protocol::node::{Clock, Node, NodeView, Operation, Standing};
+use crate::protocol::node::{Clock, Node, Operation, Standing};
 use crate::rng::{Rng, RngPurpose, RngSet};
 use crate::scenario::faults::ClockChange;
 use crate::time::Instant;
@@ -50,8 +50,8 @@ pub(crate) struct Host<N: Node> {
     pub(crate) tickets: Vec<Ticket>,
     /// The last crash.
     pub(crate) last_crash: Option<EventId>,
-    /// The last recorded state.
-    pub(crate) last_view: Option<NodeView>,
+    /// The position of its last snapshot in the recording.
+    pub(crate) last_view: Option<usize>,
     pub(crate) operations: OperationQueue,
 }
 

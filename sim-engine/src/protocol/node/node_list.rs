@@ -1,13 +1,13 @@
 //! The nodes of a run. The members of a cluster are part of the protocol's own state.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::hash::{Hash, Hasher};
 use std::ops::Range;
 
-use super::meaning::Meaning;
+use super::declared::Declared;
 use super::outage::Shards;
-use crate::id::{EventId, NodeId};
+use crate::id::NodeId;
 use crate::time::{Duration, Instant};
 
 /// The specification of a node: its name, role and location.
@@ -43,6 +43,8 @@ pub struct NodeList<R> {
     pub(crate) addresses: BTreeMap<NodeId, u32>,
     /// How often the disks of nodes were wiped.
     pub(crate) wipes: BTreeMap<NodeId, u32>,
+    /// The nodes whose disks have refused a write or failed a sync.
+    pub(crate) disk_errors: BTreeSet<NodeId>,
 }
 
 /// What measurements need to know of a run, whatever events were recorded.
@@ -59,17 +61,6 @@ pub(crate) struct RunNotes {
     pub(crate) until: Instant,
     /// The periods with two leaders.
     pub(crate) two_leaders: Vec<Range<Instant>>,
-}
-
-/// The meanings of those events that have any.
-pub(crate) type Declared = BTreeMap<Subject, Vec<Meaning>>;
-
-/// Identifies an event of a trace.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) struct Subject {
-    pub(crate) event: EventId,
-    /// The node, if the event is a snapshot.
-    pub(crate) snapshot_of: Option<NodeId>,
 }
 
 impl<R: PartialEq> PartialEq for NodeList<R> {
@@ -103,11 +94,12 @@ impl<R> NodeList<R> {
         assert!(u16::try_from(node_specs.len()).is_ok(), "a run has at most 65,535 nodes");
         Self {
             node_specs,
-            declared: Declared::new(),
+            declared: Declared::default(),
             notes: None,
             moving_steps: Vec::new(),
             addresses: BTreeMap::new(),
             wipes: BTreeMap::new(),
+            disk_errors: BTreeSet::new(),
         }
     }
 
@@ -115,6 +107,12 @@ impl<R> NodeList<R> {
     /// ID that a real one creates when it finds no files.
     pub fn wipes(&self, id: NodeId) -> u32 {
         self.wipes.get(&id).copied().unwrap_or(0)
+    }
+
+    /// Returns `true` if the disk of a node has refused a write or failed a sync. This is for
+    /// invariants: the node can crash before it is notified.
+    pub fn had_disk_error(&self, id: NodeId) -> bool {
+        self.disk_errors.contains(&id)
     }
 
     /// Returns the number of restarts of a node with a new address. The engine delivers by id: a
