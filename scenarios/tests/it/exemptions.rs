@@ -44,6 +44,7 @@ fn limits_of_wipes_addresses_and_old_votes_are_named() {
         (sentinels, "@wiped-sentinels-repeat-an-epoch", "one-leader-per-epoch", "initSentinel"),
         (sentinels, "@wiped-sentinels-promote-another", "sentinels-agree", "initSentinel"),
         (sentinels, "@all-servers-move", "failed-master-replaced", "sentinelSelectSlave"),
+        ("sentinel-crash-before-disk-error", "", "config-epoch-order", "sentinelFlushConfig"),
         ("cluster-votes-of-a-won-election", "", "views-converge", "clusterHandleSlaveFailover"),
     ] {
         let run = read(&format!("tests/testdata/regressions/{file}.json"));
@@ -54,6 +55,13 @@ fn limits_of_wipes_addresses_and_old_votes_are_named() {
         let result = results.find(|result| result["name"] == invariant).unwrap();
         assert!(result.to_string().contains(source), "{result}");
     }
+}
+
+#[test]
+fn replicas_of_redis_7_0_keep_the_keys_of_a_lost_slot() {
+    let folder = Folder::new("exemptions-lost-keys");
+    let words = "rcl-reshard-online-crash@lost-slot --mutant lost-keys-not-propagated";
+    assert_result(&folder, words, 1, "`keys-at-owner` was violated");
 }
 
 #[test]
