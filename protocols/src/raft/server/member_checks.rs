@@ -5,6 +5,7 @@ use sim_engine::{Duration, NodeId};
 
 use super::{Cx, Role, Server};
 use crate::raft::admin::Admin;
+use crate::raft::message::Message;
 use crate::raft::state::Membership;
 
 /// The time for which a member must have been connected to count as healthy.
@@ -69,6 +70,22 @@ impl Server {
         if is_in(&self.members) && !is_in(next) && cx.node_list().wipes(self.id) == 0 {
             self.exits_at.get_or_insert(cx.monotonic() + REMOVAL_DELAY);
         }
+    }
+
+    /// The server drops the messages of removed members, so that they cannot raise its term. One
+    /// that has missed its removal campaigns with a log that lacks it.
+    pub(super) fn is_from_removed_member(
+        &self,
+        cx: &Cx<'_>,
+        from: NodeId,
+        message: &Message,
+    ) -> bool {
+        let (Message::RequestVote(request) | Message::PreVote(request)) = message else {
+            return false;
+        };
+        cx.config().etcd_server
+            && !self.members.all_nodes().contains(&from)
+            && !self.durable.log.is_up_to_date(request.last_term, request.last_index)
     }
 
     fn voters(&self) -> impl Iterator<Item = NodeId> {

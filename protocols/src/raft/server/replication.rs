@@ -118,7 +118,9 @@ impl Server {
                 let needs_snapshot = matches!(progress.state, ProgressState::Snapshot { .. })
                     && index < log.start().index;
                 progress.end_transfer(index);
-                if !needs_snapshot && progress.note_match(index) {
+                // In etcd, a late acknowledgement does not end a probe: each would open the window.
+                let is_late = cx.config().profile == Profile::Etcd && index < progress.matched;
+                if !needs_snapshot && !is_late && progress.note_match(index) {
                     if index > leader.commit {
                         self.advance_commit(cx, out);
                     }
