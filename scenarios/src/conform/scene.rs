@@ -150,6 +150,10 @@ impl Stage<'_> {
             EventKind::Restart(node) => {
                 vec![json!({"restart": {"node": node}}), json!({"release": {"to": node}})]
             }
+            // On links, its kernel keeps the messages even if the sender closes the connection.
+            EventKind::Pause(node) if self.recording.table.replay.is_some() => {
+                vec![json!({"pause": {"node": node}})]
+            }
             // Messages for a paused process wait in several sockets: their order is undefined when
             // it resumes.
             EventKind::Pause(node) => {
