@@ -83,7 +83,9 @@ fn write_finding(out: &mut String, report: &HistoryReport, finding: &Finding) {
     let explained = u64::try_from(finding.longest_prefix).unwrap_or(u64::MAX);
     if !finding.state.is_empty() {
         let operations = words::count(explained, "operation");
-        let _infallible = writeln!(out, "The longest consistent order has {operations}.");
+        let has_unknown = finding.prefix.len() > finding.longest_prefix;
+        let answered = if has_unknown { " with a reply" } else { "" };
+        let _infallible = writeln!(out, "The longest consistent order has {operations}{answered}.");
     }
     let words = if finding.is_minimal {
         "Smallest set of operations that contradict each other:"

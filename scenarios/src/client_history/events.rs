@@ -8,6 +8,7 @@ use history_checkers::{
 
 use super::edn::{Edn, Fault, Node};
 use super::infer::{self, Evidence};
+use super::keys::Keys;
 use super::pairs::Pair;
 use super::source::Event;
 use super::{Options, Recorded, Remarks, Workload, transactions};
@@ -30,8 +31,9 @@ pub(super) fn operations(
     if workload == Workload::Mutex {
         history.set_initial(FREE.into());
     }
+    let keys = Keys::of(pairs, is_keyed, workload.model());
     for pair in pairs {
-        let (key, call) = call(history, pair, workload, is_keyed)?;
+        let (key, call) = call(history, pair, workload, &keys)?;
         let answer = answer(history, pair, call, is_keyed);
         history.push(pair.session, key, call, (pair.invoked, pair.ended, answer));
     }
@@ -43,6 +45,14 @@ pub(super) fn operations(
             pair.result().map(|result| bare(result, is_keyed)),
             remarks,
         )?;
+    }
+    let repeats_element = |result: &Node| {
+        let elements = bare(result, is_keyed).items();
+        elements.iter().map(Node::value).collect::<BTreeSet<_>>().len() < elements.len()
+    };
+    let mut results = pairs.iter().filter(|pair| pair.is_read()).filter_map(Pair::result);
+    if workload == Workload::Objects(Model::Set) && results.any(repeats_element) {
+        remarks.warnings.push("a read has an element twice, which counts as once".to_owned());
     }
     Ok(workload)
 }
@@ -89,6 +99,10 @@ fn expand_drain(
     remarks: &mut Remarks,
 ) -> Result<(), Fault> {
     let drain = history.operations[at];
+    let is_collection = |node: &&Node| matches!(node.edn, Edn::List(_) | Edn::Set(_) | Edn::Nil);
+    if let Some(other) = result.filter(|node| !is_collection(node)) {
+        return Err(Fault::new(other.at, "the result of a `drain` must be a list of values"));
+    }
     let Some(values) = result.map(Node::items) else {
         if pairs[at].has_failed() {
             return Ok(());
@@ -111,6 +125,7 @@ fn expand_drain(
         remarks.warnings.push(warning.to_owned());
     }
     let mut dequeue = drain;
+    let first = history.operations.len();
     for (now, value) in (drain.invoked..).zip(values) {
         if is_alone {
             (dequeue.invoked, dequeue.ended) = (now, now);
@@ -119,31 +134,17 @@ fn expand_drain(
         dequeue.answer = Answer::Ok(history.value(value.value()));
         history.operations.push(dequeue);
     }
+    if !is_alone && !values.is_empty() {
+        // Of simultaneous operations of a process, the earlier one in the list comes first.
+        history.operations.swap(at, first);
+        history.operations[first..].rotate_left(1);
+    }
     Ok(())
 }
 
 /// The value without its key.
 fn bare(value: &Node, is_keyed: bool) -> &Node {
     value.pair().filter(|_| is_keyed).map_or(value, |(_, value)| value)
-}
-
-fn key(history: &mut ClientHistory, pair: &Pair<'_>, is_keyed: bool) -> Result<KeyId, Fault> {
-    let event = pair.invocation;
-    let tuple = event.value.pair().or_else(|| pair.result()?.pair()).filter(|_| is_keyed);
-    let completed = pair.result().and_then(Node::pair).filter(|_| is_keyed && pair.is_read());
-    if let (Some((invoked, _)), Some((completed, _))) = (tuple, completed)
-        && invoked.value() != completed.value()
-    {
-        let what = format!("the read of key {} ends with another key", invoked.value());
-        return Err(Fault::new(completed.at, what));
-    }
-    match event.key.as_ref().or(tuple.map(|(key, _)| key)) {
-        Some(name) => Ok(history.key(&plain(&name.value()))),
-        None if is_keyed && (!pair.is_read() || pair.result().is_some()) => {
-            Err(Fault::new(event.at, "the value of this operation must be `[key value]`"))
-        }
-        None => Ok(history.key("value")),
-    }
 }
 
 /// A name without quotes.
@@ -155,9 +156,10 @@ fn call(
     history: &mut ClientHistory,
     pair: &Pair<'_>,
     workload: Workload,
-    is_keyed: bool,
+    keys: &Keys,
 ) -> Result<(KeyId, Call), Fault> {
     let event = pair.invocation;
+    let is_keyed = keys.are_in_values;
     let model = workload.model().filter(|_| workload != Workload::Mutex).unwrap_or(Model::Lock);
     if event.f == "transfer" {
         return transfer(history, event);
@@ -165,7 +167,7 @@ fn call(
     if model == Model::Bank && event.key.is_none() && !is_keyed && event.f == "read" {
         return Ok((KeyId::ALL, Call::Read));
     }
-    let key = key(history, pair, is_keyed)?;
+    let key = keys.key(history, pair)?;
     let call = named_call(history, pair, model, is_keyed)?;
     if !model.serves(call) {
         let what = format!("the model `{}` has no operation `{}`", workload.name(), event.f);
@@ -174,6 +176,7 @@ fn call(
     if workload == Workload::Mutex {
         let states = if call == Call::Acquire { [FREE, HELD] } else { [HELD, FREE] };
         let [from, to] = states.map(|state| history.value(state));
+        history.name_call(Call::Cas { from, to }, call.name());
         return Ok((key, Call::Cas { from, to }));
     }
     Ok((key, call))

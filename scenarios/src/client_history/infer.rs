@@ -70,14 +70,16 @@ impl Evidence {
 /// invoked without its key.
 pub(super) fn is_keyed(pairs: &[Pair<'_>], remarks: &mut Remarks) -> bool {
     let (mut keyed, mut keyed_reads, mut late, mut bare) = (0, 0, 0, 0);
+    let mut has_compound_keys = false;
     for pair in pairs.iter().filter(|pair| pair.invocation.f != "transfer") {
         let event = pair.invocation;
         let is_key = |key: &Node| !matches!(key.edn, Edn::List(_) | Edn::Set(_) | Edn::Map(_));
         let has_key = |result: &Node| result.pair().is_some_and(|(key, _)| is_key(key));
         match event.value.pair() {
             _ if event.key.is_some() => return false,
-            Some((_, value)) if event.f != "cas" || value.pair().is_some() => {
+            Some((key, value)) if event.f != "cas" || value.pair().is_some() => {
                 keyed += 1;
+                has_compound_keys |= !is_key(key);
                 keyed_reads += usize::from(pair.is_read() && value.edn == Edn::Nil);
             }
             None if pair.is_read() && event.value.edn == Edn::Nil => match pair.result() {
@@ -87,6 +89,10 @@ pub(super) fn is_keyed(pairs: &[Pair<'_>], remarks: &mut Remarks) -> bool {
             },
             Some(_) | None => bare += 1,
         }
+    }
+    // Only a read that is invoked with a list shows that it is a key.
+    if has_compound_keys && keyed_reads == 0 {
+        return false;
     }
     let warning = if keyed > 0 && bare == 0 && late > 0 && keyed_reads == 0 {
         "values are taken as `[key value]`, although no read is invoked with a key; \

@@ -14,10 +14,22 @@ const OLD_HEAD: &str = "jepsen.util - ";
 pub(super) fn event_start(line: &str) -> Option<usize> {
     let logged = LOGGERS.iter().filter_map(|logger| {
         let rest = &line[line.find(logger)? + logger.len()..];
-        Some(rest.strip_prefix(':').or_else(|| rest.strip_prefix(" - ")).unwrap_or(rest))
+        let rest = rest.strip_prefix(':').or_else(|| rest.strip_prefix(" - ")).unwrap_or(rest);
+        Some(after_time(rest).unwrap_or(rest))
     });
     let rest = std::iter::once(line).chain(logged).find(|rest| is_event(rest))?;
     Some(line.len() - rest.trim_start().len())
+}
+
+/// Some tests print the time of an event before it: `[ 1350999542 ]`.
+fn after_time(text: &str) -> Option<&str> {
+    let (time, rest) = text.trim_start().strip_prefix('[')?.split_once(']')?;
+    time.trim().parse::<u64>().is_ok().then_some(rest)
+}
+
+/// True if a line is from one of Jepsen's loggers, whether it has an event or not.
+pub(super) fn is_logged(line: &str) -> bool {
+    LOGGERS.iter().any(|logger| line.contains(logger))
 }
 
 fn is_event(text: &str) -> bool {

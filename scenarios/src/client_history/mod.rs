@@ -6,6 +6,7 @@ mod edn;
 mod events;
 mod infer;
 mod json;
+mod keys;
 mod log;
 mod number;
 mod pairs;
@@ -168,6 +169,8 @@ pub struct Options {
     pub is_keyed: Option<bool>,
     /// True if a read of nil says nothing about the state.
     pub ignores_nil_reads: bool,
+    /// True if the balances of a bank can be negative.
+    pub allows_overdrafts: bool,
     /// The names of operations that are left out.
     pub ignored: Vec<String>,
 }
@@ -257,13 +260,16 @@ fn of_events(
 fn finish(mut reading: Reading, options: &Options) -> Result<Reading, Problem> {
     let Reading { workload, recorded, transactions, remarks } = &mut reading;
     if recorded.history.operations.is_empty() && transactions.history.is_empty() {
-        let hint =
-            recorded.events.is_empty().then(|| "set the format with `--input-format`".to_owned());
+        let may_be_misread = recorded.events.is_empty() && options.format.is_none();
+        let hint = may_be_misread.then(|| "set the format with `--input-format`".to_owned());
         return Err(Problem::new("the file contains no client operation").hint(hint));
     }
     remarks.model = Some(workload.name());
     remarks.is_model_inferred = options.workload.is_none();
     events::discount(&mut recorded.history, options.ignores_nil_reads, remarks);
+    if options.allows_overdrafts {
+        recorded.history.allow_overdrafts();
+    }
     if let Some(initial) = &options.initial {
         let fits = match workload {
             Workload::Objects(Model::Register | Model::CasRegister | Model::Kv)

@@ -35,7 +35,7 @@ pub(super) fn detect(text: &str) -> InputFormat {
         InputFormat::Json
     } else if !is_map
         && !inside.starts_with([';', '#'])
-        && text.lines().any(|line| log::event_start(line).is_some())
+        && text.lines().any(|line| log::event_start(line).is_some() || log::is_logged(line))
     {
         InputFormat::JepsenLog
     } else {

@@ -92,7 +92,9 @@ pub(super) fn workload(pairs: &[Pair<'_>]) -> Option<Workload> {
 struct Converter<'o> {
     is_list: bool,
     initial: Option<&'o Value>,
-    keys: BTreeMap<String, i64>,
+    ignores_nil_reads: bool,
+    /// By the key of `independent`, if there is one, and their own name.
+    keys: BTreeMap<Vec<Value>, i64>,
     numbers: BTreeMap<Value, i64>,
     /// The whole numbers in the file, which cannot stand for another value.
     taken: BTreeSet<i64>,
@@ -120,6 +122,7 @@ pub(super) fn read(
     let mut converter = Converter {
         is_list: workload == Workload::ListAppend,
         initial: options.initial.as_ref(),
+        ignores_nil_reads: options.ignores_nil_reads,
         keys: BTreeMap::new(),
         numbers: BTreeMap::new(),
         taken: elements.filter_map(whole).collect(),
@@ -134,6 +137,11 @@ pub(super) fn read(
             return Err(Fault::new(event.at, format!("`{}` is not a transaction", event.f)).hint(
                 "expected a value such as `[[:r :x nil]]`; `--ignore F` leaves out an operation",
             ));
+        }
+        let invoked = self::steps(&pair.invocation.value).1.len();
+        if steps.len() < invoked {
+            let what = format!("this transaction ends with {} of its {invoked} parts", steps.len());
+            return Err(Fault::new(event.at, what));
         }
         let mut operations = Vec::new();
         for step in steps {
@@ -170,8 +178,11 @@ impl Converter<'_> {
                 MicroOp::ReadList(key, value.items().iter().map(|item| self.number(item)).collect())
             }
             ("r" | "read", true) => return Err(Fault::new(value.at, "expected a list or nil")),
+            ("r" | "read", false) if self.ignores_nil_reads && value.edn == Edn::Nil => {
+                return Ok(None);
+            }
             ("r" | "read", false) => {
-                let is_initial = value.edn == Edn::Nil || self.initial == Some(&value.value());
+                let is_initial = *self.initial.unwrap_or(&Value::Nil) == value.value();
                 MicroOp::Read(key, (!is_initial).then(|| self.number(value)))
             }
             ("append", true) => MicroOp::Append(key, self.unique(key, value)?),
@@ -186,11 +197,10 @@ impl Converter<'_> {
     }
 
     fn key(&mut self, scope: Option<&Node>, key: &Node) -> i64 {
-        let names: Vec<String> =
-            scope.into_iter().chain([key]).map(|node| plain(&node.value())).collect();
+        let path = scope.into_iter().chain([key]).map(Node::value).collect();
         let next = i64::try_from(self.keys.len()).unwrap_or(i64::MAX);
-        *self.keys.entry(names.join("/")).or_insert_with_key(|name| {
-            self.result.keys.push(name.clone());
+        *self.keys.entry(path).or_insert_with_key(|path| {
+            self.result.keys.push(path.iter().map(plain).collect::<Vec<_>>().join("/"));
             next
         })
     }

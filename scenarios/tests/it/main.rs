@@ -22,6 +22,7 @@ mod figures;
 mod fuzz;
 mod gallery;
 mod incidents;
+mod jepsen_verdicts;
 mod lang;
 mod meanings;
 mod measurements;

@@ -143,9 +143,14 @@ impl<'h> KeyHistory<'h> {
             (Call::Cas { from, .. }, Answer::Ok(_)) => from,
             (_, _) => return None,
         };
-        let is_empty = *self.history.value_of(value) == Value::from("");
+        let blank = match self.model {
+            Model::Kv => Value::from(""),
+            Model::Counter => Value::Int(0),
+            Model::Set | Model::Log => Value::List(Vec::new()),
+            _ => Value::Nil,
+        };
         let initial = self.history.initial();
-        let is_blank = self.model == Model::Kv && is_empty && initial == ValueId::NIL;
+        let is_blank = initial == ValueId::NIL && *self.history.value_of(value) == blank;
         let is_start = value == initial || is_blank;
         let writers = self.writers.get(&value).map(Vec::as_slice).unwrap_or_default();
         Some(match (is_start, writers) {

@@ -155,7 +155,9 @@ pub struct ClientHistory {
     values: Vec<Value>,
     value_ids: Numbers<Value, ValueId>,
     processes: BTreeMap<u64, String>,
+    call_names: BTreeMap<Call, &'static str>,
     initial: ValueId,
+    allows_overdrafts: bool,
 }
 
 impl Default for ClientHistory {
@@ -167,7 +169,9 @@ impl Default for ClientHistory {
             values: vec![Value::Nil],
             value_ids: Numbers::from_iter([(Value::Nil, ValueId::NIL)]),
             processes: BTreeMap::new(),
+            call_names: BTreeMap::new(),
             initial: ValueId::NIL,
+            allows_overdrafts: false,
         }
     }
 }
@@ -210,6 +214,22 @@ impl ClientHistory {
     /// The value that every key has at first; nil stands for the default of the model.
     pub const fn initial(&self) -> ValueId {
         self.initial
+    }
+
+    /// Lets the balances of a bank be negative. A transfer then needs no funds.
+    pub const fn allow_overdrafts(&mut self) {
+        self.allows_overdrafts = true;
+    }
+
+    /// True if the balances of a bank can be negative.
+    pub const fn allows_overdrafts(&self) -> bool {
+        self.allows_overdrafts
+    }
+
+    /// Sets the display name of a call that stands for another operation. Its arguments are not
+    /// shown.
+    pub fn name_call(&mut self, call: Call, name: &'static str) {
+        self.call_names.insert(call, name);
     }
 
     /// Sets the display name of a process.
@@ -271,6 +291,9 @@ impl ClientHistory {
     /// The call as text: `write x 2`.
     pub fn asked(&self, operation: &ClientOperation) -> String {
         let (name, key) = (operation.call.name(), self.key_name(operation.key));
+        if let Some(name) = self.call_names.get(&operation.call) {
+            return format!("{name} {key}");
+        }
         let with = |id: ValueId| format!("{name} {key} {}", self.value_of(id));
         match operation.call {
             Call::Read | Call::Dequeue | Call::Acquire | Call::Release => format!("{name} {key}"),
@@ -302,6 +325,7 @@ impl fmt::Display for Described<'_> {
         let Self(history, operation) = self;
         f.write_str(&history.asked(operation))?;
         match operation.answer {
+            Answer::Ok(ValueId::NIL) if operation.call == Call::Dequeue => f.write_str(" -> empty"),
             Answer::Ok(ValueId::NIL) if !operation.call.only_looks() => f.write_str(" -> ok"),
             Answer::Ok(value) => write!(f, " -> {}", history.value_of(value)),
             Answer::Refused => f.write_str(" -> refused"),

@@ -10,12 +10,13 @@ use crate::history::{Answer, Call, ClientHistory, ClientOperation, KeyId, Value,
 #[derive(Debug)]
 pub(crate) struct Accounts {
     indices: BTreeMap<KeyId, usize>,
-    /// The balances in each value that is a map.
+    /// The balances in each value that is a map of whole numbers.
     balances: BTreeMap<ValueId, BTreeMap<KeyId, i64>>,
     /// The number in each value that is one.
     amounts: BTreeMap<ValueId, i64>,
     /// The initial balance of each account, or a map of them; nil if they are unknown.
     initial: ValueId,
+    allows_overdrafts: bool,
 }
 
 /// The numbers per account in a state.
@@ -80,6 +81,7 @@ impl Accounts {
             balances: BTreeMap::new(),
             amounts: BTreeMap::new(),
             initial: history.initial(),
+            allows_overdrafts: history.allows_overdrafts(),
         };
         if accounts.initial != ValueId::NIL {
             accounts.add_value(history, history.initial());
@@ -110,14 +112,16 @@ impl Accounts {
                 self.amounts.insert(value, *amount);
             }
             Value::Map(pairs) => {
-                let balance = |(name, value): &(Value, Value)| {
-                    Some((history.find_key(name)?, value.as_int()?))
-                };
-                let balances: BTreeMap<_, _> = pairs.iter().filter_map(balance).collect();
-                for key in balances.keys() {
-                    self.add_key(*key);
+                let accounts = pairs.iter().filter_map(|(name, balance)| {
+                    Some((history.find_key(name)?, balance.as_int()))
+                });
+                for (key, _) in accounts.clone() {
+                    self.add_key(key);
                 }
-                self.balances.insert(value, balances);
+                let balances = accounts.map(|(key, balance)| Some((key, balance?)));
+                if let Some(balances) = balances.collect() {
+                    self.balances.insert(value, balances);
+                }
             }
             // An account without a value is empty.
             Value::Nil => {
@@ -133,9 +137,10 @@ impl Accounts {
             let amount = self.amounts.get(&value).copied();
             return amount.is_some_and(|amount| self.observe(numbers, operation.key, amount));
         }
-        let balances = self.balances.get(&value);
-        balances
-            .is_some_and(|balances| balances.iter().all(|(key, n)| self.observe(numbers, *key, *n)))
+        let Some(balances) = self.balances.get(&value) else { return false };
+        // An account that a read of all accounts lacks is empty.
+        let balance = |key| balances.get(key).copied().unwrap_or(0);
+        self.indices.keys().all(|key| self.observe(numbers, *key, balance(key)))
     }
 
     fn observe(&self, numbers: &mut [i64], key: KeyId, balance: i64) -> bool {
@@ -197,7 +202,7 @@ impl Accounts {
         if amount < 0 {
             return !is_done;
         }
-        let is_possible = source.constrain(amount, is_done);
+        let is_possible = self.allows_overdrafts || source.constrain(amount, is_done);
         if is_done {
             source.n = source.n.wrapping_sub(amount);
         }
@@ -213,10 +218,12 @@ impl Accounts {
 
 impl Rules for Accounts {
     fn initial(&self) -> Vec<i64> {
-        let mut numbers = [0, 0, i64::MIN, i64::MAX].repeat(self.indices.len());
+        let least = if self.allows_overdrafts { i64::MIN } else { 0 };
+        let mut numbers = [0, 0, least, i64::MAX].repeat(self.indices.len());
         let each = self.amounts.get(&self.initial).filter(|_| self.initial != ValueId::NIL);
+        let listed = self.balances.get(&self.initial);
         for (key, index) in &self.indices {
-            if let Some(balance) = each.or_else(|| self.balances.get(&self.initial)?.get(key)) {
+            if let Some(balance) = each.or_else(|| Some(listed?.get(key).unwrap_or(&0))) {
                 Account::holding(*balance).put(&mut numbers, *index);
             }
         }

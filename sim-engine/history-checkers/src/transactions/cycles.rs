@@ -30,7 +30,22 @@ pub(super) fn check(
 ) -> Result<(), Anomaly> {
     let mut levels = Isolation::ALL.into_iter().filter(|(_, weaker)| *weaker <= level);
     let cycle = levels.find_map(|(_, level)| short_cycle(&restrict(graph, level)));
-    cycle.map_or(Ok(()), |cycle| Err(describe(cycle, key_name)))
+    let Some(cycle) = cycle else { return Ok(()) };
+    let has_real_time = cycle.iter().any(|step| step.kind == Kind::RealTime);
+    Err(describe(cycle, has_real_time, key_name))
+}
+
+/// Checks a graph whose order of versions holds only under strict serializability.
+pub(super) fn check_by_real_time(
+    graph: &Graph,
+    key_name: &dyn Fn(i64) -> String,
+) -> Result<(), Anomaly> {
+    let Some(cycle) = short_cycle(&restrict(graph, Isolation::StrictSerializable)) else {
+        return Ok(());
+    };
+    let anomaly = describe(cycle, true, key_name);
+    let message = format!("with the versions in the order of real time, {}", anomaly.message);
+    Err(Anomaly { message, ..anomaly })
 }
 
 /// Snapshot isolation allows cycles with two adjacent anti-dependencies (Cerone and Gotsman 2016).
@@ -83,7 +98,7 @@ fn with_next(cycle: &[Step]) -> impl Iterator<Item = (&Step, &Step)> {
     cycle.iter().zip(cycle.iter().cycle().skip(1))
 }
 
-fn name(cycle: &[Step]) -> &'static str {
+fn name(cycle: &[Step], has_real_time: bool) -> &'static str {
     let count = |kind| cycle.iter().filter(|step| step.kind == kind).count();
     let adjacent = with_next(cycle).any(|(a, b)| [a.kind, b.kind] == [Kind::ReadWrite; 2]);
     let (plain, real_time) = match count(Kind::ReadWrite) {
@@ -93,10 +108,14 @@ fn name(cycle: &[Step]) -> &'static str {
         _ if adjacent => ("G2-item", "G2-item-realtime"),
         _ => ("G-nonadjacent", "G-nonadjacent-realtime"),
     };
-    if count(Kind::RealTime) == 0 { plain } else { real_time }
+    if has_real_time { real_time } else { plain }
 }
 
-fn describe(mut cycle: Vec<Step>, key_name: &dyn Fn(i64) -> String) -> Anomaly {
+fn describe(
+    mut cycle: Vec<Step>,
+    has_real_time: bool,
+    key_name: &dyn Fn(i64) -> String,
+) -> Anomaly {
     let earliest = (0..cycle.len()).min_by_key(|at| cycle[*at].txn).unwrap_or(0);
     cycle.rotate_left(earliest);
     let clauses = with_next(&cycle).map(|(Step { txn, kind, key }, Step { txn: next, .. })| {
@@ -111,5 +130,9 @@ fn describe(mut cycle: Vec<Step>, key_name: &dyn Fn(i64) -> String) -> Anomaly {
     let mut clauses: Vec<_> = clauses.collect();
     let last = clauses.pop().unwrap_or_default();
     let message = format!("{}, but {last}", clauses.join(", "));
-    Anomaly { name: name(&cycle), message, witnesses: cycle.iter().map(|step| step.txn).collect() }
+    Anomaly {
+        name: name(&cycle, has_real_time),
+        message,
+        witnesses: cycle.iter().map(|step| step.txn).collect(),
+    }
 }

@@ -9,6 +9,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use petgraph::graph::{DiGraph, NodeIndex};
 
 use super::history::{Index, Isolation, Key};
+use super::real_time::{self, Evidence, Precedence};
 
 /// Why the source of an edge precedes its target.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -40,16 +41,24 @@ pub(super) type Graph = DiGraph<(), (Kind, i64)>;
 /// For each version, named by its last value, the transactions that wrote a later one.
 type Successors = BTreeMap<Option<i64>, BTreeSet<usize>>;
 
-/// Builds the graph of a history that has passed `reads::check`.
-pub(super) fn infer(index: &Index<'_>, level: Isolation) -> Graph {
+/// Builds the graph of a history that has passed `reads::check`. With `by_real_time`, that orders
+/// the versions of registers, too.
+pub(super) fn infer(index: &Index<'_>, level: Isolation, by_real_time: Option<Evidence>) -> Graph {
     let mut builder = Builder { index, graph: Graph::new() };
     for _ in index.history {
         builder.add_node();
     }
     let snapshots = level >= Isolation::SnapshotIsolation;
     for (id, key) in index.keys.iter().filter(|(_, key)| key.incompatible().is_none()) {
-        let successors = if key.is_list { list_order(key, snapshots) } else { register_order(key) };
-        builder.add_dependencies(*id, key, &successors);
+        let mut successors =
+            if key.is_list { list_order(key, snapshots) } else { register_order(key) };
+        let of_writers = (by_real_time == Some(Evidence::StaleReads)).then(|| successors.clone());
+        if let Some(evidence) = by_real_time.filter(|_| !key.is_list) {
+            for Precedence { earlier, later } in real_time::order(index, key, evidence) {
+                successors.entry(Some(earlier)).or_default().insert(key.writes[&later].txn);
+            }
+        }
+        builder.add_dependencies(*id, key, of_writers.as_ref().unwrap_or(&successors));
         if snapshots {
             builder.add_anti_dependencies(*id, key, &successors);
         }

@@ -5,18 +5,21 @@ mod cycles;
 mod dependencies;
 mod history;
 mod reads;
+mod real_time;
 
 pub use history::{Isolation, MicroOp, Transaction};
 
 use crate::anomaly::Anomaly;
+use real_time::Evidence;
 
 /// Returns an anomaly that `level` forbids, if the history shows one. Takes O(n log n) time.
 ///
 /// A key must be either a list or a register, and no value may be written to a key twice.
 ///
 /// Reads of a list reveal the order of its versions. A register reveals less: a version is known to
-/// follow only the initial state and the version that its writer has read. Anomalies that depend on
-/// the order of blind writes to a register are not found.
+/// follow the initial state and the version that its writer has read, and with strict
+/// serializability also those that were seen or written earlier in real time. Anomalies that depend
+/// on the order of other blind writes to a register are not found.
 pub fn check_transactions(history: &[Transaction], level: Isolation) -> Result<(), Anomaly> {
     check_named_transactions(history, level, &|key| key.to_string())
 }
@@ -29,5 +32,11 @@ pub fn check_named_transactions(
 ) -> Result<(), Anomaly> {
     let index = history::Index::new(history, level);
     reads::check(&index, level, key_name)?;
-    cycles::check(&dependencies::infer(&index, level), level, key_name)
+    cycles::check(&dependencies::infer(&index, level, None), level, key_name)?;
+    if level < Isolation::StrictSerializable || index.keys.values().all(|key| key.is_list) {
+        return Ok(());
+    }
+    [Evidence::Writes, Evidence::StaleReads, Evidence::All].into_iter().try_for_each(|evidence| {
+        cycles::check_by_real_time(&dependencies::infer(&index, level, Some(evidence)), key_name)
+    })
 }

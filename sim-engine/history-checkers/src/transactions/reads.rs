@@ -16,6 +16,7 @@ pub(super) fn check(
     if level >= Isolation::ReadCommitted {
         keys().try_for_each(|reads| reads.check_committed(index))?;
         keys().try_for_each(|reads| reads.check_order())?;
+        keys().try_for_each(|reads| reads.check_appends())?;
     }
     if level >= Isolation::SnapshotIsolation {
         keys().try_for_each(|reads| reads.check_internal())?;
@@ -83,6 +84,29 @@ impl Reads<'_> {
         let Some([read, Read { txn, seen, .. }]) = self.key.incompatible() else { return Ok(()) };
         let rest = format!(" and T{txn} read {seen:?}; neither is a prefix of the other");
         Err(self.anomaly("incompatible-order", read, *txn, &rest))
+    }
+
+    /// Checks that a list has all appends of another transaction or none, and in their order.
+    fn check_appends(&self) -> Result<(), Anomaly> {
+        for read in self.key.reads.iter().filter(|_| self.key.is_list) {
+            let mut missing: BTreeMap<usize, &[i64]> = BTreeMap::new();
+            for value in read.seen {
+                let writer = self.key.writes[value].txn;
+                let appends = missing.entry(writer).or_insert(&self.key.writers[&writer]);
+                let Some(later) = appends.strip_prefix(&[*value]) else {
+                    let earlier = appends[0];
+                    let rest = format!(", but T{writer} appended {earlier} before {value}");
+                    return Err(self.anomaly("incompatible-order", read, writer, &rest));
+                };
+                *appends = later;
+            }
+            missing.remove(&read.txn);
+            if let Some((writer, _)) = missing.iter().find(|(_, appends)| !appends.is_empty()) {
+                let rest = format!(", with only a part of the appends of T{writer}");
+                return Err(self.anomaly("G1b", read, *writer, &rest));
+            }
+        }
+        Ok(())
     }
 
     /// Checks each read against the earlier reads and writes of its own transaction.

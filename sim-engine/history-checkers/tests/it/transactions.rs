@@ -51,6 +51,11 @@ fn each_anomaly_is_forbidden_from_its_level_on() {
         ("G0-realtime", StrictSerializable, "a0=1, a0=2, l0=21"),
         ("G1c-realtime", StrictSerializable, "r0=1, w0=1"),
         ("G-single-realtime", StrictSerializable, "w0=1, r0=1 w0=2, r0=1"),
+        ("G-single-realtime", StrictSerializable, "w0=1, w0=2, r0=1"),
+        ("G-single-realtime", StrictSerializable, "w0=1?, w0=2?, r0=1, r0=2, r0=1"),
+        ("incompatible-order", ReadCommitted, "a0=1 a0=2 a0=3, l0=213"),
+        ("incompatible-order", ReadCommitted, "a0=1 a0=2, l0=2"),
+        ("G1b", ReadCommitted, "a0=1 a0=2, a0=3, l0=13"),
     ] {
         for (_, level) in Isolation::ALL {
             let found = check_transactions(&parse(text), level).err().map(|anomaly| anomaly.name);

@@ -1,6 +1,6 @@
 //! Finds and reads the history.
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::mpsc;
 use std::thread;
 use std::time::Duration;
@@ -24,6 +24,7 @@ pub(super) fn options(arguments: &CheckHistoryArguments) -> Result<Options, Prob
             .map_err(|problem| Problem { origin: Some("--initial".to_owned()), ..problem })?,
         is_keyed: arguments.independent,
         ignores_nil_reads: arguments.ignore_nil_reads,
+        allows_overdrafts: arguments.negative_balances,
         ignored: arguments.ignored.iter().map(|f| f.trim_start_matches(':').to_owned()).collect(),
     })
 }
@@ -42,23 +43,28 @@ fn format(name: &str) -> Result<InputFormat, Problem> {
     })
 }
 
+/// The files that can have the history, if a directory is given.
+pub(super) fn candidates(given: &str) -> impl Iterator<Item = PathBuf> {
+    let path = Path::new(given);
+    let folders = [path.to_owned(), path.join("latest")];
+    folders.into_iter().flat_map(|folder| NAMES.map(|name| folder.join(name)))
+}
+
 /// The file itself, or the history in the directory of a test, or in that of the latest test.
 pub(super) fn history_file(given: &str) -> Result<String, Problem> {
     let path = Path::new(given);
     if given == STDIN || !path.is_dir() {
         return Ok(given.to_owned());
     }
-    let folders = [path.to_owned(), path.join("latest")];
-    let mut files = folders.iter().flat_map(|folder| NAMES.map(|name| folder.join(name)));
-    files.find(|file| file.is_file()).map(|file| file.display().to_string()).ok_or_else(|| {
-        Problem {
+    candidates(given).find(|file| file.is_file()).map(|file| file.display().to_string()).ok_or_else(
+        || Problem {
             origin: Some(given.to_owned()),
             ..Problem::new("this directory has no history").hint(format!(
                 "expected one of {}; the binary test.jepsen is not read",
                 NAMES.join(", ")
             ))
-        }
-    })
+        },
+    )
 }
 
 fn read(file: &str, options: &Options) -> Result<Reading, Problem> {

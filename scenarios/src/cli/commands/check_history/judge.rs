@@ -3,7 +3,8 @@
 use std::collections::BTreeSet;
 
 use history_checkers::{
-    Answer, Call, Check, ClientHistory, Completion, Consistency, Isolation, Model, ValueId, Verdict,
+    Answer, Call, Check, ClientHistory, ClientOperation, Completion, Consistency, Isolation, Model,
+    Value, ValueId, Verdict,
 };
 use partitura::document::{Problem, suggest};
 use reports::history::{HistoryReport, IsolationReport, Remarks};
@@ -140,6 +141,11 @@ impl Case<'_> {
             ..blank
         };
         remarks.hints.extend(hint(&report).filter(|_| workload != Workload::Mutex));
+        if verdict == Verdict::Illegal && self.arguments.model.is_some() {
+            remarks.hints.extend(other_model(&report.history, workload).map(|model| {
+                format!("the operations look like those of `--model {}`", model.name())
+            }));
+        }
         Ok(Report::Objects { report: Box::new(report), remarks })
     }
 
@@ -189,6 +195,7 @@ impl Case<'_> {
                 .map(|is| format!("--independent {}", if is { "yes" } else { "no" })),
         );
         words.extend(arguments.ignore_nil_reads.then(|| "--ignore-nil-reads".to_owned()));
+        words.extend(arguments.negative_balances.then(|| "--negative-balances".to_owned()));
         words.extend(arguments.ignored.iter().map(|f| format!("--ignore {}", quoted(f))));
         words.join(" ")
     }
@@ -207,11 +214,36 @@ const fn obstacle(level: Consistency) -> &'static str {
     }
 }
 
+/// The model that the results of reads suggest, if `workload` cannot return such results.
+fn other_model(history: &ClientHistory, workload: Workload) -> Option<Model> {
+    let reads = history.operations.iter().filter(|operation| operation.call == Call::Read);
+    let mut results = reads.filter_map(|read| match read.answer {
+        Answer::Ok(value) if value != ValueId::NIL => Some(history.value_of(value)),
+        _ => None,
+    });
+    match (workload.model()?, results.next()?) {
+        (Model::Counter, Value::List(_)) => Some(Model::Set),
+        (Model::Set, Value::Int(_)) => Some(Model::Counter),
+        (Model::Kv, Value::List(_)) => Some(Model::Log),
+        (Model::Log, Value::Text(_)) => Some(Model::Kv),
+        _ => None,
+    }
+}
+
 /// An option under which the refused operation may be legal.
 fn hint(report: &HistoryReport) -> Option<String> {
     let finding = report.finding.as_ref()?;
     let history = &report.history;
     let refused = history.operations[finding.refused];
+    let is_negative = |value: &Value| value.as_int().is_some_and(|balance| balance < 0);
+    let has_debts = |operation: &ClientOperation| {
+        let Answer::Ok(value) = operation.answer else { return false };
+        matches!(history.value_of(value), Value::Map(all) if all.iter().any(|(_, n)| is_negative(n)))
+    };
+    if report.model == Model::Bank {
+        let may_help = !history.allows_overdrafts() && history.operations.iter().any(has_debts);
+        return may_help.then(|| "if accounts can be overdrawn, add `--negative-balances`".into());
+    }
     let seen = match (refused.call, refused.answer) {
         (Call::Release, Answer::Ok(_)) if report.model == Model::Lock => {
             return Some(
@@ -229,7 +261,9 @@ fn hint(report: &HistoryReport) -> Option<String> {
     };
     let is_register =
         matches!(report.model, Model::Register | Model::CasRegister | Model::Kv | Model::Counter);
-    let is_first = finding.prefix.iter().all(|at| history.operations[*at].call.only_looks());
+    let mut earlier = finding.prefix.iter().map(|at| history.operations[*at]);
+    let is_first =
+        earlier.all(|before| before.call.only_looks() || before.answer == Answer::Unknown);
     (is_register && is_first && history.initial() == ValueId::NIL).then(|| {
         let value = history.value_of(seen).to_string();
         format!("if the initial value is {value}, add `--initial {}`", quoted(&value))

@@ -80,6 +80,9 @@ pub(crate) struct CheckHistoryArguments {
     /// Let a read of nil match any value, as Knossos does
     #[arg(long)]
     pub(super) ignore_nil_reads: bool,
+    /// Let the balances of a bank be negative
+    #[arg(long)]
+    pub(super) negative_balances: bool,
     /// Leave out the operations with this `:f`; repeatable
     #[arg(long = "ignore", value_name = "F")]
     pub(super) ignored: Vec<String>,
@@ -102,9 +105,9 @@ pub(crate) fn answer(arguments: &CheckHistoryArguments) -> Result<Answer, Proble
     judge::check_level_name(&arguments.consistency)?;
     let exports = output::exports(arguments)?;
     let file = input::history_file(&arguments.file)?;
-    output::protect_input(&file, arguments, &exports)?;
     let start = Clock::now();
     let reading = input::read_within(&file, options.clone(), arguments.budget)?;
+    output::protect_input(arguments, &exports)?;
     let has_no_events = reading.as_ref().is_some_and(|reading| reading.recorded.events.is_empty());
     if has_no_events && exports.iter().any(|(kind, _)| *kind == Kind::Edn) {
         return Err(Problem::new("a JSON history of operations cannot be exported as EDN"));

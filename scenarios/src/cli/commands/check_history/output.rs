@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use history_checkers::Verdict;
-use partitura::document::{Problem, STDIN, suggest};
+use partitura::document::{Problem, suggest, was_read};
 use reports::history::{HistoryReport, IsolationReport, Remarks};
 
 use super::CheckHistoryArguments;
@@ -64,13 +64,13 @@ impl Kind {
 pub(super) fn exports(arguments: &CheckHistoryArguments) -> Result<Vec<(Kind, String)>, Problem> {
     let mut exports = Vec::new();
     for words in &arguments.exports {
-        let (name, file) = crate::cli::commands::run::kind_and_file(words)?;
+        let (name, file) = crate::cli::exports::kind_and_file(words)?;
         let found = Kind::ALL.into_iter().find(|(_, other)| *other == name);
         let (kind, _) = found.ok_or_else(|| {
             Problem::new(format!("unknown export kind `{name}`"))
                 .hint(suggest(name, Kind::ALL.iter().map(|(_, name)| *name)))
         })?;
-        crate::cli::commands::run::check_target(name, file)?;
+        crate::cli::exports::check_target(name, file)?;
         if file != "-" && exports.iter().any(|(_, earlier)| earlier == file) {
             let hint = "give each export a file of its own".to_owned();
             return Err(Problem::new(format!("two exports go to `{file}`")).hint(hint));
@@ -105,24 +105,21 @@ pub(super) fn write_files(
     drafts.keep().map_err(|(path, error)| io_problem(&path, &error))
 }
 
-/// Refuses an output that is the input, by whatever path.
+/// Refuses an output that is the history that was read, or another one of its test.
 pub(super) fn protect_input(
-    input: &str,
     arguments: &CheckHistoryArguments,
     exports: &[(Kind, String)],
 ) -> Result<(), Problem> {
-    let input = if input == STDIN { "/dev/stdin" } else { input };
-    let Ok(input) = std::fs::canonicalize(input) else { return Ok(()) };
+    let of_test = super::input::candidates(&arguments.file);
+    let of_test: Vec<PathBuf> = of_test.filter_map(|file| file.canonicalize().ok()).collect();
+    let is_input = |path: &PathBuf| {
+        was_read(path) || path.canonicalize().is_ok_and(|path| of_test.contains(&path))
+    };
     let exported =
         exports.iter().filter(|(_, file)| file != "-").map(|(_, file)| PathBuf::from(file));
     let in_folder =
         arguments.out.iter().flat_map(|folder| FILES.map(|(name, _)| folder.join(name)));
-    match exported.chain(in_folder).find(|path| path.canonicalize().is_ok_and(|path| path == input))
-    {
-        Some(path) => {
-            Err(Problem::new(format!("the output `{}` would replace the history", path.display()))
-                .hint("choose another name".to_owned()))
-        }
-        None => Ok(()),
-    }
+    let Some(path) = exported.chain(in_folder).find(is_input) else { return Ok(()) };
+    let what = format!("the output `{}` would replace the history", path.display());
+    Err(Problem::new(what).hint("choose another name".to_owned()))
 }

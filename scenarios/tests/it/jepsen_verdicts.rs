@@ -1,0 +1,110 @@
+//! Small histories on which `check-history` must agree with Jepsen, or with plain logic.
+
+use crate::folder::Folder;
+
+/// Checks sequential operations `PROCESS F VALUE => RESULT`, separated by `;`. A result of `?` is
+/// an unknown outcome, and without one the value is repeated.
+fn check(operations: &str, flags: &str, code: i32, part: &str) {
+    let lines = operations.split("; ").map(|operation| {
+        let (process, rest) = operation.split_once(' ').unwrap_or_default();
+        let (f, rest) = rest.split_once(' ').unwrap_or_default();
+        let (value, result) = rest.split_once(" => ").unwrap_or((rest, rest));
+        let end = if result == "?" {
+            format!(":info :{f} {value}")
+        } else {
+            format!(":ok :{f} {result}")
+        };
+        format!("{process} :invoke :{f} {value}\n{process} {end}\n")
+    });
+    check_text(&lines.collect::<Vec<_>>().concat(), flags, code, part);
+}
+
+fn check_text(text: &str, flags: &str, code: i32, part: &str) {
+    let folder = Folder::new("jepsen-verdicts");
+    let (found, out, notes) = folder.file("h", text).texts(&format!("check-history h {flags}"));
+    let printed = out + &notes;
+    assert!(found == code && printed.contains(part), "{text}{flags}: exit {found}\n{printed}");
+}
+
+#[test]
+fn a_bank_neither_loses_nor_invents_money() {
+    let start = "0 read nil => {0 50, 1 50}; 0 transfer {:from 0, :to 1, :amount 50}";
+    for legal in ["{0 0, 1 100}", "{1 100}"] {
+        check(&format!("{start}; 0 read nil => {legal}"), "", 0, "legal");
+    }
+    for illegal in ["{0 0}", "{}", "{0 nil, 1 100}", "{0 0, 1 99.5}", "{0 0, 1 100, 7 10}"] {
+        check(&format!("{start}; 0 read nil => {illegal}"), "", 1, "illegal");
+    }
+}
+
+#[test]
+fn balances_are_negative_only_on_request() {
+    let overdraft = "0 read nil => {0 50, 1 50}; 0 transfer {:from 0, :to 1, :amount 70}; \
+                     0 read nil => {0 -20, 1 120}";
+    for history in [overdraft, "0 read nil => {0 -20, 1 120}"] {
+        check(history, "", 1, "add `--negative-balances`");
+        check(history, "--negative-balances", 0, "legal");
+    }
+}
+
+#[test]
+fn transactions_on_registers_follow_real_time() {
+    let stale = "0 txn [[:w 1 1]]; 0 txn [[:w 1 2]]; 1 txn [[:r 1 nil]] => [[:r 1 1]]";
+    check(stale, "", 1, "G-single-realtime");
+    check(stale, "--consistency serializable", 0, "legal");
+    check("0 txn [[:r 1 nil]]", "--initial 0", 1, "garbage-read");
+    check("0 txn [[:r 1 nil]]", "--initial 0 --ignore-nil-reads", 0, "legal");
+}
+
+#[test]
+fn a_number_and_its_text_are_different_keys() {
+    check(r#"0 write [1 2]; 1 read ["1" nil]"#, "", 0, "legal");
+    check(r#"0 write [1 2]; 0 write ["1" 3]; 1 read [1 nil] => [1 3]"#, "", 1, "illegal");
+    check(r#"0 txn [[:w 1 2]]; 1 txn [[:r "1" nil]]"#, "", 0, "legal");
+}
+
+#[test]
+fn a_comparison_of_pairs_has_no_key() {
+    check("0 write [3 4]; 0 cas [[3 4] [5 6]]; 1 read nil => [5 6]", "", 0, "legal");
+}
+
+#[test]
+fn no_result_is_dropped_silently() {
+    check("0 enqueue 1; 0 drain nil => {:values [1 9]}", "", 2, "must be a list of values");
+    let short = "0 txn [[:append 1 1] [:append 2 1]] => [[:append 1 1]]";
+    check(short, "", 2, "ends with 1 of its 2 parts");
+    check("0 add 1; 1 read nil => [1 1]", "", 0, "an element twice");
+}
+
+#[test]
+fn weaker_levels_accept_what_is_linearizable() {
+    let drain = "0 :invoke :enqueue 1\n0 :ok :enqueue 1\n1 :invoke :enqueue 2\n\
+                 0 :invoke :drain nil\n0 :ok :drain [1]\n1 :ok :enqueue 2\n";
+    check_text(drain, "--consistency sequential", 0, "legal");
+    check("0 read nil => 0", "--model counter --consistency session", 0, "legal");
+    check("0 read nil => []", "--model log --consistency session", 0, "legal");
+}
+
+#[test]
+fn explanations_have_the_words_of_the_file_and_a_hint() {
+    check("0 acquire nil; 0 acquire nil", "--model mutex", 1, "`acquire value -> ok`");
+    check("0 enqueue 1; 0 dequeue nil", "", 1, "`dequeue value -> empty`");
+    check("0 write 7 => ?; 1 read nil => 0", "", 1, "add `--initial 0`");
+    check("0 add 1; 1 read nil => [1]", "--model counter", 1, "`--model set`");
+}
+
+#[test]
+fn a_log_can_have_the_time_before_each_event() {
+    let line = |event| format!("2022-07-28 07:53:02,859{{GMT}}\tINFO\tjepsen.util: {event}\n");
+    let log = line("[ 13 ] 2\t:invoke\t:write\t1") + &line("[ 21 ] 2\t:ok\t:write\t1");
+    check_text(&log, "", 0, "1 operation");
+    check_text(&line("no event"), "", 2, "no client operation");
+}
+
+#[test]
+fn an_export_replaces_no_history_of_the_test() {
+    let folder = Folder::new("jepsen-export");
+    folder.file("history.edn", "{:process 0, :type :invoke, :f :read}").file("history.txt", "kept");
+    assert_eq!(folder.texts("check-history . --export edn=history.txt").0, 2);
+    assert_eq!(folder.read("history.txt"), "kept");
+}
