@@ -88,6 +88,29 @@ impl Call {
         })
     }
 
+    /// Returns the operation with the keys and values of the request, if these can differ from the
+    /// planned ones.
+    pub(super) fn as_sent(&self) -> Option<Operation> {
+        self.words()?.try_into().ok().map(Operation::Custom)
+    }
+
+    /// Returns the text of [`as_sent`](Self::as_sent), which can be too long for an operation.
+    pub(super) fn words(&self) -> Option<String> {
+        let with_keys = |name: &str, offsets: &Positions| {
+            offsets.keys().fold(name.to_owned(), |words, key| format!("{words} {key}"))
+        };
+        Some(match self {
+            Self::Txn(parts) => transaction_words(parts),
+            Self::Kafka(KafkaCall::Send { key, message, .. }) => format!("send {key} {message}"),
+            Self::Kafka(KafkaCall::Poll { offsets, .. }) => with_keys("poll", offsets),
+            Self::Kafka(KafkaCall::CommitOffsets(offsets)) => with_keys("commit-offsets", offsets),
+            Self::Kafka(KafkaCall::ListCommittedOffsets(offsets)) => {
+                with_keys("list-offsets", offsets)
+            }
+            _ => return None,
+        })
+    }
+
     /// Returns the `type` of the request.
     pub(super) const fn type_name(&self) -> &'static str {
         match self {
@@ -255,7 +278,7 @@ fn micro_operation(workload: Workload, word: &str) -> Option<MicroOp> {
 }
 
 /// Writes a transaction as a scenario does.
-pub(super) fn transaction_words(parts: &[MicroOp]) -> String {
+fn transaction_words(parts: &[MicroOp]) -> String {
     let words = parts.iter().map(|part| match part {
         MicroOp::Read(key, _) | MicroOp::ReadList(key, _) => format!(" r{key}"),
         MicroOp::Write(key, value) => format!(" w{key}={value}"),

@@ -15,7 +15,7 @@ use super::facts::Fact;
 use super::keys::Keys;
 use super::message::{Message, excerpt};
 use super::node::{Step, Timer};
-use super::overdue::OVERDUE;
+use super::record::UNSENT;
 
 /// How often a client with a request checks whether the servers are initialized.
 const READINESS_INTERVAL: Duration = Duration::millis(5);
@@ -23,8 +23,10 @@ const READINESS_INTERVAL: Duration = Duration::millis(5);
 /// A client.
 #[derive(Debug, Default)]
 pub(super) struct Client {
-    /// The requests of its operations, with their results. Only a final poll has several.
+    /// The requests of its operations, with their results. Only a poll has several.
     pub(super) calls: BTreeMap<OpId, Vec<Call>>,
+    /// Its operations, with the keys and values that they got.
+    pub(super) as_sent: BTreeMap<OpId, Operation>,
     /// The operations that it has not begun, in order.
     pub(super) planned: VecDeque<PlannedOperation>,
     open: Option<Open>,
@@ -95,14 +97,14 @@ impl Client {
         let planned = if is_planned { self.planned.pop_front() } else { None };
         if is_final && planned.is_some_and(|planned| !config.is_final(planned.at)) {
             step.tally.dropped += 1;
-            return step.out.finish(op, OVERDUE);
+            return step.out.finish(op, UNSENT);
         }
         let Some(mut call) = Call::new(config.workload, operation) else {
             return step.out.finish(op, Ending::Failed("not-supported"));
         };
         keys.assign(&mut call, config, &self.positions);
         if matches!(&call, Call::Kafka(KafkaCall::CommitOffsets(offsets)) if offsets.is_empty()) {
-            return step.out.finish(op, Ending::Failed("nothing polled"));
+            return step.out.finish(op, UNSENT);
         }
         if is_final && matches!(call, Call::Kafka(KafkaCall::Poll { .. })) {
             let client = number(step.name()).unwrap_or(0);
@@ -113,6 +115,8 @@ impl Client {
         let is_extra = self.has_begun_finals && config.workload.is_set();
         self.has_begun_finals = is_final;
         let is_measured = config.is_measured(now) && !is_extra;
+        let operation = call.as_sent().unwrap_or(operation);
+        self.as_sent.insert(op, operation);
         self.calls.insert(op, vec![call]);
         self.open = Some(Open { op, operation, is_measured, is_sent: false });
         self.send(step);
@@ -125,8 +129,10 @@ impl Client {
         if !step.is_ready {
             return step.out.set_timer(Timer::Init, READINESS_INTERVAL);
         }
+        let is_commit_of_poll =
+            open.is_sent && matches!(call, Call::Kafka(KafkaCall::CommitOffsets(_)));
         open.is_sent = true;
-        step.tally.operations += u64::from(open.is_measured);
+        step.tally.operations += u64::from(open.is_measured && !is_commit_of_poll);
         step.tally.client_messages += u64::from(open.is_measured);
         // Ids begin at 1: for the Go library, 0 is the absence of an id.
         self.sent += 1;
@@ -167,15 +173,23 @@ impl Client {
         step.check_fields(reply, call.result_field());
         if let Call::Kafka(KafkaCall::Poll { messages, .. }) = call {
             let last = messages.iter().filter_map(|(key, log)| Some((key.clone(), log.last()?.0)));
-            self.positions.extend(last.map(|(key, offset)| (key, offset.saturating_add(1))));
-            if let (Some(drain), Ending::Ok(_)) = (&mut self.drain, &ending) {
-                drain.advance(call);
-                if let Some(next) = drain.next(step.cx.monotonic()) {
-                    self.calls.entry(op).or_default().push(next);
-                    self.open = Some(open);
-                    self.send(step);
-                    return Ok(());
+            let last: Positions = last.collect();
+            let after = last.iter().map(|(key, offset)| (key.clone(), offset.saturating_add(1)));
+            self.positions.extend(after);
+            let next = match &mut self.drain {
+                _ if !matches!(ending, Ending::Ok(_)) => None,
+                Some(drain) => {
+                    drain.advance(call);
+                    drain.next(step.cx.monotonic())
                 }
+                None => (step.cx.config().commits_polls && !last.is_empty())
+                    .then_some(Call::Kafka(KafkaCall::CommitOffsets(last))),
+            };
+            if let Some(next) = next {
+                self.calls.entry(op).or_default().push(next);
+                self.open = Some(open);
+                self.send(step);
+                return Ok(());
             }
         }
         step.out.cancel_timer(Timer::Timeout);

@@ -4,14 +4,14 @@
 
 use std::time;
 
-use partitura::run::LAG_MS;
+use partitura::run::{LAG_MS, UNSERVED_CHECKS};
 use sim_engine::{Action, Duration, Instant, NodeId, Outcome, Simulation, Spec, Trace, Trigger};
 
 use super::client::Client;
 use super::config::servers;
 use super::node::{Proxy, Session, SharedSession, Timer};
 use super::pace::LAG_MAX;
-use super::{overdue, results};
+use super::{record, results};
 
 const SLICE: Duration = Duration::millis(1);
 const WALL_SLICE: time::Duration = time::Duration::from_millis(1);
@@ -73,7 +73,10 @@ pub(crate) fn drive(
     let (mut outcome, mut trace) = simulation.finish();
     let mut session = shared.lock();
     let results = results::text(&session, &outcome.history);
-    overdue::remove(&mut outcome, &mut trace);
+    record::correct(&session, &mut outcome, &mut trace);
+    if session.tally.unserved_checks > 0 {
+        outcome.measurements.counts.insert(UNSERVED_CHECKS, session.tally.unserved_checks);
+    }
     if let Some(lag) = session.pace.lag.filter(|_| !session.tally.doubts.is_empty()) {
         outcome.measurements.counts.insert(LAG_MS, lag.as_millis().try_into().unwrap_or(u64::MAX));
     }

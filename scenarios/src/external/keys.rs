@@ -22,31 +22,35 @@ pub(super) struct Keys {
 impl Keys {
     /// Applies the limits of the settings to a request.
     pub(super) fn assign(&mut self, call: &mut Call, config: &Config, next: &Positions) {
-        let limit = config.max_writes_per_key.map_or(i64::MAX, |limit| limit.get().into());
         match call {
             Call::Txn(parts) => {
                 parts.truncate(config.max_txn_length.map_or(usize::MAX, |most| most.get().into()));
                 for part in parts {
-                    let is_write = matches!(part, MicroOp::Write(..) | MicroOp::Append(..));
-                    let (MicroOp::Read(key, _)
-                    | MicroOp::ReadList(key, _)
-                    | MicroOp::Write(key, _)
-                    | MicroOp::Append(key, _)) = part;
-                    *key = self.current(*key, is_write, limit);
+                    match part {
+                        MicroOp::Read(key, _) | MicroOp::ReadList(key, _) => {
+                            *key = self.current(*key, config);
+                        }
+                        MicroOp::Write(key, value) | MicroOp::Append(key, value) => {
+                            *value = self.count_write(*key, config).unwrap_or(*value);
+                            *key = self.current(*key, config);
+                        }
+                    }
                 }
             }
-            Call::Kafka(KafkaCall::Send { key, .. }) => {
-                *key = self.current_log(key, true, limit);
+            Call::Kafka(KafkaCall::Send { key, message, .. }) => {
+                *message =
+                    number(key).and_then(|key| self.count_write(key, config)).unwrap_or(*message);
+                *key = self.current_log(key, config);
                 self.logs.insert(key.clone());
             }
             Call::Kafka(
                 KafkaCall::Poll { offsets, .. } | KafkaCall::ListCommittedOffsets(offsets),
             ) => {
-                let logs = offsets.keys().map(|key| self.current_log(key, false, limit));
+                let logs = offsets.keys().map(|key| self.current_log(key, config));
                 *offsets = logs.map(|log| (log.clone(), *next.get(&log).unwrap_or(&0))).collect();
             }
             Call::Kafka(KafkaCall::CommitOffsets(offsets)) => {
-                let logs = offsets.keys().map(|key| self.current_log(key, false, limit));
+                let logs = offsets.keys().map(|key| self.current_log(key, config));
                 let polled = |log: String| {
                     let position = next.get(&log).filter(|position| **position > 0)?;
                     Some((log, position - 1))
@@ -57,18 +61,35 @@ impl Keys {
         }
     }
 
-    fn current_log(&mut self, key: &str, is_write: bool, limit: i64) -> String {
-        let number = key.parse().ok().filter(|number: &i64| number.to_string() == key);
-        number.map_or_else(|| key.to_owned(), |key| self.current(key, is_write, limit).to_string())
+    /// Returns the number of the write among those of the key that gets it, from 1: different keys
+    /// have equal values, as in Maelstrom. `None` if the key is never replaced.
+    fn count_write(&mut self, key: i64, config: &Config) -> Option<i64> {
+        let limit = limit(key, config)?;
+        let writes = self.writes.entry(key).or_default();
+        *writes += 1;
+        Some((*writes - 1) % limit + 1)
+    }
+
+    fn current_log(&self, key: &str, config: &Config) -> String {
+        number(key).map_or_else(|| key.to_owned(), |key| self.current(key, config).to_string())
     }
 
     /// A key is replaced by the write after its last one, so that reads still see it complete.
-    fn current(&mut self, key: i64, is_write: bool, limit: i64) -> i64 {
-        if !(0..STRIDE).contains(&key) {
-            return key;
+    fn current(&self, key: i64, config: &Config) -> i64 {
+        match (self.writes.get(&key), limit(key, config)) {
+            (Some(writes), Some(limit)) => key + (writes - 1) / limit * STRIDE,
+            _ => key,
         }
-        let writes = self.writes.entry(key).or_default();
-        *writes += i64::from(is_write);
-        key + (*writes - 1).max(0) / limit * STRIDE
     }
+}
+
+fn number(key: &str) -> Option<i64> {
+    key.parse().ok().filter(|number: &i64| number.to_string() == key)
+}
+
+/// The writes after which a key is replaced.
+fn limit(key: i64, config: &Config) -> Option<i64> {
+    let own = config.max_writes_to_first_key.filter(|_| key == 1);
+    let limit = own.or(config.max_writes_per_key).filter(|_| (0..STRIDE).contains(&key))?;
+    Some(limit.get().into())
 }

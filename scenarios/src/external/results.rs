@@ -26,6 +26,8 @@ pub(super) struct Tally {
     pub(super) server_messages: u64,
     /// The operations that had not begun when the time for requests ended.
     pub(super) dropped: u64,
+    /// The checks that are undecided because the requests that they need did not succeed.
+    pub(super) unserved_checks: u64,
     pub(super) warnings: BTreeSet<String>,
     /// The failures that the lag of the simulator may have caused.
     pub(super) doubts: Vec<String>,
@@ -50,7 +52,7 @@ pub(super) fn text(session: &Session, history: &History) -> String {
         let _infallible = writeln!(
             text,
             "messages per operation: servers {servers}, all {all} \
-             ({server_messages} server messages, {operations} operations)"
+             ({server_messages} among servers and services, {operations} operations)"
         );
     }
     let latencies = stable_latencies(session, history);

@@ -138,6 +138,9 @@ fn faults_that_maelstrom_finds_are_found() {
         stale-cas -w g-counter --rate 30 --time-limit 1 --test-count 12 => 1 violated eventual-vis
         refusing -w broadcast --time-limit 1 => 1 violated each-type-succeeds
         refusing -w broadcast --time-limit 1 --nemesis partition => 1 violated each-type-succeeds
+        no-retry -w broadcast --rate 10 --nemesis partition => 1 violated eventual-visibility
+        no-zero -w broadcast --time-limit 1 => 1 acknowledged `broadcast 0`
+        global-dedup -w kafka --nodes 1 --time-limit 1 => 1 violated log-offsets
         short-logs -w kafka --nodes 1 --rate 100 => 1 violated eventual-visibility
         central -w unique-ids --nemesis partition --availability total => 1 violated availability",
     );
@@ -149,7 +152,7 @@ fn correct_programs_pass_with_the_flags_of_maelstrom() {
         "central -w unique-ids --nemesis partition --availability 0.1 => 0 requests were not sent
         central -w unique-ids --nodes n1 --nemesis partition --availability total => 0 held avail
         short-logs -w kafka --nodes 1 --concurrency 2n --max-writes-per-key 16 => 0 held log-off
-        flood -w broadcast --rate 0 --topology tree4 --log-stderr => 0 servers 0.00
+        flood -w broadcast --rate 0 --topology tree4 --log-stderr => 3 no request of a type that it
         flood -w broadcast --nodes 2 --rate 2.5 --set network.delay=150ms => 0 held eventual-vis
         flood -w broadcast --nodes 1 --time-limit 1 => 0 `broadcast_ok` has the field `message`
         long-numbers -w unique-ids --time-limit 1 => 0 held unique-ids
@@ -171,6 +174,16 @@ fn statistics_are_those_of_maelstrom() {
     // Two copies for four operations. The broadcast is acknowledged at 1,002 ms.
     expect(&faulty(), &words, 0, "servers 0.50, all 5.50");
     expect(&faulty(), &words, 0, "median 80 ms");
+}
+
+#[test]
+fn ids_from_the_time_are_judged_on_the_wall_clock() {
+    let flags = "--nodes 1 --clients 1 --rate 50 --time-limit 1 --convergence 1";
+    let words =
+        format!("node --no-files --bin python3 -w unique-ids {flags} -- faulty.py time-ids");
+    // Fifty ids a second repeat on any clock.
+    let (code, out, notes) = faulty().texts(&words);
+    assert!(code == 1 && notes.contains("run again with `--clock wall`"), "{out}{notes}");
 }
 
 #[test]

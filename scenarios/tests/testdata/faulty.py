@@ -4,6 +4,7 @@ import itertools
 import json
 import signal
 import sys
+import time
 
 BEHAVIOR = sys.argv[1]
 me, peers, is_ready = None, [], False
@@ -51,15 +52,22 @@ def read(body):
 def broadcast(body):
     if BEHAVIOR == "refusing":
         return {"type": "error", "code": 10}
+    if BEHAVIOR == "no-zero" and not body["message"]:
+        return None
     seen.add(body["message"])
     for peer in peers:
-        post(peer, type="copy", message=body["message"])
+        if BEHAVIOR == "no-retry":
+            yield peer, {"type": "copy", "message": body["message"]}
+        else:
+            post(peer, type="copy", message=body["message"])
     return {"message": body["message"]}
 
 
 def generate(body):
     if not is_ready:
         return {"type": "error", "code": 11}
+    if BEHAVIOR == "time-ids":
+        return {"id": [me, int(time.time() * 5)]}
     if BEHAVIOR == "long-numbers":
         number = 2**100 + next(numbers) * 10 + int(me[1:])
         yield "lin-kv", {"type": "write", "key": [number], "value": {"n": number}}
@@ -85,6 +93,9 @@ def compute(body):
 
 def send(body):
     log = logs.setdefault(body["key"], [])
+    if BEHAVIOR == "global-dedup" and body["msg"] in seen:
+        return {"offset": len(log)}
+    seen.add(body["msg"])
     log.append([len(log), body["msg"]])
     return {"offset": len(log) - 1}
 

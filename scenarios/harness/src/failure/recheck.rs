@@ -231,7 +231,7 @@ impl Recheck {
                 format!("`{name}` is suspended: no run judged it")
             }
             Finding::NotJudged(Status::Undecided) => {
-                format!("`{name}` is undecided: the budget was used up")
+                format!("`{name}` is undecided: {}", crate::sweep::WHY_UNDECIDED)
             }
             Finding::NotJudged(_) => format!("`{name}` was not exercised: no run judged it"),
             Finding::Held if self.limited > 0 || self.recorded.accepts_limits() => {

@@ -27,8 +27,10 @@ pub(super) fn draw(
 ) -> Option<Operation> {
     let text = match name {
         "generate" => name.to_owned(),
-        "echo" | "broadcast" | "add" => format!("{name} {}", unique()),
-        "increase" => format!("add {}", rng.between(1, 5)),
+        "echo" => format!("echo {}", unique()),
+        // As in Maelstrom there is a 0, which a program can mistake for no value.
+        "broadcast" | "add" => format!("{name} {}", unique() - 1),
+        "increase" => format!("add {}", rng.between(0, 4)),
         "decrease" => format!("add -{}", rng.between(1, 5)),
         "send" => format!("send {key} {}", unique()),
         "txn-write" | "txn-append" => {

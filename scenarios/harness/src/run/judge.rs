@@ -11,6 +11,9 @@ use crate::file::{ExpectFile, Holds};
 /// The measurement of a run that is undecided because real programs had to wait for the simulator.
 #[doc(hidden)]
 pub const LAG_MS: &str = "lag_ms";
+/// The measurement of a run that is undecided because the requests that a check needs have failed.
+#[doc(hidden)]
+pub const UNSERVED_CHECKS: &str = "unserved_checks";
 
 /// The expected outcome of a run.
 #[derive(Clone, Debug)]
@@ -149,9 +152,8 @@ pub(super) fn judge_outcome(expectation: &Expectation, outcome: &Outcome) -> Vec
     let may_be_broken = |invariant: &&InvariantResult| {
         matches!(invariant.status(), Status::Violated | Status::Undecided)
     };
-    let lag_ms = outcome.measurements.counts.get(LAG_MS).copied();
     let invariants = outcome.invariants.iter();
-    unmet.extend(invariants.filter_map(|one| judge_invariant(expectation, one, lag_ms)));
+    unmet.extend(invariants.filter_map(|one| judge_invariant(expectation, one, outcome)));
     let violates = expectation.expect.violates.iter().filter(|name| {
         !outcome
             .invariants
@@ -174,7 +176,7 @@ pub(super) fn judge_outcome(expectation: &Expectation, outcome: &Outcome) -> Vec
 fn judge_invariant(
     expectation: &Expectation,
     invariant: &InvariantResult,
-    lag_ms: Option<u64>,
+    outcome: &Outcome,
 ) -> Option<String> {
     let expect = &expectation.expect;
     let names = |list: &[String]| list.iter().any(|name| name == invariant.name);
@@ -190,8 +192,12 @@ fn judge_invariant(
             Some(format!("`{name}` was violated at {}: {}", violation.at, violation.why))
         }
         None if invariant.status() == Status::Undecided && !names(&expect.may_violate) => {
-            Some(match lag_ms {
+            let counts = &outcome.measurements.counts;
+            Some(match counts.get(LAG_MS) {
                 Some(lag) => format!("`{name}` is undecided: the simulator lagged by {lag} ms"),
+                None if counts.contains_key(UNSERVED_CHECKS) => {
+                    format!("`{name}` is undecided: no request of a type that it needs succeeded")
+                }
                 None => format!("`{name}` is undecided: the time limit was reached"),
             })
         }

@@ -22,9 +22,9 @@ mod tests;
 mod typed;
 mod workload;
 
-#[doc(hidden)]
-pub use judge::LAG_MS;
 pub use judge::{Expectation, judge};
+#[doc(hidden)]
+pub use judge::{LAG_MS, UNSERVED_CHECKS};
 pub(crate) use prepared::run_with_deviations;
 pub use prepared::{Prepared, Run, prepare, run};
 pub(crate) use protocol::Fork;

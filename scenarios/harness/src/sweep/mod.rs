@@ -24,6 +24,7 @@ pub(crate) use seed::run_seed;
 pub use seed::{FailingSeed, Reason};
 pub use vary::variations;
 pub use verdict::Extent;
+pub(crate) use verdict::WHY_UNDECIDED;
 pub use workers::{Clock, Done, Workers};
 
 use std::ops::Range;

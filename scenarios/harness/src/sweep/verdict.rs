@@ -59,13 +59,17 @@ fn not_run(sweep: &SweepSummary, has_failed: bool) -> Vec<String> {
     sentences
 }
 
-/// Invariants that a budget left undecided in some seeds.
+/// A summary does not say which cause it was.
+pub(crate) const WHY_UNDECIDED: &str =
+    "the check used up its budget, or a program's run had a lag or too few successful requests";
+
+/// Invariants that are undecided in some seeds.
 fn undecided(sweep: &SweepSummary) -> Vec<String> {
     let run = count(sweep.seeds.run, "seed");
     let open = sweep.invariants.iter().filter(|invariant| invariant.undecided > 0);
     let describe = |invariant: &InvariantTally| {
         let InvariantTally { name, undecided, .. } = invariant;
-        format!("`{name}` is undecided in {undecided} of {run}: the budget was used up")
+        format!("`{name}` is undecided in {undecided} of {run}: {WHY_UNDECIDED}")
     };
     open.map(describe).collect()
 }

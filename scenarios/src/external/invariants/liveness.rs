@@ -22,10 +22,12 @@ pub(super) fn visibility(run: &Observed<'_>) -> Judged {
         }
     }
     let mut reads = 0;
+    let sightings = first_sightings(run);
     for read in run.recovered() {
         let mut due = run.acknowledged().filter(|update| run.is_due(update.ended_at(), read));
         let missing = match (read.call, read.reply()) {
             (Call::ReadSet(_), Some(Reply::List(values))) => {
+                check_sightings(run, &sightings, read, values)?;
                 due.find(|add| add.element().is_some_and(|it| values.binary_search(&it).is_err()))
             }
             // A poll may return few messages, but not none. A gap violates `log-offsets`.
@@ -55,7 +57,54 @@ pub(super) fn visibility(run: &Observed<'_>) -> Judged {
         }
         reads += 1;
     }
-    Ok(Some(reads))
+    let is_update = |operation: Exchange<'_>| {
+        operation.element().is_some()
+            || matches!(operation.call, Call::AddDelta(_) | Call::Kafka(KafkaCall::Send { .. }))
+    };
+    Ok((run.acknowledged().any(is_update) || !sightings.is_empty()).then_some(reads))
+}
+
+/// An addition to a set that was not acknowledged, and the first read that returned its value.
+struct Sighting<'r> {
+    value: i64,
+    add: Exchange<'r>,
+    read: Exchange<'r>,
+}
+
+fn first_sightings<'r>(run: &Observed<'r>) -> Vec<Sighting<'r>> {
+    let unacknowledged = run.operations.iter().filter(|add| add.reply().is_none());
+    let sighting = |add: &Exchange<'r>| {
+        let value = add.element()?;
+        let has_value = |read: &Exchange<'_>| matches!(read.reply(), Some(Reply::List(values)) if values.binary_search(&value).is_ok());
+        let read = run.acknowledged().filter(has_value).min_by_key(|read| read.ended_at())?;
+        Some(Sighting { value, add: *add, read })
+    };
+    unacknowledged.filter_map(sighting).collect()
+}
+
+/// A value that any read has returned exists, as in Jepsen's `set-full`.
+fn check_sightings(
+    run: &Observed<'_>,
+    sightings: &[Sighting<'_>],
+    read: Exchange<'_>,
+    values: &[i64],
+) -> Result<(), Violation> {
+    let is_missing = |sighting: &&Sighting<'_>| {
+        run.is_due(sighting.add.record.invoked_at, read)
+            && sighting.read.ended_at() < read.record.invoked_at
+            && values.binary_search(&sighting.value).is_err()
+    };
+    let Some(Sighting { value, add, read: first }) = sightings.iter().find(is_missing) else {
+        return Ok(());
+    };
+    let why = format!(
+        "{} returned {value} at {}, but {} does not return it at {}",
+        run.server(*first),
+        first.ended_at(),
+        run.server(read),
+        read.ended_at(),
+    );
+    Err(violation(why, &[*add, *first, read]))
 }
 
 /// A counter has all additions that are due, and any subset of the recent and the unknown ones.

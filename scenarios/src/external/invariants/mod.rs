@@ -27,7 +27,7 @@ const ECHO: InvariantInfo = kit::safety(
     "an echo equals its request",
     "`echo_ok` has the payload of `echo`",
 );
-const UNIQUE_IDS: InvariantInfo =
+pub(crate) const UNIQUE_IDS: InvariantInfo =
     kit::safety("unique-ids", "no id is generated twice", "all replies to `generate` differ");
 const NO_CREATION: InvariantInfo = kit::safety(
     "no-creation",
@@ -183,6 +183,8 @@ impl Invariant<Proxy> for AtEnd {
         }
         let mut session = end.config().session.lock();
         let mut judged = (self.check)(&Observed::new(end, &session, self.window.as_ref()));
+        let is_unserved = self.info.kind == InvariantKind::Liveness && matches!(judged, Ok(None));
+        session.tally.unserved_checks += u64::from(is_unserved);
         // A timeout can lose a request silently. To give a wrong answer, it has to send something.
         let may_be_timeout = self.info.kind == InvariantKind::Liveness || session.has_own_timer;
         if let Err(violation) = &judged

@@ -1,9 +1,9 @@
 //! The client history, together with the requests and results of the workload.
 
-use history_checkers::{Completion, KafkaCall};
+use history_checkers::Completion;
 use sim_engine::{End, Ending, Instant, OperationRecord, Reply, Violation, Window};
 
-use crate::external::call::{Call, REFUSALS, REJECTIONS, transaction_words};
+use crate::external::call::{Call, REFUSALS, REJECTIONS};
 use crate::external::client::contact;
 use crate::external::node::{Proxy, Session};
 
@@ -40,11 +40,7 @@ impl<'r> Exchange<'r> {
 
     /// Returns the operation with the keys that it used.
     pub(super) fn words(self) -> String {
-        match self.call {
-            Call::Txn(parts) => transaction_words(parts),
-            Call::Kafka(KafkaCall::Send { key, message, .. }) => format!("send {key} {message}"),
-            _ => self.record.operation.to_string(),
-        }
+        self.call.words().unwrap_or_else(|| self.record.operation.to_string())
     }
 
     /// Returns `true` if the program does not understand the request.

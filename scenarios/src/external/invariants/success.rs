@@ -46,7 +46,7 @@ pub(super) fn availability(run: &Observed<'_>) -> Judged {
     }
     let why = format!(
         "{served} of {all} requests succeeded, but {required} must; `{}` at {} ended with: {}",
-        first.record.operation,
+        first.words(),
         run.server(*first),
         first.error().unwrap_or_default(),
     );

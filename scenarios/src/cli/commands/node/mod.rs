@@ -12,13 +12,14 @@ use clap::value_parser;
 use partitura::document::{Problem, compact};
 use partitura::file::EXTERNAL;
 use partitura::run::prepare;
+use reports::Report;
 use sim_engine::{Duration, PerMillion};
 
 use crate::cli::answer::{Answer, MET, UNMET, io_problem};
 use crate::cli::args::{Format, RunArguments};
-use crate::cli::commands::run;
+use crate::cli::commands::run::{self, Ran};
 use crate::cli::{command, files, folder};
-use crate::external::{Clock, SERVICES, Topology, Workload};
+use crate::external::{Clock, SERVICES, Topology, UNIQUE_IDS, Workload};
 use crate::scenario::Scenario;
 use values::{CLIENTS_MAX, Clients, Distribution, time};
 
@@ -26,7 +27,7 @@ use values::{CLIENTS_MAX, Clients, Distribution, time};
 const FAULTS: [&str; 9] =
     ["partition", "cut", "loss", "burst-loss", "delay", "reorder", "duplicate", "crash", "pause"];
 
-#[derive(Debug, clap::Args)]
+#[derive(Clone, Debug, clap::Args)]
 #[command(mut_arg("name", |it| it.hide(true).index(1)), mut_arg("scenario", |it| it.hide(true)))]
 #[command(mut_arg("system", |it| it.hide(true)), mut_arg("mutant", |it| it.hide(true)))]
 pub(crate) struct NodeArguments {
@@ -75,7 +76,7 @@ pub(crate) struct NodeArguments {
     /// Number of keys in use at a time [default: 3, for transactions 4]
     #[arg(long, value_name = "N", value_parser = value_parser!(u32).range(1..=999))]
     key_count: Option<u32>,
-    /// Writes after which a key is replaced [default: 16 for transactions, 200 for kafka]
+    /// Writes after which a key is replaced [default: 16; 200 for the first log of kafka]
     #[arg(long, value_name = "N", value_parser = value_parser!(u32).range(1..))]
     max_writes_per_key: Option<u32>,
     /// Limit of the reads and writes in a transaction, which never has more than 4
@@ -147,7 +148,10 @@ pub(crate) fn answer(arguments: &NodeArguments) -> Result<Answer, Problem> {
             options.seed = Some(seed);
             options.out = options.out.map(|folder| folder.join(seed.to_string()));
         }
-        let run = run::answer_for(&scenario, &options)?;
+        let Ran { answer: run, reports } = run::run(&scenario, &options)?;
+        if arguments.clock.is_none() && reports.iter().any(repeats_an_id) {
+            return on_the_wall_clock(arguments);
+        }
         answer.out += &run.out;
         answer.notes += &run.notes;
         answer.code = run.code;
@@ -164,6 +168,20 @@ pub(crate) fn answer(arguments: &NodeArguments) -> Result<Answer, Problem> {
         };
         let _infallible = writeln!(answer.notes, "hint: {next}");
     }
+    Ok(answer)
+}
+
+fn repeats_an_id(report: &Report) -> bool {
+    let mut results = report.outcome.invariants.iter();
+    results.any(|result| result.name == UNIQUE_IDS.name && result.violation.is_some())
+}
+
+/// Ids often contain the time, and can repeat only because simulated time passes faster.
+fn on_the_wall_clock(arguments: &NodeArguments) -> Result<Answer, Problem> {
+    let mut answer = answer(&NodeArguments { clock: Some(Clock::Wall), ..arguments.clone() })?;
+    let note = "note: an id was repeated in simulated time, so the test was run again with \
+                `--clock wall`\n";
+    answer.notes.insert_str(0, note);
     Ok(answer)
 }
 

@@ -12,11 +12,12 @@ use crate::external::{Workload, of_workload};
 
 /// The faults that can lose the request of a client.
 const LOSSY_FAULTS: [&str; 4] = ["cut", "loss", "burst-loss", "crash"];
-/// The writes to a key of transactions, as in Maelstrom.
-const TRANSACTION_WRITES: u32 = 16;
-/// The messages in a log. Longer logs reveal more faults, but a program that keeps each in one
-/// value must be able to read it: with 300 bytes a message, this is within the 64 KiB of Go.
-const LOG_WRITES: u32 = 200;
+/// The writes to a key of transactions or to a log, as in Maelstrom. Many short logs reveal faults
+/// in their creation.
+const KEY_WRITES: u32 = 16;
+/// The messages in the first log. A long log reveals other faults, but a program that keeps it in
+/// one value must be able to read it: with 300 bytes a message, this is within the 64 KiB of Go.
+const FIRST_LOG_WRITES: u32 = 200;
 /// The time in which the final requests are due.
 const FINALS: Duration = Duration::millis(400);
 
@@ -122,10 +123,9 @@ impl NodeArguments {
     }
 
     fn config(&self) -> Value {
-        let writes = match self.workload {
-            Workload::Kafka => Some(LOG_WRITES),
-            workload => workload.has_transactions().then_some(TRANSACTION_WRITES),
-        };
+        let has_logs = self.workload == Workload::Kafka;
+        let writes = (has_logs || self.workload.has_transactions()).then_some(KEY_WRITES);
+        let has_long_log = has_logs && self.max_writes_per_key.is_none();
         let fields = [
             ("bin", json!(self.bin)),
             ("args", json!(Some(&self.args).filter(|args| !args.is_empty()))),
@@ -139,6 +139,8 @@ impl NodeArguments {
             ("topology", json!(self.topology)),
             ("availability", json!(self.availability)),
             ("max_writes_per_key", json!(self.max_writes_per_key.or(writes))),
+            ("max_writes_to_first_key", json!(has_long_log.then_some(FIRST_LOG_WRITES))),
+            ("commits_polls", json!(has_logs.then_some(true))),
             ("max_txn_length", json!(self.max_txn_length)),
         ];
         fields.into_iter().filter(|(_, value)| !value.is_null()).collect()
@@ -157,17 +159,16 @@ impl NodeArguments {
             Workload::UniqueIds => (&["id"], json!({ "generate": 1 })),
             Workload::Broadcast => (&["messages"], json!({ "broadcast": 1, "read": 1 })),
             Workload::GSet => (&["set"], json!({ "add": 1, "read": 1 })),
-            Workload::GCounter => (&["counter"], json!({ "increase": 1, "read": 1 })),
+            Workload::GCounter => (&["counter"], json!({ "increase": 1, "read": 2 })),
             Workload::PnCounter => {
-                (&["counter"], json!({ "increase": 1, "decrease": 1, "read": 1 }))
+                (&["counter"], json!({ "increase": 1, "decrease": 1, "read": 2 }))
             }
             Workload::LinKv => (&["0", "1", "2"], json!({ "read": 1, "write": 2, "cas": 1 })),
             Workload::TxnRwRegister => (&["1", "2", "3", "4"], json!({ "txn-write": 1 })),
             Workload::TxnListAppend => (&["1", "2", "3", "4"], json!({ "txn-append": 1 })),
-            Workload::Kafka => (
-                &["1", "2", "3"],
-                json!({ "send": 5, "poll": 3, "commit-offsets": 1, "list-offsets": 1 }),
-            ),
+            Workload::Kafka => {
+                (&["1", "2", "3"], json!({ "send": 8, "poll": 8, "list-offsets": 1 }))
+            }
         };
         let numbered = self.key_count.filter(|_| keys.len() > 1);
         let numbered = numbered.map(|count| (1..=count).map(|key| key.to_string()).collect());

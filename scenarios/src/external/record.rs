@@ -1,19 +1,35 @@
-//! Removes the operations that clients have dropped from the record of a run. The engine invokes
-//! every planned operation, but nothing was sent for these.
+//! Makes the record of a run show what the clients sent. The engine records the planned operations,
+//! but clients drop some, and give others new keys.
 
 use std::collections::BTreeSet;
 
 use sim_engine::{Ending, EventKind, OpId, Outcome, Trace};
 
+use super::node::Session;
+
 /// How a client ends an operation that it drops.
-pub(super) const OVERDUE: Ending = Ending::Failed("overdue");
+pub(super) const UNSENT: Ending = Ending::Failed("unsent");
+
+pub(super) fn correct(session: &Session, outcome: &mut Outcome, trace: &mut Trace) {
+    let sent = |client, op| session.clients.get(&client)?.as_sent.get(&op).copied();
+    for record in &mut outcome.history.operations {
+        record.operation = sent(record.client, record.op).unwrap_or(record.operation);
+    }
+    for event in &mut trace.events {
+        if let (Some(client), EventKind::Invoked { op, operation }) = (event.node, &mut event.what)
+        {
+            *operation = sent(client, *op).unwrap_or(*operation);
+        }
+    }
+    remove_unsent(outcome, trace);
+}
 
 /// Removes the dropped operations, and numbers the others without gaps.
-pub(super) fn remove(outcome: &mut Outcome, trace: &mut Trace) {
+fn remove_unsent(outcome: &mut Outcome, trace: &mut Trace) {
     let mut dropped = Vec::new();
     let mut events = BTreeSet::new();
     outcome.history.operations.retain(|record| {
-        let end = record.ended.as_ref().filter(|end| end.ending == OVERDUE);
+        let end = record.ended.as_ref().filter(|end| end.ending == UNSENT);
         if let Some(end) = end {
             dropped.push(record.op);
             events.extend([record.invoked, end.event]);
