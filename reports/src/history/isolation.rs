@@ -6,7 +6,7 @@ use history_checkers::{Anomaly, Verdict};
 use serde_json::json;
 
 use super::Remarks;
-use super::text::shortened;
+use super::text::{OUT_OF_TIME, shortened, sign};
 use crate::story::words;
 use crate::svg::shapes::{line, page, rect, write};
 use crate::svg::{Element, Font, Px, Rect, Svg, Token, path, wrap};
@@ -30,6 +30,8 @@ pub struct IsolationReport {
     pub processes: usize,
     /// The anomaly, if there is one.
     pub anomaly: Option<Anomaly>,
+    /// True if the time limit was reached first.
+    pub is_undecided: bool,
     /// A description of each witness of the anomaly.
     pub witnesses: Vec<String>,
     /// The duration of the check in microseconds.
@@ -43,7 +45,11 @@ pub struct IsolationReport {
 impl IsolationReport {
     /// The verdict.
     pub const fn verdict(&self) -> Verdict {
-        if self.anomaly.is_some() { Verdict::Illegal } else { Verdict::Legal }
+        match self.anomaly {
+            Some(_) => Verdict::Illegal,
+            None if self.is_undecided => Verdict::Undecided,
+            None => Verdict::Legal,
+        }
     }
 
     fn size(&self) -> String {
@@ -58,7 +64,7 @@ impl IsolationReport {
 
     /// Renders the verdict, the anomaly and its transactions.
     pub fn text(&self) -> String {
-        let sign = if self.anomaly.is_some() { "✕" } else { "✓" };
+        let sign = sign(self.verdict());
         let mut out = format!(
             "{sign} {}: {} ({}, {})\n  {}, {} µs\n",
             self.source,
@@ -69,6 +75,9 @@ impl IsolationReport {
             self.micros
         );
         self.remarks.write(&mut out);
+        if self.is_undecided {
+            let _infallible = writeln!(out, "\n{OUT_OF_TIME}");
+        }
         if let Some(anomaly) = &self.anomaly {
             let title = if self.is_cycle() {
                 "A cycle: each transaction must precede the next, and the last one the first"
@@ -105,6 +114,7 @@ impl IsolationReport {
         let mut svg = Svg::default();
         let title = match &self.anomaly {
             Some(anomaly) => format!("Illegal: {} forbids {}", self.level, anomaly.name),
+            None if self.is_undecided => "Undecided: the check ran out of time".to_owned(),
             None => format!("Legal: no anomaly that {} forbids", self.level),
         };
         let about = format!("{} · {} · {}", self.source, self.remarks.model_words(""), self.size());

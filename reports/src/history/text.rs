@@ -15,6 +15,16 @@ const MINIMAL_MAX: usize = 20;
 /// The maximum length of an operation or a reason; a read can return thousands of elements.
 const LETTERS_MAX: usize = 400;
 
+pub(super) const OUT_OF_TIME: &str = "The check ran out of time; `--budget` raises the limit.";
+
+pub(super) const fn sign(verdict: Verdict) -> &'static str {
+    match verdict {
+        Verdict::Legal => "✓",
+        Verdict::Illegal => "✕",
+        Verdict::Undecided => "?",
+    }
+}
+
 /// Renders the result: verdict, reason, smallest contradiction and order.
 pub fn text(report: &HistoryReport) -> String {
     text_with(report, &Remarks::default())
@@ -23,11 +33,7 @@ pub fn text(report: &HistoryReport) -> String {
 /// Like [`text`], with remarks.
 pub fn text_with(report: &HistoryReport, remarks: &Remarks) -> String {
     let mut out = String::new();
-    let sign = match report.verdict {
-        Verdict::Legal => "✓",
-        Verdict::Illegal => "✕",
-        Verdict::Undecided => "?",
-    };
+    let sign = sign(report.verdict);
     let _infallible = writeln!(
         out,
         "{sign} {}: {} ({}, {})",
@@ -56,8 +62,7 @@ pub fn text_with(report: &HistoryReport, remarks: &Remarks) -> String {
         );
     }
     if report.verdict == Verdict::Undecided {
-        let time = "The check ran out of time; `--budget` raises the limit.";
-        let _infallible = writeln!(out, "\n{}", remarks.obstacle.unwrap_or(time));
+        let _infallible = writeln!(out, "\n{}", remarks.obstacle.unwrap_or(OUT_OF_TIME));
     }
     write_order(&mut out, report);
     out

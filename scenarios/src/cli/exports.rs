@@ -15,6 +15,15 @@ pub(super) fn exports(
     kinds_and_files: &[String],
     printed: Printed,
 ) -> Result<Vec<(&'static Format, String)>, Problem> {
+    parse(kinds_and_files, printed, output::find)
+}
+
+/// The exports of a command, whose kinds `find` knows.
+pub(super) fn parse<K>(
+    kinds_and_files: &[String],
+    printed: Printed,
+    find: impl Fn(&str) -> Result<K, Problem>,
+) -> Result<Vec<(K, String)>, Problem> {
     let mut exports = Vec::new();
     for words in kinds_and_files {
         let (kind, file) = kind_and_file(words)?;
@@ -22,8 +31,9 @@ pub(super) fn exports(
             let hint = "give each export a file of its own".to_owned();
             return Err(Problem::new(format!("two exports go to `{file}`")).hint(hint));
         }
-        exports.push((output::find(kind)?, file.to_owned()));
+        exports.push((find(kind)?, file.to_owned()));
         check_target(kind, file)?;
+        input::check_not_read(Path::new(file))?;
     }
     let to_stdout = exports.iter().filter(|(_, file)| file == "-").count();
     if to_stdout > 1 || (to_stdout == 1 && printed == Printed::Json) {
@@ -34,7 +44,7 @@ pub(super) fn exports(
 }
 
 /// Splits `KIND=FILE`.
-pub(super) fn kind_and_file(words: &str) -> Result<(&str, &str), Problem> {
+fn kind_and_file(words: &str) -> Result<(&str, &str), Problem> {
     words.split_once('=').filter(|(_, file)| !file.is_empty()).ok_or_else(|| {
         Problem::new(format!("`--export {words}` is not KIND=FILE"))
             .hint(Some("for example `--export svg=a.svg`".to_owned()))
@@ -42,7 +52,7 @@ pub(super) fn kind_and_file(words: &str) -> Result<(&str, &str), Problem> {
 }
 
 /// Refuses a file that cannot be written before anything else is written.
-pub(super) fn check_target(kind: &str, file: &str) -> Result<(), Problem> {
+fn check_target(kind: &str, file: &str) -> Result<(), Problem> {
     let folder = Path::new(file).parent().filter(|folder| !folder.as_os_str().is_empty());
     if let Some(folder) = folder.filter(|folder| !folder.is_dir()) {
         return Err(Problem::new(format!("directory `{}` does not exist", folder.display())));

@@ -2,16 +2,14 @@
 
 use std::collections::BTreeSet;
 
-use history_checkers::{
-    Answer, Call, ClientHistory, ClientOperation, KeyId, Model, Value, ValueId,
-};
+use history_checkers::{Answer, Call, ClientHistory, KeyId, Model, Value, ValueId};
 
 use super::edn::{Edn, Fault, Node};
 use super::infer::{self, Evidence};
 use super::keys::Keys;
 use super::pairs::Pair;
 use super::source::Event;
-use super::{Options, Recorded, Remarks, Workload, transactions};
+use super::{Options, Recorded, Remarks, Workload, drains, transactions};
 
 /// The states of a mutex.
 const FREE: &str = "free";
@@ -34,18 +32,22 @@ pub(super) fn operations(
     let keys = Keys::of(pairs, is_keyed, workload.model());
     for pair in pairs {
         let (key, call) = call(history, pair, workload, &keys)?;
-        let answer = answer(history, pair, call, is_keyed);
+        let answer = answer(history, pair, key, call, is_keyed)?;
         history.push(pair.session, key, call, (pair.invoked, pair.ended, answer));
     }
-    for (at, pair) in pairs.iter().enumerate().filter(|(_, pair)| pair.invocation.f == "drain") {
-        expand_drain(
-            history,
-            pairs,
-            at,
-            pair.result().map(|result| bare(result, is_keyed)),
-            remarks,
-        )?;
-    }
+    drains::expand(history, pairs, is_keyed, remarks)?;
+    check_sums(history, pairs)?;
+    let is_changed = |pair: &&Pair<'_>| {
+        let [asked, done] = [Some(&pair.invocation.value), pair.result()]
+            .map(|value| value.map_or(Value::Nil, |value| bare(value, is_keyed).value()));
+        matches!(pair.invocation.f.as_str(), "write" | "put" | "w" | "enqueue")
+            && ![&asked, &done].contains(&&Value::Nil)
+            && asked != done
+    };
+    let changed = pairs.iter().filter(is_changed).count();
+    remarks.warnings.extend((changed > 0).then(|| {
+        format!("{changed} of the writes end with another value; that of the invocation counts")
+    }));
     let repeats_element = |result: &Node| {
         let elements = bare(result, is_keyed).items();
         elements.iter().map(Node::value).collect::<BTreeSet<_>>().len() < elements.len()
@@ -55,6 +57,24 @@ pub(super) fn operations(
         remarks.warnings.push("a read has an element twice, which counts as once".to_owned());
     }
     Ok(workload)
+}
+
+/// Sums have 64 bits.
+fn check_sums(history: &ClientHistory, pairs: &[Pair<'_>]) -> Result<(), Fault> {
+    let mut sum: i64 = 0;
+    for (operation, pair) in history.operations.iter().zip(pairs) {
+        if let Call::Add(amount) | Call::Transfer { amount, .. } = operation.call {
+            sum = amount.checked_abs().and_then(|amount| sum.checked_add(amount)).ok_or_else(
+                || {
+                    Fault::new(
+                        pair.invocation.at,
+                        "the amounts up to here add up to more than 64 bits",
+                    )
+                },
+            )?;
+        }
+    }
+    Ok(())
 }
 
 fn evidence(pairs: &[Pair<'_>], is_keyed: bool) -> Evidence {
@@ -89,61 +109,8 @@ pub(super) fn discount(
     }
 }
 
-/// A drain is a dequeue of each of its values, and one that finds the queue empty. They have an
-/// order only if no other operation on the queue is concurrent with the drain.
-fn expand_drain(
-    history: &mut ClientHistory,
-    pairs: &[Pair<'_>],
-    at: usize,
-    result: Option<&Node>,
-    remarks: &mut Remarks,
-) -> Result<(), Fault> {
-    let drain = history.operations[at];
-    let is_collection = |node: &&Node| matches!(node.edn, Edn::List(_) | Edn::Set(_) | Edn::Nil);
-    if let Some(other) = result.filter(|node| !is_collection(node)) {
-        return Err(Fault::new(other.at, "the result of a `drain` must be a list of values"));
-    }
-    let Some(values) = result.map(Node::items) else {
-        if pairs[at].has_failed() {
-            return Ok(());
-        }
-        return Err(Fault::new(pairs[at].invocation.at, "the outcome of this `drain` is unknown")
-            .hint("it can have removed any values; check the history before it"));
-    };
-    let is_concurrent = |(index, other): (usize, &ClientOperation)| {
-        index != at
-            && other.key == drain.key
-            && other.invoked <= drain.ended
-            && other.ended >= drain.invoked
-    };
-    let has_moments = drain.ended - drain.invoked > u64::try_from(values.len()).unwrap_or(u64::MAX);
-    let is_alone =
-        has_moments && !history.operations[..pairs.len()].iter().enumerate().any(is_concurrent);
-    let warning = "the order of the values is not checked in a `drain` that is concurrent with \
-                   another operation";
-    if !is_alone && !remarks.warnings.iter().any(|known| known == warning) {
-        remarks.warnings.push(warning.to_owned());
-    }
-    let mut dequeue = drain;
-    let first = history.operations.len();
-    for (now, value) in (drain.invoked..).zip(values) {
-        if is_alone {
-            (dequeue.invoked, dequeue.ended) = (now, now);
-            history.operations[at].invoked = now + 1;
-        }
-        dequeue.answer = Answer::Ok(history.value(value.value()));
-        history.operations.push(dequeue);
-    }
-    if !is_alone && !values.is_empty() {
-        // Of simultaneous operations of a process, the earlier one in the list comes first.
-        history.operations.swap(at, first);
-        history.operations[first..].rotate_left(1);
-    }
-    Ok(())
-}
-
 /// The value without its key.
-fn bare(value: &Node, is_keyed: bool) -> &Node {
+pub(super) fn bare(value: &Node, is_keyed: bool) -> &Node {
     value.pair().filter(|_| is_keyed).map_or(value, |(_, value)| value)
 }
 
@@ -248,9 +215,18 @@ fn transfer(history: &mut ClientHistory, event: &Event) -> Result<(KeyId, Call),
     Ok((history.key(&plain(&from)), Call::Transfer { to, amount }))
 }
 
-fn answer(history: &mut ClientHistory, pair: &Pair<'_>, call: Call, is_keyed: bool) -> Answer {
-    let Some(event) = pair.completion else { return Answer::Unknown };
+fn answer(
+    history: &mut ClientHistory,
+    pair: &Pair<'_>,
+    key: KeyId,
+    call: Call,
+    is_keyed: bool,
+) -> Result<Answer, Fault> {
+    let Some(event) = pair.completion else { return Ok(Answer::Unknown) };
     let node = bare(&event.value, is_keyed);
+    if key == KeyId::ALL && event.kind == "ok" && !matches!(node.edn, Edn::Map(_)) {
+        return numbered_balances(history, node).map(Answer::Ok);
+    }
     if let (Edn::Map(pairs), Call::Read) = (&node.edn, call) {
         // The ids of keys must not depend on the order of a map.
         let names: BTreeSet<String> = pairs.iter().map(|(name, _)| plain(&name.value())).collect();
@@ -263,11 +239,29 @@ fn answer(history: &mut ClientHistory, pair: &Pair<'_>, call: Call, is_keyed: bo
         Call::Add(_) => node.value() != bare(&pair.invocation.value, is_keyed).value(),
         _ => call.only_looks(),
     };
-    match event.kind.as_str() {
+    let can_refuse = matches!(call, Call::Cas { .. } | Call::Acquire | Call::Release);
+    Ok(match event.kind.as_str() {
+        "ok" if can_refuse && node.edn == Edn::Bool(false) => Answer::Refused,
         "ok" if has_result => Answer::Ok(history.value(node.value())),
         "ok" => Answer::Ok(ValueId::NIL),
         "fail" if event.is_refusal => Answer::Refused,
         "fail" if !call.only_looks() => Answer::Failed,
         _ => Answer::Unknown,
+    })
+}
+
+/// Older tests of banks read a list, whose first balance is that of account 0.
+fn numbered_balances(history: &mut ClientHistory, list: &Node) -> Result<ValueId, Fault> {
+    let Edn::List(balances) = &list.edn else {
+        return Err(Fault::new(
+            list.at,
+            "a read of a bank must return a map or a list of balances",
+        ));
+    };
+    let mut accounts = Vec::new();
+    for (number, balance) in (0..).zip(balances) {
+        history.key(&number.to_string());
+        accounts.push((Value::Int(number), balance.value()));
     }
+    Ok(history.value(Value::Map(accounts)))
 }

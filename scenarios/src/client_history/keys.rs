@@ -42,11 +42,11 @@ impl Keys {
             }
             return Ok(history.key("value"));
         };
-        let is_tuple_read = self.are_in_values && pair.is_read() && pair.invocation.key.is_none();
-        if let Some((completed, _)) = pair.result().and_then(Node::pair).filter(|_| is_tuple_read)
+        let has_tuples = self.are_in_values && pair.invocation.key.is_none();
+        if let Some((completed, _)) = pair.result().and_then(Node::pair).filter(|_| has_tuples)
             && completed.value() != key
         {
-            let what = format!("the read of key {key} ends with another key");
+            let what = format!("the {} of key {key} ends with another key", pair.invocation.f);
             return Err(Fault::new(completed.at, what));
         }
         let name = plain(&key);

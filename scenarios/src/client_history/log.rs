@@ -61,6 +61,10 @@ pub(super) fn events(text: &str, remarks: &mut Remarks) -> Result<Vec<Event>, Fa
     Ok(events)
 }
 
+fn is_bare_word(text: &str) -> bool {
+    text.starts_with(char::is_alphabetic) && text != "nil"
+}
+
 /// Parses the event from `at` to the end of the text.
 fn event(text: &str, at: usize, is_old: bool) -> Result<Event, Fault> {
     let process = edn::read_one(text, at)?;
@@ -68,7 +72,15 @@ fn event(text: &str, at: usize, is_old: bool) -> Result<Event, Fault> {
     let f = edn::read_one(text, kind.end)?;
     let rest = text[f.end..].trim();
     let source = |node: &Node| &text[node.at..node.end];
+    let field = rest.split('\t').next().unwrap_or_default().trim_end();
+    let field_end = text.len() - text[f.end..].trim_start().len() + field.len();
+    let has_tabs = text[at..].contains('\t');
     let (value, written) = match edn::read_one(text, f.end) {
+        // A column with several words is a text without quotes.
+        Ok(value) if has_tabs && value.end < field_end && is_bare_word(source(&value)) => (
+            Node { at: value.at, end: field_end, edn: Edn::Text(field.to_owned()) },
+            format!("{field:?}"),
+        ),
         Ok(value) => {
             let written = source(&value).to_owned();
             (value, written)

@@ -2,6 +2,7 @@
 //!
 //! The EDN parser is our own because error messages need the positions of values.
 
+mod drains;
 mod edn;
 mod events;
 mod infer;
@@ -15,7 +16,10 @@ mod properties;
 mod source;
 #[cfg(test)]
 mod tests;
+mod times;
 mod transactions;
+
+use std::borrow::Cow;
 
 use history_checkers::{ClientHistory, Model, Value};
 use partitura::document::{Position, Problem, plain_json};
@@ -198,7 +202,7 @@ pub fn read(text: &str, format: Option<InputFormat>, model: Model) -> Result<Rec
 
 /// Reads a history of any workload.
 pub fn read_with(text: &str, options: &Options) -> Result<Reading, Problem> {
-    let text = text.trim_start_matches('\u{feff}');
+    let text = &with_newlines(text.trim_start_matches('\u{feff}'));
     let located = |fault: Fault| Problem {
         position: Some(position(text, fault.at)),
         hint: fault.hint.map(str::to_owned),
@@ -212,15 +216,24 @@ pub fn read_with(text: &str, options: &Options) -> Result<Reading, Problem> {
             if let Some(operations) = nodes.first().and_then(|file| file.get("operations")) {
                 return finish(json::read(&text, operations.items(), options)?, options);
             }
-            source::events(nodes, &text, true)
+            source::events(nodes, &text, true, &mut remarks)
         }
         InputFormat::JepsenLog => log::events(text, &mut remarks),
         InputFormat::Edn | InputFormat::KvText => {
-            edn::read_all(text).and_then(|nodes| source::events(nodes, text, false))
+            edn::read_all(text).and_then(|nodes| source::events(nodes, text, false, &mut remarks))
         }
     };
     let reading = events.and_then(|events| of_events(text, &events, options, remarks));
     finish(reading.map_err(located)?, options)
+}
+
+/// Replaces the carriage returns that end lines by themselves.
+fn with_newlines(text: &str) -> Cow<'_, str> {
+    let is_alone = |(at, _): (usize, &str)| !text[at + 1..].starts_with('\n');
+    if !text.match_indices('\r').any(is_alone) {
+        return text.into();
+    }
+    text.replace("\r\n", "\n").replace('\r', "\n").into()
 }
 
 /// Reads one value in EDN or JSON, such as `0` or `[1 2]`.

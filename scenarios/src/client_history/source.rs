@@ -4,7 +4,7 @@ use history_checkers::Value;
 
 use super::edn::{Edn, Fault, Node};
 use super::events::plain;
-use super::{InputFormat, Written, log};
+use super::{InputFormat, Remarks, Written, log, times};
 
 /// An event of a history.
 #[derive(Clone, Debug)]
@@ -44,7 +44,12 @@ pub(super) fn detect(text: &str) -> InputFormat {
 }
 
 /// The events of maps in a list, or one after the other.
-pub(super) fn events(mut nodes: Vec<Node>, text: &str, is_json: bool) -> Result<Vec<Event>, Fault> {
+pub(super) fn events(
+    mut nodes: Vec<Node>,
+    text: &str,
+    is_json: bool,
+    remarks: &mut Remarks,
+) -> Result<Vec<Event>, Fault> {
     if let [Node { edn: Edn::List(list), .. }] = nodes.as_mut_slice() {
         nodes = std::mem::take(list);
     }
@@ -52,7 +57,10 @@ pub(super) fn events(mut nodes: Vec<Node>, text: &str, is_json: bool) -> Result<
     let is_clients =
         |node: &Node| node.get("process").is_some_and(|name| name.word() != Some("nemesis"));
     let has_processes = nodes.iter().any(is_clients);
-    nodes.into_iter().map(|node| event(&node, text, is_json, has_processes)).collect()
+    let times = times::of(&nodes, remarks);
+    let with_time =
+        |(node, time)| Ok(Event { time, ..event(&node, text, is_json, has_processes)? });
+    nodes.into_iter().zip(times).map(with_time).collect()
 }
 
 fn event(node: &Node, text: &str, is_json: bool, has_processes: bool) -> Result<Event, Fault> {
@@ -87,7 +95,7 @@ fn event(node: &Node, text: &str, is_json: bool, has_processes: bool) -> Result<
         f,
         key: node.get("key").cloned(),
         value,
-        time: node.get("time").and_then(|time| time.value().as_int()?.try_into().ok()),
+        time: None,
         is_refusal: is_refused && node.get("reason").is_some(),
         written: written(node, pairs, text, is_json),
     })

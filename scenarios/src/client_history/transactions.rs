@@ -138,11 +138,7 @@ pub(super) fn read(
                 "expected a value such as `[[:r :x nil]]`; `--ignore F` leaves out an operation",
             ));
         }
-        let invoked = self::steps(&pair.invocation.value).1.len();
-        if steps.len() < invoked {
-            let what = format!("this transaction ends with {} of its {invoked} parts", steps.len());
-            return Err(Fault::new(event.at, what));
-        }
+        check_completion(pair, steps)?;
         let mut operations = Vec::new();
         for step in steps {
             operations.extend(converter.step(scope, step, event.kind == "ok")?);
@@ -158,6 +154,34 @@ pub(super) fn read(
         result.lines.push(1 + line_ends.partition_point(|end| *end < event.at));
     }
     Ok(converter.result)
+}
+
+/// Checks that a transaction ends with the parts that it was invoked with, and with their results.
+fn check_completion(pair: &Pair<'_>, done: &[Node]) -> Result<(), Fault> {
+    let Some(result) = pair.result() else { return Ok(()) };
+    let asked = steps(&pair.invocation.value).1;
+    let is_read =
+        |step: &Node| matches!(step.items().first().and_then(Node::word), Some("r" | "read"));
+    if result.edn == Edn::Nil && asked.iter().any(is_read) {
+        return Err(Fault::new(
+            result.at,
+            "this transaction ends without the results of its reads",
+        ));
+    }
+    if done.len() < asked.len() {
+        let what =
+            format!("this transaction ends with {} of its {} parts", done.len(), asked.len());
+        return Err(Fault::new(result.at, what));
+    }
+    for (asked, done) in asked.iter().zip(done) {
+        let fields = if is_read(asked) { 2 } else { 3 };
+        let mut compared = asked.items().iter().zip(done.items()).take(fields);
+        if compared.any(|(old, new)| old.edn != Edn::Nil && old.value() != new.value()) {
+            let what = format!("this part was invoked as {}", asked.value());
+            return Err(Fault::new(done.at, what));
+        }
+    }
+    Ok(())
 }
 
 impl Converter<'_> {

@@ -38,6 +38,47 @@ fn a_bank_neither_loses_nor_invents_money() {
 }
 
 #[test]
+fn a_bank_can_read_a_list_of_balances() {
+    let start = "0 read nil => [10 10]; 0 transfer {:from 0, :to 1, :amount 3}";
+    check(&format!("{start}; 0 read nil => [7 13]"), "", 0, "legal");
+    check(&format!("{start}; 0 read nil => [7 10]"), "", 1, "illegal");
+}
+
+#[test]
+fn a_comparison_that_returns_false_has_failed() {
+    check("0 write 1; 0 cas [2 3] => false; 0 read nil => 1", "", 0, "legal");
+    check("0 write 1; 0 cas [1 3] => false; 0 read nil => 3", "", 1, "illegal");
+}
+
+#[test]
+fn times_count_in_every_form() {
+    let stale = |times: [&str; 4]| {
+        let events =
+            ["1 :invoke :read nil", "1 :ok :read nil", "0 :invoke :write 1", "0 :ok :write 1"];
+        let lines = events.into_iter().zip(times).map(|(event, time)| {
+            let words: Vec<&str> = event.split(' ').collect();
+            let [process, kind, f, value] = words[..] else { return String::new() };
+            format!("{{:process {process}, :type {kind}, :f {f}, :value {value}, :time {time}}}")
+        });
+        lines.collect::<Vec<_>>().join("\n")
+    };
+    check_text(&stale(["10", "10.25", "9.5", "9.75"]), "", 1, "ordered by `:time`");
+    let dates = [3, 4, 1, 2].map(|second| format!("\"2024-01-01T00:00:0{second}Z\""));
+    check_text(&stale(dates.each_ref().map(String::as_str)), "", 1, "ordered by `:time`");
+    check_text(&stale([":late", "4", "1", "2"]), "", 0, "`:time` is ignored");
+}
+
+#[test]
+fn lines_and_columns_end_where_people_see_them_end() {
+    let words = "0\t:invoke\t:write\thello world\n0\t:ok\t:write\thello world\n\
+                 1\t:invoke\t:read\tnil\n1\t:ok\t:read\thello there\n";
+    check_text(words, "", 1, "hello there");
+    let returns = "{:process 0, :type :invoke, :f :read} ; late\r\
+                   {:process 0, :type :ok, :f :read, :value 1}\r";
+    check_text(returns, "", 1, "illegal");
+}
+
+#[test]
 fn balances_are_negative_only_on_request() {
     let overdraft = "0 read nil => {0 50, 1 50}; 0 transfer {:from 0, :to 1, :amount 70}; \
                      0 read nil => {0 -20, 1 120}";
@@ -73,6 +114,12 @@ fn no_result_is_dropped_silently() {
     check("0 enqueue 1; 0 drain nil => {:values [1 9]}", "", 2, "must be a list of values");
     let short = "0 txn [[:append 1 1] [:append 2 1]] => [[:append 1 1]]";
     check(short, "", 2, "ends with 1 of its 2 parts");
+    check("0 txn [[:r 1 nil]] => nil", "", 2, "without the results of its reads");
+    check("0 txn [[:w 1 1]] => [[:w 1 2]]", "", 2, "was invoked as");
+    check("0 write [1 5] => [2 5]", "--independent yes", 2, "ends with another key");
+    check("0 write 1 => 2", "", 0, "end with another value");
+    check("0 enqueue 1; 0 drain nil => #{1}", "", 2, "must be a list of values");
+    check("0 add 9223372036854775807; 0 add 1", "--model counter", 2, "more than 64 bits");
     check("0 add 1; 1 read nil => [1 1]", "", 0, "an element twice");
 }
 

@@ -89,7 +89,17 @@ impl CauseGraph {
 
     /// Returns `true` if a path of causes leads from `earlier` to `later`.
     pub fn happens_before(&self, earlier: EventId, later: EventId) -> bool {
-        earlier != later && self.slice(&[later], usize::MAX).contains(&earlier)
+        let mut seen = BTreeSet::new();
+        let mut next = VecDeque::from([later]);
+        while let Some(event) = next.pop_front() {
+            for (cause, _) in self.causes_of(event) {
+                if cause == earlier {
+                    return earlier != later;
+                }
+                next.extend(seen.insert(cause).then_some(cause));
+            }
+        }
+        false
     }
 
     /// Returns the causes of `events`, including `events` themselves: breadth-first, and at most

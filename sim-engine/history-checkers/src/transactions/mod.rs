@@ -36,7 +36,10 @@ pub fn check_named_transactions(
     if level < Isolation::StrictSerializable || index.keys.values().all(|key| key.is_list) {
         return Ok(());
     }
-    [Evidence::Writes, Evidence::StaleReads, Evidence::All].into_iter().try_for_each(|evidence| {
+    let check = |evidence| {
         cycles::check_by_real_time(&dependencies::infer(&index, level, Some(evidence)), key_name)
-    })
+    };
+    let Err(anomaly) = check(Evidence::All) else { return Ok(()) };
+    [Evidence::Writes, Evidence::StaleReads].into_iter().try_for_each(check)?;
+    Err(anomaly)
 }

@@ -1,8 +1,6 @@
 //! Finds and reads the history.
 
 use std::path::{Path, PathBuf};
-use std::sync::mpsc;
-use std::thread;
 use std::time::Duration;
 
 use partitura::document::{Problem, STDIN, read_at_most, suggest};
@@ -79,9 +77,7 @@ fn read(file: &str, options: &Options) -> Result<Reading, Problem> {
     read_with(&text, options)
 }
 
-/// Reads the history in a separate thread. `None` if the time limit is reached first; the thread
-/// then ends with the process.
-#[expect(clippy::disallowed_methods, reason = "the thread is no part of a run")]
+/// Reads the history. `None` if the time limit is reached first.
 pub(super) fn read_within(
     file: &str,
     options: Options,
@@ -90,16 +86,5 @@ pub(super) fn read_within(
     let file = file.to_owned();
     let located =
         move || read(&file, &options).map_err(|problem| Problem { origin: Some(file), ..problem });
-    let (sender, receiver) = mpsc::channel();
-    let reader = thread::spawn(move || {
-        let _is_late = sender.send(located());
-    });
-    match receiver.recv_timeout(budget) {
-        Ok(reading) => reading.map(Some),
-        Err(mpsc::RecvTimeoutError::Timeout) => Ok(None),
-        Err(mpsc::RecvTimeoutError::Disconnected) => match reader.join() {
-            Ok(()) => Ok(None),
-            Err(panic) => std::panic::resume_unwind(panic),
-        },
-    }
+    super::within(budget, located).transpose()
 }

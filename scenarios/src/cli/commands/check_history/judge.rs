@@ -1,6 +1,7 @@
 //! Runs the checker that fits a history, and collects its result.
 
 use std::collections::BTreeSet;
+use std::sync::Arc;
 
 use history_checkers::{
     Answer, Call, Check, ClientHistory, ClientOperation, Completion, Consistency, Isolation, Model,
@@ -155,6 +156,10 @@ impl Case<'_> {
         (name, level): (&'static str, Isolation),
     ) -> Report {
         let Reading { workload, recorded, transactions, remarks } = reading;
+        let transactions = Arc::new(transactions);
+        let shared = Arc::clone(&transactions);
+        let time_left = self.arguments.budget.saturating_sub(self.start.elapsed());
+        let result = super::within(time_left, move || shared.check(level));
         let describe = |at: &usize| {
             let outcome = match transactions.history[*at].completion {
                 Completion::Ok(_) => "ok",
@@ -168,7 +173,8 @@ impl Case<'_> {
             )
         };
         let mut report = IsolationReport::default();
-        report.anomaly = transactions.check(level).err();
+        report.is_undecided = result.is_none();
+        report.anomaly = result.and_then(Result::err);
         report.witnesses =
             report.anomaly.iter().flat_map(|anomaly| &anomaly.witnesses).map(describe).collect();
         report.source.clone_from(&self.file);
@@ -241,7 +247,9 @@ fn hint(report: &HistoryReport) -> Option<String> {
         matches!(history.value_of(value), Value::Map(all) if all.iter().any(|(_, n)| is_negative(n)))
     };
     if report.model == Model::Bank {
-        let may_help = !history.allows_overdrafts() && history.operations.iter().any(has_debts);
+        let is_overdraft = matches!(refused.call, Call::Transfer { .. })
+            || history.operations.iter().any(has_debts);
+        let may_help = is_overdraft && !history.allows_overdrafts();
         return may_help.then(|| "if accounts can be overdrawn, add `--negative-balances`".into());
     }
     let seen = match (refused.call, refused.answer) {

@@ -5,6 +5,7 @@ mod judge;
 mod output;
 
 use std::path::PathBuf;
+use std::sync::mpsc;
 
 use clap::Args;
 use history_checkers::Verdict;
@@ -135,4 +136,25 @@ pub(crate) fn answer(arguments: &CheckHistoryArguments) -> Result<Answer, Proble
         Verdict::Undecided => UNDECIDED,
     };
     Ok(Answer { out, notes: notes.to_owned(), code })
+}
+
+/// Does work that cannot be interrupted in a separate thread. `None` if the time limit is reached
+/// first; the thread then ends with the process.
+#[expect(clippy::disallowed_methods, reason = "the thread is no part of a run")]
+fn within<T: Send + 'static>(
+    budget: std::time::Duration,
+    work: impl FnOnce() -> T + Send + 'static,
+) -> Option<T> {
+    let (sender, receiver) = mpsc::channel();
+    let worker = std::thread::spawn(move || {
+        let _is_late = sender.send(work());
+    });
+    match receiver.recv_timeout(budget) {
+        Ok(result) => Some(result),
+        Err(mpsc::RecvTimeoutError::Timeout) => None,
+        Err(mpsc::RecvTimeoutError::Disconnected) => match worker.join() {
+            Ok(()) => None,
+            Err(panic) => std::panic::resume_unwind(panic),
+        },
+    }
 }

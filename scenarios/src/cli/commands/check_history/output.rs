@@ -62,26 +62,15 @@ impl Kind {
 }
 
 pub(super) fn exports(arguments: &CheckHistoryArguments) -> Result<Vec<(Kind, String)>, Problem> {
-    let mut exports = Vec::new();
-    for words in &arguments.exports {
-        let (name, file) = crate::cli::exports::kind_and_file(words)?;
+    let find = |name: &str| {
         let found = Kind::ALL.into_iter().find(|(_, other)| *other == name);
-        let (kind, _) = found.ok_or_else(|| {
+        found.map(|(kind, _)| kind).ok_or_else(|| {
             Problem::new(format!("unknown export kind `{name}`"))
                 .hint(suggest(name, Kind::ALL.iter().map(|(_, name)| *name)))
-        })?;
-        crate::cli::exports::check_target(name, file)?;
-        if file != "-" && exports.iter().any(|(_, earlier)| earlier == file) {
-            let hint = "give each export a file of its own".to_owned();
-            return Err(Problem::new(format!("two exports go to `{file}`")).hint(hint));
-        }
-        exports.push((kind, file.to_owned()));
-    }
-    if exports.iter().filter(|(_, file)| file == "-").count() > 1 {
-        return Err(Problem::new("only one output can go to stdout")
-            .hint("write the others to files".to_owned()));
-    }
-    Ok(exports)
+        })
+    };
+    // An export to stdout replaces the report, also one in JSON.
+    crate::cli::exports::parse(&arguments.exports, crate::cli::args::Format::Text, find)
 }
 
 /// Writes all files or none.
