@@ -1,13 +1,13 @@
 //! Builds a system whose servers are external programs.
 
-use partitura::document::{Complaint, Path, typed};
+use partitura::document::{Complaint, Path, note_read, typed};
 use partitura::file::ActionFile;
 use partitura::run::{Built, Draft, Logs, build_with};
 
 use super::call::Call;
 use super::client::keep_clients_connected;
 use super::driver::drive;
-use super::{Config, External};
+use super::{Config, External, Workload};
 
 pub(crate) fn build(draft: &Draft<'_>) -> Result<Built, Complaint> {
     let logs = Logs::default();
@@ -20,16 +20,25 @@ pub(crate) fn build(draft: &Draft<'_>) -> Result<Built, Complaint> {
         (outcome, trace)
     };
     let mut built = build_with::<External>(draft, Box::new(execute), keep_clients_connected)?;
-    check_operations(draft, &built)?;
+    let path = Path::root().key("systems").index(draft.system).key("config");
+    let config: Config = typed(&draft.file.systems[draft.system].config, &path)?;
+    check_operations(draft, &built, config.workload, &path)?;
+    // An argument can be the script of an interpreter.
+    for file in std::iter::once(&config.bin).chain(&config.args) {
+        note_read(file);
+    }
     built.logs = Some(logs);
     Ok(built)
 }
 
 /// Checks that the workload has the listed operations, and those of the scenario's own seed.
-fn check_operations(draft: &Draft<'_>, built: &Built) -> Result<(), Complaint> {
-    let (file, system) = (draft.file, draft.system);
-    let path = Path::root().key("systems").index(system).key("config");
-    let workload = typed::<Config>(&file.systems[system].config, &path)?.workload;
+fn check_operations(
+    draft: &Draft<'_>,
+    built: &Built,
+    workload: Workload,
+    path: &Path,
+) -> Result<(), Complaint> {
+    let file = draft.file;
     let steps = file.steps.iter().filter_map(|step| match step.action {
         ActionFile::Client { operation, .. } => Some(operation),
         _ => None,

@@ -55,7 +55,7 @@ pub(crate) struct Config {
     #[serde(default)]
     pub(super) availability: Option<PerMillion>,
     /// The number of writes after which key 1 of a log or of transactions is replaced by 1001, that
-    /// by 2001, and so on. With it, the values of each key are 1, 2 and so on.
+    /// by 2001, and so on.
     #[serde(default)]
     pub(super) max_writes_per_key: Option<NonZeroU32>,
     /// The same for key 1 and its successors alone.

@@ -30,16 +30,17 @@ impl Keys {
                         MicroOp::Read(key, _) | MicroOp::ReadList(key, _) => {
                             *key = self.current(*key, config);
                         }
-                        MicroOp::Write(key, value) | MicroOp::Append(key, value) => {
-                            *value = self.count_write(*key, config).unwrap_or(*value);
+                        MicroOp::Write(key, _) | MicroOp::Append(key, _) => {
+                            self.count_write(*key);
                             *key = self.current(*key, config);
                         }
                     }
                 }
             }
-            Call::Kafka(KafkaCall::Send { key, message, .. }) => {
-                *message =
-                    number(key).and_then(|key| self.count_write(key, config)).unwrap_or(*message);
+            Call::Kafka(KafkaCall::Send { key, .. }) => {
+                if let Some(key) = number(key) {
+                    self.count_write(key);
+                }
                 *key = self.current_log(key, config);
                 self.logs.insert(key.clone());
             }
@@ -61,13 +62,8 @@ impl Keys {
         }
     }
 
-    /// Returns the number of the write among those of the key that gets it, from 1: different keys
-    /// have equal values, as in Maelstrom. `None` if the key is never replaced.
-    fn count_write(&mut self, key: i64, config: &Config) -> Option<i64> {
-        let limit = limit(key, config)?;
-        let writes = self.writes.entry(key).or_default();
-        *writes += 1;
-        Some((*writes - 1) % limit + 1)
+    fn count_write(&mut self, key: i64) {
+        *self.writes.entry(key).or_default() += 1;
     }
 
     fn current_log(&self, key: &str, config: &Config) -> String {

@@ -27,7 +27,7 @@ mod transit;
 
 pub(crate) use build::build;
 pub(crate) use config::{Clock, Config, Workload};
-pub(crate) use invariants::{UNIQUE_IDS, of_workload};
+pub(crate) use invariants::of_workload;
 pub(crate) use process::{allow_programs, announce_programs, withhold_programs};
 pub(crate) use results::results;
 pub(crate) use services::SERVICES;
@@ -96,6 +96,8 @@ impl Protocol for External {
     fn subtitle(config: &Config) -> Vec<String> {
         let mut words = vec![format!("workload {}", config.workload)];
         words.extend(config.workload.has_transactions().then(|| config.isolation.clone()));
+        let latency = config.latency.as_ref();
+        words.extend(latency.map(|latency| format!("{} added among servers", latency.words())));
         words
     }
 }

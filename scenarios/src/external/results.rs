@@ -52,7 +52,7 @@ pub(super) fn text(session: &Session, history: &History) -> String {
         let _infallible = writeln!(
             text,
             "messages per operation: servers {servers}, all {all} \
-             ({server_messages} among servers and services, {operations} operations)"
+             ({server_messages} among servers and services, {operations} operations that count)"
         );
     }
     let latencies = stable_latencies(session, history);

@@ -33,7 +33,12 @@ fn expect_each(cases: &str) {
     let folder = folder();
     for (words, result) in cases.lines().filter_map(|line| line.trim().split_once(" => ")) {
         let code = i32::from(!result.starts_with("held"));
-        expect(&folder, &format!("{SHORT} --no-files --bin nodes/{words}"), code, result);
+        expect(
+            &folder,
+            &format!("{SHORT} --no-files --detail full --bin nodes/{words}"),
+            code,
+            result,
+        );
     }
 }
 
@@ -41,7 +46,7 @@ fn expect_each(cases: &str) {
 fn examples_satisfy_every_workload() {
     expect_each(
         "echo.sh -w echo --chaos => held echo-matches
-        echo.sh -w unique-ids --nodes 1 => held unique-ids
+        echo.sh -w unique-ids --clock auto --nodes 1 => held unique-ids
         gossip.py -w broadcast --nodes 2 --chaos loss => held eventual-visibility
         gossip.py -w g-set --nodes 1 => held no-creation
         gossip.py -w pn-counter --nodes 2 --chaos loss -- counter => held eventual-visibility
@@ -55,7 +60,7 @@ fn examples_satisfy_every_workload() {
 #[test]
 fn mutants_violate_invariants() {
     expect_each(
-        "echo.sh -w unique-ids --chaos crash => violated unique-ids
+        "echo.sh -w unique-ids --clock auto --chaos crash => violated unique-ids
         echo.sh -w lin-kv --nodes 1 => violated requests-succeed
         gossip.py -w g-set --nodes 1 --chaos crash => violated eventual-visibility
         gossip.py -w g-counter --nodes 1 --chaos crash -- counter => violated eventual-visibility
@@ -100,7 +105,7 @@ fn misbehavior_is_reported() {
 #[test]
 fn saved_scenario_works_with_other_commands_but_not_in_the_library() {
     let folder = folder();
-    let words = "--bin nodes/echo.sh -w unique-ids --nodes 1 --rate 10 --chaos crash --save a.json";
+    let words = "--bin nodes/echo.sh -w unique-ids --clock auto --nodes 1 --rate 10 --chaos crash --save a.json";
     expect(&folder, &format!("{SHORT} {words} --out run"), 1, "violated unique-ids");
     assert!(folder.names("run/external").contains(&"n0.log".to_owned()));
     expect(&folder, "verify a.json --seeds 2", 0, "equal: 2 of 2");
@@ -125,7 +130,8 @@ fn expect_of_faulty(cases: &str) {
     for (words, result) in cases.lines().filter_map(|line| line.trim().split_once(" => ")) {
         let (behavior, flags) = words.split_once(' ').unwrap();
         let (code, part) = result.split_once(' ').unwrap();
-        let words = format!("node --no-files --bin python3 {flags} -- faulty.py {behavior}");
+        let words =
+            format!("node --no-files --detail full --bin python3 {flags} -- faulty.py {behavior}");
         expect(&folder, &words, code.parse().unwrap(), part);
     }
 }
@@ -141,22 +147,23 @@ fn faults_that_maelstrom_finds_are_found() {
         no-retry -w broadcast --rate 10 --nemesis partition => 1 violated eventual-visibility
         no-zero -w broadcast --time-limit 1 => 1 acknowledged `broadcast 0`
         global-dedup -w kafka --nodes 1 --time-limit 1 => 1 violated log-offsets
+        hidden-lie -w kafka --nodes 1 --time-limit 2 => 1 violated log-offsets
         short-logs -w kafka --nodes 1 --rate 100 => 1 violated eventual-visibility
-        central -w unique-ids --nemesis partition --availability total => 1 violated availability",
+        central -w unique-ids --clock auto --chaos partition --availability 1 => 1 violated avail",
     );
 }
 
 #[test]
 fn correct_programs_pass_with_the_flags_of_maelstrom() {
     expect_of_faulty(
-        "central -w unique-ids --nemesis partition --availability 0.1 => 0 requests were not sent
-        central -w unique-ids --nodes n1 --nemesis partition --availability total => 0 held avail
+        "central -w unique-ids --clock auto --nemesis partition --availability 0.1 => 0 not sent
+        central -w unique-ids --clock auto --nodes n1 --nemesis partition --availability 1 => 0 held
         short-logs -w kafka --nodes 1 --concurrency 2n --max-writes-per-key 16 => 0 held log-off
         flood -w broadcast --rate 0 --topology tree4 --log-stderr => 3 no request of a type that it
         flood -w broadcast --nodes 2 --rate 2.5 --set network.delay=150ms => 0 held eventual-vis
         flood -w broadcast --nodes 1 --time-limit 1 => 0 `broadcast_ok` has the field `message`
-        long-numbers -w unique-ids --time-limit 1 => 0 held unique-ids
-        slow-init -w unique-ids --time-limit 2 --latency 200 --availability total => 0 held avail",
+        long-numbers -w unique-ids --clock auto --time-limit 1 => 0 held unique-ids
+        slow-init -w unique-ids --clock auto --duration 2 --latency 200 --availability 1 => 0 held",
     );
 }
 
@@ -178,17 +185,31 @@ fn statistics_are_those_of_maelstrom() {
 
 #[test]
 fn ids_from_the_time_are_judged_on_the_wall_clock() {
-    let flags = "--nodes 1 --clients 1 --rate 50 --time-limit 1 --convergence 1";
-    let words =
-        format!("node --no-files --bin python3 -w unique-ids {flags} -- faulty.py time-ids");
-    // Fifty ids a second repeat on any clock.
-    let (code, out, notes) = faulty().texts(&words);
-    assert!(code == 1 && notes.contains("run again with `--clock wall`"), "{out}{notes}");
+    let folder = faulty();
+    let flags = "-w unique-ids --nodes 1 --rate 1 --time-limit 1 --convergence 1 --save s.json";
+    folder.run(&format!("node --no-files --bin python3 {flags} -- faulty.py central"));
+    assert!(folder.read("s.json").contains(r#""clock": "wall""#), "{}", folder.read("s.json"));
+}
+
+#[test]
+fn no_output_replaces_the_program_or_another_run() {
+    let folder = faulty();
+    let program = folder.read("faulty.py");
+    let node = "node --bin python3 -w broadcast --nodes 1 --time-limit 1";
+    for output in ["--save faulty.py", "--export svg=faulty.py"] {
+        expect(&folder, &format!("{node} {output} -- faulty.py flood"), 2, "is an input");
+        assert_eq!(folder.read("faulty.py"), program);
+    }
+    expect(&folder, &format!("{node} -- faulty.py no-zero"), 1, "python3-broadcast.json");
+    expect(&folder, &format!("{node} -- faulty.py flood"), 0, "python3-broadcast-2.json");
+    expect(&folder, "partitura-out/python3-broadcast.json", 1, "broadcast 0");
 }
 
 #[test]
 fn failure_during_a_lag_is_undecided() {
-    expect_of_faulty("impatient -w unique-ids --nodes 2 --rate 5 => 3 the simulator lagged");
+    expect_of_faulty(
+        "impatient -w unique-ids --clock auto --nodes 2 --rate 5 => 3 the simulator lagged",
+    );
 }
 
 #[test]

@@ -4,7 +4,6 @@ import itertools
 import json
 import signal
 import sys
-import time
 
 BEHAVIOR = sys.argv[1]
 me, peers, is_ready = None, [], False
@@ -66,8 +65,6 @@ def broadcast(body):
 def generate(body):
     if not is_ready:
         return {"type": "error", "code": 11}
-    if BEHAVIOR == "time-ids":
-        return {"id": [me, int(time.time() * 5)]}
     if BEHAVIOR == "long-numbers":
         number = 2**100 + next(numbers) * 10 + int(me[1:])
         yield "lin-kv", {"type": "write", "key": [number], "value": {"n": number}}
@@ -101,11 +98,15 @@ def send(body):
 
 
 def poll(body):
+    if BEHAVIOR == "hidden-lie" and len(logs.get("2", [])) == 3 and "2" in body["offsets"]:
+        return {"msgs": {"2": [[body["offsets"]["2"], -1]]}}
     kept = {key: logs.get(key, [])[:50] for key in body["offsets"]}
     return {"msgs": {key: kept[key][at : at + 1] for key, at in body["offsets"].items()}}
 
 
 HANDLERS = {handler.__name__: handler for handler in (init, add, read, broadcast, generate)}
+if BEHAVIOR == "hidden-lie":
+    HANDLERS.update(commit_offsets=lambda _: {"type": "error", "code": 11})
 HANDLERS.update(compute=compute, send=send, poll=poll)
 HANDLERS.update(part=lambda _: {"value": sum(amounts)}, copy=lambda body: seen.add(body["message"]))
 

@@ -20,6 +20,14 @@ pub fn was_read(file: &Path) -> bool {
     file.canonicalize().is_ok_and(|file| read.contains(&file))
 }
 
+/// Counts a file as read although another program reads it, so that no output replaces it.
+pub fn note_read(path: &str) {
+    // Standard input can be redirected from a file.
+    let file = std::fs::canonicalize(if path == STDIN { "/dev/stdin" } else { path });
+    let file = file.ok().filter(|file| file.is_file());
+    READ.lock().unwrap_or_else(PoisonError::into_inner).extend(file);
+}
+
 /// Reads a text file of the size of a scenario.
 pub fn read(path: &str) -> Result<String, Problem> {
     read_at_most(path, BYTES_MAX)
@@ -30,10 +38,7 @@ pub fn read(path: &str) -> Result<String, Problem> {
 pub fn read_at_most(path: &str, most: usize) -> Result<String, Problem> {
     // A command can read its file twice, but a pipe has its data only once.
     static PIPED: OnceLock<Result<String, Problem>> = OnceLock::new();
-    // Standard input can be redirected from a file.
-    let file = std::fs::canonicalize(if path == STDIN { "/dev/stdin" } else { path });
-    let file = file.ok().filter(|file| file.is_file());
-    READ.lock().unwrap_or_else(PoisonError::into_inner).extend(file);
+    note_read(path);
     let text = match path {
         STDIN | "/dev/stdin" => PIPED.get_or_init(|| text_of(std::io::stdin(), most)).clone(),
         _ => open(path, most).and_then(|file| text_of(file, most)),

@@ -177,7 +177,10 @@ impl Workloads {
             }
             let operation = if let Kind::Custom(name) = draft.kind {
                 let rng = rng.get_or_insert_with(|| Rng::new(seed, RngPurpose::Workload, u16::MAX));
-                custom::draw(name, draft.keys, rng, || self.next_value(&mut value))?
+                custom::draw(name, draft.keys, rng, |key| match key {
+                    Some(key) => self.next_value(newest.entry(key).or_default()),
+                    None => self.next_value(&mut value),
+                })?
             } else {
                 draft.kind.operation((key, draft.keys.1), value, old)
             };

@@ -27,7 +27,7 @@ const ECHO: InvariantInfo = kit::safety(
     "an echo equals its request",
     "`echo_ok` has the payload of `echo`",
 );
-pub(crate) const UNIQUE_IDS: InvariantInfo =
+const UNIQUE_IDS: InvariantInfo =
     kit::safety("unique-ids", "no id is generated twice", "all replies to `generate` differ");
 const NO_CREATION: InvariantInfo = kit::safety(
     "no-creation",

@@ -19,11 +19,16 @@ pub(super) struct Observed<'r> {
 pub(super) struct Exchange<'r> {
     pub(super) record: &'r OperationRecord,
     pub(super) call: &'r Call,
+    /// True if its operation went on with another request, which it does only after a success.
+    is_followed: bool,
 }
+
+const SUCCESS: &Ending = &Ending::Ok(Reply::Done);
 
 impl<'r> Exchange<'r> {
     pub(super) fn ending(self) -> Option<&'r Ending> {
-        self.record.ended.as_ref().map(|ended| &ended.ending)
+        let last = self.record.ended.as_ref().map(|ended| &ended.ending);
+        if self.is_followed { Some(SUCCESS) } else { last }
     }
 
     pub(super) fn reply(self) -> Option<&'r Reply> {
@@ -53,10 +58,11 @@ impl<'r> Exchange<'r> {
     }
 
     pub(super) fn completion(self) -> Completion {
-        match self.record.ended.as_ref().map(|ended| (&ended.ending, ended.event)) {
-            Some((Ending::Ok(_), event)) => Completion::Ok(event.0),
-            Some((Ending::Failed(_), _)) => Completion::Failed,
-            _ => Completion::Unknown,
+        let end = self.record.ended.as_ref().map_or(u64::MAX, |ended| ended.event.0);
+        match self.ending() {
+            Some(Ending::Ok(_)) => Completion::Ok(end),
+            Some(Ending::Failed(_)) => Completion::Failed,
+            Some(Ending::Unknown(_)) | None => Completion::Unknown,
         }
     }
 
@@ -80,7 +86,13 @@ impl<'r> Observed<'r> {
     ) -> Self {
         let operations = end.history.operations.iter().flat_map(|record| {
             let calls = session.clients.get(&record.client).and_then(|of| of.calls.get(&record.op));
-            calls.into_iter().flatten().map(move |call| Exchange { record, call })
+            let calls = calls.map_or(&[][..], Vec::as_slice);
+            let exchange = move |(index, call)| Exchange {
+                record,
+                call,
+                is_followed: index + 1 < calls.len(),
+            };
+            calls.iter().enumerate().map(exchange)
         });
         Self { end, operations: operations.collect(), recovery }
     }

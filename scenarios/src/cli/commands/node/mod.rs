@@ -12,14 +12,14 @@ use clap::value_parser;
 use partitura::document::{Problem, compact};
 use partitura::file::EXTERNAL;
 use partitura::run::prepare;
-use reports::Report;
 use sim_engine::{Duration, PerMillion};
 
 use crate::cli::answer::{Answer, MET, UNMET, io_problem};
 use crate::cli::args::{Format, RunArguments};
-use crate::cli::commands::run::{self, Ran};
-use crate::cli::{command, files, folder};
-use crate::external::{Clock, SERVICES, Topology, UNIQUE_IDS, Workload};
+use crate::cli::commands::run;
+use crate::cli::exports::exports;
+use crate::cli::{command, files, folder, input};
+use crate::external::{Clock, SERVICES, Topology, Workload};
 use crate::scenario::Scenario;
 use values::{CLIENTS_MAX, Clients, Distribution, time};
 
@@ -27,7 +27,7 @@ use values::{CLIENTS_MAX, Clients, Distribution, time};
 const FAULTS: [&str; 9] =
     ["partition", "cut", "loss", "burst-loss", "delay", "reorder", "duplicate", "crash", "pause"];
 
-#[derive(Clone, Debug, clap::Args)]
+#[derive(Debug, clap::Args)]
 #[command(mut_arg("name", |it| it.hide(true).index(1)), mut_arg("scenario", |it| it.hide(true)))]
 #[command(mut_arg("system", |it| it.hide(true)), mut_arg("mutant", |it| it.hide(true)))]
 pub(crate) struct NodeArguments {
@@ -99,7 +99,7 @@ pub(crate) struct NodeArguments {
     #[arg(long, alias = "consistency-models", value_name = "LEVEL", value_delimiter = ',')]
     #[arg(value_parser = PossibleValuesParser::new(values::models()))]
     isolation: Vec<String>,
-    /// Time of the program: wall, simulated (no timers of its own) or auto [default: auto]
+    /// Time of the program: wall, simulated (no timers of its own) or auto [default: auto; for unique-ids wall]
     #[arg(long, value_enum, hide_possible_values = true)]
     clock: Option<Clock>,
     /// Scenario file to write [default: partitura-out/PROGRAM-WORKLOAD.json]
@@ -123,18 +123,24 @@ pub(crate) fn answer(arguments: &NodeArguments) -> Result<Answer, Problem> {
     if arguments.test_count > 1 && !arguments.run.exports.is_empty() {
         return Err(Problem::new("`--export` writes one run, and `--test-count` asks for several"));
     }
-    let usual = || folder::of_run(&arguments.name(), &[], None).with_extension("json");
-    let file = arguments.save.clone().unwrap_or_else(usual);
-    let origin = file.display().to_string();
     // The file does not exist yet, so that a position in it would not help.
     let unplaced = |problem: Problem| Problem::new(problem.what).hint(problem.hint);
-    let scenario = Scenario::parse(&origin, &compact(&arguments.scenario())).map_err(unplaced)?;
-    let scenario = scenario.with_sets(&arguments.run.sets)?;
+    let scenario_in = |origin: &str| {
+        let scenario =
+            Scenario::parse(origin, &compact(&arguments.scenario())).map_err(unplaced)?;
+        scenario.with_sets(&arguments.run.sets)
+    };
+    let text = compact(scenario_in("scenario.json")?.value());
+    let file = arguments.save.clone().unwrap_or_else(|| free_file(&arguments.name(), &text));
+    let origin = file.display().to_string();
+    let scenario = scenario_in(&origin)?;
     prepare(&scenario, EXTERNAL, None).map_err(unplaced)?;
+    exports(&arguments.run.exports, arguments.run.format)?;
     let is_saved = arguments.save.is_some() || !arguments.run.no_files;
     if is_saved {
+        input::check_not_read(&file)?;
         let mut all = files::Files::default();
-        all.add(file.file_name().unwrap_or_default(), compact(scenario.value()));
+        all.add(file.file_name().unwrap_or_default(), text);
         let folder = Path::new(".").join(file.parent().unwrap_or(&file));
         all.write(&folder).map_err(|error| io_problem(&file, &error))?;
     }
@@ -148,10 +154,7 @@ pub(crate) fn answer(arguments: &NodeArguments) -> Result<Answer, Problem> {
             options.seed = Some(seed);
             options.out = options.out.map(|folder| folder.join(seed.to_string()));
         }
-        let Ran { answer: run, reports } = run::run(&scenario, &options)?;
-        if arguments.clock.is_none() && reports.iter().any(repeats_an_id) {
-            return on_the_wall_clock(arguments);
-        }
+        let run = run::answer_for(&scenario, &options, true)?;
         answer.out += &run.out;
         answer.notes += &run.notes;
         answer.code = run.code;
@@ -171,18 +174,15 @@ pub(crate) fn answer(arguments: &NodeArguments) -> Result<Answer, Problem> {
     Ok(answer)
 }
 
-fn repeats_an_id(report: &Report) -> bool {
-    let mut results = report.outcome.invariants.iter();
-    results.any(|result| result.name == UNIQUE_IDS.name && result.violation.is_some())
-}
-
-/// Ids often contain the time, and can repeat only because simulated time passes faster.
-fn on_the_wall_clock(arguments: &NodeArguments) -> Result<Answer, Problem> {
-    let mut answer = answer(&NodeArguments { clock: Some(Clock::Wall), ..arguments.clone() })?;
-    let note = "note: an id was repeated in simulated time, so the test was run again with \
-                `--clock wall`\n";
-    answer.notes.insert_str(0, note);
-    Ok(answer)
+/// The first of `NAME.json`, `NAME-2.json` and so on that has no other scenario: the commands that
+/// repeat earlier runs name these files.
+fn free_file(name: &str, text: &str) -> PathBuf {
+    let numbered = (2_u32..).map(|number| format!("{name}-{number}"));
+    let names = std::iter::once(name.to_owned()).chain(numbered);
+    let mut files = names.map(|name| folder::of_run(&name, &[], None).with_extension("json"));
+    let is_free =
+        |file: &PathBuf| std::fs::read(file).ok().is_none_or(|kept| kept == text.as_bytes());
+    files.find(is_free).unwrap_or_default()
 }
 
 /// What the flags of Maelstrom do differently.

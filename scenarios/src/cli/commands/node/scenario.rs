@@ -8,7 +8,7 @@ use sim_engine::Duration;
 
 use super::NodeArguments;
 use super::values::{Distribution, strongest_level};
-use crate::external::{Workload, of_workload};
+use crate::external::{Clock, Workload, of_workload};
 
 /// The faults that can lose the request of a client.
 const LOSSY_FAULTS: [&str; 4] = ["cut", "loss", "burst-loss", "crash"];
@@ -123,6 +123,8 @@ impl NodeArguments {
     }
 
     fn config(&self) -> Value {
+        // Ids often contain the time, and would repeat if simulated time passed faster.
+        let has_ids = self.workload == Workload::UniqueIds;
         let has_logs = self.workload == Workload::Kafka;
         let writes = (has_logs || self.workload.has_transactions()).then_some(KEY_WRITES);
         let has_long_log = has_logs && self.max_writes_per_key.is_none();
@@ -131,7 +133,7 @@ impl NodeArguments {
             ("args", json!(Some(&self.args).filter(|args| !args.is_empty()))),
             ("workload", json!(self.workload)),
             ("isolation", json!(strongest_level(&self.isolation))),
-            ("clock", json!(self.clock)),
+            ("clock", json!(self.clock.or(has_ids.then_some(Clock::Wall)))),
             ("convergence", json!(self.convergence)),
             ("requests_until", json!(self.duration)),
             ("client_give_up", json!(self.give_up())),
