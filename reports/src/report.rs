@@ -1,7 +1,8 @@
 //! A finished run with its descriptions: the input of every format.
 
 use sim_engine::{
-    EventKind, InvariantInfo, Outcome, Status, Topology, Trace, TraceEvent, ViolationRecord,
+    Ending, EventKind, InvariantInfo, Meaning, Outcome, Status, Topology, Trace, TraceEvent,
+    ViolationRecord,
 };
 
 use crate::preset::{Detail, Preset};
@@ -112,9 +113,10 @@ impl Report {
             let changes = changes.unwrap_or_else(|| format!("seed {}", self.outcome.seed));
             return format!("{} with {changes}", self.scenario);
         };
-        let rule = self.violated(name);
-        let title = format!("{rule}; {}", violation.why);
-        if title.chars().count() <= TITLE_MAX { title } else { rule }
+        let first_clause = violation.why.split("; ").next().unwrap_or_default();
+        let titles = [&violation.why, first_clause].map(|why| format!("Violation: {why}"));
+        let mut fitting = titles.into_iter().filter(|title| title.chars().count() <= TITLE_MAX);
+        fitting.next().unwrap_or_else(|| format!("{name} is violated"))
     }
 
     /// The message of an unexpected violation, if the headline has no room for it.
@@ -162,14 +164,15 @@ impl Report {
         violations.filter(|(name, _)| is_unmet(name)).min_by_key(|(_, violation)| violation.event)
     }
 
+    /// The reply that has violated an invariant of the client history.
+    pub(crate) fn wrong_reply(&self, invariant: &str) -> Option<&TraceEvent> {
+        let (violation, _) = violations(&self.trace).find(|(_, name)| *name == invariant)?;
+        wrong_reply(&self.trace, violation)
+    }
+
     /// The description of an invariant.
     pub(crate) fn info(&self, invariant: &str) -> Option<&InvariantInfo> {
         self.invariants.iter().find(|info| info.name == invariant)
-    }
-
-    /// States that an invariant is violated.
-    pub(crate) fn violated(&self, invariant: &str) -> String {
-        format!("Violated: {}", self.short(invariant))
     }
 
     /// The short form of an invariant: `at most one leader per term`.
@@ -187,6 +190,16 @@ pub(crate) fn violations(trace: &Trace) -> impl Iterator<Item = (&TraceEvent, &'
     });
     all.clone()
         .filter(move |(event, name)| !all.clone().any(|it| it.1 == *name && it.0.id > event.id))
+}
+
+/// The reply from which on a history is inconsistent. The check finds it only after the run.
+pub(crate) fn wrong_reply<'a>(trace: &'a Trace, violation: &TraceEvent) -> Option<&'a TraceEvent> {
+    let EventKind::Violated { witness, .. } = &violation.what else { return None };
+    let is_of_history = trace.meanings(violation).contains(&Meaning::InconsistentHistory);
+    let last = witness.iter().max().filter(|_| is_of_history)?;
+    let first = trace.events.partition_point(|event| event.id < *last);
+    let mut events = trace.events[first..].iter().take_while(|event| event.id == *last);
+    events.find(|event| matches!(event.what, EventKind::Finished { ending: Ending::Ok(_), .. }))
 }
 
 /// True if an unmet expectation is about an invariant. Reports and summaries list them as texts, in
@@ -214,14 +227,15 @@ mod tests {
         violate(1, 10, "n2 differs");
         assert_eq!(report.headline(), report.title, "both violations are expected");
         report.unmet = vec!["the invariant `election-safety` was violated".to_owned()];
-        let title = "Violated: at most one leader per term; n3 and n1 both became leader in term 2";
+        let title = "Violation: n3 and n1 both became leader in term 2";
         assert_eq!(report.headline(), title);
         report.unmet.push("`log-matching` was violated".to_owned());
         report.subject = Some("election-safety".to_owned());
         assert_eq!(report.headline(), title, "an earlier violation is not the subject");
-        let long = "n3 and n1 both became leader in term 2, without an entry that was committed";
+        let long =
+            "n3 and n1 both became leader in term 2, without an entry that was committed earlier";
         report.outcome.invariants[0].violation.as_mut().unwrap().why = long.to_owned();
-        assert_eq!(report.headline(), "Violated: at most one leader per term");
+        assert_eq!(report.headline(), "election-safety is violated");
         assert_eq!(report.finding(), Some(long));
     }
 

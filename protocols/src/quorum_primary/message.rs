@@ -67,8 +67,8 @@ pub enum Fact {
     /// The highest versions in a majority of copies are known.
     #[fact(
         weight = 84,
-        caption = "{node} finds {copies} in {replies} replies. It must write this to a majority \
-                   before it serves requests."
+        caption = "{node} takes the newest of {replies} replies, {copies}. It must write this to a \
+                   majority before it serves requests."
     )]
     CopiesChosen { epoch: u64, copies: Copies, replies: u64 },
     /// A majority has the copies of the new primary.

@@ -174,6 +174,7 @@ pub enum Fact {
         topics = HISTORY,
         caption = "{node} has loaded a snapshot. Number of keys: {keys}."
     )]
+    #[fact(means = Meaning::AboutMessages("Rdb".to_owned()))]
     RdbLoaded {
         /// The number of keys.
         keys: u64,

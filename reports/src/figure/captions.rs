@@ -138,7 +138,8 @@ fn violations(report: &Report) -> Vec<String> {
     let sentences = all.into_iter().map(|(violation, name)| {
         let why =
             if is_full { violation.why.clone() } else { words::first_clauses(&violation.why) };
-        format!("Violated at {}: {}; {why}", words::moment(violation.at), report.short(name))
+        let at = report.wrong_reply(name).map_or(violation.at, |reply| reply.at);
+        format!("{name} is violated at {}: {why}", words::moment(at))
     });
     let rest = (!others.is_empty()).then(|| format!("Also violated: {}", others.join(" · ")));
     sentences.chain(rest).collect()

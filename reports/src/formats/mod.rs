@@ -2,6 +2,7 @@
 
 mod causes_dot;
 mod facts;
+mod incident;
 mod jepsen;
 mod outcome_json;
 mod perfetto;

@@ -2,10 +2,14 @@
 
 use std::fmt::Write;
 
-use sim_engine::{CauseGraph, Chain, Duration, InvariantResult, Outage, Status};
+use sim_engine::{
+    CauseGraph, Chain, Duration, EventKind, InvariantResult, Outage, Status, TraceEvent,
+};
 
+use super::incident;
 use crate::lang::{fragment, padded, translate, wrap_columns};
 use crate::measure::Holders;
+use crate::preset::Detail;
 use crate::report::Report;
 use crate::story::{Story, reasons, words};
 
@@ -36,7 +40,7 @@ pub fn terminal(report: &Report, styled: bool) -> String {
 pub fn terminal_with(report: &Report, story: &Story, styled: bool) -> String {
     let mut writer = Writer { out: String::new(), styled };
     writer.head(report);
-    writer.story(story);
+    writer.story(report, story);
     writer.invariants(report);
     writer.numbers(report);
     writer.end(report);
@@ -92,16 +96,44 @@ impl Writer {
         self.wrapped_in(Style::Dim, &details.join(" · "));
     }
 
-    fn story(&mut self, story: &Story) {
-        if story.steps.is_empty() {
-            return;
+    /// A run without captions of its own is somebody's incident: its story begins with what the
+    /// clients saw, and lacks no fault.
+    fn story(&mut self, report: &Report, story: &Story) {
+        let is_caption =
+            |event: &TraceEvent| matches!(event.what, EventKind::Step { say: Some(_), .. });
+        let is_incident = !report.trace.events.iter().any(is_caption);
+        let seen = if is_incident { incident::seen_by_clients(report) } else { Vec::new() };
+        if !seen.is_empty() {
+            self.line("");
         }
-        self.line("");
-        for step in &story.steps {
-            let number = self.paint(Style::Bold, &format!("{:>3}", step.number));
-            let at = self.paint(Style::Dim, &format!("{:>9}", words::moment(step.at)));
-            self.wrapped(&format!("{number}  {at}  "), 16, &step.sentence);
+        for (index, sentence) in seen.iter().enumerate() {
+            self.entry(if index == 0 { "clients" } else { "" }, sentence);
         }
+        let lines = incident::lines(report, story, is_incident);
+        if !lines.is_empty() {
+            self.line("");
+        }
+        for line in lines {
+            let number = line.number.map_or_else(|| "·".to_owned(), |number| number.to_string());
+            let number = self.paint(Style::Bold, &format!("{number:>3}"));
+            let at = self.paint(Style::Dim, &format!("{:>9}", words::moment(line.at)));
+            self.wrapped(&format!("{number}  {at}  "), 16, &line.sentence);
+        }
+    }
+
+    /// The invariants that held, in one line.
+    fn held(&mut self, report: &Report) {
+        const INDENT: usize = 19;
+        let held =
+            report.outcome.invariants.iter().filter(|result| result.status() == Status::Held);
+        let names: Vec<&str> = held.map(|result| result.name).collect();
+        let text = match names.join(", ") {
+            _ if names.is_empty() => return,
+            list if INDENT + list.len() <= WIDTH => fragment(list),
+            _ => format!("{} invariants", names.len()),
+        };
+        let sign = self.paint(Style::Good, &format!("✓ {}", padded("held", 13)));
+        self.wrapped(&format!("  {sign}  "), INDENT, &text);
     }
 
     fn invariants(&mut self, report: &Report) {
@@ -109,11 +141,15 @@ impl Writer {
             return;
         }
         self.line("");
-        let width =
-            report.outcome.invariants.iter().map(|result| result.name.chars().count()).max();
-        let width = width.unwrap_or(0);
+        let is_full = report.detail == Detail::Full;
+        if !is_full {
+            self.held(report);
+        }
         let is_exercised = |result: &&InvariantResult| result.status() != Status::NotExercised;
-        for invariant in report.outcome.invariants.iter().filter(is_exercised) {
+        let listed = report.outcome.invariants.iter().filter(is_exercised);
+        let listed = listed.filter(|result| is_full || result.status() != Status::Held);
+        let width = listed.clone().map(|result| result.name.chars().count()).max().unwrap_or(0);
+        for invariant in listed {
             let status = invariant.status();
             let (sign, style) = match status {
                 Status::Held => ("✓", Style::Good),

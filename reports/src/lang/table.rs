@@ -5,7 +5,18 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::is_wide;
 
 /// Texts of a release with their current wording, without full stops. Old files keep working.
-const REWORDED: [[&str; 2]; 4] = [
+const REWORDED: [[&str; 2]; 6] = [
+    [
+        "{node} finds {copies} in {replies} replies. It must write this to a majority before it \
+         serves requests",
+        "{node} takes the newest of {replies} replies, {copies}. It must write this to a majority \
+         before it serves requests",
+    ],
+    [
+        "{node} has not yet replicated from its master: no election",
+        "{node} has not yet replicated from its master: no election unless \
+         cluster-replica-validity-factor is 0",
+    ],
     [
         "The network splits. {old} can reach only one other server",
         "The network splits. {old} is on the side of the minority",

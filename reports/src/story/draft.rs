@@ -118,7 +118,6 @@ impl Draft {
 /// All captions in the order of their events. Those of the scenario are used before `valid_until`.
 pub(super) fn all(report: &Report, scene: &Scene<'_>, valid_until: Instant) -> Vec<Draft> {
     let mut drafts = Drafts {
-        report,
         scene,
         valid_until,
         described: BTreeSet::new(),
@@ -135,6 +134,7 @@ pub(super) fn all(report: &Report, scene: &Scene<'_>, valid_until: Instant) -> V
         let sentence = format!("{name} has caught up: it has the entries that it missed.");
         drafts.push(event, sentence, 76, (Kind::CaughtUp, 20));
     }
+    super::decisive::prefer(scene, &mut drafts.list);
     drafts.list.order_by(Draft::order);
     drafts.list
 }
@@ -146,7 +146,6 @@ fn nodes_in(text: &str, scene: &Scene<'_>) -> impl Iterator<Item = NodeId> {
 }
 
 struct Drafts<'s, 'a> {
-    report: &'s Report,
     scene: &'s Scene<'a>,
     valid_until: Instant,
     /// Steps whose caption describes their effects.
@@ -185,10 +184,8 @@ impl<'a> Drafts<'_, 'a> {
             // Repeated commits matter more than repeated timeouts.
             let repeat_cost = if fact.weight >= 70 { 12 } else { 16 };
             self.push(event, sentence, score, (Kind::Fact(fact.name), repeat_cost));
-        } else if let EventKind::Violated { invariant, why, .. } = &event.what {
-            let why = words::first_clauses(why);
-            let sentence =
-                format!("{}; {}", self.report.violated(invariant), words::full_stop(&why));
+        } else if let EventKind::Violated { why, .. } = &event.what {
+            let sentence = format!("Violation: {}", words::full_stop(&words::first_clauses(why)));
             // Further violations mostly follow from the explained one.
             let is_explained = self.scene.violation.is_some_and(|it| it.id == event.id);
             self.push(event, sentence, 100 + i32::from(is_explained), (Kind::Violation, 14));
@@ -253,7 +250,7 @@ impl<'a> Drafts<'_, 'a> {
         let mut effects = caused.filter(|event| Sign::of(event).is_some());
         let effect = effects.next();
         let node = nodes_in(say, self.scene).next();
-        let fact = self.fact_behind(step, node);
+        let fact = super::decisive::fact_behind(self.scene, step, node);
         let mut steps = self.list.iter().rev().filter(|draft| draft.kind == Kind::ScenarioStep);
         let previous = steps.find_map(|draft| draft.node);
         self.push(step, words::full_stop(say), 96, (Kind::ScenarioStep, 2));
@@ -271,19 +268,6 @@ impl<'a> Drafts<'_, 'a> {
             // A caption that names no node belongs to the node of the previous one.
             draft.node = node.or(previous);
         }
-    }
-
-    /// The fact that a step waited for: the one with the greatest weight at the same time.
-    fn fact_behind(&self, step: &TraceEvent, node: Option<NodeId>) -> Option<&'a TraceEvent> {
-        let facts = self.scene.events_at(step.at).filter(|event| event.id < step.id);
-        let facts = facts.filter(|event| node.is_none() || event.node == node);
-        facts
-            .filter_map(|event| {
-                let EventKind::Fact(fact) = &event.what else { return None };
-                (fact.weight > 0).then_some((fact.weight, event))
-            })
-            .max_by_key(|(weight, _)| *weight)
-            .map(|(_, event)| event)
     }
 
     fn is_described(&self, event: &TraceEvent) -> bool {

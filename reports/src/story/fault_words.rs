@@ -13,11 +13,11 @@ pub(crate) struct Description {
 }
 
 impl Description {
-    fn of(text: String) -> Self {
+    pub(super) fn of(text: String) -> Self {
         Self { text, starts_with_name: false }
     }
 
-    fn named(text: String) -> Self {
+    pub(super) fn named(text: String) -> Self {
         Self { text, starts_with_name: true }
     }
 

@@ -37,6 +37,9 @@ pub(super) fn merge(scene: &Scene<'_>, drafts: &mut Vec<Draft>) {
             members().filter(|draft| is_member(draft)).filter_map(|draft| draft.node).collect();
         if let Some(shared) = first.shared.filter(|_| nodes.len() >= NODES_MIN) {
             let names = words::and_list(&words::names(&scene.trace.node_list, &nodes));
+            let others = members().filter(|draft| is_member(draft)).skip(1);
+            let others: Vec<_> = others.map(|draft| draft.event).collect();
+            drafts[index].sources.extend(others);
             drafts.retain(|draft| draft.event == first.event || !is_member(draft));
             drafts[index].sentence = shared.sentence(&names);
             drafts[index].is_merged = true;

@@ -43,6 +43,15 @@ impl<'a> Holding<'a> {
         })
     }
 
+    /// The index up to which the entries are in a snapshot; 0 without one.
+    pub(crate) fn snapshot_index(self) -> u64 {
+        let index = self.meanings.iter().find_map(|meaning| match meaning {
+            Meaning::SnapshotUpTo(index) => Some(*index),
+            _ => None,
+        });
+        index.unwrap_or(0)
+    }
+
     /// The index up to which the log is committed.
     pub(crate) fn commit_index(self) -> Option<u64> {
         self.meanings.iter().find_map(|meaning| match meaning {

@@ -1,12 +1,14 @@
 //! The story of a run: at most nine numbered captions, the same in the figure and in the terminal.
 
 mod builder;
+mod decisive;
 pub(crate) mod detection;
 mod draft;
 pub(crate) mod episode;
 pub(crate) mod facts;
 mod failure;
 pub(crate) mod fault_words;
+pub(crate) mod faults;
 mod groups;
 pub(crate) mod holdings;
 mod joint;
@@ -81,6 +83,14 @@ pub struct StoryStep {
     sources: Vec<EventId>,
 }
 
+impl StoryStep {
+    /// True if its caption tells this event.
+    pub(crate) fn tells(&self, event: &sim_engine::TraceEvent) -> bool {
+        let told = || self.sources.iter().chain([&self.event]);
+        told().any(|id| *id == event.id || Some(*id) == event.cause)
+    }
+}
+
 impl Story {
     /// Selects the steps of a run.
     pub fn of(report: &Report) -> Self {
@@ -110,7 +120,7 @@ impl Story {
         }
         let outside = total - drafts.len();
         prefer_scenario(scene, &mut drafts);
-        merge_violations(report, scene, &mut drafts);
+        merge_violations(scene, &mut drafts);
         groups::merge(scene, &mut drafts);
         merge_simultaneous(scene, &mut drafts);
         devalue_repeats(scene, &mut drafts);
@@ -178,7 +188,7 @@ fn keep_signs(drafts: &mut [Draft]) {
 }
 
 /// Appends a violation to the scenario's caption of the same event, if there is one.
-fn merge_violations(report: &Report, scene: &Scene<'_>, drafts: &mut Vec<Draft>) {
+fn merge_violations(scene: &Scene<'_>, drafts: &mut Vec<Draft>) {
     let (violations, mut others): (Vec<Draft>, Vec<Draft>) =
         drafts.drain(..).partition(|draft| draft.kind == Kind::Violation);
     for violation in violations {
@@ -198,7 +208,7 @@ fn merge_violations(report: &Report, scene: &Scene<'_>, drafts: &mut Vec<Draft>)
         // The caption replaces the message, so only the rule is needed.
         let found = scene.causes.get(&violation.sources[0]).map(|event| &event.what);
         if let Some(EventKind::Violated { invariant, .. }) = found {
-            caption.sentence = format!("{} {}.", caption.sentence, report.violated(invariant));
+            caption.sentence = format!("{} This violates {invariant}.", caption.sentence);
         }
         (caption.at, caption.event, caption.node) = (violation.at, violation.event, violation.node);
         caption.score = violation.score;

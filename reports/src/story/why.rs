@@ -6,7 +6,7 @@ use sim_engine::{
     CauseGraph, Chain, ChainLink, EventId, EventKind, How, Instant, NodeId, Trace, TraceEvent,
 };
 
-use super::{fault_words, words};
+use super::{fault_words, faults, words};
 use crate::report::violations;
 use crate::sort::Sort;
 
@@ -17,7 +17,7 @@ pub(crate) struct Reason {
     pub(crate) words: String,
 }
 
-/// Explains a violation in at most fourteen sentences, oldest first. Empty if there is none.
+/// Explains a violation in a few sentences, oldest first. Empty if there is none.
 pub fn why(trace: &Trace, invariant: &str) -> Vec<String> {
     let Some((event, _)) = violations(trace).find(|(_, name)| *name == invariant) else {
         return Vec::new();
@@ -47,6 +47,11 @@ pub(crate) fn reasons(trace: &Trace, chain: &Chain, violated: &TraceEvent) -> Ve
         lines.extend(narrator.link(link).map(|(id, reason)| (id, 1, reason)));
     }
     lines.extend(chain.links.iter().filter_map(|link| narrator.root(link.from, &chain.links)));
+    for fault in faults::told(trace, &faults::needed(trace, violated)) {
+        if lines.iter().all(|(id, ..)| !fault.events.contains(id)) {
+            lines.push((fault.events[0], 0, Reason { at: fault.at, words: fault.clause }));
+        }
+    }
     for id in &chain.witness {
         lines.extend(narrator.fact(*id).map(|reason| (*id, 2, reason)));
     }

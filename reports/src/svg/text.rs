@@ -96,7 +96,17 @@ fn of(c: char) -> u16 {
 /// Wraps the translation of `text` into at most `lines_max` lines, the last one with an ellipsis if
 /// text is left.
 pub(crate) fn wrap(text: &str, font: Font, width: Px, lines_max: usize) -> Vec<String> {
-    even_lines(&translate(text), font, width, lines_max).into_iter().map(fragment).collect()
+    let text = with_quotes(&translate(text));
+    even_lines(&text, font, width, lines_max).into_iter().map(fragment).collect()
+}
+
+/// Replaces pairs of backticks, which mark code in a terminal, by quotation marks.
+fn with_quotes(text: &str) -> String {
+    if !text.matches('`').count().is_multiple_of(2) {
+        return text.to_owned();
+    }
+    let mut marks = ['“', '”'].into_iter().cycle();
+    text.chars().map(|c| if c == '`' { marks.next().unwrap_or(c) } else { c }).collect()
 }
 
 /// Avoids a short last line.
@@ -160,11 +170,12 @@ fn shorten(text: &str, font: Font, width: Px) -> String {
     if font.measure(text) <= width {
         return text.to_owned();
     }
-    let mut kept: String = text.trim_end_matches('…').trim_end().to_owned();
-    while !kept.is_empty() && font.measure(&format!("{kept}…")) > width {
-        kept.pop();
-    }
-    format!("{}…", kept.trim_end())
+    let text = text.trim_end_matches('…').trim_end();
+    // A text can be a list of thousands of values.
+    let ends: Vec<usize> = text.char_indices().map(|(at, c)| at + c.len_utf8()).collect();
+    let fitting = ends.partition_point(|end| font.measure(&format!("{}…", &text[..*end])) <= width);
+    let end = fitting.checked_sub(1).map_or(0, |last| ends[last]);
+    format!("{}…", text[..end].trim_end())
 }
 
 #[cfg(test)]

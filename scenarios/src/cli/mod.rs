@@ -20,6 +20,7 @@ mod old_summary;
 mod output;
 mod pages;
 mod panic;
+mod premise;
 mod program;
 mod progress;
 mod ranges;

@@ -41,6 +41,7 @@ fn figures_and_reports_are_complete_readable_and_reproducible() {
             writeln!(failures, "{name}: {lines} lines of {columns} columns").unwrap();
         }
         check_captions(&name, &report, &text, svg);
+        check_statements(&name, &report, svg);
         violations += check_chains(&name, &report, svg);
     }
     assert!(failures.is_empty(), "{failures}");
@@ -55,6 +56,16 @@ fn check_captions(name: &str, report: &Report, text: &str, svg: &str) {
         let sentence = step.sentence.replace('&', "&amp;").replace('<', "&lt;");
         let sentence = sentence.replace('>', "&gt;").replace('"', "&quot;");
         assert!(svg.contains(&sentence), "{name}: {sentence}");
+    }
+}
+
+/// Checks that a table reports a loss only if an invariant does, and that no violation is told by
+/// the words of its rule.
+fn check_statements(name: &str, report: &Report, svg: &str) {
+    let mut violated = report.outcome.invariants.iter().filter(|result| result.violation.is_some());
+    assert!(violated.next().is_some() || !svg.contains("was committed and is"), "{name}");
+    for invariant in &report.invariants {
+        assert!(!svg.contains(&format!("iolated: {}", invariant.short)), "{name}");
     }
 }
 
@@ -199,7 +210,7 @@ fn the_story_of_a_failure_ends_where_the_violation_shows() {
     for invariant in ["exactly-once", "linearizability"] {
         report.subject = Some(invariant.to_owned());
         let last = reports::Story::of(&report).steps.pop().unwrap();
-        assert!(last.sentence.starts_with(&report.headline()), "{last:?}");
+        assert!(last.sentence.starts_with("Violation: "), "{last:?}");
         assert!(last.at < report.trace.end, "{last:?}");
     }
 }

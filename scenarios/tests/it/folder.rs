@@ -57,7 +57,9 @@ impl Drop for Folder {
 /// Checks the exit code and a part of the output of a command.
 #[track_caller]
 pub(crate) fn assert_result(folder: &Folder, words: &str, code: i32, part: &str) {
-    let (found, out, err) = folder.texts(&format!("{words} --no-files"));
+    // Only the full report has a line for each invariant that held.
+    let detail = if part.starts_with("held ") { " --detail full" } else { "" };
+    let (found, out, err) = folder.texts(&format!("{words} --no-files{detail}"));
     let text = (out + &err).split_whitespace().collect::<Vec<_>>().join(" ");
     assert!(found == code && text.contains(part), "{words}: {found}: {text}");
 }

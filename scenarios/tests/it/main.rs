@@ -40,6 +40,7 @@ mod samples;
 mod schema;
 mod sweep;
 mod topology;
+mod true_words;
 mod unwritable;
 mod verdicts;
 mod verify;

@@ -120,7 +120,7 @@ impl Words<'_> {
             Meaning::AboutMessages(name) | Meaning::AboutFacts(name) => self.rewrite(name),
             Meaning::Carries { entry } => self.rewrite(entry),
             Meaning::Slots { row, .. } => self.row(row),
-            Meaning::ShownAs(label) => self.rename(label),
+            Meaning::ShownAs(label) | Meaning::NeededFor(label) => self.rename(label),
             Meaning::Fault { begins, ends } => {
                 ends.iter_mut()
                     .chain([begins])

@@ -55,6 +55,8 @@ impl Server {
     pub(in crate::raft) fn meanings(&self) -> Vec<Meaning> {
         let mut meanings = vec![Meaning::CommittedUpTo(self.commit)];
         meanings.extend(matches!(self.role, Role::Candidate(_)).then_some(Meaning::Campaigns));
+        let snapshot = self.durable.log.start().index;
+        meanings.extend((snapshot > 0).then_some(Meaning::SnapshotUpTo(snapshot)));
         for index in shown(&self.durable) {
             let entry = self.durable.log.entry(index);
             let no_op = entry.filter(|entry| *entry.payload() == Payload::Noop);

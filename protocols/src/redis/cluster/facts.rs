@@ -151,7 +151,8 @@ pub enum ClusterFact {
         name = "election-not-allowed",
         weight = 92,
         topics = Topics::OTHER,
-        caption = "{node} has not yet replicated from its master: no election."
+        caption = "{node} has not yet replicated from its master: no election unless \
+                   cluster-replica-validity-factor is 0."
     )]
     NeverReplicated { reason: &'static str },
     /// The replica is configured to start no election.

@@ -14,6 +14,8 @@ const INFO_AGE: Duration = Duration::secs(30);
 /// The same while it is down.
 const INFO_AGE_DOWN: Duration = Duration::secs(5);
 
+const STALE: &str = "has been without its master for too long";
+
 impl Sentinel {
     /// Returns the replica that becomes the master, and the rule that decided: the smallest
     /// priority, then the highest offset, then the smallest run ID.
@@ -56,7 +58,7 @@ impl Sentinel {
         } else if info.at.is_none_or(|at| now.since(at) > info_age) {
             Some("has sent no recent INFO")
         } else if is_stale && !cx.mutant(PROMOTE_STALE) {
-            Some("has been without its master for too long")
+            Some(STALE)
         } else {
             None
         }
@@ -65,11 +67,18 @@ impl Sentinel {
     /// Returns why no replica can become the master, in words.
     pub(super) fn exclusions(&self, cx: &Cx<'_>) -> String {
         let replicas = self.replicas.iter().map(|replica| &replica.instance);
+        let is_stale = replicas.clone().any(|replica| self.exclusion(cx, replica) == Some(STALE));
         let reasons = replicas.filter_map(|replica| {
             let why = self.exclusion(cx, replica)?;
             Some(format!("{} {why}", cx.node_list().name(replica.node)))
         });
         let reasons: Vec<String> = reasons.collect();
-        if reasons.is_empty() { "none is known".to_owned() } else { reasons.join(", ") }
+        let mut words =
+            if reasons.is_empty() { "none is known".to_owned() } else { reasons.join(", ") };
+        if is_stale {
+            let limit = cx.config().sentinel.down_after.times(10);
+            words = format!("{words}; 10 × down-after-milliseconds allows {limit} before SDOWN");
+        }
+        words
     }
 }

@@ -122,7 +122,7 @@ impl Server {
             || Row::plain("second ID", "–"),
             |(id, end)| Row::of_node("second ID", id.node, format!("#{} before {end}", id.number)),
         );
-        let backlog = self.backlog.as_ref().map_or_else(
+        let backlog = self.backlog.as_ref().filter(|backlog| !backlog.is_empty()).map_or_else(
             || "–".to_owned(),
             |backlog| format!("{}–{}", backlog.first(), backlog.first() + backlog.len() - 1),
         );

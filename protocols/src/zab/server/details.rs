@@ -39,13 +39,19 @@ impl Server {
     }
 
     pub(in crate::zab) fn view(&self) -> NodeView {
-        NodeView { cells: cells(&self.durable.log, self.committed), rows: rows(&self.durable) }
+        // Until a received snapshot is stored, the index is about that history, not about the log.
+        let is_replaced =
+            matches!(&self.role, Role::Learner(learner) if learner.snapshot.is_some());
+        let committed = if is_replaced { 0 } else { self.committed };
+        NodeView { cells: cells(&self.durable.log, committed), rows: rows(&self.durable) }
     }
 
     pub(in crate::zab) fn meanings(&self) -> Vec<Meaning> {
         // A zxid contains its epoch.
         let mut meanings = vec![Meaning::EntriesShowEpoch];
         meanings.extend(matches!(self.role, Role::Looking).then_some(Meaning::Campaigns));
+        let snapshot = self.durable.log.start().index;
+        meanings.extend((snapshot > 0).then_some(Meaning::SnapshotUpTo(snapshot)));
         meanings
     }
 

@@ -31,7 +31,7 @@ pub struct Learner {
     /// Its history begins with a snapshot of the leader.
     pub(super) has_snapshot_to_write: bool,
     /// The snapshot of the leader. It is written to disk at NEWLEADER.
-    snapshot: Option<Arc<Snapshot>>,
+    pub(super) snapshot: Option<Arc<Snapshot>>,
     /// The transactions that the leader sent before NEWLEADER. They are logged then.
     received: Vec<Entry>,
 }

@@ -231,7 +231,7 @@ impl Pen<'_> {
         let token = op.end.token();
         let (x, y, right, bottom) = (rect.x, rect.y, rect.right(), rect.bottom());
         let shape = match op.end {
-            OpEnd::Ok | OpEnd::Failed => rect_element(rect).attr("rx", "3"),
+            OpEnd::Ok | OpEnd::Wrong | OpEnd::Failed => rect_element(rect).attr("rx", "3"),
             OpEnd::Unknown => {
                 let mut points = vec![(right, bottom), (x, bottom), (x, y), (right, y)];
                 let torn = [(50, 40), (0, 80), (50, 120), (0, 160), (50, 200)];

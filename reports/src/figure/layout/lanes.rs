@@ -54,7 +54,7 @@ pub(crate) fn arrange(scene: &Scene<'_>, story: &Story, chosen: &Chosen, air: Px
     let main = longest_partition(scene, chosen);
     let main = main.as_ref();
     let (nodes, folded) = select(scene, story, chosen, main);
-    let (above, below) = client_order(scene, story, chosen, &nodes);
+    let (above, below) = client_order(scene, story, chosen, &nodes, main);
     let usual = if matches!(chosen.panel, Panel::Overview(_)) { 560 } else { pitch(nodes.len()) };
     let pitch = (usual + air).max(PITCH_MIN);
     let has_above = !above.is_empty();
@@ -286,6 +286,7 @@ fn client_order(
     story: &Story,
     chosen: &Chosen,
     nodes: &[NodeId],
+    partition: Option<&Vec<Vec<NodeId>>>,
 ) -> (Vec<NodeId>, Vec<NodeId>) {
     let (mut above, mut below) = (Vec::new(), Vec::new());
     for client in scene.trace.node_list.ids().filter(|id| scene.is_client(*id)) {
@@ -311,7 +312,12 @@ fn client_order(
         let sum: usize = partners.iter().sum();
         let is_high = 2 * sum < partners.len() * nodes.len().saturating_sub(1).max(1);
         let given = given.map(|n| chosen.order[..n].iter().all(|node| scene.is_client(*node)));
-        if given.unwrap_or(is_high || (partners.is_empty() && above.is_empty())) {
+        let side = partition.and_then(|groups| {
+            let [top, bottom] = [nodes.first()?, nodes.last()?];
+            let is_with = |node: &NodeId| !are_apart(groups, client, *node);
+            (is_with(top) != is_with(bottom)).then(|| is_with(top))
+        });
+        if given.or(side).unwrap_or(is_high || (partners.is_empty() && above.is_empty())) {
             above.push(client);
         } else {
             below.push(client);

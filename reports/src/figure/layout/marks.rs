@@ -132,6 +132,8 @@ pub(crate) struct Stored {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum OpEnd {
     Ok,
+    /// It has succeeded with a result that violates an invariant.
+    Wrong,
     Failed,
     Unknown,
     Open,
@@ -142,7 +144,7 @@ impl OpEnd {
     pub(crate) const fn token(self) -> Token {
         match self {
             Self::Ok => Token::Good,
-            Self::Failed => Token::Fault,
+            Self::Wrong | Self::Failed => Token::Fault,
             Self::Unknown | Self::Open => Token::Warn,
         }
     }

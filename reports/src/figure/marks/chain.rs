@@ -1,9 +1,10 @@
 //! The causal chain of a violation: highlighted arrows, intervals and timers.
 
-use sim_engine::{ChainLink, How};
+use sim_engine::{ChainLink, How, TraceEvent};
 
 use super::timers::timer_id;
-use crate::figure::layout::{Frame, Plot};
+use crate::figure::layout::{DOWN_HALF, Frame, Lane, Plot};
+use crate::story::faults;
 use crate::svg::Segment;
 
 /// The distance between the center of a lane and the highlighted interval.
@@ -12,22 +13,38 @@ const BELOW: i32 = 150;
 /// The lines that highlight the drawn parts of the chain.
 pub(super) fn highlights(frame: &Frame<'_>, plot: &Plot) -> Vec<Segment> {
     let (scene, chain) = (frame.scene, frame.scene.chain.links.iter());
-    let lines = chain.clone().filter_map(|link| match link.how {
+    let lines = chain.filter_map(|link| match link.how {
         How::Message | How::Lost => arrow(frame, plot, link),
         How::Kept => kept(frame, link),
         How::Timer => timer(frame, plot, link),
         How::Missed => None,
     });
-    let lines: Vec<Segment> = lines.collect();
-    if !lines.is_empty() {
-        return lines;
+    let mut lines: Vec<Segment> = lines.collect();
+    if lines.is_empty() {
+        lines.extend(last_event(frame));
     }
-    // If no link is drawn, the last event of the chain is highlighted on its lane.
-    let events = chain.rev().filter_map(|link| scene.causes.get(&link.to));
-    Vec::from_iter(events.filter(|event| frame.shows(event.at)).find_map(|event| {
+    let needed = scene.violation.map(|violation| faults::needed(scene.trace, violation));
+    lines.extend(needed.into_iter().flatten().filter_map(|event| fault(frame, event)));
+    lines
+}
+
+/// A fault that the violation needs: across the lane of its node, or across all lanes.
+fn fault(frame: &Frame<'_>, event: &TraceEvent) -> Option<Segment> {
+    let x = frame.shows(event.at).then(|| frame.axis.x(event.at))?;
+    let is_hit = |lane: &&Lane| event.node.map_or(!lane.is_client, |node| lane.node == node);
+    let lanes = frame.lanes.list.iter().filter(is_hit).map(|lane| lane.y);
+    let (top, bottom) = (lanes.clone().min()? - DOWN_HALF, lanes.max()? + DOWN_HALF);
+    Some(Segment::new((x, top), (x, bottom)))
+}
+
+/// If no link is drawn, the last event of the chain is highlighted on its lane.
+fn last_event(frame: &Frame<'_>) -> Option<Segment> {
+    let scene = frame.scene;
+    let events = scene.chain.links.iter().rev().filter_map(|link| scene.causes.get(&link.to));
+    events.filter(|event| frame.shows(event.at)).find_map(|event| {
         let (x, y) = (frame.axis.x(event.at), frame.lanes.y(event.node?)? + BELOW);
         Some(Segment::new((x - 60, y), (x, y)))
-    }))
+    })
 }
 
 fn arrow(frame: &Frame<'_>, plot: &Plot, link: &ChainLink) -> Option<Segment> {

@@ -1,14 +1,17 @@
 //! Client operations: a box from invocation to completion, with the outcome.
 
-use sim_engine::{Ending, EventKind, Instant, NodeId, Operation, Reply, TraceEvent};
+use sim_engine::{Ending, EventId, EventKind, Instant, NodeId, Operation, Reply, TraceEvent};
 
 use crate::figure::layout::{Frame, Home, Label, Mark, OP_HALF, OpBox, OpEnd, Rank, Tag, along};
+use crate::report::{violations, wrong_reply};
 use crate::story::{Op, Scene};
 use crate::svg::{Font, Px, Rect, Token, cut};
 
 /// The boxes of the selected operations, with their text.
 pub(super) fn marks(frame: &Frame<'_>) -> Vec<Mark> {
     let (scene, mut marks) = (frame.scene, Vec::new());
+    let wrong = violations(scene.trace).filter_map(|(event, _)| wrong_reply(scene.trace, event));
+    let wrong: Vec<EventId> = wrong.map(|reply| reply.id).collect();
     for op in frame.chosen.ops.iter().map(|i| &scene.ops[*i]) {
         let Some(y) = frame.lanes.y(op.client).filter(|_| frame.shows(op.from)) else { continue };
         let crash = scene.downs.iter().find(|down| down.node == op.client && down.from >= op.from);
@@ -16,7 +19,11 @@ pub(super) fn marks(frame: &Frame<'_>) -> Vec<Mark> {
         let (x1, x2) = frame.across(op.from, ends.min());
         let rect = Rect::new(x1, y - OP_HALF, (x2 - x1).max(40), 2 * OP_HALF);
         let is_later = op.end.is_some_and(|(at, ..)| at > frame.chosen.to);
-        let (end, long, short) = if is_later { open() } else { ending(op) };
+        let (end, long, short) = match op.end {
+            _ if is_later => open(),
+            Some((_, event, Ending::Ok(reply))) if wrong.contains(&event) => wrong_ending(reply),
+            _ => ending(op),
+        };
         let outcome = match op.end {
             Some((at, ..)) if is_later => format!("ends later, at {at}"),
             Some(_) => long.clone(),
@@ -47,6 +54,13 @@ pub(crate) fn ending(op: &Op<'_>) -> (OpEnd, String, String) {
     }
 }
 
+fn wrong_ending(reply: &Reply) -> (OpEnd, String, String) {
+    match reply {
+        Reply::Done => (OpEnd::Wrong, "! wrong".to_owned(), "!".to_owned()),
+        _ => (OpEnd::Wrong, format!("! wrong: {reply}"), format!("! {reply}")),
+    }
+}
+
 /// An operation that ends after the figure, or never.
 const fn open() -> (OpEnd, String, String) {
     (OpEnd::Open, String::new(), String::new())
@@ -68,7 +82,7 @@ fn labels(
     let (left, right) = (rect.x + 70, rect.right() - if end == OpEnd::Unknown { 90 } else { 60 });
     let glyph: String = short.chars().take(1).collect();
     // The value that a read returns is never left out.
-    let value = read_value(op).filter(|_| end == OpEnd::Ok);
+    let value = read_value(op).filter(|_| matches!(end, OpEnd::Ok | OpEnd::Wrong));
     let least = if value.is_some() { short } else { &glyph };
     for outcome in [long, short, least].map(|text| tag(text, end.token())) {
         let (from, to) = (left + name.rect.w, right - outcome.rect.w);

@@ -1,9 +1,10 @@
 //! Violations: a warning triangle at the node, and a labeled line through all lanes.
 
-use sim_engine::EventKind;
+use sim_engine::{EventKind, Meaning, TraceEvent};
 
 use crate::figure::layout::{Frame, Label, Mark, Rank, Tag, ViolationLine};
 use crate::preset::Detail;
+use crate::report::wrong_reply;
 use crate::story::words;
 use crate::svg::{Font, Px, Token};
 
@@ -11,8 +12,6 @@ use crate::svg::{Font, Px, Token};
 const VIOLATIONS_MAX: usize = 3;
 /// The minimum distance of triangles.
 const APART: Px = 340;
-/// The maximum length of a short form in a label.
-const SHORT_MAX: usize = 24;
 
 /// The explained violation and the first others. In a lesson, these need a step and have no line.
 pub(super) fn marks(frame: &Frame<'_>) -> Vec<Mark> {
@@ -22,10 +21,12 @@ pub(super) fn marks(frame: &Frame<'_>) -> Vec<Mark> {
     for event in explained.into_iter().chain(frame.scene.events()) {
         let EventKind::Violated { invariant, why, .. } = &event.what else { continue };
         let is_explained = explained.is_some_and(|it| it.id == event.id);
-        let shown = frame.scene.failure.filter(|_| is_explained).unwrap_or(event);
+        let shown = frame.scene.failure.filter(|_| is_explained);
+        let shown = shown.or_else(|| wrong_reply(frame.scene.trace, event)).unwrap_or(event);
         let (x, has_line) =
             (frame.axis.x(shown.at), is_explained || frame.chosen.detail == Detail::Full);
-        let is_step = frame.story.steps.iter().any(|step| step.event == event.id);
+        let is_step =
+            frame.story.steps.iter().any(|step| [event.id, shown.id].contains(&step.event));
         let has_room =
             taken.len() < VIOLATIONS_MAX && taken.iter().all(|it| (it - x).abs() >= APART);
         if !(frame.shows(shown.at) && has_room && (has_line || is_step)) {
@@ -36,21 +37,20 @@ pub(super) fn marks(frame: &Frame<'_>) -> Vec<Mark> {
         let id = format!("violation-{}", taken.len());
         let title = format!("{invariant} is violated at {}: {why}", words::moment(event.at));
         let line = ViolationLine { id, x, top, bottom, culprit, has_line, title };
-        marks.extend(has_line.then(|| label(frame, invariant, &line).into()));
+        marks.extend(has_line.then(|| label(frame, event, invariant, &line).into()));
         marks.push(Mark::Violation(line));
     }
     marks
 }
 
-/// Names the invariant beside the triangle, or elsewhere on the line.
-fn label(frame: &Frame<'_>, invariant: &str, line: &ViolationLine) -> Label {
-    let short = frame.report.short(invariant);
-    let name = if crate::lang::columns(&crate::lang::translate(&short)) > SHORT_MAX {
-        invariant
-    } else {
-        &short
-    };
-    let tag = Tag::new(format!("violated: {name}"), Font::PILL, Token::Onfill).filled(Token::Fault);
+/// Names the loss or the invariant beside the triangle, or elsewhere on the line.
+fn label(frame: &Frame<'_>, event: &TraceEvent, invariant: &str, line: &ViolationLine) -> Label {
+    let lost = frame.scene.trace.meanings(event).iter().find_map(|meaning| match meaning {
+        Meaning::LostWrites(count) => Some(format!("{} lost", words::count(*count, "write"))),
+        _ => None,
+    });
+    let text = lost.unwrap_or_else(|| format!("violates {invariant}"));
+    let tag = Tag::new(text, Font::PILL, Token::Onfill).filled(Token::Fault);
     let (top, bottom, w) = (line.top + 145, line.bottom - 95, tag.rect.w);
     let best = [line.culprit - 335, line.culprit + 335, top, top + 180, bottom, top + 360];
     let rows = best.into_iter().zip(0..).chain((top..bottom).step_by(90).map(|y| (y, 150)));

@@ -6,6 +6,7 @@ use sim_engine::{Cell, Meaning, NodeId};
 
 use super::replaced::{first_lost, replaced};
 use super::snapshots::{Entry, Shot, entry, is_tangled};
+use super::statement::name_of_removed;
 use crate::figure::layout::{Snapshot, SnapshotCell, SnapshotRow, epoch_sign};
 use crate::sort::IntoSet;
 use crate::story::{Scene, words};
@@ -73,8 +74,16 @@ pub(super) fn fill(
             (Some(lost), _) => format!("lost {}", lost.1),
             _ if scene.is_down(*id, shot.at) => "down".to_owned(),
             (None, []) => commit_note(shot, line, committed).to_owned(),
-            (None, [one]) if !size.is_terse => format!("removed {}", one.1),
+            (None, [one]) if !size.is_terse => {
+                format!("removed {}", name_of_removed(scene, shot, one))
+            }
             (None, several) => format!("{} removed", several.len()),
+        };
+        let snapshot = shot.snapshots.get(id).filter(|_| log.as_ref().is_some_and(Vec::is_empty));
+        let note = match snapshot {
+            Some(index) if note.is_empty() => format!("snapshot up to {index}"),
+            Some(index) => format!("snapshot up to {index}, {note}"),
+            None => note,
         };
         SnapshotRow {
             name: cut(&words::name(&scene.trace.node_list, *id), Font::OP, NAME_MAX),

@@ -7,6 +7,7 @@ mod place;
 mod replaced;
 mod rows;
 pub(crate) mod snapshots;
+mod statement;
 
 pub(crate) use logs::{CELL_GAP, SIGN};
 pub(crate) use place::{lines, tables, width};

@@ -2,7 +2,8 @@
 
 use super::logs::{self, CELL_GAP, Size};
 use super::rows::{self, COLUMN_GAP};
-use super::snapshots::{Shot, committed, sentence};
+use super::snapshots::{Shot, committed};
+use super::statement::sentence;
 use crate::figure::layout::{Frame, Snapshot, SnapshotLine};
 use crate::svg::{Font, Px, Segment, count_px, wrap};
 

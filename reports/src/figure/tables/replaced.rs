@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use sim_engine::{Meaning, NodeId};
 
-use super::snapshots::{Entry, Shot, entry, has};
+use super::snapshots::{Entry, Shot, entry};
 use crate::story::Scene;
 
 /// Entries of the previous snapshot that were replaced.
@@ -29,7 +29,7 @@ pub(super) fn replaced(shots: &[Shot], which: usize, node: NodeId) -> Vec<Entry>
         return Vec::new();
     };
     let Some(now) = cells_in(&shots[which]) else { return Vec::new() };
-    before.iter().map(entry).filter(|entry| !has(&now, entry)).collect()
+    before.iter().map(entry).filter(|entry| !shots[which].has(node, &now, entry)).collect()
 }
 
 /// The first committed one of these entries; that of a client if there is one.

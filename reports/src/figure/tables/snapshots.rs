@@ -5,11 +5,11 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use sim_engine::{Cell, Duration, Instant, NodeId, NodeView, Row};
 
-use super::replaced::{first_lost, replaced, replaced_before};
+use super::statement::sentence;
 use super::{owners, rows};
 use crate::figure::choose::Chosen;
-use crate::figure::layout::epoch_sign;
-use crate::sort::{IntoSet, Sort};
+use crate::sort::IntoSet;
+use crate::story::holdings::Holding;
 use crate::story::{Scene, episode, sides, words};
 
 /// A log entry: index, value, epoch.
@@ -21,6 +21,10 @@ pub(crate) struct Shot {
     pub(in crate::figure) at: Instant,
     pub(super) title: String,
     pub(super) nodes: Vec<(NodeId, Option<Vec<Cell>>)>,
+    /// The last index in the snapshot of each node that has one.
+    pub(super) snapshots: BTreeMap<NodeId, u64>,
+    /// The committed entries, if a node has a snapshot.
+    pub(super) decided: BTreeSet<Entry>,
     /// The log index that the text describes.
     pub(super) difference: Option<u64>,
     /// Named values, if the nodes have no log.
@@ -36,6 +40,27 @@ impl Shot {
     pub(super) fn logs(&self) -> Vec<&Vec<Cell>> {
         self.nodes.iter().filter_map(|(_, cells)| cells.as_ref()).collect()
     }
+
+    fn covers(&self, node: NodeId, index: u64) -> bool {
+        self.snapshots.get(&node).is_some_and(|last| index <= *last)
+    }
+
+    /// The committed entry at an index that the snapshot of a node covers, if it is known.
+    pub(super) fn in_snapshot(&self, node: NodeId, index: u64) -> Option<&Entry> {
+        let next = self.decided.range((index, String::new(), 0)..).next();
+        next.filter(|entry| entry.0 == index && self.covers(node, index))
+    }
+
+    /// True if the log or the snapshot of a node has this entry, or its view omits it.
+    pub(super) fn has(&self, node: NodeId, log: &[Cell], wanted: &Entry) -> bool {
+        match log.iter().find(|cell| cell.index == wanted.0) {
+            Some(cell) => entry(cell) == *wanted,
+            None if self.covers(node, wanted.0) => {
+                self.decided.contains(wanted) || self.in_snapshot(node, wanted.0).is_none()
+            }
+            None => log.last().is_some_and(|last| last.index > wanted.0),
+        }
+    }
 }
 
 /// Takes the snapshots; none if all logs stay empty.
@@ -49,7 +74,10 @@ pub(crate) fn take(scene: &Scene<'_>, chosen: &Chosen) -> Vec<Shot> {
     if let Some(at) = before
         && chosen.from < at
     {
-        shots.push(shot(scene, at, &format!("before the {}", first_fault_word(scene))));
+        shots.push(match fault.filter(|fault| writes_and_crashes(scene, *fault)) {
+            Some(crash) => shot(scene, crash, "at the crash"),
+            None => shot(scene, at, &format!("before the {}", first_fault_word(scene))),
+        });
     }
     let divergence = greatest_divergence(scene, chosen);
     if let Some(event) = scene.failure.filter(|_| episode::is_about_causes(scene)) {
@@ -64,6 +92,14 @@ pub(crate) fn take(scene: &Scene<'_>, chosen: &Chosen) -> Vec<Shot> {
     shots.push(shot(scene, chosen.end_shot, &end_words(scene, chosen)));
     drop_what_shows_nothing(scene, &mut shots);
     shots
+}
+
+/// True if a node crashes at this time with an entry that it did not have a moment earlier.
+fn writes_and_crashes(scene: &Scene<'_>, at: Instant) -> bool {
+    let last = |view: Option<&NodeView>| view?.cells.last().map(|cell| cell.index);
+    let earlier = crate::story::before(at, Duration::nanos(1));
+    let mut crashes = scene.downs.iter().filter(|down| down.is_crash && down.from == at);
+    crashes.any(|down| last(down.disk_view) > last(scene.view(down.node, earlier)))
 }
 
 /// The snapshot at a time, if the nodes have anything to show.
@@ -103,8 +139,15 @@ fn shot(scene: &Scene<'_>, at: Instant, when: &str) -> Shot {
     let nodes = scene.trace.node_list.ids().filter(|id| holds_cells(scene, *id));
     let nodes = nodes.map(|id| (id, cells(scene, id, at)));
     let title = format!("{} {when}", scene.trace.lexicon.cells);
-    let shot = Shot { at, title, nodes: nodes.collect(), ..Shot::default() };
-    Shot { difference: difference(scene, &shot.logs()), ..shot }
+    let mut shot = Shot { at, title, nodes: nodes.collect(), ..Shot::default() };
+    for (id, _) in &shot.nodes {
+        let last = scene.holding(*id, at).map_or(0, Holding::snapshot_index);
+        shot.snapshots.extend((last > 0).then_some((*id, last)));
+    }
+    if !shot.snapshots.is_empty() {
+        shot.decided = committed(scene, at);
+    }
+    Shot { difference: difference(scene, &shot), ..shot }
 }
 
 /// The log of a node. While it is down, that on its disk, if the protocol shows it.
@@ -290,71 +333,6 @@ pub(crate) fn entry(cell: &Cell) -> Entry {
     (cell.index, cell.value.clone(), cell.epoch)
 }
 
-/// Summarizes a snapshot in one sentence.
-pub(super) fn sentence(
-    scene: &Scene<'_>,
-    shots: &[Shot],
-    which: usize,
-    committed: &BTreeSet<Entry>,
-) -> String {
-    let shot = &shots[which];
-    if shot.of_owners {
-        return owners::sentence(scene, shot.at);
-    }
-    if !shot.rows.is_empty() {
-        return rows::sentence(scene, shot);
-    }
-    let logs = shot.logs();
-    let word = scene.trace.lexicon.cells.to_lowercase();
-    let gone = replaced_before(shots, which);
-    if let Some(lost) = first_lost(scene, &gone, committed) {
-        let holders =
-            shot.nodes.iter().filter(|(id, _)| replaced(shots, which, *id).contains(lost));
-        let holders: Vec<NodeId> = holders.map(|(id, _)| *id).collect();
-        let names = words::and_list(&words::names(&scene.trace.node_list, &holders));
-        return format!("{} was committed and is lost on {names}.", lost.1);
-    }
-    let Some(index) = shot.difference else {
-        return match (gone.as_slice(), logs.len()) {
-            ([], 1) => format!("Only one of the {word} is available."),
-            ([], 2) => format!("Both {word} agree."),
-            ([], n) => format!("All {} {word} agree.", words::number(n)),
-            ([one], _) => format!("{} was never committed: no committed entry is lost.", one.1),
-            _ => format!("The {word} agree. None of the removed entries was committed."),
-        };
-    };
-    if is_tangled(&logs) {
-        return format!("The {word} conflict from index {index} on.");
-    }
-    let mut groups: Vec<(Option<Entry>, usize)> = Vec::new();
-    for log in &logs {
-        let here = log.iter().find(|cell| cell.index == index).map(entry);
-        match groups.iter_mut().find(|(content, _)| *content == here) {
-            Some((_, n)) => *n += 1,
-            None => groups.push((here, 1)),
-        }
-    }
-    let n = logs.len();
-    groups.order_by(|(content, _)| content.is_none());
-    // Equal values with different epochs are different entries.
-    let values: BTreeSet<&str> =
-        groups.iter().flat_map(|(content, _)| content).map(|entry| entry.1.as_str()).into_set();
-    let is_clear = values.len() == groups.iter().filter(|(content, _)| content.is_some()).count();
-    let named = |entry: &Entry| match epoch_sign(scene, entry.2) {
-        sign if is_clear || sign.is_empty() => entry.1.clone(),
-        sign => format!("{} of {sign}", entry.1),
-    };
-    let parts = groups.iter().map(|(content, k)| match content {
-        Some(here) if committed.contains(here) => {
-            format!("{} committed on {k} of {n}", named(here))
-        }
-        Some(here) => format!("{} on {k} of {n}", named(here)),
-        None => format!("missing on {k} of {n}"),
-    });
-    let parts = parts.collect::<Vec<_>>().join(", ");
-    format!("Index {index} differs: {parts}.")
-}
-
 /// True if the logs conflict at too many indices to name the entries.
 pub(super) fn is_tangled(logs: &[&Vec<Cell>]) -> bool {
     let cells = || logs.iter().copied().flatten();
@@ -363,7 +341,8 @@ pub(super) fn is_tangled(logs: &[&Vec<Cell>]) -> bool {
 }
 
 /// The most relevant index at which the logs differ.
-fn difference(scene: &Scene<'_>, logs: &[&Vec<Cell>]) -> Option<u64> {
+fn difference(scene: &Scene<'_>, shot: &Shot) -> Option<u64> {
+    let logs = shot.logs();
     let cells = || logs.iter().flat_map(|log| log.iter());
     // Conflicting entries take precedence over missing ones.
     let differs = |cell: &&Cell| {
@@ -374,17 +353,13 @@ fn difference(scene: &Scene<'_>, logs: &[&Vec<Cell>]) -> Option<u64> {
     }
     // By last index, not by length: a compacted log lacks its first entries.
     let longest = logs.iter().max_by_key(|log| log.last().map(|cell| cell.index))?;
-    let mut missing = longest.iter().filter(|cell| !logs.iter().all(|log| has(log, &entry(cell))));
+    let is_missing = |cell: &&Cell| {
+        let mut known = shot.nodes.iter().filter_map(|(node, log)| Some((*node, log.as_ref()?)));
+        known.any(|(node, log)| !shot.has(node, log, &entry(cell)))
+    };
+    let mut missing = longest.iter().filter(is_missing);
     let first = missing.next()?;
     // A short lesson is about its latest write, a violation about the first entry that is missing.
     let is_lesson = scene.violation.is_none() && longest.last()?.index <= 4;
     Some(missing.rfind(|cell| is_lesson && cell.epoch == first.epoch).unwrap_or(first).index)
-}
-
-/// True if a log has this entry, or a view omits it.
-pub(super) fn has(log: &[Cell], wanted: &Entry) -> bool {
-    match log.iter().find(|cell| cell.index == wanted.0) {
-        Some(cell) => entry(cell) == *wanted,
-        None => log.last().is_some_and(|last| last.index > wanted.0),
-    }
 }

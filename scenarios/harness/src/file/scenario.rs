@@ -34,7 +34,7 @@ pub struct ScenarioFile {
     pub title: String,
     pub(crate) lesson: String,
     /// Words by which `list` and `test` find it. With `slow`, `test` runs it only
-    /// with `--slow`.
+    /// with `--slow`. With `any-size`, its texts are kept if `--set` changes the number of nodes.
     #[serde(default)]
     pub tags: Vec<String>,
     #[schemars(length(min = 1, max = SYSTEMS_MAX))]

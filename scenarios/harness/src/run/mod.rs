@@ -6,6 +6,7 @@ mod entry;
 mod incident;
 mod judge;
 mod names;
+mod needed;
 mod prepared;
 mod protocol;
 mod randomize;

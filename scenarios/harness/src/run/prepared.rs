@@ -56,7 +56,7 @@ pub struct Prepared {
     /// What the caption of each step is about.
     subjects: Vec<Vec<Meaning>>,
     logs: Option<Logs>,
-    runner: Box<dyn Runner>,
+    pub(super) runner: Box<dyn Runner>,
 }
 
 /// The result of a run.

@@ -57,6 +57,10 @@ pub(crate) trait Runner: std::fmt::Debug {
     /// Runs with other times. Records only `facts`.
     fn emitted(&self, seed: u64, facts: Facts, timetable: &Timetable) -> (Outcome, Trace);
     fn drawn(&self, seed: u64) -> Drawn;
+    /// The indexes of the steps of the file that inject or end a fault.
+    fn fault_steps(&self) -> Vec<usize>;
+    /// Runs with one of these steps replaced by a mark.
+    fn without_fault(&self, seed: u64, step: usize) -> Outcome;
     /// Runs a scenario without random faults as `seed` does, and differently after the fork.
     fn forked(&self, seed: u64, fork: Fork<'_>) -> Outcome;
     /// [`Protocol::recovery_time`] with these durations of messages and syncs.

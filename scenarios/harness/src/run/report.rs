@@ -65,7 +65,8 @@ fn record(prepared: &Prepared, seed: u64) -> Run {
     } else {
         Recording::Ring(usize::try_from(recorded_max).unwrap_or(usize::MAX))
     };
-    let run = run(prepared, seed, recording);
+    let mut run = run(prepared, seed, recording);
     assert_eq!(first.outcome, run.outcome, "recording must not change a run");
+    super::needed::declare(prepared, seed, &mut run);
     run
 }

@@ -149,6 +149,24 @@ impl<P: Protocol> Runner for Typed<P> {
         (self.execute)(spec, None)
     }
 
+    fn fault_steps(&self) -> Vec<usize> {
+        let is_fault = |index: &usize| match &self.steps[*index].action {
+            Action::Fault(fault) => !matches!(fault, Fault::Recover(_)),
+            _ => false,
+        };
+        (0..self.steps.len()).filter(is_fault).collect()
+    }
+
+    fn without_fault(&self, seed: u64, step: usize) -> Outcome {
+        let mut steps = self.steps.clone();
+        steps[step].action = Action::Mark;
+        steps[step].lasts = None;
+        steps.extend(self.chaos(seed));
+        let (operations, invariants) = (self.workloads.draw(seed), P::invariants());
+        let spec = Spec { steps, operations, invariants, ..self.spec(seed, self.until) };
+        (self.execute)(spec, None).0
+    }
+
     fn forked(&self, seed: u64, fork: Fork<'_>) -> Outcome {
         let (mut steps, mut operations) = (self.steps.clone(), self.workloads.draw(seed));
         for step in &mut steps {

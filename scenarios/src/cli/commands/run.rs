@@ -17,8 +17,8 @@ use crate::cli::engine::Location;
 use crate::cli::exports::{draft_exports, exports};
 use crate::cli::program::localize;
 use crate::cli::{
-    captions, charts, command, comparison, engine, files, folder, input, output, panic, progress,
-    steps, trace,
+    captions, charts, command, comparison, engine, files, folder, input, output, panic, premise,
+    progress, steps, trace,
 };
 use crate::compare::compared;
 #[cfg(unix)]
@@ -31,20 +31,20 @@ pub(crate) fn answer(arguments: &RunArguments) -> Result<Answer, Problem> {
         let hint = "`partitura list` lists scenarios; `partitura split-brain` runs one";
         return Err(Problem::new("no scenario is given").hint(hint.to_owned()));
     };
-    let scenario = input::scenario(argument)
-        .map_err(|problem| suggest_command(argument, problem))?
-        .with_sets(&arguments.sets)?;
-    Ok(run(&scenario, arguments)?.answer)
+    let original =
+        input::scenario(argument).map_err(|problem| suggest_command(argument, problem))?;
+    let scenario = original.clone().with_sets(&arguments.sets)?;
+    // A poster compares the changed run with the original one.
+    let has_texts = arguments.preset == Preset::Poster || premise::holds(&original, &scenario);
+    answer_for(&scenario, arguments, has_texts)
 }
 
-/// The runs of a scenario.
-pub(super) struct Ran {
-    pub(super) answer: Answer,
-    pub(super) reports: Vec<Report>,
-}
-
-/// Runs a scenario that has its changes.
-pub(super) fn run(scenario: &Scenario, arguments: &RunArguments) -> Result<Ran, Problem> {
+/// Runs a scenario that has its changes. `has_texts` is false if these have outdated its texts.
+pub(super) fn answer_for(
+    scenario: &Scenario,
+    arguments: &RunArguments,
+    has_texts: bool,
+) -> Result<Answer, Problem> {
     let exports = exports(&arguments.exports, arguments.format)?;
     let _language = arguments.language.load()?.enter(Some(scenario));
     let seed = arguments.seed.unwrap_or(scenario.seed());
@@ -54,13 +54,9 @@ pub(super) fn run(scenario: &Scenario, arguments: &RunArguments) -> Result<Ran, 
             .hint(Some(format!("choose one with `--system {}`", systems[0].prepared.system))));
     }
     let folder = (!arguments.no_files).then(|| folder(arguments, scenario, seed)).transpose()?;
-    let mut reports = Vec::new();
-    for system in &systems {
-        let contrast = (arguments.preset == Preset::Poster)
-            .then(|| contrast(scenario, &system.prepared, seed, arguments))
-            .transpose()?;
-        let report = report(&system.scenario, &system.prepared, seed, arguments);
-        reports.push(Report { contrast, ..report });
+    let mut reports = reports(scenario, &systems, seed, arguments)?;
+    if !has_texts {
+        reports.iter_mut().for_each(premise::withdraw);
     }
     if let Some(folder) = &folder {
         name_files(&mut reports, folder);
@@ -92,7 +88,7 @@ pub(super) fn run(scenario: &Scenario, arguments: &RunArguments) -> Result<Ran, 
     let stories = match written.and_then(keep) {
         Ok(stories) => stories,
         Err(problem) if code == UNMET => {
-            return Ok(Ran { answer: unwritten(&reports, &problem), reports });
+            return Ok(unwritten(&reports, &problem));
         }
         Err(problem) => return Err(problem),
     };
@@ -108,14 +104,30 @@ pub(super) fn run(scenario: &Scenario, arguments: &RunArguments) -> Result<Ran, 
         }
     };
     let mut notes = drawn(&systems) + &notes(&reports, arguments) + too_long;
-    if partitura::check::is_path(scenario.argument()) && !arguments.randomize {
+    if partitura::check::is_path(scenario.argument()) && !arguments.randomize && has_texts {
         notes.extend(reports.iter().map(|report| captions::left_out(scenario, report)));
     }
     if arguments.randomize {
         notes += &crate::cli::advice::on_random_settings(scenario);
     }
-    let answer = with_results(Answer { out, notes, code }, &systems, arguments);
-    Ok(Ran { answer, reports })
+    Ok(with_results(Answer { out, notes, code }, &systems, arguments))
+}
+
+fn reports(
+    scenario: &Scenario,
+    systems: &[Randomized],
+    seed: u64,
+    arguments: &RunArguments,
+) -> Result<Vec<Report>, Problem> {
+    let mut reports = Vec::new();
+    for system in systems {
+        let contrast = (arguments.preset == Preset::Poster)
+            .then(|| contrast(scenario, &system.prepared, seed, arguments))
+            .transpose()?;
+        let report = report(&system.scenario, &system.prepared, seed, arguments);
+        reports.push(Report { contrast, ..report });
+    }
+    Ok(reports)
 }
 
 fn code(reports: &[Report]) -> u8 {

@@ -95,6 +95,8 @@ pub enum Meaning {
     },
     /// State: all entries up to this index are committed, also those that the view omits.
     CommittedUpTo(u64),
+    /// State: the entries up to this index are in a snapshot instead of the log.
+    SnapshotUpTo(u64),
     /// State: a log entry has no command. A table prefers to name other lost entries.
     NoOp {
         /// The index of the entry.
@@ -158,6 +160,8 @@ pub enum Meaning {
     InconsistentHistory,
     /// Violation: this many acknowledged writes are lost. They are marked on the client's lane.
     LostWrites(u64),
+    /// Step: without its fault, the run does not violate this invariant.
+    NeededFor(&'static str),
     /// Timer: belongs to the workload instead of the protocol, and is not drawn.
     Workload,
     /// Fact: the run depends on more than its seed from here on.

@@ -1,0 +1,51 @@
+//! The events that a story must tell: those for which a scenario waits, the faults that a violation
+//! needs, and the replies that were wrong.
+
+use sim_engine::{Action, EventKind, NodeId, TraceEvent};
+
+use super::draft::{Draft, Kind};
+use super::faults;
+use super::scene::Scene;
+use crate::report::wrong_reply;
+
+/// The least score of a fact for which a step without a caption has waited, and of a needed fault.
+const AWAITED: i32 = 75;
+const NEEDED: i32 = 97;
+
+/// The fact that a step waited for: the one with the greatest weight at the same time.
+pub(super) fn fact_behind<'a>(
+    scene: &Scene<'a>,
+    step: &TraceEvent,
+    node: Option<NodeId>,
+) -> Option<&'a TraceEvent> {
+    let facts = scene.events_at(step.at).filter(|event| event.id < step.id);
+    let facts = facts.filter(|event| node.is_none() || event.node == node);
+    let weighted = facts.filter_map(|event| {
+        let EventKind::Fact(fact) = &event.what else { return None };
+        (fact.weight > 0).then_some((fact.weight, event))
+    });
+    weighted.max_by_key(|(weight, _)| *weight).map(|(_, event)| event)
+}
+
+/// Raises the scores of these events, and moves each violation to its wrong reply.
+pub(super) fn prefer(scene: &Scene<'_>, drafts: &mut [Draft]) {
+    let marks = scene.steps_with(&Action::Mark);
+    let silent = marks.filter(|step| matches!(step.what, EventKind::Step { say: None, .. }));
+    let awaited: Vec<_> =
+        silent.filter_map(|step| Some(fact_behind(scene, step, None)?.id)).collect();
+    let needed = scene.violation.map(|violation| faults::needed(scene.trace, violation));
+    let needed: Vec<_> = needed.into_iter().flatten().map(|event| event.id).collect();
+    for draft in drafts {
+        if awaited.contains(&draft.event) && draft.score < AWAITED {
+            (draft.score, draft.repeat_cost) = (AWAITED, 0);
+        } else if needed.contains(&draft.event) {
+            draft.score = draft.score.max(NEEDED);
+        } else if draft.kind == Kind::Violation
+            && scene.failure.is_none()
+            && let Some(reply) =
+                scene.causes.get(&draft.event).and_then(|it| wrong_reply(scene.trace, it))
+        {
+            (draft.at, draft.event, draft.node) = (reply.at, reply.id, reply.node);
+        }
+    }
+}

@@ -1,0 +1,106 @@
+//! The faults of a run as a list, without the choice that a story makes.
+
+use sim_engine::faults::DiskCondition;
+use sim_engine::{EventId, EventKind, Instant, Meaning, NodeId, Trace, TraceEvent};
+
+use super::{fault_words, words};
+
+/// A fault or its end, on one node or on several at once.
+#[derive(Clone, Debug)]
+pub(crate) struct Told {
+    pub(crate) at: Instant,
+    pub(crate) events: Vec<EventId>,
+    /// As a part of a sentence, and as a whole one.
+    pub(crate) clause: String,
+    pub(crate) sentence: String,
+}
+
+/// What can happen to several nodes at once.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum OfNodes {
+    Crash,
+    Restart,
+}
+
+fn of_nodes(event: &TraceEvent) -> Option<OfNodes> {
+    match event.what {
+        EventKind::Crashed { .. } => Some(OfNodes::Crash),
+        EventKind::Started { incarnation: 1.. } => Some(OfNodes::Restart),
+        _ => None,
+    }
+}
+
+fn is_wipe(event: &TraceEvent) -> bool {
+    matches!(&event.what, EventKind::Step { did, .. } if did == DiskCondition::Wipe.kind())
+}
+
+fn is_fault(event: &TraceEvent) -> bool {
+    matches!(event.what, EventKind::FaultBegan(_) | EventKind::FaultEnded { .. })
+        || of_nodes(event).is_some()
+        || is_wipe(event)
+}
+
+/// The begins and ends of all faults, in order.
+pub(crate) fn all(trace: &Trace) -> Vec<&TraceEvent> {
+    trace.events.iter().filter(|event| is_fault(event)).collect()
+}
+
+/// Those before a violation without which it does not occur.
+pub(crate) fn needed<'a>(trace: &'a Trace, violation: &TraceEvent) -> Vec<&'a TraceEvent> {
+    let EventKind::Violated { invariant, .. } = violation.what else { return Vec::new() };
+    let earlier = trace.events.iter().take_while(|event| event.id <= violation.id);
+    let steps = earlier.clone().filter(|event| matches!(event.what, EventKind::Step { .. }));
+    let steps = steps.filter(|step| trace.meanings(step).contains(&Meaning::NeededFor(invariant)));
+    let faults: Vec<&TraceEvent> = earlier.filter(|event| is_fault(event)).collect();
+    let mut needed = Vec::new();
+    for step in steps {
+        let is_effect = |fault: &&&TraceEvent| fault.cause == Some(step.id) || fault.id == step.id;
+        let effects = faults.iter().filter(is_effect);
+        // A crash in a step comes later, and has the input of that step as its cause.
+        let is_armed = |fault: &&&TraceEvent| {
+            fault.id > step.id
+                && of_nodes(fault) == Some(OfNodes::Crash)
+                && fault.node.is_some_and(|node| nodes_of(step).contains(&node))
+        };
+        let armed = faults.iter().find(is_armed).filter(|_| effects.clone().next().is_none());
+        needed.extend(effects.chain(armed).copied());
+    }
+    needed
+}
+
+fn nodes_of(step: &TraceEvent) -> Vec<NodeId> {
+    let EventKind::Step { meant, .. } = &step.what else { return Vec::new() };
+    meant.iter().flat_map(|found| found.node_specs.iter().copied()).collect()
+}
+
+/// Describes faults, the simultaneous crashes or restarts of several nodes as one.
+pub(crate) fn told(trace: &Trace, faults: &[&TraceEvent]) -> Vec<Told> {
+    let is_joint = |a: &&TraceEvent, b: &&TraceEvent| {
+        a.at == b.at && of_nodes(a).is_some() && of_nodes(a) == of_nodes(b)
+    };
+    let names = |nodes: &[NodeId]| words::and_list(&words::names(&trace.node_list, nodes));
+    let tell = |group: &[&TraceEvent]| {
+        let first = group[0];
+        let nodes: Vec<NodeId> = group.iter().filter_map(|event| event.node).collect();
+        let described = match &first.what {
+            EventKind::FaultBegan(view) => fault_words::began(trace, first, view, None),
+            EventKind::FaultEnded { fault, .. } => fault_words::ended(trace, first, fault),
+            EventKind::Step { .. } => fault_words::Description::of(format!(
+                "the disk of {} is erased",
+                names(&nodes_of(first))
+            )),
+            _ => {
+                let verb = match (of_nodes(first), nodes.len()) {
+                    (Some(OfNodes::Crash), 1) => "crashes",
+                    (Some(OfNodes::Crash), _) => "crash",
+                    (_, 1) => "restarts",
+                    (_, _) => "restart",
+                };
+                fault_words::Description::named(format!("{} {verb}", names(&nodes)))
+            }
+        };
+        let events = group.iter().map(|event| event.id).collect();
+        Told { at: first.at, events, sentence: described.sentence(), clause: described.text }
+    };
+    faults.chunk_by(is_joint).map(tell).collect()
+}

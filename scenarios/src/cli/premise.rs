@@ -1,0 +1,51 @@
+//! The texts of a scenario speak of the nodes and settings that its file states. If `--set` changes
+//! one of these, they are withdrawn.
+
+use reports::Report;
+use serde_json::Value;
+use sim_engine::EventKind;
+
+use crate::scenario::Scenario;
+
+/// The tag of a scenario whose texts hold for any number of nodes.
+const ANY_SIZE: &str = "any-size";
+
+/// True if the texts of `original` are still about `changed`, or were set, too.
+pub(super) fn holds(original: &Scenario, changed: &Scenario) -> bool {
+    let is_any_size = original.file.tags.iter().any(|tag| tag == ANY_SIZE);
+    let [before, after] = [original, changed].map(Scenario::value);
+    let systems = |file: &Value| file["systems"].as_array().cloned().unwrap_or_default();
+    let has_size = |before: &Value, after: &Value| is_any_size || sizes(before) == sizes(after);
+    let is_kept = |(before, after): (Value, Value)| {
+        has_size(&before, &after) && keeps(&before["config"], &after["config"])
+    };
+    original.title() != changed.title()
+        || has_size(before, after) && systems(before).into_iter().zip(systems(after)).all(is_kept)
+}
+
+/// The size of each group of nodes.
+fn sizes(owner: &Value) -> Vec<u64> {
+    let names = |group: &Value| u64::try_from(group["names"].as_array()?.len()).ok();
+    let size = |group: &Value| group["count"].as_u64().or_else(|| names(group)).unwrap_or(1);
+    owner["nodes"].as_array().into_iter().flatten().map(size).collect()
+}
+
+/// True if all that `before` states is the same `after`.
+fn keeps(before: &Value, after: &Value) -> bool {
+    match before {
+        Value::Null => true,
+        Value::Object(settings) => settings.iter().all(|(name, value)| keeps(value, &after[name])),
+        _ => before == after,
+    }
+}
+
+/// Names the run by its changes, and leaves its captions to the protocol.
+pub(super) fn withdraw(report: &mut Report) {
+    report.title = format!("{} with {}", report.scenario, report.changes.join(", "));
+    report.lesson.clear();
+    for event in &mut report.trace.events {
+        if let EventKind::Step { say, .. } = &mut event.what {
+            *say = None;
+        }
+    }
+}

@@ -1,0 +1,104 @@
+//! What figures and stories say agrees with their run.
+
+#![expect(clippy::unwrap_used, reason = "a test that cannot be set up must fail")]
+
+use reports::figure::{Options, render};
+use reports::{Report, terminal};
+use scenarios::{Scenario, prepare};
+
+use crate::folder::{Folder, assert_result};
+
+fn report(name: &str, mutant: Option<&str>) -> Report {
+    let scenario = Scenario::load(name).unwrap();
+    let prepared = prepare(&scenario, scenario.systems()[0], mutant).unwrap();
+    partitura::run::recorded(&prepared, scenario.seed(), String::new())
+}
+
+fn figure(name: &str) -> String {
+    render(&report(name, None), &Options::default()).svg
+}
+
+#[test]
+fn an_entry_in_a_snapshot_is_not_lost() {
+    for name in ["zab-leader-loses-quorum", "zab-sync-strategies@far-behind"] {
+        let svg = figure(name);
+        assert!(svg.contains("snapshot up to") && !svg.contains("was committed and is"), "{name}");
+    }
+    assert!(figure("zab-leader-loses-quorum").contains("1.3 was never committed"));
+}
+
+#[test]
+fn a_table_tells_equal_values_apart_and_shows_the_last_write() {
+    let svg = figure("raft-crash-2-local-append");
+    assert!(svg.contains("x+1 of T1 was never") && svg.contains("Logs at the crash"));
+}
+
+#[test]
+fn a_violation_is_at_its_wrong_reply() {
+    let report = report("waro-availability", None);
+    let last = reports::Story::of(&report).steps.pop().unwrap();
+    assert!(last.sentence.starts_with("Violation: no order"), "{last:?}");
+    assert_eq!(last.node, report.trace.node_list.find("c2"));
+    assert!(last.at < report.trace.end);
+    assert!(render(&report, &Options::default()).svg.contains("c2: read x, ! wrong: 1"));
+}
+
+#[test]
+fn the_causes_of_a_violation_have_the_faults_that_it_needs() {
+    let voter = report("raft-vote-survives-crash", Some("vote-not-durable"));
+    let causes = reports::why(&voter.trace, "vote-uniqueness").join("\n");
+    assert!(causes.contains("s2 crashes") && causes.contains("s2 restarts"), "{causes}");
+    let split = report("sen-partition-split-brain", None);
+    let causes = reports::why(&split.trace, "acknowledged-writes-survive").join("\n");
+    assert!(causes.contains("is partitioned") && causes.contains("heals"), "{causes}");
+}
+
+/// The master crashes last. Eight pauses of the replica come before, and change nothing.
+fn incident() -> String {
+    let pause = |second| {
+        format!(
+            r#"{{"at": "{second}s", "do": {{"pause": {{"node": "r2"}}}}, "lasts": "1ms", "may_miss": true}},"#
+        )
+    };
+    let pauses: String = (1..=8).map(pause).collect();
+    format!(
+        r#"{{"format": 2, "name": "own", "family": "own", "title": "Own", "lesson": "Mine.",
+        "systems": [{{"name": "s", "protocol": "redis-replication"}}],
+        "nodes": [{{"name": "app", "role": {{"client": {{"contact": "r1"}}}}}},
+          {{"name": "r1", "role": {{"server": {{}}}}}}, {{"name": "r2", "role": {{"server": {{}}}}}}],
+        "workload": [{{"clients": "client", "every": "1s", "keys": ["x"], "mix": {{"write": 1}}}}],
+        "duration": "20s",
+        "steps": [{pauses} {{"at": "10500ms", "do": {{"crash": {{"node": "r1"}}}}}}]}}"#
+    )
+}
+
+#[test]
+fn an_incident_begins_with_its_outage_and_lacks_no_fault() {
+    let folder = Folder::new("true-words-incident");
+    let (_, out, _) = folder.file("own.json", &incident()).texts("own.json --no-files");
+    let (story, causes) = out.split_once("  why ").unwrap();
+    let outage = story.find("app is not served for").unwrap();
+    assert!(outage < story.find("acknowledged writes lost:").unwrap(), "{out}");
+    for second in 1..=8 {
+        assert!(story[outage..].contains(&format!(" {second}000 ms  r2 ")), "{second}: {out}");
+    }
+    assert!(causes.contains("r1 crashes") && !causes.contains("r2 "), "{out}");
+}
+
+#[test]
+fn invariants_that_held_take_one_line() {
+    let text = terminal(&report("split-brain", None), false);
+    assert_eq!(text.matches("✓ held").count(), 1, "{text}");
+}
+
+#[test]
+fn texts_are_withdrawn_with_their_premise() {
+    let folder = Folder::new("true-words-premise");
+    for change in ["nodes=7", "config.read_quorum=4"] {
+        let (_, out, _) = folder.texts(&format!("quorum-nwr-basic --no-files --set {change}"));
+        assert!(out.starts_with(&format!("quorum-nwr-basic with {change}\n")), "{out}");
+        assert!(!out.contains("3 + 3 > 5") && !out.contains("other three"), "{out}");
+    }
+    assert_result(&folder, "quorum-nwr-basic --set duration=300ms", 0, "3 + 3 > 5");
+    assert_result(&folder, "split-brain --set nodes=7", 0, "Raft split brain");
+}
