@@ -113,10 +113,8 @@ impl Report {
             let changes = changes.unwrap_or_else(|| format!("seed {}", self.outcome.seed));
             return format!("{} with {changes}", self.scenario);
         };
-        let first_clause = violation.why.split("; ").next().unwrap_or_default();
-        let titles = [&violation.why, first_clause].map(|why| format!("Violation: {why}"));
-        let mut fitting = titles.into_iter().filter(|title| title.chars().count() <= TITLE_MAX);
-        fitting.next().unwrap_or_else(|| format!("{name} is violated"))
+        let title = format!("Violation: {}", violation.why);
+        if title.chars().count() <= TITLE_MAX { title } else { format!("{name} is violated") }
     }
 
     /// The message of an unexpected violation, if the headline has no room for it.

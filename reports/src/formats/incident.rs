@@ -37,7 +37,8 @@ fn tell(report: &Report, outage: &Outage) -> String {
     let client = words::name(&report.trace.node_list, outage.client);
     let length = words::short_ms(outage.length().as_nanos());
     let from = words::moment(outage.time.start);
-    let until = if outage.has_ended { "" } else { " until the end" };
+    let is_open = !outage.has_ended && outage.time.end >= report.trace.end;
+    let until = if is_open { " until the end" } else { "" };
     let error = outage.error.map(|error| format!(": {error}")).unwrap_or_default();
     format!("{client} is not served for {length}, from {from}{until}{error}")
 }

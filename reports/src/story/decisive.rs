@@ -8,8 +8,7 @@ use super::faults;
 use super::scene::Scene;
 use crate::report::wrong_reply;
 
-/// The least score of a fact for which a step without a caption has waited, and of a needed fault.
-const AWAITED: i32 = 75;
+/// The least score of a needed fault.
 const NEEDED: i32 = 97;
 
 /// The fact that a step waited for: the one with the greatest weight at the same time.
@@ -27,7 +26,7 @@ pub(super) fn fact_behind<'a>(
     weighted.max_by_key(|(weight, _)| *weight).map(|(_, event)| event)
 }
 
-/// Raises the scores of these events, and moves each violation to its wrong reply.
+/// Prefers these events, and moves each violation to its wrong reply.
 pub(super) fn prefer(scene: &Scene<'_>, drafts: &mut [Draft]) {
     let marks = scene.steps_with(&Action::Mark);
     let silent = marks.filter(|step| matches!(step.what, EventKind::Step { say: None, .. }));
@@ -36,9 +35,8 @@ pub(super) fn prefer(scene: &Scene<'_>, drafts: &mut [Draft]) {
     let needed = scene.violation.map(|violation| faults::needed(scene.trace, violation));
     let needed: Vec<_> = needed.into_iter().flatten().map(|event| event.id).collect();
     for draft in drafts {
-        if awaited.contains(&draft.event) && draft.score < AWAITED {
-            (draft.score, draft.repeat_cost) = (AWAITED, 0);
-        } else if needed.contains(&draft.event) {
+        draft.is_awaited = awaited.contains(&draft.event);
+        if needed.contains(&draft.event) {
             draft.score = draft.score.max(NEEDED);
         } else if draft.kind == Kind::Violation
             && scene.failure.is_none()

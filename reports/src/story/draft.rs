@@ -53,6 +53,8 @@ pub(super) struct Draft {
     pub(super) sources: Vec<EventId>,
     /// Subtracted from the score for each earlier caption of this kind.
     pub(super) repeat_cost: i32,
+    /// True if a step without a caption has waited for its fact: it is told if there is room.
+    pub(super) is_awaited: bool,
     /// True if it describes two events.
     pub(super) is_merged: bool,
     /// The caption of two merged facts, of which `sentence` has the more important one. It is used
@@ -237,6 +239,7 @@ impl<'a> Drafts<'_, 'a> {
             kind,
             sources: vec![event.id],
             repeat_cost,
+            is_awaited: false,
             is_merged: false,
             of_both: None,
             shared: None,

@@ -1,7 +1,10 @@
 //! The faults of a run as a list, without the choice that a story makes.
 
 use sim_engine::faults::DiskCondition;
-use sim_engine::{EventId, EventKind, Instant, Meaning, NodeId, Trace, TraceEvent};
+use sim_engine::{
+    Action, Direct, DropCause, EventId, EventKind, FilterAction, Instant, Meaning, NodeId, Trace,
+    TraceEvent,
+};
 
 use super::{fault_words, words};
 
@@ -34,6 +37,11 @@ fn is_wipe(event: &TraceEvent) -> bool {
     matches!(&event.what, EventKind::Step { did, .. } if did == DiskCondition::Wipe.kind())
 }
 
+fn is_drop_rule(step: &TraceEvent) -> bool {
+    let rule = Direct { action: FilterAction::Drop, kind: None, from: None, to: None, count: None };
+    matches!(&step.what, EventKind::Step { did, .. } if did == Action::<()>::Direct(rule).kind())
+}
+
 fn is_fault(event: &TraceEvent) -> bool {
     matches!(event.what, EventKind::FaultBegan(_) | EventKind::FaultEnded { .. })
         || of_nodes(event).is_some()
@@ -51,9 +59,17 @@ pub(crate) fn needed<'a>(trace: &'a Trace, violation: &TraceEvent) -> Vec<&'a Tr
     let earlier = trace.events.iter().take_while(|event| event.id <= violation.id);
     let steps = earlier.clone().filter(|event| matches!(event.what, EventKind::Step { .. }));
     let steps = steps.filter(|step| trace.meanings(step).contains(&Meaning::NeededFor(invariant)));
-    let faults: Vec<&TraceEvent> = earlier.filter(|event| is_fault(event)).collect();
+    let faults: Vec<&TraceEvent> = earlier.clone().filter(|event| is_fault(event)).collect();
     let mut needed = Vec::new();
     for step in steps {
+        if is_drop_rule(step) {
+            let is_dropped = |event: &&TraceEvent| {
+                event.id > step.id
+                    && matches!(event.what, EventKind::Dropped { why: DropCause::Directed, .. })
+            };
+            needed.extend(earlier.clone().find(is_dropped));
+            continue;
+        }
         let is_effect = |fault: &&&TraceEvent| fault.cause == Some(step.id) || fault.id == step.id;
         let effects = faults.iter().filter(is_effect);
         // A crash in a step comes later, and has the input of that step as its cause.
@@ -85,6 +101,11 @@ pub(crate) fn told(trace: &Trace, faults: &[&TraceEvent]) -> Vec<Told> {
         let described = match &first.what {
             EventKind::FaultBegan(view) => fault_words::began(trace, first, view, None),
             EventKind::FaultEnded { fault, .. } => fault_words::ended(trace, first, fault),
+            EventKind::Dropped { to, .. } => fault_words::Description::of(format!(
+                "the scenario drops a message from {} to {}",
+                names(&nodes),
+                names(&[*to])
+            )),
             EventKind::Step { .. } => fault_words::Description::of(format!(
                 "the disk of {} is erased",
                 names(&nodes_of(first))

@@ -124,7 +124,7 @@ impl Story {
         groups::merge(scene, &mut drafts);
         merge_simultaneous(scene, &mut drafts);
         devalue_repeats(scene, &mut drafts);
-        drafts.retain(|draft| draft.score >= SCORE_MIN);
+        drafts.retain(|draft| draft.score >= SCORE_MIN || draft.is_awaited);
         rank(scene, &mut drafts);
         let untold = outside + drafts.len().saturating_sub(STEPS_MAX);
         drafts.truncate(STEPS_MAX);

@@ -57,6 +57,7 @@ fn draft(
         kind,
         sources: vec![event],
         repeat_cost: 12,
+        is_awaited: false,
         is_merged: false,
         of_both: None,
         shared: None,

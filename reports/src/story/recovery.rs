@@ -39,9 +39,9 @@ pub(super) fn catch_ups<'a>(scene: &Scene<'a>) -> Vec<(&'a TraceEvent, NodeId)> 
         let mut events = scene.events_at(at).filter(|event| event.node == Some(node));
         Some((events.find(|event| matches!(event.what, EventKind::Delivered { .. }))?, node))
     };
-    // Without epochs, the entries are a node's own records instead of a replicated log.
-    let has_epochs = !scene.trace.lexicon.epoch_sign.is_empty();
-    restarts(scene).filter(|_| has_epochs).filter_map(delivery).collect()
+    // In a commit protocol, the entries are a node's own records instead of a replicated log.
+    let is_commit = scene.states.iter().any(|state| state.standing.class == RoleClass::Decided);
+    restarts(scene).filter(|_| !is_commit).filter_map(delivery).collect()
 }
 
 /// The time at which all nodes that restart in `window` have their entries and a settled role.

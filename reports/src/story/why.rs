@@ -84,10 +84,7 @@ impl Narrator<'_> {
             How::Timer => (to, self.timer(to)?),
             How::Kept => return None,
             How::Lost => (to, self.lost(from, to)?),
-            How::Missed => (
-                from,
-                format!("{} crashes before it sends the awaited message", self.name(from.node)),
-            ),
+            How::Missed => (from, format!("{} crashes", self.name(from.node))),
         };
         Some((dated.id, Reason { at: dated.at, words }))
     }

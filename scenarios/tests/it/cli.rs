@@ -261,7 +261,7 @@ fn errors_in_options_name_the_option() {
     "#);
     assert_snapshot!(folder.answer("split-brain --set duration=200ms"), @"
     exit 2
-    error: split-brain.json:20:13: `steps[2].at`: this is after the end of the run at 200 ms; found 210 ms
+    error: split-brain.json:21:13: `steps[2].at`: this is after the end of the run at 200 ms; found 210 ms
     ");
     assert_snapshot!(folder.answer("split-brain --seed many"), @r#"
     exit 2

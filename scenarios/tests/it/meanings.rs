@@ -191,6 +191,11 @@ fn faults_describe_their_begin_and_end() {
             "The delay of 45 ms ends.",
         ),
         (
+            r#"{"delay": {"from": "n1", "takes": "45ms"}}"#,
+            "On some links, messages are delayed by 45 ms.",
+            "The delay of 45 ms ends.",
+        ),
+        (
             r#"{"duplicate": {"rate": "10%"}}"#,
             "10 % of messages are duplicated.",
             "The duplication of 10 % of messages ends.",

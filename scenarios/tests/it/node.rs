@@ -105,7 +105,7 @@ fn misbehavior_is_reported() {
 #[test]
 fn saved_scenario_works_with_other_commands_but_not_in_the_library() {
     let folder = folder();
-    let words = "--bin nodes/echo.sh -w unique-ids --clock auto --nodes 1 --rate 10 --chaos crash --save a.json";
+    let words = "--bin nodes/echo.sh -w unique-ids --nodes 1 --rate 10 --chaos crash --save a.json";
     expect(&folder, &format!("{SHORT} {words} --out run"), 1, "violated unique-ids");
     assert!(folder.names("run/external").contains(&"n0.log".to_owned()));
     expect(&folder, "verify a.json --seeds 2", 0, "equal: 2 of 2");

@@ -48,6 +48,9 @@ fn the_causes_of_a_violation_have_the_faults_that_it_needs() {
     let voter = report("raft-vote-survives-crash", Some("vote-not-durable"));
     let causes = reports::why(&voter.trace, "vote-uniqueness").join("\n");
     assert!(causes.contains("s2 crashes") && causes.contains("s2 restarts"), "{causes}");
+    let skeen = report("txn3-partition-diverges@skeen", None);
+    let causes = reports::why(&skeen.trace, "agreement").join("\n");
+    assert!(causes.contains("the scenario drops a message from"), "{causes}");
     let split = report("sen-partition-split-brain", None);
     let causes = reports::why(&split.trace, "acknowledged-writes-survive").join("\n");
     assert!(causes.contains("is partitioned") && causes.contains("heals"), "{causes}");
@@ -55,17 +58,15 @@ fn the_causes_of_a_violation_have_the_faults_that_it_needs() {
 
 /// The master crashes last. Eight pauses of the replica come before, and change nothing.
 fn incident() -> String {
-    let pause = |second| {
-        format!(
-            r#"{{"at": "{second}s", "do": {{"pause": {{"node": "r2"}}}}, "lasts": "1ms", "may_miss": true}},"#
-        )
-    };
+    let fault = r#""do": {"pause": {"node": "r2"}}, "lasts": "1ms", "may_miss": true"#;
+    let pause = |second| format!(r#"{{"at": "{second}s", {fault}}},"#);
     let pauses: String = (1..=8).map(pause).collect();
     format!(
         r#"{{"format": 2, "name": "own", "family": "own", "title": "Own", "lesson": "Mine.",
         "systems": [{{"name": "s", "protocol": "redis-replication"}}],
         "nodes": [{{"name": "app", "role": {{"client": {{"contact": "r1"}}}}}},
-          {{"name": "r1", "role": {{"server": {{}}}}}}, {{"name": "r2", "role": {{"server": {{}}}}}}],
+          {{"name": "r1", "role": {{"server": {{}}}}}},
+          {{"name": "r2", "role": {{"server": {{}}}}}}],
         "workload": [{{"clients": "client", "every": "1s", "keys": ["x"], "mix": {{"write": 1}}}}],
         "duration": "20s",
         "steps": [{pauses} {{"at": "10500ms", "do": {{"crash": {{"node": "r1"}}}}}}]}}"#

@@ -14,6 +14,9 @@ pub(super) fn marks(frame: &Frame<'_>) -> Vec<Mark> {
         let rect = Rect::new(x1, y - DOWN_HALF, (x2 - x1).max(10), 2 * DOWN_HALF);
         let name = frame.name(down.node);
         let (words, title) = match down.to {
+            _ if !down.is_crash => {
+                ("not started".to_owned(), format!("{name} has not started yet"))
+            }
             Some(to) => {
                 let length = words::length((to - down.from).as_nanos());
                 (format!("DOWN {length}"), format!("{name} is down for {length}"))

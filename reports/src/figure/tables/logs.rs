@@ -79,7 +79,11 @@ pub(super) fn fill(
             }
             (None, several) => format!("{} removed", several.len()),
         };
-        let snapshot = shot.snapshots.get(id).filter(|_| log.as_ref().is_some_and(Vec::is_empty));
+        // Without the note, the entries of a snapshot would look lost.
+        let has_blanks = |last: &&u64| {
+            log.as_ref().is_some_and(Vec::is_empty) || indices.iter().flatten().any(|at| at <= last)
+        };
+        let snapshot = shot.snapshots.get(id).filter(has_blanks);
         let note = match snapshot {
             Some(index) if note.is_empty() => format!("snapshot up to {index}"),
             Some(index) => format!("snapshot up to {index}, {note}"),

@@ -35,6 +35,15 @@ pub(super) fn sentence(
         return format!("{} was committed and is lost on {names}.", lost.1);
     }
     let Some(index) = shot.difference else {
+        let ends = shot.nodes.iter().filter_map(|(node, log)| {
+            let last = log.as_ref()?.last().map(|cell| cell.index);
+            Some(last.max(shot.snapshots.get(node).copied()).unwrap_or(0))
+        });
+        // Only entries in snapshots can be missing here: those in logs would be a difference.
+        let shortest = ends.clone().min().filter(|shortest| Some(*shortest) < ends.max());
+        if let Some(index) = shortest.filter(|_| gone.is_empty()) {
+            return format!("The {word} agree up to index {index}.");
+        }
         return match (gone.as_slice(), logs.len()) {
             ([], 1) => format!("Only one of the {word} is available."),
             ([], 2) => format!("Both {word} agree."),

@@ -21,7 +21,10 @@ pub(super) fn declare(prepared: &Prepared, seed: u64, run: &mut Run) {
         return;
     }
     for step in steps {
-        let is_execution = |what: &EventKind| matches!(what, EventKind::Step { step: index, .. } if usize::try_from(*index) == Ok(step));
+        let is_execution = |what: &EventKind| match what {
+            EventKind::Step { step: executed, .. } => usize::try_from(*executed) == Ok(step),
+            _ => false,
+        };
         let Some(index) = run.trace.events.iter().position(|event| is_execution(&event.what))
         else {
             continue;

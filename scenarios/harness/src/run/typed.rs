@@ -1,8 +1,8 @@
 //! The generic part. It is small because it is compiled for each protocol.
 
 use sim_engine::{
-    Action, Chaos, DiskSpec, Durable, Duration, Fault, Instant, Link, Mutant, Node, NodeId,
-    NodeList, NodeSpec, Outcome, PlannedOperation, Protocol, Recording, Role, SetupError,
+    Action, Chaos, DiskSpec, Durable, Duration, Fault, FilterAction, Instant, Link, Mutant, Node,
+    NodeId, NodeList, NodeSpec, Outcome, PlannedOperation, Protocol, Recording, Role, SetupError,
     SetupPart, Simulation, Spec, Step, Topology, Trace, Trigger,
 };
 
@@ -152,6 +152,7 @@ impl<P: Protocol> Runner for Typed<P> {
     fn fault_steps(&self) -> Vec<usize> {
         let is_fault = |index: &usize| match &self.steps[*index].action {
             Action::Fault(fault) => !matches!(fault, Fault::Recover(_)),
+            Action::Direct(rule) => rule.action == FilterAction::Drop,
             _ => false,
         };
         (0..self.steps.len()).filter(is_fault).collect()

@@ -75,7 +75,10 @@ fn first_sightings<'r>(run: &Observed<'r>) -> Vec<Sighting<'r>> {
     let unacknowledged = run.operations.iter().filter(|add| add.reply().is_none());
     let sighting = |add: &Exchange<'r>| {
         let value = add.element()?;
-        let has_value = |read: &Exchange<'_>| matches!(read.reply(), Some(Reply::List(values)) if values.binary_search(&value).is_ok());
+        let has_value = |read: &Exchange<'_>| match read.reply() {
+            Some(Reply::List(values)) => values.binary_search(&value).is_ok(),
+            _ => false,
+        };
         let read = run.acknowledged().filter(has_value).min_by_key(|read| read.ended_at())?;
         Some(Sighting { value, add: *add, read })
     };

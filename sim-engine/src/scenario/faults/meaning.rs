@@ -21,39 +21,57 @@ fn of_node(begins: &'static str, values: Values<'_>) -> Vec<Meaning> {
     vec![Meaning::Fault { begins: clause(begins, values), ends: None }]
 }
 
+/// The clause of a fault that may affect only some links.
+macro_rules! on_links {
+    ($fault:expr, $clause:literal) => {
+        if $fault.from.is_none() && $fault.to.is_none() {
+            $clause
+        } else {
+            concat!("on some links, ", $clause)
+        }
+    };
+}
+
 impl Fault {
     /// The description of a fault of the network. Without one, a caption quotes its label.
     pub(crate) fn meanings(&self) -> Vec<Meaning> {
         match self {
             Self::Delay(fault) => of_network(
-                "messages are delayed by {delay}",
+                on_links!(fault, "messages are delayed by {delay}"),
                 "the delay of {delay} ends",
                 &[("delay", &fault.delay.words())],
             ),
             Self::Bandwidth(fault) => of_network(
-                "the bandwidth is limited to {limit} bytes/s",
+                on_links!(fault, "the bandwidth is limited to {limit} bytes/s"),
                 "the bandwidth limit of {limit} bytes/s ends",
                 &[("limit", &fault.bytes_per_second)],
             ),
             Self::Loss(fault) => of_network(
-                "{share} of messages are lost",
+                on_links!(fault, "{share} of messages are lost"),
                 "the loss of {share} of messages ends",
                 &[("share", &PerMillion(fault.per_million))],
             ),
             Self::Duplicate(fault) => of_network(
-                "{share} of messages are duplicated",
+                on_links!(fault, "{share} of messages are duplicated"),
                 "the duplication of {share} of messages ends",
                 &[("share", &PerMillion(fault.per_million))],
             ),
             Self::Reorder(fault) => of_network(
-                "{share} of messages are reordered by an additional delay of {delay}",
+                on_links!(
+                    fault,
+                    "{share} of messages are reordered by an additional delay of {delay}"
+                ),
                 "the reordering of {share} of messages ends",
                 &[("share", &PerMillion(fault.per_million)), ("delay", &fault.by.words())],
             ),
             Self::Corrupt(fault) => of_network(
                 match fault.mode {
-                    CorruptionMode::Checksum => "{share} of messages are corrupted",
-                    CorruptionMode::Mutate => "{share} of messages are corrupted, undetected",
+                    CorruptionMode::Checksum => {
+                        on_links!(fault, "{share} of messages are corrupted")
+                    }
+                    CorruptionMode::Mutate => {
+                        on_links!(fault, "{share} of messages are corrupted, undetected")
+                    }
                 },
                 "the corruption of {share} of messages ends",
                 &[("share", &PerMillion(fault.per_million))],

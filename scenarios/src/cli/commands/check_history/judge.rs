@@ -244,7 +244,8 @@ fn hint(report: &HistoryReport) -> Option<String> {
     let is_negative = |value: &Value| value.as_int().is_some_and(|balance| balance < 0);
     let has_debts = |operation: &ClientOperation| {
         let Answer::Ok(value) = operation.answer else { return false };
-        matches!(history.value_of(value), Value::Map(all) if all.iter().any(|(_, n)| is_negative(n)))
+        let Value::Map(accounts) = history.value_of(value) else { return false };
+        accounts.iter().any(|(_, balance)| is_negative(balance))
     };
     if report.model == Model::Bank {
         let is_overdraft = matches!(refused.call, Call::Transfer { .. })
