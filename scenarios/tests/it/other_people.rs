@@ -102,6 +102,10 @@ fn what_is_ambiguous_is_named() {
     let mut scenario = small();
     scenario["format"] = json!("2");
     assert_result(&folder_with(&scenario), "s.json", 2, "`format` must be a number");
+    for format in [json!(2.0), json!("N/A")] {
+        scenario["format"] = format;
+        assert_result(&folder_with(&scenario), "s.json", 2, "`format` must be a whole number");
+    }
 }
 
 #[test]

@@ -62,8 +62,10 @@ pub fn compact(value: &Value) -> String {
 
 /// Writes a value after `used` characters of its line.
 fn write(value: &Value, indent: usize, used: usize, out: &mut String) {
-    let line = one_line(value);
-    if indent + used + line.chars().count() <= WIDTH {
+    // A list of thousands of operations must not be written once for each level around it.
+    let mut parts_left = WIDTH;
+    let line = has_few_parts(value, &mut parts_left).then(|| one_line(value));
+    if let Some(line) = line.filter(|line| indent + used + line.chars().count() <= WIDTH) {
         out.push_str(&line);
         return;
     }
@@ -92,8 +94,19 @@ fn write(value: &Value, indent: usize, used: usize, out: &mut String) {
             out.push_str(&end);
             out.push('}');
         }
-        Value::Null | Value::Bool(_) | Value::Number(_) | Value::String(_) => out.push_str(&line),
+        Value::Null | Value::Bool(_) | Value::Number(_) | Value::String(_) => {
+            out.push_str(&one_line(value))
+        }
     }
+}
+
+/// False if a value has more parts than are left.
+fn has_few_parts(value: &Value, left: &mut usize) -> bool {
+    let Some(rest) = left.checked_sub(1) else { return false };
+    *left = rest;
+    let entries = value.as_array().into_iter().flatten();
+    let members = value.as_object().into_iter().flat_map(|fields| fields.values());
+    entries.chain(members).all(|part| has_few_parts(part, left))
 }
 
 fn one_line(value: &Value) -> String {

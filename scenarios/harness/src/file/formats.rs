@@ -27,6 +27,10 @@ pub(super) fn check_newer(origin: &str, format: &Value) -> Result<(), Problem> {
         let what = format!("`format` must be a number; found the text {format}");
         return Err(problem(origin, what).hint("remove the quotes".to_owned()));
     }
+    if format.is_f64() || format.as_str().is_some_and(|name| !name.starts_with("partitura-")) {
+        let what = format!("`format` must be a whole number; found {format}");
+        return Err(problem(origin, what).hint(format!("this version reads format {FORMAT}")));
+    }
     if format.as_u64().is_some_and(|format| format > FORMAT) {
         let what = format!("this file has format {format}, written for a newer version");
         return Err(problem(origin, what).hint(format!("this version reads format {FORMAT}")));
