@@ -95,7 +95,7 @@ fn write(value: &Value, indent: usize, used: usize, out: &mut String) {
             out.push('}');
         }
         Value::Null | Value::Bool(_) | Value::Number(_) | Value::String(_) => {
-            out.push_str(&one_line(value))
+            out.push_str(&one_line(value));
         }
     }
 }
