@@ -2,7 +2,7 @@
 
 use super::view::{Caption, Row};
 use crate::id::NodeId;
-use crate::time::Duration;
+use crate::time::{Duration, Instant};
 
 /// What a fact, a message, a timer, a state or a violation means to figures and measurements.
 ///
@@ -148,7 +148,35 @@ pub enum Meaning {
     /// Step: its caption replaces those of the crashes just before it.
     AboutCrashes,
 
+    // What a scenario says about its figure.
+    /// Any event: the lesson depends on it. Window, arrows and captions serve it first, and other
+    /// facts have no caption.
+    Decisive {
+        /// Replaces the caption of the protocol.
+        caption: Option<String>,
+    },
+    /// Any event: a table shows the state at this time, instead of those that the figure would
+    /// choose.
+    Table {
+        /// The time of the state.
+        at: Instant,
+        /// The heading.
+        title: String,
+    },
+    /// First event: tables of named values have only these columns.
+    Columns(Vec<String>),
+    /// First event: the figure omits `lens`, `tables`, `timers`, `messages`, or the messages of this
+    /// [kind](super::Payload::kind). Decisive events stay.
+    Omits(String),
+
     // Others.
+    /// Fact or failed operation: a setting keeps the system from recovering or from serving.
+    BlockedBy {
+        /// The rule, as a clause.
+        rule: &'static str,
+        /// The setting with its value, as the real system spells them.
+        setting: String,
+    },
     /// Fact: the reply to a command of an administrator, which `expect.replies` can state.
     Replies {
         /// The command, as it is typed.
