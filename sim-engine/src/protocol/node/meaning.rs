@@ -117,6 +117,65 @@ pub enum Meaning {
         first: Option<u64>,
     },
 
+    // Placement of keys. If owners change, a bar or a ring shows them before and after.
+    /// State: the node maps keys to the positions from 0 to `last`: slots, buckets or hashes.
+    KeySpace {
+        /// The greatest position.
+        last: u64,
+        /// What the positions are, for a label: `16,384 slots`.
+        label: String,
+    },
+    /// State: the node owns these positions of its [`KeySpace`](Self::KeySpace). Repeatable.
+    Owns {
+        /// The first position.
+        first: u64,
+        /// The last position, inclusive.
+        last: u64,
+    },
+    /// State: the node hands the keys of one of its positions over to another node.
+    Migrates {
+        /// The position.
+        position: u64,
+        /// Its next owner.
+        to: NodeId,
+    },
+    /// State: the node stores a key. Repeatable; a node with many keys names none of them.
+    Stores {
+        /// The key.
+        key: String,
+        /// Its position in the [`KeySpace`](Self::KeySpace).
+        position: u64,
+    },
+    /// State: the [`KeySpace`](Self::KeySpace) is a ring, and the node has this position on it.
+    /// Repeatable, for virtual nodes.
+    OnRing(u64),
+    /// State: an entry in the routing table of a node on a ring. Repeatable.
+    Finger {
+        /// The distance from the node to the position that the entry is for.
+        distance: u64,
+        /// The node that it takes for the owner of that position.
+        peer: NodeId,
+    },
+    /// Fact: the node passes a lookup on. It is drawn on the ring, and has to end at the first node
+    /// at or after its position.
+    ForwardsLookup {
+        /// The position that is looked up.
+        position: u64,
+        /// The next node.
+        to: NodeId,
+        /// True if the node takes that one for the owner.
+        is_last: bool,
+    },
+
+    // Dissemination.
+    /// Fact: the node has an update from now on. A grid shows these nodes for each round.
+    Informed {
+        /// The node that has created the update.
+        origin: NodeId,
+        /// The round.
+        round: u64,
+    },
+
     // Locks.
     /// Fact or state: the node waits for a lock. Comparisons measure locks from the first fact on.
     WaitsForLock,
