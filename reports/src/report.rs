@@ -5,6 +5,7 @@ use sim_engine::{
     ViolationRecord,
 };
 
+use crate::lang::{self, Language};
 use crate::preset::{Detail, Preset};
 
 /// The maximum length of a headline.
@@ -123,7 +124,7 @@ impl Report {
         (!self.headline().ends_with(why)).then_some(why)
     }
 
-    /// The command with the options that select the page and the content of the figure.
+    /// The command with the options that select the page, the content and the language of the figure.
     pub(crate) fn full_command(&self) -> String {
         let preset = match self.preset {
             Preset::Figure => "",
@@ -133,7 +134,10 @@ impl Report {
             Preset::Poster => " --preset poster",
         };
         let detail = if self.detail == Detail::Full { " --detail full" } else { "" };
-        format!("{}{preset}{detail}", self.command)
+        let is_chinese =
+            lang::current().is_some_and(|language| language.tag == Language::CHINESE.tag);
+        let language = if is_chinese { " --lang zh" } else { "" };
+        format!("{}{preset}{detail}{language}", self.command)
     }
 
     /// The changed values and the mutant, if there are any.

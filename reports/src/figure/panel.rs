@@ -107,9 +107,10 @@ impl Panel<'_> {
                 Rect::new(self.axis.x(first.sent_at), top + 1, ARROWS_APART, bottom - top - 2);
             let keys = [(first.from, first.sent_at), scene.exchange_of(first)];
             let mut near = taken.iter().filter(|(other, _)| other.overlaps(rect));
-            if near
-                .all(|(_, other)| other[0] != keys[0] && keys.iter().any(|key| other.contains(key)))
-            {
+            let is_free = near.all(|(_, other)| {
+                other[0] != keys[0] && keys.iter().any(|key| other.contains(key))
+            });
+            if is_free || scene.lesson.has_message(first.id) {
                 taken.push((rect, keys));
             } else {
                 self.chosen.messages.retain(|i| !round.contains(i));

@@ -3,7 +3,7 @@
 use super::lens;
 use super::page::page;
 use super::panel::{Panel, Run, panels};
-use crate::figure::choose::Ranking;
+use crate::figure::choose::{Ranking, decisive};
 use crate::figure::layout::Layout;
 use crate::preset::Preset;
 use crate::report::Report;
@@ -38,7 +38,13 @@ pub(super) fn best_of(runs: &[Run<'_>], preset: Preset) -> Vec<Layout> {
             align(&mut divided);
         }
         for ((mut panel, mut lens), title) in divided.into_iter().zip(&titles) {
-            let layout = page(title, &mut panel, lens.as_mut(), preset);
+            let mut layout = page(title, &mut panel, lens.as_mut(), preset);
+            // Smaller pages may leave out a decisive event.
+            if preset == Preset::Figure {
+                let chosen: Vec<_> = lens.iter().chain([&panel]).map(|part| &part.chosen).collect();
+                let missing = decisive::missing(&panel.run.scene, &panel.run.story, &chosen);
+                layout.plot.omitted.extend(missing);
+            }
             let removed = panel.removed + lens.map_or(0, |lens| lens.removed);
             total += penalty(&layout, preset) + usize::from(removed > REMOVED_MAX);
             layouts.push(layout);

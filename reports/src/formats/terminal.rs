@@ -3,7 +3,7 @@
 use std::fmt::Write;
 
 use sim_engine::{
-    CauseGraph, Chain, Duration, EventKind, InvariantResult, Outage, Status, TraceEvent,
+    CauseGraph, Chain, Duration, EventKind, InvariantResult, Meaning, Outage, Status, TraceEvent,
 };
 
 use super::incident;
@@ -99,8 +99,11 @@ impl Writer {
     /// A run without captions of its own is somebody's incident: its story begins with what the
     /// clients saw, and lacks no fault.
     fn story(&mut self, report: &Report, story: &Story) {
-        let is_caption =
-            |event: &TraceEvent| matches!(event.what, EventKind::Step { say: Some(_), .. });
+        let is_decisive = |meaning: &Meaning| matches!(meaning, Meaning::Decisive { .. });
+        let is_caption = |event: &TraceEvent| {
+            matches!(event.what, EventKind::Step { say: Some(_), .. })
+                || report.trace.meanings(event).iter().any(is_decisive)
+        };
         let is_incident = !report.trace.events.iter().any(is_caption);
         let seen = if is_incident { incident::seen_by_clients(report) } else { Vec::new() };
         if !seen.is_empty() {
@@ -169,7 +172,9 @@ impl Writer {
                 }
                 None => self.wrapped(&line, 21 + width, &short),
                 Some(violation) => {
-                    let why = format!("at {}: {}", words::moment(violation.at), violation.why);
+                    let at =
+                        report.wrong_reply(invariant.name).map_or(violation.at, |reply| reply.at);
+                    let why = format!("at {}: {}", words::moment(at), violation.why);
                     self.wrapped(&line, 21 + width, &why);
                     let events: Vec<_> =
                         violation.witness.iter().map(ToString::to_string).collect();

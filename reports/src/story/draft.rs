@@ -21,6 +21,8 @@ pub(super) enum Kind {
     ScenarioStep,
     /// A fact that a step waited for, with the caption of the scenario.
     ScenarioFact,
+    /// A decisive event, with the caption of the scenario.
+    Lesson,
     /// A fact with this name.
     Fact(&'static str),
     Fault,
@@ -67,7 +69,7 @@ pub(super) struct Draft {
 impl Draft {
     /// True if the scenario wrote the caption.
     pub(super) fn is_from_scenario(&self) -> bool {
-        [Kind::ScenarioStep, Kind::ScenarioFact].contains(&self.kind)
+        [Kind::ScenarioStep, Kind::ScenarioFact, Kind::Lesson].contains(&self.kind)
     }
 
     /// The order of the story. Losses and violations follow the events that caused them.
@@ -136,6 +138,9 @@ pub(super) fn all(report: &Report, scene: &Scene<'_>, valid_until: Instant) -> V
         let sentence = format!("{name} has caught up: it has the entries that it missed.");
         drafts.push(event, sentence, 76, (Kind::CaughtUp, 20));
     }
+    if scene.lesson.is_declared() {
+        drafts.keep_lesson();
+    }
     super::decisive::prefer(scene, &mut drafts.list);
     drafts.list.order_by(Draft::order);
     drafts.list
@@ -191,6 +196,26 @@ impl<'a> Drafts<'_, 'a> {
             // Further violations mostly follow from the explained one.
             let is_explained = self.scene.violation.is_some_and(|it| it.id == event.id);
             self.push(event, sentence, 100 + i32::from(is_explained), (Kind::Violation, 14));
+        }
+    }
+
+    /// Keeps only faults, violations, the captions of steps and the decisive events.
+    fn keep_lesson(&mut self) {
+        const DECISIVE: i32 = 98;
+        let lesson = &self.scene.lesson;
+        self.list.retain_mut(|draft| {
+            if !matches!(draft.kind, Kind::Fact(_) | Kind::CaughtUp | Kind::Operation | Kind::Loss)
+            {
+                return true;
+            }
+            (draft.score, draft.repeat_cost) = (DECISIVE, 0);
+            let mut events = lesson.events.iter();
+            events.any(|decisive| decisive.event.id == draft.event && decisive.caption.is_none())
+        });
+        for decisive in &lesson.events {
+            if let Some(caption) = decisive.caption {
+                self.push(decisive.event, words::full_stop(caption), DECISIVE, (Kind::Lesson, 0));
+            }
         }
     }
 

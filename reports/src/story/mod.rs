@@ -12,6 +12,7 @@ pub(crate) mod faults;
 mod groups;
 pub(crate) mod holdings;
 mod joint;
+mod lesson;
 mod lookup;
 mod outcomes;
 pub(crate) mod recovery;
@@ -181,7 +182,9 @@ fn prefer_scenario(scene: &Scene<'_>, drafts: &mut Vec<Draft>) {
 fn keep_signs(drafts: &mut [Draft]) {
     let signed: Vec<(Instant, Option<NodeId>, Sign)> =
         drafts.iter().filter_map(|draft| Some((draft.at, draft.node, draft.sign?))).collect();
-    for draft in drafts.iter_mut().filter(|draft| draft.kind == Kind::ScenarioFact) {
+    for draft in
+        drafts.iter_mut().filter(|draft| matches!(draft.kind, Kind::ScenarioFact | Kind::Lesson))
+    {
         let same = signed.iter().find(|(at, node, _)| (*at, *node) == (draft.at, draft.node));
         draft.sign = draft.sign.or(same.map(|(.., sign)| *sign));
     }
@@ -287,7 +290,12 @@ fn devalue_repeats(scene: &Scene<'_>, drafts: &mut Vec<Draft>) {
             .node
             .map(|node| draft.sentence.replacen(&words::name(&scene.trace.node_list, node), "", 1));
         // Each crash matters, on whichever node.
-        if draft.sign.is_none() && predicate.is_some_and(|text| !predicates.insert(text)) {
+        let is_repeated =
+            draft.sign.is_none() && predicate.is_some_and(|text| !predicates.insert(text));
+        if scene.lesson.has(draft.event) {
+            return true;
+        }
+        if is_repeated {
             draft.score -= SAME_ON_OTHER_NODE;
         }
         sentences.insert(draft.sentence.clone())

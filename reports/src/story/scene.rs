@@ -11,6 +11,7 @@ use sim_engine::{
 use super::detection::Detection;
 use super::holdings::Holding;
 use super::joint::Joint;
+use super::lesson::Lesson;
 use super::lookup::{ByNode, EventMap};
 use crate::report::Report;
 
@@ -53,6 +54,16 @@ pub(crate) enum Fate {
     Arrived { at: Instant, event: EventId },
     Lost { at: Instant, why: DropCause },
     InFlight,
+}
+
+impl Fate {
+    /// The time of the arrival or the loss.
+    pub(crate) const fn at(self) -> Option<Instant> {
+        match self {
+            Self::Arrived { at, .. } | Self::Lost { at, .. } => Some(at),
+            Self::InFlight => None,
+        }
+    }
 }
 
 /// An interval in which the state of a node does not change.
@@ -152,6 +163,7 @@ pub(crate) struct Scene<'a> {
     pub(super) by_time: Vec<&'a TraceEvent>,
     pub(super) first_fault: Option<Instant>,
     pub(super) has_captions: bool,
+    pub(crate) lesson: Lesson<'a>,
     /// The violation that is explained.
     pub(crate) violation: Option<&'a TraceEvent>,
     /// The event at which it shows, if no caption of the scenario explains it.
@@ -185,6 +197,7 @@ impl<'a> Scene<'a> {
             by_time: Vec::new(),
             first_fault: None,
             has_captions: false,
+            lesson: Lesson::of(trace),
             violation: report.explained_violation().map(|(event, _)| event),
             failure: None,
             chain: Chain::default(),
@@ -242,9 +255,9 @@ impl<'a> Scene<'a> {
         self.states.iter().any(|state| meanings.iter().any(|meaning| state.means(meaning)))
     }
 
-    /// True if a step of the scenario has a caption.
+    /// True if a step of the scenario has a caption, or the scenario names decisive events.
     pub(crate) const fn has_captions(&self) -> bool {
-        self.has_captions
+        self.has_captions || self.lesson.is_declared()
     }
 
     /// True if clients send more operations than a script would.

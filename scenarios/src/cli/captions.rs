@@ -1,7 +1,9 @@
-//! The captions of a user's steps that a run could not fill in.
+//! The captions of a user's steps that a run could not fill in, and the decisive events that it
+//! lacks.
 
 use std::fmt::Write;
 
+use partitura::run::prepare;
 use reports::Report;
 use sim_engine::EventKind;
 
@@ -28,5 +30,16 @@ pub(super) fn left_out(scenario: &Scenario, report: &Report) -> String {
             );
         }
     }
-    notes
+    notes + &missing_event(scenario, report).unwrap_or_default()
+}
+
+/// A note if the run lacks a decisive event.
+fn missing_event(scenario: &Scenario, report: &Report) -> Option<String> {
+    let prepared = prepare(scenario, &report.system, None).ok().filter(|_| report.is_met())?;
+    let index = prepared.missing_decisive_event(&report.trace)?;
+    Some(format!(
+        "note: `figure` is ignored for {}: after the earlier entries, no event fits \
+         `figure.shows[{index}]` and fills its placeholders\n",
+        report.system
+    ))
 }

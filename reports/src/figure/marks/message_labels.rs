@@ -41,7 +41,9 @@ pub(super) fn contents(frame: &Frame<'_>, lines: &[(&Message<'_>, Segment)]) -> 
             labels.push(Label::new(Rank::Remark).form(tag.clone(), spots, 100));
             continue;
         }
-        let label = Label::new(Rank::Message).form(tag.clone(), spots, 500);
+        let is_decisive = lines.iter().any(|(it, _)| frame.scene.lesson.has_message(it.id));
+        let rank = if is_decisive { Rank::DecisiveMessage } else { Rank::Message };
+        let label = Label::new(rank).form(tag.clone(), spots, 500);
         let messages = lines.iter().map(|(message, _)| message.id);
         labels.push(label.in_fan(fan_of(frame, lines[0].0)).needed_by(messages));
     }
@@ -77,7 +79,9 @@ fn text_of(frame: &Frame<'_>, message: &Message<'_>) -> String {
 
 /// True if the arrow of a message is drawn even if its label has no room.
 fn is_optional(frame: &Frame<'_>, message: &Message<'_>) -> bool {
-    message.routine && frame.chosen.panel == Panel::Single
+    message.routine
+        && frame.chosen.panel == Panel::Single
+        && !frame.scene.lesson.has_message(message.id)
 }
 
 /// False if the box of an operation shows the same.

@@ -121,10 +121,12 @@ pub(super) fn fill(table: &mut Snapshot, scene: &Scene<'_>, (shots, which): (&[S
 /// The names of the nodes' values in their order, and a line for each node.
 fn values(scene: &Scene<'_>, shots: &[Shot], which: usize) -> (Vec<String>, Vec<RowLine>) {
     let shot = &shots[which];
+    let columns = scene.lesson.columns;
     let mut heads: Vec<&'static str> = Vec::new();
     for row in shot.rows.iter().filter_map(|(_, rows)| rows.as_ref()).flatten() {
         let is_known = heads.contains(&row.name);
-        if !is_known && has_value(shot, row.name) {
+        let is_wanted = columns.is_empty() || columns.iter().any(|column| column == row.name);
+        if !is_known && is_wanted && has_value(shot, row.name) {
             heads.push(row.name);
         }
     }

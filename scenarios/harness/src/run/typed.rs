@@ -47,6 +47,7 @@ pub fn build_with<P: Protocol + 'static>(
     let names = Names::new(draft.entry, node_list.anonymous(), draft.topology, &serves);
     let system = &file.systems[draft.system].name;
     let Planned { steps, lines, subjects } = plan_steps(file, system, &names)?;
+    let lesson = super::lesson::check(file, system, &names)?;
     node_list.moving_steps = moving_steps(draft, &lines, P::KEEPS_ADDRESSES)?;
     let steps = steps.into_iter().map(administered).collect::<Result<_, _>>()?;
     let subtitle = super::subtitle::subtitle::<P>(draft, &config, &node_list);
@@ -80,6 +81,7 @@ pub fn build_with<P: Protocol + 'static>(
         subtitle,
         lines,
         subjects,
+        lesson,
         exemptions,
         has_clients,
         logs: None,
