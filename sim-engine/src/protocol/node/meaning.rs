@@ -189,6 +189,50 @@ pub enum Meaning {
         job: u64,
     },
 
+    // Leases and versions. A state declares them whenever its view changes.
+    /// State: something is valid for a time on the node's own clock. A panel shows it in true time,
+    /// with the margin or the overlap of its holders.
+    Term {
+        /// What is valid, for the label: `lease`, `TTL`.
+        name: &'static str,
+        /// The node that may act meanwhile: this one, or the one that it has granted the term to.
+        holder: Option<NodeId>,
+        /// The time on the clock from which the term counts.
+        since: Instant,
+        /// Its length on that clock; `None` if it never ends.
+        length: Option<Duration>,
+        /// Whether the clock is the time of day instead of the monotonic one.
+        is_by_time_of_day: bool,
+    },
+    /// State: its bar ends with the node's [`Term`](Self::Term), also if the node notices that
+    /// only later.
+    EndsWithTerm,
+    /// State: the node stores a version of a key. Its lane shows the values instead of the role,
+    /// and a graph shows concurrent versions with their vectors.
+    Version {
+        /// The key.
+        key: String,
+        /// The value; `None` for a tombstone.
+        value: Option<String>,
+        /// The node that coordinated the write, and the number of the write there.
+        dot: (NodeId, u64),
+        /// The numbers of the writes that the writer had seen, by coordinator.
+        seen: Vec<(NodeId, std::ops::RangeInclusive<u64>)>,
+        /// The node for which this one keeps the version as a hint.
+        hint_for: Option<NodeId>,
+    },
+    /// State: the part that the node plays, shown below its name: `home`, `stand-in`.
+    Part(&'static str),
+    /// Fault of a clock: the clocks of the node just after the change.
+    Clocks {
+        /// The monotonic clock.
+        monotonic: Instant,
+        /// The time of day.
+        time_of_day: Instant,
+        /// The drift of both in parts per million.
+        drift_ppm: i32,
+    },
+
     // Subjects of captions.
     /// Fact: its caption is about the message that caused it. Messages of that kind, with the same
     /// meanings, are preferred on their way to the node.
