@@ -15,6 +15,7 @@
 
 mod captions;
 mod choose;
+mod concepts;
 mod draw;
 mod layout;
 mod legend;

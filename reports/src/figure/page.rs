@@ -2,12 +2,13 @@
 
 use super::captions::{self, MARGIN};
 use super::panel::Panel;
-use super::{legend, lens, slide};
+use super::{concepts, legend, lens, slide};
 use crate::figure::layout::{Frame, Layout};
 use crate::figure::marks::losses;
 use crate::figure::tables::{self, Shot, snapshots};
 use crate::preset::Preset;
 use crate::story::words::first_clauses;
+use crate::svg::sketch::Sketch;
 use crate::svg::{Font, count_px, wrap};
 
 /// The page of a panel and its lens.
@@ -22,13 +23,19 @@ pub(super) fn page(
     let subtitle_lines = captions::subtitle_lines(panel.run.report, width);
     let finding = panel.run.report.finding().map(first_clauses).unwrap_or_default();
     let finding = wrap(&finding, Font::FINDING, width - 2 * MARGIN, 2);
-    let top =
+    let mut top =
         470 + 260 * count_px(title.len().max(1) + finding.len()) + 170 * count_px(subtitle_lines);
+    let mut sketch = Sketch::default();
+    if let Some(concept) = &panel.run.concept {
+        sketch.insert(concept.clone(), (MARGIN, top - 120));
+        top = sketch.height + 520;
+    }
     let plot = panel.plot(top, &shots);
     let lens = lens.map(|lens| lens::below(&plot, &panel.axis, lens));
     let frame = panel.frame(top);
     let desc = captions::description(&frame);
-    let mut layout = Layout { width, title, finding, desc, plot, lens, ..Layout::default() };
+    let mut layout =
+        Layout { width, title, finding, desc, sketch, plot, lens, ..Layout::default() };
     layout.losses_hidden = losses::hidden(frame.scene, &layout);
     layout.subtitle = captions::subtitle(&frame, &layout);
     match preset {
@@ -43,6 +50,9 @@ pub(super) fn page(
 
 /// The snapshots of a page. A slide shows the one with the greatest difference.
 fn shots(panel: &Panel<'_>, preset: Preset) -> Vec<Shot> {
+    if panel.run.concept.is_some() && concepts::replaces_tables(panel.run.report) {
+        return Vec::new();
+    }
     let shots = snapshots::take(&panel.run.scene, &panel.chosen);
     if preset != Preset::Slide {
         return shots;

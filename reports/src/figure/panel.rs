@@ -1,6 +1,7 @@
 //! A panel: lanes over one axis. What has no room in it is left out.
 
-use super::moments;
+use super::captions::MARGIN;
+use super::{concepts, moments};
 use crate::figure::choose::Chosen;
 use crate::figure::layout::{Axis, Frame, Pace, Plot, lanes};
 use crate::figure::marks;
@@ -8,6 +9,7 @@ use crate::figure::tables::{self, Shot};
 use crate::preset::{Density, Preset};
 use crate::report::Report;
 use crate::story::{Scene, Story, episode};
+use crate::svg::sketch::Sketch;
 use crate::svg::{Px, Rect};
 
 /// The maximum number of compressed gaps.
@@ -23,6 +25,8 @@ pub(super) struct Run<'a> {
     pub(super) scene: Scene<'a>,
     pub(super) story: Story,
     pub(super) pace: Pace,
+    /// The panel in the shape of its concept.
+    pub(super) concept: Option<Sketch>,
 }
 
 /// The content of a panel and its geometry.
@@ -44,7 +48,8 @@ impl<'a> Run<'a> {
     }
 
     pub(super) fn with(report: &'a Report, scene: Scene<'a>, story: Story, preset: Preset) -> Self {
-        Self { report, story: story.on(preset), pace: Pace::of(&scene), scene }
+        let concept = concepts::panel(&scene, preset, preset.width() - 2 * MARGIN);
+        Self { report, story: story.on(preset), pace: Pace::of(&scene), concept, scene }
     }
 }
 
@@ -120,7 +125,7 @@ impl Panel<'_> {
 
     /// The frame with the axis at height `top` and the lanes below it.
     pub(super) fn frame(&self, top: Px) -> Frame<'_> {
-        let (Run { report, scene, story, pace }, chosen) = (self.run, &self.chosen);
+        let (Run { report, scene, story, pace, .. }, chosen) = (self.run, &self.chosen);
         let lanes = lanes::arrange(scene, story, chosen, self.air);
         let mut frame = Frame { report, scene, story, pace, chosen, axis: &self.axis, top, lanes };
         let shift = 200 + marks::last_bracket(&frame).unwrap_or(top);

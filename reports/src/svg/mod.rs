@@ -5,6 +5,7 @@
 pub(crate) mod backend;
 mod geometry;
 pub(crate) mod shapes;
+pub(crate) mod sketch;
 mod text;
 mod theme;
 

@@ -42,6 +42,7 @@ pub(super) fn draw(pages: &[(&Layout, Px)], prefix: &str) -> String {
         }
         pen.hatches();
         pen.head();
+        layout.sketch.draw(&mut pen.svg);
         pen.panel();
         pen.lens();
         pen.blocks();

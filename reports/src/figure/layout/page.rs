@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use sim_engine::{DropCause, Tone};
 
 use super::{BarStyle, Plot, SnapshotLine};
+use crate::svg::sketch::Sketch;
 use crate::svg::{Font, Px, Rect, count_px};
 
 /// The layout of a figure.
@@ -19,6 +20,8 @@ pub(crate) struct Layout {
     pub(crate) finding: Vec<String>,
     pub(crate) subtitle: Vec<String>,
     pub(crate) desc: String,
+    /// What stands between the subtitle and the plot.
+    pub(crate) sketch: Sketch,
     pub(crate) plot: Plot,
     pub(crate) lens: Option<Lens>,
     /// What each step of a sequence of slides shows.
