@@ -80,6 +80,9 @@ pub(super) fn place_items(
 /// The bars and their hues.
 fn bars(frame: &Frame<'_>, layout: &Layout) -> Vec<(LegendMark, String)> {
     let mut marks = Vec::new();
+    if !frame.scene.contents.is_empty() {
+        return marks;
+    }
     let lexicon = frame.scene.trace.lexicon;
     // A hue that stands for a leader says nothing about the role.
     let is_by_hue = lexicon.epoch_sign.is_empty() && !frame.scene.has_hues_of_leaders();

@@ -17,6 +17,7 @@ mod captions;
 mod choose;
 mod concepts;
 mod draw;
+mod insets;
 mod layout;
 mod legend;
 mod lens;

@@ -4,7 +4,7 @@ use sim_engine::Instant;
 
 use crate::figure::choose::{fold, waits};
 use crate::figure::layout::Room;
-use crate::figure::marks::{bars, clients, timers as marks};
+use crate::figure::marks::{bars, clients, timers as marks, values};
 use crate::story::{Scene, Story};
 use crate::svg::Font;
 
@@ -39,6 +39,10 @@ pub(crate) fn rooms(scene: &Scene<'_>, chosen: &fold::Chosen) -> Vec<Room> {
     let mut rooms = Vec::new();
     for waits::Wait { span, words, .. } in waits::find(scene, chosen) {
         rooms.push(Room { from: span.from, to: span.to, width: Font::SMALL.width(&words) + 400 });
+    }
+    for content in &scene.contents {
+        let width = Font::LABEL.width(&values::texts(scene, content)[0]) + 300;
+        rooms.push(Room { from: content.from, to: content.to, width });
     }
     for down in &scene.downs {
         rooms.extend(down.to.map(|to| Room { from: down.from, to, width: 1_250 }));

@@ -2,7 +2,7 @@
 
 use super::captions::{self, MARGIN};
 use super::panel::Panel;
-use super::{concepts, legend, lens, slide};
+use super::{concepts, insets, legend, lens, slide};
 use crate::figure::layout::{Frame, Layout};
 use crate::figure::marks::losses;
 use crate::figure::tables::{self, Shot, snapshots};
@@ -20,7 +20,14 @@ pub(super) fn page(
 ) -> Layout {
     let (width, shots) = (preset.width(), shots(panel, preset));
     let title = wrap(title, Font::TITLE, width - 2 * MARGIN, 2);
-    let subtitle_lines = captions::subtitle_lines(panel.run.report, width);
+    // A slide has room only for the name of a mutant.
+    let mutant =
+        Vec::from_iter(panel.run.report.mutant.as_ref().map(|name| format!("mutant {name}")));
+    let subtitle_lines = if preset.is_slide() {
+        mutant.len()
+    } else {
+        captions::subtitle_lines(panel.run.report, width)
+    };
     let finding = panel.run.report.finding().map(first_clauses).unwrap_or_default();
     let finding = wrap(&finding, Font::FINDING, width - 2 * MARGIN, 2);
     let mut top =
@@ -30,14 +37,19 @@ pub(super) fn page(
         sketch.insert(concept.clone(), (MARGIN, top - 120));
         top = sketch.height + 520;
     }
+    let insets = match preset {
+        Preset::Figure | Preset::Readme => insets::all(&panel.frame(top), width, top),
+        Preset::Slide | Preset::Steps | Preset::Poster => Vec::new(),
+    };
+    let top = insets.last().map_or(top, |inset| inset.bottom + 450);
     let plot = panel.plot(top, &shots);
     let lens = lens.map(|lens| lens::below(&plot, &panel.axis, lens));
     let frame = panel.frame(top);
     let desc = captions::description(&frame);
     let mut layout =
-        Layout { width, title, finding, desc, sketch, plot, lens, ..Layout::default() };
+        Layout { width, title, finding, desc, sketch, insets, plot, lens, ..Layout::default() };
     layout.losses_hidden = losses::hidden(frame.scene, &layout);
-    layout.subtitle = captions::subtitle(&frame, &layout);
+    layout.subtitle = if preset.is_slide() { mutant } else { captions::subtitle(&frame, &layout) };
     match preset {
         Preset::Slide => slide::place(&mut layout, &frame, &shots),
         Preset::Steps => slide::place_stages(&mut layout, &frame),

@@ -14,6 +14,8 @@ use crate::svg::{Px, Rect};
 
 /// The maximum number of compressed gaps.
 pub(super) const BREAKS_MAX: usize = 5;
+/// The same in a lesson about terms, which are far longer than its messages.
+const BREAKS_WITH_TERMS: usize = 8;
 /// The minimum distance of steep arrows.
 const ARROWS_APART: Px = 280;
 /// The maximum number of times that marks without room are removed.
@@ -70,7 +72,10 @@ pub(super) fn panels<'a>(
     }
     let names = runs.iter().map(|run| lanes::names_width(&run.scene)).max().unwrap_or(0);
     let edges = (lanes::LEFT.max(names + lanes::BESIDE_NAMES), preset.width() - 220);
-    let axis = Axis::new(times, edges, &rooms, BREAKS_MAX);
+    let has_terms =
+        runs.iter().all(|run| run.scene.lesson.is_declared() && !run.scene.terms.is_empty());
+    let axis =
+        Axis::new(times, edges, &rooms, if has_terms { BREAKS_WITH_TERMS } else { BREAKS_MAX });
     let panel =
         |(run, chosen)| Panel { run, chosen, axis: axis.clone(), air: density.air, removed: 0 };
     runs.iter().zip(selections).map(panel).collect()

@@ -1,6 +1,7 @@
 //! The story of a run: at most nine numbered captions, the same in the figure and in the terminal.
 
 mod builder;
+mod clocks;
 mod decisive;
 pub(crate) mod detection;
 mod draft;
@@ -21,6 +22,8 @@ mod shorten;
 mod sides;
 mod sign;
 mod subjects;
+pub(crate) mod terms;
+pub(crate) mod versions;
 mod why;
 mod window;
 mod wipes;

@@ -13,6 +13,8 @@ use super::holdings::Holding;
 use super::joint::Joint;
 use super::lesson::Lesson;
 use super::lookup::{ByNode, EventMap};
+use super::terms::Term;
+use super::versions::Content;
 use crate::report::Report;
 
 /// A message with its end.
@@ -152,6 +154,9 @@ pub(crate) struct Scene<'a> {
     pub(crate) views: Vec<(NodeId, Instant, &'a NodeView)>,
     /// The meanings of each of the views.
     pub(crate) holdings: Vec<Holding<'a>>,
+    pub(crate) terms: Vec<Term>,
+    /// What the replicas store, if their lanes show that.
+    pub(crate) contents: Vec<Content<'a>>,
     /// All events but views, by id.
     pub(crate) causes: EventMap<&'a TraceEvent>,
     /// The positions in `states`, and those in `views` and `holdings`.
@@ -190,6 +195,8 @@ impl<'a> Scene<'a> {
             fired: Vec::new(),
             views: Vec::new(),
             holdings: Vec::new(),
+            terms: Vec::new(),
+            contents: Vec::new(),
             causes: EventMap::new(trace),
             states_by_node: ByNode::default(),
             views_by_node: ByNode::default(),
@@ -209,6 +216,8 @@ impl<'a> Scene<'a> {
             scene.chain = Chain::of(trace, &CauseGraph::of(trace), violation.id);
         }
         super::builder::fill(&mut scene);
+        scene.terms = super::terms::of(&scene);
+        scene.contents = super::versions::of(&scene);
         scene.failure = super::failure::find(report, &scene);
         Self { detection: Detection::of(&scene), joint: Joint::of(&scene), ..scene }
     }

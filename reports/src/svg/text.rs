@@ -1,5 +1,7 @@
 //! Estimates text widths without a font: the maximum of three common fonts per character.
 
+use std::cell::Cell;
+
 use super::Px;
 use super::geometry::clamp_px;
 use crate::lang::{fragment, is_wide, pieces, translate};
@@ -16,6 +18,24 @@ const WIDTHS: [u16; 95] = [
 const OTHER: u16 = 900;
 /// The width of a monospace character, in thousandths of the font size.
 const MONO: i64 = 602;
+
+thread_local! {
+    /// The size below which no text is measured or written.
+    static LEAST: Cell<Px> = const { Cell::new(0) };
+}
+
+/// Does some work in which smaller fonts have the size `least`.
+pub(crate) fn with_least_size<T>(least: Px, work: impl FnOnce() -> T) -> T {
+    /// Restores the previous size, also after a panic.
+    struct Previous(Px);
+    impl Drop for Previous {
+        fn drop(&mut self) {
+            LEAST.set(self.0);
+        }
+    }
+    let _previous = Previous(LEAST.replace(least));
+    work()
+}
 
 /// Font size and weight.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -51,6 +71,16 @@ impl Font {
         Self { size, weight }
     }
 
+    /// The size in which it is written.
+    pub(crate) fn written_size(self) -> Px {
+        self.size.max(LEAST.get())
+    }
+
+    /// A length that grows with the written size.
+    pub(crate) fn scaled(self, length: Px) -> Px {
+        length * self.written_size() / self.size
+    }
+
     /// The maximum width of the translation of `text`.
     pub(crate) fn width(self, text: &str) -> Px {
         self.measure(&translate(text))
@@ -58,13 +88,13 @@ impl Font {
 
     fn measure(self, text: &str) -> Px {
         let sum: i64 = text.chars().map(|c| i64::from(of(c))).sum();
-        let plain = sum * i64::from(self.size) / 1_000;
+        let plain = sum * i64::from(self.written_size()) / 1_000;
         clamp_px(if self.weight >= 600 { plain * 105 / 100 } else { plain })
     }
 
     /// The distance of the lines of a paragraph.
-    pub(crate) const fn leading(self) -> Px {
-        self.size * 17 / 13
+    pub(crate) fn leading(self) -> Px {
+        self.written_size() * 17 / 13
     }
 
     /// The height of a line.

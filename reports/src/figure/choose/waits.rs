@@ -22,6 +22,9 @@ pub(crate) struct Wait {
 
 /// The waits within a figure, the most important one first.
 pub(crate) fn find(scene: &Scene<'_>, chosen: &Chosen) -> Vec<Wait> {
+    if scene.lesson.omits("waits") {
+        return Vec::new();
+    }
     let mut waits: Vec<Wait> = two_leaders(scene).into_iter().chain(after_faults(scene)).collect();
     waits.retain(|Wait { span, .. }| {
         span.nanos() >= NANOS_MIN && chosen.shows(span.from) && chosen.shows(span.to)

@@ -10,6 +10,7 @@ use crate::svg::{Element, Font, HUES, Px, Rect, Segment, Token, cut, path};
 impl Pen<'_> {
     pub(super) fn plot(&mut self) {
         let plot = self.plot;
+        self.backdrops();
         for wall in &plot.walls {
             self.span(wall);
         }
@@ -47,7 +48,7 @@ impl Pen<'_> {
         self.ballots();
         self.shapes(false);
         if let Some(cover) = self.layout.cover {
-            self.svg.put(&rect_element(cover).fill(Token::Bg));
+            self.svg.put(&rect_element(cover).attr("class", "cover").fill(Token::Bg));
         }
         for tag in &plot.tags {
             self.tag(tag);
@@ -104,7 +105,12 @@ impl Pen<'_> {
             let name = cut(&lane.name, font, room.max(800));
             self.write(&name, (x, lane.y + 50), (font, Token::Ink), "end");
             let kind = cut(&lane.kind, Font::KIND, room.max(800));
-            self.write(&kind, (x, lane.y + 200), (Font::KIND, Token::Muted), "end");
+            self.write(
+                &kind,
+                (x, lane.y + 90 + Font::KIND.written_size()),
+                (Font::KIND, Token::Muted),
+                "end",
+            );
             self.svg.close("g");
         }
     }
@@ -333,7 +339,7 @@ impl Pen<'_> {
             Anchor::Middle => (tag.rect.mid_x(), "middle"),
             Anchor::End => (tag.rect.right(), "end"),
         };
-        let y = tag.rect.mid_y() + tag.font.size * 36 / 100;
+        let y = tag.rect.mid_y() + tag.font.written_size() * 36 / 100;
         self.write(&tag.text, (x, y), (tag.font, tag.ink), anchor);
     }
 }

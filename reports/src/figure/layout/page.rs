@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use sim_engine::{DropCause, Tone};
 
-use super::{BarStyle, Plot, SnapshotLine};
+use super::{BarStyle, Plot};
 use crate::svg::sketch::Sketch;
 use crate::svg::{Font, Px, Rect, count_px};
 
@@ -22,6 +22,7 @@ pub(crate) struct Layout {
     pub(crate) desc: String,
     /// What stands between the subtitle and the plot.
     pub(crate) sketch: Sketch,
+    pub(crate) insets: Vec<Inset>,
     pub(crate) plot: Plot,
     pub(crate) lens: Option<Lens>,
     /// What each step of a sequence of slides shows.
@@ -56,8 +57,20 @@ impl Layout {
 
     /// Describes each overlap.
     pub(crate) fn collisions(&self) -> Vec<String> {
-        self.plots().flat_map(Plot::collisions).collect()
+        let insets = self.insets.iter().map(|inset| &inset.plot);
+        self.plots().chain(insets).flat_map(Plot::collisions).collect()
     }
+}
+
+/// A small picture above the diagram.
+#[derive(Clone, Debug)]
+pub(crate) struct Inset {
+    pub(crate) id: &'static str,
+    pub(crate) heading: String,
+    /// The baseline of the heading, and the lower edge.
+    pub(crate) top: Px,
+    pub(crate) bottom: Px,
+    pub(crate) plot: Plot,
 }
 
 /// A second panel that enlarges a part of the first.
@@ -72,7 +85,7 @@ pub(crate) struct Lens {
 /// The parts of a layout that change from step to step.
 #[derive(Clone, Debug)]
 pub(crate) struct Stage {
-    pub(crate) lines: Vec<SnapshotLine>,
+    pub(crate) plot: Plot,
     pub(crate) cover: Option<Rect>,
     pub(crate) snapshots: Vec<Snapshot>,
 }

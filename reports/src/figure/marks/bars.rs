@@ -11,6 +11,9 @@ use crate::svg::{Font, Px, Rect, Token};
 /// The bars of all lanes: thick ones with text, thin ones with pills.
 pub(super) fn marks(frame: &Frame<'_>) -> Vec<Mark> {
     let mut marks = Vec::new();
+    if !frame.scene.contents.is_empty() {
+        return marks;
+    }
     for lane in frame.lanes.list.iter().filter(|lane| !lane.is_client) {
         let states = shown_states(frame, lane.node);
         let mut labeled = None;
@@ -61,6 +64,16 @@ fn shown_states(frame: &Frame<'_>, node: sim_engine::NodeId) -> Vec<StateSpan> {
                 last.to = state.to;
             }
             Some(_) | None => shown.push(state),
+        }
+    }
+    for lapse in frame.scene.lapses(node) {
+        let has_lapse = |state: &StateSpan| state.from <= lapse.from && lapse.from < state.to;
+        if let Some(index) = shown.iter().position(has_lapse) {
+            let rest = StateSpan { from: lapse.to, ..shown[index].clone() };
+            shown[index].to = lapse.from;
+            if rest.from < rest.to {
+                shown.insert(index + 1, rest);
+            }
         }
     }
     shown
@@ -201,6 +214,8 @@ pub(crate) fn changes(scene: &crate::story::Scene<'_>, from: Instant, to: Instan
         .iter()
         .filter(|state| state.standing.class != RoleClass::Client)
         .map(|state| state.from)
+        .chain(scene.trace.node_list.ids().flat_map(|id| scene.lapses(id)).map(|lapse| lapse.from))
+        .chain(scene.contents.iter().flat_map(|content| [content.from, content.to]))
         .filter(|at| from < *at && *at < to)
         .collect();
     moments.order();

@@ -108,7 +108,11 @@ fn read_value(op: &Op<'_>) -> Option<String> {
 fn outside(op: &Op<'_>, value: Option<&str>, rect: Rect) -> Label {
     let font = Font::new(115, 600);
     let value = value.map(|value| format!(": {value}")).unwrap_or_default();
-    let tag = Tag::new(cut(&format!("{}{value}", op.operation), font, 1_200), font, Token::Ink);
+    let tag = Tag::new(
+        cut(&format!("{}{value}", op.operation), font, font.scaled(1_200)),
+        font,
+        Token::Ink,
+    );
     let w = tag.rect.w;
     let rows = [(rect.y - 85, 0), (rect.bottom() + 95, 30), (rect.y - 240, 40)];
     let columns = [(rect.x - 20, 0), (rect.right() - w + 20, 2), (rect.mid_x() - w / 2, 14)];

@@ -29,8 +29,11 @@ pub(super) fn contents(frame: &Frame<'_>, lines: &[(&Message<'_>, Segment)]) -> 
     for (text, mut lines) in by_text {
         lines.order_by(|(_, line)| line.length());
         let times = lines.iter().filter_map(|(m, _)| frame.chosen.bursts.get(&m.id)).max();
+        let is_decisive = lines.iter().any(|(it, _)| frame.scene.lesson.has_message(it.id));
+        // The panel of terms shows how often a lease is renewed.
+        let is_counted = !is_decisive || frame.scene.terms.is_empty();
         let text = times
-            .filter(|times| **times > 1)
+            .filter(|times| **times > 1 && is_counted)
             .map_or(text.clone(), |times| format!("{text} ×{times}"));
         let tag = Tag::new(text, Font::LABEL, token(frame, lines[0].0));
         // Shorter arrows are preferred.
@@ -41,7 +44,6 @@ pub(super) fn contents(frame: &Frame<'_>, lines: &[(&Message<'_>, Segment)]) -> 
             labels.push(Label::new(Rank::Remark).form(tag.clone(), spots, 100));
             continue;
         }
-        let is_decisive = lines.iter().any(|(it, _)| frame.scene.lesson.has_message(it.id));
         let rank = if is_decisive { Rank::DecisiveMessage } else { Rank::Message };
         let label = Label::new(rank).form(tag.clone(), spots, 500);
         let messages = lines.iter().map(|(message, _)| message.id);
@@ -73,8 +75,9 @@ fn text_of(frame: &Frame<'_>, message: &Message<'_>) -> String {
             return format!("vote for {} ({rank})", frame.name(*candidate));
         }
     }
-    let is_short = !message.label.is_empty() && Font::LABEL.width(message.label) <= LABEL_MAX;
-    cut(if is_short { message.label } else { message.kind }, Font::LABEL, LABEL_MAX)
+    let most = Font::LABEL.scaled(LABEL_MAX);
+    let is_short = !message.label.is_empty() && Font::LABEL.width(message.label) <= most;
+    cut(if is_short { message.label } else { message.kind }, Font::LABEL, most)
 }
 
 /// True if the arrow of a message is drawn even if its label has no room.
@@ -161,7 +164,7 @@ pub(super) fn repetitions(frame: &Frame<'_>, fold: &Fold) -> Option<Label> {
         0 | 1 => fold.word.clone(),
         rounds => format!("{}{plural} ×{rounds}", fold.word),
     };
-    let text = cut(&text, Font::SMALL, 1_600);
+    let text = cut(&text, Font::SMALL, Font::SMALL.scaled(1_600));
     let shifts = [-350, 20, -600, 150, 300, -900, 500, 700, -1_200, 900, 1_200, 1_600, 2_000];
     let spots = shifts.into_iter().zip((0_i64..).step_by(25)).flat_map(|(dx, far)| {
         [(-250, 0), (-200, 2), (200, 40), (-400, 42)].map(|(dy, cost)| (x + dx, y + dy, far + cost))

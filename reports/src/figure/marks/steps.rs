@@ -40,7 +40,7 @@ fn number(frame: &Frame<'_>, step: &StoryStep) -> Label {
     Label::new(Rank::Step)
         .form(disc.clone(), near, i64::MAX)
         .form(disc, grid, i64::MAX)
-        .with_note(sign.map(|sign| Tag::new(sign, Font::LABEL, Token::Fault)))
+        .with_note(sign.map(|sign| Tag::new(sign, Font::LABEL, Token::Fault).about(step.event)))
         .needed_by([])
 }
 

@@ -93,7 +93,7 @@ fn cylinder(frame: &Frame<'_>, moment: &Moment) -> Option<Mark> {
     let id = format!("disk-{name}-{}", moment.event);
     let stored = Movable::Stored(Stored { id, x, y, token, is_lost, title });
     let spots = [(210, 0), (-310, 6), (330, 8), (-420, 9)].map(|(dy, cost)| (x - 65, y + dy, cost));
-    let text = cut(&format!("{what} {state}"), Font::SMALL, LABEL_MAX);
+    let text = cut(&format!("{what} {state}"), Font::SMALL, Font::SMALL.scaled(LABEL_MAX));
     let is_named = moment.relevance >= 2 && !moment.label.is_empty();
     let note = is_named.then(|| Tag::new(text, Font::SMALL, token));
     Some(Label::new(Rank::Disk).form(stored, spots, 800).with_note(note).into())

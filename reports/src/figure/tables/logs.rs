@@ -61,7 +61,11 @@ pub(super) fn fill(
         let has_value = has_epoch || !size.is_terse || mentioned.contains(&cell.index);
         SnapshotCell::Entry {
             index: cell.index,
-            value: if has_value { cut(&cell.value, Font::CELL, size.value) } else { String::new() },
+            value: if has_value {
+                cut(&cell.value, Font::CELL, Font::CELL.scaled(size.value))
+            } else {
+                String::new()
+            },
             epoch: cell.epoch,
             sign: if has_epoch { String::new() } else { epoch_sign(scene, cell.epoch) },
             committed: cell.committed || committed.contains(&entry(cell)),
@@ -90,7 +94,11 @@ pub(super) fn fill(
             None => note,
         };
         SnapshotRow {
-            name: cut(&words::name(&scene.trace.node_list, *id), Font::OP, NAME_MAX),
+            name: cut(
+                &words::name(&scene.trace.node_list, *id),
+                Font::OP,
+                Font::OP.scaled(NAME_MAX),
+            ),
             cells: row(log.as_deref().unwrap_or_default(), &indices, shown),
             note,
             is_loss: lost.is_some(),

@@ -140,14 +140,14 @@ fn values(scene: &Scene<'_>, shots: &[Shot], which: usize) -> (Vec<String>, Vec<
         }
         let row = rows.iter().find(|row| row.name == head && !row.value.is_empty());
         let value = row.map_or(NOTHING, |row| row.value.as_str());
-        let text = cut(value, font, VALUE_MAX);
+        let text = cut(value, font, font.scaled(VALUE_MAX));
         RowCell { text, tone: row.map_or(Tone::Plain, |row| scene.tone(row.tone)), bar: None }
     };
     let lines: Vec<RowLine> = shot
         .rows
         .iter()
         .map(|(node, rows)| RowLine {
-            name: cut(&words::name(&scene.trace.node_list, *node), font, 1_000),
+            name: cut(&words::name(&scene.trace.node_list, *node), font, font.scaled(1_000)),
             cells: rows.as_ref().map(|rows| heads.iter().map(|h| cell(*node, rows, h)).collect()),
         })
         .collect();

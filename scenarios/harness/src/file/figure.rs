@@ -15,8 +15,8 @@ pub(crate) struct FigureFile {
     /// as if there were none.
     #[schemars(length(min = 1, max = SHOWN_MAX))]
     pub(crate) shows: Vec<ShownFile>,
-    /// What is not drawn unless it is decisive: `lens`, `tables`, `timers`, `messages`, or kinds of
-    /// messages.
+    /// What is not drawn unless it is decisive: `insets`, `lens`, `tables`, `timers`, `waits`,
+    /// `messages`, or kinds of messages.
     #[serde(default)]
     pub(crate) omits: Vec<String>,
     /// The columns of tables of named values; all if absent.

@@ -9,7 +9,7 @@ use crate::run::captions::placeholders;
 use crate::run::names::Names;
 
 /// What `omits` accepts besides kinds of messages.
-const PARTS: [&str; 4] = ["lens", "tables", "timers", "messages"];
+const PARTS: [&str; 6] = ["insets", "lens", "tables", "timers", "waits", "messages"];
 const EVENTS: &str = "`fact`, `role`, `timer`, `sent`, `delivered`, `lost` and `reply`";
 
 /// The lesson of one system.
