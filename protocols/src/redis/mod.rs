@@ -51,6 +51,7 @@ pub mod invariants;
 mod message;
 pub mod mutants;
 mod nodes;
+mod obstacles;
 mod own_config;
 mod process;
 mod random;

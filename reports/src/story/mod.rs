@@ -50,6 +50,8 @@ use draft::{Draft, Kind};
 const STEPS_MAX: usize = 9;
 /// The minimum score of a step.
 const SCORE_MIN: i32 = 30;
+/// The minimum score of a caption that only the terminal has.
+const FURTHER_MIN: i32 = 70;
 /// The minimum score of a caption that is merged into another one.
 const MERGE_MIN: i32 = 60;
 /// The maximum length of two merged captions of facts.
@@ -102,7 +104,27 @@ impl Story {
     }
 
     pub(crate) fn from_scene(report: &Report, scene: &Scene<'_>) -> Self {
-        let window = Window::of(scene);
+        Self::within(report, scene, Window::of(scene), STEPS_MAX)
+    }
+
+    /// The most important captions of the whole run that this story has no room for, except faults.
+    pub(crate) fn further(&self, report: &Report, most: usize) -> Vec<StoryStep> {
+        if self.untold == 0 {
+            return Vec::new();
+        }
+        let whole = Window { from: Instant::ZERO, to: report.trace.end };
+        let mut steps = Self::within(report, &Scene::of(report), whole, usize::MAX).steps;
+        let is_told = |step: &StoryStep| {
+            let mut told = self.steps.iter();
+            told.any(|told| told.sources.iter().any(|source| step.sources.contains(source)))
+        };
+        steps.retain(|step| step.score >= FURTHER_MIN && step.fault.is_none() && !is_told(step));
+        steps.order_by(|step| (-step.score, step.number));
+        steps.truncate(most);
+        steps
+    }
+
+    fn within(report: &Report, scene: &Scene<'_>, window: Window, most: usize) -> Self {
         let mut drafts = draft::all(report, scene, captions_valid_until(report, scene));
         let total = drafts.len();
         if let Some(event) = scene.failure {
@@ -130,8 +152,8 @@ impl Story {
         devalue_repeats(scene, &mut drafts);
         drafts.retain(|draft| draft.score >= SCORE_MIN || draft.is_awaited);
         rank(scene, &mut drafts);
-        let untold = outside + drafts.len().saturating_sub(STEPS_MAX);
-        drafts.truncate(STEPS_MAX);
+        let untold = outside + drafts.len().saturating_sub(most);
+        drafts.truncate(most);
         drafts.order_by(Draft::order);
         let steps = drafts.into_iter().zip(1..).map(|(draft, number)| StoryStep {
             number,

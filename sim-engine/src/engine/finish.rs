@@ -18,6 +18,7 @@ impl<N: Node> Simulation<N> {
     }
 
     fn view(&mut self, id: NodeId, cause: EventId) {
+        self.sink.declare_more(cause, self.effects.take_meanings());
         let host = &mut self.hosts[id.index()];
         let Some(view) = host.memory().map(Node::view) else { return };
         let view = EventKind::Viewed(view.with_names(&self.node_list));
@@ -37,6 +38,8 @@ impl<N: Node> Simulation<N> {
 
     /// Records the disk of a crashed node if everything is recorded.
     pub(super) fn view_disk(&mut self, id: NodeId, cause: EventId) {
+        // A step that the crash has cut short explains nothing.
+        self.effects.take_meanings();
         if self.sink.is_full()
             && let Some(view) = N::disk_view(&self.hosts[id.index()].disk.seen())
         {

@@ -214,6 +214,9 @@ impl<N: Node> Simulation<N> {
             synced: Vec::new(),
             has_written: false,
         };
+        if simulation.sink.is_full() {
+            simulation.effects.keep_meanings();
+        }
         simulation.start(&spec.late, spec.operations);
         simulation
     }

@@ -114,6 +114,14 @@ impl Sink {
         }
     }
 
+    /// Adds to the meanings of an event.
+    pub(crate) fn declare_more(&mut self, event: EventId, more: Vec<Meaning>) {
+        if !more.is_empty() {
+            let earlier = self.declared.get(Subject { event, snapshot_of: None });
+            self.declare(event, earlier.iter().cloned().chain(more).collect());
+        }
+    }
+
     /// Stores the meanings of a snapshot. They replace those of an earlier one with the same cause.
     pub(crate) fn declare_snapshot(&mut self, cause: EventId, node: NodeId, all: Vec<Meaning>) {
         self.declared.set(Subject { event: cause, snapshot_of: Some(node) }, all);

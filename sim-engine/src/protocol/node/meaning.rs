@@ -273,11 +273,12 @@ pub enum Meaning {
     Omits(String),
 
     // Others.
-    /// Fact or failed operation: a setting keeps the system from recovering or from serving.
+    /// Step of a node, see [`Effects::explain`](super::Effects::explain): a rule keeps the system
+    /// from recovering or from serving. The terminal tells it after the story.
     BlockedBy {
         /// The rule, as a clause.
-        rule: &'static str,
-        /// The setting with its value, as the real system spells them.
+        rule: String,
+        /// Its settings with their values, as the real system spells them; empty if it has none.
         setting: String,
     },
     /// Fact: the reply to a command of an administrator, which `expect.replies` can state.
