@@ -204,6 +204,15 @@ pub(crate) fn wrong_reply<'a>(trace: &'a Trace, violation: &TraceEvent) -> Optio
     events.find(|event| matches!(event.what, EventKind::Finished { ending: Ending::Ok(_), .. }))
 }
 
+/// The earlier event with which a violation was complete, if it is found only after the run.
+pub(crate) fn shows_at<'a>(trace: &'a Trace, violation: &TraceEvent) -> Option<&'a TraceEvent> {
+    let declared = trace.meanings(violation).iter().find_map(|meaning| match meaning {
+        Meaning::ShowsAt(id) => trace.events.iter().find(|event| event.id == *id),
+        _ => None,
+    });
+    declared.or_else(|| wrong_reply(trace, violation))
+}
+
 /// True if an unmet expectation is about an invariant. Reports and summaries list them as texts, in
 /// which the first quoted identifier is the subject; the words around it do not matter.
 pub(crate) fn is_about(unmet: &str, invariant: &str) -> bool {

@@ -21,6 +21,7 @@ mod insets;
 mod layout;
 mod legend;
 mod lens;
+mod lesson_axis;
 #[cfg(test)]
 mod mark_tests;
 mod marks;

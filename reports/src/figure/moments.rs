@@ -11,6 +11,17 @@ use crate::svg::Font;
 /// The times that must be distinguishable on the axis.
 pub(crate) fn moments(scene: &Scene<'_>, story: &Story, chosen: &fold::Chosen) -> Vec<Instant> {
     let mut moments = vec![chosen.from, chosen.to];
+    moments.extend(of_events(scene, story, chosen));
+    moments.extend(bars::changes(scene, chosen.from, chosen.to));
+    moments
+}
+
+/// The times of what is drawn, apart from the changes of roles.
+pub(crate) fn of_events(scene: &Scene<'_>, story: &Story, chosen: &fold::Chosen) -> Vec<Instant> {
+    let lesson = &scene.lesson;
+    let mut moments: Vec<Instant> =
+        lesson.events.iter().map(|decisive| decisive.event.at).collect();
+    moments.extend(lesson.tables.iter().map(|table| table.at));
     moments.extend(chosen.messages.iter().flat_map(|i| fold::moments_of(scene, *i)));
     // The steps of clients stay in the overview.
     let steps = story.steps.iter().filter(|step| {
@@ -29,7 +40,6 @@ pub(crate) fn moments(scene: &Scene<'_>, story: &Story, chosen: &fold::Chosen) -
         moments.push(down.from);
         moments.extend(down.to);
     }
-    moments.extend(bars::changes(scene, chosen.from, chosen.to));
     moments.retain(|at| chosen.from <= *at && *at <= chosen.to);
     moments
 }

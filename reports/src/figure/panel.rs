@@ -6,7 +6,7 @@ use crate::figure::choose::Chosen;
 use crate::figure::layout::{Axis, Frame, Pace, Plot, lanes};
 use crate::figure::marks;
 use crate::figure::tables::{self, Shot};
-use crate::preset::{Density, Preset};
+use crate::preset::{Density, Detail, Preset};
 use crate::report::Report;
 use crate::story::{Scene, Story, episode};
 use crate::svg::sketch::Sketch;
@@ -74,8 +74,13 @@ pub(super) fn panels<'a>(
     let edges = (lanes::LEFT.max(names + lanes::BESIDE_NAMES), preset.width() - 220);
     let has_terms =
         runs.iter().all(|run| run.scene.lesson.is_declared() && !run.scene.terms.is_empty());
-    let axis =
-        Axis::new(times, edges, &rooms, if has_terms { BREAKS_WITH_TERMS } else { BREAKS_MAX });
+    let axis = match (runs, &mut selections[..]) {
+        _ if has_terms => Axis::new(times, edges, &rooms, BREAKS_WITH_TERMS),
+        ([run], [chosen]) if run.scene.lesson.is_declared() && chosen.detail == Detail::Lesson => {
+            super::lesson_axis::fit(run, chosen, edges)
+        }
+        _ => Axis::new(times, edges, &rooms, BREAKS_MAX),
+    };
     let panel =
         |(run, chosen)| Panel { run, chosen, axis: axis.clone(), air: density.air, removed: 0 };
     runs.iter().zip(selections).map(panel).collect()

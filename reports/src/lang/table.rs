@@ -5,7 +5,17 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::is_wide;
 
 /// Texts of a release with their current wording, without full stops. Old files keep working.
-const REWORDED: [[&str; 2]; 6] = [
+const REWORDED: [[&str; 2]; 10] = [
+    ["acks of {txn}: {0}", "{0} to ack {txn}"],
+    ["votes on {txn}: {missing}", "{missing} to vote on {txn}"],
+    [
+        "{node} continues the stream of {to} at offset {offset} with {bytes} bytes from its backlog",
+        "{node} lets {to} continue at offset {offset} and sends it {bytes} bytes from the backlog",
+    ],
+    [
+        "{of} replies after {silent}, within down-after of {down_after}: {node} starts no failover",
+        "{of} has been silent for {silent}, within down-after of {down_after}: {node} starts no failover",
+    ],
     [
         "{node} finds {copies} in {replies} replies. It must write this to a majority before it \
          serves requests",

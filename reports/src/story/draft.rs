@@ -292,6 +292,8 @@ impl<'a> Drafts<'_, 'a> {
             draft.event = fact.id;
             draft.sources.push(fact.id);
             draft.kind = Kind::ScenarioFact;
+        } else if let Some(lost) = super::decisive::first_dropped(self.scene, step) {
+            (draft.at, draft.event, draft.node) = (lost.sent_at, lost.id, Some(lost.from));
         } else {
             // A caption that names no node belongs to the node of the previous one.
             draft.node = node.or(previous);
@@ -339,9 +341,13 @@ impl<'a> Drafts<'_, 'a> {
         // Without epochs the role is the state of a transaction.
         let has_roles = !trace.lexicon.epoch_sign.is_empty() || self.scene.has_hues_of_leaders();
         let kind = trace.node_list.node_spec(node).kind.as_str();
+        let mut servers = trace.node_list.iter().filter(|(_, spec)| !spec.is_client);
+        let is_common = servers.all(|(_, spec)| spec.kind == kind);
+        // One of several masters is not "the master".
+        let led = led.filter(|_| self.scene.first_epochs.is_none());
         let role = led.map(|state| match state.standing.class {
             RoleClass::Observer => kind,
-            _ if has_roles => state.standing.role,
+            _ if has_roles || is_common => state.standing.role,
             _ => kind,
         });
         let subject = role.map_or_else(|| name.clone(), |role| format!("{name}, the {role},"));

@@ -215,6 +215,9 @@ impl<'a> Scene<'a> {
         if let Some(violation) = scene.violation {
             scene.chain = Chain::of(trace, &CauseGraph::of(trace), violation.id);
         }
+        if scene.lesson.omits("causes") {
+            scene.chain.links.clear();
+        }
         super::builder::fill(&mut scene);
         scene.terms = super::terms::of(&scene);
         scene.contents = super::versions::of(&scene);
@@ -355,6 +358,12 @@ impl<'a> Scene<'a> {
         self.downs
             .iter()
             .any(|down| down.node == node && down.from <= at && down.to.is_none_or(|to| at < to))
+    }
+
+    /// The word for a node that is down at a time.
+    pub(crate) fn absence(&self, node: NodeId, at: Instant) -> &'static str {
+        let mut crashes = self.downs.iter().filter(|down| down.node == node && down.is_crash);
+        if crashes.any(|down| down.from <= at) { "down" } else { "not started" }
     }
 
     /// The disk contents of a node that is down at a time, if the protocol shows them.

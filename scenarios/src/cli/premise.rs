@@ -61,6 +61,12 @@ pub(super) fn withdraw(report: &mut Report) {
 const fn is_of_lesson(meaning: &Meaning) -> bool {
     matches!(
         meaning,
-        Meaning::Decisive { .. } | Meaning::Table { .. } | Meaning::Columns(_) | Meaning::Omits(_)
+        Meaning::Decisive { .. }
+            | Meaning::Table { .. }
+            | Meaning::Labeled(_)
+            | Meaning::Measures { .. }
+            | Meaning::Lanes(_)
+            | Meaning::Columns(_)
+            | Meaning::Omits(_)
     )
 }

@@ -20,6 +20,11 @@ pub(super) struct WritesSurvive {
     failovers: Failovers,
     acknowledged: u64,
     lost: u64,
+    /// The replies to the lost writes.
+    revoked: Vec<EventId>,
+    /// The greatest epoch that a node has led, and the event with which that began.
+    led: u64,
+    promoted: Option<EventId>,
 }
 
 /// An acknowledged write that the latest primary lacks.
@@ -52,6 +57,11 @@ impl Invariant<BackupNode> for WritesSurvive {
 
     fn look(&mut self, look: &Look<'_, BackupNode>) -> Result<(), Violation> {
         self.failovers.note_step(look);
+        let led = look.durable(look.node).led;
+        if led > self.led {
+            self.led = led;
+            self.promoted = Some(look.event);
+        }
         Ok(())
     }
 
@@ -79,6 +89,7 @@ impl Invariant<BackupNode> for WritesSurvive {
             }
         }
         self.lost = number(&lost);
+        self.revoked = lost.iter().map(|write| write.reply).collect();
         // A known limit must not hide another cause.
         let first = lost.iter().min_by_key(|write| write.limit.is_some());
         let Some(&Lost { key, value, reply, limit }) = first else { return Ok(()) };
@@ -89,7 +100,11 @@ impl Invariant<BackupNode> for WritesSurvive {
     }
 
     fn meanings(&self) -> Vec<Meaning> {
-        vec![Meaning::LostWrites(self.lost)]
+        let mut meanings = vec![Meaning::LostWrites(self.lost)];
+        meanings.extend(self.revoked.iter().copied().map(Meaning::RevokesReply));
+        let complete = self.revoked.iter().copied().chain(self.promoted).max();
+        meanings.extend(complete.map(Meaning::ShowsAt));
+        meanings
     }
 
     fn measured(&self) -> Option<(&'static str, u64)> {

@@ -1,10 +1,10 @@
 //! The arrows, boxes and timers of the decisive events. They are taken before all others.
 
-use sim_engine::{EventKind, TraceEvent};
+use sim_engine::{EventKind, NodeId, TraceEvent};
 
 use super::fold::{Chosen, moments_of};
 use super::pick::is_open;
-use crate::story::{Scene, Story, words};
+use crate::story::{Op, Scene, Story, Window, words};
 
 /// The indices of the decisive messages.
 pub(super) fn messages(scene: &Scene<'_>) -> Vec<usize> {
@@ -25,6 +25,22 @@ pub(super) fn ops(scene: &Scene<'_>, messages: &[usize]) -> Vec<usize> {
         op.end.is_some_and(|(_, end, _)| scene.lesson.has(end)) || messages.iter().any(is_own)
     };
     (0..scene.ops.len()).filter(is_decisive).collect()
+}
+
+/// True if an operation that is not decisive may have a box: its client has a lane, and its end is
+/// in the figure.
+pub(super) fn admits(scene: &Scene<'_>, window: Window, op: &Op<'_>) -> bool {
+    let is_whole = op.end.is_none_or(|(at, ..)| window.holds(at));
+    !scene.lesson.is_declared() || (is_whole && scene.lesson.lists(op.client))
+}
+
+/// True if a decisive event is at this node, or is a message from or to it.
+pub(crate) fn involves(scene: &Scene<'_>, node: NodeId) -> bool {
+    scene.lesson.events.iter().any(|decisive| {
+        let message = decisive.message().and_then(|id| scene.message(id));
+        decisive.event.node == Some(node)
+            || message.is_some_and(|message| [message.from, message.to].contains(&node))
+    })
 }
 
 /// The indices of the decisive timers.

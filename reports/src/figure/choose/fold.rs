@@ -144,7 +144,10 @@ impl<'s, 'a> Ranking<'s, 'a> {
         let mut base = Chosen { detail, bursts: bursts::find(scene, window), ..Chosen::default() };
         if detail == Detail::Lesson {
             base.streams = streams::find(scene, window);
-            base.bursts.extend(bursts::retries(scene, story, window));
+            // A count at a decisive arrow would read as that many messages at its time.
+            let mut retries = bursts::retries(scene, story, window);
+            retries.retain(|message, _| !scene.lesson.has_message(*message));
+            base.bursts.extend(retries);
         }
         if base.streams.is_empty() {
             let is_brief = detail == Detail::Lesson
@@ -161,7 +164,7 @@ impl<'s, 'a> Ranking<'s, 'a> {
         let mut ops = decisive::ops(scene, &decisive);
         ops.retain(|op| base.streams.iter().all(|it| it.client != scene.ops[*op].client));
         let decisive_ops = ops.len();
-        base.ops.retain(|op| !ops.contains(op));
+        base.ops.retain(|op| !ops.contains(op) && decisive::admits(scene, window, &scene.ops[*op]));
         base.ops.splice(..0, ops);
         base.bursts.retain(|message, times| *times > 0 || !scene.lesson.has_message(*message));
         let mut rounds = rounds_of(scene, window, &base.bursts);
@@ -171,6 +174,10 @@ impl<'s, 'a> Ranking<'s, 'a> {
         if detail == Detail::Lesson {
             let lesson = &scene.lesson;
             rounds.retain(|round| !lesson.omits("messages") && !lesson.omits(round.kind));
+            for round in &mut rounds {
+                let ends = |i: &usize| [scene.messages[*i].from, scene.messages[*i].to];
+                round.messages.retain(|i| ends(i).into_iter().all(|node| lesson.lists(node)));
+            }
             base.folds.retain(|fold| !lesson.omits("messages") && !lesson.omits(fold.kind));
             base.timers.retain(|_| !lesson.omits("timers"));
         }

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use sim_engine::{FaultView, Meaning, NodeId, RoleClass};
 
-use crate::figure::choose::{Chosen, Panel};
+use crate::figure::choose::{Chosen, Panel, decisive};
 use crate::preset::Detail;
 use crate::sort::{IntoSet, Sort};
 use crate::story::{Condition, Scene, Story, sides, words};
@@ -132,7 +132,12 @@ fn select(
     let most = if chosen.detail == Detail::Lesson && all > LARGE.0 { LARGE.1 } else { LANES_MAX };
     let has_step = |node: &&NodeId| story.steps.iter().any(|step| step.node == Some(**node));
     let most = most.max(nodes.iter().filter(has_step).count());
-    if nodes.len() > most {
+    let listed = scene.lesson.lanes;
+    if !listed.is_empty() {
+        let is_needed = |node: &NodeId| has_step(&node) || decisive::involves(scene, *node);
+        nodes.retain(|node| listed.contains(node) || is_needed(node));
+        nodes.order_by(|node| listed.iter().position(|other| other == node).unwrap_or(usize::MAX));
+    } else if nodes.len() > most {
         keep_most_active(scene, story, chosen, &mut nodes, most);
     }
     if nodes.iter().all(|node| chosen.order.contains(node)) {
@@ -353,24 +358,30 @@ fn client_order(
             partners.extend(nodes.iter().position(|node| *node == partner));
         }
         let has_step = !chosen.is_lens() && story.steps.iter().any(|it| it.node == Some(client));
-        let given = chosen.order.iter().position(|node| *node == client);
-        if !has_op && !has_step && given.is_none() && partners.is_empty() {
+        if !has_op && !has_step && !chosen.order.contains(&client) && partners.is_empty() {
             continue;
         }
         // Without messages the first client is above.
         let sum: usize = partners.iter().sum();
         let is_high = 2 * sum < partners.len() * nodes.len().saturating_sub(1).max(1);
-        let given = given.map(|n| chosen.order[..n].iter().all(|node| scene.is_client(*node)));
+        let is_first = |order: &[NodeId]| {
+            let mut earlier = order.iter().take_while(|node| **node != client);
+            order.contains(&client).then(|| earlier.all(|node| scene.is_client(*node)))
+        };
         let side = partition.and_then(|groups| {
             let [top, bottom] = [nodes.first()?, nodes.last()?];
             let is_with = |node: &NodeId| !are_apart(groups, client, *node);
             (is_with(top) != is_with(bottom)).then(|| is_with(top))
         });
-        if given.or(side).unwrap_or(is_high || (partners.is_empty() && above.is_empty())) {
+        let given = is_first(&chosen.order).or(side).or_else(|| is_first(scene.lesson.lanes));
+        if given.unwrap_or(is_high || (partners.is_empty() && above.is_empty())) {
             above.push(client);
         } else {
             below.push(client);
         }
+    }
+    for side in [&mut above, &mut below] {
+        side.order_by(|client| scene.lesson.lanes.iter().position(|other| other == client));
     }
     (above, below)
 }

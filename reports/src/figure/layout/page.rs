@@ -120,6 +120,8 @@ pub(crate) struct RowTable {
 /// The values of a node; `None` while it is down.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct RowLine {
+    /// What stands in place of the cells, if there are none.
+    pub(crate) absence: &'static str,
     pub(crate) name: String,
     pub(crate) cells: Option<Vec<RowCell>>,
 }
@@ -127,6 +129,8 @@ pub(crate) struct RowLine {
 /// A named value.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct RowCell {
+    /// True if the previous table has another value.
+    pub(crate) is_changed: bool,
     pub(crate) text: String,
     pub(crate) tone: Tone,
     /// The lengths of the bar of a count, and of what it has lost since the previous snapshot.
@@ -155,6 +159,8 @@ pub(crate) enum SnapshotCell {
     },
     /// Omitted cells.
     Gap,
+    /// The entry is in the snapshot of the node.
+    InSnapshot,
     /// The log has no entry in this column.
     Missing,
 }

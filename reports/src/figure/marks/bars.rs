@@ -95,6 +95,13 @@ fn pill_text(frame: &Frame<'_>, states: &[StateSpan], bar: &Bar, is_known: bool)
     let (state, next, width) = (&states[0], states.get(1), bar.rect.w);
     let role = state.label();
     let is_hatched = bar.style == BarStyle::Hatched;
+    let followed = state.meanings.iter().find_map(|meaning| match meaning {
+        Meaning::Replicates { leader } => Some(format!("replica of {}", frame.name(*leader))),
+        _ => None,
+    });
+    if let Some(text) = followed.filter(|text| width > Font::PILL.width(text) + 400) {
+        return Some(text);
+    }
     if needs_role(frame, state) || (is_hatched && is_known && width > Font::PILL.width(role) + 400)
     {
         return Some(role.to_owned());
@@ -156,7 +163,10 @@ pub(super) fn inscriptions(frame: &Frame<'_>, state: &StateSpan, bar: Rect) -> V
             label.form(tag, spots, 1_000)
         }))
     };
-    let texts = owned.into_iter().chain([with_epoch(&words::capital(role)), sign.clone()]);
+    // Among several masters the role says more than the epoch.
+    let bare = owned.as_ref().map(|_| words::capital(role));
+    let texts = owned.into_iter().chain([with_epoch(&words::capital(role))]);
+    let texts = texts.chain(bare).chain([sign.clone()]);
     let mut marks = vec![inside(texts.collect(), bar.x)];
     if let Some(at) = replaced_at(frame, state) {
         let from = frame.axis.x(at).max(bar.x + 2_000);
@@ -173,8 +183,17 @@ fn replaced_at(frame: &Frame<'_>, old: &StateSpan) -> Option<Instant> {
             && (old.from < new.from && new.from < old.to)
             && new.standing.epoch != old.standing.epoch
             && scene.slots_during(new) == scene.slots_during(old)
+            && !has_led_before(scene, new)
     });
     successor.map(|new| new.from)
+}
+
+/// True for a former leader that restarts with its old claim: it succeeds nobody.
+fn has_led_before(scene: &crate::story::Scene<'_>, state: &StateSpan) -> bool {
+    scene.states.iter().any(|earlier| {
+        (earlier.node, earlier.standing) == (state.node, state.standing)
+            && earlier.from < state.from
+    })
 }
 
 /// The spots in a bar to the right of `from`, except where the node is paused.

@@ -2,6 +2,7 @@
 
 use sim_engine::{Ending, EventId, EventKind, Instant, NodeId, Operation, Reply, TraceEvent};
 
+use crate::figure::choose::streams::lost_writes;
 use crate::figure::layout::{Frame, Home, Label, Mark, OP_HALF, OpBox, OpEnd, Rank, Tag, along};
 use crate::report::{violations, wrong_reply};
 use crate::story::{Op, Scene};
@@ -12,7 +13,9 @@ pub(super) fn marks(frame: &Frame<'_>) -> Vec<Mark> {
     let (scene, mut marks) = (frame.scene, Vec::new());
     let wrong = violations(scene.trace).filter_map(|(event, _)| wrong_reply(scene.trace, event));
     let wrong: Vec<EventId> = wrong.map(|reply| reply.id).collect();
-    for op in frame.chosen.ops.iter().map(|i| &scene.ops[*i]) {
+    let lost = lost_writes(scene);
+    for index in &frame.chosen.ops {
+        let op = &scene.ops[*index];
         let Some(y) = frame.lanes.y(op.client).filter(|_| frame.shows(op.from)) else { continue };
         let crash = scene.downs.iter().find(|down| down.node == op.client && down.from >= op.from);
         let ends = op.end.map(|(at, ..)| at).into_iter().chain(crash.map(|down| down.from));
@@ -22,6 +25,9 @@ pub(super) fn marks(frame: &Frame<'_>) -> Vec<Mark> {
         let (end, long, short) = match op.end {
             _ if is_later => open(),
             Some((_, event, Ending::Ok(reply))) if wrong.contains(&event) => wrong_ending(reply),
+            _ if lost.contains(index) => {
+                (OpEnd::Wrong, "! ok, but lost".to_owned(), "! lost".to_owned())
+            }
             _ => ending(op),
         };
         let outcome = match op.end {

@@ -13,6 +13,7 @@ use crate::svg::{Font, Px, Segment, Token, cut};
 
 /// The maximum width of a label; the title of the arrow has the complete text.
 const LABEL_MAX: Px = 1_500;
+const DECISIVE_MAX: Px = 2_100;
 /// The remark at the arrow of a duplicate.
 pub(crate) const DUPLICATE: &str = "×2";
 
@@ -40,7 +41,7 @@ pub(super) fn contents(frame: &Frame<'_>, lines: &[(&Message<'_>, Segment)]) -> 
         let spots = lines.iter().zip(0_i64..).flat_map(|((_, line), rank)| {
             beside(*line, &tag).into_iter().map(move |(x, y, cost)| (x, y, cost + 15 * rank))
         });
-        if is_optional(frame, lines[0].0) {
+        if is_optional(frame, lines[0].0) || is_in_box(frame, lines[0].0) {
             labels.push(Label::new(Rank::Remark).form(tag.clone(), spots, 100));
             continue;
         }
@@ -68,6 +69,10 @@ fn fan_of(frame: &Frame<'_>, message: &Message<'_>) -> Fan {
 
 /// The label of a message. That of a vote that arrives also names its candidate.
 fn text_of(frame: &Frame<'_>, message: &Message<'_>) -> String {
+    let lesson = &frame.scene.lesson;
+    if let Some(label) = lesson.label_of_message(message.id) {
+        return label.to_owned();
+    }
     for meaning in message.meanings {
         if let (Meaning::Nominates { candidate, rank }, Fate::Arrived { .. }) =
             (meaning, message.fate)
@@ -75,7 +80,8 @@ fn text_of(frame: &Frame<'_>, message: &Message<'_>) -> String {
             return format!("vote for {} ({rank})", frame.name(*candidate));
         }
     }
-    let most = Font::LABEL.scaled(LABEL_MAX);
+    let most = if lesson.has_message(message.id) { DECISIVE_MAX } else { LABEL_MAX };
+    let most = Font::LABEL.scaled(most);
     let is_short = !message.label.is_empty() && Font::LABEL.width(message.label) <= most;
     cut(if is_short { message.label } else { message.kind }, Font::LABEL, most)
 }
@@ -87,21 +93,33 @@ fn is_optional(frame: &Frame<'_>, message: &Message<'_>) -> bool {
         && !frame.scene.lesson.has_message(message.id)
 }
 
-/// False if the box of an operation shows the same.
+/// False if the label would only repeat something.
 fn is_labeled(frame: &Frame<'_>, message: &Message<'_>) -> bool {
     let matters =
         matches!(message.fate, Fate::Lost { .. }) || frame.scene.chain.events.contains(&message.id);
     if (is_optional(frame, message) && !matters) || message.copy_of.is_some() {
         return false;
     }
+    // A client can need several rounds for one operation.
+    let is_further_request = frame.scene.lesson.has_message(message.id)
+        && frame.scene.is_client(message.from)
+        && frame.scene.ops.iter().all(|op| op.operation.to_string() != message.label);
+    is_further_request || !is_in_box(frame, message)
+}
+
+/// True if the box of an operation stands for the label.
+fn is_in_box(frame: &Frame<'_>, message: &Message<'_>) -> bool {
+    if frame.scene.lesson.label_of_message(message.id).is_some() {
+        return false;
+    }
     if frame.scene.is_client(message.from) {
         let mut ops = frame.chosen.ops.iter().map(|i| &frame.scene.ops[*i]);
-        return frame.chosen.streams.is_empty()
-            && !ops.any(|op| is_open(op, message.from, message.sent_at));
+        return !frame.chosen.streams.is_empty()
+            || ops.any(|op| is_open(op, message.from, message.sent_at));
     }
-    let Fate::Arrived { event, .. } = message.fate else { return true };
-    !frame.scene.is_client(message.to)
-        || !frame.scene.ops.iter().any(|op| {
+    let Fate::Arrived { event, .. } = message.fate else { return false };
+    frame.scene.is_client(message.to)
+        && frame.scene.ops.iter().any(|op| {
             op.end.is_some_and(|(_, end, _)| {
                 frame.scene.causes.get(&end).is_some_and(|end| end.cause == Some(event))
             })

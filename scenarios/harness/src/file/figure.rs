@@ -15,11 +15,15 @@ pub(crate) struct FigureFile {
     /// as if there were none.
     #[schemars(length(min = 1, max = SHOWN_MAX))]
     pub(crate) shows: Vec<ShownFile>,
-    /// What is not drawn unless it is decisive: `insets`, `lens`, `tables`, `timers`, `waits`,
-    /// `messages`, or kinds of messages.
+    /// What is not drawn unless it is decisive: `insets`, `lens`, `tables`, `summaries`, `timers`,
+    /// `waits`, `causes`, `compression`, `messages`, or kinds of messages.
     #[serde(default)]
     pub(crate) omits: Vec<String>,
-    /// The columns of tables of named values; all if absent.
+    /// The nodes that have a lane, from top to bottom, besides those of captions and decisive
+    /// events; all if absent.
+    #[serde(default)]
+    pub(crate) lanes: Vec<String>,
+    /// The named values in tables. If absent: all, or none beside logs.
     #[serde(default)]
     pub(crate) columns: Vec<String>,
 }
@@ -52,6 +56,8 @@ pub(crate) struct ShownFile {
     pub(crate) from: Option<String>,
     /// The same for its receiver.
     pub(crate) to: Option<String>,
+    /// The begin of the label of a message, such as the name of a Redis command.
+    pub(crate) begins: Option<String>,
     /// Details that the fact has.
     #[serde(default)]
     pub(crate) with: BTreeMap<String, Value>,
@@ -66,6 +72,13 @@ pub(crate) struct ShownFile {
     /// The caption, with `{node}`, `{from}` and `{to}`, the details of a fact, or `{operation}` and
     /// `{result}`. Without it, a fact has the caption of its protocol.
     pub(crate) say: Option<String>,
+    /// Replaces the label of the arrow or the timer. For other events, a word beside the number.
+    pub(crate) label: Option<String>,
+    /// The label of a bracket that ends at the event, with its `{length}`.
+    pub(crate) measure: Option<String>,
+    /// The position in `shows`, from 0, of the entry at which the bracket begins; the previous one
+    /// if absent.
+    pub(crate) since: Option<usize>,
     /// The heading of a table of the state after the event. Such tables replace all others.
     pub(crate) table: Option<String>,
     /// The systems in whose figures it is decisive; all if absent.
@@ -73,10 +86,12 @@ pub(crate) struct ShownFile {
 }
 
 impl super::ScenarioFile {
-    /// The captions and headings of the figure.
+    /// The captions, labels and headings of the figure.
     #[doc(hidden)]
     pub fn figure_texts(&self) -> impl Iterator<Item = &str> {
         let entries = self.figure.iter().flat_map(|figure| &figure.shows);
-        entries.flat_map(|entry| [&entry.say, &entry.table]).filter_map(Option::as_deref)
+        let texts =
+            entries.flat_map(|entry| [&entry.say, &entry.label, &entry.measure, &entry.table]);
+        texts.filter_map(Option::as_deref)
     }
 }

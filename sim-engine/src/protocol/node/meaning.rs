@@ -1,7 +1,7 @@
 //! What facts, messages, timers and states mean, in terms that no protocol owns.
 
 use super::view::{Caption, Row};
-use crate::id::NodeId;
+use crate::id::{EventId, NodeId};
 use crate::time::{Duration, Instant};
 
 /// What a fact, a message, a timer, a state or a violation means to figures and measurements.
@@ -87,6 +87,11 @@ pub enum Meaning {
     Carries {
         /// The [value](super::Cell::value) of the entry in a view.
         entry: String,
+    },
+    /// State: the node replicates one of several leaders. Its bar names that one.
+    Replicates {
+        /// The leader.
+        leader: NodeId,
     },
     /// Fact: a replica has confirmed a write. Comparisons measure the lag.
     Replicated {
@@ -266,9 +271,20 @@ pub enum Meaning {
         /// The heading.
         title: String,
     },
-    /// First event: tables of named values have only these columns.
+    /// Decisive event: the label of its arrow or its timer, or a word beside its number.
+    Labeled(String),
+    /// Decisive event: a bracket on its lane shows the time that has passed.
+    Measures {
+        /// The begin of the bracket.
+        since: Instant,
+        /// Its label.
+        text: String,
+    },
+    /// First event: the nodes that have a lane, from top to bottom.
+    Lanes(Vec<NodeId>),
+    /// First event: tables show only these named values, beside the logs if there are any.
     Columns(Vec<String>),
-    /// First event: the figure omits `lens`, `tables`, `timers`, `messages`, or the messages of this
+    /// First event: the figure omits a part such as `lens` or `tables`, or the messages of this
     /// [kind](super::Payload::kind). Decisive events stay.
     Omits(String),
 
@@ -292,6 +308,10 @@ pub enum Meaning {
     InconsistentHistory,
     /// Violation: this many acknowledged writes are lost. They are marked on the client's lane.
     LostWrites(u64),
+    /// Violation: the write that this reply has acknowledged is among the lost ones. Repeatable.
+    RevokesReply(EventId),
+    /// Violation: it is found at the end of the run, but was complete with this event.
+    ShowsAt(EventId),
     /// Step: without its fault, the run does not violate this invariant.
     NeededFor(&'static str),
     /// Timer: belongs to the workload instead of the protocol, and is not drawn.

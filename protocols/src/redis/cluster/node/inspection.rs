@@ -81,6 +81,7 @@ impl Member {
         match self.standing().class {
             RoleClass::Observer => meanings.push(Meaning::ShownAs("CLUSTERDOWN")),
             RoleClass::Candidate => meanings.push(Meaning::Campaigns),
+            RoleClass::Follower => meanings.push(Meaning::Replicates { leader: self.claim.owner }),
             _ => {}
         }
         meanings

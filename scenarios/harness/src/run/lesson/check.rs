@@ -2,14 +2,24 @@
 
 use sim_engine::{Instant, Meaning, NodeId};
 
-use super::{Entry, Lesson, Wanted};
+use super::{Entry, Lesson, Measure, Wanted};
 use crate::document::{Complaint, Path, nearest, suggest};
 use crate::file::{SHOWN_MAX, ScenarioFile, ShownFile};
 use crate::run::captions::placeholders;
 use crate::run::names::Names;
 
 /// What `omits` accepts besides kinds of messages.
-const PARTS: [&str; 6] = ["insets", "lens", "tables", "timers", "waits", "messages"];
+const PARTS: [&str; 9] = [
+    "insets",
+    "lens",
+    "tables",
+    "summaries",
+    "timers",
+    "waits",
+    "causes",
+    "compression",
+    "messages",
+];
 const EVENTS: &str = "`fact`, `role`, `timer`, `sent`, `delivered`, `lost` and `reply`";
 
 /// The lesson of one system.
@@ -40,6 +50,18 @@ pub(crate) fn check(
             let path = root.key("omits").index(index);
             return Err(Complaint::unknown(&path, "part or message", word, known));
         }
+    }
+    if !figure.lanes.is_empty() {
+        let mut lanes = Vec::new();
+        for (index, name) in figure.lanes.iter().enumerate() {
+            match nodes(name, names, &root.key("lanes").index(index)) {
+                Ok(nodes) => lanes.extend(nodes),
+                // Another system may have that node.
+                Err(_) if !is_one_protocol => {}
+                Err(complaint) => return Err(complaint),
+            }
+        }
+        lesson.options.push(Meaning::Lanes(lanes));
     }
     if !figure.columns.is_empty() {
         lesson.options.push(Meaning::Columns(figure.columns.clone()));
@@ -84,6 +106,9 @@ fn entry(
     if let Some(say) = &shown.say {
         check_caption(say, &wanted, names, &path.key("say"))?;
     }
+    if let Some(label) = &shown.label {
+        check_caption(label, &wanted, names, &path.key("label"))?;
+    }
     let count = shown.count.unwrap_or(1);
     if !(1..=SHOWN_MAX).contains(&count) {
         let what = format!("`count` must be between 1 and {SHOWN_MAX}");
@@ -101,9 +126,30 @@ fn entry(
         not_before: Instant::ZERO + shown.at.unwrap_or_default(),
         skip: shown.skip,
         count,
+        begins: shown.begins.clone().unwrap_or_default(),
         say: shown.say.clone(),
+        label: shown.label.clone(),
+        measure: measure(index, shown, path)?,
         table: shown.table.clone(),
     })
+}
+
+fn measure(index: usize, shown: &ShownFile, path: &Path) -> Result<Option<Measure>, Complaint> {
+    let Some(text) = &shown.measure else {
+        let lacks =
+            |_| Err(Complaint::new(&path.key("since"), "`since` needs a `measure`".to_owned()));
+        return shown.since.map_or(Ok(None), lacks);
+    };
+    if index == 0 || shown.since.is_some_and(|since| since >= index) {
+        let what = "a `measure` must begin at an earlier entry".to_owned();
+        let hint = "`since` counts the entries of `shows` from 0".to_owned();
+        return Err(Complaint::new(&path.key("measure"), what).hint(hint));
+    }
+    let path = path.key("measure");
+    if let Some(name) = placeholders(text, &path)?.into_iter().find(|name| *name != "length") {
+        return Err(Complaint::unknown(&path, "placeholder", name, ["length"]));
+    }
+    Ok(Some(Measure { text: text.clone(), since: shown.since }))
 }
 
 fn wanted(shown: &ShownFile, names: &Names<'_>, path: &Path) -> Result<Wanted, Complaint> {
@@ -141,14 +187,19 @@ fn wanted(shown: &ShownFile, names: &Names<'_>, path: &Path) -> Result<Wanted, C
 /// Refuses the fields that this kind of event does not have.
 fn check_fields(shown: &ShownFile, wanted: &Wanted, path: &Path) -> Result<(), Complaint> {
     let allowed: &[&str] = match wanted {
-        Wanted::Fact(_) => &["say", "node", "with"],
-        Wanted::Role(_) | Wanted::Timer(_) => &["say", "node"],
-        Wanted::Sent(_) | Wanted::Delivered(_) | Wanted::Lost(_) => &["say", "from", "to"],
-        Wanted::Reply => &["say"],
+        Wanted::Fact(_) => &["say", "label", "measure", "node", "with"],
+        Wanted::Role(_) | Wanted::Timer(_) => &["say", "label", "measure", "node"],
+        Wanted::Sent(_) | Wanted::Delivered(_) | Wanted::Lost(_) => {
+            &["say", "label", "measure", "from", "to", "begins"]
+        }
+        Wanted::Reply => &["say", "label", "measure"],
         Wanted::Moment => &[],
     };
     let present = [
         shown.say.as_ref().map(|_| "say"),
+        shown.label.as_ref().map(|_| "label"),
+        shown.measure.as_ref().map(|_| "measure"),
+        shown.begins.as_ref().map(|_| "begins"),
         shown.node.as_ref().map(|_| "node"),
         shown.from.as_ref().map(|_| "from"),
         shown.to.as_ref().map(|_| "to"),

@@ -1,7 +1,10 @@
 //! Finds the decisive events in a trace, and fills in their captions.
 
+use std::collections::BTreeMap;
+
 use sim_engine::{
-    Detail, Ending, EventId, EventKind, FactView, Instant, Meaning, NodeId, Trace, TraceEvent,
+    Detail, Duration, Ending, EventId, EventKind, FactView, Instant, Meaning, NodeId, Trace,
+    TraceEvent,
 };
 
 use super::{Entry, Wanted};
@@ -13,21 +16,58 @@ type Marked = (usize, Meaning);
 pub(super) fn all(entries: &[Entry], trace: &Trace) -> Result<Vec<Marked>, usize> {
     let mut marked: Vec<Marked> = Vec::new();
     let mut now = Instant::ZERO;
+    let mut times: BTreeMap<usize, Instant> = BTreeMap::new();
     for entry in entries {
+        let previous = now;
         now = now.max(entry.not_before);
         let found = events(entry, trace, now, &marked).ok_or(entry.index)?;
-        if let Some((last, earlier)) = found.split_last() {
-            let event = &trace.events[*last];
-            let caption = entry.say.as_ref().map(|say| fill(say, event, trace).ok_or(entry.index));
-            let others = earlier.iter().copied().chain(rest_of_round(entry, trace, *last));
-            marked.extend(others.map(|index| (index, Meaning::Decisive { caption: None })));
-            marked.push((*last, Meaning::Decisive { caption: caption.transpose()? }));
-            now = event.at;
+        if let Some(last) = found.last() {
+            now = trace.events[*last].at;
+            marked.extend(decisive(entry, &found, trace).ok_or(entry.index)?);
+            if let Some(measure) = &entry.measure {
+                let since = measure.since.map_or(Some(&previous), |index| times.get(&index));
+                let since = *since.ok_or(entry.index)?;
+                let text = measure.text.replace("{length}", &rounded(now.since(since)));
+                marked.push((*last, Meaning::Measures { since, text }));
+            }
         }
+        times.insert(entry.index, now);
         let table = entry.table.clone().map(|title| Meaning::Table { at: now, title });
         marked.extend(table.map(|table| (0, table)));
     }
     Ok(marked)
+}
+
+/// Marks the events of an entry; `None` if a placeholder has no value.
+fn decisive(entry: &Entry, found: &[usize], trace: &Trace) -> Option<Vec<Marked>> {
+    let last = *found.last()?;
+    let mut marked = Vec::new();
+    for index in found.iter().copied().chain(rest_of_round(entry, trace, last)) {
+        let event = &trace.events[index];
+        let caption = match &entry.say {
+            Some(say) if index == last => Some(fill(say, event, trace)?),
+            Some(_) | None => None,
+        };
+        marked.push((index, Meaning::Decisive { caption }));
+        if let Some(label) = &entry.label {
+            marked.push((index, Meaning::Labeled(fill(label, event, trace)?)));
+        }
+    }
+    Some(marked)
+}
+
+/// A time as exactly as the labels of a figure have it.
+fn rounded(time: Duration) -> String {
+    let nanos = time.as_nanos();
+    let in_tenths = |tenth: u64, unit: &str| match (nanos + tenth / 2) / tenth {
+        tenths if tenths % 10 == 0 => format!("{} {unit}", tenths / 10),
+        tenths => format!("{}.{} {unit}", tenths / 10, tenths % 10),
+    };
+    match nanos {
+        0..10_000_000 => in_tenths(100_000, "ms"),
+        10_000_000..1_000_000_000 => format!("{} ms", (nanos + 500_000) / 1_000_000),
+        _ => in_tenths(100_000_000, "s"),
+    }
 }
 
 /// The indexes of the events of an entry. An event serves only one entry.
@@ -64,6 +104,7 @@ fn fits(entry: &Entry, event: &TraceEvent, trace: &Trace) -> bool {
     let is_message = |kind: &str| {
         message_of(event, trace).is_some_and(|message| {
             message.kind == kind
+                && message.label.starts_with(&entry.begins)
                 && is_among(&entry.nodes, Some(message.from))
                 && is_among(&entry.receivers, Some(message.to))
         })
@@ -72,7 +113,7 @@ fn fits(entry: &Entry, event: &TraceEvent, trace: &Trace) -> bool {
     match (&entry.wanted, &event.what) {
         (Wanted::Fact(name), EventKind::Fact(fact)) => {
             let has = |(name, text): (&String, &String)| {
-                detail(fact, name, trace).is_some_and(|found| found == *text)
+                detail(fact, name).is_some_and(|found| found.text(&trace.node_list) == *text)
             };
             is_own && fact.name == name && entry.details.iter().all(has)
         }
@@ -86,19 +127,22 @@ fn fits(entry: &Entry, event: &TraceEvent, trace: &Trace) -> bool {
     }
 }
 
-struct Message {
+struct Message<'t> {
     kind: &'static str,
+    label: &'t str,
     from: NodeId,
     to: NodeId,
 }
 
 /// The message that is sent, duplicated, delivered or lost in an event.
-fn message_of(event: &TraceEvent, trace: &Trace) -> Option<Message> {
-    match event.what {
-        EventKind::Sent { to, kind, .. } => Some(Message { kind, from: event.node?, to }),
+fn message_of<'t>(event: &'t TraceEvent, trace: &'t Trace) -> Option<Message<'t>> {
+    match &event.what {
+        EventKind::Sent { to, kind, label, .. } => {
+            Some(Message { kind, label, from: event.node?, to: *to })
+        }
         EventKind::Delivered { message, .. }
         | EventKind::Dropped { message, .. }
-        | EventKind::Duplicated { message } => message_of(with_id(trace, message)?, trace),
+        | EventKind::Duplicated { message } => message_of(with_id(trace, *message)?, trace),
         _ => None,
     }
 }
@@ -118,10 +162,10 @@ fn with_id(trace: &Trace, id: EventId) -> Option<&TraceEvent> {
     None
 }
 
-fn detail(fact: &FactView, name: &str, trace: &Trace) -> Option<String> {
+fn detail<'f>(fact: &'f FactView, name: &str) -> Option<&'f Detail> {
     let of_caption = fact.caption.iter().flat_map(|caption| &caption.values);
     let (_, detail) = of_caption.chain(&fact.details).find(|(own, _)| *own == name)?;
-    Some(detail.text(&trace.node_list))
+    Some(detail)
 }
 
 /// The caption with the values of this run; `None` if a placeholder has none.
@@ -141,12 +185,14 @@ fn placeholder(name: &str, event: &TraceEvent, trace: &Trace) -> Option<String> 
     let name_of = |node| trace.node_list.name(node).to_owned();
     let of_event = match (name, &event.what) {
         ("node", _) => event.node.map(name_of),
-        (_, EventKind::Fact(fact)) => detail(fact, name, trace),
+        (_, EventKind::Fact(fact)) => detail(fact, name).map(|detail| match detail {
+            // Settings stay as they are written.
+            Detail::Time(time) if !time.as_nanos().is_multiple_of(1_000_000) => rounded(*time),
+            _ => detail.text(&trace.node_list),
+        }),
         ("from", _) => message_of(event, trace).map(|message| name_of(message.from)),
         ("to", _) => message_of(event, trace).map(|message| name_of(message.to)),
-        ("waited", EventKind::TimerFired { waited, .. }) => {
-            Some(Detail::Time(*waited).text(&trace.node_list))
-        }
+        ("waited", EventKind::TimerFired { waited, .. }) => Some(rounded(*waited)),
         ("result", EventKind::Finished { ending, .. }) => Some(match ending {
             Ending::Ok(reply) => reply.to_string(),
             Ending::Failed(why) | Ending::Unknown(why) => (*why).to_owned(),

@@ -27,11 +27,23 @@ struct Entry {
     nodes: Option<Vec<NodeId>>,
     receivers: Option<Vec<NodeId>>,
     details: BTreeMap<String, String>,
+    /// The begin of the label of a message.
+    begins: String,
     not_before: Instant,
     skip: usize,
     count: usize,
     say: Option<String>,
+    label: Option<String>,
+    measure: Option<Measure>,
     table: Option<String>,
+}
+
+/// A bracket from the event of an earlier entry.
+#[derive(Debug)]
+struct Measure {
+    text: String,
+    /// The position of that entry in the file; the previous one of this system if `None`.
+    since: Option<usize>,
 }
 
 /// A kind of event, with the name of its fact, state, timer or message.

@@ -170,7 +170,8 @@ impl<N: Node> Default for Effects<N> {
 
 impl<N: Node> Effects<N> {
     /// Adds a meaning to the event that the node is handling. This is no effect: it changes neither
-    /// the run nor its digest, and `meaning` is called only if everything is recorded.
+    /// the run nor its digest, and `meaning` is called only if everything is recorded and
+    /// the node is not embedded.
     #[inline]
     pub fn explain(&mut self, meaning: impl FnOnce() -> Meaning) {
         if let Some(meanings) = &mut self.meanings {
@@ -308,7 +309,7 @@ impl<N: Node> Effects<N> {
 
     /// Returns an empty list for an embedded node. Its ticket numbers continue those of this list.
     pub(crate) fn nested<G: Node>(&self) -> Effects<G> {
-        Effects { list: Vec::new(), tickets: self.tickets }
+        Effects { list: Vec::new(), tickets: self.tickets, meanings: None }
     }
 
     /// Appends all effects of an embedded node, converted by `translate`. Returns its tickets.
