@@ -10,10 +10,10 @@ use crate::svg::{Element, Font, HUES, Px, Rect, Segment, Token, cut, path};
 impl Pen<'_> {
     pub(super) fn plot(&mut self) {
         let plot = self.plot;
-        self.backdrops();
         for wall in &plot.walls {
             self.span(wall);
         }
+        self.backdrops();
         self.axis();
         self.shapes(true);
         for band in &plot.bands {
@@ -91,8 +91,11 @@ impl Pen<'_> {
 
     fn lanes(&mut self) {
         let (left, right) = (self.plot.axis.left, self.plot.axis.right);
-        for lane in &self.plot.lanes {
-            let id = self.id(&format!("lane-{}", lane.name));
+        for (index, lane) in self.plot.lanes.iter().enumerate() {
+            // In an inset, a node can have several lanes.
+            let is_repeated = self.plot.lanes[..index].iter().any(|other| other.node == lane.node);
+            let number = if is_repeated { format!("-{index}") } else { String::new() };
+            let id = self.id(&format!("lane-{}{number}", lane.name));
             self.svg.open(&Element::new("g").attr("id", &id).attr("class", "lane"));
             let dash = if lane.is_client { "2 4" } else { "" };
             self.line((left, lane.y), (right, lane.y), (Token::Lane, 10), dash);
