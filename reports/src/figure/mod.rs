@@ -14,6 +14,7 @@
 //! Red marks faults, dashed lines lost messages, black discs the steps of the story.
 
 mod captions;
+mod chart_page;
 mod choose;
 mod concepts;
 mod draw;
@@ -38,6 +39,7 @@ mod tests;
 
 pub use crate::preset::{Detail, Options, Preset, Theme};
 
+use crate::charts::Declared;
 use crate::report::Report;
 use crate::story::{Scene, Story};
 use layout::Layout;
@@ -56,12 +58,23 @@ pub struct Figure {
 /// Renders a run; on a poster, with the run it is compared to.
 pub fn render(report: &Report, options: &Options) -> Figure {
     let figure = drawn(report, options);
-    let svg = match options.theme {
-        Theme::Auto => return figure,
-        Theme::Light => crate::svg::without_rules(&figure.svg),
-        Theme::Dark => crate::svg::darkened(&figure.svg),
-    };
-    Figure { svg, ..figure }
+    Figure { svg: themed(figure.svg, options.theme), ..figure }
+}
+
+/// Renders charts below the title and the lesson of a scenario. `reports` has one run of each of
+/// its systems.
+pub fn of_charts(reports: &[Report], charts: &[Declared], options: &Options) -> String {
+    let Some(first) = reports.first() else { return String::new() };
+    let page = chart_page::page(first, reports, charts, options.preset);
+    themed(draw::draw(&[(&page, 0)], &options.id_prefix), options.theme)
+}
+
+fn themed(svg: String, theme: Theme) -> String {
+    match theme {
+        Theme::Auto => svg,
+        Theme::Light => crate::svg::without_rules(&svg),
+        Theme::Dark => crate::svg::darkened(&svg),
+    }
 }
 
 /// Renders one slide for each step of a run, in the light theme.

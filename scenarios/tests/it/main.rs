@@ -12,6 +12,7 @@ mod check_history;
 mod cli;
 mod closed_forms;
 mod comparison;
+mod concepts;
 mod concrete;
 mod conform;
 mod conform_staging;

@@ -4,8 +4,10 @@ use std::fmt::Write;
 
 use sim_engine::{Meaning, NodeId};
 
+use super::chart_table::{indent, labels, write_label};
 use super::placement::listed;
 use super::{HEADING, REMARK, explain};
+use crate::charts::Declared;
 use crate::story::Scene;
 use crate::svg::sketch::{Sketch, Style};
 use crate::svg::{Element, Font, Px, Rect, Token, count_px, px};
@@ -19,7 +21,7 @@ const EARLIER: Token = Token::Epoch(0);
 const NEW: Token = Token::Epoch(1);
 
 /// How one update has spread.
-pub(in crate::figure) struct Spread<'s> {
+struct Spread<'s> {
     scene: &'s Scene<'s>,
     /// For each node, the round in which it was informed.
     rounds: Vec<Option<u64>>,
@@ -31,6 +33,36 @@ pub(super) fn sketch(scene: &Scene<'_>, width: Px) -> Option<Sketch> {
     let pitch = width / count_px(rounds.len());
     let mut sketch = headings(&rounds, pitch);
     sketch.insert(spread.row(&rounds, pitch), (0, 220));
+    Some(with_legend(sketch))
+}
+
+/// One row of grids for each row of some charts; `None` unless each has its run in `scenes`.
+pub(in crate::figure) fn compared_grids(
+    scenes: &[Scene<'_>],
+    charts: &[Declared],
+    seed: u64,
+    width: Px,
+) -> Option<Sketch> {
+    let chart = charts.first()?;
+    if chart.rows.len() != scenes.len() || chart.rows.iter().any(|(row, _)| !row.varied.is_empty())
+    {
+        return None;
+    }
+    let spreads: Vec<Spread<'_>> = scenes.iter().map(Spread::of).collect::<Option<_>>()?;
+    let labels = labels(chart);
+    let left = indent(&labels);
+    let rounds = shown_rounds(&spreads.iter().collect::<Vec<_>>(), width - left);
+    let pitch = (width - left) / count_px(rounds.len());
+    let mut sketch = Sketch::default();
+    sketch.write(&format!("One run, with seed {seed}: each square is a node"), (0, 70), HEADING);
+    sketch.insert(headings(&rounds, pitch), (left, 260));
+    sketch.height = 380;
+    for (spread, label) in spreads.iter().zip(&labels) {
+        let row = spread.row(&rounds, pitch);
+        let top = sketch.height + 100;
+        write_label(&mut sketch, label, top + row.height / 2 - 100);
+        sketch.insert(row, (left, top));
+    }
     Some(with_legend(sketch))
 }
 

@@ -2,6 +2,8 @@
 //!
 //! They read only what protocols declare, and stand above the timeline.
 
+mod chart_cells;
+mod chart_table;
 mod circle;
 mod grid;
 mod key_bar;
@@ -9,6 +11,9 @@ mod key_ring;
 mod lookups;
 mod placement;
 mod slot_bar;
+
+pub(super) use chart_table::chart_table;
+pub(super) use grid::compared_grids;
 
 use sim_engine::Meaning;
 

@@ -7,7 +7,7 @@ use sim_engine::{Duration, EventKind, Instant, Meaning, NodeId, TraceEvent};
 
 use crate::sort::Sort;
 use crate::story::{Scene, before, words};
-use crate::svg::{HUES, Token};
+use crate::svg::Token;
 
 /// A larger system has no panel.
 pub(super) const NODES_MAX: usize = 20;
@@ -16,6 +16,8 @@ const CHANGES_MAX: usize = 40;
 const PHASES_MAX: usize = 4;
 /// Owners that disagree are shown if that lasts for this part of the run.
 const LASTING: u64 = 5;
+/// The hues of owners, with similar ones far apart.
+const HUE_ORDER: [u8; 8] = [0, 1, 2, 5, 4, 3, 6, 7];
 
 /// What the nodes that are up have declared at one time.
 #[derive(Clone, Debug, Default)]
@@ -263,7 +265,7 @@ impl Hues {
 
     fn number(&self, node: NodeId) -> Option<u8> {
         let index = self.0.iter().position(|owner| *owner == node)?;
-        u8::try_from(index % usize::from(HUES)).ok()
+        Some(HUE_ORDER[index % HUE_ORDER.len()])
     }
 
     pub(super) fn ink(&self, node: NodeId) -> Token {

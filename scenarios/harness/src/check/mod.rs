@@ -137,8 +137,13 @@ impl Scenario {
         let mut document = self.document;
         for words in sets.iter().map(S::as_ref) {
             let field = words.split(['.', '=']).next();
-            // The decisive events name nodes and systems.
-            if matches!(field, Some("nodes" | "systems")) {
+            // The decisive events name nodes and systems, and a figure of charts names those.
+            let is_outdated = self.file.figure.as_ref().is_some_and(|figure| match field {
+                Some("nodes" | "systems") => !figure.shows.is_empty(),
+                Some("charts") => figure.chart.is_some(),
+                _ => false,
+            });
+            if is_outdated {
                 document.remove("figure");
             }
             if field == Some("expect") {

@@ -60,6 +60,7 @@ pub(crate) fn check(file: &ScenarioFile) -> Checked {
         crate::file::table(entries, &root.key("translations").key(lang.code()))?;
     }
     super::charts::check(&file.charts, &systems)?;
+    super::charts::check_figure(file)?;
     check_variants(file)
 }
 

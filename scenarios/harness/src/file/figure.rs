@@ -7,14 +7,19 @@ use serde::Deserialize;
 use serde_json::Value;
 use sim_engine::Duration;
 
+use super::chart_figure::ChartFigure;
+
 /// The events that the lesson depends on. They change no run. A variant does not inherit them.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct FigureFile {
     /// The decisive events in the order of time. If a run lacks one of them, its figure is chosen
     /// as if there were none.
-    #[schemars(length(min = 1, max = SHOWN_MAX))]
+    #[serde(default)]
+    #[schemars(length(max = SHOWN_MAX))]
     pub(crate) shows: Vec<ShownFile>,
+    /// For a statistical lesson. `shows` is then optional, and serves the terminal and the player.
+    pub(crate) chart: Option<ChartFigure>,
     /// What is not drawn unless it is decisive: `insets`, `lens`, `tables`, `summaries`, `timers`,
     /// `waits`, `causes`, `compression`, `messages`, or kinds of messages.
     #[serde(default)]

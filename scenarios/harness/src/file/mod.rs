@@ -3,6 +3,7 @@
 mod bounds;
 mod chaos;
 mod chart;
+mod chart_figure;
 mod concrete;
 mod expect;
 mod figure;
@@ -25,6 +26,8 @@ pub(crate) use bounds::{
 pub use chaos::ChaosFile;
 pub(crate) use chaos::{KnobsFile, SpanFile};
 pub use chart::{ChartFile, Plot, Take};
+pub(crate) use chart_figure::{CHARTS_MAX, RUNS_MAX, VALUES_MAX};
+pub use chart_figure::{ChartFigure, FAILOVER_TIME, FALSE_FAILOVERS, Varied};
 pub(crate) use concrete::step_of_fault;
 pub use expect::ExpectFile;
 pub(crate) use expect::{OutcomeFile, ReplyFile};
