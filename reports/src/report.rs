@@ -166,10 +166,10 @@ impl Report {
         violations.filter(|(name, _)| is_unmet(name)).min_by_key(|(_, violation)| violation.event)
     }
 
-    /// The reply that has violated an invariant of the client history.
-    pub(crate) fn wrong_reply(&self, invariant: &str) -> Option<&TraceEvent> {
+    /// The earlier event with which the violation of an invariant was complete.
+    pub(crate) fn shows_at(&self, invariant: &str) -> Option<&TraceEvent> {
         let (violation, _) = violations(&self.trace).find(|(_, name)| *name == invariant)?;
-        wrong_reply(&self.trace, violation)
+        shows_at(&self.trace, violation)
     }
 
     /// The description of an invariant.

@@ -139,5 +139,6 @@ pub(super) fn obstacles(report: &Report) -> Vec<Obstacle<'_>> {
             }
         }
     }
+    obstacles.iter_mut().for_each(|obstacle| obstacle.nodes.order());
     obstacles
 }

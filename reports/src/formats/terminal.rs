@@ -184,8 +184,7 @@ impl Writer {
                 }
                 None => self.wrapped(&line, 21 + width, &short),
                 Some(violation) => {
-                    let at =
-                        report.wrong_reply(invariant.name).map_or(violation.at, |reply| reply.at);
+                    let at = report.shows_at(invariant.name).map_or(violation.at, |event| event.at);
                     let why = format!("at {}: {}", words::moment(at), violation.why);
                     self.wrapped(&line, 21 + width, &why);
                     let events: Vec<_> =

@@ -40,7 +40,7 @@ pub(crate) use words::{Millis, and_list};
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use sim_engine::{EventId, EventKind, Instant, NodeId};
+use sim_engine::{EventId, EventKind, Instant, Meaning, NodeId};
 
 use crate::report::Report;
 use crate::sort::Sort;
@@ -235,7 +235,17 @@ fn merge_violations(scene: &Scene<'_>, drafts: &mut Vec<Draft>) {
         };
         // The caption replaces the message, so only the rule is needed.
         let found = scene.causes.get(&violation.sources[0]).map(|event| &event.what);
-        if let Some(EventKind::Violated { invariant, .. }) = found {
+        let lost = scene.meanings(violation.sources[0]).iter().find_map(|meaning| match meaning {
+            Meaning::LostWrites(count) => Some(*count),
+            _ => None,
+        });
+        if let Some(count) = lost {
+            let loss = match count {
+                1 => "1 acknowledged write is lost.".to_owned(),
+                _ => format!("{count} acknowledged writes are lost."),
+            };
+            caption.sentence = format!("{} {loss}", caption.sentence);
+        } else if let Some(EventKind::Violated { invariant, .. }) = found {
             caption.sentence = format!("{} This violates {invariant}.", caption.sentence);
         }
         (caption.at, caption.event, caption.node) = (violation.at, violation.event, violation.node);

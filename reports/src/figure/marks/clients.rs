@@ -97,7 +97,10 @@ fn labels(
             return (labels.into_iter().flatten().collect(), Some((from + 40, to - 40)));
         }
     }
-    let glyph = Some(tag(&glyph, end.token())).filter(|tag| tag.rect.w <= rect.w + 20);
+    // A sign alone does not say what is wrong with a write.
+    let word = (end == OpEnd::Wrong && value.is_none()).then_some(short);
+    let mut glyphs = word.into_iter().chain([glyph.as_str()]).map(|text| tag(text, end.token()));
+    let glyph = glyphs.find(|tag| tag.rect.w <= rect.w + 20);
     let glyph = glyph.and_then(|tag| inside(tag.clone(), [rect.mid_x() - tag.rect.w / 2; 2]));
     (glyph.into_iter().chain([outside(op, value.as_deref(), rect)]).collect(), None)
 }
