@@ -294,7 +294,10 @@ fn merge_simultaneous(scene: &Scene<'_>, drafts: &mut Vec<Draft>) {
 /// together, the more important one is enough.
 fn join_captions(scene: &Scene<'_>, first: &mut Draft, second: &Draft, are_facts: bool) {
     // After "The disk of n1 …", "It" would be the disk.
-    let predicate = second.predicate(scene).filter(|_| !first.is_side_fault());
+    // The caption of a scenario can have any subject.
+    let has_other_subject =
+        first.is_side_fault() || (first.is_from_scenario() && first.predicate(scene).is_none());
+    let predicate = second.predicate(scene).filter(|_| !has_other_subject);
     let rest = predicate.map_or_else(|| second.sentence.clone(), |rest| format!("It {rest}"));
     let is_too_much = first.sentence.len() + rest.len() > MERGED_MAX
         || predicate.is_some_and(|predicate| words::has_verb_of(&first.sentence, predicate));
