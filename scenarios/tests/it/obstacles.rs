@@ -25,7 +25,8 @@ fn crashes(nodes: &[&str]) -> Value {
 }
 
 fn redis_nodes(sentinels: usize) -> Value {
-    let client = if sentinels == 0 { json!({"contact": "r1"}) } else { json!({"asks_sentinels": true}) };
+    let client =
+        if sentinels == 0 { json!({"contact": "r1"}) } else { json!({"asks_sentinels": true}) };
     let mut nodes = vec![
         json!({"name": "app", "role": {"client": client}}),
         json!({"name": "r1", "role": {"server": {}}}),

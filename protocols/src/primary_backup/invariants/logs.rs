@@ -22,9 +22,12 @@ pub(super) struct WritesSurvive {
     lost: u64,
     /// The replies to the lost writes.
     revoked: Vec<EventId>,
-    /// The greatest epoch that a node has led, and the event with which that began.
+    /// The greatest epoch that a node has led.
     led: u64,
-    promoted: Option<EventId>,
+    /// The last index of each log, and the digest up to it.
+    ends: BTreeMap<NodeId, (u64, Option<u64>)>,
+    /// The last promotion, or the last time that a node replaced entries.
+    settled: Option<EventId>,
 }
 
 /// An acknowledged write that the latest primary lacks.
@@ -57,10 +60,13 @@ impl Invariant<BackupNode> for WritesSurvive {
 
     fn look(&mut self, look: &Look<'_, BackupNode>) -> Result<(), Violation> {
         self.failovers.note_step(look);
-        let led = look.durable(look.node).led;
-        if led > self.led {
-            self.led = led;
-            self.promoted = Some(look.event);
+        let durable = look.durable(look.node);
+        let index = durable.end().index;
+        let earlier = self.ends.insert(look.node, (index, durable.log.digest_at(index)));
+        let is_replaced = earlier.is_some_and(|(end, digest)| durable.log.digest_at(end) != digest);
+        if durable.led > self.led || is_replaced {
+            self.led = self.led.max(durable.led);
+            self.settled = Some(look.event);
         }
         Ok(())
     }
@@ -102,7 +108,7 @@ impl Invariant<BackupNode> for WritesSurvive {
     fn meanings(&self) -> Vec<Meaning> {
         let mut meanings = vec![Meaning::LostWrites(self.lost)];
         meanings.extend(self.revoked.iter().copied().map(Meaning::RevokesReply));
-        let complete = self.revoked.iter().copied().chain(self.promoted).max();
+        let complete = self.revoked.iter().copied().chain(self.settled).max();
         meanings.extend(complete.map(Meaning::ShowsAt));
         meanings
     }

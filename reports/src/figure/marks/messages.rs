@@ -104,10 +104,12 @@ fn start(frame: &Frame<'_>, message: &Message<'_>) -> Option<(Px, Px)> {
         message.cause.and_then(|cause| frame.scene.causes.get(&cause)).is_some_and(|cause| {
             matches!(cause.what, EventKind::Delivered { .. }) && cause.at == message.sent_at
         });
+    let is_decisive = |message: &Message<'_>| frame.scene.lesson.has_message(message.id);
+    let request = frame.scene.request_of(message);
     let shift = match (answers, is_coarse(frame)) {
         (true, false) => 35,
         // A decisive reply has an arrow of its own, beside that of its request.
-        (true, true) if frame.scene.lesson.has_message(message.id) => 2 * STEEP,
+        (true, true) if is_decisive(message) && request.is_some_and(is_decisive) => 2 * STEEP,
         (true, true) | (false, _) => 0,
     };
     let x = (frame.axis.x(message.sent_at) + shift).min(frame.axis.edges().1);

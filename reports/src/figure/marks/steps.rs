@@ -1,6 +1,6 @@
 //! The numbers of the steps, with their signs: `split`, `heal`, `crash`.
 
-use sim_engine::{CrashCause, EventKind};
+use sim_engine::{CrashCause, EventKind, TraceEvent};
 
 use super::network_faults;
 use crate::figure::layout::{Disc, Frame, Label, Mark, Movable, Rank, Tag};
@@ -49,8 +49,14 @@ fn number(frame: &Frame<'_>, step: &StoryStep) -> Label {
 fn note(frame: &Frame<'_>, step: &StoryStep) -> Option<Tag> {
     let scene = frame.scene;
     if let Some(sign) = step.fault.filter(|sign| !sign.is_labeled()) {
+        let is_exit = |event: &TraceEvent| {
+            event.node == step.node
+                && matches!(event.what, EventKind::Crashed { death: CrashCause::Halt, .. })
+        };
         let word = match scene.causes.get(&step.event).map(|event| &event.what) {
-            Some(EventKind::Crashed { death: CrashCause::Halt, .. }) => "exit",
+            _ if sign == Sign::Crash && scene.events_between(step.at, step.at).any(is_exit) => {
+                "exit"
+            }
             Some(EventKind::FaultBegan(view)) if sides(scene, view).is_none() => "cut",
             _ => sign.word(),
         };

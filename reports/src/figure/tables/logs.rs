@@ -85,8 +85,13 @@ pub(super) fn fill(
             (None, several) => format!("{} removed", several.len()),
         };
         let snapshot = shot.snapshots.get(id).copied().unwrap_or(0);
-        let note = named_values(scene, *id, shot).chain([note]).filter(|part| !part.is_empty());
-        let note = note.collect::<Vec<_>>().join(", ");
+        let mut parts: Vec<String> = named_values(scene, *id, shot).collect();
+        let note = if parts.is_empty() {
+            note
+        } else {
+            parts.extend((!note.is_empty()).then(|| translate(&note).into_owned()));
+            fragment(parts.join(", "))
+        };
         SnapshotRow {
             name: cut(
                 &words::name(&scene.trace.node_list, *id),
@@ -120,7 +125,7 @@ fn named_values<'a>(
     let view = if is_down { scene.disk_view(node, shot.at) } else { scene.view(node, shot.at) };
     scene.lesson.columns.iter().filter_map(move |name| {
         let row = view?.rows.iter().find(|row| row.name == name)?;
-        Some(fragment(format!("{} {}", translate(row.name), row.value)))
+        Some(format!("{} {}", translate(row.name), row.value))
     })
 }
 
