@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 
 use sim_engine::{
-    Delivery, End, Ending, EventId, Invariant, Key, Look, Meaning, Operation, Reads, Recovery,
-    Violation,
+    Delivery, End, Ending, EventId, Invariant, Key, Look, Meaning, NodeId, Operation, Reads,
+    Recovery, Violation,
 };
 
 use super::failovers::Failovers;
