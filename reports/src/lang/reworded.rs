@@ -139,4 +139,95 @@ pub(super) const REWORDED: &[[&str; 2]] = &[
         "Two of three Redis masters crash: no FAIL and no election, until TAKEOVER",
         "Two of three Redis masters crash: no FAIL and no failover, until TAKEOVER",
     ],
+    [
+        "{copies} of {replicas} replicas have {register}: {node} returns it",
+        "{copies} of {replicas} replicas have confirmed {register}: {node} returns it",
+    ],
+    [
+        "{zxid} ({change}) is on {copies} of {voters} servers: {node} commits it",
+        "{copies} of {voters} servers acknowledge {zxid} ({change}): {node} commits it",
+    ],
+    [
+        "{value} is on {copies} of {of} voters, a majority: {node} commits log index {index}",
+        "{copies} of {of} voters, a majority, confirm {value}: {node} commits log index {index}",
+    ],
+    [
+        "{value} is on {copies} of {of} voters of the new configuration and {old_copies} of \
+         {old_of} of the old one: {node} commits log index {index}",
+        "{value} is confirmed by {copies} of {of} voters of the new configuration and \
+         {old_copies} of {old_of} of the old one: {node} commits log index {index}",
+    ],
+    [
+        "The clock of the leader jumps: writes continue in all systems",
+        "The clock of the leader jumps: only Redis with min-replicas-to-write refuses writes",
+    ],
+    [
+        "In the room of the leader, the time of day jumps 30 s ahead. Two clients each send 20 \
+         writes and 5 reads a second. Each system keeps three copies; failure detectors are set \
+         to 2 s (Raft and Multi-Paxos: 2 to 3 s)",
+        "In the room of the leader, the time of day jumps 30 s ahead. Two clients each send 20 \
+         writes and 5 reads a second. Each system keeps three copies; failure detectors are set \
+         to 2 s (Raft and Multi-Paxos: 2 to 3 s). To a Redis master, the last ACKs of its \
+         replicas now seem 30 s old: with min-replicas-to-write 1 it replies NOREPLICAS for 1 \
+         s, until it counts them again. Quorum has no leader: the fault affects one replica",
+    ],
+    [
+        "A slow disk on the leader: a majority commits without it, atomic commit waits for it",
+        "A slow disk on the leader: a majority commits without it; primary-backup, 2PC and 3PC \
+         wait",
+    ],
+    [
+        "For 9 s, each sync of the leader takes 500 ms. Redis does not wait for its disk. Two \
+         clients each send 20 writes and 5 reads a second. Each system keeps three copies; \
+         failure detectors are set to 2 s (Raft and Multi-Paxos: 2 to 3 s)",
+        "For 9 s, each sync of the leader takes 500 ms. Redis does not wait for its disk. Two \
+         clients each send 20 writes and 5 reads a second. Each system keeps three copies; \
+         failure detectors are set to 2 s (Raft and Multi-Paxos: 2 to 3 s). A primary syncs \
+         each write before it replicates it, so writes queue up and most time out. Quorum has \
+         no leader: the fault affects one replica",
+    ],
+    [
+        "The process of the leader is killed 3 ms after a write is sent and restarts after 9 s. \
+         Two clients each send 20 writes and 5 reads a second. Each system keeps three copies; \
+         failure detectors are set to 2 s (Raft and Multi-Paxos: 2 to 3 s). ZooKeeper notices \
+         the closed connections at once. 3PC can decide open transactions, but only its \
+         coordinator starts new ones",
+        "The process of the leader is killed 3 ms after a write is sent and restarts after 9 s. \
+         Two clients each send 20 writes and 5 reads a second. Each system keeps three copies; \
+         failure detectors are set to 2 s (Raft and Multi-Paxos: 2 to 3 s). ZooKeeper notices \
+         the closed connections at once. 3PC can decide open transactions, but only its \
+         coordinator starts new ones. Quorum has no leader: the fault affects one replica. \
+         Sentinel demotes the old master only about 10 s after its return: it must report that \
+         role for 8 s, and is polled every 10 s",
+    ],
+    [
+        "The process of the leader is paused for 9 s, as by a garbage collection. Two clients \
+         each send 20 writes and 5 reads a second. Each system keeps three copies; failure \
+         detectors are set to 2 s (Raft and Multi-Paxos: 2 to 3 s)",
+        "The process of the leader is paused for 9 s, as by a garbage collection. Two clients \
+         each send 20 writes and 5 reads a second. Each system keeps three copies; failure \
+         detectors are set to 2 s (Raft and Multi-Paxos: 2 to 3 s). Quorum has no leader: the \
+         fault affects one replica. Sentinel demotes the old master only about 10 s after its \
+         return: it must report that role for 8 s, and is polled every 10 s",
+    ],
+    [
+        "The room with the leader, one copy of all data and one Sentinel loses power. Two \
+         clients each send 20 writes and 5 reads a second. Each system keeps three copies; \
+         failure detectors are set to 2 s (Raft and Multi-Paxos: 2 to 3 s)",
+        "The room with the leader, one copy of all data and one Sentinel loses power. Two \
+         clients each send 20 writes and 5 reads a second. Each system keeps three copies; \
+         failure detectors are set to 2 s (Raft and Multi-Paxos: 2 to 3 s). Quorum has no \
+         leader: the fault affects one replica",
+    ],
+    [
+        "The leader and the first client are cut off for 9 s. Two clients each send 20 writes \
+         and 5 reads a second. Each system keeps three copies; failure detectors are set to 2 s \
+         (Raft: 2 to 3 s). With Sentinel, the first client stays with its master; the second \
+         one asks the Sentinels",
+        "The leader and the first client are cut off for 9 s. Two clients each send 20 writes \
+         and 5 reads a second. Each system keeps three copies; failure detectors are set to 2 s \
+         (Raft: 2 to 3 s). With Sentinel, the first client stays with its master; the second \
+         one asks the Sentinels. Sentinel demotes the old master only about 10 s after the \
+         partition heals. Each bar is the client on one side",
+    ],
 ];

@@ -204,6 +204,10 @@ impl<'a> Drafts<'_, 'a> {
         const DECISIVE: i32 = 98;
         let lesson = &self.scene.lesson;
         self.list.retain_mut(|draft| {
+            // A slide has fewer captions, and must not lose the fault.
+            if matches!(draft.sign, Some(Sign::Crash | Sign::Split | Sign::Pause)) {
+                draft.score = draft.score.max(DECISIVE);
+            }
             if !matches!(draft.kind, Kind::Fact(_) | Kind::CaughtUp | Kind::Operation | Kind::Loss)
             {
                 return true;

@@ -61,7 +61,7 @@ fn each_teaching_scenario_has_a_lesson_and_its_figure_shows_it() {
     let mut failures = Vec::new();
     for scenario in sample().filter(|scenario| !scenario.label().contains('@')) {
         let (name, file) = (scenario.label(), file_of(&scenario.label()));
-        if !is_teaching(&file) || file["figure"].get("chart").is_some() {
+        if !is_teaching(&file) || scenario.file.chart_figure().is_some() {
             continue;
         }
         for prepared in systems(scenario) {

@@ -186,6 +186,10 @@ fn dropped(frame: &Frame<'_>, lost: &[&Message<'_>]) -> Option<Arrow> {
             on_the_way(frame, (x1, y1), (far, to_y - y1))
         }
     };
+    // The cross stays within the fault.
+    let ends = frame.scene.conditions.iter().filter(|fault| fault.from <= at);
+    let healed = ends.filter_map(|fault| fault.to).filter(|to| *to > at).min();
+    let end = (healed.map_or(end.0, |to| end.0.min(frame.axis.x(to) - 30)), end.1);
     let is_vertical = is_coarse(frame) && drop_x - x1 < STEEP;
     let end = (if is_vertical { x1 } else { end.0.min(frame.axis.edges().1 - 80).max(x1) }, end.1);
     Some(arrow(frame, first, (Segment::new((x1, y1), end), Line::Dashed, Head::Cross), lost))
