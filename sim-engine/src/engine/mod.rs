@@ -12,6 +12,7 @@ mod measure;
 mod nodes;
 mod paced;
 mod queue;
+mod recorded_timers;
 mod schedule;
 mod step;
 mod timers;

@@ -2,7 +2,7 @@
 
 use super::events::TraceEvent;
 use crate::id::{EventId, NodeId};
-use crate::protocol::node::{Declared, Meaning, Subject};
+use crate::protocol::node::{Declared, Internals, Meaning, Subject};
 
 /// How much of a run is recorded. The digest is always computed.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -28,6 +28,8 @@ pub(crate) struct Sink {
     events: Vec<TraceEvent>,
     /// The meanings of these events.
     declared: Declared,
+    /// Filled only if `is_full`.
+    pub(crate) internals: Internals,
     /// The capacity of the ring buffer.
     capacity: usize,
     /// The index of the oldest event in a full ring buffer.
@@ -49,6 +51,7 @@ impl Sink {
             facts,
             events: Vec::new(),
             declared: Declared::default(),
+            internals: Internals::default(),
             capacity,
             oldest: 0,
             forgotten: 0,
