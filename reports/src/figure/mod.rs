@@ -39,6 +39,8 @@ mod tests;
 
 pub use crate::preset::{Detail, Options, Preset, Theme};
 
+use sim_engine::NodeId;
+
 use crate::charts::Declared;
 use crate::report::Report;
 use crate::story::{Scene, Story};
@@ -85,8 +87,11 @@ pub fn steps(report: &Report) -> Vec<String> {
 }
 
 /// Renders one or two runs for the player, in the light theme and with the same axis and lanes.
-pub(crate) fn side_by_side(reports: &[&Report], preset: Preset) -> Vec<String> {
-    let pages = plan::best(reports, preset).into_iter().zip(["first", "second"]);
+/// If there are `lanes`, they give the order.
+pub(crate) fn side_by_side(reports: &[&Report], preset: Preset, lanes: &[NodeId]) -> Vec<String> {
+    let runs = reports.iter().map(|report| panel::Run::of(report, preset));
+    let runs: Vec<_> = runs.map(|run| panel::Run { lanes: lanes.to_vec(), ..run }).collect();
+    let pages = plan::best_of(&runs, preset).into_iter().zip(["first", "second"]);
     pages.map(|(page, id)| crate::svg::without_rules(&draw::draw(&[(&page, 0)], id))).collect()
 }
 

@@ -1,5 +1,7 @@
 //! A panel: lanes over one axis. What has no room in it is left out.
 
+use sim_engine::NodeId;
+
 use super::captions::MARGIN;
 use super::{concepts, moments};
 use crate::figure::choose::Chosen;
@@ -29,6 +31,8 @@ pub(super) struct Run<'a> {
     pub(super) pace: Pace,
     /// The panel in the shape of its concept.
     pub(super) concept: Option<Sketch>,
+    /// The order of lanes that a reader has seen already; empty if the figure chooses it.
+    pub(super) lanes: Vec<NodeId>,
 }
 
 /// The content of a panel and its geometry.
@@ -51,7 +55,14 @@ impl<'a> Run<'a> {
 
     pub(super) fn with(report: &'a Report, scene: Scene<'a>, story: Story, preset: Preset) -> Self {
         let concept = concepts::panel(&scene, preset, preset.width() - 2 * MARGIN);
-        Self { report, story: story.on(preset), pace: Pace::of(&scene), concept, scene }
+        Self {
+            report,
+            story: story.on(preset),
+            pace: Pace::of(&scene),
+            concept,
+            scene,
+            lanes: Vec::new(),
+        }
     }
 }
 

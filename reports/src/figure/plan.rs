@@ -39,6 +39,11 @@ fn try_densities(runs: &[Run<'_>], preset: Preset) -> Vec<Layout> {
         if preset != Preset::Poster {
             align(&mut divided);
         }
+        for (panel, lens) in divided.iter_mut().filter(|(panel, _)| !panel.run.lanes.is_empty()) {
+            for part in lens.iter_mut().chain([panel]) {
+                part.chosen.order.clone_from(&part.run.lanes);
+            }
+        }
         for ((mut panel, mut lens), title) in divided.into_iter().zip(&titles) {
             let mut layout = page(title, &mut panel, lens.as_mut(), preset);
             // Smaller pages may leave out a decisive event.

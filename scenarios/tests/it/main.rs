@@ -49,3 +49,4 @@ mod true_words;
 mod unwritable;
 mod verdicts;
 mod verify;
+mod what_if;
