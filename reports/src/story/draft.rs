@@ -141,7 +141,7 @@ pub(super) fn all(report: &Report, scene: &Scene<'_>, valid_until: Instant) -> V
     if scene.lesson.is_declared() {
         drafts.keep_lesson();
     }
-    super::decisive::prefer(scene, &mut drafts.list);
+    super::preferred::prefer(scene, &mut drafts.list);
     drafts.list.order_by(Draft::order);
     drafts.list
 }
@@ -282,7 +282,7 @@ impl<'a> Drafts<'_, 'a> {
         let mut effects = caused.filter(|event| Sign::of(event).is_some());
         let effect = effects.next();
         let node = nodes_in(say, self.scene).next();
-        let fact = super::decisive::fact_behind(self.scene, step, node);
+        let fact = super::preferred::fact_behind(self.scene, step, node);
         let mut steps = self.list.iter().rev().filter(|draft| draft.kind == Kind::ScenarioStep);
         let previous = steps.find_map(|draft| draft.node);
         self.push(step, words::full_stop(say), 96, (Kind::ScenarioStep, 2));
@@ -296,7 +296,7 @@ impl<'a> Drafts<'_, 'a> {
             draft.event = fact.id;
             draft.sources.push(fact.id);
             draft.kind = Kind::ScenarioFact;
-        } else if let Some(lost) = super::decisive::first_dropped(self.scene, step) {
+        } else if let Some(lost) = super::preferred::first_dropped(self.scene, step) {
             (draft.at, draft.event, draft.node) = (lost.sent_at, lost.id, Some(lost.from));
         } else {
             // A caption that names no node belongs to the node of the previous one.

@@ -2,7 +2,6 @@
 
 mod builder;
 mod clocks;
-mod decisive;
 pub(crate) mod detection;
 mod draft;
 pub(crate) mod episode;
@@ -16,6 +15,7 @@ mod joint;
 mod lesson;
 mod lookup;
 mod outcomes;
+mod preferred;
 pub(crate) mod recovery;
 mod scene;
 mod shorten;

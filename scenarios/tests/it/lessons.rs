@@ -6,7 +6,7 @@ use reports::figure::{Options, render};
 use reports::{Report, Story};
 use scenarios::{Scenario, catalog, prepare};
 use serde_json::{Value, json};
-use sim_engine::{EventKind, Meaning, TraceEvent};
+use sim_engine::{EventKind, Instant, Meaning, TraceEvent};
 
 use crate::folder::{Folder, assert_result};
 use crate::selection::{sample, systems};
@@ -27,16 +27,28 @@ fn escaped(text: &str) -> String {
     text.replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;").replace('"', "&quot;")
 }
 
+/// True if the first axis reaches a time.
+fn has_time(svg: &str, at: Instant) -> bool {
+    let knots = svg.split(" data-times=\"").nth(1).unwrap().split('"').next().unwrap();
+    let times = knots.split(' ').map(|knot| knot.split(':').next().unwrap().parse().unwrap());
+    let times: Vec<u64> = times.collect();
+    (times[0]..=times[times.len() - 1]).contains(&at.nanos())
+}
+
 /// Looks for the mark of a decisive event in the SVG. Returns what is missing.
 fn missing(report: &Report, event: &TraceEvent, svg: &str) -> Option<String> {
     let name = report.trace.node_list.name(event.node?);
     let has_arrow = |message| {
         let sent = report.trace.events.iter().find(|other| other.id == message).unwrap();
-        // Lost messages share an arrow, and so do a request and a prompt reply.
+        let from = report.trace.node_list.name(sent.node.unwrap());
         let time = sent.at.to_string().replace(" ms", "");
-        svg.contains(&format!("id=\"msg-{message}\""))
-            || svg.contains(&format!("data-t=\"{time}\""))
-            || svg.contains("; the reply ")
+        // Messages that are lost together share an arrow.
+        let is_shared = svg.contains(&format!("data-t=\"{time}\" data-from=\"{from}\""));
+        // So do a request and the prompt reply to a client.
+        let is_second_head = matches!(&sent.what, EventKind::Sent { to, label, .. }
+            if report.trace.node_list.node_spec(*to).is_client
+                && svg.contains(&escaped(&format!("; the reply {label} arrives"))));
+        svg.contains(&format!("id=\"msg-{message}\"")) || is_shared || is_second_head
     };
     let is_drawn = match &event.what {
         EventKind::Sent { .. } => has_arrow(event.id),
@@ -44,8 +56,13 @@ fn missing(report: &Report, event: &TraceEvent, svg: &str) -> Option<String> {
             has_arrow(*message)
         }
         EventKind::TimerFired { .. } => svg.contains(&format!("id=\"timer-{name}-{}\"", event.id)),
-        EventKind::Finished { .. } => svg.contains(&format!("id=\"op-{name}-")),
-        _ => svg.contains(&format!(">{name}<")),
+        // A stream has the number of its first operation.
+        EventKind::Finished { op, .. } => {
+            let is_box = |number| svg.contains(&format!("id=\"op-{name}-{number}\""));
+            is_box(op.0 + 1)
+                || (report.outcome.history.operations.len() >= 9 && (1..=op.0).any(is_box))
+        }
+        _ => has_time(svg, event.at) && svg.contains(&format!(">{name}<")),
     };
     let texts = report.trace.meanings(event).iter().filter_map(|meaning| match meaning {
         Meaning::Decisive { caption } => caption.as_deref(),
@@ -128,6 +145,23 @@ fn a_lesson_decides_captions_labels_and_lanes_but_not_the_run() {
     assert_eq!(svg.matches("id=\"msg-").count(), 1);
     assert!(svg.contains(">pick me<") && svg.contains(" ms to win<") && !svg.contains("<leads>"));
     assert!(svg.find("id=\"role-n2-") < svg.find("id=\"role-n1-") && !svg.contains("role-n3-"));
+}
+
+#[test]
+fn a_figure_survives_lanes_without_terms_and_a_change_of_an_unstated_setting() {
+    let folder = Folder::new("lessons-changed");
+    let mut lease = file_of("lease-dual-primary-prevented");
+    lease["figure"] = json!({"shows": [{"reply": "c1"}], "lanes": ["c1"]});
+    for step in lease["steps"].as_array_mut().unwrap() {
+        step.as_object_mut().unwrap().remove("say");
+    }
+    assert_result(folder.file("lease.json", &lease.to_string()), "lease.json", 0, "figure.svg");
+    let figure =
+        json!({"shows": [{"fact": "became-leader", "say": "Mine!"}], "columns": ["comit"]});
+    folder.file("own.json", &own(&figure));
+    let (_, out, err) = folder.texts("own.json --no-files --set systems.0.config.pre_vote=true");
+    assert!(out.contains("Mine!"), "{out}");
+    assert!(format!("{out}{err}").contains("the value `comit`"), "{out}{err}");
 }
 
 #[test]

@@ -43,7 +43,7 @@ pub(crate) fn inset(whole: &Frame<'_>, top: Px) -> Option<Inset> {
     let is_shown = |term: &Term| whole.chosen.shows_span(term.known, Some(term.end()));
     let terms: Vec<Term> = scene.terms.iter().copied().filter(is_shown).collect();
     let mut rows = rows(whole, &terms);
-    if rows.len() > ROWS_MAX || terms.len() > TERMS_MAX {
+    if !(1..=ROWS_MAX).contains(&rows.len()) || terms.len() > TERMS_MAX {
         return None;
     }
     let mut spans = overlaps(scene, &terms);

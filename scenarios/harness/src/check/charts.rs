@@ -50,6 +50,10 @@ pub(super) fn check_figure(file: &ScenarioFile) -> Result<(), Complaint> {
         let what = format!("`runs` must be between 1 and {RUNS_MAX}");
         return Err(Complaint::new(&path.key("runs"), what));
     }
+    if figure.vary.as_ref().is_some_and(|varied| varied.path == "seed") {
+        let complaint = Complaint::new(&path.key("vary").key("path"), "the seed cannot be varied");
+        return Err(complaint.hint("`runs` takes the mean of several seeds".to_owned()));
+    }
     if figure.vary.as_ref().is_some_and(|varied| !(1..=VALUES_MAX).contains(&varied.values.len())) {
         let what = format!("`values` must have 1 to {VALUES_MAX} entries");
         return Err(Complaint::new(&path.key("vary").key("values"), what));

@@ -135,15 +135,18 @@ impl Scenario {
     pub fn with_sets<S: AsRef<str>>(self, sets: &[S]) -> Result<Self, Problem> {
         let owners = self.owners_of_expectations();
         let mut document = self.document;
+        let mut has_own_figure = false;
         for words in sets.iter().map(S::as_ref) {
             let field = words.split(['.', '=']).next();
             // The decisive events name nodes and systems, and a figure of charts names those.
             let is_outdated = self.file.figure.as_ref().is_some_and(|figure| match field {
+                Some("systems") if words.split(['.', '=']).nth(2) == Some("config") => false,
                 Some("nodes" | "systems") => !figure.shows.is_empty(),
                 Some("charts") => figure.chart.is_some(),
                 _ => false,
             });
-            if is_outdated {
+            has_own_figure |= field == Some("figure");
+            if is_outdated && !has_own_figure {
                 document.remove("figure");
             }
             if field == Some("expect") {

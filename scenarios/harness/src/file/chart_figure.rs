@@ -16,6 +16,7 @@ pub(crate) const VALUES_MAX: usize = 12;
 /// Charts that are drawn in place of a timeline, with one row for each system and varied value.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
+#[non_exhaustive]
 pub struct ChartFigure {
     /// Names from `charts`, or `failover-time` and `false-failovers`.
     #[schemars(length(min = 1, max = CHARTS_MAX))]
@@ -29,6 +30,7 @@ pub struct ChartFigure {
 /// A field of the scenario with the values that are compared.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
+#[non_exhaustive]
 pub struct Varied {
     /// As for `--set`: `config.lease_term`.
     pub path: String,

@@ -37,9 +37,21 @@ pub(crate) fn check(
     let mut lesson = Lesson::default();
     for (index, shown) in figure.shows.iter().enumerate() {
         let path = root.key("shows").index(index);
-        if applies(file, shown, system, &path)? {
-            lesson.entries.push(entry(index, shown, names, &path)?);
+        if !applies(file, shown, system, &path)? {
+            continue;
         }
+        let entry = entry(index, shown, names, &path)?;
+        if shown.since.is_some_and(|since| lesson.entries.iter().all(|other| other.index != since))
+        {
+            let what = format!("the entry that `since` names does not apply to `{system}`");
+            return Err(Complaint::new(&path.key("since"), what));
+        }
+        lesson.entries.push(entry);
+    }
+    let has_options =
+        !(figure.omits.is_empty() && figure.lanes.is_empty() && figure.columns.is_empty());
+    if figure.shows.is_empty() && has_options {
+        return Err(Complaint::new(&root, "`omits`, `lanes` and `columns` need `shows`"));
     }
     let is_one_protocol = file.systems.iter().all(|other| other.protocol == names.entry.name);
     for (index, word) in figure.omits.iter().enumerate() {
