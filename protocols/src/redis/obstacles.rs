@@ -104,5 +104,5 @@ impl Obstacle {
 /// The value of an option in seconds. A scenario can set a fraction, which keeps its unit.
 fn seconds(time: Duration) -> String {
     let millis = time.as_millis();
-    if millis.is_multiple_of(1000) { (millis / 1000).to_string() } else { time.exact().to_string() }
+    if millis.is_multiple_of(1000) { (millis / 1000).to_string() } else { time.exact() }
 }

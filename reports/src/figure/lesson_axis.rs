@@ -19,8 +19,8 @@ const BREAKS_MANY: usize = 8;
 /// Narrows the margins of `chosen`, and returns its axis.
 pub(super) fn fit(run: &Run<'_>, chosen: &mut Chosen, (left, right): (Px, Px)) -> Axis {
     let mut times = moments::of_events(&run.scene, &run.story, chosen);
-    let timers = chosen.timers.iter().map(|i| &run.scene.fired[*i]);
-    times.extend(timers.map(|fired| before(fired.at, fired.waited).max(chosen.from)));
+    let drawn = chosen.timers.iter().map(|i| &run.scene.fired[*i]);
+    times.extend(drawn.map(|fired| before(fired.at, fired.waited).max(chosen.from)));
     // A node that is started late is down from 0 on, which is no event.
     let first = times.iter().copied().filter(|at| *at > Instant::ZERO || is_busy_at_0(run)).min();
     if let (Some(from), Some(to)) = (first, times.iter().copied().max())

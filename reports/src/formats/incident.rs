@@ -139,6 +139,8 @@ pub(super) fn obstacles(report: &Report) -> Vec<Obstacle<'_>> {
             }
         }
     }
-    obstacles.iter_mut().for_each(|obstacle| obstacle.nodes.order());
+    for obstacle in &mut obstacles {
+        obstacle.nodes.order();
+    }
     obstacles
 }

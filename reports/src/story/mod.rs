@@ -240,11 +240,11 @@ fn merge_violations(scene: &Scene<'_>, drafts: &mut Vec<Draft>) {
             _ => None,
         });
         if let Some(count) = lost {
-            let loss = match count {
+            let sentence = match count {
                 1 => "1 acknowledged write is lost.".to_owned(),
                 _ => format!("{count} acknowledged writes are lost."),
             };
-            caption.sentence = format!("{} {loss}", caption.sentence);
+            caption.sentence = format!("{} {sentence}", caption.sentence);
         } else if let Some(EventKind::Violated { invariant, .. }) = found {
             caption.sentence = format!("{} This violates {invariant}.", caption.sentence);
         }

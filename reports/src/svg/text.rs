@@ -1,7 +1,5 @@
 //! Estimates text widths without a font: the maximum of three common fonts per character.
 
-use std::cell::Cell;
-
 use super::Px;
 use super::geometry::clamp_px;
 use crate::lang::{fragment, is_wide, pieces, translate};
@@ -19,9 +17,12 @@ const OTHER: u16 = 900;
 /// The width of a monospace character, in thousandths of the font size.
 const MONO: i64 = 602;
 
+#[expect(clippy::disallowed_types, reason = "a run does not read the fonts of its figures")]
+type Size = std::cell::Cell<Px>;
+
 thread_local! {
     /// The size below which no text is measured or written.
-    static LEAST: Cell<Px> = const { Cell::new(0) };
+    static LEAST: Size = const { Size::new(0) };
 }
 
 /// Does some work in which smaller fonts have the size `least`.

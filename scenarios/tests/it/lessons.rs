@@ -48,17 +48,19 @@ fn missing(report: &Report, event: &TraceEvent, svg: &str) -> Option<String> {
         let is_second_head = matches!(&sent.what, EventKind::Sent { to, label, .. }
             if report.trace.node_list.node_spec(*to).is_client
                 && svg.contains(&escaped(&format!("; the reply {label} arrives"))));
-        svg.contains(&format!("id=\"msg-{message}\"")) || is_shared || is_second_head
+        svg.contains(&format!("id=\"fig-msg-{message}\"")) || is_shared || is_second_head
     };
     let is_drawn = match &event.what {
         EventKind::Sent { .. } => has_arrow(event.id),
         EventKind::Delivered { message, .. } | EventKind::Dropped { message, .. } => {
             has_arrow(*message)
         }
-        EventKind::TimerFired { .. } => svg.contains(&format!("id=\"timer-{name}-{}\"", event.id)),
+        EventKind::TimerFired { .. } => {
+            svg.contains(&format!("id=\"fig-timer-{name}-{}\"", event.id))
+        }
         // A stream has the number of its first operation.
         EventKind::Finished { op, .. } => {
-            let is_box = |number| svg.contains(&format!("id=\"op-{name}-{number}\""));
+            let is_box = |number| svg.contains(&format!("id=\"fig-op-{name}-{number}\""));
             is_box(op.0 + 1)
                 || (report.outcome.history.operations.len() >= 9 && (1..=op.0).any(is_box))
         }
@@ -142,9 +144,11 @@ fn a_lesson_decides_captions_labels_and_lanes_but_not_the_run() {
         Story::of(&report).steps.into_iter().map(|step| step.sentence).collect();
     assert_eq!(captions, ["n1 asks n2.", "n1 <leads>."]);
     let svg = render(&report, &Options::default()).svg;
-    assert_eq!(svg.matches("id=\"msg-").count(), 1);
+    assert_eq!(svg.matches("id=\"fig-msg-").count(), 1);
     assert!(svg.contains(">pick me<") && svg.contains(" ms to win<") && !svg.contains("<leads>"));
-    assert!(svg.find("id=\"role-n2-") < svg.find("id=\"role-n1-") && !svg.contains("role-n3-"));
+    assert!(
+        svg.find("id=\"fig-role-n2-") < svg.find("id=\"fig-role-n1-") && !svg.contains("role-n3-")
+    );
 }
 
 #[test]

@@ -49,9 +49,9 @@ impl Server {
         out.explain(|| {
             let others = self.other_voters();
             let heard = 1 + others.iter().filter(|id| takes_part(**id)).count();
-            let voters = 1 + others.len();
+            let all = 1 + others.len();
             let rule =
-                format!("an election needs a majority, and {heard} of {voters} voters take part");
+                format!("an election needs a majority, and {heard} of {all} voters take part");
             sim_engine::Meaning::BlockedBy { rule, setting: String::new() }
         });
     }

@@ -153,14 +153,14 @@ impl Ring<'_> {
         let mut moved = now;
         moved.retain(|key| key.has_moved(&earlier));
         let old_holders = |key: &Stored<'_>| key.among(&earlier).map(|old| old.holders.clone());
-        let moves = moved.chunk_by(|one, next| {
+        let transfers = moved.chunk_by(|one, next| {
             one.holders == next.holders && old_holders(one) == old_holders(next)
         });
         let sentence = |keys: &[Stored<'_>]| {
             let from = listed(self.scene, &old_holders(&keys[0]).unwrap_or_default());
             [named(keys), format!("{from} → {}", listed(self.scene, &keys[0].holders))]
         };
-        let mut sentences: Vec<String> = moves.flat_map(sentence).collect();
+        let mut sentences: Vec<String> = transfers.flat_map(sentence).collect();
         if sentences.len() > 2 * MOVES_NAMED {
             sentences.clear();
         }

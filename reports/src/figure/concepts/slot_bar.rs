@@ -112,8 +112,8 @@ fn columns(scene: &Scene<'_>, phases: &[Phase<'_>], width: Px) -> Option<Vec<Col
     let mut left = HEADING_WIDTH;
     for column in &mut columns {
         let count = i128::from(column.positions.end() - column.positions.start()) + 1;
-        let share = i128::from(spare) * count / (i128::from(last) + 1);
-        column.width += clamp_px(i64::try_from(share).unwrap_or(0));
+        let extra = i128::from(spare) * count / (i128::from(last) + 1);
+        column.width += clamp_px(i64::try_from(extra).unwrap_or(0));
         column.left = left;
         left += column.width;
     }

@@ -98,7 +98,7 @@ impl Member {
             meanings
                 .push(Meaning::Owns { first: slots.start.into(), last: (slots.end - 1).into() });
         }
-        for (slot, state) in self.conf().open.iter() {
+        for (slot, state) in &self.conf().open {
             if let Migration::Migrating(to) = *state
                 && self.claim.slots.contains(*slot)
             {
