@@ -106,11 +106,7 @@ impl Node for LockNode {
     }
 
     fn meanings(&self) -> Vec<Meaning> {
-        match self {
-            Self::Client(client) => client.meanings(),
-            Self::Server(server) => server.meanings(),
-            Self::Store(_) => Vec::new(),
-        }
+        if let Self::Client(client) = self { client.meanings() } else { Vec::new() }
     }
 
     fn view(&self) -> NodeView {

@@ -4,7 +4,6 @@ mod advice;
 mod answer;
 mod args;
 mod captions;
-mod chart_figure;
 mod charts;
 mod commands;
 mod comparison;

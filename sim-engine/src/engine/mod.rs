@@ -12,7 +12,6 @@ mod measure;
 mod nodes;
 mod paced;
 mod queue;
-mod recorded_timers;
 mod schedule;
 mod step;
 mod timers;
@@ -215,9 +214,6 @@ impl<N: Node> Simulation<N> {
             synced: Vec::new(),
             has_written: false,
         };
-        if simulation.sink.is_full() {
-            simulation.effects.keep_meanings();
-        }
         simulation.start(&spec.late, spec.operations);
         simulation
     }

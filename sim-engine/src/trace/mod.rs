@@ -4,7 +4,6 @@ mod causes;
 mod chain;
 mod digest;
 mod events;
-mod internals;
 mod meanings;
 mod outages;
 mod outcome;

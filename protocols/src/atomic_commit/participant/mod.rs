@@ -37,7 +37,7 @@ pub struct Participant {
     pub(super) doubts: TxnMap<Doubt>,
     /// True if an administrator has made it read-only.
     pub(super) read_only: bool,
-    /// The decision on the last transaction that it was asked about.
+    /// The last decision.
     pub(super) last: Option<Decision>,
 }
 
@@ -84,7 +84,7 @@ impl Participant {
             pending: TxnMap::default(),
             doubts: TxnMap::default(),
             read_only: false,
-            last: log.last_record().and_then(|(_, txn)| log.outcomes.of(txn)),
+            last: None,
         }
     }
 

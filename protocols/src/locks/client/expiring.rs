@@ -11,7 +11,6 @@ use crate::locks::mutants::{BLIND_DEL, NO_ELAPSED, NO_UNLOCK, RENEW_UNCHECKED, T
 use crate::locks::roles::{Alarm, Timer};
 use crate::locks::state::{Granted, Owner, Request};
 use crate::locks::{Cx, LockNode, Out};
-use crate::term::Term;
 use crate::vec_map::VecMap;
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -24,8 +23,6 @@ pub(super) struct ExpiringLock {
     replies: VecMap<NodeId, Granted>,
     /// The time at which the attempt or the renewal began.
     began: Instant,
-    /// The validity after the last attempt or renewal that succeeded.
-    pub(super) valid: Option<Term>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -44,7 +41,6 @@ impl ExpiringLock {
             request: None,
             replies: VecMap::new(),
             began: Instant::ZERO,
-            valid: None,
         }
     }
 
@@ -136,7 +132,6 @@ impl ExpiringLock {
             (Phase::Acquire, Tally::Won, _) => return self.on_granted(cx, request, out),
             (Phase::Acquire, ..) => self.fail_attempt(cx, out),
             (Phase::Hold, Tally::Won, Request::Expire(ttl) | Request::ExpireOwn(ttl)) => {
-                self.valid = Some(self.term(cx, ttl));
                 out.set_timer(Timer::Client(Alarm::Validity), self.validity(cx, ttl));
             }
             (Phase::Hold, Tally::Lost, _) => {
@@ -162,7 +157,6 @@ impl ExpiringLock {
             self.fail_attempt(cx, out);
         } else {
             self.phase = Phase::Hold;
-            self.valid = config.expires().then(|| self.term(cx, config.ttl));
             if let Some(validity) = validity.filter(|_| config.stops_when_lost) {
                 out.set_timer(Timer::Client(Alarm::Validity), validity);
             }
@@ -174,16 +168,11 @@ impl ExpiringLock {
         None
     }
 
-    /// The time to live from the request on, without Redlock's margin for drift: 1 % and 2 ms.
-    fn term(&self, cx: &Cx<'_>, ttl: Duration) -> Term {
-        let since = if cx.mutant(NO_ELAPSED) { cx.monotonic() } else { self.began };
-        let drift = Duration::nanos(ttl.as_nanos() / 100) + Duration::millis(2);
-        Term { since, length: (since + ttl).since(since + drift) }
-    }
-
-    /// What is left of that term.
+    /// The time to live without the elapsed time and Redlock's margin for drift: 1 % and 2 ms.
     fn validity(&self, cx: &Cx<'_>, ttl: Duration) -> Duration {
-        self.term(cx, ttl).until().since(cx.monotonic())
+        let began = if cx.mutant(NO_ELAPSED) { cx.monotonic() } else { self.began };
+        let drift = Duration::nanos(ttl.as_nanos() / 100) + Duration::millis(2);
+        (began + ttl).since(cx.monotonic() + drift)
     }
 
     /// Deletes the keys of the attempt, also at masters that have not replied, and waits.

@@ -75,10 +75,7 @@ impl Service for Server {
     }
 
     fn meanings(&self) -> Vec<Meaning> {
-        match self {
-            Self::Replica(replica) => replica.meanings(),
-            Self::Manager(manager) => manager.meanings(),
-        }
+        if let Self::Replica(replica) = self { replica.meanings() } else { Vec::new() }
     }
 
     fn disk_view(disk: &Disk) -> Option<NodeView> {

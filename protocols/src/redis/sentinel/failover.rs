@@ -10,7 +10,6 @@ use super::mutants::{
 use super::{Reconfiguration, Replica, Sentinel};
 use crate::redis::events::SentinelEvent;
 use crate::redis::facts::Fact;
-use crate::redis::obstacles::Obstacle;
 use crate::redis::state::{Command, Subject, SubjectKind};
 use crate::redis::{Cx, Out};
 
@@ -104,8 +103,7 @@ impl Sentinel {
         (self.failover.phase, self.failover.since) = (phase, now);
     }
 
-    fn abort_failover(&mut self, cx: &Cx<'_>, now: Instant, out: &mut Out) {
-        out.explain(|| Obstacle::RetryPause.meaning(cx.config()));
+    fn abort_failover(&mut self, now: Instant) {
         let started_at = self.failover.started_at;
         self.failover = Failover { started_at, ..Failover::new(now) };
         for replica in &mut self.replicas {
@@ -142,8 +140,7 @@ impl Sentinel {
         let timeout = ELECTION_TIMEOUT.min(cx.config().sentinel.failover_timeout);
         if self.failover.started_at.is_some_and(|at| now.since(at) > timeout) {
             out.emit(Fact::Sentinel(SentinelEvent::NotElected { of, votes, known, needed }));
-            out.explain(|| Obstacle::NotElected.meaning(cx.config()));
-            self.abort_failover(cx, now, out);
+            self.abort_failover(now);
         }
     }
 
@@ -152,8 +149,7 @@ impl Sentinel {
             let of = self.master.subject(self.master.node);
             let why = self.exclusions(cx);
             out.emit(Fact::Sentinel(SentinelEvent::NoGoodSlave { of, why }));
-            self.explain_exclusions(cx, out);
-            self.abort_failover(cx, now, out);
+            self.abort_failover(now);
             return;
         };
         let of = self.slave(node);
@@ -186,7 +182,7 @@ impl Sentinel {
         if let Some(replica) = self.failover.promoted.filter(|_| is_over) {
             let of = self.master.subject(self.master.node);
             out.emit(Fact::Sentinel(SentinelEvent::PromotionTimedOut { of, replica }));
-            self.abort_failover(cx, now, out);
+            self.abort_failover(now);
         }
     }
 

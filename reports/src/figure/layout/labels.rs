@@ -16,7 +16,6 @@ pub(crate) enum Rank {
     Operation,
     Fault,
     Receivers,
-    DecisiveMessage,
     Partition,
     Timer,
     Wait,

@@ -13,7 +13,6 @@ use super::bounds::{EVENTS_MAX, NODES_MAX, OPERATIONS_MAX, STEPS_MAX, SYSTEMS_MA
 use super::chaos::ChaosFile;
 use super::chart::ChartFile;
 use super::expect::ExpectFile;
-use super::figure::FigureFile;
 use super::schema;
 use super::step::StepFile;
 use super::topology::TopologyFile;
@@ -71,8 +70,6 @@ pub struct ScenarioFile {
     #[serde(default)]
     pub charts: Vec<ChartFile>,
     #[serde(default)]
-    pub(crate) figure: Option<FigureFile>,
-    #[serde(default)]
     #[schemars(length(max = VARIANTS_MAX))]
     pub variants: Vec<VariantFile>,
     /// For each language: titles, lessons and captions of this file with their translations.
@@ -92,7 +89,7 @@ impl ScenarioFile {
 }
 
 /// The top-level fields of a file, for hints. A test compares them with [`ScenarioFile`].
-pub(crate) const FIELDS: [&str; 23] = [
+pub(crate) const FIELDS: [&str; 22] = [
     "format",
     "name",
     "family",
@@ -113,7 +110,6 @@ pub(crate) const FIELDS: [&str; 23] = [
     "steps",
     "expect",
     "charts",
-    "figure",
     "variants",
     "translations",
 ];

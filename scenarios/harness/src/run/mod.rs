@@ -5,7 +5,6 @@ mod custom;
 mod entry;
 mod incident;
 mod judge;
-mod lesson;
 mod names;
 mod needed;
 mod prepared;

@@ -1,7 +1,5 @@
 //! The map from keys to servers.
 
-mod meanings;
-
 use sim_engine::{Key, NodeId};
 
 use super::table::Table;
@@ -98,14 +96,10 @@ impl Map {
         self.ring.len() + self.table.shards()
     }
 
-    fn hash(&self, key: Key) -> u64 {
+    pub(crate) fn shard(&self, key: Key) -> usize {
         let is_numbered = self.config.identity_hash || self.config.scheme == Scheme::Chunks;
         let number = if is_numbered { number(key) } else { None };
-        number.unwrap_or_else(|| uniform_hash((self.salt, key)))
-    }
-
-    pub(crate) fn shard(&self, key: Key) -> usize {
-        let (hash, n) = (self.hash(key), self.shards());
+        let (hash, n) = (number.unwrap_or_else(|| uniform_hash((self.salt, key))), self.shards());
         match self.config.scheme {
             Scheme::Modulo | Scheme::Buckets | Scheme::Chunks => wrapped(hash, n),
             Scheme::Slots => key_slot(key.as_str()).into(),
