@@ -26,6 +26,7 @@ pub mod quorum_primary;
 pub mod raft;
 pub mod redis;
 pub mod sharding;
+mod term;
 mod time_bounds;
 mod vec_map;
 pub mod zab;

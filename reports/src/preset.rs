@@ -81,6 +81,11 @@ pub(super) struct Density {
 /// The size of a slide, in tenths of a pixel.
 pub(super) const SLIDE: (Px, Px) = (12_800, 7_200);
 
+/// The least size of text on a slide.
+pub(super) const SLIDE_TEXT: Px = 170;
+/// A higher slide is scaled down. Up to this height, its text keeps 16 px.
+pub(super) const SLIDE_MAX: Px = SLIDE.1 * SLIDE_TEXT / 160;
+
 const fn dense(arrows: usize, ops: usize, air: Px) -> Density {
     Density { arrows, ops, air }
 }
@@ -93,6 +98,10 @@ impl Preset {
             Self::Slide | Self::Steps => SLIDE.0,
             Self::Poster => 16_800,
         }
+    }
+
+    pub(super) const fn is_slide(self) -> bool {
+        matches!(self, Self::Slide | Self::Steps)
     }
 
     pub(super) const fn columns(self) -> usize {

@@ -5,6 +5,7 @@ use sim_engine::{
     ViolationRecord,
 };
 
+use crate::lang::{self, Language};
 use crate::preset::{Detail, Preset};
 
 /// The maximum length of a headline.
@@ -123,7 +124,7 @@ impl Report {
         (!self.headline().ends_with(why)).then_some(why)
     }
 
-    /// The command with the options that select the page and the content of the figure.
+    /// The command with the options that select the page, the content and the language of the figure.
     pub(crate) fn full_command(&self) -> String {
         let preset = match self.preset {
             Preset::Figure => "",
@@ -133,7 +134,10 @@ impl Report {
             Preset::Poster => " --preset poster",
         };
         let detail = if self.detail == Detail::Full { " --detail full" } else { "" };
-        format!("{}{preset}{detail}", self.command)
+        let is_chinese =
+            lang::current().is_some_and(|language| language.tag == Language::CHINESE.tag);
+        let language = if is_chinese { " --lang zh" } else { "" };
+        format!("{}{preset}{detail}{language}", self.command)
     }
 
     /// The changed values and the mutant, if there are any.
@@ -162,10 +166,10 @@ impl Report {
         violations.filter(|(name, _)| is_unmet(name)).min_by_key(|(_, violation)| violation.event)
     }
 
-    /// The reply that has violated an invariant of the client history.
-    pub(crate) fn wrong_reply(&self, invariant: &str) -> Option<&TraceEvent> {
+    /// The earlier event with which the violation of an invariant was complete.
+    pub(crate) fn shows_at(&self, invariant: &str) -> Option<&TraceEvent> {
         let (violation, _) = violations(&self.trace).find(|(_, name)| *name == invariant)?;
-        wrong_reply(&self.trace, violation)
+        shows_at(&self.trace, violation)
     }
 
     /// The description of an invariant.
@@ -198,6 +202,15 @@ pub(crate) fn wrong_reply<'a>(trace: &'a Trace, violation: &TraceEvent) -> Optio
     let first = trace.events.partition_point(|event| event.id < *last);
     let mut events = trace.events[first..].iter().take_while(|event| event.id == *last);
     events.find(|event| matches!(event.what, EventKind::Finished { ending: Ending::Ok(_), .. }))
+}
+
+/// The earlier event with which a violation was complete, if it is found only after the run.
+pub(crate) fn shows_at<'a>(trace: &'a Trace, violation: &TraceEvent) -> Option<&'a TraceEvent> {
+    let declared = trace.meanings(violation).iter().find_map(|meaning| match meaning {
+        Meaning::ShowsAt(id) => trace.events.iter().find(|event| event.id == *id),
+        _ => None,
+    });
+    declared.or_else(|| wrong_reply(trace, violation))
 }
 
 /// True if an unmet expectation is about an invariant. Reports and summaries list them as texts, in

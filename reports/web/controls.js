@@ -1,38 +1,39 @@
-// Buttons, keys and the pointer.
-
-/** The pause after a step while playing, in milliseconds. */
-const PAUSE = { story: 3500, event: 300, causes: 2000, violation: 2000 };
+// Buttons and keys.
 
 class Controls {
   /** @type {Map<string, { key: string, action: () => unknown, element: HTMLElement }>} */
   commands = new Map();
   /** The switches that are on. @type {Set<string>} */
   switches = new Set();
-  timer = 0;
+  /** False until the reader shows or hides the network; until then, playing shows it. */
+  hasChosenLive = false;
   /** The run whose steps are listed. @type {Run | undefined} */
   listed;
   steps = html("span", { id: "steps" });
   scrubber = html("input", { type: "range", min: 0, "aria-label": WORDS.scrubber });
 
-  /** @param {Player} player @param {WhatIf} whatIf */
-  constructor(player, whatIf) {
+  /** @param {Player} player @param {Playback} playback @param {ChangeForm} form */
+  constructor(player, playback, form) {
     const move = (/** @type {number} */ by) => () => player.goToEvent(player.position.event + by);
     this.player = player;
-    this.whatIf = whatIf;
+    this.playback = playback;
+    this.form = form;
     this.element = html(
       "nav",
       { "aria-label": WORDS.controls },
       this.add("back", "ArrowLeft", () => player.back(), "←"),
       this.steps,
       this.add("forward", "ArrowRight", () => player.forward(), "→"),
-      this.add("play", " ", () => this.play(this.toggle("play"))),
+      this.add("play", " ", () => playback.pause() || playback.play()),
+      playback.speed,
       this.add("previousEvent", ",", move(-1), "‹"),
       this.scrubber,
       this.add("nextEvent", ".", move(1), "›"),
       this.add("causes", "c", () => player.goToEvent(player.position.event, "causes")),
       this.add("violation", "v", () => player.goToViolation()),
       this.add("otherRun", "r", () => this.switchRun()),
-      whatIf.isAvailable ? this.add("whatIf", "w", () => this.switchWhatIf()) : "",
+      this.add("live", "n", () => this.switchLive()),
+      form.whatIf.isAvailable ? this.add("whatIf", "w", () => this.switchWhatIf()) : "",
       this.add("predict", "p", () => this.toggle("predict")),
       this.add("whole", "f", () => this.showWhole(this.toggle("whole"))),
       this.add("link", "l", () => this.copyLink()),
@@ -41,12 +42,11 @@ class Controls {
     );
     this.add("first", "Home", move(-Infinity));
     this.add("last", "End", move(Infinity));
-    this.add("story", "Escape", () => player.goToStory());
-    for (const name of ["play", "predict", "whole", "whatIf"]) this.toggle(name, false);
+    this.add("story", "Escape", () => player.card.close() || player.goToStory());
+    for (const name of ["play", "live", "predict", "whole", "whatIf"]) this.toggle(name, false);
     this.scrubber.addEventListener("input", () => player.goToEvent(this.scrubber.valueAsNumber));
     player.addEventListener("move", () => this.update());
-    player.stages.addEventListener("pointerdown", (pointer) => this.onPointer(pointer));
-    player.stages.addEventListener("pointermove", (pointer) => this.onPointer(pointer));
+    playback.addEventListener("switch", () => this.showPlaying());
     addEventListener("keydown", (press) => this.onKey(press));
   }
 
@@ -67,9 +67,8 @@ class Controls {
   }
 
   update() {
-    const { run, views, position: { event, mode, index } } = this.player;
-    // Any move ends playing; `play` resumes it after its own moves.
-    this.play(false);
+    const { run, views, told, position: { event, mode } } = this.player;
+    const current = mode === "story" || mode === "time" ? told : 0;
     if (this.listed !== run) {
       this.listed = run;
       this.steps.replaceChildren(...run.data.story.map(({ text }, i) => {
@@ -79,7 +78,7 @@ class Controls {
       this.showWhole(this.switches.has("whole"));
     }
     [...this.steps.children].forEach((step, i) =>
-      step.setAttribute("aria-current", mode === "story" && i + 1 === index ? "step" : "false"));
+      step.setAttribute("aria-current", i + 1 === current ? "step" : "false"));
     withAttributes(this.scrubber, { max: run.last, "aria-valuetext": timeText(run.times[event]) });
     this.scrubber.valueAsNumber = event;
     const hasViolation = views.some((view) => view.run.data.chains.length);
@@ -91,7 +90,7 @@ class Controls {
   onKey(press) {
     const target = /** @type {Element} */ (press.target);
     const key = press.key.length === 1 ? press.key.toLowerCase() : press.key;
-    const isNative = target.closest("dialog, select") || (key === " " && target.matches("button"))
+    const isNative = target.closest("dialog, select") || (key === " " && target.matches("button, [type=checkbox]"))
       || (target === this.scrubber && key.startsWith("Arrow"));
     if (isNative || press.ctrlKey || press.metaKey || press.altKey) return;
     const command = [...this.commands.values()].find((command) => command.key === key);
@@ -101,47 +100,40 @@ class Controls {
     press.preventDefault();
   }
 
-  /** A click on a message selects its arrival; elsewhere it drags the playhead.
-   * @param {PointerEvent} pointer */
-  onPointer(pointer) {
-    const { player } = this;
-    const target = /** @type {Element} */ (pointer.target);
-    const index = player.views.findIndex((view) => view.figure.contains(target));
-    if (index < 0 || pointer.buttons !== 1) return;
-    const view = player.views[index];
-    if (pointer.type === "pointerdown") {
-      if (this.whatIf.onClick(target, index)) return;
-      const message = view.messageOf(target);
-      if (message) return player.goToEvent(message.end, "causes", index);
-      view.figure.setPointerCapture(pointer.pointerId);
-    }
-    if (!view.figure.hasPointerCapture(pointer.pointerId)) return;
-    const time = view.panels.flatMap((panel) => panel.timeUnder(pointer) ?? []).at(0);
-    if (time !== undefined) player.goToEvent(view.run.eventAt(time), "event", index);
+  showPlaying() {
+    const { isPlaying, isContinuous } = this.playback;
+    this.toggle("play", isPlaying);
+    if (isPlaying && isContinuous && !this.hasChosenLive) this.showLive(true);
+  }
+
+  switchLive() {
+    this.hasChosenLive = true;
+    this.showLive(!this.switches.has("live"));
   }
 
   /** @param {boolean} isOn */
-  play(isOn) {
-    clearTimeout(this.timer);
-    if (this.toggle("play", isOn && this.player.forward())) {
-      this.timer = setTimeout(() => this.play(true), PAUSE[this.player.position.mode]);
+  showLive(isOn) {
+    this.toggle("live", isOn);
+    for (const view of this.player.views) {
+      view.show(this.player.frame(view.run));
+      view.alignRows();
     }
   }
 
   switchWhatIf() {
     const isOn = this.toggle("whatIf");
-    this.whatIf.update();
+    this.form.update();
     if (!isOn) return;
-    this.whatIf.engine.load().catch(({ message }) => {
+    this.form.whatIf.engine.load().catch((error) => {
       this.toggle("whatIf", false);
-      this.player.notice.textContent = fill(WORDS.whatIf.failed, message);
+      this.form.whatIf.report(error);
     });
   }
 
   switchRun() {
-    const { run, views, position } = this.player;
+    const { time, views, position } = this.player;
     const other = (position.run + 1) % views.length;
-    this.player.goToEvent(views[other].run.eventAt(run.times[position.event]), "event", other);
+    this.player.goToEvent(views[other].run.eventAt(time), "event", other);
   }
 
   /** @param {boolean} isWhole */

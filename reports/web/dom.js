@@ -31,6 +31,12 @@ function button(text, action, attributes = {}) {
   return element;
 }
 
+/** Keeps an equal text: replacing it would cancel a click that has begun.
+ * @param {Element} element @param {string} text */
+function setText(element, text) {
+  if (element.textContent !== text) element.textContent = text;
+}
+
 /** Shows a modal dialog. @param {string} title @param {(Node | string)[]} content */
 function showDialog(title, ...content) {
   const dialog = html("dialog", { "aria-label": title }, html("h2", {}, title), ...content);

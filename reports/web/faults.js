@@ -1,27 +1,63 @@
-// The faults that a reader adds to a run: as steps of a scenario, and in a link.
+// The changes that a reader adds to a run: as steps of a scenario, and in a link.
 
-/** The maximum length of the faults in a link; the whole link stays under 2 kB. */
+/** The maximum length of the changes in a link; the whole link stays under 2 kB. */
 const LINK_MAX = 1700;
 
-/** The arguments of the action for each kind.
- * @type {Record<string, (...values: string[]) => object>} */
+/** The action of a scenario for each kind. @type {Record<string, (...values: string[]) => object>} */
 const ACTIONS = {
-  crash: (node) => ({ node }),
-  restart: (node) => ({ node }),
-  cut: (from, to) => ({ from, to, both: true }),
-  heal: (from, to) => ({ from, to, both: true }),
-  drop: (from, to, kind) => ({ from, to, kind, count: 1 }),
+  crash: (node) => ({ crash: { node } }),
+  restart: (node) => ({ restart: { node } }),
+  start: (node) => ({ start: { node } }),
+  cut: (from, to) => ({ cut: { from, to, both: true } }),
+  heal: (from, to) => ({ heal: { from, to, both: true } }),
+  drop: (from, to, kind) => ({ drop: { from, to, kind, count: 1 } }),
+  fire: (node, timer) => ({ fire: { node, timer } }),
+  request: (client, text) => ({ client: { client, operation: readOperation(text) } }),
+  partition: (side) => ({ partition: { groups: [side.split(","), ["rest"]] } }),
+  reconnect: () => ({ heal: {} }),
 };
 
-/** @param {Fault} fault */
-function faultText({ kind, values }) {
-  return fill(WORDS.faults[kind], ...values);
+/** The notation of figures for the operations with several arguments.
+ * @type {Record<string, (values: Record<string, string | number>) => string>} */
+const NOTATIONS = {
+  write: ({ key, value }) => `write ${key}=${value}`,
+  append: ({ key, value }) => `append ${key}+${value}`,
+  cas: ({ key, old, new: value }) => `cas ${key} ${old}→${value}`,
+  transfer: ({ from, to, amount }) => `move ${amount} ${from}→${to}`,
+};
+
+/** @param {Operation} operation */
+function operationText(operation) {
+  const [[name, values]] = Object.entries(operation);
+  if (typeof values === "string") return values;
+  return Object.hasOwn(NOTATIONS, name) ? NOTATIONS[name](values) : `${name} ${Object.values(values)}`;
 }
 
-/** @param {Fault} fault */
-function faultStep(fault) {
+/** JSON without spaces, which separate the values in a link. @param {Operation} operation */
+function writeOperation(operation) {
+  return JSON.stringify(operation).replaceAll(" ", "\\u0020");
+}
+
+/** Throws if the text is no operation. @param {string} text @returns {Operation} */
+function readOperation(text) {
+  const operation = JSON.parse(text);
+  operationText(operation);
+  return operation;
+}
+
+/** @param {Fault} fault @param {Run} run */
+function faultText({ kind, values }, run) {
+  const [first, second] = values;
+  const words = WORDS.faults[kind];
+  if (kind === "request") return fill(words, first, operationText(readOperation(second)));
+  if (kind === "partition") return fill(words, first.replaceAll(",", WORDS.list));
+  return kind === "fire" ? fill(words, first, run.timerLabel(second)) : fill(words, ...values);
+}
+
+/** @param {Fault} fault @param {Run} run */
+function faultStep(fault, run) {
   const { kind, at, values } = fault;
-  return { at: `${at}ns`, do: { [kind]: ACTIONS[kind](...values) }, say: faultText(fault) };
+  return { at: `${at}ns`, do: ACTIONS[kind](...values), say: faultText(fault, run) };
 }
 
 /** @param {Fault[]} faults */
@@ -30,16 +66,20 @@ function writeFaults(faults) {
   return new URLSearchParams(faults.map((fault) => ["if", text(fault)])).toString();
 }
 
+/** @param {string} kind @param {string[]} values */
+function isAction(kind, values) {
+  if (!Object.hasOwn(ACTIONS, kind) || values.length !== ACTIONS[kind].length) return false;
+  try {
+    return Boolean(ACTIONS[kind](...values));
+  } catch {
+    return false;
+  }
+}
+
 /** The engine checks the values. @param {URLSearchParams} query @returns {Fault[]} */
 function readFaults(query) {
   return query.getAll("if").flatMap((text) => {
     const [kind, at, ...values] = text.split(" ");
-    const isWhole = Object.hasOwn(ACTIONS, kind) && values.length === ACTIONS[kind].length;
-    return isWhole && /^\d+$/.test(at) ? [{ kind, at: Number(at), values }] : [];
+    return isAction(kind, values) && /^\d+$/.test(at) ? [{ kind, at: Number(at), values }] : [];
   }).sort((a, b) => a.at - b.at);
-}
-
-/** @param {State} state @param {string[]} ends */
-function isCut({ faults }, ends) {
-  return [...faults.values()].some(({ link }) => ends.every((end) => link.includes(end)));
 }

@@ -3,12 +3,15 @@
 const player = new Player();
 /** @type {WhatIf} */
 let whatIf;
+const playback = new Playback(player);
 let saving = 0;
 
 /** Writes the position into the address and returns that. */
 function saveLink() {
   const faults = writeFaults(whatIf.faults);
-  const parts = [writePosition(player.position), faults, faults && whatIf.base && "of=1"];
+  const options = faults ? [whatIf.base && "of=1", whatIf.skipsLaterSteps && "skip=1"] : [];
+  const isLive = document.body.classList.contains("live");
+  const parts = [writePosition(player.position), faults, ...options, isLive && "network=1"];
   history.replaceState(null, "", `#${parts.filter(Boolean).join("&")}`);
   return location.href;
 }
@@ -19,20 +22,24 @@ async function openLink(controls) {
   const query = new URLSearchParams(location.hash.slice(1));
   const faults = whatIf.isAvailable ? readFaults(query) : [];
   if (faults.length || whatIf.faults.length) {
-    const isLoaded = await whatIf.load(faults, query.has("of") ? whatIf.runs.length - 1 : 0);
+    const base = query.has("of") ? whatIf.runs.length - 1 : 0;
+    const isLoaded = await whatIf.load(faults, base, query.has("skip"));
     controls.toggle("whatIf", isLoaded && faults.length > 0);
   }
   if (faults.length < query.getAll("if").length) player.notice.textContent = WORDS.whatIf.damaged;
+  if (query.has("network")) controls.toggle("live", true);
   player.go(readPosition(query, player.views.map((view) => view.run)));
 }
 
 readRuns(document.getElementById("runs")?.textContent ?? "").then((runs) => {
-  whatIf = new WhatIf(player, runs);
-  const controls = new Controls(player, whatIf);
+  whatIf = new WhatIf(player, playback, runs);
+  const form = new ChangeForm(player, whatIf);
+  const controls = new Controls(player, playback, form);
+  new Pointer(player, playback, form);
   document.body.append(
     html("header", {}, html("h1", {}, document.title), player.sentence, player.status,
-      controls.element, whatIf.element, player.notice),
-    html("main", {}, player.stages, player.details),
+      controls.element, form.element, player.notice),
+    html("main", {}, player.stages, player.details, player.card.element),
   );
   player.load(runs);
   // Browsers limit how often the address may change.

@@ -140,14 +140,9 @@ class Panel {
     const lanes = [...this.lanes];
     return lanes.slice(1).flatMap(([name, y], i) => {
       const d = `M-16 ${(y + lanes[i][1]) / 2 - 3}h32m0 6h-32`;
-      return this.isParted(state, [name, lanes[i][0]]) ? [svg("path", { class: "wall", d })] : [];
+      const isParted = this.run.isParted(state, [name, lanes[i][0]]);
+      return isParted ? [svg("path", { class: "wall", d })] : [];
     });
-  }
-
-  /** True if a partition separates two nodes. @param {State} state @param {string[]} ends */
-  isParted({ faults }, ends) {
-    const [a, b] = ends.map((node) => this.run.data.nodes.indexOf(node));
-    return [...faults.values()].some(({ sides }) => sides[a] && sides[b] && sides[a] !== sides[b]);
   }
 
   /** @param {Message} message @param {number} time */

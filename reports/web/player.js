@@ -18,14 +18,31 @@ class Player extends EventTarget {
   status = html("p", { id: "status" });
   notice = html("p", { id: "notice", role: "status" });
   stages = html("div", { id: "views" });
+  card = new MessageCard();
+  /** The event whose details are listed. @type {{ run: Run, event: number } | undefined} */
+  listed;
+  /** Shows the fields of a message. @type {(message: Message) => unknown} */
+  inspect = () => {};
   details = html("div", { id: "details", tabindex: -1 });
 
   get run() {
     return this.views[this.position.run].run;
   }
 
+  get time() {
+    const { event, mode, index } = this.position;
+    return mode === "time" ? index : this.run.times[event];
+  }
+
+  /** The number of steps of the story that have been told. */
+  get told() {
+    const { event, mode, index } = this.position;
+    return mode === "story" ? index : this.run.data.story.findLastIndex((s) => s.event <= event) + 1;
+  }
+
   /** @param {Run[]} runs */
   load(runs) {
+    this.card.close();
     this.stages.replaceChildren();
     this.stages.classList.toggle("pair", runs.length > 1);
     this.views = runs.map((run) => new View(run, this.stages));
@@ -48,6 +65,18 @@ class Player extends EventTarget {
   goToEvent(event, mode = "event", run = this.position.run) {
     const { last } = this.views[run].run;
     this.go({ run, event: Math.max(0, Math.min(last, event)), mode, index: 0 });
+  }
+
+  /** Goes to any instant, also between events. @param {number} time */
+  goToTime(time, run = this.position.run) {
+    const target = this.views[run].run;
+    const index = Math.round(Math.min(time, target.data.end));
+    this.go({ run, event: target.eventAt(index), mode: "time", index });
+  }
+
+  /** Makes a run the current one, at the same time. @param {View} view */
+  select(view) {
+    if (view.run !== this.run) this.goToTime(this.time, this.views.indexOf(view));
   }
 
   /** Step 0 is the begin of the run. @param {number} index */
@@ -75,6 +104,7 @@ class Player extends EventTarget {
     const { run, position: { event, mode, index } } = this;
     if (mode === "story") this.goToStep(index - 1);
     else if (mode === "event") this.goToEvent(event - 1);
+    else if (mode === "time") this.goToEvent(event);
     else if (mode === "violation") {
       this.go({ event: run.data.chains[index].findLast((cause) => cause < event) ?? event });
     } else {
@@ -93,7 +123,7 @@ class Player extends EventTarget {
     } else if (mode === "causes") {
       this.go({ event: this.trail[0] ?? run.effects[event][0] ?? event }, this.trail.slice(1));
     } else this.goToEvent(event + 1);
-    if (mode !== "event") this.glideFrom(run.times[event]);
+    if (mode !== "event" && mode !== "time") this.glideFrom(run.times[event]);
     return this.position.event !== event || this.position.index !== index;
   }
 
@@ -123,12 +153,12 @@ class Player extends EventTarget {
     const { event, mode, index } = this.position;
     const { times, causes, data: { story, chains } } = this.run;
     const previous = mode === "story" ? story[index - 2]?.event ?? event : event;
-    const [time, since] = [times[event], Math.max(0, Math.min(previous, event - 1))];
+    const [time, since] = [this.time, Math.max(0, Math.min(previous, event - 1))];
     if (run !== this.run) {
       return { time, event: run.eventAt(time), since: run.eventAt(times[since]), links: [] };
     }
     /** @type {number[]} */
-    const marked = { story: [], event: [], causes: [event], violation: chains[index] }[mode];
+    const marked = mode === "causes" ? [event] : mode === "violation" ? chains[index] : [];
     const links = [...marked, ...this.trail].flatMap((effect) => causes[effect]
       .filter((cause) => mode === "causes" || marked.includes(cause))
       .map((cause) => [cause, effect]));
@@ -136,17 +166,21 @@ class Player extends EventTarget {
   }
 
   describe() {
-    const { run, position: { event, mode, index } } = this;
-    const time = run.times[event];
-    const told = mode === "story" && (run.data.story[index - 1]?.text ?? run.data.lesson);
-    this.sentence.textContent = told || run.summary(event);
-    const isLong = this.sentence.textContent.length > 200;
-    this.sentence.className = `${mode} ${run.parts[event][0]?.kind} ${isLong ? "long" : ""}`;
+    const { run, time, position: { event, mode } } = this;
+    const tells = mode === "story" || mode === "time";
+    const step = run.data.story[this.told - 1];
+    // While time passes, the last step stays; its time shows that it is past.
+    const when = mode === "time" && step ? `${timeText(run.times[step.event])} · ` : "";
+    const text = (tells && when + (step?.text ?? run.data.lesson)) || run.summary(event);
+    const kind = run.parts[mode === "time" ? step?.event ?? 0 : event][0]?.kind;
+    setText(this.sentence, text);
+    this.sentence.className = `${mode} ${kind} ${text.length > 200 ? "long" : ""}`;
     const isInside = this.views[this.position.run].panels.some((panel) => panel.contains(time));
     const where = fill(WORDS.position, timeText(time), event, run.last);
     const notes = [where, !isInside && WORDS.outside, run.data.forgotten && WORDS.forgotten];
     this.status.textContent = [...notes, WORDS.modes[mode]].filter(Boolean).join(" · ");
-    this.listDetails();
+    if (this.listed?.run !== run || this.listed.event !== event) this.listDetails();
+    this.listed = { run, event };
   }
 
   listDetails() {
@@ -163,8 +197,10 @@ class Player extends EventTarget {
       itemList(WORDS.causes, causes, (cause) =>
         link(cause, direct.includes(cause) ? undefined : WORDS.earlierAtNode)),
       itemList(WORDS.effects, run.effects[event], (effect) => link(effect)),
-      itemList(WORDS.inFlight, run.inFlight(event), ({ label, from, to, end }) =>
-        button(fill(WORDS.message, label, from, to), () => this.goToEvent(end, "causes"))),
+      itemList(WORDS.inFlight, run.inFlight(event), (message) => {
+        const text = fill(WORDS.message, message.label, message.from, message.to);
+        return button(text, () => this.inspect(message));
+      }),
     );
   }
 }

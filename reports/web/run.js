@@ -30,18 +30,41 @@ const CHANGES = {
   role: (node, [role, roleClass, epoch]) => Object.assign(node, { role, roleClass, epoch: +epoch }),
   row: ({ rows }, [key, ...value]) => (value.length ? rows.set(key, value) : rows.delete(key)),
   cell: ({ cells }, [key, ...value]) => (value.length ? cells.set(key, value) : cells.delete(key)),
-  fault: (_, [text, id, sides, link], { faults }) =>
-    faults.set(id, { text, sides: sides.split(" "), link: link.split(" ") }),
+  fault: (_, [text, id, sides, node, from, to, both], { faults }) => {
+    const list = (names = "") => (names ? names.split(" ") : []);
+    const cut = both ? { from: list(from), to: list(to), isMutual: both === "true" } : undefined;
+    faults.set(id, { text, sides: list(sides), node, cut });
+  },
   faultEnded: (_, [, id], { faults }) => faults.delete(id),
 };
+
+/** True if a cut stops the messages from one node to another.
+ * @param {State} state @param {string} sender @param {string} receiver */
+function isBlocked({ faults }, sender, receiver) {
+  const has = (/** @type {string[]} */ names, /** @type {string} */ name) =>
+    !names.length || names.includes(name);
+  return [...faults.values()].some(({ cut }) => cut && (
+    (has(cut.from, sender) && has(cut.to, receiver))
+    || (cut.isMutual && has(cut.from, receiver) && has(cut.to, sender))));
+}
+
+/** True if just this link is cut, so that healing it ends the fault.
+ * @param {State} state @param {string[]} ends */
+function isCut({ faults }, ends) {
+  return [...faults.values()].some(({ cut }) => cut?.from.length === 1 && cut.to.length === 1
+    && ends.every((end) => end === cut.from[0] || end === cut.to[0]));
+}
 
 /** The state is kept at every so many events. */
 const CHECKPOINT_EVERY = 500;
 
 class Run {
+  /** The states that were asked for last: each frame needs them again. @type {Map<number, State>} */
+  recent = new Map();
+
   /** @param {RunData} data */
   constructor(data) {
-    const { strings, parts, waits, contents, causes, messages } = data.events;
+    const { strings, parts, waits, contents, causes, messages, bodies, timers } = data.events;
     const decoded = parts.map((indexes) => {
       const [kind, node, ...values] = indexes.map((index) => strings[index]);
       return { kind, node, values };
@@ -62,11 +85,22 @@ class Run {
     this.effects = waits.map(() => []);
     this.causes.forEach((all, event) => all.forEach((cause) => this.effects[cause].push(event)));
     /** @type {Message[]} */
-    this.messages = messages.map(([id, part, sent, length]) => {
+    this.messages = messages.map(([id, part, sent, length, body]) => {
       const { node: from, values: [label, to, kind] } = decoded[part];
       const end = sent + (length ?? Infinity);
-      return { id, from, to, label, kind, sent, end, isLost: lost.has(id) };
+      return { id, from, to, label, kind, sent, end, isLost: lost.has(id), body: bodies[body] };
     });
+    /** @type {Timer[]} */
+    this.timers = timers.map(([part, set, length, micros, passed]) => {
+      const { node, values: [name, canFire, label] } = decoded[part];
+      const due = this.times[set] + (micros - passed) * 1e3;
+      const end = set + (length ?? Infinity);
+      return { node, name, label, canFire: canFire === "true", set, end, due, duration: micros * 1e3 };
+    });
+    const delays = this.messages.map(({ sent, end }) => this.times[end] - this.times[sent])
+      .filter((delay) => delay > 0).sort((a, b) => a - b);
+    /** The median time that a message takes. */
+    this.usualDelay = delays[delays.length >> 1] ?? 1e6;
     this.checkpoints = [this.initialState()];
     for (let next = CHECKPOINT_EVERY; next <= this.last; next += CHECKPOINT_EVERY) {
       this.checkpoints.push(this.stateAfter(next - 1));
@@ -85,6 +119,14 @@ class Run {
 
   /** @param {number} event @returns {State} */
   stateAfter(event) {
+    const state = this.recent.get(event) ?? this.replay(event);
+    if (this.recent.size > 8) this.recent.clear();
+    this.recent.set(event, state);
+    return state;
+  }
+
+  /** @param {number} event @returns {State} */
+  replay(event) {
     const checkpoint = Math.floor(event / CHECKPOINT_EVERY);
     const { nodes, faults } = this.checkpoints[checkpoint];
     const state = { nodes: { ...nodes }, faults: new Map(faults) };
@@ -120,6 +162,35 @@ class Run {
   /** @param {number} event */
   inFlight(event) {
     return this.messages.filter(({ sent, end }) => sent <= event && event < end);
+  }
+
+  /** @param {number} id */
+  messageWithId(id) {
+    return this.messages.find((message) => message.id === id);
+  }
+
+  /** The timers that are running; the next to expire is the first. @param {number} event */
+  timersAfter(event) {
+    const running = this.timers.filter(({ set, end }) => set <= event && event < end);
+    return running.sort((one, other) => one.due - other.due);
+  }
+
+  /** The name of a timer in the language of the page. @param {string} name */
+  timerLabel(name) {
+    return this.timers.find((timer) => timer.name === name)?.label ?? name;
+  }
+
+  /** The number of the group of a node in the latest partition.
+   * @param {State["faults"]} faults @param {string} name */
+  sideOf(faults, name) {
+    const partition = [...faults.values()].findLast(({ sides }) => sides.length);
+    return partition?.sides[this.data.nodes.indexOf(name)];
+  }
+
+  /** True if a partition separates two nodes. @param {State} state @param {string[]} ends */
+  isParted({ faults }, ends) {
+    const [a, b] = ends.map((node) => this.data.nodes.indexOf(node));
+    return [...faults.values()].some(({ sides }) => sides[a] && sides[b] && sides[a] !== sides[b]);
   }
 
   /** The sentences of an event. Equal messages to several nodes are one sentence.
@@ -169,8 +240,12 @@ function readPosition(query, runs) {
   const number = (/** @type {string} */ name, /** @type {number} */ most) =>
     Math.max(0, Math.min(most, Math.trunc(Number(query.get(name))) || 0));
   const run = number("run", runs.length - 1);
-  const { last, data: { story, chains } } = runs[run];
+  const { last, data: { story, chains, end } } = runs[run];
   const [event, step] = [number("event", last), number("step", story.length)];
+  if (query.has("time")) {
+    const time = number("time", end);
+    return { run, event: runs[run].eventAt(time), mode: "time", index: time };
+  }
   if (!query.has("event")) {
     return { run, event: story[step - 1]?.event ?? 0, mode: "story", index: step };
   }
@@ -181,7 +256,8 @@ function readPosition(query, runs) {
 
 /** @param {Position} position */
 function writePosition({ run, event, mode, index }) {
-  const query = new URLSearchParams(mode === "story" ? `step=${index}` : `event=${event}`);
+  const name = mode === "story" ? "step" : mode === "time" ? "time" : "event";
+  const query = new URLSearchParams(`${name}=${name === "event" ? event : index}`);
   if (mode === "violation" || mode === "causes") query.set(mode, `${index + 1}`);
   if (run > 0) query.set("run", `${run}`);
   return query;

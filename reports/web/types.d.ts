@@ -11,6 +11,9 @@ interface RunData {
   /** The status of each invariant. */
   statuses: string[];
   nodes: string[];
+  clients: string[];
+  /** The time at which the run ends, in nanoseconds. */
+  end: number;
   epoch: string;
   epochSign: string;
   /** The number of records that a bounded recording has discarded. */
@@ -26,7 +29,9 @@ interface RunData {
     waits: number[];
     contents: number[][];
     causes: number[][];
-    messages: [number, number, number, number | null][];
+    messages: [number, number, number, number | null, number][];
+    bodies: MessageBody[];
+    timers: [number, number, number | null, number, number][];
     lost: number[];
   };
 }
@@ -43,7 +48,36 @@ interface Message {
   /** The event of its delivery or loss; infinite if the run ends before. */
   end: number;
   isLost: boolean;
+  body: MessageBody;
 }
+
+interface MessageBody { fields: string | null; epoch: number; routine: boolean }
+
+/** A field of a message: a name, then items in brackets. Either can be missing. */
+interface Value { name: string; bracket: string; items: { key?: Value; value: Value }[] }
+
+/** One setting of a timer. `set` and `end` are events; `due` and `duration` are nanoseconds. */
+interface Timer {
+  node: string;
+  name: string;
+  label: string;
+  canFire: boolean;
+  set: number;
+  end: number;
+  due: number;
+  duration: number;
+}
+
+/** An empty list stands for all nodes. */
+interface Cut { from: string[]; to: string[]; isMutual: boolean }
+
+/** A rectangle around a center. */
+interface Box { x: number; y: number; width: number; height: number }
+
+/** A message in the network, its direction in degrees, and the number of those that it covers. */
+interface Dot { message: Message; x: number; y: number; turn: number; others: number }
+
+interface Choice { text: string; value: string }
 
 interface NodeState {
   process: "absent" | "up" | "down";
@@ -57,21 +91,22 @@ interface NodeState {
 
 interface State {
   nodes: Record<string, NodeState>;
-  /** The faults that have not ended; `sides` has the group of each node in a partition, `link` the
-   * ends of a cut link. */
-  faults: Map<string, { text: string; sides: string[]; link: string[] }>;
+  /** The faults that have not ended; `sides` has the group of each node in a partition, `node` is
+   * the one that a fault of a node affects. */
+  faults: Map<string, { text: string; sides: string[]; node?: string; cut?: Cut }>;
 }
 
-/** What the arrow keys follow: the story, all events, causes, or the chain of a violation. */
-type Mode = "story" | "event" | "causes" | "violation";
+/** What the arrow keys follow: the story, all events, causes, or the chain of a violation. A
+ * position in the mode `time` can be between events. */
+type Mode = "story" | "event" | "time" | "causes" | "violation";
 
-/** A position in the player. `index` is the step of the story, or the violation. */
+/** A position in the player. `index` is the step of the story, the violation, or the time. */
 interface Position { run: number; event: number; mode: Mode; index: number }
 
 /** What a view shows: an event, its changes since an earlier one, and the causes to mark. */
 interface Frame { event: number; time: number; since: number; links: number[][] }
 
-/** A fault that the reader adds. `at` is in nanoseconds; `ACTIONS` names the values. */
+/** A change that the reader adds. `at` is in nanoseconds; `ACTIONS` names the values. */
 interface Fault { kind: string; at: number; values: string[] }
 
 /** The simulator: WebAssembly, compressed, in Base64. */
@@ -85,7 +120,31 @@ type EngineExports = {
 
 type EngineRequest =
   | { digest: { scenario: string; system: string } }
-  | { futures: { scenario: string | null; title: string; steps: object[]; lang?: string } };
+  | { operations: { scenario: string | null } }
+  | { futures: FuturesRequest };
 
-/** The data of both runs as JSON, and the changed scenario with the name of its file. */
-interface EngineAnswer { runs: string; scenario: string; file: string; isIdle: boolean }
+interface FuturesRequest {
+  scenario: string | null;
+  title: string;
+  steps: object[];
+  lang?: string;
+  lanes: string[];
+  skipsLaterSteps: boolean;
+}
+
+/** As in a scenario file. */
+type Operation = Record<string, string | Record<string, string | number>>;
+
+/** A scripted timer that runs by itself, with its duration in nanoseconds. */
+interface Shortened { timer: string; min: number; max: number }
+
+/** To `futures`: the data of both runs as JSON, and the changed scenario with the name of its file. */
+interface EngineAnswer {
+  runs: string;
+  scenario: string;
+  file: string;
+  isIdle: boolean;
+  shortened: Shortened[];
+  /** The answer to `operations`. */
+  operations: Operation[];
+}

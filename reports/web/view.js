@@ -1,6 +1,9 @@
-// One run on the page: its figure, cropped to the plots, and the state of each node.
+// One run on the page: its figure, cropped to the plots, its network, and the state of each node.
 
 class View {
+  /** The events between which the table shows the changes. */
+  tabulated = "";
+
   /** Appends the view to `parent`: measuring needs the page.
    * @param {Run} run @param {HTMLElement} parent */
   constructor(run, parent) {
@@ -16,18 +19,21 @@ class View {
     const heading = html("h2", {}, changes ? fill(WORDS.withChanges, changes, title) : title);
     heading.append(html("small", {}, this.verdict()));
     const table = html("table", {}, this.caption, body);
-    const states = html("div", { class: "states" }, table, this.faults);
+    const states = html("div", { class: "states", tabindex: 0 }, table, this.faults);
     const about = ` · ${fill(WORDS.digest, digest)} · ${this.verdict()}`;
     const footer = html("p", { class: "about" }, html("code", {}, command), about);
-    this.element = html("section", { class: "view" }, heading, stage, states, footer);
+    this.network = new Network(run);
+    const parts = [heading, stage, this.network.element, states, footer];
+    this.element = html("section", { class: "view" }, ...parts);
     parent.append(this.element);
 
     const groups = [...this.figure.querySelectorAll("g")].filter((group) => group.dataset.lanes);
     const id = `past-${parent.children.length}`;
     this.panels = groups.map((group, index) => new Panel(group, run, `${id}-${index}`));
     this.rows = [...new Set([...this.panels[0].lanes.keys(), ...nodes])].map((name) => {
-      const [head, cell] = [html("th", { scope: "row" }, name), html("td")];
-      return { name, head, cell, row: body.appendChild(html("tr", {}, head, cell)) };
+      const [values, timers] = [html("div"), html("div", { class: "timers" })];
+      const cells = [html("th", { scope: "row" }, name), html("td", {}, values, timers)];
+      return { name, values, timers, row: body.appendChild(html("tr", {}, ...cells)) };
     });
     this.boxes = { whole: this.figure.getAttribute("viewBox") ?? "", plots: this.plotsBox() };
     this.showWhole(false);
@@ -74,12 +80,14 @@ class View {
   /** @param {Frame} frame */
   show(frame) {
     const [state, before] = [this.showPlayhead(frame), this.run.stateAfter(frame.since)];
-    const columns = logColumns(state, before);
-    for (const { name, cell } of this.rows) {
-      const lines = nodeState(state.nodes[name], before.nodes[name], columns, this.run.data);
-      cell.replaceChildren(...lines);
-    }
     this.caption.textContent = fill(WORDS.states, timeText(frame.time));
+    if (this.tabulated === `${frame.since} ${frame.event}`) return;
+    this.tabulated = `${frame.since} ${frame.event}`;
+    const columns = logColumns(state, before);
+    for (const { name, values } of this.rows) {
+      const lines = nodeState(state.nodes[name], before.nodes[name], columns, this.run.data);
+      values.replaceChildren(...lines);
+    }
     this.faults.textContent = [...state.faults.values()].map(({ text }) => text).join(" ");
   }
 
@@ -87,7 +95,17 @@ class View {
   showPlayhead(frame) {
     const [state, inFlight] = [this.run.stateAfter(frame.event), this.run.inFlight(frame.event)];
     for (const panel of this.panels) panel.show(frame, state, inFlight);
+    if (document.body.classList.contains("live")) this.showNetwork(frame, state);
     return state;
+  }
+
+  /** @param {Frame} frame @param {State} state */
+  showNetwork(frame, state) {
+    const running = this.run.timersAfter(frame.event);
+    this.network.show(frame, state, running);
+    for (const { name, timers } of this.rows) {
+      timers.replaceChildren(...timerBars(running.filter(({ node }) => node === name), frame.time));
+    }
   }
 
   /** The node of a circle or of a lane's name. @param {Element} target */
@@ -99,7 +117,7 @@ class View {
 
   /** The message of an arrow or a dot. @param {Element} target */
   messageOf(target) {
-    const id = target.getAttribute("data-message") ?? target.closest(".msg")?.id.match(/\d+$/)?.[0];
-    return this.run.messages.find((message) => message.id === Number(id));
+    const ofDot = target.closest("[data-message]")?.getAttribute("data-message");
+    return this.run.messageWithId(Number(ofDot ?? target.closest(".msg")?.id.match(/\d+$/)?.[0]));
   }
 }

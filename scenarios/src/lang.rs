@@ -100,7 +100,8 @@ fn parse(origin: &str, text: &str) -> Result<Arc<Table>, Problem> {
 
 /// The words of a scenario outside its prose: nodes, rooms, keys, values.
 fn names(value: &Value) -> BTreeSet<String> {
-    const PROSE: [&str; 6] = ["title", "lesson", "say", "tags", "variants", "translations"];
+    const PROSE: [&str; 7] =
+        ["title", "lesson", "say", "figure", "tags", "variants", "translations"];
     match value {
         Value::String(text) => text.split([' ', '=']).map(str::to_owned).collect(),
         Value::Array(values) => values.iter().flat_map(names).collect(),
@@ -117,6 +118,7 @@ impl Scenario {
     pub fn texts(&self) -> impl Iterator<Item = &str> {
         let captions = self.file.steps.iter().filter_map(|step| step.say.as_deref());
         let charts = self.file.charts.iter().map(|chart| chart.title.as_str());
-        [self.title(), self.lesson()].into_iter().chain(captions).chain(charts)
+        let of_figure = self.file.figure_texts();
+        [self.title(), self.lesson()].into_iter().chain(captions).chain(of_figure).chain(charts)
     }
 }

@@ -60,8 +60,8 @@ pub use protocol::node::{
     Durable, Effect, Effects, Ended, Ending, Event, Fact, FactSpan, FactView, Force, History,
     InitialWrite, Key, LedShards, Lexicon, LinkId, LinkView, Mark, Meaning, Mutant, Never, Node,
     NodeList, NodeSpec, NodeView, Operation, OperationCounts, OperationRecord, Outage, Payload,
-    Port, Released, Reply, Role, RoleClass, Row, Span, Standing, StepContext, Timer, TimerSlot,
-    Tone, Topics,
+    Port, Released, Reply, Role, RoleClass, Row, Span, Standing, StepContext, Timer, TimerSetting,
+    TimerSlot, Tone, Topics,
 };
 pub use protocol::{
     EdgeBy, Exemption, InvariantInfo, InvariantKind, MutantClass, MutantInfo, Protocol, Recorded,

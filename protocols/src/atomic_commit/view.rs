@@ -22,7 +22,7 @@ impl Coordinator {
         });
         match (phase, self.last) {
             (Some(Phase::Collecting), _) => stand("collecting votes", RoleClass::Leader, 1),
-            (Some(Phase::PreCommitting), _) => stand("pre-committing", RoleClass::Leader, 3),
+            (Some(Phase::PreCommitting), _) => stand("pre-committing", RoleClass::Candidate, 3),
             (Some(Phase::HandedOver), _) => stand("prepared, in doubt", RoleClass::Candidate, 2),
             (Some(Phase::Inquiring | Phase::Decided(_)), _) => {
                 stand("awaiting decision", RoleClass::Candidate, 2)
@@ -40,10 +40,10 @@ impl Coordinator {
             match active.phase {
                 Phase::Collecting => {
                     let missing = active.votes.iter().filter(|vote| vote.is_none()).count();
-                    format!("votes on {txn}: {missing}")
+                    format!("{missing} to vote on {txn}")
                 }
                 Phase::PreCommitting | Phase::Decided(_) => {
-                    format!("acks of {txn}: {}", active.missing.len())
+                    format!("{} to ack {txn}", active.missing.len())
                 }
                 Phase::Inquiring | Phase::HandedOver => format!("the decision on {txn}"),
             }

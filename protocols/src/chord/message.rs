@@ -1,6 +1,6 @@
 //! The messages, the timers and the facts.
 
-use sim_engine::NodeId;
+use sim_engine::{Meaning, NodeId};
 
 use super::state::Peer;
 use crate::kit;
@@ -61,10 +61,18 @@ pub enum Alarm {
 #[expect(missing_docs, reason = "the sentence of a variant says what its fields are")]
 pub enum Fact {
     /// A node forwarded the lookup of a command.
-    #[fact(weight = 65, caption = "{node} forwards to {to}, its last known node before {key}.")]
+    #[fact(
+        weight = 65,
+        caption = "{node} forwards to {to}, its last known node before {key}.",
+        means = Meaning::ForwardsLookup { position: *key, to: *to, is_last: false }
+    )]
     LookupForwarded { key: u64, to: NodeId },
     /// A node determined the last hop of the lookup of a command.
-    #[fact(weight = 65, caption = "{node} concludes that {owner} owns key {key}.")]
+    #[fact(
+        weight = 65,
+        caption = "{node} concludes that {owner} owns key {key}.",
+        means = Meaning::ForwardsLookup { position: *key, to: *owner, is_last: true }
+    )]
     LookupResolved { key: u64, owner: NodeId },
     /// The origin received the reply.
     #[fact(weight = 80, caption = "The lookup of key {key} took the path {path}.")]

@@ -1,7 +1,7 @@
 //! A node of the ring: lookups (Figure 5 of the paper) and stabilization (Figure 6).
 
 use sim_engine::{
-    Effects, Event, Instant, Never, Node, NodeView, RoleClass, Row, Standing, StepContext,
+    Effects, Event, Instant, Meaning, Never, Node, NodeView, RoleClass, Row, Standing, StepContext,
 };
 
 use super::config::{Admin, ChordConfig, Role};
@@ -14,10 +14,15 @@ use crate::vec_map::VecMap;
 type Cx<'a> = StepContext<'a, Server>;
 type Out = Effects<Server>;
 
+/// Figures leave out a larger finger table.
+const FINGERS_SHOWN: usize = 8;
+
 /// A node. It has no disk: after a restart it joins again.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Server {
     own: Peer,
+    /// The number of identifiers.
+    ring_size: u64,
     predecessor: Option<Peer>,
     successors: Vec<Peer>,
     /// Finger `i` is the owner of `id + 2^i`; the node itself if that is unknown.
@@ -48,6 +53,7 @@ impl Node for Server {
         let finger = |i| ring.clockwise(finger_start(cx, own, i)).next().unwrap_or(own);
         Self {
             own,
+            ring_size: config.size(),
             predecessor: ring.clockwise(own.id).next_back(),
             successors: ring.clockwise(own.id).skip(1).take(config.successors.into()).collect(),
             fingers: (0..config.bits).filter(|_| config.fingers).map(finger).collect(),
@@ -92,12 +98,24 @@ impl Node for Server {
 
     fn view(&self) -> NodeView {
         let mut rows = vec![Row::of_node("successor", self.successor().node, "")];
-        if (1..=8).contains(&self.fingers.len()) {
+        if (1..=FINGERS_SHOWN).contains(&self.fingers.len()) {
             let id = |it: &Peer| if *it == self.own { "–".to_owned() } else { it.id.to_string() };
             let ids: Vec<_> = self.fingers.iter().map(id).collect();
             rows.push(Row::plain("fingers", ids.join(", ")));
         }
         NodeView { cells: Vec::new(), rows }
+    }
+
+    fn meanings(&self) -> Vec<Meaning> {
+        let label = format!("{} identifiers", self.ring_size);
+        let mut meanings = vec![Meaning::KeySpace { last: self.ring_size - 1, label }];
+        meanings.extend(self.successors.first().map(|_| Meaning::OnRing(self.own.id)));
+        let finger =
+            |(peer, i): (&Peer, u16)| Meaning::Finger { distance: 1 << i, peer: peer.node };
+        if self.fingers.len() <= FINGERS_SHOWN {
+            meanings.extend(self.fingers.iter().zip(0..).map(finger));
+        }
+        meanings
     }
 }
 

@@ -1,6 +1,6 @@
 //! The facts.
 
-use sim_engine::NodeId;
+use sim_engine::{Meaning, NodeId};
 
 use crate::kit;
 
@@ -14,7 +14,8 @@ pub enum Fact {
     /// A node stored an update. Rounds count from the start of the node.
     #[fact(
         weight = if *is_own { 0 } else { 75 },
-        caption = "{node} receives the update of {origin} in round {round}."
+        caption = "{node} receives the update of {origin} in round {round}.",
+        means = Meaning::Informed { origin: *origin, round: *round }
     )]
     Informed { origin: NodeId, version: u64, round: u64, is_own: bool },
     /// A node stopped spreading a rumor.

@@ -106,7 +106,11 @@ impl Node for LockNode {
     }
 
     fn meanings(&self) -> Vec<Meaning> {
-        if let Self::Client(client) = self { client.meanings() } else { Vec::new() }
+        match self {
+            Self::Client(client) => client.meanings(),
+            Self::Server(server) => server.meanings(),
+            Self::Store(_) => Vec::new(),
+        }
     }
 
     fn view(&self) -> NodeView {

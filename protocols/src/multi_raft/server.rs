@@ -153,23 +153,22 @@ impl Service for Server {
         Some(led.chain([LedShards::existing(1..self.groups + 1)]))
     }
 
-    /// One row per group: the role (`L` for leader, `C` for candidate, `F` for follower), the term,
-    /// and the commit index.
+    /// One row per group: the role and the term.
     fn view(&self) -> NodeView {
         let groups =
             (0..self.groups).map(|index| GroupId::at(usize::try_from(index).unwrap_or(usize::MAX)));
         let rows = groups.map(|group| {
             let Some(server) = self.raft(group) else { return Row::plain(group.name(), "–") };
             let Standing { class, epoch, .. } = server.standing();
-            let (letter, tone) = match class {
-                RoleClass::Leader => ('L', Tone::Settled(group.number())),
-                RoleClass::Candidate => ('C', Tone::Open(group.number())),
+            let (role, tone) = match class {
+                RoleClass::Leader => ("leader", Tone::Settled(group.number())),
+                RoleClass::Candidate => ("candidate", Tone::Open(group.number())),
                 RoleClass::Follower
                 | RoleClass::Decided
                 | RoleClass::Observer
-                | RoleClass::Client => ('F', Tone::Plain),
+                | RoleClass::Client => ("follower", Tone::Plain),
             };
-            Row::boxed(group.name(), format!("{letter} T{epoch} c{}", server.commit()), tone)
+            Row::boxed(group.name(), format!("{role}, T{epoch}"), tone)
         });
         NodeView { cells: Vec::new(), rows: rows.collect() }
     }

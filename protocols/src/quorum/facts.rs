@@ -78,7 +78,7 @@ pub enum Fact {
     /// A client returned a value that it had written back.
     #[fact(
         weight = 72,
-        caption = "{copies} of {replicas} replicas have {register}: {node} returns it."
+        caption = "{copies} of {replicas} replicas have confirmed {register}: {node} returns it."
     )]
     WriteBackCompleted {
         /// The register.

@@ -126,6 +126,10 @@ impl Protocol for QuorumPrimary {
 
     fn subtitle(config: &PrimaryConfig) -> Vec<String> {
         let timeout = config.takeover();
+        if timeout.min >= Duration::secs(10) {
+            // Too long for a takeover to start by timeout.
+            return vec!["manual takeovers".to_owned()];
+        }
         vec![format!("takeover timeout {}–{}", timeout.min.as_millis(), timeout.max)]
     }
 }

@@ -101,8 +101,8 @@ pub enum Fact {
         name = "continue",
         topics = SYNC,
         weight = 75,
-        caption = "{node} continues the stream of {to} at offset {offset} with {bytes} bytes from \
-                   its backlog."
+        caption = "{node} lets {to} continue at offset {offset} and sends it {bytes} bytes from \
+                   the backlog."
     )]
     Continue {
         /// The replica.

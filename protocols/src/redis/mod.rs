@@ -51,6 +51,7 @@ pub mod invariants;
 mod message;
 pub mod mutants;
 mod nodes;
+mod obstacles;
 mod own_config;
 mod process;
 mod random;
@@ -216,7 +217,8 @@ impl Protocol for RedisReplication {
 
     const NAME: &'static str = "redis-replication";
     const ABOUT: &'static str = "a master sends its writes to replicas after it replied";
-    const LEXICON: Lexicon = Lexicon { epoch: "history", epoch_sign: "", cells: "Stream" };
+    const LEXICON: Lexicon =
+        Lexicon { epoch: "origin of the history", epoch_sign: "", cells: "Stream" };
     const INVARIANTS: &'static [InvariantInfo] = invariants::INFO;
     const REFUSALS: &'static [&'static str] = client::REFUSALS;
     const MUTANTS: &'static [MutantInfo] = mutants::ALL;

@@ -1,6 +1,6 @@
 //! The coordinator and the servers as one type, and their appearance in figures.
 
-use sim_engine::{Event, Key, Never, NodeView, RoleClass, Row, Standing};
+use sim_engine::{Event, Key, Meaning, Never, NodeView, RoleClass, Row, Standing};
 
 use super::admin::Admin;
 use super::client::CachedMap;
@@ -83,5 +83,12 @@ impl Service for Host {
     fn view(&self) -> NodeView {
         let keys = Row::plain("keys", listed(self.disk().keys.keys().copied(), 8));
         NodeView { cells: Vec::new(), rows: vec![keys] }
+    }
+
+    fn meanings(&self) -> Vec<Meaning> {
+        match self {
+            Self::Coordinator(_) => Vec::new(),
+            Self::Server(server) => server.meanings(),
+        }
     }
 }

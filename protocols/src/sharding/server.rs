@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, VecDeque};
 
-use sim_engine::{Event, Key, NodeId, Operation, Reply};
+use sim_engine::{Event, Key, Meaning, NodeId, Operation, Reply};
 
 use super::config::Scheme;
 use super::facts::Fact;
@@ -23,13 +23,21 @@ pub struct Server {
     incoming: VecDeque<(NodeId, Records)>,
     /// The number of keys in all transfers of this stage.
     moving: u64,
+    /// The server itself; `None` only in the default value.
+    id: Option<NodeId>,
 }
 
 impl Server {
     pub(super) fn boot(cx: &Cx<'_>, disk: Disk) -> Self {
-        let mut server = Self { disk, ..Self::default() };
+        let mut server = Self { disk, id: Some(cx.id()), ..Self::default() };
         server.prepare_transfers(cx);
         server
+    }
+
+    /// Returns what the server owns by the latest map, and the keys that it stores.
+    pub(super) fn meanings(&self) -> Vec<Meaning> {
+        let Some((id, plan)) = self.id.zip(self.disk.plan.as_ref()) else { return Vec::new() };
+        plan.new.meanings(id, self.disk.keys.keys().copied())
     }
 
     pub(super) fn step(&mut self, cx: &Cx<'_>, event: EventOf<Host>, out: &mut Out) {

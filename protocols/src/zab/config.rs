@@ -104,7 +104,7 @@ impl ZabConfig {
         self.min_session_timeout.unwrap_or(self.tick_time.times(2))
     }
 
-    fn longest_session(&self) -> Duration {
+    pub(super) fn longest_session(&self) -> Duration {
         self.max_session_timeout.unwrap_or(self.tick_time.times(20))
     }
 

@@ -125,7 +125,7 @@ pub enum Fact {
     /// The leader committed a transaction.
     #[fact(
         weight = if change.is_of_session() { 35 } else { 75 },
-        caption = "{zxid} ({change}) is on {copies} of {voters} servers: {node} commits it.",
+        caption = "{copies} of {voters} servers acknowledge {zxid} ({change}): {node} commits it.",
         mark = Mark::Majority,
         topics = COMMITS
     )]

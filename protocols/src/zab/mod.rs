@@ -48,6 +48,7 @@ mod facts;
 pub mod invariants;
 mod message;
 pub mod mutants;
+mod obstacles;
 mod recorded;
 mod roles;
 mod script;

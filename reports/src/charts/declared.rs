@@ -58,13 +58,13 @@ pub struct Declared {
 }
 
 /// Hundredths with at most one decimal.
-fn decimal(hundredths: u64) -> String {
+pub(crate) fn decimal(hundredths: u64) -> String {
     tenths(hundredths.saturating_add(5) / 10).trim_end_matches(".0").to_owned()
 }
 
 /// Keeps a count constant until just before its next increase. A direct line would show growth
 /// where there was none, as during a partition.
-fn with_plateaus(points: &[(u64, u64)]) -> impl Iterator<Item = (u64, u64)> {
+pub(crate) fn with_plateaus(points: &[(u64, u64)]) -> impl Iterator<Item = (u64, u64)> {
     points.iter().enumerate().flat_map(|(at, &(x, y))| {
         let next = points.get(at + 1).filter(|next| next.0 > x + 1);
         [(x, y)].into_iter().chain(next.map(|next| (next.0 - 1, y)))
@@ -138,12 +138,12 @@ impl Declared {
         data
     }
 
-    fn node(&self, index: u64) -> String {
+    pub(crate) fn node(&self, index: u64) -> String {
         usize::try_from(index).ok().and_then(|at| self.nodes.get(at)).cloned().unwrap_or_default()
     }
 
     /// The largest `x` and `y` in the first runs.
-    fn extent(&self, runs: usize) -> (u64, u64) {
+    pub(crate) fn extent(&self, runs: usize) -> (u64, u64) {
         let runs = self.rows.iter().flat_map(|(series, _)| series.runs.iter().take(runs));
         runs.flat_map(|run| &run.points).fold((0, 0), |(x, y), it| (x.max(it.0), y.max(it.1)))
     }

@@ -6,9 +6,9 @@ use sim_engine::Duration;
 
 use super::plot::{Chart, HUES, Mark, Row};
 use super::scale::{FULL, Log, percentile, share, sorted, time};
-use super::{Series, finding, millis, shortened};
+use super::{Declared, Points, Series, Shape, finding, millis, shortened};
 use crate::comparison::{or_dash, round_up};
-use crate::measure::{Failover, count};
+use crate::measure::{Failover, Measured, count};
 
 fn failovers(series: &Series) -> impl Iterator<Item = Failover> {
     // The holder of a lock is not elected.
@@ -23,6 +23,58 @@ fn times(series: &Series, with_pauses: bool) -> Vec<u64> {
         Failover::Missing => Some(None::<Duration>),
         Failover::False(paused) => paused.filter(|_| with_pauses).map(Some),
     }))
+}
+
+impl Declared {
+    /// Bars of the mean time until a failed leader has a successor. The seeds are consecutive.
+    pub fn of_failover_times(name: &str, all: &[Series], first_seed: u64) -> Self {
+        let rows = bars(all, first_seed, |failovers| {
+            let times = failovers.iter().filter_map(|failover| match failover {
+                Failover::After(time) => Some(time.as_millis()),
+                Failover::Missing | Failover::False(_) => None,
+            });
+            times.clone().sum::<u64>().checked_div(10 * count(times))
+        });
+        Self::of_bars(name, "Time from the failure of the leader to its successor", "seconds", rows)
+    }
+
+    /// Bars of the number of working leaders that were replaced. The seeds are consecutive.
+    pub fn of_false_failovers(name: &str, all: &[Series], first_seed: u64) -> Self {
+        let rows = bars(all, first_seed, |failovers| {
+            let is_false = |failover: &&Failover| matches!(failover, Failover::False(_));
+            Some(100 * count(failovers.iter().filter(is_false)))
+        });
+        Self::of_bars(name, "Leaders that are replaced without a crash", "false failovers", rows)
+    }
+
+    fn of_bars(name: &str, title: &str, axis: &str, rows: Vec<Series<Points>>) -> Self {
+        Self {
+            name: name.to_owned(),
+            title: title.to_owned(),
+            axis: axis.to_owned(),
+            shape: Shape::Bar,
+            nodes: Vec::new(),
+            rows: rows.into_iter().map(|series| (series, None)).collect(),
+        }
+    }
+}
+
+/// One value for each run that has one, in hundredths.
+fn bars(
+    all: &[Series],
+    first_seed: u64,
+    value: fn(&[Failover]) -> Option<u64>,
+) -> Vec<Series<Points>> {
+    let points = |(run, seed): (&Measured, u64)| Points {
+        seed,
+        points: Vec::from_iter(Some(0).zip(value(&run.leadership.failovers))),
+    };
+    let row = |series: &Series| Series {
+        system: series.system.clone(),
+        varied: series.varied.clone(),
+        runs: series.runs.iter().zip(first_seed..=u64::MAX).map(points).collect(),
+    };
+    all.iter().map(row).collect()
 }
 
 /// The cumulative distribution of election times.

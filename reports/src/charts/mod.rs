@@ -8,6 +8,7 @@ mod plot;
 mod scale;
 
 pub use declared::{Declared, Points, Shape};
+pub(crate) use declared::{decimal, with_plateaus};
 
 use sim_engine::Duration;
 
@@ -42,7 +43,7 @@ pub fn files(series: &[Series], subtitle: &str) -> Vec<(String, String)> {
 
 impl<Run> Series<Run> {
     /// The system with an addition, and the varied values with the last parts of their paths.
-    fn labels(&self, addition: &str) -> Vec<String> {
+    pub(crate) fn labels(&self, addition: &str) -> Vec<String> {
         let varied: Vec<&str> = self.varied.iter().map(|change| shortened(change)).collect();
         let lines = [format!("{}{addition}", self.system), varied.join(" ")];
         lines.into_iter().filter(|line| !line.is_empty()).collect()

@@ -26,7 +26,9 @@ pub(super) fn subtitle(frame: &Frame<'_>, layout: &Layout) -> Vec<String> {
     let lexicon = frame.scene.trace.lexicon;
     // Hues without an epoch sign are explained once a bar has one.
     let has_hues = frame.scene.states.iter().any(|state| state.standing.epoch > 0);
-    sentences.push(if has_hues && !lexicon.epoch.is_empty() {
+    sentences.push(if !frame.scene.contents.is_empty() {
+        "Bars show what a replica stores; equal contents have one hue.".to_owned()
+    } else if has_hues && !lexicon.epoch.is_empty() {
         let which = if frame.scene.first_epochs.is_some() { "first or later " } else { "" };
         format!("Hue = {which}{}, bar height = role.", lexicon.epoch)
     } else {
@@ -138,7 +140,7 @@ fn violations(report: &Report) -> Vec<String> {
     let sentences = all.into_iter().map(|(violation, name)| {
         let why =
             if is_full { violation.why.clone() } else { words::first_clauses(&violation.why) };
-        let at = report.wrong_reply(name).map_or(violation.at, |reply| reply.at);
+        let at = report.shows_at(name).map_or(violation.at, |event| event.at);
         format!("{name} is violated at {}: {why}", words::moment(at))
     });
     let rest = (!others.is_empty()).then(|| format!("Also violated: {}", others.join(" · ")));

@@ -80,6 +80,9 @@ pub(super) fn place_items(
 /// The bars and their hues.
 fn bars(frame: &Frame<'_>, layout: &Layout) -> Vec<(LegendMark, String)> {
     let mut marks = Vec::new();
+    if !frame.scene.contents.is_empty() {
+        return marks;
+    }
     let lexicon = frame.scene.trace.lexicon;
     // A hue that stands for a leader says nothing about the role.
     let is_by_hue = lexicon.epoch_sign.is_empty() && !frame.scene.has_hues_of_leaders();
@@ -134,7 +137,7 @@ fn marks(frame: &Frame<'_>, layout: &Layout) -> Vec<(LegendMark, String)> {
         (arrows().any(|a| a.style == Line::Slow), LegendMark::Slow, "slow"),
         (has_state("in-flight"), LegendMark::InFlight, "in flight"),
         (layout.plots().any(|p| !p.timers.is_empty()), LegendMark::Timer, "timer fires"),
-        (layout.plots().any(|p| !p.diamonds.is_empty()), LegendMark::Majority, "majority"),
+        (layout.plots().any(|p| !p.diamonds.is_empty()), LegendMark::Majority, "quorum reached"),
         (layout.plots().any(|p| !p.ballots.is_empty()), LegendMark::Ballot, "node that agrees"),
         (layout.plots().any(|p| !p.stored.is_empty()), LegendMark::Stored, "written to disk"),
         (!layout.plot.bands.is_empty(), LegendMark::Down, "down"),
@@ -205,6 +208,9 @@ fn roles_with_hues(frame: &Frame<'_>, layout: &Layout) -> Vec<(LegendMark, Strin
         }
     }
     found.order_by(|(style, epoch, _)| (*epoch, *style == BarStyle::Solid));
+    // A role that changes its hue is explained once.
+    let mut named = BTreeSet::new();
+    found.retain(|(_, _, roles)| named.insert(roles.join(", ")));
     let mark = |(style, epoch, roles): (BarStyle, u64, Vec<&str>)| {
         (LegendMark::Role(style, epoch), roles.join(", "))
     };

@@ -25,6 +25,7 @@ pub(super) fn divide<'a>(
     let least = MESSAGE_MIN
         * if episode::is_about_causes(scene) || episode::is_needed(scene) { 2 } else { 1 };
     let lens = match preset {
+        _ if scene.lesson.omits("lens") => None,
         Preset::Figure | Preset::Readme => {
             of_detection(&whole).or_else(|| enlarged(&whole, ranking, density, is_short(least)?))
         }
@@ -34,8 +35,7 @@ pub(super) fn divide<'a>(
     if lens.is_none() && !is_long_slide {
         return (whole, None);
     }
-    let chosen =
-        ranking.overview(&whole.chosen, lens.as_ref().map(|it| it.chosen.window()), density);
+    let chosen = ranking.overview(&whole.chosen, lens.as_ref().map(|lens| &lens.chosen), density);
     let axis = Axis::linear(chosen.window(), whole.axis.edges());
     (Panel { chosen, axis, ..whole }, lens)
 }
@@ -76,6 +76,10 @@ fn enlarged<'a>(
             let sent = run.scene.messages[*i].sent_at.nanos();
             steps.iter().any(|step| step.at.nanos().abs_diff(sent) <= 8 * delay)
         });
+    }
+    // Enlarged bars add nothing.
+    if chosen.messages.is_empty() {
+        return None;
     }
     let axis = if is_tight || whole.width(delay) >= MESSAGE_MIN { cut(&chosen) } else { whole };
     Some(Panel { chosen, axis, ..*panel })

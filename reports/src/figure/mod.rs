@@ -14,11 +14,15 @@
 //! Red marks faults, dashed lines lost messages, black discs the steps of the story.
 
 mod captions;
+mod chart_page;
 mod choose;
+mod concepts;
 mod draw;
+mod insets;
 mod layout;
 mod legend;
 mod lens;
+mod lesson_axis;
 #[cfg(test)]
 mod mark_tests;
 mod marks;
@@ -35,6 +39,9 @@ mod tests;
 
 pub use crate::preset::{Detail, Options, Preset, Theme};
 
+use sim_engine::NodeId;
+
+use crate::charts::Declared;
 use crate::report::Report;
 use crate::story::{Scene, Story};
 use layout::Layout;
@@ -53,12 +60,23 @@ pub struct Figure {
 /// Renders a run; on a poster, with the run it is compared to.
 pub fn render(report: &Report, options: &Options) -> Figure {
     let figure = drawn(report, options);
-    let svg = match options.theme {
-        Theme::Auto => return figure,
-        Theme::Light => crate::svg::without_rules(&figure.svg),
-        Theme::Dark => crate::svg::darkened(&figure.svg),
-    };
-    Figure { svg, ..figure }
+    Figure { svg: themed(figure.svg, options.theme), ..figure }
+}
+
+/// Renders charts below the title and the lesson of a scenario. `reports` has one run of each of
+/// its systems.
+pub fn of_charts(reports: &[Report], charts: &[Declared], options: &Options) -> String {
+    let Some(first) = reports.first() else { return String::new() };
+    let page = chart_page::page(first, reports, charts, options.preset);
+    themed(draw::draw(&[(&page, 0)], &options.id_prefix), options.theme)
+}
+
+fn themed(svg: String, theme: Theme) -> String {
+    match theme {
+        Theme::Auto => svg,
+        Theme::Light => crate::svg::without_rules(&svg),
+        Theme::Dark => crate::svg::darkened(&svg),
+    }
 }
 
 /// Renders one slide for each step of a run, in the light theme.
@@ -69,8 +87,11 @@ pub fn steps(report: &Report) -> Vec<String> {
 }
 
 /// Renders one or two runs for the player, in the light theme and with the same axis and lanes.
-pub(crate) fn side_by_side(reports: &[&Report], preset: Preset) -> Vec<String> {
-    let pages = plan::best(reports, preset).into_iter().zip(["first", "second"]);
+/// If there are `lanes`, they give the order.
+pub(crate) fn side_by_side(reports: &[&Report], preset: Preset, lanes: &[NodeId]) -> Vec<String> {
+    let runs = reports.iter().map(|report| panel::Run::of(report, preset));
+    let runs: Vec<_> = runs.map(|run| panel::Run { lanes: lanes.to_vec(), ..run }).collect();
+    let pages = plan::best_of(&runs, preset).into_iter().zip(["first", "second"]);
     pages.map(|(page, id)| crate::svg::without_rules(&draw::draw(&[(&page, 0)], id))).collect()
 }
 

@@ -4,13 +4,24 @@ use sim_engine::Instant;
 
 use crate::figure::choose::{fold, waits};
 use crate::figure::layout::Room;
-use crate::figure::marks::{bars, clients, timers as marks};
+use crate::figure::marks::{bars, clients, timers as marks, values};
 use crate::story::{Scene, Story};
 use crate::svg::Font;
 
 /// The times that must be distinguishable on the axis.
 pub(crate) fn moments(scene: &Scene<'_>, story: &Story, chosen: &fold::Chosen) -> Vec<Instant> {
     let mut moments = vec![chosen.from, chosen.to];
+    moments.extend(of_events(scene, story, chosen));
+    moments.extend(bars::changes(scene, chosen.from, chosen.to));
+    moments
+}
+
+/// The times of what is drawn, apart from the changes of roles.
+pub(crate) fn of_events(scene: &Scene<'_>, story: &Story, chosen: &fold::Chosen) -> Vec<Instant> {
+    let lesson = &scene.lesson;
+    let mut moments: Vec<Instant> =
+        lesson.events.iter().map(|decisive| decisive.event.at).collect();
+    moments.extend(lesson.tables.iter().map(|table| table.at));
     moments.extend(chosen.messages.iter().flat_map(|i| fold::moments_of(scene, *i)));
     // The steps of clients stay in the overview.
     let steps = story.steps.iter().filter(|step| {
@@ -29,7 +40,6 @@ pub(crate) fn moments(scene: &Scene<'_>, story: &Story, chosen: &fold::Chosen) -
         moments.push(down.from);
         moments.extend(down.to);
     }
-    moments.extend(bars::changes(scene, chosen.from, chosen.to));
     moments.retain(|at| chosen.from <= *at && *at <= chosen.to);
     moments
 }
@@ -39,6 +49,10 @@ pub(crate) fn rooms(scene: &Scene<'_>, chosen: &fold::Chosen) -> Vec<Room> {
     let mut rooms = Vec::new();
     for waits::Wait { span, words, .. } in waits::find(scene, chosen) {
         rooms.push(Room { from: span.from, to: span.to, width: Font::SMALL.width(&words) + 400 });
+    }
+    for content in &scene.contents {
+        let width = Font::LABEL.width(&values::texts(scene, content)[0]) + 300;
+        rooms.push(Room { from: content.from, to: content.to, width });
     }
     for down in &scene.downs {
         rooms.extend(down.to.map(|to| Room { from: down.from, to, width: 1_250 }));

@@ -2,12 +2,13 @@
 
 use super::captions::{self, MARGIN};
 use super::panel::Panel;
-use super::{legend, lens, slide};
+use super::{concepts, insets, legend, lens, slide};
 use crate::figure::layout::{Frame, Layout};
 use crate::figure::marks::losses;
 use crate::figure::tables::{self, Shot, snapshots};
 use crate::preset::Preset;
 use crate::story::words::first_clauses;
+use crate::svg::sketch::Sketch;
 use crate::svg::{Font, count_px, wrap};
 
 /// The page of a panel and its lens.
@@ -19,18 +20,36 @@ pub(super) fn page(
 ) -> Layout {
     let (width, shots) = (preset.width(), shots(panel, preset));
     let title = wrap(title, Font::TITLE, width - 2 * MARGIN, 2);
-    let subtitle_lines = captions::subtitle_lines(panel.run.report, width);
+    // A slide has room only for the name of a mutant.
+    let mutant =
+        Vec::from_iter(panel.run.report.mutant.as_ref().map(|name| format!("mutant {name}")));
+    let subtitle_lines = if preset.is_slide() {
+        mutant.len()
+    } else {
+        captions::subtitle_lines(panel.run.report, width)
+    };
     let finding = panel.run.report.finding().map(first_clauses).unwrap_or_default();
     let finding = wrap(&finding, Font::FINDING, width - 2 * MARGIN, 2);
-    let top =
+    let mut top =
         470 + 260 * count_px(title.len().max(1) + finding.len()) + 170 * count_px(subtitle_lines);
+    let mut sketch = Sketch::default();
+    if let Some(concept) = &panel.run.concept {
+        sketch.insert(concept.clone(), (MARGIN, top - 120));
+        top = sketch.height + 520;
+    }
+    let insets = match preset {
+        Preset::Figure | Preset::Readme => insets::all(&panel.frame(top), width, top),
+        Preset::Slide | Preset::Steps | Preset::Poster => Vec::new(),
+    };
+    let top = insets.last().map_or(top, |inset| inset.bottom + 450);
     let plot = panel.plot(top, &shots);
     let lens = lens.map(|lens| lens::below(&plot, &panel.axis, lens));
     let frame = panel.frame(top);
     let desc = captions::description(&frame);
-    let mut layout = Layout { width, title, finding, desc, plot, lens, ..Layout::default() };
+    let mut layout =
+        Layout { width, title, finding, desc, sketch, insets, plot, lens, ..Layout::default() };
     layout.losses_hidden = losses::hidden(frame.scene, &layout);
-    layout.subtitle = captions::subtitle(&frame, &layout);
+    layout.subtitle = if preset.is_slide() { mutant } else { captions::subtitle(&frame, &layout) };
     match preset {
         Preset::Slide => slide::place(&mut layout, &frame, &shots),
         Preset::Steps => slide::place_stages(&mut layout, &frame),
@@ -43,6 +62,9 @@ pub(super) fn page(
 
 /// The snapshots of a page. A slide shows the one with the greatest difference.
 fn shots(panel: &Panel<'_>, preset: Preset) -> Vec<Shot> {
+    if panel.run.concept.is_some() && concepts::replaces_tables(panel.run.report) {
+        return Vec::new();
+    }
     let shots = snapshots::take(&panel.run.scene, &panel.chosen);
     if preset != Preset::Slide {
         return shots;

@@ -1,17 +1,23 @@
 //! A panel: lanes over one axis. What has no room in it is left out.
 
-use super::moments;
+use sim_engine::NodeId;
+
+use super::captions::MARGIN;
+use super::{concepts, moments};
 use crate::figure::choose::Chosen;
 use crate::figure::layout::{Axis, Frame, Pace, Plot, lanes};
 use crate::figure::marks;
 use crate::figure::tables::{self, Shot};
-use crate::preset::{Density, Preset};
+use crate::preset::{Density, Detail, Preset};
 use crate::report::Report;
 use crate::story::{Scene, Story, episode};
+use crate::svg::sketch::Sketch;
 use crate::svg::{Px, Rect};
 
 /// The maximum number of compressed gaps.
 pub(super) const BREAKS_MAX: usize = 5;
+/// The same in a lesson about terms, which are far longer than its messages.
+const BREAKS_WITH_TERMS: usize = 8;
 /// The minimum distance of steep arrows.
 const ARROWS_APART: Px = 280;
 /// The maximum number of times that marks without room are removed.
@@ -23,6 +29,10 @@ pub(super) struct Run<'a> {
     pub(super) scene: Scene<'a>,
     pub(super) story: Story,
     pub(super) pace: Pace,
+    /// The panel in the shape of its concept.
+    pub(super) concept: Option<Sketch>,
+    /// The order of lanes that a reader has seen already; empty if the figure chooses it.
+    pub(super) lanes: Vec<NodeId>,
 }
 
 /// The content of a panel and its geometry.
@@ -44,7 +54,15 @@ impl<'a> Run<'a> {
     }
 
     pub(super) fn with(report: &'a Report, scene: Scene<'a>, story: Story, preset: Preset) -> Self {
-        Self { report, story: story.on(preset), pace: Pace::of(&scene), scene }
+        let concept = concepts::panel(&scene, preset, preset.width() - 2 * MARGIN);
+        Self {
+            report,
+            story: story.on(preset),
+            pace: Pace::of(&scene),
+            concept,
+            scene,
+            lanes: Vec::new(),
+        }
     }
 }
 
@@ -65,7 +83,15 @@ pub(super) fn panels<'a>(
     }
     let names = runs.iter().map(|run| lanes::names_width(&run.scene)).max().unwrap_or(0);
     let edges = (lanes::LEFT.max(names + lanes::BESIDE_NAMES), preset.width() - 220);
-    let axis = Axis::new(times, edges, &rooms, BREAKS_MAX);
+    let has_terms =
+        runs.iter().all(|run| run.scene.lesson.is_declared() && !run.scene.terms.is_empty());
+    let axis = match (runs, &mut selections[..]) {
+        _ if has_terms => Axis::new(times, edges, &rooms, BREAKS_WITH_TERMS),
+        ([run], [chosen]) if run.scene.lesson.is_declared() && chosen.detail == Detail::Lesson => {
+            super::lesson_axis::fit(run, chosen, edges)
+        }
+        _ => Axis::new(times, edges, &rooms, BREAKS_MAX),
+    };
     let panel =
         |(run, chosen)| Panel { run, chosen, axis: axis.clone(), air: density.air, removed: 0 };
     runs.iter().zip(selections).map(panel).collect()
@@ -107,9 +133,10 @@ impl Panel<'_> {
                 Rect::new(self.axis.x(first.sent_at), top + 1, ARROWS_APART, bottom - top - 2);
             let keys = [(first.from, first.sent_at), scene.exchange_of(first)];
             let mut near = taken.iter().filter(|(other, _)| other.overlaps(rect));
-            if near
-                .all(|(_, other)| other[0] != keys[0] && keys.iter().any(|key| other.contains(key)))
-            {
+            let is_free = near.all(|(_, other)| {
+                other[0] != keys[0] && keys.iter().any(|key| other.contains(key))
+            });
+            if is_free || scene.lesson.has_message(first.id) {
                 taken.push((rect, keys));
             } else {
                 self.chosen.messages.retain(|i| !round.contains(i));
@@ -119,7 +146,7 @@ impl Panel<'_> {
 
     /// The frame with the axis at height `top` and the lanes below it.
     pub(super) fn frame(&self, top: Px) -> Frame<'_> {
-        let (Run { report, scene, story, pace }, chosen) = (self.run, &self.chosen);
+        let (Run { report, scene, story, pace, .. }, chosen) = (self.run, &self.chosen);
         let lanes = lanes::arrange(scene, story, chosen, self.air);
         let mut frame = Frame { report, scene, story, pace, chosen, axis: &self.axis, top, lanes };
         let shift = 200 + marks::last_bracket(&frame).unwrap_or(top);

@@ -3,17 +3,14 @@
 use super::lens;
 use super::page::page;
 use super::panel::{Panel, Run, panels};
-use crate::figure::choose::Ranking;
+use crate::figure::choose::{Ranking, decisive};
 use crate::figure::layout::Layout;
-use crate::preset::Preset;
+use crate::preset::{Preset, SLIDE_MAX, SLIDE_TEXT};
 use crate::report::Report;
-use crate::svg::Px;
+use crate::svg::with_least_size;
 
 /// The number of labels whose marks may be left out before a lower density is tried.
 const REMOVED_MAX: usize = 2;
-
-/// A slide that is too high is scaled down. Up to this height, that is better than fewer marks.
-const SLIDE_MAX: Px = crate::preset::SLIDE.1 * 9 / 8;
 
 /// Lays the runs out with the first density at which all labels fit, or else the best one.
 pub(super) fn best(reports: &[&Report], preset: Preset) -> Vec<Layout> {
@@ -23,6 +20,11 @@ pub(super) fn best(reports: &[&Report], preset: Preset) -> Vec<Layout> {
 
 /// Does the same as [`best`] for runs that are indexed already.
 pub(super) fn best_of(runs: &[Run<'_>], preset: Preset) -> Vec<Layout> {
+    let least = if preset.is_slide() { SLIDE_TEXT } else { 0 };
+    with_least_size(least, || try_densities(runs, preset))
+}
+
+fn try_densities(runs: &[Run<'_>], preset: Preset) -> Vec<Layout> {
     let reports: Vec<&Report> = runs.iter().map(|run| run.report).collect();
     let rankings: Vec<_> =
         runs.iter().map(|run| Ranking::of(run.report, &run.scene, &run.story)).collect();
@@ -37,8 +39,19 @@ pub(super) fn best_of(runs: &[Run<'_>], preset: Preset) -> Vec<Layout> {
         if preset != Preset::Poster {
             align(&mut divided);
         }
+        for (panel, lens) in divided.iter_mut().filter(|(panel, _)| !panel.run.lanes.is_empty()) {
+            for part in lens.iter_mut().chain([panel]) {
+                part.chosen.order.clone_from(&part.run.lanes);
+            }
+        }
         for ((mut panel, mut lens), title) in divided.into_iter().zip(&titles) {
-            let layout = page(title, &mut panel, lens.as_mut(), preset);
+            let mut layout = page(title, &mut panel, lens.as_mut(), preset);
+            // Smaller pages may leave out a decisive event.
+            if preset == Preset::Figure {
+                let chosen: Vec<_> = lens.iter().chain([&panel]).map(|part| &part.chosen).collect();
+                let missing = decisive::missing(&panel.run.scene, &panel.run.story, &chosen);
+                layout.plot.omitted.extend(missing);
+            }
             let removed = panel.removed + lens.map_or(0, |lens| lens.removed);
             total += penalty(&layout, preset) + usize::from(removed > REMOVED_MAX);
             layouts.push(layout);
@@ -83,6 +96,6 @@ fn penalty(layout: &Layout, preset: Preset) -> usize {
         Preset::Slide | Preset::Steps => layout.height - SLIDE_MAX,
         Preset::Figure | Preset::Readme | Preset::Poster => 0,
     };
-    let excess = usize::try_from(excess.max(0) / 200).unwrap_or(0);
+    let excess = usize::try_from((excess.max(0) + 99) / 100).unwrap_or(0);
     10 * layout.omitted().len() + 5 * layout.collisions().len() + excess
 }

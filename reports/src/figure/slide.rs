@@ -1,56 +1,122 @@
 //! Slides: the plot, one snapshot and the text of its steps. A sequence of slides uncovers the plot
-//! step by step.
+//! step by step. The snapshot and the legend are left out where they would make the text too small.
+
+use sim_engine::EventId;
 
 use super::captions::MARGIN;
 use super::legend::place_legend;
-use crate::figure::layout::{CaptionBlock, Frame, Layout, Stage};
+use super::moments::moments;
+use crate::figure::layout::{CaptionBlock, Frame, Home, Layout, OpEnd, Plot, Stage, Tag};
 use crate::figure::tables::{self, Shot, snapshots};
+use crate::preset::SLIDE_MAX;
 use crate::story::StoryStep;
-use crate::svg::{Font, Px, Rect, count_px, wrap};
+use crate::svg::{Font, Px, Rect, Token, count_px, wrap};
 
-/// The maximum size of a snapshot beside the text.
-const TABLE_MAX: (Px, Px) = (6_200, 2_700);
-/// How far the plot is uncovered beyond a step, unless the next step is nearer.
+/// The maximum width of a snapshot beside the text.
+const TABLE_MAX: Px = 6_200;
+/// How far the plot is uncovered beyond a step, unless the next event is nearer.
 const BEYOND: Px = 1_300;
 
-/// Places the legend, and below it a snapshot beside the text of all steps.
+/// Places a snapshot beside the text of all steps, and the legend below the text.
 pub(super) fn place(layout: &mut Layout, frame: &Frame<'_>, shots: &[Shot]) {
     let top = begin(layout, frame);
-    let left = place_table(layout, frame, shots, top);
+    let mut left = place_table(layout, frame, shots, top);
+    let mut bottom = place_captions(layout, frame, (left, top));
+    if layout.height > SLIDE_MAX && left > MARGIN {
+        (layout.height, layout.captions) = (top, Vec::new());
+        left = place_table(layout, frame, &[], top);
+        bottom = place_captions(layout, frame, (left, top));
+    }
+    place_legend_if_room(layout, frame, (left, bottom));
+}
+
+/// Places the text of all steps, in two columns if it has the whole width. Returns where it ends.
+fn place_captions(layout: &mut Layout, frame: &Frame<'_>, (left, top): (Px, Px)) -> Px {
     let steps = &frame.story.steps;
     let columns = if left == MARGIN { 2 } else { 1 };
     let width = (layout.width - MARGIN - left) / count_px(columns);
+    let mut bottom = top;
     for (column, n) in steps.chunks(steps.len().div_ceil(columns).max(1)).zip(0..) {
         let mut y = top + 50;
         for step in column {
             y = place_caption(layout, step, (left + width * n, y), width, Font::SLIDE);
         }
+        bottom = bottom.max(y);
     }
+    bottom
 }
 
-/// Places the legend, and for each step its text and the state of the nodes after it.
+/// Places for each step its text and the state of the nodes after it, and the legend.
 pub(super) fn place_stages(layout: &mut Layout, frame: &Frame<'_>) {
     let top = begin(layout, frame);
     let (steps, width) = (&frame.story.steps, layout.width);
-    let (above, below) = (layout.plot.axis.y + 195, frame.lanes.bottom + 20);
+    let (above, below) = (layout.plot.axis.y + 230, frame.lanes.bottom + 20);
     let mut left = MARGIN;
-    for (index, step) in steps.iter().enumerate() {
-        let next = steps.get(index + 1).map(|next| frame.axis.x(next.at));
-        let at = if next.is_some() { step.at } else { frame.chosen.end_shot.max(step.at) };
+    for step in steps {
+        let is_last = step.number == steps.len();
+        let at = if is_last { frame.chosen.end_shot.max(step.at) } else { step.at };
         let shots = Vec::from_iter(snapshots::at(frame.scene, at));
         layout.plot.snapshot_lines = tables::lines(frame, &shots);
         left = left.max(place_table(layout, frame, &shots, top));
-        let x = frame.axis.x(step.at);
-        let edge = next.map(|next| (next - 100).clamp(x + 30, x + BEYOND));
+        let edge = (!is_last).then(|| edge_after(frame, step));
+        let mut plot = layout.plot.clone();
+        if let Some(edge) = edge {
+            remove_later(&mut plot, frame, step, edge);
+        }
         let cover = edge.map(|edge| Rect::new(edge, above, width - edge, below - above));
         let snapshots = std::mem::take(&mut layout.snapshots);
-        let lines = std::mem::take(&mut layout.plot.snapshot_lines);
-        layout.stages.push(Stage { lines, cover, snapshots });
+        layout.stages.push(Stage { plot, cover, snapshots });
     }
+    let mut bottom = top;
     for step in steps {
-        let at = (left, top + 400);
-        place_caption(layout, step, at, width - MARGIN - left, Font::STEP);
+        let at = (left, top + 120);
+        bottom = bottom.max(place_caption(layout, step, at, width - MARGIN - left, Font::STEP));
     }
+    place_legend_if_room(layout, frame, (left, bottom + 100));
+}
+
+/// Where the cover of a step begins: before the next event that is drawn.
+fn edge_after(frame: &Frame<'_>, step: &StoryStep) -> Px {
+    let x = frame.axis.x(step.at);
+    let later = moments(frame.scene, frame.story, frame.chosen).into_iter();
+    let next = later.filter(|at| *at > step.at).min().map_or(x, |at| frame.axis.x(at));
+    (next - 90).clamp(x + 20, x + BEYOND)
+}
+
+/// Removes what the cover would not hide of the events after a step.
+fn remove_later(plot: &mut Plot, frame: &Frame<'_>, step: &StoryStep, edge: Px) {
+    let has_happened =
+        |event: &EventId| frame.scene.causes.get(event).is_some_and(|event| event.at <= step.at);
+    let x = frame.axis.x(step.at);
+    let mut tags = std::mem::take(&mut plot.tags);
+    tags.retain_mut(|tag| match (tag.event, tag.home) {
+        (Some(event), Home::Wall) => has_happened(&event) && tag.rect.right() <= edge,
+        (Some(event), _) => has_happened(&event) && tag.rect.x <= edge + BEYOND / 2,
+        // The name of a partition follows the edge until its place is uncovered.
+        (None, Home::Wall) if has_begun(plot, tag, x) => {
+            tag.rect.x = tag.rect.x.min(edge + 40);
+            true
+        }
+        // An operation is known from its begin, its outcome only at its end.
+        (None, Home::Op) if tag.ink == Token::Ink => tag.rect.x - 100 <= x,
+        (None, Home::Op) => {
+            plot.ops.iter().any(|op| op.rect.overlaps(tag.rect) && op.rect.right() <= edge)
+        }
+        (None, _) => tag.rect.right() <= edge,
+    });
+    plot.tags = tags;
+    for op in plot.ops.iter_mut().filter(|op| op.rect.right() > edge) {
+        op.end = OpEnd::Open;
+    }
+    plot.ballots.retain(|ballot| ballot.rect().right() <= edge);
+    plot.arrows.retain(|arrow| arrow.messages.iter().any(has_happened));
+    plot.violations.retain(|violation| violation.x <= x);
+    plot.discs.retain(|disc| disc.number <= step.number);
+}
+
+/// True if a tag belongs to a partition that begins at `x` or earlier.
+fn has_begun(plot: &Plot, tag: &Tag, x: Px) -> bool {
+    plot.walls.iter().any(|wall| wall.span.x <= x && wall.span.holds(tag.rect))
 }
 
 /// One layout for each step; the layout itself if it has no stages.
@@ -59,15 +125,11 @@ pub(super) fn pages(mut layout: Layout) -> Vec<Layout> {
     if stages.is_empty() {
         return vec![layout];
     }
-    let page = |(Stage { lines, cover, snapshots }, number): (Stage, usize)| {
-        let mut page = Layout { cover, snapshots, ..layout.clone() };
-        let edge = cover.map_or(layout.width, |cover| cover.x);
-        page.plot.snapshot_lines = lines;
-        page.plot.ballots.retain(|ballot| ballot.rect().right() <= edge);
-        page.plot.tags.retain(|tag| tag.rect.right() <= edge);
-        page.plot.arrows.retain(|arrow| arrow.line.x1 <= edge);
-        page.plot.violations.retain(|violation| violation.x <= edge);
-        page.plot.discs.retain(|disc| disc.number <= number);
+    let page = |(Stage { plot, cover, snapshots }, number): (Stage, usize)| {
+        let mut page = Layout { plot, cover, snapshots, ..layout.clone() };
+        if cover.is_some() && page.plot.violations.is_empty() {
+            page.finding.fill(String::new());
+        }
         page.captions.retain(|caption| caption.number == number);
         page.desc = page.captions.iter().map(|caption| caption.lines.join(" ")).collect();
         page
@@ -75,24 +137,36 @@ pub(super) fn pages(mut layout: Layout) -> Vec<Layout> {
     stages.into_iter().zip(1..).map(page).collect()
 }
 
-/// Places the legend. Returns the height of the first line below it.
+/// Places the rule below the plot. Returns the height of the first line below it.
 fn begin(layout: &mut Layout, frame: &Frame<'_>) -> Px {
-    let across = (MARGIN, layout.width - MARGIN);
     layout.is_slide = true;
-    let rule = place_legend(layout, frame, across, frame.lanes.bottom + 420) - 100;
+    let rule = frame.lanes.bottom + 270;
     layout.rules.push(rule);
     layout.height = rule + 100;
-    rule + 220
+    rule + 190
 }
 
-/// Places a snapshot, unless it leaves no room for the text. Returns where the text begins.
+fn place_legend_if_room(layout: &mut Layout, frame: &Frame<'_>, (left, top): (Px, Px)) {
+    let bottom = place_legend(layout, frame, (left, layout.width - MARGIN), top + 60);
+    if bottom <= SLIDE_MAX {
+        layout.height = layout.height.max(bottom);
+    } else {
+        layout.legend.clear();
+    }
+}
+
+/// Places a snapshot, unless it is too large. Returns where the text begins.
 fn place_table(layout: &mut Layout, frame: &Frame<'_>, shots: &[Shot], top: Px) -> Px {
-    let bottom;
-    (layout.snapshots, bottom) = tables::tables(frame, shots, (MARGIN, MARGIN + TABLE_MAX.0), top);
-    layout.snapshots.retain(|it| tables::width(it) <= TABLE_MAX.0 && bottom - top <= TABLE_MAX.1);
+    let mut bottom;
+    (layout.snapshots, bottom) = tables::tables(frame, shots, (MARGIN, MARGIN + TABLE_MAX), top);
+    // The captions say what the sentence of a table would say.
+    for table in &mut layout.snapshots {
+        bottom -= 170 * count_px(std::mem::take(&mut table.sentence).len());
+    }
+    layout.snapshots.retain(|table| tables::width(table) <= TABLE_MAX && bottom <= SLIDE_MAX - 50);
     layout.plot.snapshot_lines.truncate(layout.snapshots.len());
     let Some(table) = layout.snapshots.first() else { return MARGIN };
-    layout.height = layout.height.max(bottom + 100);
+    layout.height = layout.height.max(bottom + 50);
     MARGIN + tables::width(table) + 400
 }
 

@@ -1,8 +1,9 @@
-//! What the terminal tells beyond the captions of a figure: outages, losses and all faults.
+//! What the terminal tells beyond the captions of a figure: outages, losses, all faults, and
+//! the rules that blocked recovery.
 
 use std::cmp::Reverse;
 
-use sim_engine::{Instant, Meaning, Outage};
+use sim_engine::{Instant, Meaning, NodeId, Outage};
 
 use crate::preset::Detail;
 use crate::report::{Report, violations};
@@ -12,6 +13,8 @@ use crate::story::{Story, faults, words};
 /// The most outages and further faults without `--detail full`. Random faults cause many.
 const OUTAGES_MAX: usize = 8;
 const FAULTS_MAX: usize = 20;
+/// The same for captions beyond those of the figure.
+const FURTHER_MAX: usize = 11;
 
 fn most(report: &Report, usually: usize) -> usize {
     if report.detail == Detail::Full { usize::MAX } else { usually }
@@ -51,9 +54,9 @@ pub(super) struct Line {
     pub(super) sentence: String,
 }
 
-/// The captions of the figure, and `with_faults` the faults that they omit.
-pub(super) fn lines(report: &Report, story: &Story, with_faults: bool) -> Vec<Line> {
-    let mut omitted = if with_faults { faults::all(&report.trace) } else { Vec::new() };
+/// The captions of the figure, and for an incident the faults and important events that they omit.
+pub(super) fn lines(report: &Report, story: &Story, is_incident: bool) -> Vec<Line> {
+    let mut omitted = if is_incident { faults::all(&report.trace) } else { Vec::new() };
     omitted.retain(|fault| !story.steps.iter().any(|step| step.tells(fault)));
     let omitted = faults::told(&report.trace, &omitted);
     let line = |at, sentence| Line { number: None, at, sentence };
@@ -65,6 +68,10 @@ pub(super) fn lines(report: &Report, story: &Story, with_faults: bool) -> Vec<Li
         }
         None => omitted.into_iter().map(|fault| line(fault.at, fault.sentence)).collect(),
     };
+    if is_incident {
+        let further = story.further(report, most(report, FURTHER_MAX));
+        lines.extend(further.into_iter().map(|step| line(step.at, step.sentence)));
+    }
     lines.extend(story.steps.iter().map(|step| Line {
         number: Some(step.number),
         at: step.at,
@@ -72,4 +79,68 @@ pub(super) fn lines(report: &Report, story: &Story, with_faults: bool) -> Vec<Li
     }));
     lines.order_by(|line| (line.at, line.number));
     lines
+}
+
+/// A rule that nodes have applied.
+pub(super) struct Obstacle<'r> {
+    rule: &'r str,
+    /// The settings of the real system, with their values.
+    pub(super) setting: &'r str,
+    first_at: Instant,
+    nodes: Vec<NodeId>,
+}
+
+impl Obstacle<'_> {
+    pub(super) fn sentence(&self, report: &Report) -> String {
+        const NAMED_MAX: usize = 4;
+        let name = |node: &NodeId| words::name(&report.trace.node_list, *node);
+        let nodes = match self.nodes.len() {
+            0..=NAMED_MAX => self.nodes.iter().map(name).collect::<Vec<_>>().join(", "),
+            count => format!("{count} nodes"),
+        };
+        format!("at {nodes}, first at {}: {}", words::moment(self.first_at), self.rule)
+    }
+}
+
+/// The rules that blocked recovery, oldest first. While all clients are served and all invariants
+/// hold, nothing is blocked.
+pub(super) fn obstacles(report: &Report) -> Vec<Obstacle<'_>> {
+    let trace = &report.trace;
+    let outages = report.outcome.outages(trace, report.refusals);
+    let has_violation = violations(trace).next().is_some();
+    let until = if has_violation || report.outcome.history.operations.is_empty() {
+        Some(Instant::NEVER)
+    } else {
+        outages.iter().map(|outage| outage.time.end).max()
+    };
+    let Some(until) = until else { return Vec::new() };
+    // Nodes that are starting are not blocked.
+    let first_fault = faults::all(trace).first().map(|fault| fault.at);
+    let first_outage = outages.iter().map(|outage| outage.time.start).min();
+    let Some(from) = first_fault.into_iter().chain(first_outage).min() else { return Vec::new() };
+    let mut obstacles: Vec<Obstacle<'_>> = Vec::new();
+    for event in trace.events.iter().filter(|event| (from..=until).contains(&event.at)) {
+        for meaning in trace.meanings(event) {
+            let (Meaning::BlockedBy { rule, setting }, Some(node)) = (meaning, event.node) else {
+                continue;
+            };
+            match obstacles.iter_mut().find(|known| known.rule == rule && known.setting == setting)
+            {
+                Some(known) if known.nodes.contains(&node) => {}
+                Some(known) => known.nodes.push(node),
+                None => {
+                    obstacles.push(Obstacle {
+                        rule,
+                        setting,
+                        first_at: event.at,
+                        nodes: vec![node],
+                    });
+                }
+            }
+        }
+    }
+    for obstacle in &mut obstacles {
+        obstacle.nodes.order();
+    }
+    obstacles
 }

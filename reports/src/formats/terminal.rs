@@ -2,9 +2,7 @@
 
 use std::fmt::Write;
 
-use sim_engine::{
-    CauseGraph, Chain, Duration, EventKind, InvariantResult, Outage, Status, TraceEvent,
-};
+use sim_engine::{CauseGraph, Chain, Duration, InvariantResult, Meaning, Outage, Status};
 
 use super::incident;
 use crate::lang::{fragment, padded, translate, wrap_columns};
@@ -96,12 +94,13 @@ impl Writer {
         self.wrapped_in(Style::Dim, &details.join(" · "));
     }
 
-    /// A run without captions of its own is somebody's incident: its story begins with what the
-    /// clients saw, and lacks no fault.
+    /// A run without decisive events is somebody's incident: its story begins with what the clients
+    /// saw, lacks no fault, and ends with the rules that blocked recovery.
     fn story(&mut self, report: &Report, story: &Story) {
-        let is_caption =
-            |event: &TraceEvent| matches!(event.what, EventKind::Step { say: Some(_), .. });
-        let is_incident = !report.trace.events.iter().any(is_caption);
+        let is_decisive = |meaning: &Meaning| matches!(meaning, Meaning::Decisive { .. });
+        let mut meanings =
+            report.trace.events.iter().flat_map(|event| report.trace.meanings(event));
+        let is_incident = !meanings.any(is_decisive);
         let seen = if is_incident { incident::seen_by_clients(report) } else { Vec::new() };
         if !seen.is_empty() {
             self.line("");
@@ -118,6 +117,22 @@ impl Writer {
             let number = self.paint(Style::Bold, &format!("{number:>3}"));
             let at = self.paint(Style::Dim, &format!("{:>9}", words::moment(line.at)));
             self.wrapped(&format!("{number}  {at}  "), 16, &line.sentence);
+        }
+        if is_incident {
+            self.obstacles(report);
+        }
+    }
+
+    fn obstacles(&mut self, report: &Report) {
+        for (index, obstacle) in incident::obstacles(report).iter().enumerate() {
+            if index == 0 {
+                self.line("");
+            }
+            self.entry(if index == 0 { "blocked" } else { "" }, &obstacle.sentence(report));
+            if !obstacle.setting.is_empty() {
+                let setting = self.paint(Style::Bold, obstacle.setting);
+                self.line(&format!("{:16}{setting}", ""));
+            }
         }
     }
 
@@ -169,7 +184,8 @@ impl Writer {
                 }
                 None => self.wrapped(&line, 21 + width, &short),
                 Some(violation) => {
-                    let why = format!("at {}: {}", words::moment(violation.at), violation.why);
+                    let at = report.shows_at(invariant.name).map_or(violation.at, |event| event.at);
+                    let why = format!("at {}: {}", words::moment(at), violation.why);
                     self.wrapped(&line, 21 + width, &why);
                     let events: Vec<_> =
                         violation.witness.iter().map(ToString::to_string).collect();

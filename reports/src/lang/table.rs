@@ -3,35 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::is_wide;
-
-/// Texts of a release with their current wording, without full stops. Old files keep working.
-const REWORDED: [[&str; 2]; 6] = [
-    [
-        "{node} finds {copies} in {replies} replies. It must write this to a majority before it \
-         serves requests",
-        "{node} takes the newest of {replies} replies, {copies}. It must write this to a majority \
-         before it serves requests",
-    ],
-    [
-        "{node} has not yet replicated from its master: no election",
-        "{node} has not yet replicated from its master: no election unless \
-         cluster-replica-validity-factor is 0",
-    ],
-    [
-        "The network splits. {old} can reach only one other server",
-        "The network splits. {old} is on the side of the minority",
-    ],
-    [
-        "the run stopped at the limit of {events} events",
-        "the run stopped at the limit of {events} events (`events_max`)",
-    ],
-    ["{by} ends the script of {node}", "SCRIPT KILL from {by} ends the script on {node}"],
-    [
-        "Without writes: from an operation that fails or takes at least 100 ms until the next \
-     acknowledged write",
-        "Without writes: from an operation that fails or stalls until the next acknowledged write",
-    ],
-];
+use super::reworded::REWORDED;
 
 /// The translations of one file.
 #[derive(Clone, Debug, Default)]
@@ -49,9 +21,17 @@ impl Table {
             return Ok(());
         }
         let english = english.strip_suffix('.').unwrap_or(english);
-        let reworded = REWORDED.iter().find(|[old, _]| *old == english);
-        let english = reworded.map_or(english, |[_, current]| current);
         let translation = translation.strip_suffix(['.', '。']).unwrap_or(translation);
+        self.add(english, translation)?;
+        // A copy of an old scenario still has the old wording. The current one may have an entry.
+        match REWORDED.iter().find(|[old, _]| *old == english) {
+            Some([_, current]) if self.get(current).is_none() => self.add(current, translation),
+            Some(_) | None => Ok(()),
+        }
+    }
+
+    /// Adds a translation, or replaces it.
+    fn add(&mut self, english: &str, translation: &str) -> Result<(), String> {
         let (from, to) = (Template::of(english), Template::of(translation));
         let [ours, theirs] = [&from, &to].map(|it| it.names().collect::<BTreeSet<_>>());
         if let Some(name) = ours.symmetric_difference(&theirs).next() {
@@ -62,7 +42,9 @@ impl Table {
         let word = longest.unwrap_or_default().to_ascii_lowercase();
         let length = from.literals().map(str::len).sum();
         if !from.rest.is_empty() && length > 0 {
-            self.patterns.entry(word).or_default().push(Pattern { from, to, length });
+            let patterns = self.patterns.entry(word).or_default();
+            patterns.retain(|earlier| earlier.from != from);
+            patterns.push(Pattern { from, to, length });
         }
         Ok(())
     }
@@ -83,7 +65,7 @@ pub(super) fn letters(text: &str) -> impl Iterator<Item = &str> {
 }
 
 /// A text with placeholders.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 struct Template {
     /// The text before the first placeholder.
     head: String,
@@ -192,6 +174,20 @@ mod tests {
         for [old, current] in REWORDED {
             table.insert(&format!("{old}."), &format!("译{old}。")).unwrap();
             assert_eq!(table.get(current), Some(format!("译{old}").as_str()));
+            assert_eq!(table.get(old), table.get(current));
+        }
+    }
+
+    #[test]
+    fn translation_of_the_current_wording_wins_in_either_order() {
+        let [old, current] = REWORDED[0];
+        for order in [[old, current], [current, old]] {
+            let mut table = Table::default();
+            for text in order {
+                table.insert(text, &format!("译{text}")).unwrap();
+            }
+            assert_eq!(table.get(current), Some(format!("译{current}").as_str()));
+            assert_eq!(table.patterns.values().flatten().count(), 2);
         }
     }
 }

@@ -29,6 +29,19 @@ impl<T: Clone + Ord> Table<T> {
     }
 }
 
+/// What a message contains.
+#[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+struct Body {
+    fields: Option<String>,
+    epoch: u64,
+    routine: bool,
+}
+
+/// A part with the node and the name of a timer, the event that sets it, how many events later it
+/// ends, its duration in microseconds, and how many of them have passed at the first event.
+#[derive(Debug, Serialize)]
+struct RunningTimer(usize, usize, Option<usize>, u64, u64);
+
 /// The events of a run, as columns. Strings and parts are stored once.
 #[derive(Debug, Default, Serialize)]
 pub(super) struct Events {
@@ -40,11 +53,14 @@ pub(super) struct Events {
     contents: Vec<Vec<usize>>,
     /// For each event: how many events earlier its causes are.
     causes: Vec<BTreeSet<usize>>,
-    /// For each message: its id, its part, the event that sends it, and how many events later it is
-    /// delivered or lost.
-    messages: Vec<(u64, usize, usize, Option<usize>)>,
+    /// For each message: its id, its part, the event that sends it, how many events later it is
+    /// delivered or lost, and its body.
+    messages: Vec<(u64, usize, usize, Option<usize>, usize)>,
+    bodies: Table<Body>,
+    timers: Vec<RunningTimer>,
     /// The ids of lost messages.
     lost: Vec<u64>,
+    /// Of omitted records, it has only the first of each gap.
     #[serde(skip)]
     of_record: BTreeMap<EventId, usize>,
 }
@@ -80,12 +96,18 @@ impl Events {
                 builder.omit(records, stretch.len());
             }
         }
+        builder.add_timers();
         builder.events
     }
 
     /// The event that contains a record of the trace.
     pub(super) fn containing(&self, record: EventId) -> Option<usize> {
         self.of_record.get(&record).copied()
+    }
+
+    /// The same, or the gap of an omitted record.
+    fn at_or_before(&self, record: EventId) -> usize {
+        self.of_record.range(..=record).next_back().map_or(0, |(_, event)| *event)
     }
 }
 
@@ -224,11 +246,16 @@ impl<'t> Builder<'t> {
     }
 
     fn track_message(&mut self, event: usize, record: &TraceEvent, part: Option<usize>) {
-        let Events { messages, lost, .. } = &mut self.events;
+        let Events { messages, bodies, lost, .. } = &mut self.events;
         let find = |id: EventId| messages.binary_search_by_key(&id.0, |message| message.0).ok();
         let sent = match record.what {
-            EventKind::Sent { .. } => part,
-            EventKind::Duplicated { message } => find(message).map(|index| messages[index].1),
+            EventKind::Sent { epoch, routine, .. } => part.map(|part| {
+                let fields = self.trace.fields(record.id).map(str::to_owned);
+                (part, bodies.index(Body { fields, epoch: epoch.unwrap_or(0), routine }))
+            }),
+            EventKind::Duplicated { message } => {
+                find(message).map(|index| (messages[index].1, messages[index].4))
+            }
             EventKind::Delivered { message, .. } | EventKind::Dropped { message, .. } => {
                 let Some(index) = find(message) else { return };
                 messages[index].3 = Some(event.saturating_sub(messages[index].2));
@@ -237,8 +264,31 @@ impl<'t> Builder<'t> {
             }
             _ => None,
         };
-        if let Some(part) = sent {
-            messages.push((record.id.0, part, event, None));
+        if let Some((part, body)) = sent {
+            messages.push((record.id.0, part, event, None, body));
+        }
+    }
+
+    /// Adds the timers that outlast the event in which they are set.
+    fn add_timers(&mut self) {
+        let times = self.events.waits.iter().scan(0, |now, wait| {
+            *now += wait;
+            Some(Instant::from_nanos(*now))
+        });
+        let times: Vec<Instant> = times.collect();
+        for timer in self.trace.timers() {
+            let set = self.events.at_or_before(timer.set);
+            let ended = timer.ended.map(|record| self.events.at_or_before(record));
+            if ended.is_some_and(|ended| ended <= set) {
+                continue;
+            }
+            let label = timer.timer.replace('-', " ");
+            let arguments = vec![timer.timer.to_owned(), timer.can_fire.to_string(), label];
+            let part = self.part(Some(timer.node), ("timerSet", arguments));
+            let micros = |at: Instant| at.since(timer.set_at).as_nanos() / 1_000;
+            let lasts = ended.map(|ended| ended - set);
+            let running = RunningTimer(part, set, lasts, micros(timer.due), micros(times[set]));
+            self.events.timers.push(running);
         }
     }
 
@@ -246,6 +296,7 @@ impl<'t> Builder<'t> {
     fn omit(&mut self, records: &'t [TraceEvent], count: usize) {
         let event = self.begin(records.last().map_or(self.now, |record| record.at));
         self.put(event, None, ("omitted", vec![count.to_string()]));
+        self.events.of_record.extend(records.first().map(|record| (record.id, event)));
         let mut latest = BTreeMap::new();
         for (index, record) in records.iter().enumerate() {
             self.label(record);
@@ -294,12 +345,16 @@ impl<'t> Builder<'t> {
         Some(label)
     }
 
-    fn put(&mut self, event: usize, node: Option<NodeId>, (kind, arguments): Part) -> usize {
+    fn put(&mut self, event: usize, node: Option<NodeId>, part: Part) -> usize {
+        let part = self.part(node, part);
+        self.events.contents[event].push(part);
+        part
+    }
+
+    fn part(&mut self, node: Option<NodeId>, (kind, arguments): Part) -> usize {
         let node = node.map(|node| words::name(&self.trace.node_list, node)).unwrap_or_default();
         let strings = [kind.to_owned(), node].into_iter().chain(parts::translated(kind, arguments));
         let strings = strings.map(|string| self.events.strings.index(string)).collect();
-        let part = self.events.parts.index(strings);
-        self.events.contents[event].push(part);
-        part
+        self.events.parts.index(strings)
     }
 }

@@ -16,7 +16,7 @@ use base64::prelude::{BASE64_STANDARD, Engine};
 use miniz_oxide::deflate::compress_to_vec_zlib;
 use serde::Serialize;
 use serde_json::{Value, json};
-use sim_engine::{CauseGraph, Chain, EventId};
+use sim_engine::{CauseGraph, Chain, EventId, NodeId};
 
 use crate::figure;
 use crate::lang::translate;
@@ -28,7 +28,7 @@ use events::Events;
 /// Longer runs keep the events around their story and their violations.
 const EVENTS_MAX: usize = 20_000;
 /// A page contains the engine if it stays under 3 MB with its scripts and styles.
-const DATA_BYTES_MAX: usize = 2_900_000;
+const DATA_BYTES_MAX: usize = 2_870_000;
 /// Begins the element of a page that loads the engine when it is needed.
 const ENGINE_LINK: &str = "<script id=\"engine\" data-src=";
 /// A fast level, of 0 to 10: every run writes a player.
@@ -40,11 +40,19 @@ const SCRIPT: &str = concat!(
     include_str!("../../web/dom.js"),
     include_str!("../../web/panel.js"),
     include_str!("../../web/states.js"),
+    include_str!("../../web/timers.js"),
+    include_str!("../../web/network.js"),
+    include_str!("../../web/fields.js"),
+    include_str!("../../web/message-card.js"),
     include_str!("../../web/view.js"),
     include_str!("../../web/player.js"),
+    include_str!("../../web/playback.js"),
     include_str!("../../web/engine.js"),
     include_str!("../../web/faults.js"),
     include_str!("../../web/what-if.js"),
+    include_str!("../../web/change-dialogs.js"),
+    include_str!("../../web/change-form.js"),
+    include_str!("../../web/pointer.js"),
     include_str!("../../web/controls.js"),
     include_str!("../../web/main.js"),
 );
@@ -108,9 +116,15 @@ pub fn engine_script(engine: &[u8]) -> String {
 
 /// What the player shows of one or two runs.
 pub fn runs_json(reports: &[&Report]) -> String {
+    runs_json_with_lanes(reports, &[])
+}
+
+/// The same with lanes in this order, which must contain all nodes that are not clients.
+#[doc(hidden)]
+pub fn runs_json_with_lanes(reports: &[&Report], lanes: &[NodeId]) -> String {
     let is_narrow = reports.len() > 1 || reports.iter().any(|run| run.preset == Preset::Readme);
     let preset = if is_narrow { Preset::Readme } else { Preset::Figure };
-    let figures = figure::side_by_side(reports, preset);
+    let figures = figure::side_by_side(reports, preset, lanes);
     let runs =
         reports.iter().zip(&figures).map(|(run, figure)| run_data(run, &Story::of(run), figure));
     serde_json::to_string(&runs.collect::<Vec<_>>()).unwrap_or_default()
@@ -132,6 +146,7 @@ fn run_data(report: &Report, story: &Story, figure: &str) -> RunData {
         chain.iter().filter_map(|record| events.containing(*record)).collect::<BTreeSet<_>>()
     });
     let statuses = report.outcome.invariants.iter().map(|result| result.status().word());
+    let clients = trace.node_list.iter().filter(|(_, node)| node.is_client);
     let about = json!({
         "title": translate(&report.headline()),
         "changes": report.changes_text().as_deref().map(translate),
@@ -141,6 +156,8 @@ fn run_data(report: &Report, story: &Story, figure: &str) -> RunData {
         "digest": report.outcome.digest.to_string(),
         "statuses": statuses.collect::<Vec<_>>(),
         "nodes": trace.node_list.iter().map(|(_, node)| &node.name).collect::<Vec<_>>(),
+        "clients": clients.map(|(_, node)| &node.name).collect::<Vec<_>>(),
+        "end": trace.end.nanos(),
         "epoch": translate(trace.lexicon.epoch),
         "epochSign": trace.lexicon.epoch_sign,
         "forgotten": trace.forgotten,

@@ -53,7 +53,8 @@ pub(super) fn describe(record: &TraceEvent, trace: &Trace, label: &str) -> Optio
         EventKind::StateChanged(now) => part!("role", now.role, now.class, now.epoch),
         EventKind::FaultBegan(view) => {
             let sentence = fault_words::began(trace, record, view, None).sentence();
-            part!("fault", sentence, record.id.0, sides(view, nodes), cut_link(view, nodes))
+            let (kind, arguments) = part!("fault", sentence, record.id.0, sides(view, nodes));
+            (kind, [arguments, scope(view, nodes)].concat())
         }
         EventKind::FaultEnded { began, fault } => {
             part!("faultEnded", fault_words::ended(trace, record, fault).sentence(), began.0)
@@ -71,7 +72,7 @@ pub(super) fn translated(kind: &str, mut arguments: Vec<String>) -> Vec<String> 
         "row" | "corrupted" => &[0, 1],
         "dropped" => &[0, 2],
         "cell" | "violated" => &[1],
-        "linkDown" => &[2],
+        "linkDown" | "timerSet" => &[2],
         _ => &[0],
     };
     for (_, text) in arguments.iter_mut().enumerate().filter(|(index, _)| words.contains(index)) {
@@ -95,13 +96,19 @@ fn sides(view: &FaultView, nodes: &NodeList<()>) -> String {
     sides.collect::<Vec<_>>().join(" ")
 }
 
-/// The ends of a single link that is cut in both directions: `n1 n2`. Empty for other faults.
-fn cut_link(view: &FaultView, nodes: &NodeList<()>) -> String {
-    let FaultView::Cut { from: Some(from), to: Some(to), both: true } = view else {
-        return String::new();
+/// What a fault affects: a node, or the senders and receivers of a cut and whether it is in both
+/// directions. An empty list of a cut stands for all nodes.
+fn scope(view: &FaultView, nodes: &NodeList<()>) -> Vec<String> {
+    let names = |ids: &Option<Vec<NodeId>>| {
+        ids.iter().flatten().map(|id| words::name(nodes, *id)).collect::<Vec<_>>().join(" ")
     };
-    let ([from], [to]) = (from.as_slice(), to.as_slice()) else { return String::new() };
-    format!("{} {}", words::name(nodes, *from), words::name(nodes, *to))
+    match view {
+        FaultView::Node { node, .. } => vec![words::name(nodes, *node)],
+        FaultView::Cut { from, to, both } => {
+            vec![String::new(), names(from), names(to), both.to_string()]
+        }
+        FaultView::Partition { .. } | FaultView::Network { .. } => Vec::new(),
+    }
 }
 
 /// The differences between two states of a node. A key without a value is removed.

@@ -18,6 +18,7 @@ pub(super) fn fill(scene: &mut Scene<'_>) {
         builder.add(event);
     }
     builder.close();
+    add_unstarted(scene);
     end_at_cuts(scene);
     index(scene);
 }
@@ -33,7 +34,23 @@ fn index(scene: &mut Scene<'_>) {
     scene.first_fault = begins.chain(crashes).min();
 }
 
-/// A link repeats a message that meets a cut. If it never arrives, it is lost there.
+/// A late node that no step starts is down for the whole run.
+fn add_unstarted(scene: &mut Scene<'_>) {
+    let starts = scene.events().filter(|event| matches!(event.what, EventKind::Started { .. }));
+    let started: BTreeSet<NodeId> = starts.filter_map(|event| event.node).into_set();
+    if started.is_empty() || scene.trace.forgotten > 0 {
+        return;
+    }
+    let has_state = scene.states.iter().map(|state| state.node).into_set();
+    let never = scene.trace.node_list.ids().filter(|id| !started.contains(id));
+    for node in never.filter(|id| !has_state.contains(id)) {
+        let from = Instant::ZERO;
+        scene.downs.push(Down { node, from, to: None, is_crash: false, disk_view: None });
+    }
+}
+
+/// A link repeats a message that meets a cut or a dead machine. If it never arrives, it is lost
+/// there.
 fn end_at_cuts(scene: &mut Scene<'_>) {
     for message in &mut scene.messages {
         let at = message.sent_at;
@@ -44,7 +61,12 @@ fn end_at_cuts(scene: &mut Scene<'_>) {
         };
         let began = scene.conditions.iter().filter(|it| it.event < message.id);
         let mut active = began.filter(|it| it.to.is_none_or(|to| at < to));
-        if has_waited
+        let mut downs = scene.downs.iter().filter(|down| down.node == message.to);
+        let is_down = |down: &Down<'_>| down.from <= at && down.to.is_none_or(|to| at < to);
+        let meets_dead_machine = matches!(message.fate, Fate::InFlight) && downs.any(is_down);
+        if meets_dead_machine {
+            message.fate = Fate::Lost { at, why: sim_engine::DropCause::Down };
+        } else if has_waited
             && let Some(why) = active.find_map(|it| blocks(it.view, message.from, message.to))
         {
             message.fate = Fate::Lost { at, why };

@@ -21,6 +21,8 @@ pub(super) enum Kind {
     ScenarioStep,
     /// A fact that a step waited for, with the caption of the scenario.
     ScenarioFact,
+    /// A decisive event, with the caption of the scenario.
+    Lesson,
     /// A fact with this name.
     Fact(&'static str),
     Fault,
@@ -67,7 +69,7 @@ pub(super) struct Draft {
 impl Draft {
     /// True if the scenario wrote the caption.
     pub(super) fn is_from_scenario(&self) -> bool {
-        [Kind::ScenarioStep, Kind::ScenarioFact].contains(&self.kind)
+        [Kind::ScenarioStep, Kind::ScenarioFact, Kind::Lesson].contains(&self.kind)
     }
 
     /// The order of the story. Losses and violations follow the events that caused them.
@@ -136,7 +138,10 @@ pub(super) fn all(report: &Report, scene: &Scene<'_>, valid_until: Instant) -> V
         let sentence = format!("{name} has caught up: it has the entries that it missed.");
         drafts.push(event, sentence, 76, (Kind::CaughtUp, 20));
     }
-    super::decisive::prefer(scene, &mut drafts.list);
+    if scene.lesson.is_declared() {
+        drafts.keep_lesson();
+    }
+    super::preferred::prefer(scene, &mut drafts.list);
     drafts.list.order_by(Draft::order);
     drafts.list
 }
@@ -191,6 +196,30 @@ impl<'a> Drafts<'_, 'a> {
             // Further violations mostly follow from the explained one.
             let is_explained = self.scene.violation.is_some_and(|it| it.id == event.id);
             self.push(event, sentence, 100 + i32::from(is_explained), (Kind::Violation, 14));
+        }
+    }
+
+    /// Keeps only faults, violations, the captions of steps and the decisive events.
+    fn keep_lesson(&mut self) {
+        const DECISIVE: i32 = 98;
+        let lesson = &self.scene.lesson;
+        self.list.retain_mut(|draft| {
+            // A slide has fewer captions, and must not lose the fault.
+            if matches!(draft.sign, Some(Sign::Crash | Sign::Split | Sign::Pause)) {
+                draft.score = draft.score.max(DECISIVE);
+            }
+            if !matches!(draft.kind, Kind::Fact(_) | Kind::CaughtUp | Kind::Operation | Kind::Loss)
+            {
+                return true;
+            }
+            (draft.score, draft.repeat_cost) = (DECISIVE, 0);
+            let mut events = lesson.events.iter();
+            events.any(|decisive| decisive.event.id == draft.event && decisive.caption.is_none())
+        });
+        for decisive in &lesson.events {
+            if let Some(caption) = decisive.caption {
+                self.push(decisive.event, words::full_stop(caption), DECISIVE, (Kind::Lesson, 0));
+            }
         }
     }
 
@@ -253,7 +282,7 @@ impl<'a> Drafts<'_, 'a> {
         let mut effects = caused.filter(|event| Sign::of(event).is_some());
         let effect = effects.next();
         let node = nodes_in(say, self.scene).next();
-        let fact = super::decisive::fact_behind(self.scene, step, node);
+        let fact = super::preferred::fact_behind(self.scene, step, node);
         let mut steps = self.list.iter().rev().filter(|draft| draft.kind == Kind::ScenarioStep);
         let previous = steps.find_map(|draft| draft.node);
         self.push(step, words::full_stop(say), 96, (Kind::ScenarioStep, 2));
@@ -267,6 +296,8 @@ impl<'a> Drafts<'_, 'a> {
             draft.event = fact.id;
             draft.sources.push(fact.id);
             draft.kind = Kind::ScenarioFact;
+        } else if let Some(lost) = super::preferred::first_dropped(self.scene, step) {
+            (draft.at, draft.event, draft.node) = (lost.sent_at, lost.id, Some(lost.from));
         } else {
             // A caption that names no node belongs to the node of the previous one.
             draft.node = node.or(previous);
@@ -314,9 +345,13 @@ impl<'a> Drafts<'_, 'a> {
         // Without epochs the role is the state of a transaction.
         let has_roles = !trace.lexicon.epoch_sign.is_empty() || self.scene.has_hues_of_leaders();
         let kind = trace.node_list.node_spec(node).kind.as_str();
+        let mut servers = trace.node_list.iter().filter(|(_, spec)| !spec.is_client);
+        let is_common = servers.all(|(_, spec)| spec.kind == kind);
+        // One of several masters is not "the master".
+        let led = led.filter(|_| self.scene.first_epochs.is_none());
         let role = led.map(|state| match state.standing.class {
             RoleClass::Observer => kind,
-            _ if has_roles => state.standing.role,
+            _ if has_roles || is_common => state.standing.role,
             _ => kind,
         });
         let subject = role.map_or_else(|| name.clone(), |role| format!("{name}, the {role},"));

@@ -37,7 +37,7 @@ fn is_wipe(event: &TraceEvent) -> bool {
     matches!(&event.what, EventKind::Step { did, .. } if did == DiskCondition::Wipe.kind())
 }
 
-fn is_drop_rule(step: &TraceEvent) -> bool {
+pub(super) fn is_drop_rule(step: &TraceEvent) -> bool {
     let rule = Direct { action: FilterAction::Drop, kind: None, from: None, to: None, count: None };
     matches!(&step.what, EventKind::Step { did, .. } if did == Action::<()>::Direct(rule).kind())
 }

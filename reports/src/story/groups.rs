@@ -35,7 +35,9 @@ pub(super) fn merge(scene: &Scene<'_>, drafts: &mut Vec<Draft>) {
         let members = || drafts[index..].iter().take_while(|draft| draft.at == first.at);
         let nodes: Vec<_> =
             members().filter(|draft| is_member(draft)).filter_map(|draft| draft.node).collect();
-        if let Some(shared) = first.shared.filter(|_| nodes.len() >= NODES_MIN) {
+        let is_minor = scene.lesson.is_declared() && first.shared == Some(Shared::Restart);
+        let least = if is_minor { 2 } else { NODES_MIN };
+        if let Some(shared) = first.shared.filter(|_| nodes.len() >= least) {
             let names = words::and_list(&words::names(&scene.trace.node_list, &nodes));
             let others = members().filter(|draft| is_member(draft)).skip(1);
             let others: Vec<_> = others.map(|draft| draft.event).collect();

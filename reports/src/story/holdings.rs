@@ -35,6 +35,14 @@ impl<'a> Holding<'a> {
         })
     }
 
+    /// The position of the node on a ring.
+    pub(crate) fn ring_position(self) -> Option<u64> {
+        self.meanings.iter().find_map(|meaning| match meaning {
+            Meaning::OnRing(position) => Some(*position),
+            _ => None,
+        })
+    }
+
     /// The number of keys.
     pub(crate) fn keys(self) -> Option<i64> {
         self.meanings.iter().find_map(|meaning| match meaning {

@@ -1,7 +1,7 @@
 //! The story of a run: at most nine numbered captions, the same in the figure and in the terminal.
 
 mod builder;
-mod decisive;
+mod clocks;
 pub(crate) mod detection;
 mod draft;
 pub(crate) mod episode;
@@ -12,14 +12,18 @@ pub(crate) mod faults;
 mod groups;
 pub(crate) mod holdings;
 mod joint;
+mod lesson;
 mod lookup;
 mod outcomes;
+mod preferred;
 pub(crate) mod recovery;
 mod scene;
 mod shorten;
 mod sides;
 mod sign;
 mod subjects;
+pub(crate) mod terms;
+pub(crate) mod versions;
 mod why;
 mod window;
 mod wipes;
@@ -36,7 +40,7 @@ pub(crate) use words::{Millis, and_list};
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use sim_engine::{EventId, EventKind, Instant, NodeId};
+use sim_engine::{EventId, EventKind, Instant, Meaning, NodeId};
 
 use crate::report::Report;
 use crate::sort::Sort;
@@ -46,6 +50,8 @@ use draft::{Draft, Kind};
 const STEPS_MAX: usize = 9;
 /// The minimum score of a step.
 const SCORE_MIN: i32 = 30;
+/// The minimum score of a caption that only the terminal has.
+const FURTHER_MIN: i32 = 70;
 /// The minimum score of a caption that is merged into another one.
 const MERGE_MIN: i32 = 60;
 /// The maximum length of two merged captions of facts.
@@ -98,7 +104,27 @@ impl Story {
     }
 
     pub(crate) fn from_scene(report: &Report, scene: &Scene<'_>) -> Self {
-        let window = Window::of(scene);
+        Self::within(report, scene, Window::of(scene), STEPS_MAX)
+    }
+
+    /// The most important captions of the whole run that this story has no room for, except faults.
+    pub(crate) fn further(&self, report: &Report, most: usize) -> Vec<StoryStep> {
+        if self.untold == 0 {
+            return Vec::new();
+        }
+        let whole = Window { from: Instant::ZERO, to: report.trace.end };
+        let mut steps = Self::within(report, &Scene::of(report), whole, usize::MAX).steps;
+        let is_told = |step: &StoryStep| {
+            let mut told = self.steps.iter();
+            told.any(|told| told.sources.iter().any(|source| step.sources.contains(source)))
+        };
+        steps.retain(|step| step.score >= FURTHER_MIN && step.fault.is_none() && !is_told(step));
+        steps.order_by(|step| (-step.score, step.number));
+        steps.truncate(most);
+        steps
+    }
+
+    fn within(report: &Report, scene: &Scene<'_>, window: Window, most: usize) -> Self {
         let mut drafts = draft::all(report, scene, captions_valid_until(report, scene));
         let total = drafts.len();
         if let Some(event) = scene.failure {
@@ -126,8 +152,8 @@ impl Story {
         devalue_repeats(scene, &mut drafts);
         drafts.retain(|draft| draft.score >= SCORE_MIN || draft.is_awaited);
         rank(scene, &mut drafts);
-        let untold = outside + drafts.len().saturating_sub(STEPS_MAX);
-        drafts.truncate(STEPS_MAX);
+        let untold = outside + drafts.len().saturating_sub(most);
+        drafts.truncate(most);
         drafts.order_by(Draft::order);
         let steps = drafts.into_iter().zip(1..).map(|(draft, number)| StoryStep {
             number,
@@ -181,7 +207,9 @@ fn prefer_scenario(scene: &Scene<'_>, drafts: &mut Vec<Draft>) {
 fn keep_signs(drafts: &mut [Draft]) {
     let signed: Vec<(Instant, Option<NodeId>, Sign)> =
         drafts.iter().filter_map(|draft| Some((draft.at, draft.node, draft.sign?))).collect();
-    for draft in drafts.iter_mut().filter(|draft| draft.kind == Kind::ScenarioFact) {
+    for draft in
+        drafts.iter_mut().filter(|draft| matches!(draft.kind, Kind::ScenarioFact | Kind::Lesson))
+    {
         let same = signed.iter().find(|(at, node, _)| (*at, *node) == (draft.at, draft.node));
         draft.sign = draft.sign.or(same.map(|(.., sign)| *sign));
     }
@@ -207,7 +235,17 @@ fn merge_violations(scene: &Scene<'_>, drafts: &mut Vec<Draft>) {
         };
         // The caption replaces the message, so only the rule is needed.
         let found = scene.causes.get(&violation.sources[0]).map(|event| &event.what);
-        if let Some(EventKind::Violated { invariant, .. }) = found {
+        let lost = scene.meanings(violation.sources[0]).iter().find_map(|meaning| match meaning {
+            Meaning::LostWrites(count) => Some(*count),
+            _ => None,
+        });
+        if let Some(count) = lost {
+            let sentence = match count {
+                1 => "1 acknowledged write is lost.".to_owned(),
+                _ => format!("{count} acknowledged writes are lost."),
+            };
+            caption.sentence = format!("{} {sentence}", caption.sentence);
+        } else if let Some(EventKind::Violated { invariant, .. }) = found {
             caption.sentence = format!("{} This violates {invariant}.", caption.sentence);
         }
         (caption.at, caption.event, caption.node) = (violation.at, violation.event, violation.node);
@@ -256,7 +294,10 @@ fn merge_simultaneous(scene: &Scene<'_>, drafts: &mut Vec<Draft>) {
 /// together, the more important one is enough.
 fn join_captions(scene: &Scene<'_>, first: &mut Draft, second: &Draft, are_facts: bool) {
     // After "The disk of n1 …", "It" would be the disk.
-    let predicate = second.predicate(scene).filter(|_| !first.is_side_fault());
+    // The caption of a scenario can have any subject.
+    let has_other_subject =
+        first.is_side_fault() || (first.is_from_scenario() && first.predicate(scene).is_none());
+    let predicate = second.predicate(scene).filter(|_| !has_other_subject);
     let rest = predicate.map_or_else(|| second.sentence.clone(), |rest| format!("It {rest}"));
     let is_too_much = first.sentence.len() + rest.len() > MERGED_MAX
         || predicate.is_some_and(|predicate| words::has_verb_of(&first.sentence, predicate));
@@ -287,7 +328,12 @@ fn devalue_repeats(scene: &Scene<'_>, drafts: &mut Vec<Draft>) {
             .node
             .map(|node| draft.sentence.replacen(&words::name(&scene.trace.node_list, node), "", 1));
         // Each crash matters, on whichever node.
-        if draft.sign.is_none() && predicate.is_some_and(|text| !predicates.insert(text)) {
+        let is_repeated =
+            draft.sign.is_none() && predicate.is_some_and(|text| !predicates.insert(text));
+        if scene.lesson.has(draft.event) {
+            return true;
+        }
+        if is_repeated {
             draft.score -= SAME_ON_OTHER_NODE;
         }
         sentences.insert(draft.sentence.clone())

@@ -11,7 +11,10 @@ use sim_engine::{
 use super::detection::Detection;
 use super::holdings::Holding;
 use super::joint::Joint;
+use super::lesson::Lesson;
 use super::lookup::{ByNode, EventMap};
+use super::terms::Term;
+use super::versions::Content;
 use crate::report::Report;
 
 /// A message with its end.
@@ -53,6 +56,16 @@ pub(crate) enum Fate {
     Arrived { at: Instant, event: EventId },
     Lost { at: Instant, why: DropCause },
     InFlight,
+}
+
+impl Fate {
+    /// The time of the arrival or the loss.
+    pub(crate) const fn at(self) -> Option<Instant> {
+        match self {
+            Self::Arrived { at, .. } | Self::Lost { at, .. } => Some(at),
+            Self::InFlight => None,
+        }
+    }
 }
 
 /// An interval in which the state of a node does not change.
@@ -141,6 +154,9 @@ pub(crate) struct Scene<'a> {
     pub(crate) views: Vec<(NodeId, Instant, &'a NodeView)>,
     /// The meanings of each of the views.
     pub(crate) holdings: Vec<Holding<'a>>,
+    pub(crate) terms: Vec<Term>,
+    /// What the replicas store, if their lanes show that.
+    pub(crate) contents: Vec<Content<'a>>,
     /// All events but views, by id.
     pub(crate) causes: EventMap<&'a TraceEvent>,
     /// The positions in `states`, and those in `views` and `holdings`.
@@ -152,6 +168,7 @@ pub(crate) struct Scene<'a> {
     pub(super) by_time: Vec<&'a TraceEvent>,
     pub(super) first_fault: Option<Instant>,
     pub(super) has_captions: bool,
+    pub(crate) lesson: Lesson<'a>,
     /// The violation that is explained.
     pub(crate) violation: Option<&'a TraceEvent>,
     /// The event at which it shows, if no caption of the scenario explains it.
@@ -178,6 +195,8 @@ impl<'a> Scene<'a> {
             fired: Vec::new(),
             views: Vec::new(),
             holdings: Vec::new(),
+            terms: Vec::new(),
+            contents: Vec::new(),
             causes: EventMap::new(trace),
             states_by_node: ByNode::default(),
             views_by_node: ByNode::default(),
@@ -185,6 +204,7 @@ impl<'a> Scene<'a> {
             by_time: Vec::new(),
             first_fault: None,
             has_captions: false,
+            lesson: Lesson::of(trace),
             violation: report.explained_violation().map(|(event, _)| event),
             failure: None,
             chain: Chain::default(),
@@ -195,7 +215,12 @@ impl<'a> Scene<'a> {
         if let Some(violation) = scene.violation {
             scene.chain = Chain::of(trace, &CauseGraph::of(trace), violation.id);
         }
+        if scene.lesson.omits("causes") {
+            scene.chain.links.clear();
+        }
         super::builder::fill(&mut scene);
+        scene.terms = super::terms::of(&scene);
+        scene.contents = super::versions::of(&scene);
         scene.failure = super::failure::find(report, &scene);
         Self { detection: Detection::of(&scene), joint: Joint::of(&scene), ..scene }
     }
@@ -242,9 +267,9 @@ impl<'a> Scene<'a> {
         self.states.iter().any(|state| meanings.iter().any(|meaning| state.means(meaning)))
     }
 
-    /// True if a step of the scenario has a caption.
+    /// True if a step of the scenario has a caption, or the scenario names decisive events.
     pub(crate) const fn has_captions(&self) -> bool {
-        self.has_captions
+        self.has_captions || self.lesson.is_declared()
     }
 
     /// True if clients send more operations than a script would.
@@ -333,6 +358,12 @@ impl<'a> Scene<'a> {
         self.downs
             .iter()
             .any(|down| down.node == node && down.from <= at && down.to.is_none_or(|to| at < to))
+    }
+
+    /// The word for a node that is down at a time.
+    pub(crate) fn absence(&self, node: NodeId, at: Instant) -> &'static str {
+        let mut crashes = self.downs.iter().filter(|down| down.node == node && down.is_crash);
+        if crashes.any(|down| down.from <= at) { "down" } else { "not started" }
     }
 
     /// The disk contents of a node that is down at a time, if the protocol shows them.

@@ -25,9 +25,50 @@ pub(crate) struct Window {
 }
 
 impl Window {
+    /// The part with the decisive events, and with the causes of a violation.
+    pub(crate) fn of(scene: &Scene<'_>) -> Self {
+        match Self::of_lesson(scene) {
+            Some(lesson) if scene.violation.is_some() => {
+                let Self { from, to } = Self::of_events(scene);
+                Self { from: from.min(lesson.from), to: to.max(lesson.to) }
+            }
+            Some(lesson) => lesson,
+            None => Self::of_events(scene),
+        }
+    }
+
+    /// From the first fault, caption or decisive event to the last caption or decisive event.
+    fn of_lesson(scene: &Scene<'_>) -> Option<Self> {
+        let lesson = Some(&scene.lesson).filter(|lesson| lesson.is_declared())?;
+        let captions =
+            scene.events().filter(|e| matches!(e.what, EventKind::Step { say: Some(_), .. }));
+        let mut times: Vec<Instant> = captions.map(|event| event.at).collect();
+        times.extend(lesson.tables.iter().map(|table| table.at));
+        for decisive in &lesson.events {
+            times.push(decisive.event.at);
+            if let Some(message) = decisive.message().and_then(|id| scene.message(id)) {
+                times.push(message.sent_at);
+                times.extend(message.fate.at());
+            }
+            if let EventKind::TimerFired { waited, .. } = decisive.event.what {
+                times.push(before(decisive.event.at, waited));
+            }
+        }
+        let ops = scene.ops.iter().filter(|op| op.end.is_some_and(|(_, end, _)| lesson.has(end)));
+        times.extend(ops.map(|op| op.from));
+        let last = *times.iter().max()?;
+        let first = times.into_iter().chain(scene.first_fault()).min()?;
+        let length = last.since(first).as_nanos().max(10_000_000);
+        let from = before(first, Duration::nanos(length / 10));
+        // A short start is not worth cutting.
+        let from = if from.nanos() < length / 6 { Instant::ZERO } else { from };
+        let to = (last + Duration::nanos(length / 8)).min(scene.trace.end.max(last));
+        Some(Self { from, to })
+    }
+
     /// The part around the explained violation, or one episode of many, or else from shortly
     /// before the first fault.
-    pub(crate) fn of(scene: &Scene<'_>) -> Self {
+    fn of_events(scene: &Scene<'_>) -> Self {
         let first = scene.trace.events.first().map_or(Instant::ZERO, |event| event.at);
         let start = if scene.trace.forgotten == 0 { Instant::ZERO } else { first };
         let end =

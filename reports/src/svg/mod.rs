@@ -5,11 +5,12 @@
 pub(crate) mod backend;
 mod geometry;
 pub(crate) mod shapes;
+pub(crate) mod sketch;
 mod text;
 mod theme;
 
 pub(crate) use geometry::{Rect, Segment, clamp_px, count_px};
-pub(crate) use text::{Font, cut, mono_width, wrap};
+pub(crate) use text::{Font, cut, mono_width, with_least_size, wrap};
 pub(crate) use theme::{HUES, Token, dark_style, darkened, page_style, tokens, without_rules};
 
 use std::fmt::Write;

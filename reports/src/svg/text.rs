@@ -17,6 +17,27 @@ const OTHER: u16 = 900;
 /// The width of a monospace character, in thousandths of the font size.
 const MONO: i64 = 602;
 
+#[expect(clippy::disallowed_types, reason = "a run does not read the fonts of its figures")]
+type Size = std::cell::Cell<Px>;
+
+thread_local! {
+    /// The size below which no text is measured or written.
+    static LEAST: Size = const { Size::new(0) };
+}
+
+/// Does some work in which smaller fonts have the size `least`.
+pub(crate) fn with_least_size<T>(least: Px, work: impl FnOnce() -> T) -> T {
+    /// Restores the previous size, also after a panic.
+    struct Previous(Px);
+    impl Drop for Previous {
+        fn drop(&mut self) {
+            LEAST.set(self.0);
+        }
+    }
+    let _previous = Previous(LEAST.replace(least));
+    work()
+}
+
 /// Font size and weight.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Font {
@@ -51,6 +72,16 @@ impl Font {
         Self { size, weight }
     }
 
+    /// The size in which it is written.
+    pub(crate) fn written_size(self) -> Px {
+        self.size.max(LEAST.get())
+    }
+
+    /// A length that grows with the written size.
+    pub(crate) fn scaled(self, length: Px) -> Px {
+        length * self.written_size() / self.size
+    }
+
     /// The maximum width of the translation of `text`.
     pub(crate) fn width(self, text: &str) -> Px {
         self.measure(&translate(text))
@@ -58,13 +89,13 @@ impl Font {
 
     fn measure(self, text: &str) -> Px {
         let sum: i64 = text.chars().map(|c| i64::from(of(c))).sum();
-        let plain = sum * i64::from(self.size) / 1_000;
+        let plain = sum * i64::from(self.written_size()) / 1_000;
         clamp_px(if self.weight >= 600 { plain * 105 / 100 } else { plain })
     }
 
     /// The distance of the lines of a paragraph.
-    pub(crate) const fn leading(self) -> Px {
-        self.size * 17 / 13
+    pub(crate) fn leading(self) -> Px {
+        self.written_size() * 17 / 13
     }
 
     /// The height of a line.

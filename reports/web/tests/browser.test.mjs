@@ -149,6 +149,7 @@ test("clicks add faults; a link and the saved scenario repeat the changed run", 
   const targets = [".token.in-charge", ".wire", ".token.down", ".msg[data-state=delivered] line"];
   for (const [index, target] of targets.entries()) {
     await page.locator(`.active ${target}`).last().dispatchEvent("pointerdown", { buttons: 1 });
+    if (target.startsWith(".msg")) await page.click("#dropShown");
     await waitForFaults(index + 1);
   }
   await page.waitForURL(/if=crash.*if=cut.*if=restart.*if=drop/);
@@ -170,14 +171,14 @@ test("a click on a cut link heals it", async () => {
   await press("2");
   await press("w");
   for (const [index, cuts] of [1, 0].entries()) {
-    const middle = await page.$eval(".active [data-ends~=n3][data-ends~=n5] .grip", (arc) => {
+    const middle = await page.$eval(".active .stage [data-ends~=n3][data-ends~=n5] .grip", (arc) => {
       const point = arc.getPointAtLength(arc.getTotalLength() / 2);
       const { x, y } = point.matrixTransform(arc.getScreenCTM());
       return [x, y];
     });
     await page.mouse.click(...middle);
     await waitForFaults(index + 1);
-    assert.equal(await page.locator(".active .wire.cut").count(), cuts);
+    assert.equal(await page.locator(".active .stage .wire.cut").count(), cuts);
     await press("ArrowRight");
   }
   await page.waitForURL(/if=cut.*if=heal/);
@@ -197,6 +198,87 @@ test("the keyboard adds and removes a fault; both futures have the same past", a
   assert.equal((await digests()).length, 1);
   await page.evaluate(() => (location.hash = "if=crash+5+nobody"));
   await page.waitForSelector("#notice:has-text('nobody')");
+});
+
+const leaders = () => page.evaluate(() => Object.entries(player.run.stateAfter(player.run.last).nodes)
+  .filter(([, { process, role }]) => process === "up" && role === "leader").map(([name]) => name));
+const goToMillis = (millis) => page.evaluate((millis) => player.goToTime(millis * 1e6), millis);
+const lanes = () => page.evaluate(() => player.views.map(({ panels }) => [...panels[0].lanes.keys()]));
+
+test("it plays at the chosen speed, with timers and messages whose fields a click shows", async () => {
+  await openPlayer("raft-fault-budget");
+  await page.selectOption("#speed", "20");
+  const start = performance.now();
+  await page.click("#play");
+  await page.waitForFunction(() => player.time > 6e6);
+  await page.click("#play");
+  const time = await page.evaluate(() => player.time);
+  assert(time <= (performance.now() - start) * 20e3, "no faster than 20 ms per second");
+  await page.waitForURL(new RegExp(`time=${time}&network`));
+  await goToMillis(3);
+  assert.equal(await page.locator(".network .packet").count(), 4);
+  assert.match(await page.textContent(".timer"), /^election timer in \d/);
+  await page.locator(".network .packet").first().click();
+  assert.match(await page.innerText("#card"), /from n1 to n2.*delivered at.*term\s+1/s);
+  await assertAccessible();
+  await press("Escape");
+  await assertNone(textDefects);
+  await page.selectOption("#speed", "5000");
+  await page.click("#play");
+  await page.waitForSelector("#play[aria-pressed=false]");
+  assert.equal(await page.evaluate(() => player.time), 500e6);
+});
+
+test("after a crash, scripted timers elect a leader; a timer that is fired decides which", async () => {
+  await openPlayer("raft-fault-budget");
+  await goToMillis(60);
+  await page.click("#whatIf");
+  await page.click("#live");
+  await page.click(".network [data-name=n1]");
+  await waitForFaults(1);
+  assert.match(await page.textContent("#shortened"), /election 150–300 ms/);
+  await page.check("#skips");
+  await page.waitForURL(/skip=1/);
+  const [elected] = await leaders();
+  assert.match(elected, /n[2-5]/);
+  const other = elected === "n2" ? "n3" : "n2";
+  await goToMillis(100);
+  await page.click(`.active .timer[data-timer="${other} election"]`);
+  await waitForFaults(2);
+  assert.deepEqual(await leaders(), [other]);
+  await assertNone(textDefects);
+});
+
+test("on a phone and in Chinese, forms add a partition and a request; lanes stay", async () => {
+  await page.setViewportSize({ width: 360, height: 740 });
+  await openPlayer("raft-fault-budget", "--lang", "zh");
+  const [before] = await lanes();
+  await goToMillis(60);
+  for (const id of ["#live", "#whatIf", "#partition"]) await page.click(id);
+  await page.uncheck("dialog [value=n1]");
+  await page.click("#submit");
+  for (const name of ["n2", "n4"]) await page.check(`dialog [value=${name}]`);
+  await assertNone(textDefects);
+  await page.click("#submit");
+  await waitForFaults(1);
+  assert.deepEqual(await lanes(), [before, before]);
+  assert.equal((await page.locator(".active .badge text").allTextContents()).join(""), "BBABAB");
+  await page.click("#request");
+  await page.fill("dialog [name=value]", "77");
+  await assertNone(textDefects);
+  await assertAccessible();
+  await page.click("#submit");
+  await waitForFaults(2);
+  await page.waitForURL(/if=partition.*if=request/);
+  await page.reload();
+  await waitForFaults(2);
+  const log = await page.evaluate(() => [...player.run.stateAfter(player.run.last).nodes.n1.cells]);
+  assert.match(`${log}`, /x=77/);
+  for (const text of await page.locator("#faults button, .legend, .timer").allTextContents()) {
+    assert.match(text, /\p{Script=Han}/u);
+  }
+  await assertNone(textDefects);
+  await page.setViewportSize(WINDOW);
 });
 
 test("the gallery shows figures and links their players", async () => {

@@ -10,6 +10,10 @@ const { readRuns, WORDS, CHANGES, interpolate, readPosition, writePosition } = n
   `${read("words.js")}${read("run.js")}
   return { readRuns, WORDS, CHANGES, interpolate, readPosition, writePosition };`,
 )();
+const messageFields = new Function(`${read("fields.js")} return messageFields;`)();
+const { readFaults, writeFaults, writeOperation } = new Function(
+  `${read("faults.js")} return { readFaults, writeFaults, writeOperation };`,
+)();
 
 const exported = (kind, words) => partitura(...words, "--no-files", "--export", `${kind}=-`);
 const runOf = async (page) => (await readRuns(page.match(/zlib">([^<]*)/)[1]))[0];
@@ -44,11 +48,33 @@ test("the causes of an election lead back to the timeout", () => {
 
 test("links keep a position, and invalid ones give the nearest", () => {
   const open = (query) => readPosition(new URLSearchParams(query), [splitBrain]);
-  for (const query of ["step=4", "event=17", "event=17&causes=1"]) {
+  for (const query of ["step=4", "event=17", "event=17&causes=1", "time=123456"]) {
     assert.equal(`${writePosition(open(query))}`, query);
   }
   assert.equal(`${writePosition(open("event=1e9&run=7&violation=2"))}`, `event=${splitBrain.last}`);
   assert.equal(`${writePosition(open("step=x"))}`, "step=0");
+});
+
+test("links keep a request with spaces, and leave out one that is no operation", () => {
+  const faults = [{ kind: "request", at: 5, values: ["c1", writeOperation({ custom: "delete x" })] }];
+  const link = `${writeFaults(faults)}&if=request+6+c1+{&if=request+7+c1+null&if=request+8+c1+{}`;
+  assert.deepEqual(readFaults(new URLSearchParams(link)), faults);
+});
+
+test("a timer runs until the event in which it fires", () => {
+  const [timeout] = splitBrain.causes[splitBrain.causes[election][0]];
+  const due = (event) => splitBrain.timersAfter(event)
+    .find(({ node, name }) => node === splitBrain.nodeOf(timeout) && name === "election").due;
+  assert(Math.abs(due(timeout - 1) - splitBrain.times[timeout]) <= 2e3);
+  assert(due(timeout) >= splitBrain.times[timeout] + 149e6);
+});
+
+test("fields are read from nested, quoted and cut texts", () => {
+  const text = 'Peer(Append { to: Some(NodeId(1)), why: "a, {b", log: [E { t: 1, v: [] }, E { t: 2, v…';
+  const { name, fields } = messageFields(text, ["c1", "n1"]);
+  assert.equal(name, "Peer · Append");
+  assert.deepEqual(fields.map(({ name, lines }) => [name, ...lines]),
+    [["to", "n1"], ["why", '"a, {b"'], ["log", "E{t: 1, v: []}", "E{t: 2, v…}"]]);
 });
 
 test("a long run keeps 20,000 events in under 3 MB, and its state across gaps", async () => {

@@ -1,9 +1,12 @@
-//! The captions of a user's steps that a run could not fill in.
+//! The captions of a user's steps that a run could not fill in, and the decisive events that it
+//! lacks.
 
+use std::collections::BTreeSet;
 use std::fmt::Write;
 
+use partitura::run::prepare;
 use reports::Report;
-use sim_engine::EventKind;
+use sim_engine::{EventKind, Meaning};
 
 use crate::scenario::Scenario;
 
@@ -28,5 +31,40 @@ pub(super) fn left_out(scenario: &Scenario, report: &Report) -> String {
             );
         }
     }
+    notes + &missing_event(scenario, report).unwrap_or_default() + &unknown_columns(report)
+}
+
+/// A note for each of `figure.columns` that no node has. Only a run shows these names.
+fn unknown_columns(report: &Report) -> String {
+    let trace = &report.trace;
+    let meanings = trace.events.first().map_or(&[][..], |first| trace.meanings(first));
+    let mut notes = String::new();
+    for meaning in meanings {
+        let Meaning::Columns(columns) = meaning else { continue };
+        let rows = trace.events.iter().flat_map(|event| match &event.what {
+            EventKind::Viewed(view) => &view.rows[..],
+            _ => &[],
+        });
+        let known: BTreeSet<&str> = rows.map(|row| row.name).collect();
+        let names = Vec::from_iter(known.iter().copied()).join(", ");
+        for column in columns.iter().filter(|column| !known.contains(column.as_str())) {
+            let _infallible = writeln!(
+                notes,
+                "note: no node of {} has the value `{column}` of `figure.columns`; they have: {names}",
+                report.system
+            );
+        }
+    }
     notes
+}
+
+/// A note if the run lacks a decisive event.
+fn missing_event(scenario: &Scenario, report: &Report) -> Option<String> {
+    let prepared = prepare(scenario, &report.system, None).ok().filter(|_| report.is_met())?;
+    let index = prepared.missing_decisive_event(&report.trace)?;
+    Some(format!(
+        "note: `figure` is ignored for {}: after the earlier entries, no event fits \
+         `figure.shows[{index}]` and fills its placeholders\n",
+        report.system
+    ))
 }

@@ -8,6 +8,7 @@ use reports::formats::Format;
 
 use super::answer::io_problem;
 use super::args::Format as Printed;
+use super::chart_figure::Charted;
 use super::{files, input, output};
 
 /// The formats to export, each with its file.
@@ -68,6 +69,7 @@ fn check_target(kind: &str, file: &str) -> Result<(), Problem> {
 pub(super) fn draft_exports(
     exports: &[(&'static Format, String)],
     reports: &[Report],
+    charted: Option<&Charted>,
 ) -> Result<(Option<String>, files::Drafts), Problem> {
     let mut printed = None;
     let mut drafts = files::Drafts::default();
@@ -75,7 +77,8 @@ pub(super) fn draft_exports(
         exports.iter().flat_map(|export| reports.iter().map(move |r| (export, r)))
     {
         format.check(report).map_err(|(what, hint)| Problem::new(what).hint(hint.to_owned()))?;
-        let text = (format.render)(report);
+        let chart = charted.and_then(|charted| charted.render(format, reports));
+        let text = chart.unwrap_or_else(|| (format.render)(report));
         if file == "-" {
             printed = Some(text);
         } else {

@@ -4,6 +4,7 @@ mod advice;
 mod answer;
 mod args;
 mod captions;
+mod chart_figure;
 mod charts;
 mod commands;
 mod comparison;

@@ -3,7 +3,7 @@
 
 use reports::Report;
 use serde_json::Value;
-use sim_engine::EventKind;
+use sim_engine::{EventKind, Meaning};
 
 use crate::scenario::Scenario;
 
@@ -48,4 +48,25 @@ pub(super) fn withdraw(report: &mut Report) {
             *say = None;
         }
     }
+    let trace = &mut report.trace;
+    for index in 0..trace.events.len() {
+        let meanings = trace.meanings(&trace.events[index]);
+        if meanings.iter().any(is_of_lesson) {
+            let kept = meanings.iter().filter(|meaning| !is_of_lesson(meaning));
+            trace.declare(index, kept.cloned().collect());
+        }
+    }
+}
+
+const fn is_of_lesson(meaning: &Meaning) -> bool {
+    matches!(
+        meaning,
+        Meaning::Decisive { .. }
+            | Meaning::Table { .. }
+            | Meaning::Labeled(_)
+            | Meaning::Measures { .. }
+            | Meaning::Lanes(_)
+            | Meaning::Columns(_)
+            | Meaning::Omits(_)
+    )
 }

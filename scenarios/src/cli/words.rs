@@ -78,6 +78,9 @@ pub(super) fn action(action: &ActionFile) -> String {
             format!("{end} {what}{}", ends(choose.from.clone(), choose.to.clone()))
         }
         ActionFile::Fire { node, timer } => format!("the {timer} timer of {node} fires"),
+        ActionFile::Shorten { timer, min, max } => {
+            format!("the {timer} timer lasts {min} to {max} from now on")
+        }
         ActionFile::Start { node } => format!("start {node}"),
     }
 }

@@ -1,7 +1,10 @@
-//! The requests of the player: a run, and the same run with more faults.
+//! The requests of the player: a run, and the same run with the changes of a reader.
 
+mod changes;
 #[cfg(target_family = "wasm")]
 mod exports;
+mod operations;
+mod timers;
 
 use std::collections::BTreeSet;
 
@@ -11,10 +14,12 @@ use partitura::run::{Prepared, prepare, recorded, run, without};
 use reports::Report;
 use serde::Deserialize;
 use serde_json::{Value, json};
-use sim_engine::{EventKind, Outcome, Recording, Trace};
+use sim_engine::{EventKind, NodeId, NodeList, Outcome, Recording, Trace};
 
 use crate::lang::Translations;
 use crate::scenario::Scenario;
+use changes::{Changes, Future};
+use timers::Limit;
 
 /// The name under which the player saves the changed scenario.
 const FILE: &str = "what-if.json";
@@ -27,9 +32,12 @@ enum Request {
     Digest { scenario: String, system: String },
     /// The first system of a scenario, without and with additional steps.
     Futures(Futures),
+    /// An example of each operation that the clients of the first system can invoke.
+    Operations { scenario: String },
 }
 
 #[derive(Deserialize)]
+#[serde(rename_all = "camelCase")]
 struct Futures {
     scenario: String,
     /// The title of the changed run.
@@ -37,6 +45,12 @@ struct Futures {
     steps: Vec<Value>,
     #[serde(default)]
     lang: Lang,
+    /// The names of the lanes that the reader has seen, from the top.
+    #[serde(default)]
+    lanes: Vec<String>,
+    /// True if the steps of the scenario end with the first added one.
+    #[serde(default)]
+    skips_later_steps: bool,
 }
 
 /// Answers a request; both are JSON. Invalid input is answered with `error`.
@@ -44,6 +58,7 @@ pub fn answer(request: &str) -> String {
     let answer = match serde_json::from_str(request) {
         Ok(Request::Digest { scenario, system }) => digest(&scenario, &system),
         Ok(Request::Futures(request)) => futures(request),
+        Ok(Request::Operations { scenario }) => operations::examples(&scenario),
         Err(error) => Err(Problem::new(error.to_string())),
     };
     answer.unwrap_or_else(|problem| json!({ "error": problem.what })).to_string()
@@ -55,32 +70,53 @@ fn digest(scenario: &str, system: &str) -> Result<Value, Problem> {
     Ok(json!({ "digest": run.outcome.digest.to_string() }))
 }
 
-fn futures(Futures { scenario, title, steps: added, lang }: Futures) -> Result<Value, Problem> {
-    let scenario = Scenario::parse(FILE, &scenario)?;
-    let _language = Translations::load(lang, &[])?.enter(Some(&scenario));
+fn futures(request: Futures) -> Result<Value, Problem> {
+    let scenario = Scenario::parse(FILE, &request.scenario)?;
+    let _language = Translations::load(request.lang, &[])?.enter(Some(&scenario));
     let (prepared, original) = run_first(&scenario)?;
-    let mut file = prepared.standalone(original.outcome.seed);
-    let mut steps = file["steps"].as_array().cloned().unwrap_or_default();
-    let own = steps.len();
-    for step in &mut steps {
-        step["may_miss"] = json!(true);
-    }
-    steps.extend(added);
-    file["title"] = json!(title);
-    file["lesson"] = json!(title);
-    file["steps"] = json!(steps);
+    let changes = Changes::new(request.steps, request.skips_later_steps)?;
+    let Future { mut file, own, added, limits } = changes.apply(&scenario, &prepared, &original)?;
+    file["title"] = json!(request.title);
+    file["lesson"] = json!(request.title);
     let (_, mut changed) = run_first(&Scenario::parse(FILE, &file.to_string())?)?;
 
-    let is_added = |step| (own..steps.len()).contains(&step);
+    let is_added = |step| added.contains(&step);
     let captioned = remove_later_captions(&mut changed.trace, is_added);
     for index in (0..own).filter(|index| !captioned.contains(index)) {
-        file["steps"][index] = without(&steps[index], &["say"]);
+        file["steps"][index] = without(&file["steps"][index], &["say"]);
     }
-    let runs = reports::player::runs_json(&[&original, &changed]);
+    let lanes = lanes(&request.lanes, &original.trace.node_list);
+    let runs = reports::player::runs_json_with_lanes(&[&original, &changed], &lanes);
     let Outcome { steps_not_executed, steps_without_effect, .. } = &changed.outcome;
     let mut idle = steps_not_executed.iter().chain(steps_without_effect);
     let is_idle = idle.any(|step| usize::try_from(*step).is_ok_and(is_added));
-    Ok(json!({ "runs": runs, "scenario": compact(&file), "file": FILE, "isIdle": is_idle }))
+    let limits: Vec<Value> = limits.iter().map(Limit::for_player).collect();
+    let scenario = compact(&file);
+    Ok(json!({
+        "runs": runs, "scenario": scenario, "file": FILE, "isIdle": is_idle, "shortened": limits,
+    }))
+}
+
+/// The lanes that the reader has seen. Each other server follows the one before it in the file.
+fn lanes(seen: &[String], nodes: &NodeList<()>) -> Vec<NodeId> {
+    let mut lanes: Vec<NodeId> = seen.iter().filter_map(|name| nodes.find(name)).collect();
+    let is_server = |id: &NodeId| !nodes.node_spec(*id).is_client;
+    let Some(mut next) = lanes.iter().position(is_server) else { return Vec::new() };
+    for server in nodes.ids().filter(is_server) {
+        if let Some(index) = lanes.iter().position(|lane| *lane == server) {
+            next = index;
+        } else {
+            lanes.insert(next, server);
+        }
+        next += 1;
+    }
+    lanes
+}
+
+/// Prepares the first system of a file.
+fn prepare_first(file: &Value) -> Result<Prepared, Problem> {
+    let scenario = Scenario::parse(FILE, &file.to_string())?;
+    prepare(&scenario, scenario.systems()[0], None)
 }
 
 /// Runs the first system of a scenario, without expectations.

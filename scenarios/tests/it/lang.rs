@@ -43,17 +43,20 @@ fn titles_lessons_captions_and_invariants_are_translated() {
 }
 
 #[test]
-fn the_first_scenario_of_each_protocol_is_translated_and_fits() {
+fn the_first_scenario_of_each_protocol_and_all_lessons_are_translated_and_fit() {
     let (chinese, mut protocols) = (chinese(), BTreeSet::new());
     let mut defects = Vec::new();
     for scenario in translated(&chinese) {
         let prepared = &systems(scenario)[0];
-        if !protocols.insert(prepared.protocol) {
+        let has_lesson = scenario.file.figure_texts().next().is_some() && !cfg!(unoptimized);
+        let is_first = protocols.insert(prepared.protocol);
+        if !is_first && !has_lesson {
             continue;
         }
         let _language = chinese.enter(Some(scenario));
         let report = report_of(prepared, run(prepared, scenario.seed(), Recording::Everything));
-        let figures = [Preset::Figure, Preset::Slide].map(|it| render(&report, &Options::on(it)));
+        let presets = [Preset::Figure].into_iter().chain(is_first.then_some(Preset::Slide));
+        let figures: Vec<_> = presets.map(|preset| render(&report, &Options::on(preset))).collect();
         let overlaps = figures.into_iter().flat_map(|it| [it.labels_omitted, it.collisions]);
         let text = reports::terminal(&report, false);
         let long = text.lines().filter(|line| lang::columns(line) > 100).map(str::to_owned);

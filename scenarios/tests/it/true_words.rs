@@ -22,7 +22,7 @@ fn figure(name: &str) -> String {
 fn an_entry_in_a_snapshot_is_not_lost() {
     for name in ["zab-leader-loses-quorum", "zab-sync-strategies@far-behind"] {
         let svg = figure(name);
-        assert!(svg.contains("snapshot up to") && !svg.contains("was committed and is"), "{name}");
+        assert!(svg.contains(">snapshot<") && !svg.contains("was committed and is"), "{name}");
     }
     assert!(figure("zab-leader-loses-quorum").contains("1.3 was never committed"));
 }
@@ -84,6 +84,27 @@ fn an_incident_begins_with_its_outage_and_lacks_no_fault() {
         assert!(story[outage..].contains(&format!(" {second}000 ms  r2 ")), "{second}: {out}");
     }
     assert!(causes.contains("r1 crashes") && !causes.contains("r2 "), "{out}");
+}
+
+#[test]
+fn a_loss_is_marked_where_the_last_copy_goes_and_its_writes_have_no_tick() {
+    let report = report("pb-async-loss", None);
+    let steps = reports::Story::of(&report).steps;
+    let loss = steps.iter().find(|step| step.sentence.contains("acknowledged writes")).unwrap();
+    assert_eq!(loss.node, report.trace.node_list.find("B"));
+    let svg = render(&report, &Options::default()).svg;
+    assert!(svg.contains("c1: write x=1, ✓ ok"));
+    assert!(svg.contains("c1: write x=2, ! ok, but lost"));
+    assert!(svg.contains("c1: write x=3, ! ok, but lost"));
+}
+
+#[test]
+fn marks_of_roles_and_waits_are_about_the_right_node() {
+    assert!(!figure("sen-old-master-returns").contains("still master"));
+    assert!(!figure("rcl-no-failover").contains("until CLUSTERDOWN"));
+    assert!(!figure("zab-client-returns").contains("630 ms"));
+    assert!(!figure("sen-leader-vote-majority").contains("in flight"));
+    assert!(figure("raft-reordered-appends").contains("s3 has not started"));
 }
 
 #[test]

@@ -48,6 +48,7 @@ impl<N: Node> Simulation<N> {
         self.record(event, from, Some(cause), |_| sent);
         if self.sink.is_full() {
             self.sink.declare(event, message.meanings());
+            self.sink.internals.add_message(event, message, routine);
         }
     }
 

@@ -17,7 +17,10 @@ impl<N: Node> Simulation<N> {
         }
     }
 
+    #[inline(never)]
     fn view(&mut self, id: NodeId, cause: EventId) {
+        self.sink.declare_more(cause, self.effects.take_meanings());
+        self.note_ended_timers(id, cause);
         let host = &mut self.hosts[id.index()];
         let Some(view) = host.memory().map(Node::view) else { return };
         let view = EventKind::Viewed(view.with_names(&self.node_list));
@@ -37,6 +40,8 @@ impl<N: Node> Simulation<N> {
 
     /// Records the disk of a crashed node if everything is recorded.
     pub(super) fn view_disk(&mut self, id: NodeId, cause: EventId) {
+        // A step that the crash has cut short explains nothing.
+        self.effects.take_meanings();
         if self.sink.is_full()
             && let Some(view) = N::disk_view(&self.hosts[id.index()].disk.seen())
         {
@@ -78,8 +83,9 @@ impl<N: Node> Simulation<N> {
         });
         let mut node_list = self.node_list.anonymous();
         node_list.declared = self.sink.take_declared();
-        let notes =
-            RunNotes { stall: self.stall, shards, changes, until, two_leaders: leaders.overlaps };
+        let internals = std::mem::take(&mut self.sink.internals).into();
+        let two_leaders = leaders.overlaps;
+        let notes = RunNotes { stall: self.stall, shards, changes, until, two_leaders, internals };
         node_list.notes = Some(Box::new(notes));
         let (events, forgotten) = self.sink.into_parts();
         let trace = Trace { node_list, lexicon: self.lexicon, end: self.now, events, forgotten };

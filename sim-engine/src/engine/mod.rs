@@ -12,6 +12,7 @@ mod measure;
 mod nodes;
 mod paced;
 mod queue;
+mod recorded_timers;
 mod schedule;
 mod step;
 mod timers;
@@ -214,6 +215,9 @@ impl<N: Node> Simulation<N> {
             synced: Vec::new(),
             has_written: false,
         };
+        if simulation.sink.is_full() {
+            simulation.effects.keep_meanings();
+        }
         simulation.start(&spec.late, spec.operations);
         simulation
     }

@@ -9,7 +9,7 @@ use crate::engine::nodes::{DeferredInput, NodeRngs};
 use crate::id::{EventId, NodeId};
 use crate::protocol::invariants::Moment;
 use crate::protocol::node::{Effect, Event, Fact, Node, Released, Span, StepContext, Timer};
-use crate::time::Instant;
+use crate::time::{Duration, Instant};
 use crate::trace::{CrashCause, EventKind, TraceEvent};
 
 /// Event codes in the digest.
@@ -217,15 +217,21 @@ impl<N: Node> Simulation<N> {
     }
 
     #[inline]
-    fn set_timer(&mut self, id: NodeId, cause: EventId, timer: N::Timer, after: Span) {
-        let (min, max) = (after.min.as_nanos(), after.max.as_nanos());
-        let length = if min == max {
-            after.min
-        } else {
-            crate::time::Duration::nanos(self.rng[id.index()].jitter.between(min, max))
-        };
+    pub(super) fn set_timer(&mut self, id: NodeId, cause: EventId, timer: N::Timer, after: Span) {
+        if self.sink.is_on() {
+            return self.set_recorded_timer(id, cause, timer, after);
+        }
+        self.start_timer(id, timer, after);
+        self.next_id();
+    }
+
+    /// Returns the time at which the timer expires.
+    #[inline(always)]
+    #[expect(clippy::inline_always, reason = "a call for each timer slows every run")]
+    pub(super) fn start_timer(&mut self, id: NodeId, timer: N::Timer, after: Span) -> Instant {
+        let length = self.draw_timer_length(id, after);
         let real = if self.hosts[id.index()].rare.is_some() {
-            self.real_timer_duration(id, length)
+            self.rare_timer_duration(id, timer, length)
         } else {
             length
         };
@@ -233,8 +239,17 @@ impl<N: Node> Simulation<N> {
         if let TimerQueue::Push(index, at) = self.timers.set(id, timer, self.now, due) {
             self.queue.push(at, Kind::Timer, index);
         }
-        let event = self.next_id();
-        self.record(event, id, Some(cause), |_| EventKind::TimerSet { timer: timer.name(), due });
+        due
+    }
+
+    #[inline(always)]
+    #[expect(clippy::inline_always, reason = "a call for each timer slows every run")]
+    pub(super) fn draw_timer_length(&mut self, id: NodeId, span: Span) -> Duration {
+        let (min, max) = (span.min.as_nanos(), span.max.as_nanos());
+        if min == max {
+            return span.min;
+        }
+        Duration::nanos(self.rng[id.index()].jitter.between(min, max))
     }
 
     /// Fires a timer.

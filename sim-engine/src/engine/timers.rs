@@ -102,8 +102,8 @@ impl<T: Timer> Timers<T> {
     }
 
     /// Returns the entry of a timer, if it was ever set.
-    fn find(&self, node: NodeId, timer: T) -> Option<TimerIndex> {
-        match timer.slot() {
+    fn find(&self, node: NodeId, slot: TimerSlot) -> Option<TimerIndex> {
+        match slot {
             TimerSlot::Plain(slot) => Some(Self::plain(node, slot)),
             TimerSlot::Keyed(kind, key) => self.keyed.get(&(node, kind, key)).copied(),
         }
@@ -111,15 +111,26 @@ impl<T: Timer> Timers<T> {
 
     #[inline]
     pub(crate) fn cancel(&mut self, node: NodeId, timer: T) {
-        if let Some(index) = self.find(node, timer) {
+        if let Some(index) = self.find(node, timer.slot()) {
             self.entries[to_usize(index)].deadline = Instant::NEVER;
         }
     }
 
     /// Returns `true` if the timer is set.
     pub(crate) fn is_set(&self, node: NodeId, timer: T) -> bool {
-        self.find(node, timer)
+        self.is_slot_set(node, timer.slot())
+    }
+
+    pub(crate) fn is_slot_set(&self, node: NodeId, slot: TimerSlot) -> bool {
+        self.find(node, slot)
             .is_some_and(|index| self.entries[to_usize(index)].deadline != Instant::NEVER)
+    }
+
+    /// Returns the timers that expire later than `at`.
+    pub(crate) fn running_after(&self, at: Instant) -> Vec<(NodeId, T)> {
+        let is_later = |entry: &&Entry<T>| at < entry.deadline && entry.deadline != Instant::NEVER;
+        let later = self.entries.iter().filter(is_later);
+        later.filter_map(|entry| Some((entry.node, entry.timer?))).collect()
     }
 
     /// Cancels all timers of a node that crashed.

@@ -4,6 +4,7 @@ mod causes;
 mod chain;
 mod digest;
 mod events;
+mod internals;
 mod meanings;
 mod outages;
 mod outcome;

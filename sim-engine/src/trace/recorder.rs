@@ -2,7 +2,7 @@
 
 use super::events::TraceEvent;
 use crate::id::{EventId, NodeId};
-use crate::protocol::node::{Declared, Meaning, Subject};
+use crate::protocol::node::{Declared, Internals, Meaning, Subject};
 
 /// How much of a run is recorded. The digest is always computed.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -28,6 +28,8 @@ pub(crate) struct Sink {
     events: Vec<TraceEvent>,
     /// The meanings of these events.
     declared: Declared,
+    /// Filled only if `is_full`.
+    pub(crate) internals: Internals,
     /// The capacity of the ring buffer.
     capacity: usize,
     /// The index of the oldest event in a full ring buffer.
@@ -49,6 +51,7 @@ impl Sink {
             facts,
             events: Vec::new(),
             declared: Declared::default(),
+            internals: Internals::default(),
             capacity,
             oldest: 0,
             forgotten: 0,
@@ -111,6 +114,14 @@ impl Sink {
     pub(crate) fn declare(&mut self, event: EventId, meanings: Vec<Meaning>) {
         if !meanings.is_empty() && self.capacity > 0 {
             self.declared.set(Subject { event, snapshot_of: None }, meanings);
+        }
+    }
+
+    /// Adds to the meanings of an event.
+    pub(crate) fn declare_more(&mut self, event: EventId, more: Vec<Meaning>) {
+        if !more.is_empty() {
+            let earlier = self.declared.get(Subject { event, snapshot_of: None });
+            self.declare(event, earlier.iter().cloned().chain(more).collect());
         }
     }
 

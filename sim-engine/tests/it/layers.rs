@@ -25,7 +25,7 @@ const LAYERS: [(&str, &str); 6] = [
         "reports/src",
         "sort lang svg preset report sample story timeline measure comparison charts \
          sweep history figure/choose figure/layout figure/marks \
-         figure/tables figure/draw figure why player formats",
+         figure/tables figure/concepts figure/draw figure why player formats",
     ),
     (
         "scenarios/harness/src",

@@ -264,6 +264,7 @@ impl Participant {
             Err(why) => Vote::No(why),
         };
         out.send(plan.coordinator, Message::Vote { txn, vote });
+        self.last = None;
         if let Vote::No(why) = vote {
             return out.emit(Fact::VotedNo { txn, why });
         }

@@ -37,7 +37,7 @@ pub struct Participant {
     pub(super) doubts: TxnMap<Doubt>,
     /// True if an administrator has made it read-only.
     pub(super) read_only: bool,
-    /// The last decision.
+    /// The decision on the last transaction that it was asked about.
     pub(super) last: Option<Decision>,
 }
 
@@ -84,7 +84,7 @@ impl Participant {
             pending: TxnMap::default(),
             doubts: TxnMap::default(),
             read_only: false,
-            last: None,
+            last: log.last_record().and_then(|(_, txn)| log.outcomes.of(txn)),
         }
     }
 

@@ -4,7 +4,9 @@ mod anti_entropy;
 mod coordination;
 mod handoff;
 
-use sim_engine::{Detail, Event, Key, Never, NodeId, NodeView, Row, Tone};
+use sim_engine::{
+    Detail, Duration, Event, Instant, Key, Meaning, Never, NodeId, NodeView, Row, Tone,
+};
 
 use super::admin::Admin;
 use super::config::{DynamoConfig, Versions};
@@ -15,6 +17,7 @@ use super::{Contexts, mutants};
 use crate::kit::{ClientOptions, Cx, EventOf, Only, Out, READ, Role, Service, WRITE, servers};
 use coordination::Coordination;
 
+use crate::term::Term;
 use crate::vec_map::VecMap;
 
 /// A server.
@@ -29,6 +32,7 @@ pub struct Server {
     others: Vec<NodeId>,
     /// The operations that this server coordinates, by the number of their round.
     coordinations: VecMap<u64, Coordination>,
+    tombstone_grace: Duration,
 }
 
 impl Service for Server {
@@ -50,7 +54,8 @@ impl Service for Server {
     fn boot(cx: &Cx<'_, Self>, disk: &Disk) -> Self {
         let homes = cx.config().homes(cx.node_list());
         let others = servers(cx.node_list()).filter(|id| !homes.contains(id)).collect();
-        Self { id: cx.id(), disk: disk.clone(), homes, others, coordinations: VecMap::new() }
+        let (coordinations, tombstone_grace) = (VecMap::new(), cx.config().tombstone_grace);
+        Self { id: cx.id(), disk: disk.clone(), homes, others, coordinations, tombstone_grace }
     }
 
     fn step(&mut self, cx: &mut Cx<'_, Self>, event: EventOf<Self>, out: &mut Out<Self>) {
@@ -80,6 +85,26 @@ impl Service for Server {
 
     fn view(&self) -> NodeView {
         Self::disk_view(&self.disk).unwrap_or_default()
+    }
+
+    fn meanings(&self) -> Vec<Meaning> {
+        let keys = self.disk.keys.iter().map(|(key, siblings)| (None, *key, siblings));
+        let hints = self.disk.hints.iter().map(|((home, key), it)| (Some(*home), *key, it));
+        let mut meanings = Vec::new();
+        for (hint_for, key, siblings) in keys.chain(hints) {
+            meanings.extend(siblings.iter().map(|version| version.meaning(key, hint_for)));
+        }
+        let deleted = self.disk.keys.values().filter(|siblings| siblings.is_deleted());
+        if let Some(last) = deleted.flat_map(Siblings::iter).map(|it| it.written_at).max() {
+            let since = Instant::ZERO + Duration::millis(last);
+            let grace = Term { since, length: self.tombstone_grace };
+            meanings.push(grace.by_time_of_day("grace of the tombstone", None));
+        }
+        if !self.others.is_empty() {
+            let part = if self.homes.contains(&self.id) { "home" } else { "stand-in" };
+            meanings.push(Meaning::Part(part));
+        }
+        meanings
     }
 
     fn details(&self) -> Vec<(&'static str, Detail)> {

@@ -1,5 +1,7 @@
 //! What a client has seen of a key: the dots of all puts whose effect is in a value that it read.
 
+use std::ops::RangeInclusive;
+
 use sim_engine::NodeId;
 
 use crate::vec_map::VecMap;
@@ -60,6 +62,12 @@ impl Context {
     pub fn descends_from(&self, other: &Self) -> bool {
         let servers = other.vector.keys().copied().chain(other.dots.iter().map(|dot| dot.server));
         servers.into_iter().all(|server| self.last(server) >= other.last(server))
+    }
+
+    /// Returns the numbers in the set, by server.
+    pub(crate) fn ranges(&self) -> Vec<(NodeId, RangeInclusive<u64>)> {
+        let first = self.vector.iter().map(|(server, count)| (*server, 1..=*count));
+        first.chain(self.dots.iter().map(|dot| (dot.server, dot.count..=dot.count))).collect()
     }
 
     /// Moves the dots without a gap before them into the vector.

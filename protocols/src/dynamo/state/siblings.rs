@@ -3,7 +3,7 @@
 use std::fmt;
 use std::sync::Arc;
 
-use sim_engine::Detail;
+use sim_engine::{Detail, Key, Meaning, NodeId};
 
 use super::context::{Context, Dot};
 use crate::dynamo::config::Versions;
@@ -33,6 +33,17 @@ impl Version {
     /// Returns `true` if the client of this version had seen the other one.
     pub fn has_seen(&self, other: &Self) -> bool {
         self.context.covers(other.dot)
+    }
+
+    /// Declares that a server stores the version, as a hint if it is for another one.
+    pub(crate) fn meaning(&self, key: Key, hint_for: Option<NodeId>) -> Meaning {
+        Meaning::Version {
+            key: key.to_string(),
+            value: self.value.map(|value| value.to_string()),
+            dot: (self.dot.server, self.dot.count),
+            seen: self.context.ranges(),
+            hint_for,
+        }
     }
 
     fn replaces(&self, other: &Self, versions: Versions) -> bool {
@@ -157,8 +168,6 @@ impl ToDetail for Siblings {
 
 #[cfg(test)]
 mod tests {
-    use sim_engine::NodeId;
-
     use super::*;
 
     fn version(server: u16, count: u64, context: &Context, value: i64) -> Version {

@@ -2,16 +2,18 @@
 
 use std::collections::BTreeMap;
 
-use sim_engine::{Event, Instant, Key, NodeId, Operation};
+use sim_engine::{Event, Key, Meaning, NodeId, Operation};
 
 use super::{Cx, Out, Server, respond};
 use crate::kit::{Answer, EventOf, Request, only_node};
 use crate::lease::message::{Alarm, Fact, Item, Message, Miss};
 use crate::lease::{FIRST_INCARNATION, GRANT_AFTER_RECALL};
+use crate::term::Term;
 
 /// A cache.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Cache {
+    id: NodeId,
     server: NodeId,
     held: BTreeMap<Key, Held>,
     /// The last recalled lease of each key. A recall can overtake its grant.
@@ -22,24 +24,35 @@ pub struct Cache {
 struct Held {
     item: Item,
     lease: u64,
-    until: Instant,
+    term: Term,
 }
 
 impl Cache {
     pub(super) fn new(cx: &Cx<'_>) -> Self {
         let server = only_node(cx.node_list(), "server").expect("the nodes were checked");
-        Self { server, held: BTreeMap::new(), recalled: BTreeMap::new() }
+        Self { id: cx.id(), server, held: BTreeMap::new(), recalled: BTreeMap::new() }
     }
 
     pub(super) fn items(&self) -> impl Iterator<Item = &Item> {
         self.held.values().map(|held| &held.item)
     }
 
+    /// The lease that ends last.
+    pub(super) fn last_lease(&self) -> Option<Term> {
+        self.held.values().map(|held| held.term).max_by_key(|term| term.until())
+    }
+
+    pub(super) fn meanings(&self) -> Vec<Meaning> {
+        let declare =
+            |lease: Term| vec![lease.meaning("lease", Some(self.id)), Meaning::EndsWithTerm];
+        self.last_lease().map_or_else(Vec::new, declare)
+    }
+
     pub(super) fn step(&mut self, cx: &Cx<'_>, event: EventOf<Server>, out: &mut Out) {
         // After a pause, requests can precede the timer, so each step checks the clock.
         self.held.retain(|_, held| {
             let is_due = matches!(event, Event::Timer(Alarm::Lease(it)) if it == held.lease);
-            let is_valid = !is_due && cx.monotonic() < held.until;
+            let is_valid = !is_due && cx.monotonic() < held.term.until();
             if !is_valid {
                 out.emit(Fact::LeaseExpired { item: held.item.clone() });
             }
@@ -54,7 +67,8 @@ impl Cache {
                 respond(miss.client, &miss.request, item.value.clone(), out);
                 if let Some(lease) = lease {
                     let until = cx.config().term().expiry(cx, miss.at);
-                    self.keep(cx, Held { item, lease, until }, out);
+                    let term = Term::ending(until, cx.config().lease_term);
+                    self.keep(cx, Held { item, lease, term }, out);
                 }
             }
             Message::Recall { key, lease } => {
@@ -85,8 +99,8 @@ impl Cache {
 
     fn keep(&mut self, cx: &Cx<'_>, held: Held, out: &mut Out) {
         let is_recalled = self.recalled.get(&held.item.key) >= Some(&held.lease);
-        if cx.monotonic() < held.until && (!is_recalled || cx.mutant(GRANT_AFTER_RECALL)) {
-            out.set_timer(Alarm::Lease(held.lease), held.until - cx.monotonic());
+        if cx.monotonic() < held.term.until() && (!is_recalled || cx.mutant(GRANT_AFTER_RECALL)) {
+            out.set_timer(Alarm::Lease(held.lease), held.term.until() - cx.monotonic());
             out.emit(Fact::Cached { item: held.item.clone(), term: cx.config().lease_term });
             self.held.insert(held.item.key, held);
         }

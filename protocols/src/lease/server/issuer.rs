@@ -2,36 +2,55 @@
 
 use std::collections::BTreeMap;
 
-use sim_engine::{Event, Instant, Key, NodeId, Operation, Reply};
+use sim_engine::{Event, Instant, Key, Meaning, NodeId, Operation, Reply};
 
 use super::{Cx, Out, Server, respond};
 use crate::kit::{EventOf, LeaseTerm, Machine, Request};
 use crate::lease::GRANT_DURING_WRITE;
 use crate::lease::message::{Alarm, Fact, Item, Message, Miss};
+use crate::term::Term;
 
 /// The server.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Issuer {
     machine: Machine,
     /// The latest lease of each cache on each key. It binds the server even if the grant is lost.
-    leases: BTreeMap<(Key, NodeId), u64>,
+    leases: BTreeMap<(Key, NodeId), Grant>,
     /// The delayed writes, with their clients and times of arrival.
     writes: Vec<(Request, NodeId, Instant)>,
-    /// Leases from before a restart may still be valid.
-    is_in_grace: bool,
+    /// The time in which leases from before a restart may still be valid.
+    grace: Option<Term>,
+}
+
+/// A lease, and the time for which it binds the server.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+struct Grant {
+    lease: u64,
+    wait: Term,
 }
 
 impl Issuer {
     pub(super) fn new(machine: Machine) -> Self {
-        Self { machine, leases: BTreeMap::new(), writes: Vec::new(), is_in_grace: false }
+        Self { machine, leases: BTreeMap::new(), writes: Vec::new(), grace: None }
     }
 
     pub(super) fn delays_writes(&self) -> bool {
-        self.is_in_grace || !self.writes.is_empty()
+        self.grace.is_some() || !self.writes.is_empty()
     }
 
     pub(super) fn items(&self) -> impl Iterator<Item = Item> {
         self.machine.store.registers().map(|(key, _)| self.item(*key))
+    }
+
+    /// The times for which leases bind the server.
+    pub(super) fn waits(&self) -> impl Iterator<Item = Term> {
+        self.leases.values().map(|grant| grant.wait).chain(self.grace)
+    }
+
+    pub(super) fn meanings(&self) -> Vec<Meaning> {
+        let waits =
+            self.leases.iter().map(|((_, cache), it)| it.wait.meaning("wait", Some(*cache)));
+        waits.chain(self.grace.map(|grace| grace.meaning("wait", None))).collect()
     }
 
     fn item(&self, key: Key) -> Item {
@@ -41,21 +60,21 @@ impl Issuer {
     /// The caches with a lease on a key, and these leases.
     fn holders(&self, key: Key) -> impl Iterator<Item = (NodeId, u64)> {
         let all = (key, NodeId::new(0))..=(key, NodeId::new(u16::MAX));
-        self.leases.range(all).map(|((_, cache), lease)| (*cache, *lease))
+        self.leases.range(all).map(|((_, cache), grant)| (*cache, grant.lease))
     }
 
     pub(super) fn step(&mut self, cx: &mut Cx<'_>, event: &EventOf<Server>, out: &mut Out) {
         match *event {
             Event::Started if cx.incarnation() > 0 && !cx.mutant(LeaseTerm::RESTART_FORGET) => {
                 let wait = cx.config().term().issuer_wait(cx);
-                self.is_in_grace = true;
+                self.grace = Some(Term { since: cx.monotonic(), length: wait });
                 out.set_timer(Alarm::Grace, wait);
                 out.emit(Fact::GraceBegan { wait });
             }
-            Event::Timer(Alarm::Grace) => self.is_in_grace = false,
+            Event::Timer(Alarm::Grace) => self.grace = None,
             Event::Timer(Alarm::Lease(lease))
             | Event::Message { message: Message::Release { lease }, .. } => {
-                self.leases.retain(|_, it| *it != lease);
+                self.leases.retain(|_, grant| grant.lease != lease);
                 out.cancel_timer(Alarm::Lease(lease));
             }
             Event::Message { from, message: Message::Fetch(it) } => {
@@ -76,8 +95,9 @@ impl Issuer {
         let is_written = self.writes.iter().any(|(write, ..)| write.key() == item.key);
         let lease = (!is_written || cx.mutant(GRANT_DURING_WRITE)).then(|| cx.nonce());
         if let Some(lease) = lease {
-            self.leases.insert((item.key, cache), lease);
-            out.set_timer(Alarm::Lease(lease), cx.config().term().issuer_wait(cx));
+            let wait = Term { since: cx.monotonic(), length: cx.config().term().issuer_wait(cx) };
+            self.leases.insert((item.key, cache), Grant { lease, wait });
+            out.set_timer(Alarm::Lease(lease), wait.length);
         } else {
             out.emit(Fact::LeaseWithheld { item: item.clone() });
         }
@@ -107,7 +127,7 @@ impl Issuer {
 
     fn execute_writes(&mut self, cx: &Cx<'_>, out: &mut Out) {
         for write @ (request, client, since) in std::mem::take(&mut self.writes) {
-            if self.is_in_grace || self.holders(request.key()).next().is_some() {
+            if self.grace.is_some() || self.holders(request.key()).next().is_some() {
                 self.writes.push(write);
             } else if self.machine.answered(&request).is_none() {
                 out.persist(&mut self.machine, request);

@@ -6,13 +6,14 @@ mod issuer;
 pub use cache::Cache;
 pub use issuer::Issuer;
 
-use sim_engine::{Never, NodeId, NodeView, Reply, RoleClass, Row, Standing};
+use sim_engine::{Meaning, Never, NodeId, NodeView, Reply, RoleClass, Row, Standing};
 
 use super::config::{LeaseConfig, LeaseRole};
 use super::message::{Alarm, Fact, Message};
 use crate::kit::{
     self, Answer, ClientOptions, EventOf, Machine, Only, READ, Request, Servers, Service, WRITE,
 };
+use crate::term::Term;
 
 type Cx<'a> = kit::Cx<'a, Server>;
 type Out = kit::Out<Server>;
@@ -73,7 +74,24 @@ impl Service for Server {
             Self::Cache(cache) => cache.items().map(ToString::to_string).collect(),
         };
         let values = if items.is_empty() { "–".to_owned() } else { items.join(" ") };
-        NodeView { cells: Vec::new(), rows: vec![Row::plain("values", values)] }
+        let mut rows = vec![Row::plain("values", values)];
+        match self {
+            Self::Issuer(issuer) => {
+                let waits: Vec<String> = issuer.waits().map(Term::end_text).collect();
+                rows.extend(
+                    (!waits.is_empty()).then(|| Row::plain("lease ends", waits.join(", "))),
+                );
+            }
+            Self::Cache(cache) => rows.extend(cache.last_lease().map(|it| it.row("lease ends"))),
+        }
+        NodeView { cells: Vec::new(), rows }
+    }
+
+    fn meanings(&self) -> Vec<Meaning> {
+        match self {
+            Self::Issuer(issuer) => issuer.meanings(),
+            Self::Cache(cache) => cache.meanings(),
+        }
     }
 }
 

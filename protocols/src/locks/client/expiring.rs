@@ -11,6 +11,7 @@ use crate::locks::mutants::{BLIND_DEL, NO_ELAPSED, NO_UNLOCK, RENEW_UNCHECKED, T
 use crate::locks::roles::{Alarm, Timer};
 use crate::locks::state::{Granted, Owner, Request};
 use crate::locks::{Cx, LockNode, Out};
+use crate::term::Term;
 use crate::vec_map::VecMap;
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -23,6 +24,8 @@ pub(super) struct ExpiringLock {
     replies: VecMap<NodeId, Granted>,
     /// The time at which the attempt or the renewal began.
     began: Instant,
+    /// The validity after the last attempt or renewal that succeeded.
+    pub(super) valid: Option<Term>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -41,6 +44,7 @@ impl ExpiringLock {
             request: None,
             replies: VecMap::new(),
             began: Instant::ZERO,
+            valid: None,
         }
     }
 
@@ -132,6 +136,7 @@ impl ExpiringLock {
             (Phase::Acquire, Tally::Won, _) => return self.on_granted(cx, request, out),
             (Phase::Acquire, ..) => self.fail_attempt(cx, out),
             (Phase::Hold, Tally::Won, Request::Expire(ttl) | Request::ExpireOwn(ttl)) => {
+                self.valid = Some(self.term(cx, ttl));
                 out.set_timer(Timer::Client(Alarm::Validity), self.validity(cx, ttl));
             }
             (Phase::Hold, Tally::Lost, _) => {
@@ -157,6 +162,7 @@ impl ExpiringLock {
             self.fail_attempt(cx, out);
         } else {
             self.phase = Phase::Hold;
+            self.valid = config.expires().then(|| self.term(cx, config.ttl));
             if let Some(validity) = validity.filter(|_| config.stops_when_lost) {
                 out.set_timer(Timer::Client(Alarm::Validity), validity);
             }
@@ -168,11 +174,16 @@ impl ExpiringLock {
         None
     }
 
-    /// The time to live without the elapsed time and Redlock's margin for drift: 1 % and 2 ms.
-    fn validity(&self, cx: &Cx<'_>, ttl: Duration) -> Duration {
-        let began = if cx.mutant(NO_ELAPSED) { cx.monotonic() } else { self.began };
+    /// The time to live from the request on, without Redlock's margin for drift: 1 % and 2 ms.
+    fn term(&self, cx: &Cx<'_>, ttl: Duration) -> Term {
+        let since = if cx.mutant(NO_ELAPSED) { cx.monotonic() } else { self.began };
         let drift = Duration::nanos(ttl.as_nanos() / 100) + Duration::millis(2);
-        (began + ttl).since(cx.monotonic() + drift)
+        Term { since, length: (since + ttl).since(since + drift) }
+    }
+
+    /// What is left of that term.
+    fn validity(&self, cx: &Cx<'_>, ttl: Duration) -> Duration {
+        self.term(cx, ttl).until().since(cx.monotonic())
     }
 
     /// Deletes the keys of the attempt, also at masters that have not replied, and waits.

@@ -4,7 +4,7 @@ mod connections;
 mod expiring;
 mod queue;
 
-use sim_engine::{Duration, Event, Instant, Meaning, RoleClass, Row, Standing};
+use sim_engine::{Duration, Event, Instant, Meaning, NodeId, RoleClass, Row, Standing};
 
 use self::expiring::ExpiringLock;
 use self::queue::QueuedLock;
@@ -14,10 +14,12 @@ use super::facts::Fact;
 use super::message::Message;
 use super::roles::{Alarm, Jobs, Timer, hue, of_kind};
 use super::{Cx, LockNode, Out};
+use crate::term::Term;
 
 /// A client of the lock.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Client {
+    id: NodeId,
     jobs: Jobs,
     lock: Lock,
     state: State,
@@ -54,7 +56,8 @@ impl Client {
             Design::Zookeeper => Lock::Queued(QueuedLock::boot(cx, disk)),
             _ => Lock::Expiring(ExpiringLock::boot(cx)),
         };
-        Self { jobs, lock, state: State::Idle, job: 0, hue: hue(cx.node_list(), cx.id()) }
+        let id = cx.id();
+        Self { id, jobs, lock, state: State::Idle, job: 0, hue: hue(cx.node_list(), id) }
     }
 
     pub(super) fn step(&mut self, cx: &mut Cx<'_>, event: Event<LockNode>, out: &mut Out) {
@@ -165,7 +168,18 @@ impl Client {
         match self.state {
             State::Idle | State::Releasing => Vec::new(),
             State::Waiting => vec![Meaning::WaitsForLock],
-            State::Holder { .. } => vec![Meaning::HoldsLock],
+            State::Holder { .. } => {
+                let term = self.validity().map(|term| term.meaning("validity", Some(self.id)));
+                vec![Meaning::HoldsLock, term.unwrap_or(Term::endless("holder", self.id))]
+            }
+        }
+    }
+
+    /// The time in which a holder can rely on a lock that expires.
+    fn validity(&self) -> Option<Term> {
+        match &self.lock {
+            Lock::Expiring(lock) => lock.valid.filter(|_| self.holds()),
+            Lock::Queued(_) => None,
         }
     }
 
@@ -174,6 +188,7 @@ impl Client {
         if let State::Holder { token: Some(token) } = self.state {
             rows.push(Row::plain("token", token.to_string()));
         }
+        rows.extend(self.validity().map(|term| term.row("expires")));
         rows
     }
 }

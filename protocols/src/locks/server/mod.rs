@@ -7,7 +7,7 @@ pub(super) mod store;
 
 pub(super) use embedded::Embedded;
 
-use sim_engine::{Duration, Event, Instant, Node, NodeId, RoleClass, Row, Standing, Tone};
+use sim_engine::{Duration, Event, Instant, Meaning, Node, NodeId, RoleClass, Row, Standing, Tone};
 
 use self::keys::RedisHost;
 use super::durable::{Disk, LockRow};
@@ -17,6 +17,7 @@ use super::roles::{LockRole, hue};
 use super::state::StoredKey;
 use super::{Cx, LockNode, Out};
 use crate::redis::Instance;
+use crate::term::Term;
 use crate::zab::{self, Path, Tree, ZabNode};
 
 /// A node of the system that stores the lock.
@@ -25,6 +26,8 @@ pub struct Server {
     system: System,
     /// The color of the owner; 0 if the lock is free.
     hue: u64,
+    /// The time to live that the key or the row got last.
+    ttl: Option<Term>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -41,7 +44,7 @@ impl Server {
             LockRole::Zookeeper {} => System::Zookeeper(Embedded::<ZabNode>::boot(cx, disk)),
             _ => System::Redis(RedisHost::boot(cx, disk)),
         };
-        Self { system, hue: 0 }
+        Self { system, hue: 0, ttl: None }
     }
 
     pub(super) fn step(&mut self, cx: &mut Cx<'_>, event: Event<LockNode>, out: &mut Out) {
@@ -57,7 +60,14 @@ impl Server {
                 }
             }
         }
-        self.hue = self.lock().map_or(0, |(owner, _)| hue(cx.node_list(), owner));
+        let lock = self.lock();
+        self.hue = lock.map_or(0, |(owner, _)| hue(cx.node_list(), owner));
+        let expires = lock.and_then(|(_, expires)| expires);
+        if expires != self.ttl.map(Term::until) {
+            // Redis counts from the last whole millisecond.
+            let left = |at: Instant| at.since(cx.local_now()).as_nanos().div_ceil(1_000_000);
+            self.ttl = expires.map(|at| Term::ending(at, Duration::millis(left(at))));
+        }
     }
 
     pub(super) fn reread(&mut self, disk: &Disk) {
@@ -109,6 +119,13 @@ impl Server {
             _ => ("locked", RoleClass::Follower),
         };
         Standing { role, class, leads: false, epoch: self.hue }
+    }
+
+    /// An expired key or row is removed only by the next command, but no longer counts.
+    pub(super) fn meanings(&self) -> Vec<Meaning> {
+        let Some(key) = self.key() else { return Vec::new() };
+        let ttl = self.ttl.map(|ttl| ttl.by_time_of_day("TTL", Some(key.client)));
+        vec![ttl.unwrap_or(Term::endless("no TTL", key.client)), Meaning::EndsWithTerm]
     }
 
     pub(super) fn rows(&self) -> Vec<Row> {

@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 
 use sim_engine::{
-    Delivery, End, Ending, EventId, Invariant, Key, Look, Meaning, Operation, Reads, Recovery,
-    Violation,
+    Delivery, End, Ending, EventId, Invariant, Key, Look, Meaning, NodeId, Operation, Reads,
+    Recovery, Violation,
 };
 
 use super::failovers::Failovers;
@@ -20,6 +20,14 @@ pub(super) struct WritesSurvive {
     failovers: Failovers,
     acknowledged: u64,
     lost: u64,
+    /// The replies to the lost writes.
+    revoked: Vec<EventId>,
+    /// The greatest epoch that a node has led.
+    led: u64,
+    /// The last index of each log, and the digest up to it.
+    ends: BTreeMap<NodeId, (u64, Option<u64>)>,
+    /// The last promotion, or the last time that a node replaced entries.
+    settled: Option<EventId>,
 }
 
 /// An acknowledged write that the latest primary lacks.
@@ -52,6 +60,14 @@ impl Invariant<BackupNode> for WritesSurvive {
 
     fn look(&mut self, look: &Look<'_, BackupNode>) -> Result<(), Violation> {
         self.failovers.note_step(look);
+        let durable = look.durable(look.node);
+        let index = durable.end().index;
+        let earlier = self.ends.insert(look.node, (index, durable.log.digest_at(index)));
+        let is_replaced = earlier.is_some_and(|(end, digest)| durable.log.digest_at(end) != digest);
+        if durable.led > self.led || is_replaced {
+            self.led = self.led.max(durable.led);
+            self.settled = Some(look.event);
+        }
         Ok(())
     }
 
@@ -79,6 +95,7 @@ impl Invariant<BackupNode> for WritesSurvive {
             }
         }
         self.lost = number(&lost);
+        self.revoked = lost.iter().map(|write| write.reply).collect();
         // A known limit must not hide another cause.
         let first = lost.iter().min_by_key(|write| write.limit.is_some());
         let Some(&Lost { key, value, reply, limit }) = first else { return Ok(()) };
@@ -89,7 +106,11 @@ impl Invariant<BackupNode> for WritesSurvive {
     }
 
     fn meanings(&self) -> Vec<Meaning> {
-        vec![Meaning::LostWrites(self.lost)]
+        let mut meanings = vec![Meaning::LostWrites(self.lost)];
+        meanings.extend(self.revoked.iter().copied().map(Meaning::RevokesReply));
+        let complete = self.revoked.iter().copied().chain(self.settled).max();
+        meanings.extend(complete.map(Meaning::ShowsAt));
+        meanings
     }
 
     fn measured(&self) -> Option<(&'static str, u64)> {

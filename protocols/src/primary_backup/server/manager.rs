@@ -1,7 +1,7 @@
 //! The configuration manager: issues the lease, replaces a silent primary and stores the in-sync
 //! set.
 
-use sim_engine::{Duration, Event, Instant, NodeId, NodeView, RoleClass, Row, Standing};
+use sim_engine::{Duration, Event, Instant, Meaning, NodeId, NodeView, RoleClass, Row, Standing};
 use std::cmp::Reverse;
 
 use super::{Cx, Out, Server};
@@ -11,6 +11,7 @@ use crate::primary_backup::facts::Fact;
 use crate::primary_backup::message::{Alarm, Message, Status};
 use crate::primary_backup::mutants::ANY_PROMOTE;
 use crate::primary_backup::state::{Change, Disk, InSync, View};
+use crate::term::Term;
 use crate::vec_map::VecMap;
 
 /// The configuration manager.
@@ -21,6 +22,8 @@ pub struct Manager {
     reports: VecMap<NodeId, Status>,
     /// The backups whose reports can still improve the choice.
     awaited: Vec<NodeId>,
+    /// The time from the last heartbeat of the primary until the failover.
+    wait: Option<Term>,
 }
 
 /// The time without a heartbeat until a failover.
@@ -36,7 +39,7 @@ impl Manager {
             let primary = servers.first().copied();
             disk.view = View { epoch: 1, primary, in_sync: InSync { version: 0, servers } };
         }
-        Self { disk, reports: VecMap::new(), awaited: Vec::new() }
+        Self { disk, reports: VecMap::new(), awaited: Vec::new(), wait: None }
     }
 
     pub(super) fn step(&mut self, cx: &Cx<'_>, event: EventOf<Server>, out: &mut Out) {
@@ -45,7 +48,7 @@ impl Manager {
         match event {
             Event::Started if primary.is_none() || forgets => self.begin_failover(cx, out),
             // Grants are not stored: the last one may have been sent just before the restart.
-            Event::Started => out.set_timer(Alarm::Failover, timeout(cx)),
+            Event::Started => self.postpone_failover(cx, out),
             Event::Timer(Alarm::Failover) => {
                 let Some(primary) = primary else { return };
                 out.emit(Fact::PrimaryTimedOut { primary, waited: timeout(cx) });
@@ -91,15 +94,20 @@ impl Manager {
         }
     }
 
+    fn postpone_failover(&mut self, cx: &Cx<'_>, out: &mut Out) {
+        self.wait = Some(Term { since: cx.monotonic(), length: timeout(cx) });
+        out.set_timer(Alarm::Failover, timeout(cx));
+    }
+
     /// Postpones the failover and returns the grant, or the message `without_lease`.
     fn grant(
-        &self,
+        &mut self,
         cx: &Cx<'_>,
         requested: Instant,
         without_lease: fn(View) -> Message,
         out: &mut Out,
     ) -> Message {
-        out.set_timer(Alarm::Failover, timeout(cx));
+        self.postpone_failover(cx, out);
         let view = self.disk.view.clone();
         if cx.config().leases { Message::Grant { view, requested } } else { without_lease(view) }
     }
@@ -151,8 +159,14 @@ impl Manager {
         Standing { role: "manager", class: RoleClass::Observer, leads: false, epoch }
     }
 
+    pub(super) fn meanings(&self) -> Vec<Meaning> {
+        let wait = self.wait.zip(self.disk.view.primary);
+        Vec::from_iter(wait.map(|(wait, primary)| wait.meaning("wait", Some(primary))))
+    }
+
     pub(super) fn view(&self) -> NodeView {
         let primary = self.disk.view.primary.map(|id| Row::of_node("primary", id, ""));
-        NodeView { cells: Vec::new(), rows: primary.into_iter().collect() }
+        let failover = self.disk.view.primary.and(self.wait).map(|wait| wait.row("failover"));
+        NodeView { cells: Vec::new(), rows: primary.into_iter().chain(failover).collect() }
     }
 }

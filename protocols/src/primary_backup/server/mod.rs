@@ -75,7 +75,10 @@ impl Service for Server {
     }
 
     fn meanings(&self) -> Vec<Meaning> {
-        if let Self::Replica(replica) = self { replica.meanings() } else { Vec::new() }
+        match self {
+            Self::Replica(replica) => replica.meanings(),
+            Self::Manager(manager) => manager.meanings(),
+        }
     }
 
     fn disk_view(disk: &Disk) -> Option<NodeView> {

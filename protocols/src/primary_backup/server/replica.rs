@@ -10,12 +10,14 @@ use crate::primary_backup::facts::Fact;
 use crate::primary_backup::message::{Alarm, Batch, Message, Status};
 use crate::primary_backup::mutants::{ACCEPT_OLD_TERM, IGNORE_EXPIRY, NO_TRUNCATION, TIMER_ONLY};
 use crate::primary_backup::state::{Change, Disk, View, label, number};
+use crate::term::Term;
 
 const UNLIMITED: Instant = Instant::from_nanos(u64::MAX);
 
 /// A primary or backup.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Replica {
+    id: NodeId,
     disk: Disk,
     manager: NodeId,
     /// The primary of the epoch, if known.
@@ -28,13 +30,27 @@ pub struct Replica {
     pub(in crate::primary_backup) clock: Instant,
     /// The time on that clock until which the server accepts requests.
     pub(in crate::primary_backup) serves_until: Option<Instant>,
+    /// The last lease; `None` if there are no leases.
+    lease: Option<Term>,
+    /// False for a mutant that can serve after its lease.
+    obeys_lease: bool,
 }
 
 impl Replica {
     pub(super) fn new(cx: &Cx<'_>, disk: Disk) -> Self {
         let manager = only_node(cx.node_list(), "manager").expect("the nodes were checked");
-        let clock = cx.monotonic();
-        Self { disk, manager, source: None, commit: 0, primary: None, clock, serves_until: None }
+        Self {
+            id: cx.id(),
+            disk,
+            manager,
+            source: None,
+            commit: 0,
+            primary: None,
+            clock: cx.monotonic(),
+            serves_until: None,
+            lease: None,
+            obeys_lease: !cx.mutant(TIMER_ONLY) && !cx.mutant(IGNORE_EXPIRY),
+        }
     }
 
     pub(super) fn step(&mut self, cx: &Cx<'_>, event: EventOf<Server>, out: &mut Out) {
@@ -156,6 +172,7 @@ impl Replica {
         if Some(until) > self.serves_until {
             self.serves_until = Some(until);
             if until != UNLIMITED {
+                self.lease = Some(Term::ending(until, cx.config().lease_term));
                 out.set_timer(Alarm::Lease, until - self.clock);
             }
         }
@@ -217,11 +234,19 @@ impl Replica {
     }
 
     pub(super) fn meanings(&self) -> Vec<Meaning> {
-        self.disk.no_ops()
+        let mut meanings = self.disk.no_ops();
+        if self.serves_until.is_some() {
+            let lease = self.lease.map(|lease| lease.meaning("lease", Some(self.id)));
+            meanings.push(lease.unwrap_or(Term::endless("primary without a lease", self.id)));
+            meanings.extend(self.obeys_lease.then_some(Meaning::EndsWithTerm));
+        }
+        meanings
     }
 
     pub(super) fn view(&self) -> NodeView {
         let primary = self.source.map(|id| Row::of_node("primary", id, ""));
-        NodeView { cells: self.disk.cells(self.commit), rows: primary.into_iter().collect() }
+        let lease = self.serves_until.and(self.lease).map(|lease| lease.row("lease ends"));
+        let rows = primary.into_iter().chain(lease).collect();
+        NodeView { cells: self.disk.cells(self.commit), rows }
     }
 }

@@ -33,10 +33,10 @@ pub(super) fn of_timeout(waited: Duration, next: u64, pre: bool) -> Caption {
 
 pub(super) fn of_commit(index: u64, value: &Payload, copies: &VoterCount) -> Caption {
     let template = if copies.outgoing.is_some() {
-        "{value} is on {copies} of {of} voters of the new configuration and {old_copies} of \
-         {old_of} of the old one: {node} commits log index {index}."
+        "{value} is confirmed by {copies} of {of} voters of the new configuration and \
+         {old_copies} of {old_of} of the old one: {node} commits log index {index}."
     } else {
-        "{value} is on {copies} of {of} voters, a majority: {node} commits log index {index}."
+        "{copies} of {of} voters, a majority, confirm {value}: {node} commits log index {index}."
     };
     let is_members = matches!(value, Payload::Members(_));
     let value = if is_members { "The configuration".to_owned() } else { value.to_string() };

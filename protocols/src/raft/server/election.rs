@@ -26,6 +26,7 @@ impl Server {
             self.set_leader(cx, None, out);
             return self.restart_election_timer(cx, out);
         }
+        self.explain_failed_election(out);
         let term = self.durable.term;
         let waited = cx.monotonic() - self.last_contact;
         let pre = cx.config().pre_vote;
@@ -35,6 +36,24 @@ impl Server {
         } else {
             self.campaign(cx, false, out);
         }
+    }
+
+    /// Says so if an election has timed out because too few voters have replied.
+    fn explain_failed_election(&self, out: &mut Out) {
+        let (Role::PreCandidate(votes) | Role::Candidate(votes)) = &self.role else { return };
+        let takes_part =
+            |id| id == self.id || votes.granted.contains(&id) || votes.rejected.contains(&id);
+        if self.members.is_quorum(takes_part) {
+            return;
+        }
+        out.explain(|| {
+            let others = self.other_voters();
+            let heard = 1 + others.iter().filter(|id| takes_part(**id)).count();
+            let all = 1 + others.len();
+            let rule =
+                format!("an election needs a majority, and {heard} of {all} voters take part");
+            sim_engine::Meaning::BlockedBy { rule, setting: String::new() }
+        });
     }
 
     /// Starts a PreVote. Changes neither term nor vote.

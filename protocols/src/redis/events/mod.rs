@@ -104,7 +104,7 @@ pub enum SentinelEvent {
     /// The master has needed more than half of `down_after` for a reply. Redis does not log this.
     #[fact(
         weight = 55,
-        caption = "{of} replies after {silent}, within down-after of {down_after}: \
+        caption = "{of} has been silent for {silent}, within down-after of {down_after}: \
                    {node} starts no failover.",
         topics = Topics::OTHER
     )]
@@ -216,7 +216,7 @@ pub enum SentinelEvent {
         name = "+elected-leader",
         weight = 88,
         caption = Some(elected_caption(*votes, *known, *epoch, *is_forced)),
-        mark = Mark::Majority,
+        mark = if *is_forced { Mark::None } else { Mark::Majority },
         topics = FAILOVERS,
         details = of.payload()
     )]

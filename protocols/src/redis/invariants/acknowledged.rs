@@ -37,6 +37,8 @@ pub struct AcknowledgedWrites {
     migrations: Migrations,
     acknowledged: u64,
     lost: u64,
+    /// The event with which the last copy of the lost writes was gone.
+    lost_in: Option<EventId>,
 }
 
 /// The commands that a server has received since its start.
@@ -112,7 +114,7 @@ impl Invariant<RedisNode> for AcknowledgedWrites {
             let holder = slot(&mut self.holders, look.node);
             let before = holder.version;
             holder.fail();
-            self.give_up(look.node, before, Cause::Failure);
+            self.give_up(look, before, Cause::Failure);
             *slot(&mut self.sessions, look.node) = Sessions::default();
             self.migrations.fail(look.node);
         } else if look.memory(look.node).is_none() {
@@ -132,11 +134,19 @@ impl Invariant<RedisNode> for AcknowledgedWrites {
         if lost.is_empty() {
             return Ok(());
         }
+        // A write that has moved may have been lost elsewhere, and later.
+        let gone = |write: &&Write| {
+            let event = write.given_up_in.filter(|_| write.moves.is_empty())?;
+            Some(event.max(write.event))
+        };
+        let events: Option<Vec<EventId>> = lost.iter().map(gone).collect();
+        self.lost_in = events.and_then(|events| events.into_iter().max());
         Err(violation(&lost, self.acknowledged, end.node_list()))
     }
 
     fn meanings(&self) -> Vec<Meaning> {
-        vec![Meaning::LostWrites(self.lost)]
+        let shows_at = self.lost_in.map(Meaning::ShowsAt);
+        [Meaning::LostWrites(self.lost)].into_iter().chain(shows_at).collect()
     }
 
     fn measured(&self) -> Option<(&'static str, u64)> {
@@ -177,7 +187,7 @@ impl AcknowledgedWrites {
         let holder = slot(&mut self.holders, look.node);
         let before = holder.version;
         if let Some(cause) = holder.observe(look, server, &mut self.histories) {
-            self.give_up(look.node, before, cause);
+            self.give_up(look, before, cause);
         }
         let successor = &mut slot(&mut self.sessions, look.node).successor;
         let awaited = server.master().filter(|link| !link.is_up()).map(MasterLink::node);
@@ -222,7 +232,8 @@ impl AcknowledgedWrites {
     }
 
     /// Notes the writes that a server had before, and has no longer.
-    fn give_up(&mut self, server: NodeId, before: Option<Version>, cause: Cause) {
+    fn give_up(&mut self, look: &Look<'_, RedisNode>, before: Option<Version>, cause: Cause) {
+        let server = look.node;
         let after = self.histories.lineage(slot(&mut self.holders, server).version);
         // Later data of the same history lacks only the writes that its master has removed.
         let is_continued = before.is_some_and(|version| after.contains(version));
@@ -235,6 +246,7 @@ impl AcknowledgedWrites {
                 // The successor has confirmed the whole stream, so it must have lost it first.
                 write.is_left_behind |= is_handover && write.loss.is_none();
                 write.lose(loss);
+                write.given_up_in = Some(look.event);
             }
         }
         if cause != Cause::Other {
@@ -254,6 +266,7 @@ impl AcknowledgedWrites {
             withheld_by: None,
             is_left_behind: false,
             loss: None,
+            given_up_in: None,
             moves: Vec::new(),
             is_obsolete: false,
         });

@@ -28,6 +28,8 @@ const RESET: &str = "CLUSTER RESET deletes the keys of a replica (Redis, cluster
 /// A write that a master has executed.
 #[derive(Clone, Debug)]
 pub(super) struct Write {
+    /// The last event with which a server gave it up.
+    pub(super) given_up_in: Option<EventId>,
     pub(super) version: Version,
     pub(super) entry: Entry,
     /// `None` for an administrator.

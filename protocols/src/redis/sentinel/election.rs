@@ -13,6 +13,7 @@ use super::mutants::{
 use crate::kit::quorum::majority;
 use crate::redis::events::SentinelEvent;
 use crate::redis::facts::Fact;
+use crate::redis::obstacles::Obstacle;
 use crate::redis::state::{Command, Query, Reply};
 use crate::redis::{Cx, Out};
 use crate::vec_map::VecMap;
@@ -49,6 +50,11 @@ impl Sentinel {
         let agree = u32::try_from(others).unwrap_or(u32::MAX).saturating_add(1);
         let suspect = self.suspect(cx);
         let is_odown = suspect.is_some() && agree >= quorum;
+        // Until then the others may only be late.
+        let is_overdue = |since| cx.local_now().since(since) > ANSWER_VALIDITY;
+        if !is_odown && self.master.down_since.is_some_and(is_overdue) {
+            out.explain(|| Obstacle::NoQuorum.meaning(cx.config()));
+        }
         let of = suspect.unwrap_or(&self.master).subject(self.master.node);
         match (std::mem::replace(&mut self.is_odown, is_odown), is_odown) {
             (false, true) => {

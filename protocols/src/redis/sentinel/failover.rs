@@ -10,6 +10,7 @@ use super::mutants::{
 use super::{Reconfiguration, Replica, Sentinel};
 use crate::redis::events::SentinelEvent;
 use crate::redis::facts::Fact;
+use crate::redis::obstacles::Obstacle;
 use crate::redis::state::{Command, Subject, SubjectKind};
 use crate::redis::{Cx, Out};
 
@@ -103,7 +104,8 @@ impl Sentinel {
         (self.failover.phase, self.failover.since) = (phase, now);
     }
 
-    fn abort_failover(&mut self, now: Instant) {
+    fn abort_failover(&mut self, cx: &Cx<'_>, now: Instant, out: &mut Out) {
+        out.explain(|| Obstacle::RetryPause.meaning(cx.config()));
         let started_at = self.failover.started_at;
         self.failover = Failover { started_at, ..Failover::new(now) };
         for replica in &mut self.replicas {
@@ -140,7 +142,8 @@ impl Sentinel {
         let timeout = ELECTION_TIMEOUT.min(cx.config().sentinel.failover_timeout);
         if self.failover.started_at.is_some_and(|at| now.since(at) > timeout) {
             out.emit(Fact::Sentinel(SentinelEvent::NotElected { of, votes, known, needed }));
-            self.abort_failover(now);
+            out.explain(|| Obstacle::NotElected.meaning(cx.config()));
+            self.abort_failover(cx, now, out);
         }
     }
 
@@ -149,7 +152,8 @@ impl Sentinel {
             let of = self.master.subject(self.master.node);
             let why = self.exclusions(cx);
             out.emit(Fact::Sentinel(SentinelEvent::NoGoodSlave { of, why }));
-            self.abort_failover(now);
+            self.explain_exclusions(cx, out);
+            self.abort_failover(cx, now, out);
             return;
         };
         let of = self.slave(node);
@@ -182,7 +186,7 @@ impl Sentinel {
         if let Some(replica) = self.failover.promoted.filter(|_| is_over) {
             let of = self.master.subject(self.master.node);
             out.emit(Fact::Sentinel(SentinelEvent::PromotionTimedOut { of, replica }));
-            self.abort_failover(now);
+            self.abort_failover(cx, now, out);
         }
     }
 

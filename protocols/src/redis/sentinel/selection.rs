@@ -7,13 +7,15 @@ use sim_engine::{Duration, NodeId};
 use super::Sentinel;
 use super::instance::Monitored;
 use super::mutants::{LARGEST_RUN_ID, OFFSET_FIRST, PROMOTE_PRIORITY_0, PROMOTE_STALE};
-use crate::redis::Cx;
+use crate::redis::obstacles::Obstacle;
+use crate::redis::{Cx, Out};
 
 /// The maximum age of `INFO` while the master is up.
 const INFO_AGE: Duration = Duration::secs(30);
 /// The same while it is down.
 const INFO_AGE_DOWN: Duration = Duration::secs(5);
 
+const NEVER_PROMOTED: &str = "has replica-priority 0";
 const STALE: &str = "has been without its master for too long";
 
 impl Sentinel {
@@ -54,13 +56,25 @@ impl Sentinel {
         if replica.is_down() || !replica.link.is_available(now) {
             Some("is down")
         } else if info.priority == 0 && !cx.mutant(PROMOTE_PRIORITY_0) {
-            Some("has replica-priority 0")
+            Some(NEVER_PROMOTED)
         } else if info.at.is_none_or(|at| now.since(at) > info_age) {
             Some("has sent no recent INFO")
         } else if is_stale && !cx.mutant(PROMOTE_STALE) {
             Some(STALE)
         } else {
             None
+        }
+    }
+
+    /// Names the options that exclude replicas.
+    pub(super) fn explain_exclusions(&self, cx: &Cx<'_>, out: &mut Out) {
+        for replica in &self.replicas {
+            let obstacle = match self.exclusion(cx, &replica.instance) {
+                Some(NEVER_PROMOTED) => Obstacle::PriorityZero,
+                Some(STALE) => Obstacle::LongDisconnected,
+                Some(_) | None => continue,
+            };
+            out.explain(|| obstacle.meaning(cx.config()));
         }
     }
 

@@ -9,6 +9,7 @@ use super::admission::Access;
 use super::failover::FAILING_OVER;
 use crate::redis::facts::Fact;
 use crate::redis::mutants::WAIT_FOR_EARLIER_OFFSET;
+use crate::redis::obstacles::Obstacle;
 use crate::redis::roles::Port;
 use crate::redis::state::{Command, Entry, Hello, Item, Position, Refusal, Reply, Value};
 use crate::redis::{Cx, Out};
@@ -44,6 +45,9 @@ impl Server {
     ) -> Option<Reply> {
         let ends_script = |why: &Refusal| *why == Refusal::Busy && *command == Command::ScriptKill;
         if let Some(why) = self.refusal(cx, Access::of(command)).filter(|why| !ends_script(why)) {
+            if let Some(obstacle) = Obstacle::of(why).filter(|_| *command != Command::Ping) {
+                out.explain(|| obstacle.meaning(cx.config()));
+            }
             return Some(Reply::Error(why));
         }
         if self.postpone(cx, caller, command) {

@@ -5,6 +5,7 @@ use sim_engine::{Instant, LinkId, NodeId};
 use super::Server;
 use crate::redis::facts::Fact;
 use crate::redis::message::Message;
+use crate::redis::obstacles::Obstacle;
 use crate::redis::roles::Port;
 use crate::redis::state::{Backlog, ReplicaState};
 use crate::redis::{Cx, Out};
@@ -196,6 +197,7 @@ impl Server {
         }
         for (replica, bytes) in over {
             out.emit(Fact::BufferLimit { replica, bytes });
+            out.explain(|| Obstacle::FullBuffer.meaning(config));
             self.drop_replicas(cx, out, |it| it.node == replica);
         }
     }

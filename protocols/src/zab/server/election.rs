@@ -7,6 +7,7 @@ use crate::vec_map::VecMap;
 use crate::zab::facts::Fact;
 use crate::zab::message::{Notification, PeerState, Vote};
 use crate::zab::mutants::{JOIN_WITHOUT_LEADER, VOTE_WITHOUT_ZXID};
+use crate::zab::obstacles;
 use crate::zab::roles::Alarm;
 use crate::zab::state::Zxid;
 
@@ -92,6 +93,14 @@ impl Server {
     pub(super) fn on_notification_timeout(&mut self, cx: &Cx<'_>, out: &mut Out) {
         if !matches!(self.role, Role::Looking) || self.election.is_finalizing {
             return;
+        }
+        let Election { received, outside, .. } = &self.election;
+        let takes_part =
+            |id| id == self.id || received.contains_key(&id) || outside.contains_key(&id);
+        if !self.ensemble.is_quorum(takes_part) {
+            let voters = &self.ensemble.voters;
+            let heard = voters.iter().filter(|id| takes_part(**id));
+            out.explain(|| obstacles::few_voters(heard.count(), voters.len()));
         }
         self.election.patience = self.election.patience.times(2).min(PATIENCE_MAX);
         self.peers.redial(out);

@@ -7,6 +7,7 @@ use crate::vec_map::VecMap;
 use crate::zab::facts::Fact;
 use crate::zab::message::Message;
 use crate::zab::mutants::EXPIRES_EARLY;
+use crate::zab::obstacles;
 use crate::zab::roles::Alarm;
 use crate::zab::state::{Change, Session, Tree};
 
@@ -111,6 +112,9 @@ fn report_bound(cx: &Cx<'_>, client: NodeId, has_expired: bool, out: &mut Out) {
     let asked = cx.node_list().node_spec(client).role.wanted_timeout(config);
     if let Some(bound) = config.session_bound(asked) {
         let granted = config.granted(asked);
+        if has_expired && granted < asked {
+            out.explain(|| obstacles::capped_session(config));
+        }
         out.emit_now(Fact::SessionTimeoutBounded { client, asked, granted, bound, has_expired });
     }
 }

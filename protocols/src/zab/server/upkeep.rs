@@ -6,6 +6,7 @@ use super::{Cx, Handler, HandlerStage, Out, Role, Server};
 use crate::zab::facts::Fact;
 use crate::zab::message::Message;
 use crate::zab::mutants::{KEEPS_SILENT_LEARNERS, NO_QUORUM_CHECK};
+use crate::zab::obstacles;
 use crate::zab::roles::{Alarm, Port};
 use crate::zab::state::Call;
 
@@ -45,6 +46,7 @@ impl Server {
         // A follower counts while it synchronizes, too (`LearnerHandler.synced`).
         let follows = |id| id == self.id || leader.learners.contains_key(&id);
         if is_full && !self.ensemble.is_quorum(follows) && !cx.mutant(NO_QUORUM_CHECK) {
+            out.explain(|| obstacles::silent_followers(cx.config()));
             return self.stop_leading(cx, "no quorum follows", out);
         }
         for learner in leader.learners_at(HandlerStage::Syncing) {
@@ -55,6 +57,7 @@ impl Server {
     /// No quorum is synchronized in time.
     pub(super) fn on_init_timeout(&mut self, cx: &mut Cx<'_>, out: &mut Out) {
         if self.leader().is_some() && !self.is_serving() {
+            out.explain(|| obstacles::slow_synchronization(cx.config()));
             self.stop_leading(cx, "no quorum was synchronized in time", out);
         }
     }

@@ -7,7 +7,7 @@ use sim_engine::{Duration, EventId, Instant, NodeId, RoleClass};
 use super::pick::pick_ops;
 use super::streams::Stream;
 use super::timers::timers_of;
-use super::{bursts, lesson, pick, streams};
+use super::{bursts, decisive, lesson, pick, streams};
 use crate::preset::{Density, Detail};
 use crate::report::Report;
 use crate::sort::{IntoSet, Sort};
@@ -126,6 +126,9 @@ pub(crate) struct Ranking<'s, 'a> {
     scene: &'s Scene<'a>,
     story: &'s Story,
     window: Window,
+    /// The decisive messages, and the number of decisive operations, which are the first ones.
+    decisive: Vec<usize>,
+    decisive_ops: usize,
     /// The messages of the causal chain.
     chain: Vec<usize>,
     rounds: Vec<Round>,
@@ -141,7 +144,10 @@ impl<'s, 'a> Ranking<'s, 'a> {
         let mut base = Chosen { detail, bursts: bursts::find(scene, window), ..Chosen::default() };
         if detail == Detail::Lesson {
             base.streams = streams::find(scene, window);
-            base.bursts.extend(bursts::retries(scene, story, window));
+            // A count at a decisive arrow would read as that many messages at its time.
+            let mut retries = bursts::retries(scene, story, window);
+            retries.retain(|message, _| !scene.lesson.has_message(*message));
+            base.bursts.extend(retries);
         }
         if base.streams.is_empty() {
             let is_brief = detail == Detail::Lesson
@@ -154,17 +160,37 @@ impl<'s, 'a> Ranking<'s, 'a> {
         if detail == Detail::Lesson && episode::is_about_causes(scene) {
             base.ops.retain(|i| pick::is_cause(scene, &scene.ops[*i]));
         }
+        let decisive = decisive::messages(scene);
+        let mut ops = decisive::ops(scene, &decisive);
+        ops.retain(|op| base.streams.iter().all(|it| it.client != scene.ops[*op].client));
+        let decisive_ops = ops.len();
+        base.ops.retain(|op| !ops.contains(op) && decisive::admits(scene, window, &scene.ops[*op]));
+        base.ops.splice(..0, ops);
+        base.bursts.retain(|message, times| *times > 0 || !scene.lesson.has_message(*message));
         let mut rounds = rounds_of(scene, window, &base.bursts);
         pick::score(scene, story, &base, &mut rounds);
         base.folds = fold_routine(scene, &rounds);
         base.timers = timers_of(scene, story);
+        if detail == Detail::Lesson {
+            let lesson = &scene.lesson;
+            rounds.retain(|round| !lesson.omits("messages") && !lesson.omits(round.kind));
+            for round in &mut rounds {
+                let ends = |i: &usize| [scene.messages[*i].from, scene.messages[*i].to];
+                round.messages.retain(|i| ends(i).into_iter().all(|node| lesson.lists(node)));
+            }
+            base.folds.retain(|fold| !lesson.omits("messages") && !lesson.omits(fold.kind));
+            base.timers.retain(|_| !lesson.omits("timers"));
+        }
+        base.timers.extend(decisive::timers(scene));
+        base.timers.order();
+        base.timers.dedup();
         rounds.retain(|round| round.score >= SCORE_MIN);
         rounds.order_by(|round| (-round.score, round.at, round.sender));
         let (mut chain, recovered) = (on_the_chain(scene, window), recovery::end(scene, window));
         if detail == Detail::Lesson && lesson::is_crowded(scene) {
             chain = lesson::last_exchanges(scene, &chain);
         }
-        Self { scene, story, window, chain, rounds, recovered, base }
+        Self { scene, story, window, decisive, decisive_ops, chain, rounds, recovered, base }
     }
 
     /// Selects the content of a figure with one panel.
@@ -185,8 +211,8 @@ impl<'s, 'a> Ranking<'s, 'a> {
         };
         let routine =
             self.base.folds.first().filter(is_normal).map(|fold| fold.messages.as_slice());
-        let mut chosen =
-            self.take(density, self.chain.chunks(1).chain(routine).chain(self.ranked()));
+        let rounds = self.chain.chunks(1).chain(routine).chain(self.ranked());
+        let mut chosen = self.take(density, self.decisive.clone(), rounds);
         set_window(self, &mut chosen);
         chosen
     }
@@ -198,10 +224,17 @@ impl<'s, 'a> Ranking<'s, 'a> {
         let rounds: Vec<Vec<usize>> =
             rounds.map(|round| round.iter().copied().filter(is_inside).collect()).collect();
         let rounds = rounds.iter().map(Vec::as_slice);
-        let mut chosen = self.take(Density { arrows: density.arrows * 2 / 3, ..density }, rounds);
+        let decisive = self.decisive.iter().copied().filter(is_inside).collect();
+        let density = Density { arrows: density.arrows * 2 / 3, ..density };
+        let mut chosen = self.take(density, decisive, rounds);
         chosen.ops.retain(|i| lens.holds(self.scene.ops[*i].from));
-        chosen.messages.retain(|i| has_box(self.scene, &chosen.ops, *i));
-        chosen.timers.retain(|i| self.scene.fired[*i].waited.as_nanos() > lens.nanos() / 20);
+        chosen
+            .messages
+            .retain(|i| self.decisive.contains(i) || has_box(self.scene, &chosen.ops, *i));
+        chosen.timers.retain(|i| {
+            let fired = &self.scene.fired[*i];
+            fired.waited.as_nanos() > lens.nanos() / 20 || self.scene.lesson.has(fired.event)
+        });
         chosen.streams.clear();
         chosen.folds.clear();
         Chosen { from: lens.from, to: lens.to, panel: Panel::Lens, ..chosen }
@@ -211,9 +244,11 @@ impl<'s, 'a> Ranking<'s, 'a> {
     pub(crate) fn overview(
         &self,
         whole: &Chosen,
-        lens: Option<Window>,
+        lens: Option<&Chosen>,
         density: Density,
     ) -> Chosen {
+        let has_arrows = lens.is_some_and(|lens| lens.panel == Panel::Lens);
+        let lens = lens.map(Chosen::window);
         let rounds = self.story.steps.iter().filter_map(|step| {
             self.ranked()
                 .find(|round| step.sign.is_none() && self.moments(round).any(|at| at == step.at))
@@ -223,9 +258,17 @@ impl<'s, 'a> Ranking<'s, 'a> {
         let rounds = self.chain.chunks(1).take(causes).chain(rounds).chain(losses);
         let is_outside = |at| lens.is_none_or(|lens| !lens.holds(at));
         let rounds = rounds.filter(|round| self.moments(round).all(is_outside));
-        let Chosen { messages, rounds, mut timers, .. } = self.take(density, rounds);
+        // The lens of a failure detection has no arrows of its own.
+        let is_enlarged = |i: &usize| has_arrows && !moments_of(self.scene, *i).any(is_outside);
+        let decisive = self.decisive.iter().copied().filter(|i| !is_enlarged(i)).collect();
+        let Chosen { messages, rounds, mut timers, .. } = self.take(density, decisive, rounds);
         let shortest = lens.map_or(whole.window().nanos() / 10, Window::nanos);
-        timers.retain(|i| self.scene.fired[*i].waited.as_nanos() > shortest);
+        timers.retain(|i| {
+            let fired = &self.scene.fired[*i];
+            let is_needed =
+                self.scene.lesson.has(fired.event) && (!has_arrows || is_outside(fired.at));
+            fired.waited.as_nanos() > shortest || is_needed
+        });
         let panel = Panel::Overview(lens);
         Chosen { messages, rounds, timers, panel, folds: Vec::new(), ..whole.clone() }
     }
@@ -238,10 +281,17 @@ impl<'s, 'a> Ranking<'s, 'a> {
         round.iter().flat_map(|i| moments_of(self.scene, *i))
     }
 
-    /// Takes operations and rounds as long as the density allows.
-    fn take<'r>(&self, density: Density, rounds: impl Iterator<Item = &'r [usize]>) -> Chosen {
+    /// Takes the decisive messages, then operations and rounds as long as the density allows.
+    fn take<'r>(
+        &self,
+        density: Density,
+        decisive: Vec<usize>,
+        rounds: impl Iterator<Item = &'r [usize]>,
+    ) -> Chosen {
         let mut chosen = self.base.clone();
-        chosen.ops.truncate(density.ops);
+        chosen.rounds = decisive.chunks(1).map(<[usize]>::to_vec).collect();
+        chosen.messages = decisive;
+        chosen.ops.truncate(density.ops.max(self.decisive_ops));
         chosen.ops.order();
         for round in rounds {
             if chosen.messages.len() >= density.arrows {
@@ -285,11 +335,7 @@ fn has_box(scene: &Scene<'_>, ops: &[usize], i: usize) -> bool {
 /// The times of a message on the axis.
 pub(crate) fn moments_of(scene: &Scene<'_>, i: usize) -> impl Iterator<Item = Instant> + use<> {
     let message = &scene.messages[i];
-    let end = match message.fate {
-        Fate::Arrived { at, .. } | Fate::Lost { at, .. } => Some(at),
-        Fate::InFlight => None,
-    };
-    [Some(message.sent_at), end].into_iter().flatten()
+    [Some(message.sent_at), message.fate.at()].into_iter().flatten()
 }
 
 fn rounds_of(scene: &Scene<'_>, window: Window, bursts: &BTreeMap<EventId, usize>) -> Vec<Round> {
@@ -369,6 +415,8 @@ fn set_window(ranking: &Ranking<'_, '_>, chosen: &mut Chosen) {
         chosen.streams.iter().map(|stream| scene.ops[stream.ops[0]].from).fold(last, Instant::max);
     last = chosen.messages.iter().flat_map(|i| moments_of(scene, *i)).fold(last, Instant::max);
     last = story.steps.iter().map(|step| step.at).fold(last, Instant::max);
+    last = scene.lesson.events.iter().map(|decisive| decisive.event.at).fold(last, Instant::max);
+    last = scene.lesson.tables.iter().map(|table| table.at).fold(last, Instant::max);
     for op in chosen.ops.iter().map(|i| &scene.ops[*i]) {
         last = last.max(op.end.map_or(op.from, |(at, ..)| at));
     }

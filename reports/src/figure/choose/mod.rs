@@ -1,6 +1,7 @@
 //! Selects what of a run is drawn.
 
 mod bursts;
+pub(crate) mod decisive;
 pub(crate) mod fold;
 pub(crate) mod lens;
 mod lesson;

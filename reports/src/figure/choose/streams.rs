@@ -38,7 +38,8 @@ pub(crate) struct Stream {
 /// violation.
 pub(super) fn find(scene: &Scene<'_>, window: Window) -> Vec<Stream> {
     let mut by_client: BTreeMap<NodeId, Vec<usize>> = BTreeMap::new();
-    for (i, op) in scene.ops.iter().enumerate().filter(|(_, op)| window.holds(op.from)) {
+    let is_shown = |op: &Op<'_>| window.holds(op.from) && scene.lesson.lists(op.client);
+    for (i, op) in scene.ops.iter().enumerate().filter(|(_, op)| is_shown(op)) {
         by_client.entry(op.client).or_default().extend(op.end.map(|_| i));
     }
     let mut witnesses = scene.chain.witness.iter().filter_map(|id| scene.causes.get(id)?.node);
@@ -78,10 +79,18 @@ pub(crate) fn server_of(scene: &Scene<'_>, op: &Op<'_>) -> Option<NodeId> {
     scene.received(op.end?.1).map(|reply| reply.from)
 }
 
-/// The writes that one server acknowledged from a witness of the violation on, if they are exactly
-/// as many as an invariant has counted as lost.
-fn lost_writes(scene: &Scene<'_>) -> BTreeSet<usize> {
-    let mut lost = BTreeSet::new();
+/// The indices of the acknowledged writes that are lost: those that a violation names, or those
+/// that one server acknowledged from its witness on, if they are exactly as many as it has counted.
+pub(crate) fn lost_writes(scene: &Scene<'_>) -> BTreeSet<usize> {
+    let meanings = violations(scene.trace).flat_map(|(event, _)| scene.trace.meanings(event));
+    let named = meanings.filter_map(|meaning| {
+        let Meaning::RevokesReply(reply) = meaning else { return None };
+        scene.ops.iter().position(|op| op.end.is_some_and(|(_, end, _)| end == *reply))
+    });
+    let mut lost: BTreeSet<usize> = named.collect();
+    if !lost.is_empty() {
+        return lost;
+    }
     for request in scene.chain.witness.iter().filter_map(|id| scene.received(*id)) {
         let ops = scene.ops.iter().enumerate().filter(|(_, op)| {
             op.client == request.from

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use sim_engine::{Instant, Meaning, NodeId, RoleClass};
+use sim_engine::{FaultView, Instant, Meaning, NodeId, RoleClass};
 
 use super::Chosen;
 use crate::sort::IntoSet;
@@ -18,20 +18,28 @@ pub(crate) struct Wait {
     pub(crate) words: String,
     /// The label if `words` is too wide.
     pub(crate) short: String,
+    /// True if the scenario has asked for it.
+    pub(crate) is_decisive: bool,
 }
 
 /// The waits within a figure, the most important one first.
 pub(crate) fn find(scene: &Scene<'_>, chosen: &Chosen) -> Vec<Wait> {
     let mut waits: Vec<Wait> = two_leaders(scene).into_iter().chain(after_faults(scene)).collect();
-    waits.retain(|Wait { span, .. }| {
-        span.nanos() >= NANOS_MIN && chosen.shows(span.from) && chosen.shows(span.to)
+    waits.retain(|Wait { span, .. }| span.nanos() >= NANOS_MIN && !scene.lesson.omits("waits"));
+    let decisive = scene.lesson.measures.iter().filter_map(|measure| {
+        let span = Window { from: measure.since, to: measure.event.at };
+        let (words, short) = (measure.text.to_owned(), measure.text.to_owned());
+        Some(Wait { node: measure.event.node?, span, words, short, is_decisive: true })
     });
+    waits.splice(..0, decisive);
+    waits.retain(|Wait { span, .. }| chosen.shows(span.from) && chosen.shows(span.to));
     waits
 }
 
 fn wait(state: &StateSpan, span: Window, what: &str, short: Option<&str>) -> Wait {
     let label = |what: &str| format!("{} {what}", words::length(span.nanos()));
-    Wait { node: state.node, span, words: label(what), short: label(short.unwrap_or(what)) }
+    let (words, short) = (label(what), label(short.unwrap_or(what)));
+    Wait { node: state.node, span, words, short, is_decisive: false }
 }
 
 /// Describes the change of role that ends a wait, with a short form if there is one.
@@ -41,6 +49,8 @@ fn until(scene: &Scene<'_>, old: &StateSpan, new: &StateSpan) -> (String, Option
     let is_leader = |state: &StateSpan| state.is_leader() && !state.means(&Meaning::HoldsLock);
     if is_leader(new) {
         (format!("until {name} is {}", new.standing.role), Some("to take over"))
+    } else if new.standing.leads && !old.standing.leads && !new.means(&Meaning::HoldsLock) {
+        (format!("until {name} takes over"), Some("to take over"))
     } else if new.standing.class == RoleClass::Decided {
         (format!("until {name} decides"), Some("to decide"))
     } else if is_leader(old) && !new.standing.leads {
@@ -73,8 +83,16 @@ fn two_leaders(scene: &Scene<'_>) -> Option<Wait> {
 
 /// From the begin or end of each fault to the first suspicion, promotion, demotion and decision.
 fn after_faults(scene: &Scene<'_>) -> Vec<Wait> {
-    let edges = scene.conditions.iter().flat_map(|fault| [Some(fault.from), fault.to]);
-    let edges = edges.chain(scene.downs.iter().flat_map(|down| [Some(down.from), down.to]));
+    // No server waits because a client has failed, unless clients hold locks.
+    let has_locks = scene.states.iter().any(|state| state.means(&Meaning::HoldsLock));
+    let matters = |node: NodeId| has_locks || !scene.is_client(node);
+    let faults = scene.conditions.iter().filter(|fault| match fault.view {
+        FaultView::Node { node, .. } => matters(*node),
+        _ => true,
+    });
+    let downs = scene.downs.iter().filter(|down| matters(down.node));
+    let edges = faults.flat_map(|fault| [Some(fault.from), fault.to]);
+    let edges = edges.chain(downs.flat_map(|down| [Some(down.from), down.to]));
     let edges: BTreeSet<Instant> = edges.flatten().into_set();
     let (mut latest, mut waits) = (BTreeMap::new(), BTreeMap::new());
     for state in scene.states.iter().filter(|state| state.from < state.to) {

@@ -84,6 +84,11 @@ impl Pen<'_> {
         let y = rect.y + 143;
         match cell {
             SnapshotCell::Missing => {}
+            SnapshotCell::InSnapshot => {
+                let shape = rect_element(rect).attr("rx", "2.5").fill(Token::Neutral);
+                self.svg.put(&shape.stroke(Token::Muted, 10));
+                self.write("snapshot", (rect.mid_x(), y), (SIGN, Token::Muted), "middle");
+            }
             SnapshotCell::Gap => {
                 self.write("…", (rect.mid_x(), y), (Font::CELL, Token::Muted), "middle");
             }

@@ -1,14 +1,13 @@
 //! The marks of long runs: the lens and waits.
 
 use super::{Pen, rect_element};
-use crate::figure::layout::Lens;
 use crate::svg::{Element, Font, Px, Segment, Token, path};
 
 impl Pen<'_> {
     /// Draws the frame around the enlarged part, and the funnel from there to the lens.
     pub(super) fn funnel(&mut self) {
-        let is_below = |lens: &&Lens| lens.plot.axis.y > self.plot.axis.y;
-        let Some(lens) = self.layout.lens.as_ref().filter(is_below) else { return };
+        let is_overview = self.plot.axis.y == self.layout.plot.axis.y;
+        let Some(lens) = self.layout.lens.as_ref().filter(|_| is_overview) else { return };
         let (frame, axis) = (lens.frame, &lens.plot.axis);
         let y = axis.y - 240;
         let corners = [

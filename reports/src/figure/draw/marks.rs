@@ -122,7 +122,7 @@ impl Pen<'_> {
         let ring = Element::new("circle").px("cx", x).px("cy", y).px("r", 100);
         self.svg.put(&ring.fill(Token::Bg).stroke(Token::Ink, 15));
         let font = Font::new(120, 700);
-        self.write(&letter.to_string(), (x, y + 43), (font, Token::Ink), "middle");
+        self.write(&letter.to_string(), (x, y + font.scaled(43)), (font, Token::Ink), "middle");
     }
 
     pub(super) fn discs(&mut self) {
@@ -139,6 +139,11 @@ impl Pen<'_> {
     pub(super) fn disc(&mut self, (x, y): (Px, Px), number: usize) {
         let disc = Element::new("circle").px("cx", x).px("cy", y).px("r", 95);
         self.svg.put(&disc.fill(Token::Ink));
-        self.write(&number.to_string(), (x, y + 43), (Font::DISC, Token::Bg), "middle");
+        self.write(
+            &number.to_string(),
+            (x, y + Font::DISC.scaled(43)),
+            (Font::DISC, Token::Bg),
+            "middle",
+        );
     }
 }

@@ -1,6 +1,7 @@
 //! Draws a layout; later elements cover earlier ones.
 
 mod blocks;
+mod insets;
 mod lens;
 mod marks;
 mod node_faults;
@@ -10,8 +11,8 @@ mod rows;
 mod shapes;
 
 use crate::figure::layout::{Layout, Plot};
-use crate::preset::SLIDE;
-use crate::svg::{Element, Font, HUES, Px, Rect, Svg, Token, dark_style, px};
+use crate::preset::{SLIDE, SLIDE_TEXT};
+use crate::svg::{Element, Font, HUES, Px, Rect, Svg, Token, dark_style, px, with_least_size};
 
 const SANS: &str =
     "Inter, 'Segoe UI', Roboto, 'Helvetica Neue', Arial, 'Liberation Sans', sans-serif";
@@ -28,6 +29,11 @@ struct Pen<'l> {
 
 /// Draws layouts below each other in one document.
 pub(super) fn draw(pages: &[(&Layout, Px)], prefix: &str) -> String {
+    let is_slide = pages.iter().any(|(layout, _)| layout.is_slide);
+    with_least_size(if is_slide { SLIDE_TEXT } else { 0 }, || document(pages, prefix))
+}
+
+fn document(pages: &[(&Layout, Px)], prefix: &str) -> String {
     let Some((first, _)) = pages.first() else { return String::new() };
     let height = pages.iter().map(|(layout, y)| y + layout.height).max().unwrap_or(0);
     let mut pen =
@@ -42,8 +48,10 @@ pub(super) fn draw(pages: &[(&Layout, Px)], prefix: &str) -> String {
         }
         pen.hatches();
         pen.head();
+        layout.sketch.draw(&mut pen.svg);
         pen.panel();
         pen.lens();
+        pen.insets();
         pen.blocks();
         if n > 0 {
             pen.svg.close("g");
@@ -184,7 +192,7 @@ fn text_element((x, y): (Px, Px), font: Font, ink: Token, anchor: &str) -> Eleme
     Element::new("text")
         .px("x", x)
         .px("y", y)
-        .px("font-size", font.size)
+        .px("font-size", font.written_size())
         .attr("font-weight", &font.weight.to_string())
         .attr("text-anchor", anchor)
         .fill(ink)

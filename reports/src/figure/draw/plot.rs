@@ -13,6 +13,7 @@ impl Pen<'_> {
         for wall in &plot.walls {
             self.span(wall);
         }
+        self.backdrops();
         self.axis();
         self.shapes(true);
         for band in &plot.bands {
@@ -47,7 +48,7 @@ impl Pen<'_> {
         self.ballots();
         self.shapes(false);
         if let Some(cover) = self.layout.cover {
-            self.svg.put(&rect_element(cover).fill(Token::Bg));
+            self.svg.put(&rect_element(cover).attr("class", "cover").fill(Token::Bg));
         }
         for tag in &plot.tags {
             self.tag(tag);
@@ -90,8 +91,11 @@ impl Pen<'_> {
 
     fn lanes(&mut self) {
         let (left, right) = (self.plot.axis.left, self.plot.axis.right);
-        for lane in &self.plot.lanes {
-            let id = self.id(&format!("lane-{}", lane.name));
+        for (index, lane) in self.plot.lanes.iter().enumerate() {
+            // In an inset, a node can have several lanes.
+            let is_repeated = self.plot.lanes[..index].iter().any(|other| other.node == lane.node);
+            let number = if is_repeated { format!("-{index}") } else { String::new() };
+            let id = self.id(&format!("lane-{}{number}", lane.name));
             self.svg.open(&Element::new("g").attr("id", &id).attr("class", "lane"));
             let dash = if lane.is_client { "2 4" } else { "" };
             self.line((left, lane.y), (right, lane.y), (Token::Lane, 10), dash);
@@ -104,7 +108,12 @@ impl Pen<'_> {
             let name = cut(&lane.name, font, room.max(800));
             self.write(&name, (x, lane.y + 50), (font, Token::Ink), "end");
             let kind = cut(&lane.kind, Font::KIND, room.max(800));
-            self.write(&kind, (x, lane.y + 200), (Font::KIND, Token::Muted), "end");
+            self.write(
+                &kind,
+                (x, lane.y + 90 + Font::KIND.written_size()),
+                (Font::KIND, Token::Muted),
+                "end",
+            );
             self.svg.close("g");
         }
     }
@@ -333,7 +342,7 @@ impl Pen<'_> {
             Anchor::Middle => (tag.rect.mid_x(), "middle"),
             Anchor::End => (tag.rect.right(), "end"),
         };
-        let y = tag.rect.mid_y() + tag.font.size * 36 / 100;
+        let y = tag.rect.mid_y() + tag.font.written_size() * 36 / 100;
         self.write(&tag.text, (x, y), (tag.font, tag.ink), anchor);
     }
 }

@@ -25,7 +25,7 @@ impl Pen<'_> {
             self.write(&line.name, (x, top + 143), name, "start");
             let Some(cells) = &line.cells else {
                 let down = (Font::NOTE, Token::Fault);
-                self.write("down", (first + 20, top + 143), down, "start");
+                self.write(line.absence, (first + 20, top + 143), down, "start");
                 continue;
             };
             let mut column = first;
@@ -53,7 +53,8 @@ impl Pen<'_> {
             Tone::Open(epoch) => Some((epoch, false)),
         };
         let Some((epoch, is_settled)) = boxed else {
-            let plain = (Font::NOTE, Token::Muted);
+            let plain =
+                if cell.is_changed { (Font::CELL, Token::Ink) } else { (Font::NOTE, Token::Muted) };
             return self.write(&cell.text, (x + 20, y + 143), plain, "start");
         };
         self.cell_box(Rect::new(x, y, width, 200), epoch, is_settled);

@@ -5,6 +5,15 @@ use crate::figure::layout::{BarStyle, EntryState, Shape};
 use crate::svg::{Element, Rect, Token};
 
 impl Pen<'_> {
+    /// Draws the areas behind all other marks.
+    pub(super) fn backdrops(&mut self) {
+        for shape in &self.plot.shapes {
+            if let Shape::Backdrop(rect, ground, edge) = *shape {
+                self.svg.put(&rect_element(rect).attr("rx", "3").fill(ground).stroke(edge, 10));
+            }
+        }
+    }
+
     /// Draws the guides, or all other shapes.
     pub(super) fn shapes(&mut self, guides: bool) {
         for shape in &self.plot.shapes {
@@ -21,6 +30,11 @@ impl Pen<'_> {
             }
             Shape::Guide(line) => {
                 self.line((line.x1, line.y1), (line.x2, line.y2), (Token::Lane, 10), "1 3.5");
+            }
+            Shape::Backdrop(..) => {}
+            Shape::Pointer(line) => {
+                self.line((line.x1, line.y1), line.near_end(60, 0), (Token::Muted, 15), "");
+                self.tip(line, 90, Token::Muted);
             }
             Shape::Frame(rect, ground, edge) => {
                 self.svg.put(&rect_element(rect).attr("rx", "3").fill(ground).stroke(edge, 14));

@@ -113,6 +113,7 @@ impl Layout {
                             let mark = if *committed { "" } else { "?" };
                             write!(f, " [{index} {value} {sign}{mark}]")?;
                         }
+                        SnapshotCell::InSnapshot => write!(f, " [snapshot]")?,
                         SnapshotCell::Missing => {}
                         SnapshotCell::Gap => write!(f, " …")?,
                     }

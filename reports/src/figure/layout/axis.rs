@@ -118,6 +118,12 @@ impl Axis {
         clamp_px(i64::try_from(width).unwrap_or(i64::MAX))
     }
 
+    /// The nanoseconds of a width outside compressed gaps.
+    pub(crate) fn nanos(&self, width: Px) -> u64 {
+        let nanos = i128::from(width) * i128::from(self.scale.1) / i128::from(self.scale.0.max(1));
+        u64::try_from(nanos).unwrap_or(0)
+    }
+
     /// The x of a time; clamped to the ends of the axis.
     pub(crate) fn x(&self, at: Instant) -> Px {
         let nanos = at.nanos();

@@ -12,6 +12,8 @@ use crate::svg::{Px, Token, clamp_px};
 
 /// Half the height of a client operation.
 pub(crate) const OP_HALF: Px = 120;
+/// Half the height of the bar of what a replica stores.
+pub(crate) const VALUE_HALF: Px = 100;
 /// Half the height of the band of a node that is down.
 pub(crate) const DOWN_HALF: Px = 220;
 
@@ -55,6 +57,9 @@ impl Frame<'_> {
         }
         if self.scene.is_down(node, at) {
             return DOWN_HALF;
+        }
+        if !self.scene.contents.is_empty() {
+            return self.scene.content(node, at).map_or(0, |_| VALUE_HALF);
         }
         self.scene
             .states

@@ -16,6 +16,7 @@ pub(crate) enum Rank {
     Operation,
     Fault,
     Receivers,
+    DecisiveMessage,
     Partition,
     Timer,
     Wait,

@@ -2,9 +2,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use sim_engine::{FaultView, NodeId, RoleClass};
+use sim_engine::{FaultView, Meaning, NodeId, RoleClass};
 
-use crate::figure::choose::{Chosen, Panel};
+use crate::figure::choose::{Chosen, Panel, decisive};
 use crate::preset::Detail;
 use crate::sort::{IntoSet, Sort};
 use crate::story::{Condition, Scene, Story, sides, words};
@@ -12,6 +12,8 @@ use crate::svg::{Font, Px};
 
 /// Additional room between lanes on different sides of a partition.
 const WALL_ROOM: Px = 200;
+/// The minimum distance of lanes in different frames of places.
+const PLACES_APART: Px = 740;
 /// The minimum distance of lanes.
 const PITCH_MIN: Px = 480;
 /// The maximum number of node lanes.
@@ -33,6 +35,8 @@ pub(crate) struct Lane {
     pub(crate) name: String,
     /// The text below the name.
     pub(crate) kind: String,
+    /// The machine or room, if a frame shows it.
+    pub(crate) place: Option<String>,
     pub(crate) is_client: bool,
     /// True if the node plays no part: its lane is close to its neighbors.
     pub(crate) is_small: bool,
@@ -57,6 +61,7 @@ pub(crate) fn arrange(scene: &Scene<'_>, story: &Story, chosen: &Chosen, air: Px
     let (above, below) = client_order(scene, story, chosen, &nodes, main);
     let usual = if matches!(chosen.panel, Panel::Overview(_)) { 560 } else { pitch(nodes.len()) };
     let pitch = (usual + air).max(PITCH_MIN);
+    let has_frames = has_frames(scene, chosen, &nodes);
     let has_above = !above.is_empty();
     let mut lanes = Vec::new();
     let mut y = 0;
@@ -71,12 +76,21 @@ pub(crate) fn arrange(scene: &Scene<'_>, story: &Story, chosen: &Chosen, air: Px
         y += match (i, has_above) {
             (0, true) => 680,
             (0, false) => 500,
+            _ if has_frames && place(scene, nodes[i - 1]) != place(scene, *node) => {
+                PLACES_APART.max(pitch + if is_apart { WALL_ROOM } else { 0 })
+            }
             _ if is_apart => pitch + WALL_ROOM,
             _ if is_small && is_after_small => 300,
             _ if is_small => 440,
             _ => pitch,
         };
-        let lane = lane(scene, *node, y);
+        let mut lane = lane(scene, *node, y);
+        if has_frames {
+            lane.place = place(scene, *node).cloned();
+            lane.kind = Some(lane.kind)
+                .filter(|kind| Some(kind) != lane.place.as_ref())
+                .unwrap_or_default();
+        }
         lanes.push(if is_small { Lane { is_small, kind: String::new(), ..lane } } else { lane });
     }
     for (i, client) in below.iter().enumerate() {
@@ -104,6 +118,9 @@ fn select(
     if chosen.panel != Panel::Single {
         join_leaders(scene, main, &mut nodes);
     }
+    if shares_places(scene) {
+        join_places(scene, main, &mut nodes);
+    }
     if chosen.panel == Panel::Lens {
         nodes.retain(|node| takes_part(scene, story, chosen, *node));
     }
@@ -115,7 +132,12 @@ fn select(
     let most = if chosen.detail == Detail::Lesson && all > LARGE.0 { LARGE.1 } else { LANES_MAX };
     let has_step = |node: &&NodeId| story.steps.iter().any(|step| step.node == Some(**node));
     let most = most.max(nodes.iter().filter(has_step).count());
-    if nodes.len() > most {
+    let listed = scene.lesson.lanes;
+    if !listed.is_empty() {
+        let is_needed = |node: &NodeId| has_step(&node) || decisive::involves(scene, *node);
+        nodes.retain(|node| listed.contains(node) || is_needed(node));
+        nodes.order_by(|node| listed.iter().position(|other| other == node).unwrap_or(usize::MAX));
+    } else if nodes.len() > most {
         keep_most_active(scene, story, chosen, &mut nodes, most);
     }
     if nodes.iter().all(|node| chosen.order.contains(node)) {
@@ -123,6 +145,32 @@ fn select(
     }
     let others = all - nodes.len();
     (nodes, others)
+}
+
+fn place<'a>(scene: &Scene<'a>, node: NodeId) -> Option<&'a String> {
+    scene.trace.node_list.node_spec(node).place.as_ref()
+}
+
+/// True if there are several places, and nodes share one. A failure detection has its own order.
+fn shares_places(scene: &Scene<'_>) -> bool {
+    let nodes = scene.trace.node_list.ids().filter(|id| !scene.is_client(*id));
+    let placed: Vec<&String> = nodes.filter_map(|node| place(scene, node)).collect();
+    scene.detection.is_none() && (2..placed.len()).contains(&placed.iter().into_set().len())
+}
+
+/// Makes the nodes of a place neighbors, on each side of a partition.
+fn join_places(scene: &Scene<'_>, groups: Option<&Vec<Vec<NodeId>>>, nodes: &mut [NodeId]) {
+    for side in nodes.chunk_by_mut(|a, b| groups.is_none_or(|groups| !are_apart(groups, *a, *b))) {
+        let order = side.to_vec();
+        side.order_by(|node| order.iter().position(|it| place(scene, *it) == place(scene, *node)));
+    }
+}
+
+/// True if frames show the places: the lanes of each one are neighbors.
+fn has_frames(scene: &Scene<'_>, chosen: &Chosen, nodes: &[NodeId]) -> bool {
+    let mut runs: Vec<_> = nodes.iter().map(|node| place(scene, *node)).collect();
+    runs.dedup();
+    shares_places(scene) && !chosen.is_lens() && runs.iter().into_set().len() == runs.len()
 }
 
 /// Makes the old and the new leader neighbors: across the wall, or else below the crashed one.
@@ -196,13 +244,19 @@ fn keep_most_active(
 fn lane(scene: &Scene<'_>, node: NodeId, y: Px) -> Lane {
     let node_spec = scene.trace.node_list.node_spec(node);
     let (name, is_client) = (words::name(&scene.trace.node_list, node), node_spec.is_client);
-    Lane { node, name, kind: kind(scene, node), is_client, is_small: false, y }
+    Lane { node, name, kind: kind(scene, node), place: None, is_client, is_small: false, y }
 }
 
 /// The text below a name: the role, or the location if all nodes have the same role.
 fn kind(scene: &Scene<'_>, node: NodeId) -> String {
     if let Some(membership) = scene.joint.and_then(|joint| joint.membership(node)) {
         return membership.to_owned();
+    }
+    let first = scene.states.iter().find(|state| state.node == node);
+    for meaning in first.into_iter().flat_map(|state| &state.meanings) {
+        if let Meaning::Part(part) = meaning {
+            return (*part).to_owned();
+        }
     }
     let node_spec = scene.trace.node_list.node_spec(node);
     let is_plain = !node_spec.is_client
@@ -225,7 +279,7 @@ pub(crate) fn names_width(scene: &Scene<'_>) -> Px {
         let name = Font::LANE_LEAST.width(&words::name(&scene.trace.node_list, node));
         name.max(Font::KIND.width(&kind(scene, node)))
     };
-    scene.trace.node_list.ids().map(width).max().unwrap_or(0).min(NAME_MAX)
+    scene.trace.node_list.ids().map(width).max().unwrap_or(0).min(Font::KIND.scaled(NAME_MAX))
 }
 
 fn pitch(n: usize) -> Px {
@@ -304,24 +358,30 @@ fn client_order(
             partners.extend(nodes.iter().position(|node| *node == partner));
         }
         let has_step = !chosen.is_lens() && story.steps.iter().any(|it| it.node == Some(client));
-        let given = chosen.order.iter().position(|node| *node == client);
-        if !has_op && !has_step && given.is_none() && partners.is_empty() {
+        if !has_op && !has_step && !chosen.order.contains(&client) && partners.is_empty() {
             continue;
         }
         // Without messages the first client is above.
         let sum: usize = partners.iter().sum();
         let is_high = 2 * sum < partners.len() * nodes.len().saturating_sub(1).max(1);
-        let given = given.map(|n| chosen.order[..n].iter().all(|node| scene.is_client(*node)));
+        let is_first = |order: &[NodeId]| {
+            let mut earlier = order.iter().take_while(|node| **node != client);
+            order.contains(&client).then(|| earlier.all(|node| scene.is_client(*node)))
+        };
         let side = partition.and_then(|groups| {
             let [top, bottom] = [nodes.first()?, nodes.last()?];
             let is_with = |node: &NodeId| !are_apart(groups, client, *node);
             (is_with(top) != is_with(bottom)).then(|| is_with(top))
         });
-        if given.or(side).unwrap_or(is_high || (partners.is_empty() && above.is_empty())) {
+        let given = is_first(&chosen.order).or(side).or_else(|| is_first(scene.lesson.lanes));
+        if given.unwrap_or(is_high || (partners.is_empty() && above.is_empty())) {
             above.push(client);
         } else {
             below.push(client);
         }
+    }
+    for side in [&mut above, &mut below] {
+        side.order_by(|client| scene.lesson.lanes.iter().position(|other| other == client));
     }
     (above, below)
 }

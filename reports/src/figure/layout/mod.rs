@@ -20,9 +20,9 @@ mod tags;
 mod ticks;
 
 pub(crate) use axis::{Axis, Room};
-pub(crate) use frame::{DOWN_HALF, Frame, OP_HALF, epoch_sign, mid};
+pub(crate) use frame::{DOWN_HALF, Frame, OP_HALF, VALUE_HALF, epoch_sign, mid};
 pub(crate) use labels::{Fan, Label, Movable, Rank, Spot, along, beside};
-pub(crate) use lanes::{BESIDE_NAMES, Lane, group_of};
+pub(crate) use lanes::{BESIDE_NAMES, Lane, Lanes, group_of};
 pub(crate) use marks::{
     Arrow, Ballot, Band, Bar, BarStyle, Bracket, Diamond, Disc, Head, Line, NodeFault, OpBox,
     OpEnd, SnapshotLine, Stored, Stripe, TimerLine, ViolationLine, Vote, Wall,
@@ -30,7 +30,7 @@ pub(crate) use marks::{
 pub(crate) use obstacles::Obstacles;
 pub(crate) use pace::Pace;
 pub(crate) use page::{
-    CaptionBlock, Footer, Layout, LegendItem, LegendMark, Lens, RowCell, RowLine, RowTable,
+    CaptionBlock, Footer, Inset, Layout, LegendItem, LegendMark, Lens, RowCell, RowLine, RowTable,
     Snapshot, SnapshotCell, SnapshotRow, Stage, mark_width,
 };
 pub(crate) use placer::place;

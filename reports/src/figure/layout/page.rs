@@ -4,7 +4,8 @@ use std::collections::BTreeMap;
 
 use sim_engine::{DropCause, Tone};
 
-use super::{BarStyle, Plot, SnapshotLine};
+use super::{BarStyle, Plot};
+use crate::svg::sketch::Sketch;
 use crate::svg::{Font, Px, Rect, count_px};
 
 /// The layout of a figure.
@@ -19,6 +20,9 @@ pub(crate) struct Layout {
     pub(crate) finding: Vec<String>,
     pub(crate) subtitle: Vec<String>,
     pub(crate) desc: String,
+    /// What stands between the subtitle and the plot.
+    pub(crate) sketch: Sketch,
+    pub(crate) insets: Vec<Inset>,
     pub(crate) plot: Plot,
     pub(crate) lens: Option<Lens>,
     /// What each step of a sequence of slides shows.
@@ -53,8 +57,20 @@ impl Layout {
 
     /// Describes each overlap.
     pub(crate) fn collisions(&self) -> Vec<String> {
-        self.plots().flat_map(Plot::collisions).collect()
+        let insets = self.insets.iter().map(|inset| &inset.plot);
+        self.plots().chain(insets).flat_map(Plot::collisions).collect()
     }
+}
+
+/// A small picture above the diagram.
+#[derive(Clone, Debug)]
+pub(crate) struct Inset {
+    pub(crate) id: &'static str,
+    pub(crate) heading: String,
+    /// The baseline of the heading, and the lower edge.
+    pub(crate) top: Px,
+    pub(crate) bottom: Px,
+    pub(crate) plot: Plot,
 }
 
 /// A second panel that enlarges a part of the first.
@@ -69,7 +85,7 @@ pub(crate) struct Lens {
 /// The parts of a layout that change from step to step.
 #[derive(Clone, Debug)]
 pub(crate) struct Stage {
-    pub(crate) lines: Vec<SnapshotLine>,
+    pub(crate) plot: Plot,
     pub(crate) cover: Option<Rect>,
     pub(crate) snapshots: Vec<Snapshot>,
 }
@@ -104,6 +120,8 @@ pub(crate) struct RowTable {
 /// The values of a node; `None` while it is down.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct RowLine {
+    /// What stands in place of the cells, if there are none.
+    pub(crate) absence: &'static str,
     pub(crate) name: String,
     pub(crate) cells: Option<Vec<RowCell>>,
 }
@@ -111,6 +129,8 @@ pub(crate) struct RowLine {
 /// A named value.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct RowCell {
+    /// True if the previous table has another value.
+    pub(crate) is_changed: bool,
     pub(crate) text: String,
     pub(crate) tone: Tone,
     /// The lengths of the bar of a count, and of what it has lost since the previous snapshot.
@@ -139,6 +159,8 @@ pub(crate) enum SnapshotCell {
     },
     /// Omitted cells.
     Gap,
+    /// The entry is in the snapshot of the node.
+    InSnapshot,
     /// The log has no entry in this column.
     Missing,
 }

@@ -68,7 +68,11 @@ impl Placer {
             (!is_repeated || (is_far && cost < LINE_COST)).then_some((form, spot))
         });
         if let Some((form, spot)) = found {
-            let rect = self.put(form.mark.clone(), spot);
+            let mark = match (form.mark.clone(), label.needed_by.iter().flatten().min()) {
+                (Movable::Tag(tag), Some(first)) => tag.about(*first).into(),
+                (mark, _) => mark,
+            };
+            let rect = self.put(mark, spot);
             self.fans.extend(fan.zip(Some(rect)));
             if let Some(note) = label.note.map(|note| note_beside(rect, note))
                 && let Some((spot, _)) = self.cheapest(&note, None)

@@ -23,6 +23,8 @@ pub(crate) enum Mark {
     Violation(ViolationLine),
     Snapshot(SnapshotLine),
     Shape(Shape),
+    /// Text that has its position.
+    Tag(Tag),
     Label(Label),
 }
 
@@ -75,6 +77,7 @@ impl Plot {
                 Mark::Violation(it) => self.violations.push(it),
                 Mark::Snapshot(it) => self.snapshot_lines.push(it),
                 Mark::Shape(it) => self.shapes.push(it),
+                Mark::Tag(it) => self.tags.push(it),
                 Mark::Label(it) => labels.push(it),
             }
         }

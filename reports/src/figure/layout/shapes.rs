@@ -11,6 +11,10 @@ pub(crate) enum Shape {
     Guide(Segment),
     /// A frame with the colors of its ground and its edge.
     Frame(Rect, Token, Token),
+    /// The same behind all other marks.
+    Backdrop(Rect, Token, Token),
+    /// An arrow that is no message.
+    Pointer(Segment),
     /// A reply at this center, in the hue of its epoch: filled if it is the newest.
     Reply { at: (Px, Px), epoch: u64, is_newest: bool },
     /// The box of an entry with its epoch.

@@ -1,5 +1,7 @@
 //! Text in a plot.
 
+use sim_engine::EventId;
+
 use crate::svg::{Font, Px, Rect, Token};
 
 /// The alignment of text in its box.
@@ -33,6 +35,8 @@ pub(crate) struct Tag {
     pub(crate) ground: Option<Token>,
     pub(crate) edge: Option<Token>,
     pub(crate) anchor: Anchor,
+    /// The first event that it names.
+    pub(crate) event: Option<EventId>,
 }
 
 impl Tag {
@@ -41,7 +45,7 @@ impl Tag {
         let text = text.into();
         let rect = Rect::new(0, 0, font.width(&text) + 40, 150);
         let (home, anchor) = (Home::Free, Anchor::Middle);
-        Self { home, rect, text, font, ink, ground: None, edge: None, anchor }
+        Self { home, rect, text, font, ink, ground: None, edge: None, anchor, event: None }
     }
 
     /// The same text in a box of this color.
@@ -52,6 +56,11 @@ impl Tag {
     /// The same text in a box with an outline.
     pub(crate) fn outlined(self) -> Self {
         Self { edge: Some(self.ink), ..self.filled(Token::Bg) }
+    }
+
+    /// The same text, which names an event.
+    pub(crate) fn about(self, event: EventId) -> Self {
+        Self { event: Some(event), ..self }
     }
 
     /// The same text, which may cover a mark of this kind.

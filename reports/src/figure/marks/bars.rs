@@ -11,6 +11,9 @@ use crate::svg::{Font, Px, Rect, Token};
 /// The bars of all lanes: thick ones with text, thin ones with pills.
 pub(super) fn marks(frame: &Frame<'_>) -> Vec<Mark> {
     let mut marks = Vec::new();
+    if !frame.scene.contents.is_empty() {
+        return marks;
+    }
     for lane in frame.lanes.list.iter().filter(|lane| !lane.is_client) {
         let states = shown_states(frame, lane.node);
         let mut labeled = None;
@@ -63,6 +66,16 @@ fn shown_states(frame: &Frame<'_>, node: sim_engine::NodeId) -> Vec<StateSpan> {
             Some(_) | None => shown.push(state),
         }
     }
+    for lapse in frame.scene.lapses(node) {
+        let has_lapse = |state: &StateSpan| state.from <= lapse.from && lapse.from < state.to;
+        if let Some(index) = shown.iter().position(has_lapse) {
+            let rest = StateSpan { from: lapse.to, ..shown[index].clone() };
+            shown[index].to = lapse.from;
+            if rest.from < rest.to {
+                shown.insert(index + 1, rest);
+            }
+        }
+    }
     shown
 }
 
@@ -82,6 +95,13 @@ fn pill_text(frame: &Frame<'_>, states: &[StateSpan], bar: &Bar, is_known: bool)
     let (state, next, width) = (&states[0], states.get(1), bar.rect.w);
     let role = state.label();
     let is_hatched = bar.style == BarStyle::Hatched;
+    let followed = state.meanings.iter().find_map(|meaning| match meaning {
+        Meaning::Replicates { leader } => Some(format!("replica of {}", frame.name(*leader))),
+        _ => None,
+    });
+    if let Some(text) = followed.filter(|text| width > Font::PILL.width(text) + 400) {
+        return Some(text);
+    }
     if needs_role(frame, state) || (is_hatched && is_known && width > Font::PILL.width(role) + 400)
     {
         return Some(role.to_owned());
@@ -143,7 +163,10 @@ pub(super) fn inscriptions(frame: &Frame<'_>, state: &StateSpan, bar: Rect) -> V
             label.form(tag, spots, 1_000)
         }))
     };
-    let texts = owned.into_iter().chain([with_epoch(&words::capital(role)), sign.clone()]);
+    // Among several masters the role says more than the epoch.
+    let bare = owned.as_ref().map(|_| words::capital(role));
+    let texts = owned.into_iter().chain([with_epoch(&words::capital(role))]);
+    let texts = texts.chain(bare).chain([sign.clone()]);
     let mut marks = vec![inside(texts.collect(), bar.x)];
     if let Some(at) = replaced_at(frame, state) {
         let from = frame.axis.x(at).max(bar.x + 2_000);
@@ -160,8 +183,17 @@ fn replaced_at(frame: &Frame<'_>, old: &StateSpan) -> Option<Instant> {
             && (old.from < new.from && new.from < old.to)
             && new.standing.epoch != old.standing.epoch
             && scene.slots_during(new) == scene.slots_during(old)
+            && !has_led_before(scene, new)
     });
     successor.map(|new| new.from)
+}
+
+/// True for a former leader that restarts with its old claim: it succeeds nobody.
+fn has_led_before(scene: &crate::story::Scene<'_>, state: &StateSpan) -> bool {
+    scene.states.iter().any(|earlier| {
+        (earlier.node, earlier.standing) == (state.node, state.standing)
+            && earlier.from < state.from
+    })
 }
 
 /// The spots in a bar to the right of `from`, except where the node is paused.
@@ -201,6 +233,8 @@ pub(crate) fn changes(scene: &crate::story::Scene<'_>, from: Instant, to: Instan
         .iter()
         .filter(|state| state.standing.class != RoleClass::Client)
         .map(|state| state.from)
+        .chain(scene.trace.node_list.ids().flat_map(|id| scene.lapses(id)).map(|lapse| lapse.from))
+        .chain(scene.contents.iter().flat_map(|content| [content.from, content.to]))
         .filter(|at| from < *at && *at < to)
         .collect();
     moments.order();

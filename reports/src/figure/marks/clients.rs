@@ -2,6 +2,7 @@
 
 use sim_engine::{Ending, EventId, EventKind, Instant, NodeId, Operation, Reply, TraceEvent};
 
+use crate::figure::choose::streams::lost_writes;
 use crate::figure::layout::{Frame, Home, Label, Mark, OP_HALF, OpBox, OpEnd, Rank, Tag, along};
 use crate::report::{violations, wrong_reply};
 use crate::story::{Op, Scene};
@@ -12,7 +13,9 @@ pub(super) fn marks(frame: &Frame<'_>) -> Vec<Mark> {
     let (scene, mut marks) = (frame.scene, Vec::new());
     let wrong = violations(scene.trace).filter_map(|(event, _)| wrong_reply(scene.trace, event));
     let wrong: Vec<EventId> = wrong.map(|reply| reply.id).collect();
-    for op in frame.chosen.ops.iter().map(|i| &scene.ops[*i]) {
+    let lost = lost_writes(scene);
+    for index in &frame.chosen.ops {
+        let op = &scene.ops[*index];
         let Some(y) = frame.lanes.y(op.client).filter(|_| frame.shows(op.from)) else { continue };
         let crash = scene.downs.iter().find(|down| down.node == op.client && down.from >= op.from);
         let ends = op.end.map(|(at, ..)| at).into_iter().chain(crash.map(|down| down.from));
@@ -22,6 +25,9 @@ pub(super) fn marks(frame: &Frame<'_>) -> Vec<Mark> {
         let (end, long, short) = match op.end {
             _ if is_later => open(),
             Some((_, event, Ending::Ok(reply))) if wrong.contains(&event) => wrong_ending(reply),
+            _ if lost.contains(index) => {
+                (OpEnd::Wrong, "! ok, but lost".to_owned(), "! lost".to_owned())
+            }
             _ => ending(op),
         };
         let outcome = match op.end {
@@ -91,7 +97,10 @@ fn labels(
             return (labels.into_iter().flatten().collect(), Some((from + 40, to - 40)));
         }
     }
-    let glyph = Some(tag(&glyph, end.token())).filter(|tag| tag.rect.w <= rect.w + 20);
+    // A sign alone does not say what is wrong with a write.
+    let word = (end == OpEnd::Wrong && value.is_none()).then_some(short);
+    let mut glyphs = word.into_iter().chain([glyph.as_str()]).map(|text| tag(text, end.token()));
+    let glyph = glyphs.find(|tag| tag.rect.w <= rect.w + 20);
     let glyph = glyph.and_then(|tag| inside(tag.clone(), [rect.mid_x() - tag.rect.w / 2; 2]));
     (glyph.into_iter().chain([outside(op, value.as_deref(), rect)]).collect(), None)
 }
@@ -108,7 +117,11 @@ fn read_value(op: &Op<'_>) -> Option<String> {
 fn outside(op: &Op<'_>, value: Option<&str>, rect: Rect) -> Label {
     let font = Font::new(115, 600);
     let value = value.map(|value| format!(": {value}")).unwrap_or_default();
-    let tag = Tag::new(cut(&format!("{}{value}", op.operation), font, 1_200), font, Token::Ink);
+    let tag = Tag::new(
+        cut(&format!("{}{value}", op.operation), font, font.scaled(1_200)),
+        font,
+        Token::Ink,
+    );
     let w = tag.rect.w;
     let rows = [(rect.y - 85, 0), (rect.bottom() + 95, 30), (rect.y - 240, 40)];
     let columns = [(rect.x - 20, 0), (rect.right() - w + 20, 2), (rect.mid_x() - w / 2, 14)];

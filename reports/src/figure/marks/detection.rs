@@ -117,7 +117,7 @@ fn election(frame: &Frame<'_>, detection: &Detection<'_>, election: &Election<'_
     }
     let span = Window { from: detection.verdict.at, to: span.from };
     let short = words::length(span.nanos());
-    let wait = Wait { node, span, words: format!("{short} wait"), short };
+    let wait = Wait { is_decisive: false, node, span, words: format!("{short} wait"), short };
     marks.extend(timers::wait_label(frame, &wait).map(Mark::Label));
     marks
 }

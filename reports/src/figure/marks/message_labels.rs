@@ -13,6 +13,7 @@ use crate::svg::{Font, Px, Segment, Token, cut};
 
 /// The maximum width of a label; the title of the arrow has the complete text.
 const LABEL_MAX: Px = 1_500;
+const DECISIVE_MAX: Px = 2_100;
 /// The remark at the arrow of a duplicate.
 pub(crate) const DUPLICATE: &str = "×2";
 
@@ -29,19 +30,23 @@ pub(super) fn contents(frame: &Frame<'_>, lines: &[(&Message<'_>, Segment)]) -> 
     for (text, mut lines) in by_text {
         lines.order_by(|(_, line)| line.length());
         let times = lines.iter().filter_map(|(m, _)| frame.chosen.bursts.get(&m.id)).max();
+        let is_decisive = lines.iter().any(|(it, _)| frame.scene.lesson.has_message(it.id));
+        // The panel of terms shows how often a lease is renewed.
+        let is_counted = !is_decisive || frame.scene.terms.is_empty();
         let text = times
-            .filter(|times| **times > 1)
+            .filter(|times| **times > 1 && is_counted)
             .map_or(text.clone(), |times| format!("{text} ×{times}"));
         let tag = Tag::new(text, Font::LABEL, token(frame, lines[0].0));
         // Shorter arrows are preferred.
         let spots = lines.iter().zip(0_i64..).flat_map(|((_, line), rank)| {
             beside(*line, &tag).into_iter().map(move |(x, y, cost)| (x, y, cost + 15 * rank))
         });
-        if is_optional(frame, lines[0].0) {
+        if is_optional(frame, lines[0].0) || is_in_box(frame, lines[0].0) {
             labels.push(Label::new(Rank::Remark).form(tag.clone(), spots, 100));
             continue;
         }
-        let label = Label::new(Rank::Message).form(tag.clone(), spots, 500);
+        let rank = if is_decisive { Rank::DecisiveMessage } else { Rank::Message };
+        let label = Label::new(rank).form(tag.clone(), spots, 500);
         let messages = lines.iter().map(|(message, _)| message.id);
         labels.push(label.in_fan(fan_of(frame, lines[0].0)).needed_by(messages));
     }
@@ -64,6 +69,10 @@ fn fan_of(frame: &Frame<'_>, message: &Message<'_>) -> Fan {
 
 /// The label of a message. That of a vote that arrives also names its candidate.
 fn text_of(frame: &Frame<'_>, message: &Message<'_>) -> String {
+    let lesson = &frame.scene.lesson;
+    if let Some(label) = lesson.label_of_message(message.id) {
+        return label.to_owned();
+    }
     for meaning in message.meanings {
         if let (Meaning::Nominates { candidate, rank }, Fate::Arrived { .. }) =
             (meaning, message.fate)
@@ -71,30 +80,46 @@ fn text_of(frame: &Frame<'_>, message: &Message<'_>) -> String {
             return format!("vote for {} ({rank})", frame.name(*candidate));
         }
     }
-    let is_short = !message.label.is_empty() && Font::LABEL.width(message.label) <= LABEL_MAX;
-    cut(if is_short { message.label } else { message.kind }, Font::LABEL, LABEL_MAX)
+    let most = if lesson.has_message(message.id) { DECISIVE_MAX } else { LABEL_MAX };
+    let most = Font::LABEL.scaled(most);
+    let is_short = !message.label.is_empty() && Font::LABEL.width(message.label) <= most;
+    cut(if is_short { message.label } else { message.kind }, Font::LABEL, most)
 }
 
 /// True if the arrow of a message is drawn even if its label has no room.
 fn is_optional(frame: &Frame<'_>, message: &Message<'_>) -> bool {
-    message.routine && frame.chosen.panel == Panel::Single
+    message.routine
+        && frame.chosen.panel == Panel::Single
+        && !frame.scene.lesson.has_message(message.id)
 }
 
-/// False if the box of an operation shows the same.
+/// False if the label would only repeat something.
 fn is_labeled(frame: &Frame<'_>, message: &Message<'_>) -> bool {
     let matters =
         matches!(message.fate, Fate::Lost { .. }) || frame.scene.chain.events.contains(&message.id);
     if (is_optional(frame, message) && !matters) || message.copy_of.is_some() {
         return false;
     }
+    // A client can need several rounds for one operation.
+    let is_further_request = frame.scene.lesson.has_message(message.id)
+        && frame.scene.is_client(message.from)
+        && frame.scene.ops.iter().all(|op| op.operation.to_string() != message.label);
+    is_further_request || !is_in_box(frame, message)
+}
+
+/// True if the box of an operation stands for the label.
+fn is_in_box(frame: &Frame<'_>, message: &Message<'_>) -> bool {
+    if frame.scene.lesson.label_of_message(message.id).is_some() {
+        return false;
+    }
     if frame.scene.is_client(message.from) {
         let mut ops = frame.chosen.ops.iter().map(|i| &frame.scene.ops[*i]);
-        return frame.chosen.streams.is_empty()
-            && !ops.any(|op| is_open(op, message.from, message.sent_at));
+        return !frame.chosen.streams.is_empty()
+            || ops.any(|op| is_open(op, message.from, message.sent_at));
     }
-    let Fate::Arrived { event, .. } = message.fate else { return true };
-    !frame.scene.is_client(message.to)
-        || !frame.scene.ops.iter().any(|op| {
+    let Fate::Arrived { event, .. } = message.fate else { return false };
+    frame.scene.is_client(message.to)
+        && frame.scene.ops.iter().any(|op| {
             op.end.is_some_and(|(_, end, _)| {
                 frame.scene.causes.get(&end).is_some_and(|end| end.cause == Some(event))
             })
@@ -157,7 +182,7 @@ pub(super) fn repetitions(frame: &Frame<'_>, fold: &Fold) -> Option<Label> {
         0 | 1 => fold.word.clone(),
         rounds => format!("{}{plural} ×{rounds}", fold.word),
     };
-    let text = cut(&text, Font::SMALL, 1_600);
+    let text = cut(&text, Font::SMALL, Font::SMALL.scaled(1_600));
     let shifts = [-350, 20, -600, 150, 300, -900, 500, 700, -1_200, 900, 1_200, 1_600, 2_000];
     let spots = shifts.into_iter().zip((0_i64..).step_by(25)).flat_map(|(dx, far)| {
         [(-250, 0), (-200, 2), (200, 40), (-400, 42)].map(|(dy, cost)| (x + dx, y + dy, far + cost))

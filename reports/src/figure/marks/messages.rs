@@ -54,6 +54,9 @@ fn join_exchange(frame: &Frame<'_>, arrows: &mut [Arrow], reply: &Message<'_>) -
     else {
         return false;
     };
+    if frame.scene.lesson.has_message(reply.id) && !frame.scene.is_client(reply.to) {
+        return false;
+    }
     let x = frame.axis.x(at);
     let arrow = arrows.iter_mut().find(|arrow| arrow.messages == [request.id]);
     let Some(arrow) = arrow.filter(|a| a.line.x1 == a.line.x2 && x - a.line.x1 < 2 * STEEP) else {
@@ -101,7 +104,15 @@ fn start(frame: &Frame<'_>, message: &Message<'_>) -> Option<(Px, Px)> {
         message.cause.and_then(|cause| frame.scene.causes.get(&cause)).is_some_and(|cause| {
             matches!(cause.what, EventKind::Delivered { .. }) && cause.at == message.sent_at
         });
-    let x = frame.axis.x(message.sent_at) + if answers && !is_coarse(frame) { 35 } else { 0 };
+    let is_decisive = |message: &Message<'_>| frame.scene.lesson.has_message(message.id);
+    let request = frame.scene.request_of(message);
+    let shift = match (answers, is_coarse(frame)) {
+        (true, false) => 35,
+        // A decisive reply has an arrow of its own, beside that of its request.
+        (true, true) if is_decisive(message) && request.is_some_and(is_decisive) => 2 * STEEP,
+        (true, true) | (false, _) => 0,
+    };
+    let x = (frame.axis.x(message.sent_at) + shift).min(frame.axis.edges().1);
     Some((x, if to > from { from + half } else { from - half }))
 }
 
@@ -126,7 +137,8 @@ fn delivered(frame: &Frame<'_>, message: &Message<'_>) -> Option<Arrow> {
     };
     let extra = frame.pace.extra(message);
     let style = match extra {
-        _ if message.routine => Line::Thin,
+        _ if message.routine && !frame.scene.lesson.has_message(message.id) => Line::Thin,
+        Some(_) if message.routine => Line::Solid,
         Some(_) => Line::Slow,
         None => Line::Solid,
     };
@@ -174,6 +186,10 @@ fn dropped(frame: &Frame<'_>, lost: &[&Message<'_>]) -> Option<Arrow> {
             on_the_way(frame, (x1, y1), (far, to_y - y1))
         }
     };
+    // The cross stays within the fault.
+    let ends = frame.scene.conditions.iter().filter(|fault| fault.from <= at);
+    let healed = ends.filter_map(|fault| fault.to).filter(|to| *to > at).min();
+    let end = (healed.map_or(end.0, |to| end.0.min(frame.axis.x(to) - 30)), end.1);
     let is_vertical = is_coarse(frame) && drop_x - x1 < STEEP;
     let end = (if is_vertical { x1 } else { end.0.min(frame.axis.edges().1 - 80).max(x1) }, end.1);
     Some(arrow(frame, first, (Segment::new((x1, y1), end), Line::Dashed, Head::Cross), lost))

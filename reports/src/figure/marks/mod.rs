@@ -15,10 +15,14 @@ mod message_labels;
 mod messages;
 mod network_faults;
 mod node_faults;
+mod places;
 mod steps;
 mod storage;
 mod streams;
+pub(crate) mod terms;
 pub(crate) mod timers;
+pub(crate) mod values;
+pub(crate) mod version_graph;
 mod violations;
 mod walls;
 
@@ -41,10 +45,12 @@ const KINDS: &[Kind] = &[
     messages::marks,
     network_faults::marks,
     node_faults::marks,
+    places::marks,
     steps::marks,
     storage::marks,
     streams::marks,
     timers::marks,
+    values::marks,
     violations::marks,
     walls::marks,
 ];

@@ -1,8 +1,10 @@
 //! The numbers of the steps, with their signs: `split`, `heal`, `crash`.
 
+use sim_engine::{CrashCause, EventKind, TraceEvent};
+
 use super::network_faults;
 use crate::figure::layout::{Disc, Frame, Label, Mark, Movable, Rank, Tag};
-use crate::story::{Sign, StoryStep};
+use crate::story::{Sign, StoryStep, sides};
 use crate::svg::{Font, Px, Token};
 
 /// Horizontal distances of a number from its event, and their costs.
@@ -36,12 +38,37 @@ fn number(frame: &Frame<'_>, step: &StoryStep) -> Label {
         (-12..=12).map(move |dy: Px| (x + 110 * dx, y + 70 * dy, 10 * i64::from(dx * dx + dy * dy)))
     });
     let disc = Movable::Disc(Disc { number: step.number, x, y, title: step.sentence.clone() });
-    let sign = step.fault.filter(|sign| !sign.is_labeled()).map(Sign::word);
     Label::new(Rank::Step)
         .form(disc.clone(), near, i64::MAX)
         .form(disc, grid, i64::MAX)
-        .with_note(sign.map(|sign| Tag::new(sign, Font::LABEL, Token::Fault)))
+        .with_note(note(frame, step).map(|tag| tag.about(step.event)))
         .needed_by([])
+}
+
+/// The word beside a number: that of its fault, or that of the scenario.
+fn note(frame: &Frame<'_>, step: &StoryStep) -> Option<Tag> {
+    let scene = frame.scene;
+    if let Some(sign) = step.fault.filter(|sign| !sign.is_labeled()) {
+        let is_exit = |event: &TraceEvent| {
+            event.node == step.node
+                && matches!(event.what, EventKind::Crashed { death: CrashCause::Halt, .. })
+        };
+        let word = match scene.causes.get(&step.event).map(|event| &event.what) {
+            _ if sign == Sign::Crash && scene.events_between(step.at, step.at).any(is_exit) => {
+                "exit"
+            }
+            Some(EventKind::FaultBegan(view)) if sides(scene, view).is_none() => "cut",
+            _ => sign.word(),
+        };
+        return Some(Tag::new(word, Font::LABEL, Token::Fault));
+    }
+    let mut own = scene.lesson.events.iter().filter(|decisive| {
+        let event = decisive.event;
+        (event.at, event.node) == (step.at, step.node)
+            && !matches!(event.what, EventKind::TimerFired { .. })
+    });
+    let label = own.find_map(|decisive| scene.lesson.label_of(decisive.event.id))?;
+    Some(Tag::new(label, Font::LABEL, Token::Ink))
 }
 
 /// The best height of a number, and a lower one.

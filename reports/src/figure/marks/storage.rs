@@ -48,12 +48,20 @@ fn moments(frame: &Frame<'_>) -> Vec<Moment> {
     let drawn: BTreeSet<(NodeId, Instant)> =
         drawn.filter(|m| !m.routine).map(|m| (m.from, m.sent_at)).into_set();
     let mut written: Vec<(NodeId, Instant, &str)> = Vec::new();
+    let mut waiting: BTreeSet<NodeId> = BTreeSet::new();
     let mut moments = Vec::new();
     for event in scene.events().filter(|event| event.node.is_some()) {
         let Some(node) = event.node else { continue };
-        if let EventKind::Written { label, .. } = &event.what {
+        // A lazy write is synced with a forced one, which is the one that the node waits for.
+        if let EventKind::Written { label, forced } = &event.what
+            && (*forced || !waiting.contains(&node))
+        {
+            waiting.extend(forced.then_some(node));
             written.retain(|(other, ..)| *other != node);
             written.push((node, event.at, label));
+        }
+        if matches!(event.what, EventKind::Synced { .. } | EventKind::Crashed { .. }) {
+            waiting.remove(&node);
         }
         let is_lost = matches!(event.what, EventKind::Crashed { writes_lost: 1.., .. });
         if !(is_lost || matches!(event.what, EventKind::Synced { .. }))
@@ -93,7 +101,7 @@ fn cylinder(frame: &Frame<'_>, moment: &Moment) -> Option<Mark> {
     let id = format!("disk-{name}-{}", moment.event);
     let stored = Movable::Stored(Stored { id, x, y, token, is_lost, title });
     let spots = [(210, 0), (-310, 6), (330, 8), (-420, 9)].map(|(dy, cost)| (x - 65, y + dy, cost));
-    let text = cut(&format!("{what} {state}"), Font::SMALL, LABEL_MAX);
+    let text = cut(&format!("{what} {state}"), Font::SMALL, Font::SMALL.scaled(LABEL_MAX));
     let is_named = moment.relevance >= 2 && !moment.label.is_empty();
     let note = is_named.then(|| Tag::new(text, Font::SMALL, token));
     Some(Label::new(Rank::Disk).form(stored, spots, 800).with_note(note).into())

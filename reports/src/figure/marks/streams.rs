@@ -20,7 +20,8 @@ pub(super) fn marks(frame: &Frame<'_>) -> Vec<Mark> {
         let rect = Rect::new(from, y - OP_HALF, (to - from).max(10), 2 * OP_HALF);
         let (end, ink) = match stream.outcome {
             Outcome::Ok => (OpEnd::Ok, Token::Good),
-            Outcome::Lost | Outcome::Failed(_) => (OpEnd::Failed, Token::Fault),
+            Outcome::Lost => (OpEnd::Wrong, Token::Fault),
+            Outcome::Failed(_) => (OpEnd::Failed, Token::Fault),
             Outcome::Unknown => (OpEnd::Unknown, Token::Warn),
         };
         let labels = labels(scene, &ops, stream.outcome);

@@ -32,8 +32,10 @@ pub(super) fn marks(frame: &Frame<'_>) -> Vec<Mark> {
         labels.push(timer_label(texts, (from, to), y).needed_by([fired.event]));
     }
     let mut waits = waits::find(frame.scene, frame.chosen);
-    waits.retain(|wait| lines.iter().all(|timer| timer.to != frame.axis.x(wait.span.to)));
-    labels.extend(waits.iter().filter_map(|wait| wait_label(frame, wait)).take(WAITS_MAX));
+    let is_new = |wait: &Wait| lines.iter().all(|timer| timer.to != frame.axis.x(wait.span.to));
+    waits.retain(|wait| wait.is_decisive || is_new(wait));
+    let most = WAITS_MAX.max(frame.scene.lesson.measures.len());
+    labels.extend(waits.iter().filter_map(|wait| wait_label(frame, wait)).take(most));
     lines.into_iter().map(Mark::Timer).chain(labels.into_iter().map(Mark::Label)).collect()
 }
 
@@ -60,6 +62,15 @@ pub(super) fn wait_label(frame: &Frame<'_>, wait: &Wait) -> Option<Label> {
         .into_iter()
         .flat_map(|dy| along((from + 60, to - 60), lane + dy, w));
     let mark = Movable::Wait(tag, (from, to));
+    if wait.is_decisive {
+        let rows = [(-210, 30), (210, 31), (-390, 40)];
+        let beside = rows.map(|(dy, cost)| [to + 50, from - 50 - w].map(|x| (x, lane + dy, cost)));
+        let label = Label::new(Rank::DecisiveMessage).form(mark, spots.chain(beside.concat()), 500);
+        // An overview leaves a short measure to its lens.
+        let is_enlarged =
+            ![wait.span.from, wait.span.to].iter().any(|at| frame.chosen.explains(*at));
+        return (!is_enlarged).then(|| label.needed_by([]));
+    }
     (w + 120 <= to - from).then(|| Label::new(Rank::Wait).form(mark, spots, 200))
 }
 
@@ -70,9 +81,16 @@ pub(super) fn timer_id(frame: &Frame<'_>, fired: &Fired) -> String {
 
 /// `n3 election timer, 150 ms`.
 pub(crate) fn timer_words(scene: &Scene<'_>, fired: &Fired) -> String {
+    if let Some(label) = scene.lesson.label_of(fired.event) {
+        return label.to_owned();
+    }
     let name = words::name(&scene.trace.node_list, fired.node);
     let what = fired.timer.replace('-', " ");
     let noun = if what.contains("time") { "" } else { " timer" };
+    // A step has fired it just after it was set.
+    if fired.waited == sim_engine::Duration::ZERO {
+        return format!("{name} {what}{noun}");
+    }
     format!("{name} {what}{noun}, {}", length_words(scene, fired))
 }
 

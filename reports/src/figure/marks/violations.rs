@@ -4,7 +4,7 @@ use sim_engine::{EventKind, Meaning, TraceEvent};
 
 use crate::figure::layout::{Frame, Label, Mark, Rank, Tag, ViolationLine};
 use crate::preset::Detail;
-use crate::report::wrong_reply;
+use crate::report::shows_at;
 use crate::story::words;
 use crate::svg::{Font, Px, Token};
 
@@ -22,7 +22,7 @@ pub(super) fn marks(frame: &Frame<'_>) -> Vec<Mark> {
         let EventKind::Violated { invariant, why, .. } = &event.what else { continue };
         let is_explained = explained.is_some_and(|it| it.id == event.id);
         let shown = frame.scene.failure.filter(|_| is_explained);
-        let shown = shown.or_else(|| wrong_reply(frame.scene.trace, event)).unwrap_or(event);
+        let shown = shown.or_else(|| shows_at(frame.scene.trace, event)).unwrap_or(event);
         let (x, has_line) =
             (frame.axis.x(shown.at), is_explained || frame.chosen.detail == Detail::Full);
         let is_step =

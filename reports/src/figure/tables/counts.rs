@@ -49,5 +49,10 @@ pub(super) fn cell(shots: &[Shot], which: usize, node: NodeId) -> Option<RowCell
     let (keys, lost) = of(shots, which, node)?;
     let text = if lost > 0 { format!("{keys} ({lost} fewer)") } else { keys.to_string() };
     let length = |keys: i64| clamp_px(keys * BAR / most);
-    Some(RowCell { text, tone: Tone::Plain, bar: Some((length(keys), length(lost))) })
+    Some(RowCell {
+        text,
+        tone: Tone::Plain,
+        bar: Some((length(keys), length(lost))),
+        is_changed: false,
+    })
 }

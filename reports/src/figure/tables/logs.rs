@@ -8,6 +8,7 @@ use super::replaced::{first_lost, replaced};
 use super::snapshots::{Entry, Shot, entry, is_tangled};
 use super::statement::name_of_removed;
 use crate::figure::layout::{Snapshot, SnapshotCell, SnapshotRow, epoch_sign};
+use crate::lang::{fragment, translate};
 use crate::sort::IntoSet;
 use crate::story::{Scene, words};
 use crate::svg::{Font, Px, cut};
@@ -61,7 +62,11 @@ pub(super) fn fill(
         let has_value = has_epoch || !size.is_terse || mentioned.contains(&cell.index);
         SnapshotCell::Entry {
             index: cell.index,
-            value: if has_value { cut(&cell.value, Font::CELL, size.value) } else { String::new() },
+            value: if has_value {
+                cut(&cell.value, Font::CELL, Font::CELL.scaled(size.value))
+            } else {
+                String::new()
+            },
             epoch: cell.epoch,
             sign: if has_epoch { String::new() } else { epoch_sign(scene, cell.epoch) },
             committed: cell.committed || committed.contains(&entry(cell)),
@@ -72,26 +77,28 @@ pub(super) fn fill(
         let lost = first_lost(scene, &gone, committed);
         let note = match (lost, gone.as_slice()) {
             (Some(lost), _) => format!("lost {}", lost.1),
-            _ if scene.is_down(*id, shot.at) => "down".to_owned(),
+            _ if scene.is_down(*id, shot.at) => scene.absence(*id, shot.at).to_owned(),
             (None, []) => commit_note(shot, line, committed).to_owned(),
             (None, [one]) if !size.is_terse => {
                 format!("removed {}", name_of_removed(scene, shot, one))
             }
             (None, several) => format!("{} removed", several.len()),
         };
-        // Without the note, the entries of a snapshot would look lost.
-        let has_blanks = |last: &&u64| {
-            log.as_ref().is_some_and(Vec::is_empty) || indices.iter().flatten().any(|at| at <= last)
-        };
-        let snapshot = shot.snapshots.get(id).filter(has_blanks);
-        let note = match snapshot {
-            Some(index) if note.is_empty() => format!("snapshot up to {index}"),
-            Some(index) => format!("snapshot up to {index}, {note}"),
-            None => note,
+        let snapshot = shot.snapshots.get(id).copied().unwrap_or(0);
+        let mut parts: Vec<String> = named_values(scene, *id, shot).collect();
+        let note = if parts.is_empty() {
+            note
+        } else {
+            parts.extend((!note.is_empty()).then(|| translate(&note).into_owned()));
+            fragment(parts.join(", "))
         };
         SnapshotRow {
-            name: cut(&words::name(&scene.trace.node_list, *id), Font::OP, NAME_MAX),
-            cells: row(log.as_deref().unwrap_or_default(), &indices, shown),
+            name: cut(
+                &words::name(&scene.trace.node_list, *id),
+                Font::OP,
+                Font::OP.scaled(NAME_MAX),
+            ),
+            cells: row(log.as_deref().unwrap_or_default(), snapshot, &indices, shown),
             note,
             is_loss: lost.is_some(),
         }
@@ -108,7 +115,24 @@ pub(super) fn fill(
     table.columns = indices.iter().enumerate().map(column).collect();
 }
 
+/// The values of a node that the scenario wants beside its log: `commit 2`.
+fn named_values<'a>(
+    scene: &Scene<'a>,
+    node: NodeId,
+    shot: &Shot,
+) -> impl Iterator<Item = String> + use<'a> {
+    let is_down = scene.is_down(node, shot.at);
+    let view = if is_down { scene.disk_view(node, shot.at) } else { scene.view(node, shot.at) };
+    scene.lesson.columns.iter().filter_map(move |name| {
+        let row = view?.rows.iter().find(|row| row.name == name)?;
+        Some(format!("{} {}", translate(row.name), row.value))
+    })
+}
+
 fn cell_width(cell: &SnapshotCell) -> Px {
+    if matches!(cell, SnapshotCell::InSnapshot) {
+        return SIGN.width("snapshot") + 80;
+    }
     let SnapshotCell::Entry { value, sign, .. } = cell else { return 180 };
     let between = if value.is_empty() || sign.is_empty() { 0 } else { 50 };
     Font::CELL.width(value) + between + SIGN.width(sign) + 115
@@ -117,11 +141,18 @@ fn cell_width(cell: &SnapshotCell) -> Px {
 /// The indices to show: all, or the first one, those that a note mentions, and those from the
 /// difference on.
 fn indices(shot: &Shot, replaced: &BTreeSet<u64>, fit: usize) -> Vec<Option<u64>> {
-    let all: BTreeSet<u64> =
+    let mut all: BTreeSet<u64> =
         shot.logs().iter().flat_map(|log| log.iter().map(|cell| cell.index)).into_set();
+    all.extend(shot.snapshots.values());
     let all: Vec<u64> = all.into_iter().collect();
     if all.len() <= fit {
-        return all.into_iter().map(Some).collect();
+        let mut shown = Vec::new();
+        for index in all {
+            let skips = shown.last().is_some_and(|last| *last != Some(index - 1));
+            shown.extend(skips.then_some(None));
+            shown.push(Some(index));
+        }
+        return shown;
     }
     // The ellipses take about the width of one entry.
     let with_first = fit >= 5;
@@ -153,17 +184,22 @@ fn indices(shot: &Shot, replaced: &BTreeSet<u64>, fit: usize) -> Vec<Option<u64>
 /// The cells of a log, up to its last entry.
 fn row(
     log: &[Cell],
+    snapshot: u64,
     indices: &[Option<u64>],
     shown: impl Fn(&Cell) -> SnapshotCell,
 ) -> Vec<SnapshotCell> {
-    let last = log.last().map_or(0, |cell| cell.index);
+    let last = log.last().map_or(0, |cell| cell.index).max(snapshot);
     let (mut row, mut previous) = (Vec::new(), 0);
     for index in indices {
         if last < index.unwrap_or(previous + 1) {
             break;
         }
-        let cell = index.map(|index| log.iter().find(|cell| cell.index == index));
-        row.push(cell.map_or(SnapshotCell::Gap, |it| it.map_or(SnapshotCell::Missing, &shown)));
+        row.push(match (index, log.iter().find(|cell| Some(cell.index) == *index)) {
+            (None, _) => SnapshotCell::Gap,
+            (Some(_), Some(cell)) => shown(cell),
+            (Some(index), None) if *index <= snapshot => SnapshotCell::InSnapshot,
+            (Some(_), None) => SnapshotCell::Missing,
+        });
         previous = index.unwrap_or(previous);
     }
     row

@@ -70,9 +70,18 @@ pub(super) fn table(scene: &Scene<'_>, at: Instant) -> (Vec<String>, Vec<RowLine
             let holders = holders(scene, at, range, are_owners);
             let text = holders.iter().map(with_room).reduce(|a, b| format!("{a}, {b}"));
             let tone = scene.tone(holders.first().map_or(Tone::Plain, |it| it.1.row.tone));
-            RowCell { text: text.unwrap_or_else(|| "–".to_owned()), tone, bar: None }
+            RowCell {
+                text: text.unwrap_or_else(|| "–".to_owned()),
+                tone,
+                bar: None,
+                is_changed: false,
+            }
         };
-        RowLine { name: name.to_owned(), cells: Some(ranges.iter().map(cell).collect()) }
+        RowLine {
+            name: name.to_owned(),
+            absence: "",
+            cells: Some(ranges.iter().map(cell).collect()),
+        }
     });
     (ranges, lines.into())
 }

@@ -13,10 +13,17 @@ const GAP: (Px, Px) = (260, 1_200);
 /// The minimum distance of the rings.
 const RINGS_APART: Px = 220;
 
+/// The names of the tables, which no node has.
+fn letters(frame: &Frame<'_>) -> impl Iterator<Item = char> + use<> {
+    let is_taken = frame.scene.trace.node_list.find("A").is_some();
+    let instead = is_taken.then_some('X'..='Z').into_iter().flatten();
+    instead.chain('A'..='W')
+}
+
 /// The vertical lines of the snapshots. Rings that would overlap are moved apart.
 pub(crate) fn lines(frame: &Frame<'_>, shots: &[Shot]) -> Vec<SnapshotLine> {
     let (bottom, mut lines) = (frame.lanes.bottom, Vec::<SnapshotLine>::new());
-    for (shot, letter) in shots.iter().zip('A'..='Z') {
+    for (shot, letter) in shots.iter().zip(letters(frame)) {
         let x = frame.axis.x(shot.at).min(frame.axis.edges().1 - 60);
         let mut ring = (x, bottom + 130);
         if let Some(previous) = lines.last_mut() {
@@ -44,7 +51,7 @@ pub(crate) fn tables(
         title: shot.title.clone(),
         ..Snapshot::default()
     };
-    let mut tables: Vec<Snapshot> = shots.iter().zip('A'..='Z').map(empty).collect();
+    let mut tables: Vec<Snapshot> = shots.iter().zip(letters(frame)).map(empty).collect();
     let scene = frame.scene;
     let committed: Vec<_> = shots.iter().map(|shot| committed(scene, shot.at)).collect();
     let count = count_px(shots.len()).max(1);
@@ -69,7 +76,9 @@ pub(crate) fn tables(
         }
         let room = width(table) + spare.max(0) / count;
         let words = sentence(scene, shots, which, &committed[which]);
-        table.sentence = wrap(&words, Font::NOTE, room, 3);
+        if !scene.lesson.omits("summaries") {
+            table.sentence = wrap(&words, Font::NOTE, room, 3);
+        }
         (table.x, table.y) = (x, y);
         let rows = count_px(table.table.as_ref().map_or(table.rows.len(), |it| it.lines.len()));
         bottom = bottom.max(y + 450 + ROW * rows + 170 * count_px(table.sentence.len()));

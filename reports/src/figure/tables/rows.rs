@@ -121,10 +121,12 @@ pub(super) fn fill(table: &mut Snapshot, scene: &Scene<'_>, (shots, which): (&[S
 /// The names of the nodes' values in their order, and a line for each node.
 fn values(scene: &Scene<'_>, shots: &[Shot], which: usize) -> (Vec<String>, Vec<RowLine>) {
     let shot = &shots[which];
+    let columns = scene.lesson.columns;
     let mut heads: Vec<&'static str> = Vec::new();
     for row in shot.rows.iter().filter_map(|(_, rows)| rows.as_ref()).flatten() {
         let is_known = heads.contains(&row.name);
-        if !is_known && has_value(shot, row.name) {
+        let is_wanted = columns.is_empty() || columns.iter().any(|column| column == row.name);
+        if !is_known && is_wanted && has_value(shot, row.name) {
             heads.push(row.name);
         }
     }
@@ -138,14 +140,23 @@ fn values(scene: &Scene<'_>, shots: &[Shot], which: usize) -> (Vec<String>, Vec<
         }
         let row = rows.iter().find(|row| row.name == head && !row.value.is_empty());
         let value = row.map_or(NOTHING, |row| row.value.as_str());
-        let text = cut(value, font, VALUE_MAX);
-        RowCell { text, tone: row.map_or(Tone::Plain, |row| scene.tone(row.tone)), bar: None }
+        let text = cut(value, font, font.scaled(VALUE_MAX));
+        let tone = row.map_or(Tone::Plain, |row| scene.tone(row.tone));
+        let earlier = which.checked_sub(1).and_then(|earlier| rows_of(&shots[earlier], node));
+        let is_changed = row.zip(earlier).is_some_and(|(row, earlier)| !earlier.contains(row));
+        RowCell { text, tone, bar: None, is_changed }
+    };
+    let is_of_interest = |node: NodeId| {
+        let mut rows = shots.iter().filter_map(|shot| rows_of(shot, node)).flatten();
+        rows_of(shot, node).is_none() || rows.any(|row| heads.contains(&row.name) && is_value(row))
     };
     let lines: Vec<RowLine> = shot
         .rows
         .iter()
+        .filter(|(node, _)| !scene.lesson.is_declared() || is_of_interest(*node))
         .map(|(node, rows)| RowLine {
-            name: cut(&words::name(&scene.trace.node_list, *node), font, 1_000),
+            absence: scene.absence(*node, shot.at),
+            name: cut(&words::name(&scene.trace.node_list, *node), font, font.scaled(1_000)),
             cells: rows.as_ref().map(|rows| heads.iter().map(|h| cell(*node, rows, h)).collect()),
         })
         .collect();
@@ -155,7 +166,16 @@ fn values(scene: &Scene<'_>, shots: &[Shot], which: usize) -> (Vec<String>, Vec<
 /// True if a node has a value with this name.
 fn has_value(shot: &Shot, head: &str) -> bool {
     let rows = shot.rows.iter().filter_map(|(_, rows)| rows.as_ref()).flatten();
-    rows.filter(|row| row.name == head).any(|row| !row.value.is_empty() && row.value != NOTHING)
+    rows.filter(|row| row.name == head).any(is_value)
+}
+
+fn is_value(row: &Row) -> bool {
+    !row.value.is_empty() && row.value != NOTHING
+}
+
+/// The values of a node, unless it is down without any.
+fn rows_of(shot: &Shot, node: NodeId) -> Option<&Vec<Row>> {
+    shot.rows.iter().find(|(other, _)| *other == node)?.1.as_ref()
 }
 
 /// Summarizes the states of the nodes. A state that only repeats the kind of its node is omitted.
@@ -164,7 +184,7 @@ pub(super) fn sentence(scene: &Scene<'_>, shot: &Shot) -> String {
     for (node, rows) in shot.rows.iter().filter(|(node, _)| !scene.is_client(*node)) {
         let is_up = rows.is_some() && !scene.is_down(*node, shot.at);
         let standing = scene.standing(*node, shot.at).filter(|_| is_up);
-        let role = standing.map_or("down", |standing| standing.role);
+        let role = standing.map_or_else(|| scene.absence(*node, shot.at), |standing| standing.role);
         let leads = standing.is_some_and(|standing| standing.leads);
         let keeps_role = || scene.states.iter().all(|it| it.standing.leads == (it.node == *node));
         if (!leads || keeps_role()) && scene.trace.node_list.node_spec(*node).kind == role {

@@ -65,6 +65,13 @@ impl Shot {
 
 /// Takes the snapshots; none if all logs stay empty.
 pub(crate) fn take(scene: &Scene<'_>, chosen: &Chosen) -> Vec<Shot> {
+    let lesson = &scene.lesson;
+    if !lesson.tables.is_empty() || lesson.omits("tables") {
+        let named = lesson.tables.iter().filter_map(|table| {
+            Some(Shot { title: table.title.to_owned(), ..at(scene, table.at)? })
+        });
+        return named.collect();
+    }
     if rows::is_by_rows(scene) {
         return owners::take(scene, chosen).unwrap_or_else(|| rows::take(scene, chosen));
     }

@@ -4,7 +4,9 @@ use sim_engine::Duration;
 
 use super::rules::kebab;
 use crate::document::{Complaint, Path};
-use crate::file::{ChartFile, Plot};
+use crate::file::{
+    CHARTS_MAX, ChartFile, FAILOVER_TIME, FALSE_FAILOVERS, Plot, RUNS_MAX, ScenarioFile, VALUES_MAX,
+};
 
 pub(super) fn check(charts: &[ChartFile], systems: &[&str]) -> Result<(), Complaint> {
     for (index, chart) in charts.iter().enumerate() {
@@ -25,6 +27,36 @@ pub(super) fn check(charts: &[ChartFile], systems: &[&str]) -> Result<(), Compla
                 return Err(Complaint::new(&path, "`theory` must be between 0 and 10^12"));
             }
         }
+    }
+    Ok(())
+}
+
+/// Checks the charts that are the figure.
+pub(super) fn check_figure(file: &ScenarioFile) -> Result<(), Complaint> {
+    let Some(figure) = file.chart_figure() else { return Ok(()) };
+    let path = Path::root().key("figure").key("chart");
+    if !(1..=CHARTS_MAX).contains(&figure.of.len()) {
+        let what = format!("`of` must name 1 to {CHARTS_MAX} charts");
+        return Err(Complaint::new(&path.key("of"), what));
+    }
+    let declared = file.charts.iter().map(|chart| chart.name.as_str());
+    let known = declared.chain([FAILOVER_TIME, FALSE_FAILOVERS]);
+    for (index, name) in figure.of.iter().enumerate() {
+        if known.clone().all(|known| known != name) {
+            return Err(Complaint::unknown(&path.key("of").index(index), "chart", name, known));
+        }
+    }
+    if figure.runs.is_some_and(|runs| !(1..=RUNS_MAX).contains(&runs)) {
+        let what = format!("`runs` must be between 1 and {RUNS_MAX}");
+        return Err(Complaint::new(&path.key("runs"), what));
+    }
+    if figure.vary.as_ref().is_some_and(|varied| varied.path == "seed") {
+        let complaint = Complaint::new(&path.key("vary").key("path"), "the seed cannot be varied");
+        return Err(complaint.hint("`runs` takes the mean of several seeds".to_owned()));
+    }
+    if figure.vary.as_ref().is_some_and(|varied| !(1..=VALUES_MAX).contains(&varied.values.len())) {
+        let what = format!("`values` must have 1 to {VALUES_MAX} entries");
+        return Err(Complaint::new(&path.key("vary").key("values"), what));
     }
     Ok(())
 }

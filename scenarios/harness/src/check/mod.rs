@@ -115,6 +115,7 @@ impl Scenario {
         let variant = self.file.variants[index].clone();
         let argument = format!("{}@{}", self.argument, variant.name);
         let mut document = self.document;
+        document.remove("figure");
         for (path, value) in &variant.set {
             let source = Path::root().key("variants").index(index).key("set").key(path);
             set(&mut document, path, value, &Editor::Value(source))?;
@@ -134,9 +135,21 @@ impl Scenario {
     pub fn with_sets<S: AsRef<str>>(self, sets: &[S]) -> Result<Self, Problem> {
         let owners = self.owners_of_expectations();
         let mut document = self.document;
+        let mut has_own_figure = false;
         for words in sets.iter().map(S::as_ref) {
-            let is_expectation = words.split(['.', '=']).next() == Some("expect");
-            if is_expectation {
+            let field = words.split(['.', '=']).next();
+            // The decisive events name nodes and systems, and a figure of charts names those.
+            let is_outdated = self.file.figure.as_ref().is_some_and(|figure| match field {
+                Some("systems") if words.split(['.', '=']).nth(2) == Some("config") => false,
+                Some("nodes" | "systems") => !figure.shows.is_empty(),
+                Some("charts") => figure.chart.is_some(),
+                _ => false,
+            });
+            has_own_figure |= field == Some("figure");
+            if is_outdated && !has_own_figure {
+                document.remove("figure");
+            }
+            if field == Some("expect") {
                 owners.iter().try_for_each(|owner| set_words_in(&mut document, owner, words))?;
             } else {
                 set_words_in(&mut document, "", words)?;
@@ -172,6 +185,7 @@ impl Scenario {
     /// The scenario with changed fields.
     pub(crate) fn with_values(self, changes: &[(String, Value)]) -> Result<Self, Problem> {
         let mut document = self.document;
+        document.remove("figure");
         for (path, value) in changes {
             set(&mut document, path, value, &Editor::Flag("--randomize".to_owned()))?;
         }

@@ -60,6 +60,7 @@ pub(crate) fn check(file: &ScenarioFile) -> Checked {
         crate::file::table(entries, &root.key("translations").key(lang.code()))?;
     }
     super::charts::check(&file.charts, &systems)?;
+    super::charts::check_figure(file)?;
     check_variants(file)
 }
 
@@ -134,6 +135,13 @@ fn check_step(step: &StepFile, end: Duration, systems: &[&str], path: &Path) -> 
         before_end(after, end, &path.key("after"))?;
     }
     check_lasting(step, end, path)?;
+    if let ActionFile::Shorten { min, max, .. } = step.action {
+        let path = path.key("do").key("shorten");
+        check_span(SpanFile { min, max }, &path)?;
+        if min == Duration::ZERO {
+            return Err(Complaint::new(&path.key("min"), "`min` must be greater than 0"));
+        }
+    }
     for (index, name) in step.only.iter().flatten().enumerate() {
         if !systems.contains(&name.as_str()) {
             let path = path.key("only").index(index);

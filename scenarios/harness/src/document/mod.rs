@@ -121,6 +121,13 @@ impl Document {
         self.written.as_deref().unwrap_or(&self.text)
     }
 
+    /// Removes a top-level field, if it has it.
+    pub(crate) fn remove(&mut self, field: &str) {
+        if let Some(fields) = self.value.as_object_mut() {
+            fields.retain(|name, _| name != field);
+        }
+    }
+
     /// Records the source of the value at `path`.
     pub(crate) fn note_edit(&mut self, path: Path, editor: &Editor) {
         self.edits.push((path, editor.clone()));

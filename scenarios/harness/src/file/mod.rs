@@ -3,8 +3,10 @@
 mod bounds;
 mod chaos;
 mod chart;
+mod chart_figure;
 mod concrete;
 mod expect;
+mod figure;
 mod formats;
 mod old_defaults;
 mod operation;
@@ -24,9 +26,12 @@ pub(crate) use bounds::{
 pub use chaos::ChaosFile;
 pub(crate) use chaos::{KnobsFile, SpanFile};
 pub use chart::{ChartFile, Plot, Take};
+pub(crate) use chart_figure::{CHARTS_MAX, RUNS_MAX, VALUES_MAX};
+pub use chart_figure::{ChartFigure, FAILOVER_TIME, FALSE_FAILOVERS, Varied};
 pub(crate) use concrete::step_of_fault;
 pub use expect::ExpectFile;
 pub(crate) use expect::{OutcomeFile, ReplyFile};
+pub(crate) use figure::{SHOWN_MAX, ShownFile};
 pub use formats::is_failure_file;
 pub(crate) use formats::{FAILURE_FORMAT, FORMAT, check_newer_failure, is_failure};
 pub(crate) use operation::{DELETE, delete, operation_name};

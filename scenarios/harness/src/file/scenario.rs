@@ -13,6 +13,7 @@ use super::bounds::{EVENTS_MAX, NODES_MAX, OPERATIONS_MAX, STEPS_MAX, SYSTEMS_MA
 use super::chaos::ChaosFile;
 use super::chart::ChartFile;
 use super::expect::ExpectFile;
+use super::figure::FigureFile;
 use super::schema;
 use super::step::StepFile;
 use super::topology::TopologyFile;
@@ -70,6 +71,8 @@ pub struct ScenarioFile {
     #[serde(default)]
     pub charts: Vec<ChartFile>,
     #[serde(default)]
+    pub(crate) figure: Option<FigureFile>,
+    #[serde(default)]
     #[schemars(length(max = VARIANTS_MAX))]
     pub variants: Vec<VariantFile>,
     /// For each language: titles, lessons and captions of this file with their translations.
@@ -89,7 +92,7 @@ impl ScenarioFile {
 }
 
 /// The top-level fields of a file, for hints. A test compares them with [`ScenarioFile`].
-pub(crate) const FIELDS: [&str; 22] = [
+pub(crate) const FIELDS: [&str; 23] = [
     "format",
     "name",
     "family",
@@ -110,6 +113,7 @@ pub(crate) const FIELDS: [&str; 22] = [
     "steps",
     "expect",
     "charts",
+    "figure",
     "variants",
     "translations",
 ];

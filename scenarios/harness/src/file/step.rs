@@ -128,6 +128,13 @@ pub enum ActionFile {
         node: String,
         timer: String,
     },
+    /// From now on, a timer with this name that would last longer than `max` lasts from `min` to
+    /// `max`. Those that are running begin again.
+    Shorten {
+        timer: String,
+        min: Duration,
+        max: Duration,
+    },
     Start {
         node: String,
     },
@@ -171,8 +178,8 @@ impl RestartFile {
 }
 
 /// The actions that are no faults.
-const OTHER_ACTIONS: [&str; 8] =
-    ["client", "admin", "hold", "drop", "deliver", "release", "fire", "start"];
+const OTHER_ACTIONS: [&str; 9] =
+    ["client", "admin", "hold", "drop", "deliver", "release", "fire", "shorten", "start"];
 
 impl<'de> Deserialize<'de> for ActionFile {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
@@ -279,6 +286,7 @@ impl ActionFile {
             Self::Deliver(_) => "deliver",
             Self::Release(_) => "release",
             Self::Fire { .. } => "fire",
+            Self::Shorten { .. } => "shorten",
             Self::Start { .. } => "start",
             Self::Move(_) => "restart",
             Self::Mark => "mark",

@@ -20,13 +20,7 @@ pub(super) fn check(
     };
     let of_trigger = details.iter().copied().chain(when.map(|_| "node"));
     let own: Vec<&str> = bound.iter().map(String::as_str).chain(of_trigger).collect();
-    for rest in say.split('{').skip(1) {
-        let Some((name, _)) = rest.split_once('}').filter(|(name, _)| is_name(name)) else {
-            let hint = "braces enclose a placeholder such as `{n1}`; use parentheses in a text";
-            let found = rest.split_inclusive('}').next().unwrap_or_default();
-            let what = format!("`{{{found}` is not a placeholder");
-            return Err(Complaint::new(path, what).hint(hint.to_owned()));
-        };
+    for name in placeholders(say, path)? {
         let node = name.split('.').next().unwrap_or_default();
         // The caption of a fact has values of its own, which only a run shows.
         let may_be_value = matches!(when, Some(WhenFile::Fact { .. }))
@@ -41,6 +35,21 @@ pub(super) fn check(
         }
     }
     Ok(())
+}
+
+/// The names in the braces of a caption.
+pub(super) fn placeholders<'s>(say: &'s str, path: &Path) -> Result<Vec<&'s str>, Complaint> {
+    let mut names = Vec::new();
+    for rest in say.split('{').skip(1) {
+        let Some((name, _)) = rest.split_once('}').filter(|(name, _)| is_name(name)) else {
+            let hint = "braces enclose a placeholder such as `{n1}`; use parentheses in a text";
+            let found = rest.split_inclusive('}').next().unwrap_or_default();
+            let what = format!("`{{{found}` is not a placeholder");
+            return Err(Complaint::new(path, what).hint(hint.to_owned()));
+        };
+        names.push(name);
+    }
+    Ok(names)
 }
 
 fn is_name(text: &str) -> bool {

@@ -5,6 +5,7 @@ mod custom;
 mod entry;
 mod incident;
 mod judge;
+mod lesson;
 mod names;
 mod needed;
 mod prepared;

@@ -9,6 +9,7 @@ use sim_engine::{
 
 use super::incident::{Deviation, Incident, Observer};
 use super::judge::{Expectation, judge_outcome};
+use super::lesson::Lesson;
 use super::protocol::{Built, Delays, Draft, Drawn, Entry, Facts, Fork, Logs, Runner, Timetable};
 use super::subjects;
 use crate::check::{Scenario, nodes_of, topology};
@@ -55,6 +56,8 @@ pub struct Prepared {
     pub(super) value: Value,
     /// What the caption of each step is about.
     subjects: Vec<Vec<Meaning>>,
+    /// The decisive events.
+    figure: Lesson,
     logs: Option<Logs>,
     pub(super) runner: Box<dyn Runner>,
 }
@@ -99,7 +102,7 @@ pub fn prepare(
         Ok((built, expectation, incident, topology))
     };
     let (
-        Built { runner, subtitle, subjects, exemptions, has_clients, logs, .. },
+        Built { runner, subtitle, subjects, lesson, exemptions, has_clients, logs, .. },
         expectation,
         incident,
         topology,
@@ -123,6 +126,7 @@ pub fn prepare(
         no_progress: None,
         value: scenario.value().clone(),
         subjects,
+        figure: lesson,
         logs,
         runner,
     })
@@ -160,6 +164,12 @@ impl Prepared {
     #[doc(hidden)]
     pub fn logs(&self) -> Vec<(String, Vec<u8>)> {
         self.logs.as_ref().and_then(|logs| Some(logs.lock().ok()?.clone())).unwrap_or_default()
+    }
+
+    /// The position of the first entry of `figure.shows` that a recorded run lacks.
+    #[doc(hidden)]
+    pub fn missing_decisive_event(&self, trace: &Trace) -> Option<usize> {
+        self.figure.missing(trace)
     }
 
     /// The steps and operations drawn for `seed`.
@@ -217,6 +227,10 @@ pub(crate) fn run_with_deviations(
     let deviations = prepared.incident.deviations(&outcome, &evidence, &trace.node_list);
     let mut unmet = judge_outcome(&prepared.expectation, &outcome);
     unmet.extend(deviations.iter().map(|deviation| deviation.why.clone()));
+    // The lesson is about the expected run.
+    if unmet.is_empty() && matches!(recording, Recording::Everything) {
+        prepared.figure.declare(&mut trace);
+    }
     (Run { outcome, trace, unmet }, deviations)
 }
 

@@ -181,6 +181,7 @@ pub struct Built {
     pub(crate) lines: Vec<Line>,
     /// What the caption of each step is about.
     pub(crate) subjects: Vec<Vec<Meaning>>,
+    pub(super) lesson: super::lesson::Lesson,
     pub(crate) exemptions: Vec<Exemption>,
     pub(crate) has_clients: bool,
     /// Present if the servers are external programs.

@@ -18,7 +18,7 @@ impl Prepared {
             system
         });
         let is_own = |step: &&Value| step["only"].as_array().is_none_or(|all| all.contains(&name));
-        let mut file = without(&self.value, &["$schema", "variants", "expect", "charts"]);
+        let mut file = without(&self.value, &["$schema", "variants", "expect", "charts", "figure"]);
         file["title"] = json!(self.title);
         file["lesson"] = json!(self.lesson);
         file["seed"] = json!(seed);

@@ -2,8 +2,8 @@
 
 use serde_json::Value;
 use sim_engine::{
-    Action, Chaos, ChaosKind, Duration, Instant, KindOptions, Meaning, Rate, Repeat, Selector,
-    Span, Step, Trigger,
+    Action, Chaos, ChaosKind, Duration, Instant, KindOptions, Meaning, NodeList, Rate, Repeat,
+    Selector, Span, Step, Trigger,
 };
 
 use super::judge::Line;
@@ -72,6 +72,15 @@ pub(crate) fn moving_steps(
     Ok(moving)
 }
 
+/// Declares the planned steps that shorten timers.
+pub(crate) fn add_timer_limits<R>(file: &ScenarioFile, lines: &[Line], nodes: &mut NodeList<R>) {
+    for (index, line) in (0..).zip(lines) {
+        if let ActionFile::Shorten { timer, min, max } = &file.steps[line.index].action {
+            nodes.shorten_at_step(index, timer.clone(), Span { min: *min, max: *max });
+        }
+    }
+}
+
 fn plan_step(
     step: &StepFile,
     names: &Names<'_>,
@@ -101,7 +110,7 @@ fn plan_step(
     let kind = step.action.kind();
     let action = targets.action(&step.action, &path.key("do").key(kind))?;
     if step.lasts.is_some() && !matches!(&action, Action::Fault(fault) if fault.can_last()) {
-        let what = if matches!(action, Action::Mark) {
+        let what = if matches!(step.action, ActionFile::Mark) {
             "`lasts` requires `do`".to_owned()
         } else {
             format!("`{kind}` has no option `lasts`")

@@ -89,6 +89,11 @@ impl Targets<'_> {
                 self.names.timer(timer, &path.key("timer"))?;
                 Action::Fire { nodes: self.one(whom, &node)?, timer: timer.clone() }
             }
+            // The node list has its limit.
+            ActionFile::Shorten { timer, .. } => {
+                self.names.timer(timer, &path.key("timer"))?;
+                Action::Mark
+            }
             ActionFile::Start { node: whom } => Action::Start { nodes: self.one(whom, &node)? },
             ActionFile::Move(restart) => Action::Fault(self.fault(&restart.fault(), path)?),
             ActionFile::Mark => Action::Mark,

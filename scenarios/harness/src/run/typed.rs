@@ -9,7 +9,7 @@ use sim_engine::{
 use super::incident::Observer;
 use super::names::Names;
 use super::protocol::{Built, Delays, Draft, Drawn, Facts, Fork, Runner, Timetable};
-use super::steps::{AdminFile, Planned, moving_steps, plan_chaos, plan_steps};
+use super::steps::{AdminFile, Planned, add_timer_limits, moving_steps, plan_chaos, plan_steps};
 use super::workload::Workloads;
 use crate::check::{NodeFile, nodes_path};
 use crate::document::{Complaint, Path, suggest, typed};
@@ -47,7 +47,9 @@ pub fn build_with<P: Protocol + 'static>(
     let names = Names::new(draft.entry, node_list.anonymous(), draft.topology, &serves);
     let system = &file.systems[draft.system].name;
     let Planned { steps, lines, subjects } = plan_steps(file, system, &names)?;
+    let lesson = super::lesson::check(file, system, &names)?;
     node_list.moving_steps = moving_steps(draft, &lines, P::KEEPS_ADDRESSES)?;
+    add_timer_limits(file, &lines, &mut node_list);
     let steps = steps.into_iter().map(administered).collect::<Result<_, _>>()?;
     let subtitle = super::subtitle::subtitle::<P>(draft, &config, &node_list);
     let faults = file.chaos.iter().flat_map(|chaos| &chaos.kinds).map(String::as_str);
@@ -80,6 +82,7 @@ pub fn build_with<P: Protocol + 'static>(
         subtitle,
         lines,
         subjects,
+        lesson,
         exemptions,
         has_clients,
         logs: None,

@@ -80,7 +80,8 @@ fn only_difference(name: &str, values: [&Value; 2]) -> Option<Change> {
             return Some(Change { name: name.to_owned(), values });
         }
     };
-    parts.retain(|(_, [first, second])| first != second);
+    // `figure` changes no run, and a variant does not inherit it.
+    parts.retain(|(name, [first, second])| first != second && name != "figure");
     let [(name, values)] = parts.as_slice() else { return None };
     only_difference(name, *values)
 }

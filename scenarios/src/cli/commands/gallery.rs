@@ -14,6 +14,7 @@ use reports::player::{self, Exhibit};
 
 use crate::cli::advice;
 use crate::cli::answer::{Answer, io_problem};
+use crate::cli::chart_figure::Charted;
 use crate::cli::commands::run::report_of;
 use crate::cli::engine::Location;
 use crate::cli::files::Files;
@@ -69,8 +70,8 @@ pub(crate) fn answer(arguments: &GalleryArguments) -> Result<Answer, Problem> {
     Ok(Answer { out: format!("{}\n", page.display()), notes, ..Answer::default() })
 }
 
-/// Writes the figure and the player of each system. Several systems are shown by their first
-/// chart, or else by their comparison.
+/// Writes the figure and the player of each system. Unless the figure is a chart, several systems
+/// are shown by their first chart, or else by their comparison.
 fn write_exhibit(scenario: &Scenario, group: &str, gallery: &Path) -> Result<Exhibit, Problem> {
     let (name, command) = (scenario.label(), command::command(scenario, &[]));
     let (mut files, mut systems, mut reports) = (Files::default(), Vec::new(), Vec::new());
@@ -78,6 +79,10 @@ fn write_exhibit(scenario: &Scenario, group: &str, gallery: &Path) -> Result<Exh
         let prepared = prepare(scenario, system, None)?;
         reports.push(report(&prepared, scenario.seed(), command.clone()));
         systems.push(Randomized { scenario: scenario.clone(), prepared, changes: Vec::new() });
+    }
+    let charted = Charted::of(scenario, &reports)?;
+    if let Some(charted) = &charted {
+        charted.add_files(&reports, &mut files);
     }
     if systems.len() > 1 {
         let declared = charts::of_run(&systems, scenario.seed(), false)?;
@@ -89,7 +94,9 @@ fn write_exhibit(scenario: &Scenario, group: &str, gallery: &Path) -> Result<Exh
         }
     }
     for report in &reports {
-        files.add(format!("{}/figure.svg", report.system), output::figure(report));
+        if charted.is_none() {
+            files.add(format!("{}/figure.svg", report.system), output::figure(report));
+        }
         files.add(format!("{}/report.html", report.system), player::html(report));
     }
     files.write(&gallery.join(&name)).map_err(|error| io_problem(gallery, &error))?;

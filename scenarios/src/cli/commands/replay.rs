@@ -67,7 +67,7 @@ pub(crate) fn answer(arguments: &ReplayArguments) -> Result<Answer, Problem> {
     if let Some(folder) = &folder {
         name_files(&mut reports, folder);
     }
-    let (exported, drafts) = draft_exports(&exports, &reports)?;
+    let (exported, drafts) = draft_exports(&exports, &reports, None)?;
     if let Some(folder) = &folder {
         if let Some(nearby) = recheck.nearby() {
             others.add(NEARBY, nearby.text());

@@ -12,6 +12,7 @@ use reports::{Report, Story, player};
 
 use crate::cli::answer::{Answer, MET, UNDECIDED, UNMET, io_problem};
 use crate::cli::args::{Detail, Format as Printed, Preset, RunArguments};
+use crate::cli::chart_figure::Charted;
 use crate::cli::commands::contrast::contrast;
 use crate::cli::engine::Location;
 use crate::cli::exports::{draft_exports, exports};
@@ -64,8 +65,10 @@ pub(super) fn answer_for(
     let is_changed =
         !arguments.sets.is_empty() || arguments.randomize || arguments.mutant.is_some();
     let declared = charts::of_run(&systems, seed, is_changed)?;
+    let is_drawn = folder.is_some() || !exports.is_empty();
+    let charted = Charted::of(&systems[0].scenario, if is_drawn { &reports } else { &[] })?;
     // The exports are drafted first: no file is left behind if one of them fails.
-    let (exported, drafts) = draft_exports(&exports, &reports)?;
+    let (exported, drafts) = draft_exports(&exports, &reports, charted.as_ref())?;
     locate_engine(&mut reports);
     let is_measured = arguments.charts || (reports.len() > 1 && declared.is_empty());
     let measured = compared(scenario, if is_measured { &reports } else { &[] });
@@ -75,9 +78,8 @@ pub(super) fn answer_for(
     let mut written = Ok(Vec::new());
     if let Some(folder) = &folder {
         let mut others = comparison::files(&measured);
-        for system in &systems {
-            others.add_logs(&system.prepared);
-        }
+        systems.iter().for_each(|system| others.add_logs(&system.prepared));
+        charted.iter().for_each(|charted| charted.add_files(&reports, &mut others));
         let subtitle = format!("One run: {}", reports[0].command);
         charts::add_files(&declared, &subtitle, Path::new(charts::FOLDER), &mut others);
         written = write_files(&reports, others, folder);

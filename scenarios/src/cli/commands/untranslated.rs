@@ -11,6 +11,7 @@ use serde_json::json;
 use sim_engine::EventKind;
 
 use crate::cli::answer::{Answer, MET, UNMET};
+use crate::cli::chart_figure::Charted;
 use crate::cli::commands::run::report_of;
 use crate::cli::language::LanguageArguments;
 use crate::cli::{command, comparison, index, input, output};
@@ -77,6 +78,9 @@ fn render(scenario: &Scenario, all: bool) -> Result<(), Problem> {
     }
     if reports.len() > 1 {
         comparison::files(&compared(scenario, &reports).unwrap_or_default());
+    }
+    if let Some(charted) = Charted::of(scenario, &reports)? {
+        charted.svg(&reports, figure::Theme::Auto);
     }
     for report in reports {
         let captions = report.trace.events.iter().filter_map(|event| match &event.what {

@@ -2,7 +2,7 @@
 
 use crate::engine::Simulation;
 use crate::id::{EventId, NodeId};
-use crate::protocol::node::{Clock, Node};
+use crate::protocol::node::{Clock, Meaning, Node};
 use crate::scenario::faults::{ClockChange, ClockFault, Shift};
 use crate::time::{Duration, Instant};
 use crate::trace::{EventKind, FaultView, NodePart};
@@ -52,17 +52,34 @@ impl<N: Node> Simulation<N> {
     fn change_clock(&mut self, id: NodeId, change: ClockChange, cause: EventId) -> u64 {
         let is_clear = change == ClockChange::Clear;
         let is_replaced = |open: ClockChange| is_clear || open.kind() == change.kind();
-        let n = self.close_clock_changes(id, cause, &|open, _| is_replaced(open)).len();
+        let ended = self.close_clock_changes(id, cause, &|open, _| is_replaced(open));
         let now = self.now;
         change_to(&mut self.rare(id).clock, now, change);
+        for (ended, event) in &ended {
+            self.declare_clocks(id, *ended, *event);
+        }
         if is_clear {
-            return u64::try_from(n).unwrap_or(u64::MAX);
+            return u64::try_from(ended.len()).unwrap_or(u64::MAX);
         }
         let event = self.next_id();
         self.record(event, id, Some(cause), |_| EventKind::FaultBegan(view(id, change)));
-        self.declare(event, |_| change.meanings());
+        self.declare_clocks(id, change, event);
         self.rare(id).clock_changes.push((change, event));
         0
+    }
+
+    /// Declares the begin or the end of a change, with what the clocks show now.
+    fn declare_clocks(&mut self, id: NodeId, change: ClockChange, event: EventId) {
+        let (now, clock) = (self.now, self.rare(id).clock.observed());
+        self.declare(event, |_| {
+            let mut meanings = change.meanings();
+            meanings.push(Meaning::Clocks {
+                monotonic: clock.monotonic(now),
+                time_of_day: clock.wall(now),
+                drift_ppm: clock.drift_ppm(),
+            });
+            meanings
+        });
     }
 
     /// Reverts the matching changes and returns how many there were. The clock is accurate once
@@ -75,36 +92,38 @@ impl<N: Node> Simulation<N> {
     ) -> u64 {
         let now = self.now;
         let mut n = 0;
-        for change in self.close_clock_changes(id, cause, &fits) {
+        for (change, event) in self.close_clock_changes(id, cause, &fits) {
             let rare = self.rare(id);
             let is_last = rare.clock_changes.is_empty();
             let undone = if is_last { ClockChange::Clear } else { undo(change) };
             change_to(&mut rare.clock, now, undone);
+            self.declare_clocks(id, change, event);
             n += 1;
         }
         n
     }
 
-    /// Removes the matching changes, records their ends and returns them.
+    /// Removes the matching changes, records their ends and returns them with these events.
     fn close_clock_changes(
         &mut self,
         id: NodeId,
         cause: EventId,
         fits: &dyn Fn(ClockChange, EventId) -> bool,
-    ) -> Vec<ClockChange> {
+    ) -> Vec<(ClockChange, EventId)> {
         let open = std::mem::take(&mut self.rare(id).clock_changes);
         let (ended, open): (Vec<_>, Vec<_>) =
             open.into_iter().partition(|(change, began)| fits(*change, *began));
         self.rare(id).clock_changes = open;
+        let mut ends = Vec::new();
         for (ended, began) in &ended {
             self.rare(id).clock_fault_ended = Some(self.now);
             self.meter.note_change(self.now);
             let event = self.next_id();
             let (began, fault) = (*began, view(id, *ended));
             self.record(event, id, Some(cause), |_| EventKind::FaultEnded { began, fault });
-            self.declare(event, |_| ended.meanings());
+            ends.push((*ended, event));
         }
-        ended.into_iter().map(|(change, _)| change).collect()
+        ends
     }
 
     /// The true duration of a timer.

@@ -7,6 +7,7 @@ mod matches;
 mod network_faults;
 mod recovery;
 mod selectors;
+mod shortening;
 
 use std::collections::BTreeMap;
 
@@ -16,7 +17,7 @@ use crate::engine::step::code;
 use crate::id::{EventId, NodeId};
 use crate::network::Filter;
 use crate::protocol::invariants::Window;
-use crate::protocol::node::{Fact as _, Node, Payload, Timer};
+use crate::protocol::node::{Fact as _, Node, Payload, Timer, TimerLimit};
 use crate::scenario::faults::Fault;
 use crate::scenario::{
     Action, Condition, Direct, Occurrence, PlannedOperation, Release, Selector, Step, Trigger,
@@ -41,6 +42,8 @@ pub(super) struct Plan<A> {
     pub(super) lasting: Lasting,
     /// The recovery window, if faults have ended.
     pub(super) recovery: Option<Window>,
+    /// The limits of the steps that were executed.
+    pub(super) timer_limits: Vec<TimerLimit>,
 }
 
 impl<A> Plan<A> {
@@ -54,6 +57,7 @@ impl<A> Plan<A> {
             injected_faults: InjectedFaults::default(),
             lasting: Lasting::default(),
             recovery: None,
+            timer_limits: Vec::new(),
             steps,
         }
     }
@@ -209,16 +213,20 @@ impl<N: Node> Simulation<N> {
         let is_first = !std::mem::replace(&mut self.plan.executed[index], true);
         let no_node_is_bound = self.bind(&step.bind);
         let say = step.say.clone().filter(|_| is_first);
+        let limit = self.limit_of_step(step_index);
         self.record(event, None, None, |simulation| EventKind::Step {
             step: step_index,
             say: say.and_then(|say| simulation.fill_caption(step_index, &say)),
-            did: step.action.kind().to_owned(),
+            did: if limit.is_some() { "shorten" } else { step.action.kind() }.to_owned(),
             meant: simulation.meant(&step.action),
         });
         if let Action::Fault(Fault::Restart(restart)) = &step.action
             && self.node_list.moving_steps.contains(&step_index)
         {
             self.change_addresses(&restart.nodes);
+        }
+        if let Some(limit) = limit {
+            self.shorten_timers(limit, event);
         }
         let changed = self.apply_action(&step.action, event);
         if (changed == 0 || no_node_is_bound)

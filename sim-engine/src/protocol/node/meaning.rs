@@ -1,8 +1,8 @@
 //! What facts, messages, timers and states mean, in terms that no protocol owns.
 
 use super::view::{Caption, Row};
-use crate::id::NodeId;
-use crate::time::Duration;
+use crate::id::{EventId, NodeId};
+use crate::time::{Duration, Instant};
 
 /// What a fact, a message, a timer, a state or a violation means to figures and measurements.
 ///
@@ -88,6 +88,11 @@ pub enum Meaning {
         /// The [value](super::Cell::value) of the entry in a view.
         entry: String,
     },
+    /// State: the node replicates one of several leaders. Its bar names that one.
+    Replicates {
+        /// The leader.
+        leader: NodeId,
+    },
     /// Fact: a replica has confirmed a write. Comparisons measure the lag.
     Replicated {
         /// The time since the write.
@@ -117,6 +122,65 @@ pub enum Meaning {
         first: Option<u64>,
     },
 
+    // Placement of keys. If owners change, a bar or a ring shows them before and after.
+    /// State: the node maps keys to the positions from 0 to `last`: slots, buckets or hashes.
+    KeySpace {
+        /// The greatest position.
+        last: u64,
+        /// What the positions are, for a label: `16,384 slots`.
+        label: String,
+    },
+    /// State: the node owns these positions of its [`KeySpace`](Self::KeySpace). Repeatable.
+    Owns {
+        /// The first position.
+        first: u64,
+        /// The last position, inclusive.
+        last: u64,
+    },
+    /// State: the node hands the keys of one of its positions over to another node.
+    Migrates {
+        /// The position.
+        position: u64,
+        /// Its next owner.
+        to: NodeId,
+    },
+    /// State: the node stores a key. Repeatable; a node with many keys names none of them.
+    Stores {
+        /// The key.
+        key: String,
+        /// Its position in the [`KeySpace`](Self::KeySpace).
+        position: u64,
+    },
+    /// State: the [`KeySpace`](Self::KeySpace) is a ring, and the node has this position on it.
+    /// Repeatable, for virtual nodes.
+    OnRing(u64),
+    /// State: an entry in the routing table of a node on a ring. Repeatable.
+    Finger {
+        /// The distance from the node to the position that the entry is for.
+        distance: u64,
+        /// The node that it takes for the owner of that position.
+        peer: NodeId,
+    },
+    /// Fact: the node passes a lookup on. It is drawn on the ring, and has to end at the first node
+    /// at or after its position.
+    ForwardsLookup {
+        /// The position that is looked up.
+        position: u64,
+        /// The next node.
+        to: NodeId,
+        /// True if the node takes that one for the owner.
+        is_last: bool,
+    },
+
+    // Dissemination.
+    /// Fact: the node has an update from now on. A grid shows these nodes for each round.
+    Informed {
+        /// The node that has created the update.
+        origin: NodeId,
+        /// The round.
+        round: u64,
+    },
+
     // Locks.
     /// Fact or state: the node waits for a lock. Comparisons measure locks from the first fact on.
     WaitsForLock,
@@ -128,6 +192,50 @@ pub enum Meaning {
     AcceptsWrite {
         /// Identifies the job among those of all nodes.
         job: u64,
+    },
+
+    // Leases and versions. A state declares them whenever its view changes.
+    /// State: something is valid for a time on the node's own clock. A panel shows it in true time,
+    /// with the margin or the overlap of its holders.
+    Term {
+        /// What is valid, for the label: `lease`, `TTL`.
+        name: &'static str,
+        /// The node that may act meanwhile: this one, or the one that it has granted the term to.
+        holder: Option<NodeId>,
+        /// The time on the clock from which the term counts.
+        since: Instant,
+        /// Its length on that clock; `None` if it never ends.
+        length: Option<Duration>,
+        /// Whether the clock is the time of day instead of the monotonic one.
+        is_by_time_of_day: bool,
+    },
+    /// State: its bar ends with the node's [`Term`](Self::Term), also if the node notices that
+    /// only later.
+    EndsWithTerm,
+    /// State: the node stores a version of a key. Its lane shows the values instead of the role,
+    /// and a graph shows concurrent versions with their vectors.
+    Version {
+        /// The key.
+        key: String,
+        /// The value; `None` for a tombstone.
+        value: Option<String>,
+        /// The node that coordinated the write, and the number of the write there.
+        dot: (NodeId, u64),
+        /// The numbers of the writes that the writer had seen, by coordinator.
+        seen: Vec<(NodeId, std::ops::RangeInclusive<u64>)>,
+        /// The node for which this one keeps the version as a hint.
+        hint_for: Option<NodeId>,
+    },
+    /// State: the part that the node plays, shown below its name: `home`, `stand-in`.
+    Part(&'static str),
+    /// Fault of a clock: the clocks of the node just after the change.
+    Clocks {
+        /// The monotonic clock.
+        monotonic: Instant,
+        /// The time of day.
+        time_of_day: Instant,
+        /// The drift of both in parts per million.
+        drift_ppm: i32,
     },
 
     // Subjects of captions.
@@ -148,7 +256,47 @@ pub enum Meaning {
     /// Step: its caption replaces those of the crashes just before it.
     AboutCrashes,
 
+    // What a scenario says about its figure.
+    /// Any event: the lesson depends on it. Window, arrows and captions serve it first, and other
+    /// facts have no caption.
+    Decisive {
+        /// Replaces the caption of the protocol.
+        caption: Option<String>,
+    },
+    /// Any event: a table shows the state at this time, instead of those that the figure would
+    /// choose.
+    Table {
+        /// The time of the state.
+        at: Instant,
+        /// The heading.
+        title: String,
+    },
+    /// Decisive event: the label of its arrow or its timer, or a word beside its number.
+    Labeled(String),
+    /// Decisive event: a bracket on its lane shows the time that has passed.
+    Measures {
+        /// The begin of the bracket.
+        since: Instant,
+        /// Its label.
+        text: String,
+    },
+    /// First event: the nodes that have a lane, from top to bottom.
+    Lanes(Vec<NodeId>),
+    /// First event: tables show only these named values, beside the logs if there are any.
+    Columns(Vec<String>),
+    /// First event: the figure omits a part such as `lens` or `tables`, or the messages of this
+    /// [kind](super::Payload::kind). Decisive events stay.
+    Omits(String),
+
     // Others.
+    /// Step of a node, see [`Effects::explain`](super::Effects::explain): a rule keeps the system
+    /// from recovering or from serving. The terminal tells it after the story.
+    BlockedBy {
+        /// The rule, as a clause.
+        rule: String,
+        /// Its settings with their values, as the real system spells them; empty if it has none.
+        setting: String,
+    },
     /// Fact: the reply to a command of an administrator, which `expect.replies` can state.
     Replies {
         /// The command, as it is typed.
@@ -160,6 +308,10 @@ pub enum Meaning {
     InconsistentHistory,
     /// Violation: this many acknowledged writes are lost. They are marked on the client's lane.
     LostWrites(u64),
+    /// Violation: the write that this reply has acknowledged is among the lost ones. Repeatable.
+    RevokesReply(EventId),
+    /// Violation: it is found at the end of the run, but was complete with this event.
+    ShowsAt(EventId),
     /// Step: without its fault, the run does not violate this invariant.
     NeededFor(&'static str),
     /// Timer: belongs to the workload instead of the protocol, and is not drawn.

@@ -4,8 +4,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::hash::{Hash, Hasher};
 use std::ops::Range;
+use std::sync::Arc;
 
+use super::Span;
 use super::declared::Declared;
+use super::internals::Internals;
 use super::outage::Shards;
 use crate::id::NodeId;
 use crate::time::{Duration, Instant};
@@ -39,12 +42,22 @@ pub struct NodeList<R> {
     /// steps and faults from their fields.
     #[doc(hidden)]
     pub moving_steps: Vec<u32>,
+    /// The steps that shorten timers. They are here for the same reason.
+    pub(crate) timer_limits: Vec<TimerLimit>,
     /// The addresses that have changed.
     pub(crate) addresses: BTreeMap<NodeId, u32>,
     /// How often the disks of nodes were wiped.
     pub(crate) wipes: BTreeMap<NodeId, u32>,
     /// The nodes whose disks have refused a write or failed a sync.
     pub(crate) disk_errors: BTreeSet<NodeId>,
+}
+
+/// From a step on, a timer that would last longer than `span` lasts that long.
+#[derive(Clone, Debug)]
+pub(crate) struct TimerLimit {
+    pub(crate) step: u32,
+    pub(crate) timer: String,
+    pub(crate) span: Span,
 }
 
 /// What measurements need to know of a run, whatever events were recorded.
@@ -61,6 +74,8 @@ pub(crate) struct RunNotes {
     pub(crate) until: Instant,
     /// The periods with two leaders.
     pub(crate) two_leaders: Vec<Range<Instant>>,
+    /// Empty unless everything was recorded.
+    pub(crate) internals: Arc<Internals>,
 }
 
 impl<R: PartialEq> PartialEq for NodeList<R> {
@@ -97,10 +112,17 @@ impl<R> NodeList<R> {
             declared: Declared::default(),
             notes: None,
             moving_steps: Vec::new(),
+            timer_limits: Vec::new(),
             addresses: BTreeMap::new(),
             wipes: BTreeMap::new(),
             disk_errors: BTreeSet::new(),
         }
+    }
+
+    /// Makes the step with this index, which has no other action, shorten a timer of all nodes.
+    #[doc(hidden)]
+    pub fn shorten_at_step(&mut self, step: u32, timer: String, span: Span) {
+        self.timer_limits.push(TimerLimit { step, timer, span });
     }
 
     /// Returns how often the disk of a node was wiped. A node can use this in place of the random

@@ -13,6 +13,7 @@ use crate::redis::cluster::mutants::{
     VOTE_FOR_OLD_CLAIM, WIN_AMONG_REACHABLE,
 };
 use crate::redis::message::Message;
+use crate::redis::obstacles::Obstacle;
 use crate::redis::state::cluster::{Edit, Header};
 use crate::redis::{Cx, Out};
 
@@ -50,6 +51,9 @@ impl Member {
         if let Some(fact) = self.obstacle(cx).filter(|_| !self.is_forced()) {
             self.election.is_open = false;
             if !std::mem::replace(&mut self.election.is_refused, true) {
+                let is_disabled = fact == ClusterFact::NoFailover;
+                let obstacle = if is_disabled { Obstacle::NoFailover } else { Obstacle::OldData };
+                out.explain(|| obstacle.meaning(cx.config()));
                 fact.emit(out);
             }
             return;

@@ -3,6 +3,7 @@
 use super::{Member, count};
 use crate::redis::cluster::facts::ClusterFact;
 use crate::redis::cluster::mutants::{MINORITY_SERVES, NO_REJOIN_DELAY, PFAIL_UNCOVERS};
+use crate::redis::obstacles::Obstacle;
 use crate::redis::state::cluster::SLOTS;
 use crate::redis::{Cx, Out};
 
@@ -52,8 +53,12 @@ impl Member {
         if std::mem::replace(&mut self.is_ok, is_ok) != is_ok {
             let fact = match health {
                 Health::Good => ClusterFact::ClusterStateOk,
-                Health::Uncovered(slot) => ClusterFact::Uncovered { slot: slot.into(), is_master },
+                Health::Uncovered(slot) => {
+                    out.explain(|| Obstacle::Uncovered.meaning(cx.config()));
+                    ClusterFact::Uncovered { slot: slot.into(), is_master }
+                }
                 Health::Minority(reachable) => {
+                    out.explain(|| Obstacle::Minority.meaning(cx.config()));
                     ClusterFact::Minority { reachable, masters, is_master }
                 }
             };

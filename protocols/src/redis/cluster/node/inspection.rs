@@ -4,8 +4,11 @@ use sim_engine::{Detail, Key, LedShards, Meaning, NodeView, RoleClass, Row, Stan
 
 use super::Member;
 use crate::kit::ToDetail;
-use crate::redis::state::cluster::{Migration, SLOTS};
+use crate::redis::state::cluster::{Migration, SLOTS, key_slot};
 use crate::redis::{Cx, Fact};
+
+/// Figures name no key of a master that has more.
+const KEYS_NAMED: u64 = 8;
 
 impl Member {
     /// Returns the state. A replica has the configuration epoch of its master.
@@ -74,10 +77,39 @@ impl Member {
         let first = self.claim.slots.ranges().next().map(|range| range.start.into());
         let mut meanings = self.server.meanings();
         meanings.push(Meaning::Slots { row: self.slots_row(), first });
+        meanings.extend(self.placement());
         match self.standing().class {
             RoleClass::Observer => meanings.push(Meaning::ShownAs("CLUSTERDOWN")),
             RoleClass::Candidate => meanings.push(Meaning::Campaigns),
+            RoleClass::Follower => meanings.push(Meaning::Replicates { leader: self.claim.owner }),
             _ => {}
+        }
+        meanings
+    }
+
+    /// Returns the slots of a master, those that it migrates, and its keys if they are few.
+    fn placement(&self) -> Vec<Meaning> {
+        let last = u64::from(SLOTS) - 1;
+        let mut meanings = vec![Meaning::KeySpace { last, label: "16,384 slots".to_owned() }];
+        if !self.is_master() {
+            return meanings;
+        }
+        for slots in self.claim.slots.ranges() {
+            meanings
+                .push(Meaning::Owns { first: slots.start.into(), last: (slots.end - 1).into() });
+        }
+        for (slot, state) in &self.conf().open {
+            if let Migration::Migrating(to) = *state
+                && self.claim.slots.contains(*slot)
+            {
+                meanings.push(Meaning::Migrates { position: (*slot).into(), to });
+            }
+        }
+        if self.server.keyspace().len() <= KEYS_NAMED {
+            meanings.extend(self.server.keyspace().iter().map(|(key, _)| Meaning::Stores {
+                key: key.to_string(),
+                position: key_slot(key.as_str()).into(),
+            }));
         }
         meanings
     }

@@ -4,7 +4,7 @@ mod execution;
 
 use super::links::LinkId;
 use super::operation::Ending;
-use super::{Durable, Node, Span};
+use super::{Durable, Meaning, Node, Span};
 use crate::id::{EventId, NodeId, OpId, Ticket};
 use crate::time::Duration;
 
@@ -158,15 +158,36 @@ pub enum Force {
 pub struct Effects<N: Node> {
     list: Vec<Released<N>>,
     tickets: u64,
+    /// What the step means; `None` if nobody records that.
+    meanings: Option<Vec<Meaning>>,
 }
 
 impl<N: Node> Default for Effects<N> {
     fn default() -> Self {
-        Self { list: Vec::new(), tickets: 0 }
+        Self { list: Vec::new(), tickets: 0, meanings: None }
     }
 }
 
 impl<N: Node> Effects<N> {
+    /// Adds a meaning to the event that the node is handling. This is no effect: it changes neither
+    /// the run nor its digest, and `meaning` is called only if everything is recorded and
+    /// the node is not embedded.
+    #[inline]
+    pub fn explain(&mut self, meaning: impl FnOnce() -> Meaning) {
+        if let Some(meanings) = &mut self.meanings {
+            meanings.push(meaning());
+        }
+    }
+
+    /// Keeps what [`explain`](Self::explain) says from now on.
+    pub(crate) fn keep_meanings(&mut self) {
+        self.meanings = Some(Vec::new());
+    }
+
+    pub(crate) fn take_meanings(&mut self) -> Vec<Meaning> {
+        self.meanings.as_mut().map(std::mem::take).unwrap_or_default()
+    }
+
     /// Sends `message` to `to`, after all earlier writes are on disk.
     #[inline]
     pub fn send(&mut self, to: NodeId, message: N::Message) {
@@ -288,7 +309,7 @@ impl<N: Node> Effects<N> {
 
     /// Returns an empty list for an embedded node. Its ticket numbers continue those of this list.
     pub(crate) fn nested<G: Node>(&self) -> Effects<G> {
-        Effects { list: Vec::new(), tickets: self.tickets }
+        Effects { list: Vec::new(), tickets: self.tickets, meanings: None }
     }
 
     /// Appends all effects of an embedded node, converted by `translate`. Returns its tickets.

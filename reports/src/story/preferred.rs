@@ -1,12 +1,12 @@
 //! The events that a story must tell: those for which a scenario waits, the faults that a violation
 //! needs, and the replies that were wrong.
 
-use sim_engine::{Action, EventKind, NodeId, TraceEvent};
+use sim_engine::{Action, DropCause, EventKind, NodeId, TraceEvent};
 
 use super::draft::{Draft, Kind};
 use super::faults;
-use super::scene::Scene;
-use crate::report::wrong_reply;
+use super::scene::{Fate, Message, Scene};
+use crate::report::shows_at;
 
 /// The least score of a needed fault.
 const NEEDED: i32 = 97;
@@ -26,7 +26,21 @@ pub(super) fn fact_behind<'a>(
     weighted.max_by_key(|(weight, _)| *weight).map(|(_, event)| event)
 }
 
-/// Prefers these events, and moves each violation to its wrong reply.
+/// The first decisive message that a step drops. Nothing is visible where the step itself runs.
+pub(super) fn first_dropped<'s, 'a>(
+    scene: &'s Scene<'a>,
+    step: &TraceEvent,
+) -> Option<&'s Message<'a>> {
+    if !scene.lesson.is_declared() || !faults::is_drop_rule(step) {
+        return None;
+    }
+    let mut later = scene.messages.iter().filter(|message| message.id > step.id);
+    let first =
+        later.find(|message| matches!(message.fate, Fate::Lost { why: DropCause::Directed, .. }));
+    first.filter(|message| scene.lesson.has_message(message.id))
+}
+
+/// Prefers these events, and moves each violation to where it shows.
 pub(super) fn prefer(scene: &Scene<'_>, drafts: &mut [Draft]) {
     let marks = scene.steps_with(&Action::Mark);
     let silent = marks.filter(|step| matches!(step.what, EventKind::Step { say: None, .. }));
@@ -40,10 +54,10 @@ pub(super) fn prefer(scene: &Scene<'_>, drafts: &mut [Draft]) {
             draft.score = draft.score.max(NEEDED);
         } else if draft.kind == Kind::Violation
             && scene.failure.is_none()
-            && let Some(reply) =
-                scene.causes.get(&draft.event).and_then(|it| wrong_reply(scene.trace, it))
+            && let Some(shown) =
+                scene.causes.get(&draft.event).and_then(|it| shows_at(scene.trace, it))
         {
-            (draft.at, draft.event, draft.node) = (reply.at, reply.id, reply.node);
+            (draft.at, draft.event, draft.node) = (shown.at, shown.id, shown.node);
         }
     }
 }

@@ -1,5 +1,7 @@
 //! The map from keys to servers.
 
+mod meanings;
+
 use sim_engine::{Key, NodeId};
 
 use super::table::Table;
@@ -96,10 +98,14 @@ impl Map {
         self.ring.len() + self.table.shards()
     }
 
-    pub(crate) fn shard(&self, key: Key) -> usize {
+    fn hash(&self, key: Key) -> u64 {
         let is_numbered = self.config.identity_hash || self.config.scheme == Scheme::Chunks;
         let number = if is_numbered { number(key) } else { None };
-        let (hash, n) = (number.unwrap_or_else(|| uniform_hash((self.salt, key))), self.shards());
+        number.unwrap_or_else(|| uniform_hash((self.salt, key)))
+    }
+
+    pub(crate) fn shard(&self, key: Key) -> usize {
+        let (hash, n) = (self.hash(key), self.shards());
         match self.config.scheme {
             Scheme::Modulo | Scheme::Buckets | Scheme::Chunks => wrapped(hash, n),
             Scheme::Slots => key_slot(key.as_str()).into(),

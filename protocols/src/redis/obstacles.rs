@@ -1,0 +1,108 @@
+//! The rules that keep Redis from serving or from failing over, with the options behind them.
+
+use sim_engine::{Duration, Meaning};
+
+use super::RedisConfig;
+use super::state::Refusal;
+
+/// A rule that a node has just applied.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Obstacle {
+    FewReplicas,
+    StaleData,
+    FailedSnapshot,
+    FullBuffer,
+    NoQuorum,
+    NotElected,
+    PriorityZero,
+    LongDisconnected,
+    RetryPause,
+    Uncovered,
+    Minority,
+    NoFailover,
+    OldData,
+}
+
+impl Obstacle {
+    /// The rule behind an error reply, if an option decides it.
+    pub(super) const fn of(refusal: Refusal) -> Option<Self> {
+        match refusal {
+            Refusal::NoReplicas => Some(Self::FewReplicas),
+            Refusal::MasterDown => Some(Self::StaleData),
+            Refusal::SnapshotFailed => Some(Self::FailedSnapshot),
+            _ => None,
+        }
+    }
+
+    /// The rule with the settings that the node has now.
+    pub(super) fn meaning(self, config: &RedisConfig) -> Meaning {
+        Meaning::BlockedBy { rule: self.rule().to_owned(), setting: self.setting(config) }
+    }
+
+    const fn rule(self) -> &'static str {
+        match self {
+            Self::FewReplicas => {
+                "a master refuses writes while too few replicas have replied lately"
+            }
+            Self::StaleData => "a replica without its master refuses reads",
+            Self::FailedSnapshot => "a server that cannot save a snapshot refuses writes",
+            Self::FullBuffer => "a master drops a replica for which it has buffered too much",
+            Self::NoQuorum => "no failover starts until a quorum of Sentinels sees the master down",
+            Self::NotElected => {
+                "a failover needs the votes of the quorum and of a majority of all known Sentinels"
+            }
+            Self::PriorityZero => "a replica with priority 0 is never promoted",
+            Self::LongDisconnected => {
+                "a replica is not promoted if it lost its master ten timeouts before the SDOWN"
+            }
+            Self::RetryPause => "a Sentinel repeats a failover only two timeouts after its start",
+            Self::Uncovered => "one slot without a working master stops the whole cluster",
+            Self::Minority => {
+                "a node stops when a majority of the masters is silent for the timeout"
+            }
+            Self::NoFailover => "the replica never starts an election",
+            Self::OldData => "a replica with old data, or none, starts no election",
+        }
+    }
+
+    fn setting(self, config: &RedisConfig) -> String {
+        let sentinel = &config.sentinel;
+        let node_timeout = config.cluster.node_timeout.as_millis();
+        match self {
+            Self::FewReplicas => format!(
+                "min-replicas-to-write {}, min-replicas-max-lag {}",
+                config.min_replicas_to_write,
+                seconds(config.min_replicas_max_lag)
+            ),
+            Self::StaleData => "replica-serve-stale-data no".to_owned(),
+            Self::FailedSnapshot => "stop-writes-on-bgsave-error yes".to_owned(),
+            Self::FullBuffer => format!(
+                "client-output-buffer-limit replica {} {} {}",
+                config.replica_output_buffer_limit,
+                config.replica_output_buffer_soft_limit,
+                seconds(config.replica_output_buffer_soft_time)
+            ),
+            Self::NoQuorum | Self::NotElected => format!("quorum {}", sentinel.quorum),
+            Self::PriorityZero => "replica-priority 0".to_owned(),
+            Self::LongDisconnected => {
+                format!("down-after-milliseconds {}", sentinel.down_after.as_millis())
+            }
+            Self::RetryPause => {
+                format!("failover-timeout {}", sentinel.failover_timeout.as_millis())
+            }
+            Self::Uncovered => "cluster-require-full-coverage yes".to_owned(),
+            Self::Minority => format!("cluster-node-timeout {node_timeout}"),
+            Self::NoFailover => "cluster-replica-no-failover yes".to_owned(),
+            Self::OldData => format!(
+                "cluster-replica-validity-factor {}, cluster-node-timeout {node_timeout}",
+                config.cluster.replica_validity_factor
+            ),
+        }
+    }
+}
+
+/// The value of an option in seconds. A scenario can set a fraction, which keeps its unit.
+fn seconds(time: Duration) -> String {
+    let millis = time.as_millis();
+    if millis.is_multiple_of(1000) { (millis / 1000).to_string() } else { time.exact() }
+}

@@ -1,0 +1,80 @@
+//! The arrows, boxes and timers of the decisive events. They are taken before all others.
+
+use sim_engine::{EventKind, NodeId, TraceEvent};
+
+use super::fold::{Chosen, moments_of};
+use super::pick::is_open;
+use crate::story::{Op, Scene, Story, Window, words};
+
+/// The indices of the decisive messages.
+pub(super) fn messages(scene: &Scene<'_>) -> Vec<usize> {
+    if !scene.lesson.is_declared() {
+        return Vec::new();
+    }
+    (0..scene.messages.len()).filter(|i| scene.lesson.has_message(scene.messages[*i].id)).collect()
+}
+
+/// The indices of the operations whose end is decisive, or one of whose messages is.
+pub(super) fn ops(scene: &Scene<'_>, messages: &[usize]) -> Vec<usize> {
+    let is_decisive = |index: &usize| {
+        let op = &scene.ops[*index];
+        let is_own = |i: &usize| {
+            let ends = [scene.messages[*i].from, scene.messages[*i].to];
+            moments_of(scene, *i).zip(ends).any(|(at, node)| is_open(op, node, at))
+        };
+        op.end.is_some_and(|(_, end, _)| scene.lesson.has(end)) || messages.iter().any(is_own)
+    };
+    (0..scene.ops.len()).filter(is_decisive).collect()
+}
+
+/// True if an operation that is not decisive may have a box: its client has a lane, and its end is
+/// in the figure.
+pub(super) fn admits(scene: &Scene<'_>, window: Window, op: &Op<'_>) -> bool {
+    let is_whole = op.end.is_none_or(|(at, ..)| window.holds(at));
+    !scene.lesson.is_declared() || (is_whole && scene.lesson.lists(op.client))
+}
+
+/// True if a decisive event is at this node, or is a message from or to it.
+pub(crate) fn involves(scene: &Scene<'_>, node: NodeId) -> bool {
+    scene.lesson.events.iter().any(|decisive| {
+        let message = decisive.message().and_then(|id| scene.message(id));
+        decisive.event.node == Some(node)
+            || message.is_some_and(|message| [message.from, message.to].contains(&node))
+    })
+}
+
+/// The indices of the decisive timers.
+pub(super) fn timers(scene: &Scene<'_>) -> Vec<usize> {
+    (0..scene.fired.len()).filter(|i| scene.lesson.has(scene.fired[*i].event)).collect()
+}
+
+/// Describes each decisive event that none of the panels shows.
+pub(crate) fn missing(scene: &Scene<'_>, story: &Story, panels: &[&Chosen]) -> Vec<String> {
+    let is_told = |event: &TraceEvent| {
+        let mut steps = story.steps.iter();
+        steps.any(|step| step.tells(event) || (step.at, step.node) == (event.at, event.node))
+    };
+    let mut missing = Vec::new();
+    for decisive in &scene.lesson.events {
+        let event = decisive.event;
+        let is_drawn = |chosen: &&Chosen| match (&event.what, decisive.message()) {
+            (_, Some(message)) => chosen.messages.iter().any(|i| scene.messages[*i].id == message),
+            (EventKind::TimerFired { .. }, _) => {
+                chosen.timers.iter().any(|i| scene.fired[*i].event == event.id)
+            }
+            (EventKind::Finished { .. }, _) => {
+                let in_streams = chosen.streams.iter().flat_map(|stream| &stream.ops);
+                let mut ends = chosen.ops.iter().chain(in_streams).map(|i| scene.ops[*i].end);
+                ends.any(|end| end.is_some_and(|(_, end, _)| end == event.id))
+            }
+            _ => chosen.shows(event.at),
+        };
+        let needs_step = decisive.caption.is_some();
+        if !panels.iter().any(is_drawn) || (needs_step && !is_told(event)) {
+            let node = event.node.map(|node| words::name(&scene.trace.node_list, node));
+            let place = node.unwrap_or_default();
+            missing.push(format!("the decisive event of {place} at {}", words::moment(event.at)));
+        }
+    }
+    missing
+}

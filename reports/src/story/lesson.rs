@@ -1,0 +1,121 @@
+//! What a scenario says about its figure: the decisive events, its tables, and what it omits.
+
+use sim_engine::{EventId, EventKind, Instant, Meaning, NodeId, Trace, TraceEvent};
+
+/// The declarations of a scenario, as its trace has them.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Lesson<'a> {
+    /// In the order of time.
+    pub(crate) events: Vec<Decisive<'a>>,
+    pub(crate) tables: Vec<Table<'a>>,
+    /// The columns of tables of named values; all if empty.
+    pub(crate) columns: &'a [String],
+    /// The nodes with a lane, from top to bottom; all if empty.
+    pub(crate) lanes: &'a [NodeId],
+    pub(crate) measures: Vec<Measure<'a>>,
+    omitted: Vec<&'a str>,
+}
+
+/// A bracket that ends at an event.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Measure<'a> {
+    pub(crate) since: Instant,
+    pub(crate) event: &'a TraceEvent,
+    pub(crate) text: &'a str,
+}
+
+/// An event that the figure must show.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Decisive<'a> {
+    pub(crate) event: &'a TraceEvent,
+    pub(crate) caption: Option<&'a str>,
+    /// Of its arrow or its timer, or beside its number.
+    pub(crate) label: Option<&'a str>,
+}
+
+/// A table of the state at a time.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Table<'a> {
+    pub(crate) at: Instant,
+    pub(crate) title: &'a str,
+}
+
+impl<'a> Lesson<'a> {
+    pub(super) fn of(trace: &'a Trace) -> Self {
+        let mut lesson = Self::default();
+        for event in &trace.events {
+            for meaning in trace.meanings(event) {
+                match meaning {
+                    Meaning::Decisive { caption } => {
+                        let caption = caption.as_deref();
+                        lesson.events.push(Decisive { event, caption, label: None });
+                    }
+                    Meaning::Labeled(label) => {
+                        let own = lesson.events.last_mut().filter(|last| last.event.id == event.id);
+                        if let Some(decisive) = own {
+                            decisive.label = Some(label);
+                        }
+                    }
+                    Meaning::Measures { since, text } => {
+                        lesson.measures.push(Measure { since: *since, event, text });
+                    }
+                    Meaning::Lanes(lanes) => lesson.lanes = lanes,
+                    Meaning::Table { at, title } => lesson.tables.push(Table { at: *at, title }),
+                    Meaning::Columns(columns) => lesson.columns = columns,
+                    Meaning::Omits(word) => lesson.omitted.push(word),
+                    _ => {}
+                }
+            }
+        }
+        lesson
+    }
+
+    /// True if the scenario names decisive events.
+    pub(crate) const fn is_declared(&self) -> bool {
+        !self.events.is_empty()
+    }
+
+    pub(crate) fn has(&self, event: EventId) -> bool {
+        self.events.iter().any(|decisive| decisive.event.id == event)
+    }
+
+    /// True if the sending, the arrival or the loss of this message is decisive.
+    pub(crate) fn has_message(&self, message: EventId) -> bool {
+        self.events.iter().any(|decisive| decisive.message() == Some(message))
+    }
+
+    /// The label that the scenario gives to a message.
+    pub(crate) fn label_of_message(&self, message: EventId) -> Option<&'a str> {
+        let own = self.events.iter().filter(|decisive| decisive.message() == Some(message));
+        own.filter_map(|decisive| decisive.label).next_back()
+    }
+
+    /// The same for any other event.
+    pub(crate) fn label_of(&self, event: EventId) -> Option<&'a str> {
+        let mut others = self.events.iter().filter(|decisive| decisive.message().is_none());
+        others.find(|decisive| decisive.event.id == event)?.label
+    }
+
+    /// True unless the scenario lists the lanes without this node.
+    pub(crate) fn lists(&self, node: NodeId) -> bool {
+        self.lanes.is_empty() || self.lanes.contains(&node)
+    }
+
+    /// True if the figure omits this part, or the messages of this kind.
+    pub(crate) fn omits(&self, word: &str) -> bool {
+        self.omitted.contains(&word)
+    }
+}
+
+impl Decisive<'_> {
+    /// The message that is sent, delivered or lost.
+    pub(crate) const fn message(&self) -> Option<EventId> {
+        match self.event.what {
+            EventKind::Sent { .. } => Some(self.event.id),
+            EventKind::Delivered { message, .. } | EventKind::Dropped { message, .. } => {
+                Some(message)
+            }
+            _ => None,
+        }
+    }
+}

@@ -1,0 +1,57 @@
+//! Charts as the figure of a statistical lesson.
+
+use schemars::JsonSchema;
+use serde::Deserialize;
+use serde_json::Value;
+
+/// The name of the chart of the time from the failure of a leader until its successor.
+pub const FAILOVER_TIME: &str = "failover-time";
+/// The name of the chart of the failovers that were not necessary.
+pub const FALSE_FAILOVERS: &str = "false-failovers";
+
+pub(crate) const CHARTS_MAX: usize = 3;
+pub(crate) const RUNS_MAX: u64 = 200;
+pub(crate) const VALUES_MAX: usize = 12;
+
+/// Charts that are drawn in place of a timeline, with one row for each system and varied value.
+#[derive(Clone, Debug, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+#[non_exhaustive]
+pub struct ChartFigure {
+    /// Names from `charts`, or `failover-time` and `false-failovers`.
+    #[schemars(length(min = 1, max = CHARTS_MAX))]
+    pub of: Vec<String>,
+    /// Bars are the means of this many runs, with consecutive seeds; 1 if absent.
+    #[schemars(range(min = 1, max = RUNS_MAX))]
+    pub runs: Option<u64>,
+    pub vary: Option<Varied>,
+}
+
+/// A field of the scenario with the values that are compared.
+#[derive(Clone, Debug, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+#[non_exhaustive]
+pub struct Varied {
+    /// As for `--set`: `config.lease_term`.
+    pub path: String,
+    #[schemars(length(min = 1, max = VALUES_MAX))]
+    pub values: Vec<Value>,
+}
+
+impl Varied {
+    /// `PATH=VALUE` for each value.
+    pub fn changes(&self) -> impl Iterator<Item = String> {
+        self.values.iter().map(|value| {
+            let text = value.as_str().map_or_else(|| value.to_string(), str::to_owned);
+            format!("{}={text}", self.path)
+        })
+    }
+}
+
+impl super::ScenarioFile {
+    /// The charts, if they are the figure.
+    #[doc(hidden)]
+    pub fn chart_figure(&self) -> Option<&ChartFigure> {
+        self.figure.as_ref()?.chart.as_ref()
+    }
+}

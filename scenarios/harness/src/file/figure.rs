@@ -1,0 +1,102 @@
+//! What a scenario file says about its figure.
+
+use std::collections::BTreeMap;
+
+use schemars::JsonSchema;
+use serde::Deserialize;
+use serde_json::Value;
+use sim_engine::Duration;
+
+use super::chart_figure::ChartFigure;
+
+/// The events that the lesson depends on. They change no run. A variant does not inherit them.
+#[derive(Clone, Debug, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct FigureFile {
+    /// The decisive events in the order of time. If a run lacks one of them, its figure is chosen
+    /// as if there were none.
+    #[serde(default)]
+    #[schemars(length(max = SHOWN_MAX))]
+    pub(crate) shows: Vec<ShownFile>,
+    /// For a statistical lesson. `shows` is then optional, and serves the terminal and the player.
+    pub(crate) chart: Option<ChartFigure>,
+    /// What is not drawn unless it is decisive: `insets`, `lens`, `tables`, `summaries`, `timers`,
+    /// `waits`, `causes`, `compression`, `messages`, or kinds of messages.
+    #[serde(default)]
+    pub(crate) omits: Vec<String>,
+    /// The nodes that have a lane, from top to bottom, besides those of captions and decisive
+    /// events; all if absent.
+    #[serde(default)]
+    pub(crate) lanes: Vec<String>,
+    /// The named values in tables. If absent: all, or none beside logs.
+    #[serde(default)]
+    pub(crate) columns: Vec<String>,
+}
+
+/// The most entries in `shows`, and the greatest `count` of each.
+pub(crate) const SHOWN_MAX: usize = 64;
+
+/// A decisive event: the first one that fits, from the time of the previous entry on. It has one of
+/// `fact`, `role`, `timer`, `sent`, `delivered`, `lost` and `reply`, or only `at` and `table`.
+#[derive(Clone, Debug, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct ShownFile {
+    /// A node emits this fact.
+    pub(crate) fact: Option<String>,
+    /// A node changes to this state.
+    pub(crate) role: Option<String>,
+    /// This timer fires.
+    pub(crate) timer: Option<String>,
+    /// A message of this kind is sent. Without `to`, the same message to other nodes is drawn, too.
+    pub(crate) sent: Option<String>,
+    /// A message of this kind arrives.
+    pub(crate) delivered: Option<String>,
+    /// A message of this kind is lost.
+    pub(crate) lost: Option<String>,
+    /// An operation of this client ends.
+    pub(crate) reply: Option<String>,
+    /// The name, role or place of the node of a fact, a state or a timer.
+    pub(crate) node: Option<String>,
+    /// The same for the sender of a message.
+    pub(crate) from: Option<String>,
+    /// The same for its receiver.
+    pub(crate) to: Option<String>,
+    /// The begin of the label of a message, such as the name of a Redis command.
+    pub(crate) begins: Option<String>,
+    /// Details that the fact has.
+    #[serde(default)]
+    pub(crate) with: BTreeMap<String, Value>,
+    /// Earlier events do not fit.
+    pub(crate) at: Option<Duration>,
+    /// The number of fitting events that are passed over.
+    #[serde(default)]
+    pub(crate) skip: usize,
+    /// The number of fitting events that are drawn; 1 if absent. The last one has the caption.
+    #[schemars(range(min = 1, max = SHOWN_MAX))]
+    pub(crate) count: Option<usize>,
+    /// The caption, with `{node}`, `{from}` and `{to}`, the details of a fact, or `{operation}` and
+    /// `{result}`. Without it, a fact has the caption of its protocol.
+    pub(crate) say: Option<String>,
+    /// Replaces the label of the arrow or the timer. For other events, a word beside the number.
+    pub(crate) label: Option<String>,
+    /// The label of a bracket that ends at the event, with its `{length}`.
+    pub(crate) measure: Option<String>,
+    /// The position in `shows`, from 0, of the entry at which the bracket begins; the previous one
+    /// if absent.
+    pub(crate) since: Option<usize>,
+    /// The heading of a table of the state after the event. Such tables replace all others.
+    pub(crate) table: Option<String>,
+    /// The systems in whose figures it is decisive; all if absent.
+    pub(crate) only: Option<Vec<String>>,
+}
+
+impl super::ScenarioFile {
+    /// The captions, labels and headings of the figure.
+    #[doc(hidden)]
+    pub fn figure_texts(&self) -> impl Iterator<Item = &str> {
+        let entries = self.figure.iter().flat_map(|figure| &figure.shows);
+        let texts =
+            entries.flat_map(|entry| [&entry.say, &entry.label, &entry.measure, &entry.table]);
+        texts.filter_map(Option::as_deref)
+    }
+}

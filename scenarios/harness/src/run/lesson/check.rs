@@ -1,0 +1,262 @@
+//! Checks the `figure` of a scenario file against its nodes and its protocol.
+
+use sim_engine::{Instant, Meaning, NodeId};
+
+use super::{Entry, Lesson, Measure, Wanted};
+use crate::document::{Complaint, Path, nearest, suggest};
+use crate::file::{SHOWN_MAX, ScenarioFile, ShownFile};
+use crate::run::captions::placeholders;
+use crate::run::names::Names;
+
+/// What `omits` accepts besides kinds of messages.
+const PARTS: [&str; 9] = [
+    "insets",
+    "lens",
+    "tables",
+    "summaries",
+    "timers",
+    "waits",
+    "causes",
+    "compression",
+    "messages",
+];
+const EVENTS: &str = "`fact`, `role`, `timer`, `sent`, `delivered`, `lost` and `reply`";
+
+/// The lesson of one system.
+pub(crate) fn check(
+    file: &ScenarioFile,
+    system: &str,
+    names: &Names<'_>,
+) -> Result<Lesson, Complaint> {
+    let Some(figure) = &file.figure else { return Ok(Lesson::default()) };
+    let root = Path::root().key("figure");
+    if !(usize::from(figure.chart.is_none())..=SHOWN_MAX).contains(&figure.shows.len()) {
+        let what = format!("`shows` must have 1 to {SHOWN_MAX} entries");
+        return Err(Complaint::new(&root.key("shows"), what));
+    }
+    let mut lesson = Lesson::default();
+    for (index, shown) in figure.shows.iter().enumerate() {
+        let path = root.key("shows").index(index);
+        if !applies(file, shown, system, &path)? {
+            continue;
+        }
+        let entry = entry(index, shown, names, &path)?;
+        if shown.since.is_some_and(|since| lesson.entries.iter().all(|other| other.index != since))
+        {
+            let what = format!("the entry that `since` names does not apply to `{system}`");
+            return Err(Complaint::new(&path.key("since"), what));
+        }
+        lesson.entries.push(entry);
+    }
+    let has_options =
+        !(figure.omits.is_empty() && figure.lanes.is_empty() && figure.columns.is_empty());
+    if figure.shows.is_empty() && has_options {
+        return Err(Complaint::new(&root, "`omits`, `lanes` and `columns` need `shows`"));
+    }
+    let is_one_protocol = file.systems.iter().all(|other| other.protocol == names.entry.name);
+    for (index, word) in figure.omits.iter().enumerate() {
+        let known = PARTS.iter().chain(names.entry.messages).copied();
+        if known.clone().any(|known| known == word) {
+            lesson.options.push(Meaning::Omits(word.clone()));
+        } else if is_one_protocol {
+            let path = root.key("omits").index(index);
+            return Err(Complaint::unknown(&path, "part or message", word, known));
+        }
+    }
+    if !figure.lanes.is_empty() {
+        let mut lanes = Vec::new();
+        for (index, name) in figure.lanes.iter().enumerate() {
+            match nodes(name, names, &root.key("lanes").index(index)) {
+                Ok(nodes) => lanes.extend(nodes),
+                // Another system may have that node.
+                Err(_) if !is_one_protocol => {}
+                Err(complaint) => return Err(complaint),
+            }
+        }
+        lesson.options.push(Meaning::Lanes(lanes));
+    }
+    if !figure.columns.is_empty() {
+        lesson.options.push(Meaning::Columns(figure.columns.clone()));
+    }
+    Ok(lesson)
+}
+
+fn applies(
+    file: &ScenarioFile,
+    shown: &ShownFile,
+    system: &str,
+    path: &Path,
+) -> Result<bool, Complaint> {
+    let Some(only) = &shown.only else { return Ok(true) };
+    let systems = file.systems.iter().map(|system| system.name.as_str());
+    if let Some(index) = only.iter().position(|name| systems.clone().all(|known| known != name)) {
+        let path = path.key("only").index(index);
+        return Err(Complaint::unknown(&path, "system", &only[index], systems));
+    }
+    Ok(only.iter().any(|name| name == system))
+}
+
+fn entry(
+    index: usize,
+    shown: &ShownFile,
+    names: &Names<'_>,
+    path: &Path,
+) -> Result<Entry, Complaint> {
+    let wanted = wanted(shown, names, path)?;
+    check_fields(shown, &wanted, path)?;
+    let select = |field, name: &Option<String>| {
+        name.as_ref().map(|name| nodes(name, names, &path.key(field))).transpose()
+    };
+    let clients = shown.reply.as_ref().map(|name| names.clients(name, &path.key("reply")));
+    let clients = clients.transpose()?;
+    if let Wanted::Fact(fact) = &wanted
+        && let Some(known) = (names.entry.detail_names)(fact)
+        && let Some(name) = shown.with.keys().find(|name| !known.contains(&name.as_str()))
+    {
+        return Err(Complaint::unknown(&path.key("with").key(name), "detail", name, known));
+    }
+    if let Some(say) = &shown.say {
+        check_caption(say, &wanted, names, &path.key("say"))?;
+    }
+    if let Some(label) = &shown.label {
+        check_caption(label, &wanted, names, &path.key("label"))?;
+    }
+    let count = shown.count.unwrap_or(1);
+    if !(1..=SHOWN_MAX).contains(&count) {
+        let what = format!("`count` must be between 1 and {SHOWN_MAX}");
+        return Err(Complaint::new(&path.key("count"), what));
+    }
+    let details = shown.with.iter().map(|(name, value)| {
+        (name.clone(), value.as_str().map_or_else(|| value.to_string(), str::to_owned))
+    });
+    Ok(Entry {
+        index,
+        wanted,
+        nodes: clients.or(select("node", &shown.node)?).or(select("from", &shown.from)?),
+        receivers: select("to", &shown.to)?,
+        details: details.collect(),
+        not_before: Instant::ZERO + shown.at.unwrap_or_default(),
+        skip: shown.skip,
+        count,
+        begins: shown.begins.clone().unwrap_or_default(),
+        say: shown.say.clone(),
+        label: shown.label.clone(),
+        measure: measure(index, shown, path)?,
+        table: shown.table.clone(),
+    })
+}
+
+fn measure(index: usize, shown: &ShownFile, path: &Path) -> Result<Option<Measure>, Complaint> {
+    let Some(text) = &shown.measure else {
+        let lacks =
+            |_| Err(Complaint::new(&path.key("since"), "`since` needs a `measure`".to_owned()));
+        return shown.since.map_or(Ok(None), lacks);
+    };
+    if index == 0 || shown.since.is_some_and(|since| since >= index) {
+        let what = "a `measure` must begin at an earlier entry".to_owned();
+        let hint = "`since` counts the entries of `shows` from 0".to_owned();
+        return Err(Complaint::new(&path.key("measure"), what).hint(hint));
+    }
+    let path = path.key("measure");
+    if let Some(name) = placeholders(text, &path)?.into_iter().find(|name| *name != "length") {
+        return Err(Complaint::unknown(&path, "placeholder", name, ["length"]));
+    }
+    Ok(Some(Measure { text: text.clone(), since: shown.since }))
+}
+
+fn wanted(shown: &ShownFile, names: &Names<'_>, path: &Path) -> Result<Wanted, Complaint> {
+    let mut all = Vec::new();
+    if let Some(name) = &shown.fact {
+        names.fact(name, &path.key("fact"))?;
+        all.push(Wanted::Fact(name.clone()));
+    }
+    if let Some(name) = &shown.role {
+        names.role(name, &path.key("role"))?;
+        all.push(Wanted::Role(name.clone()));
+    }
+    if let Some(name) = &shown.timer {
+        names.timer(name, &path.key("timer"))?;
+        all.push(Wanted::Timer(name.clone()));
+    }
+    let mut message = |field, kind: &Option<String>, wanted: fn(String) -> Wanted| {
+        let Some(kind) = kind else { return Ok(()) };
+        all.push(wanted(kind.clone()));
+        names.message(kind, &path.key(field))
+    };
+    message("sent", &shown.sent, Wanted::Sent)?;
+    message("delivered", &shown.delivered, Wanted::Delivered)?;
+    message("lost", &shown.lost, Wanted::Lost)?;
+    all.extend(shown.reply.as_ref().map(|_| Wanted::Reply));
+    match all.pop() {
+        Some(wanted) if all.is_empty() => Ok(wanted),
+        Some(_) => Err(Complaint::new(path, format!("use only one of {EVENTS}"))),
+        None if shown.at.is_some() && shown.table.is_some() => Ok(Wanted::Moment),
+        None => Err(Complaint::new(path, format!("an entry needs one of {EVENTS}"))
+            .hint("`at` and `table` together show the state at a time".to_owned())),
+    }
+}
+
+/// Refuses the fields that this kind of event does not have.
+fn check_fields(shown: &ShownFile, wanted: &Wanted, path: &Path) -> Result<(), Complaint> {
+    let allowed: &[&str] = match wanted {
+        Wanted::Fact(_) => &["say", "label", "measure", "node", "with"],
+        Wanted::Role(_) | Wanted::Timer(_) => &["say", "label", "measure", "node"],
+        Wanted::Sent(_) | Wanted::Delivered(_) | Wanted::Lost(_) => {
+            &["say", "label", "measure", "from", "to", "begins"]
+        }
+        Wanted::Reply => &["say", "label", "measure"],
+        Wanted::Moment => &[],
+    };
+    let present = [
+        shown.say.as_ref().map(|_| "say"),
+        shown.label.as_ref().map(|_| "label"),
+        shown.measure.as_ref().map(|_| "measure"),
+        shown.begins.as_ref().map(|_| "begins"),
+        shown.node.as_ref().map(|_| "node"),
+        shown.from.as_ref().map(|_| "from"),
+        shown.to.as_ref().map(|_| "to"),
+        shown.with.keys().next().map(|_| "with"),
+    ];
+    let Some(field) = present.into_iter().flatten().find(|field| !allowed.contains(field)) else {
+        return Ok(());
+    };
+    let hint = "messages have `from` and `to`; facts, states and timers have `node`";
+    let complaint = Complaint::new(&path.key(field), format!("`{field}` does not fit this entry"));
+    Err(complaint.hint(hint.to_owned()))
+}
+
+fn nodes(name: &str, names: &Names<'_>, path: &Path) -> Result<Vec<NodeId>, Complaint> {
+    let nodes = names.named(name);
+    if nodes.is_empty() {
+        let known = names.node_list.iter().map(|(_, spec)| spec.name.as_str());
+        return Err(Complaint::unknown(path, "node, role or place", name, known));
+    }
+    Ok(nodes)
+}
+
+fn check_caption(
+    say: &str,
+    wanted: &Wanted,
+    names: &Names<'_>,
+    path: &Path,
+) -> Result<(), Complaint> {
+    let mut known = match wanted {
+        Wanted::Fact(name) => (names.entry.detail_names)(name).unwrap_or_default(),
+        Wanted::Sent(_) | Wanted::Delivered(_) | Wanted::Lost(_) => vec!["from", "to"],
+        Wanted::Reply => vec!["operation", "result"],
+        Wanted::Timer(_) => vec!["waited"],
+        Wanted::Role(_) | Wanted::Moment => Vec::new(),
+    };
+    known.push("node");
+    for name in placeholders(say, path)? {
+        // The caption of a fact has values of its own, which only a run shows.
+        let may_be_value = matches!(wanted, Wanted::Fact(_))
+            && !name.contains('.')
+            && nearest(name, known.iter().copied()).is_none();
+        if !known.contains(&name) && names.node_list.find(name).is_none() && !may_be_value {
+            let what = format!("unknown placeholder `{{{name}}}`");
+            return Err(Complaint::new(path, what).hint(suggest(name, known)));
+        }
+    }
+    Ok(())
+}

@@ -1,0 +1,213 @@
+//! Finds the decisive events in a trace, and fills in their captions.
+
+use std::collections::BTreeMap;
+
+use sim_engine::{
+    Detail, Duration, Ending, EventId, EventKind, FactView, Instant, Meaning, NodeId, Trace,
+    TraceEvent,
+};
+
+use super::{Entry, Wanted};
+
+/// A meaning, with the index of its event.
+type Marked = (usize, Meaning);
+
+/// The meanings of all entries, or the position of the first one that the trace lacks.
+pub(super) fn all(entries: &[Entry], trace: &Trace) -> Result<Vec<Marked>, usize> {
+    let mut marked: Vec<Marked> = Vec::new();
+    let mut now = Instant::ZERO;
+    let mut times: BTreeMap<usize, Instant> = BTreeMap::new();
+    for entry in entries {
+        let previous = now;
+        now = now.max(entry.not_before);
+        let found = events(entry, trace, now, &marked).ok_or(entry.index)?;
+        if let Some(last) = found.last() {
+            now = trace.events[*last].at;
+            marked.extend(decisive(entry, &found, trace).ok_or(entry.index)?);
+            if let Some(measure) = &entry.measure {
+                let since = measure.since.map_or(Some(&previous), |index| times.get(&index));
+                let since = *since.ok_or(entry.index)?;
+                let text = measure.text.replace("{length}", &rounded(now.since(since)));
+                marked.push((*last, Meaning::Measures { since, text }));
+            }
+        }
+        times.insert(entry.index, now);
+        let table = entry.table.clone().map(|title| Meaning::Table { at: now, title });
+        marked.extend(table.map(|table| (0, table)));
+    }
+    Ok(marked)
+}
+
+/// Marks the events of an entry; `None` if a placeholder has no value.
+fn decisive(entry: &Entry, found: &[usize], trace: &Trace) -> Option<Vec<Marked>> {
+    let last = *found.last()?;
+    let mut marked = Vec::new();
+    for index in found.iter().copied().chain(rest_of_round(entry, trace, last)) {
+        let event = &trace.events[index];
+        let caption = match &entry.say {
+            Some(say) if index == last => Some(fill(say, event, trace)?),
+            Some(_) | None => None,
+        };
+        marked.push((index, Meaning::Decisive { caption }));
+        if let Some(label) = &entry.label {
+            marked.push((index, Meaning::Labeled(fill(label, event, trace)?)));
+        }
+    }
+    Some(marked)
+}
+
+/// A time as exactly as the labels of a figure have it.
+fn rounded(time: Duration) -> String {
+    let nanos = time.as_nanos();
+    let in_tenths = |tenth: u64, unit: &str| match (nanos + tenth / 2) / tenth {
+        tenths if tenths % 10 == 0 => format!("{} {unit}", tenths / 10),
+        tenths => format!("{}.{} {unit}", tenths / 10, tenths % 10),
+    };
+    match nanos {
+        0..10_000_000 => in_tenths(100_000, "ms"),
+        10_000_000..1_000_000_000 => format!("{} ms", (nanos + 500_000) / 1_000_000),
+        _ => in_tenths(100_000_000, "s"),
+    }
+}
+
+/// The indexes of the events of an entry. An event serves only one entry.
+fn events(entry: &Entry, trace: &Trace, from: Instant, taken: &[Marked]) -> Option<Vec<usize>> {
+    if matches!(entry.wanted, Wanted::Moment) {
+        return (from <= trace.end && !trace.events.is_empty()).then(Vec::new);
+    }
+    let fitting = trace.events.iter().enumerate().filter(|(index, event)| {
+        from <= event.at
+            && fits(entry, event, trace)
+            && taken.iter().all(|(other, _)| other != index)
+    });
+    let found = fitting.map(|(index, _)| index).skip(entry.skip).take(entry.count);
+    let found: Vec<usize> = found.collect();
+    (found.len() == entry.count).then_some(found)
+}
+
+/// The messages that are sent together with this one, if the entry names no receiver.
+fn rest_of_round(entry: &Entry, trace: &Trace, first: usize) -> Vec<usize> {
+    if !matches!(entry.wanted, Wanted::Sent(_)) || entry.receivers.is_some() {
+        return Vec::new();
+    }
+    let sent = &trace.events[first];
+    let later = trace.events.iter().enumerate().skip(first + 1);
+    let together = later.take_while(|(_, event)| event.at == sent.at);
+    let round = together.filter(|(_, event)| event.node == sent.node && fits(entry, event, trace));
+    round.map(|(index, _)| index).collect()
+}
+
+fn fits(entry: &Entry, event: &TraceEvent, trace: &Trace) -> bool {
+    let is_among = |nodes: &Option<Vec<NodeId>>, node: Option<NodeId>| {
+        nodes.as_ref().is_none_or(|nodes| node.is_some_and(|node| nodes.contains(&node)))
+    };
+    let is_message = |kind: &str| {
+        message_of(event, trace).is_some_and(|message| {
+            message.kind == kind
+                && message.label.starts_with(&entry.begins)
+                && is_among(&entry.nodes, Some(message.from))
+                && is_among(&entry.receivers, Some(message.to))
+        })
+    };
+    let is_own = is_among(&entry.nodes, event.node);
+    match (&entry.wanted, &event.what) {
+        (Wanted::Fact(name), EventKind::Fact(fact)) => {
+            let has = |(name, text): (&String, &String)| {
+                detail(fact, name).is_some_and(|found| found.text(&trace.node_list) == *text)
+            };
+            is_own && fact.name == name && entry.details.iter().all(has)
+        }
+        (Wanted::Role(role), EventKind::StateChanged(standing)) => is_own && standing.role == role,
+        (Wanted::Timer(name), EventKind::TimerFired { timer, .. }) => is_own && timer == name,
+        (Wanted::Sent(kind), EventKind::Sent { .. })
+        | (Wanted::Delivered(kind), EventKind::Delivered { .. })
+        | (Wanted::Lost(kind), EventKind::Dropped { .. }) => is_message(kind),
+        (Wanted::Reply, EventKind::Finished { .. }) => is_own,
+        _ => false,
+    }
+}
+
+struct Message<'t> {
+    kind: &'static str,
+    label: &'t str,
+    from: NodeId,
+    to: NodeId,
+}
+
+/// The message that is sent, duplicated, delivered or lost in an event.
+fn message_of<'t>(event: &'t TraceEvent, trace: &'t Trace) -> Option<Message<'t>> {
+    match &event.what {
+        EventKind::Sent { to, kind, label, .. } => {
+            Some(Message { kind, label, from: event.node?, to: *to })
+        }
+        EventKind::Delivered { message, .. }
+        | EventKind::Dropped { message, .. }
+        | EventKind::Duplicated { message } => message_of(with_id(trace, *message)?, trace),
+        _ => None,
+    }
+}
+
+/// A snapshot has the id of its cause, so ids are only almost in order.
+fn with_id(trace: &Trace, id: EventId) -> Option<&TraceEvent> {
+    let is_numbered = |event: &&TraceEvent| !matches!(event.what, EventKind::Viewed(_));
+    let mut rest = &trace.events[..];
+    while !rest.is_empty() {
+        let (before, after) = rest.split_at(rest.len() / 2);
+        match after.iter().find(is_numbered) {
+            Some(event) if event.id == id => return Some(event),
+            Some(event) if event.id < id => rest = &after[1..],
+            Some(_) | None => rest = before,
+        }
+    }
+    None
+}
+
+fn detail<'f>(fact: &'f FactView, name: &str) -> Option<&'f Detail> {
+    let of_caption = fact.caption.iter().flat_map(|caption| &caption.values);
+    let (_, detail) = of_caption.chain(&fact.details).find(|(own, _)| *own == name)?;
+    Some(detail)
+}
+
+/// The caption with the values of this run; `None` if a placeholder has none.
+fn fill(say: &str, event: &TraceEvent, trace: &Trace) -> Option<String> {
+    let mut text = String::new();
+    let mut rest = say;
+    while let Some((before, after)) = rest.split_once('{') {
+        let (name, behind) = after.split_once('}')?;
+        text.push_str(before);
+        text.push_str(&placeholder(name, event, trace)?);
+        rest = behind;
+    }
+    Some(text + rest)
+}
+
+fn placeholder(name: &str, event: &TraceEvent, trace: &Trace) -> Option<String> {
+    let name_of = |node| trace.node_list.name(node).to_owned();
+    let of_event = match (name, &event.what) {
+        ("node", _) => event.node.map(name_of),
+        (_, EventKind::Fact(fact)) => detail(fact, name).map(|detail| match detail {
+            // Settings stay as they are written.
+            Detail::Time(time) if !time.as_nanos().is_multiple_of(1_000_000) => rounded(*time),
+            _ => detail.text(&trace.node_list),
+        }),
+        ("from", _) => message_of(event, trace).map(|message| name_of(message.from)),
+        ("to", _) => message_of(event, trace).map(|message| name_of(message.to)),
+        ("waited", EventKind::TimerFired { waited, .. }) => Some(rounded(*waited)),
+        ("result", EventKind::Finished { ending, .. }) => Some(match ending {
+            Ending::Ok(reply) => reply.to_string(),
+            Ending::Failed(why) | Ending::Unknown(why) => (*why).to_owned(),
+        }),
+        ("operation", EventKind::Finished { op: finished, .. }) => {
+            trace.events.iter().find_map(|invoked| match &invoked.what {
+                EventKind::Invoked { op, operation }
+                    if op == finished && invoked.node == event.node =>
+                {
+                    Some(operation.to_string())
+                }
+                _ => None,
+            })
+        }
+        _ => None,
+    };
+    of_event.or_else(|| trace.node_list.find(name).map(name_of))
+}

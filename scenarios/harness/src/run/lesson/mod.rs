@@ -1,0 +1,82 @@
+//! The decisive events of a lesson: checked against a protocol, and found in its runs.
+
+mod check;
+mod find;
+
+use std::collections::BTreeMap;
+
+use sim_engine::{Instant, Meaning, NodeId, Trace};
+
+pub(crate) use check::check;
+
+/// What the figure of one system shows.
+#[derive(Debug, Default)]
+pub(crate) struct Lesson {
+    entries: Vec<Entry>,
+    /// What it omits, and the columns of its tables.
+    options: Vec<Meaning>,
+}
+
+/// An entry of `figure.shows`.
+#[derive(Debug)]
+struct Entry {
+    /// Its position in the file.
+    index: usize,
+    wanted: Wanted,
+    /// The nodes of the event, or the senders of a message; all if `None`.
+    nodes: Option<Vec<NodeId>>,
+    receivers: Option<Vec<NodeId>>,
+    details: BTreeMap<String, String>,
+    /// The begin of the label of a message.
+    begins: String,
+    not_before: Instant,
+    skip: usize,
+    count: usize,
+    say: Option<String>,
+    label: Option<String>,
+    measure: Option<Measure>,
+    table: Option<String>,
+}
+
+/// A bracket from the event of an earlier entry.
+#[derive(Debug)]
+struct Measure {
+    text: String,
+    /// The position of that entry in the file; the previous one of this system if `None`.
+    since: Option<usize>,
+}
+
+/// A kind of event, with the name of its fact, state, timer or message.
+#[derive(Debug)]
+enum Wanted {
+    Fact(String),
+    Role(String),
+    Timer(String),
+    Sent(String),
+    Delivered(String),
+    Lost(String),
+    Reply,
+    /// No event, only the time of a table.
+    Moment,
+}
+
+impl Lesson {
+    /// Marks the decisive events of a trace, unless one of them is missing.
+    pub(super) fn declare(&self, trace: &mut Trace) {
+        let Ok(found) = find::all(&self.entries, trace) else { return };
+        if found.is_empty() {
+            return;
+        }
+        let options = self.options.iter().map(|option| (0, option.clone()));
+        for (index, meaning) in found.into_iter().chain(options) {
+            let mut meanings = trace.meanings(&trace.events[index]).to_vec();
+            meanings.push(meaning);
+            trace.declare(index, meanings);
+        }
+    }
+
+    /// The position of the first entry that a trace lacks.
+    pub(super) fn missing(&self, trace: &Trace) -> Option<usize> {
+        find::all(&self.entries, trace).err()
+    }
+}

@@ -1,0 +1,79 @@
+//! Slides can be read in a lecture hall, and a sequence of them does not give the next step away.
+
+use reports::Report;
+use reports::figure::{Options, Preset, render, steps};
+use scenarios::{Scenario, run};
+use sim_engine::Recording;
+
+use crate::figures::report_of;
+use crate::selection::systems;
+
+fn report(name: &str) -> Report {
+    let scenario = Scenario::load(name).unwrap_or_else(|problem| panic!("{problem}"));
+    let prepared = &systems(&scenario)[0];
+    report_of(prepared, run(prepared, scenario.seed(), Recording::Everything))
+}
+
+fn values<'a>(svg: &'a str, attribute: &str) -> Vec<&'a str> {
+    let start = format!(" {attribute}=\"");
+    svg.split(&start).skip(1).map(|rest| rest.split('"').next().unwrap()).collect()
+}
+
+/// A decimal number in thousandths, rounded down.
+fn thousandths(number: &str) -> u64 {
+    let (whole, fraction) = number.split_once('.').unwrap_or((number, ""));
+    format!("{whole}{fraction:0<3.3}").parse().unwrap()
+}
+
+/// The size of the smallest text on 1280 by 720, in whole pixels.
+fn smallest_text(svg: &str) -> u64 {
+    let height = thousandths(values(svg, "viewBox")[0].rsplit(' ').next().unwrap());
+    values(svg, "font-size").into_iter().map(thousandths).min().unwrap() * 720 / height
+}
+
+#[test]
+fn text_on_slides_has_at_least_16_pixels() {
+    for name in [
+        "split-brain",
+        "sen-partition-split-brain",
+        "txn2-coordinator-crash-blocks-locks",
+        "paxos-hidden-choice",
+        "lock-redlock-faults",
+    ] {
+        let report = report(name);
+        let slide = render(&report, &Options::on(Preset::Slide)).svg;
+        for svg in steps(&report).iter().chain([&slide]) {
+            assert!(smallest_text(svg) >= 16, "{name}: {} px", smallest_text(svg));
+        }
+    }
+}
+
+#[test]
+fn a_slide_has_no_message_that_is_sent_after_its_step() {
+    for name in ["split-brain", "paxos-hidden-choice"] {
+        let report = report(name);
+        let (slides, story) = (steps(&report), reports::Story::of(&report));
+        let mut arrows = 0;
+        // The last slide is the whole figure.
+        for (svg, step) in slides.iter().zip(&story.steps).take(slides.len() - 1) {
+            for sent in values(svg, "data-t") {
+                let micros = step.at.nanos().div_ceil(1_000);
+                assert!(thousandths(sent) <= micros, "{name}: {sent} ms in step {}", step.number);
+                arrows += 1;
+            }
+        }
+        assert!(arrows > 0, "{name}");
+    }
+}
+
+#[test]
+fn a_slide_names_its_partition_but_no_later_outcome() {
+    let slides = steps(&report("split-brain"));
+    let has = |svg: &String, text: &str| {
+        svg.split("</text>").any(|part| part.rsplit('>').next().unwrap().contains(text))
+    };
+    let split = slides.iter().find(|svg| has(svg, "{n1, n2}")).unwrap();
+    for later in ["RequestVote", "heal", "unknown"] {
+        assert!(!has(split, later) && has(slides.last().unwrap(), later), "{later}");
+    }
+}

@@ -1,0 +1,182 @@
+//! The requests of the player, answered without a browser.
+
+#![expect(clippy::unwrap_used, reason = "a test that cannot be set up must fail")]
+
+use partitura::run::run;
+use scenarios::{Scenario, prepare, what_if};
+use serde_json::{Value, json};
+use sim_engine::{Duration, EventKind, Instant, Recording, Trace, TraceEvent};
+
+fn source(name: &str) -> &'static str {
+    scenarios::catalog::find(name).unwrap().text
+}
+
+fn ask(request: &Value) -> Value {
+    let answer: Value = serde_json::from_str(&what_if::answer(&request.to_string())).unwrap();
+    assert_eq!(answer["error"], Value::Null);
+    answer
+}
+
+/// Adds steps to a scenario of the catalog. `options` are further fields of the request.
+fn change(name: &str, steps: &Value, mut options: Value) -> Value {
+    options["scenario"] = json!(source(name));
+    options["title"] = json!("What if");
+    options["steps"] = steps.clone();
+    ask(&json!({ "futures": options }))
+}
+
+fn trace(file: &str) -> Trace {
+    let scenario = Scenario::parse("test.json", file).unwrap();
+    let prepared = prepare(&scenario, scenario.systems()[0], None).unwrap();
+    run(&prepared, scenario.seed(), Recording::Everything).trace
+}
+
+/// The run of the scenario that the reader can save.
+fn saved(answer: &Value) -> Trace {
+    trace(answer["scenario"].as_str().unwrap())
+}
+
+fn at(millis: u64) -> Instant {
+    Instant::ZERO + Duration::millis(millis)
+}
+
+/// The events before a time, without steps: those lose their captions.
+fn past(trace: &Trace, end: Instant) -> Vec<&TraceEvent> {
+    let past = trace.events.iter().take_while(|event| event.at < end);
+    past.filter(|event| !matches!(event.what, EventKind::Step { .. })).collect()
+}
+
+fn leaders(trace: &Trace) -> Vec<&str> {
+    let leads =
+        |event: &&TraceEvent| matches!(event.what, EventKind::StateChanged(now) if now.leads);
+    trace
+        .events
+        .iter()
+        .filter(leads)
+        .map(|event| trace.node_list.name(event.node.unwrap()))
+        .collect()
+}
+
+fn crash(at: &str, node: &str) -> Value {
+    json!([{ "at": at, "do": { "crash": { "node": node } } }])
+}
+
+#[test]
+fn scripted_timers_run_by_themselves_after_a_change() {
+    let answer = change("raft-fault-budget", &crash("60ms", "n1"), json!({}));
+    let election = json!({ "timer": "election", "min": 150_000_000, "max": 300_000_000 });
+    assert!(answer["shortened"].as_array().unwrap().contains(&election));
+    let changed = saved(&answer);
+    assert_eq!(past(&changed, at(60)), past(&trace(source("raft-fault-budget")), at(60)));
+    let mut later = changed.events.iter().filter(|event| event.at > at(60));
+    assert!(
+        later.any(|event| matches!(event.what, EventKind::TimerFired { timer: "election", .. }))
+    );
+    assert_eq!(leaders(&changed), ["n1"], "the scenario crashes three more servers");
+}
+
+#[test]
+fn without_the_later_steps_a_majority_elects_one_stable_leader() {
+    // The second scenario also has heartbeats that are too rare for the default timeout.
+    for name in ["raft-fault-budget", "raft-client-retry-dedup"] {
+        let answer = change(name, &crash("60ms", "n1"), json!({ "skipsLaterSteps": true }));
+        assert_eq!(leaders(&saved(&answer)).len(), 2, "{name}");
+    }
+}
+
+#[test]
+fn timers_that_expire_in_the_run_keep_their_durations() {
+    let answer = change("raft-pause-and-lease", &crash("60ms", "n1"), json!({}));
+    assert_eq!(answer["shortened"], json!([]));
+}
+
+#[test]
+fn changed_run_lasts_until_a_long_timeout_of_a_server_has_expired() {
+    let answer =
+        change("paxos-adopt-value", &json!([{ "at": "1ms", "do": { "heal": {} } }]), json!({}));
+    assert_eq!(answer["shortened"], json!([]));
+    let file: Value = serde_json::from_str(answer["scenario"].as_str().unwrap()).unwrap();
+    assert_eq!(file["duration"], "2301ms", "twice the timeout with its backoff");
+}
+
+#[test]
+fn default_durations_keep_what_the_scenario_turns_off() {
+    let heal = json!([{ "at": "60ms", "do": { "heal": {} } }]);
+    let answer = change("raft-etcd-restart-keeps-members", &heal, json!({}));
+    assert_eq!(answer["shortened"][0]["timer"], "election");
+}
+
+#[test]
+fn request_at_the_end_is_served_and_leaves_the_past_of_a_workload() {
+    let original = trace(source("raft-chaos"));
+    let write = json!({ "client": "c1", "operation": { "write": { "key": "x", "value": 1 } } });
+    let end = original.end.since(Instant::ZERO).exact();
+    for action in [json!({ "client": write }), json!({ "heal": {} })] {
+        let changed =
+            saved(&change("raft-chaos", &json!([{ "at": end, "do": action }]), json!({})));
+        assert!(past(&changed, original.end) == past(&original, original.end), "{action}");
+        let mut later = changed.events.iter().filter(|event| event.at >= original.end);
+        let is_served = later.any(|event| matches!(event.what, EventKind::Finished { .. }));
+        assert_eq!(is_served, action.get("client").is_some());
+    }
+}
+
+#[test]
+fn random_faults_are_skipped_with_the_later_steps() {
+    let has_faults = |skips: bool| {
+        let heal = json!([{ "at": "1ms", "do": { "heal": {} } }]);
+        let changed = saved(&change("raft-chaos", &heal, json!({ "skipsLaterSteps": skips })));
+        changed.events.iter().any(|event| matches!(event.what, EventKind::FaultBegan(_)))
+    };
+    assert!(has_faults(false) && !has_faults(true));
+}
+
+#[test]
+fn lanes_keep_the_order_that_the_reader_has_seen() {
+    let partition = json!({ "partition": { "groups": [["n2", "n4"], ["rest"]] } });
+    let lanes = json!({ "lanes": ["n5", "n1", "n2", "n4", "c1"] });
+    let answer = change("raft-fault-budget", &json!([{ "at": "60ms", "do": partition }]), lanes);
+    let runs: Vec<Value> = serde_json::from_str(answer["runs"].as_str().unwrap()).unwrap();
+    for run in runs {
+        let lanes = run["figure"].as_str().unwrap().split("data-lanes=\"").nth(1).unwrap();
+        let lanes = lanes.split('"').next().unwrap().split(' ');
+        let nodes: Vec<&str> = lanes.map(|lane| lane.split(':').next().unwrap()).collect();
+        assert_eq!(nodes, ["5", "1", "2", "3", "4", "0"]);
+    }
+}
+
+#[test]
+fn operations_are_those_of_the_run_and_their_counterparts() {
+    let examples = |name| ask(&json!({ "operations": { "scenario": source(name) } }));
+    let expected = json!([{ "write": { "key": "x", "value": 3 } }, { "read": { "key": "x" } }]);
+    assert_eq!(examples("raft-fault-budget")["operations"], expected);
+    assert!(examples("txn2-deadlock")["operations"][0].get("transfer").is_some());
+}
+
+#[test]
+fn trace_has_the_fields_of_messages_and_the_ends_of_timers() {
+    let trace = trace(source("raft-fault-budget"));
+    let mut sent = trace.events.iter().filter(|event| matches!(event.what, EventKind::Sent { .. }));
+    assert!(trace.fields(sent.next().unwrap().id).unwrap().contains("term: "));
+    let running = trace.timers().iter().filter(|timer| timer.ended.is_none());
+    let mut running: Vec<_> =
+        running.map(|timer| (trace.node_list.name(timer.node), timer.timer)).collect();
+    running.sort_unstable();
+    // Those of the client are canceled, and n4 and n5 are down.
+    assert_eq!(running, [("n1", "heartbeat"), ("n2", "election"), ("n3", "election")]);
+}
+
+#[test]
+fn shorten_needs_a_known_timer_and_a_range_above_zero() {
+    for (timer, min, complaint) in [
+        ("elections", "1ms", "elections"),
+        ("election", "0ms", "`min` must be greater than 0"),
+        ("election", "2s", "the range is empty"),
+    ] {
+        let limit = json!({ "timer": timer, "min": min, "max": "1s" });
+        let steps = json!([{ "at": "1ms", "do": { "shorten": limit } }]);
+        let request = json!({ "scenario": source("raft-elect"), "title": "t", "steps": steps });
+        let answer = what_if::answer(&json!({ "futures": request }).to_string());
+        assert!(answer.starts_with("{\"error\"") && answer.contains(complaint), "{answer}");
+    }
+}

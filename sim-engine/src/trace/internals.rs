@@ -1,0 +1,18 @@
+//! The fields of the messages of a trace, and its timers.
+
+use super::events::Trace;
+use crate::id::EventId;
+use crate::protocol::node::TimerSetting;
+
+impl Trace {
+    /// Returns a message as `Debug` writes it, for people. A long text is cut. `None` unless
+    /// everything was recorded, and for the later messages of a long run.
+    pub fn fields(&self, message: EventId) -> Option<&str> {
+        self.node_list.notes.as_ref()?.internals.fields(message)
+    }
+
+    /// Returns each setting of a timer, in order; none unless everything was recorded.
+    pub fn timers(&self) -> &[TimerSetting] {
+        self.node_list.notes.as_ref().map_or(&[], |notes| notes.internals.timers())
+    }
+}
