@@ -10,10 +10,10 @@ use crate::story::Scene;
 use crate::svg::sketch::{Sketch, Style};
 use crate::svg::{Font, Px, Rect, Token, count_px, wrap};
 
-const LESSON: Style = Style::new(Font::new(140, 400), Token::Ink);
+pub(super) const LESSON: Style = Style::new(Font::new(140, 400), Token::Ink);
 const SETTINGS: Style = Style::new(Font::SUBTITLE, Token::Muted);
 /// The size of the content of a slide, in tenths.
-const SLIDE_SCALE: Px = 14;
+pub(super) const SLIDE_SCALE: Px = 14;
 /// The room of the footer.
 const FOOTER: Px = 480;
 

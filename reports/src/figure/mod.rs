@@ -16,6 +16,7 @@
 mod captions;
 mod chart_page;
 mod choose;
+mod concept_slide;
 mod concepts;
 mod draw;
 mod insets;
@@ -127,7 +128,9 @@ fn drawn(report: &Report, options: &Options) -> Figure {
     // A poster without a second run is an ordinary figure.
     let is_alone = options.preset == Preset::Poster;
     let preset = if is_alone { Preset::Figure } else { options.preset };
-    let layout = slide::pages(lay_out(report, preset)).pop().unwrap_or_default();
+    let concept = if preset == Preset::Slide { concept_slide::page(report) } else { None };
+    let layout =
+        concept.or_else(|| slide::pages(lay_out(report, preset)).pop()).unwrap_or_default();
     let svg = draw::draw(&[(&layout, 0)], &options.id_prefix);
     let collisions = layout.collisions();
     Figure { svg, labels_omitted: layout.omitted(), collisions }

@@ -1,7 +1,9 @@
 //! Slides can be read in a lecture hall, and a sequence of them does not give the next step away.
 
+#![expect(clippy::unwrap_used, reason = "a test that cannot be set up must fail")]
+
 use reports::Report;
-use reports::figure::{Options, Preset, render, steps};
+use reports::figure::{Detail, Options, Preset, render, steps};
 use scenarios::{Scenario, run};
 use sim_engine::Recording;
 
@@ -45,6 +47,19 @@ fn text_on_slides_has_at_least_16_pixels() {
         for svg in steps(&report).iter().chain([&slide]) {
             assert!(smallest_text(svg) >= 16, "{name}: {} px", smallest_text(svg));
         }
+    }
+}
+
+#[test]
+fn the_slide_of_a_ring_is_the_ring() {
+    for name in ["shard-ring-join", "shard-chord-finger-routing"] {
+        let mut report = report(name);
+        let slide = render(&report, &Options::on(Preset::Slide)).svg;
+        assert!(slide.contains("scale(1.4)") && !slide.contains("fig-axis"), "{name}");
+        let smallest = values(&slide, "font-size").into_iter().map(thousandths).min().unwrap();
+        assert!(smallest * 14 / 10 >= 16_000, "{name}: {smallest}");
+        report.detail = Detail::Full;
+        assert!(render(&report, &Options::on(Preset::Slide)).svg.contains("fig-axis"), "{name}");
     }
 }
 

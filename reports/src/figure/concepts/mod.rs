@@ -33,13 +33,17 @@ pub(super) fn panel(scene: &Scene<'_>, preset: Preset, width: Px) -> Option<Sket
     if matches!(preset, Preset::Slide | Preset::Steps) {
         return None;
     }
-    let of_owners = || {
+    alone(scene, width).or_else(|| slot_bar::sketch(scene, &placement::phases(scene)?, width))
+}
+
+/// The panel of a run that can stand for its timeline. A bar of slots cannot: it is only the stage
+/// of redirects and failovers.
+pub(super) fn alone(scene: &Scene<'_>, width: Px) -> Option<Sketch> {
+    let of_keys = || {
         let phases = placement::phases(scene)?;
-        key_ring::sketch(scene, &phases, width)
-            .or_else(|| key_bar::sketch(scene, &phases, width))
-            .or_else(|| slot_bar::sketch(scene, &phases, width))
+        key_ring::sketch(scene, &phases, width).or_else(|| key_bar::sketch(scene, &phases, width))
     };
-    lookups::sketch(scene, width).or_else(of_owners).or_else(|| grid::sketch(scene, width))
+    lookups::sketch(scene, width).or_else(of_keys).or_else(|| grid::sketch(scene, width))
 }
 
 /// A panel says what the tables would, unless the scenario or the reader asks for them.
