@@ -212,7 +212,7 @@ fn roles_with_hues(frame: &Frame<'_>, layout: &Layout) -> Vec<(LegendMark, Strin
     let mut named = BTreeSet::new();
     found.retain(|(_, _, roles)| named.insert(roles.join(", ")));
     let mark = |(style, epoch, roles): (BarStyle, u64, Vec<&str>)| {
-        (LegendMark::Role(style, epoch), roles.join(", "))
+        (LegendMark::Role(style, epoch), roles.join(" / "))
     };
     found.into_iter().map(mark).collect()
 }

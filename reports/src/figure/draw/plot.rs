@@ -64,21 +64,28 @@ impl Pen<'_> {
         self.svg.open(&Element::new("g").attr("id", &id));
         let line = (Token::Lane, 10);
         self.line((axis.left, axis.y), (axis.right, axis.y), line, "");
+        let mut taken = Px::MIN;
         for (x, text) in &axis.ticks {
             self.line((*x, axis.y - 40), (*x, axis.y + 40), line, "");
             self.line((*x, axis.grid.0), (*x, axis.grid.1), (Token::Grid, 10), "");
             let anchor = if *x > axis.right - 160 { "end" } else { "middle" };
-            self.write(text, (*x, axis.y - 90), (Font::AXIS, Token::Muted), anchor);
+            let width = Font::AXIS.width(text);
+            let left = if anchor == "end" { x - width } else { x - width / 2 };
+            if left >= taken {
+                self.write(text, (*x, axis.y - 90), (Font::AXIS, Token::Muted), anchor);
+                taken = left + width;
+            }
         }
+        let mut taken = Px::MIN;
         for (from, to, nanos) in &axis.breaks {
             let x = from.midpoint(*to);
             self.line((*from, axis.y), (*to, axis.y), (Token::Bg, 20), "3 2");
-            self.write(
-                &format!("+{}", words::length(*nanos)),
-                (x, axis.y + 185),
-                (Font::KIND, Token::Muted),
-                "middle",
-            );
+            // The larger text of a slide can be wider than its gap.
+            let length = format!("+{}", words::length(*nanos));
+            let half = Font::KIND.width(&length) / 2;
+            let middle = x.max(taken.saturating_add(half + 30));
+            self.write(&length, (middle, axis.y + 185), (Font::KIND, Token::Muted), "middle");
+            taken = middle + half;
             let gap = Rect::new(x - 30, axis.y - 20, 60, 40);
             self.svg.put(&rect_element(gap).fill(Token::Bg));
             for shift in [-60, 0] {

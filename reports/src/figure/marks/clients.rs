@@ -123,7 +123,7 @@ fn outside(op: &Op<'_>, value: Option<&str>, rect: Rect) -> Label {
         Token::Ink,
     );
     let w = tag.rect.w;
-    let rows = [(rect.y - 85, 0), (rect.bottom() + 95, 30), (rect.y - 240, 40)];
+    let rows = [(rect.y - 85, 0), (rect.bottom() + 95, 30), (rect.y - 240, 300)];
     let columns = [(rect.x - 20, 0), (rect.right() - w + 20, 2), (rect.mid_x() - w / 2, 14)];
     let mut spots = rows.map(|(y, cost)| columns.map(|(x, more)| (x, y, cost + more))).concat();
     spots.extend([(rect.right() + 40, rect.mid_y(), 10), (rect.x - 40 - w, rect.mid_y(), 12)]);

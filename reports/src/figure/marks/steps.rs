@@ -57,7 +57,11 @@ fn note(frame: &Frame<'_>, step: &StoryStep) -> Option<Tag> {
             _ if sign == Sign::Crash && scene.events_between(step.at, step.at).any(is_exit) => {
                 "exit"
             }
-            Some(EventKind::FaultBegan(view)) if sides(scene, view).is_none() => "cut",
+            Some(EventKind::FaultBegan(view))
+                if sides(scene, view).is_none_or(|sides| sides.is_one_way) =>
+            {
+                "cut"
+            }
             _ => sign.word(),
         };
         return Some(Tag::new(word, Font::LABEL, Token::Fault));

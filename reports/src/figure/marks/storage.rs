@@ -95,7 +95,7 @@ fn cylinder(frame: &Frame<'_>, moment: &Moment) -> Option<Mark> {
     let &Moment { node, at, is_lost, .. } = moment;
     let (x, y, name) = (frame.axis.x(at), frame.lanes.y(node)?, frame.name(node));
     let what = if moment.label.is_empty() { "a write" } else { moment.label.as_str() };
-    let (fate, state) = if is_lost { ("lost", "lost") } else { ("synced", "on disk") };
+    let (fate, state) = if is_lost { ("lost", "not synced") } else { ("synced", "on disk") };
     let title = format!("{name}: {what} {fate} at {}", words::moment(at));
     let token = if is_lost { Token::Fault } else { frame.hue(node, at) };
     let id = format!("disk-{name}-{}", moment.event);
