@@ -1,5 +1,5 @@
-//! The texts of a scenario speak of the nodes and settings that its file states. If `--set` changes
-//! one of these, they are withdrawn.
+//! The texts of a scenario speak of its nodes and its settings, defaults included. If `--set`
+//! changes one of these, they are withdrawn.
 
 use reports::Report;
 use serde_json::Value;
@@ -17,7 +17,7 @@ pub(super) fn holds(original: &Scenario, changed: &Scenario) -> bool {
     let systems = |file: &Value| file["systems"].as_array().cloned().unwrap_or_default();
     let has_size = |before: &Value, after: &Value| is_any_size || sizes(before) == sizes(after);
     let is_kept = |(before, after): (Value, Value)| {
-        has_size(&before, &after) && keeps(&before["config"], &after["config"])
+        has_size(&before, &after) && before["config"] == after["config"]
     };
     original.title() != changed.title()
         || has_size(before, after) && systems(before).into_iter().zip(systems(after)).all(is_kept)
@@ -30,18 +30,11 @@ fn sizes(owner: &Value) -> Vec<u64> {
     owner["nodes"].as_array().into_iter().flatten().map(size).collect()
 }
 
-/// True if all that `before` states is the same `after`.
-fn keeps(before: &Value, after: &Value) -> bool {
-    match before {
-        Value::Null => true,
-        Value::Object(settings) => settings.iter().all(|(name, value)| keeps(value, &after[name])),
-        _ => before == after,
-    }
-}
-
 /// Names the run by its changes, and leaves its captions to the protocol.
 pub(super) fn withdraw(report: &mut Report) {
-    report.title = format!("{} with {}", report.scenario, report.changes.join(", "));
+    let mutant = report.mutant.iter().map(|mutant| format!("mutant {mutant}"));
+    let changes: Vec<String> = report.changes.iter().cloned().chain(mutant).collect();
+    report.title = format!("{} with {}", report.scenario, changes.join(", "));
     report.lesson.clear();
     for event in &mut report.trace.events {
         if let EventKind::Step { say, .. } = &mut event.what {

@@ -36,7 +36,10 @@ pub(crate) fn answer(arguments: &RunArguments) -> Result<Answer, Problem> {
         input::scenario(argument).map_err(|problem| suggest_command(argument, problem))?;
     let scenario = original.clone().with_sets(&arguments.sets)?;
     // A poster compares the changed run with the original one.
-    let has_texts = arguments.preset == Preset::Poster || premise::holds(&original, &scenario);
+    let is_compared = arguments.preset == Preset::Poster;
+    // A mutant lacks a rule that the texts may rely on.
+    let is_unchanged = arguments.mutant.is_none() && premise::holds(&original, &scenario);
+    let has_texts = is_compared || is_unchanged;
     answer_for(&scenario, arguments, has_texts)
 }
 
@@ -78,8 +81,12 @@ pub(super) fn answer_for(
     let mut written = Ok(Vec::new());
     if let Some(folder) = &folder {
         let mut others = comparison::files(&measured);
-        systems.iter().for_each(|system| others.add_logs(&system.prepared));
-        charted.iter().for_each(|charted| charted.add_files(&reports, &mut others));
+        for system in &systems {
+            others.add_logs(&system.prepared);
+        }
+        if let Some(charted) = &charted {
+            charted.add_files(&reports, &mut others);
+        }
         let subtitle = format!("One run: {}", reports[0].command);
         charts::add_files(&declared, &subtitle, Path::new(charts::FOLDER), &mut others);
         written = write_files(&reports, others, folder);
