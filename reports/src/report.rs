@@ -7,9 +7,7 @@ use sim_engine::{
 
 use crate::lang::{self, Language};
 use crate::preset::{Detail, Preset};
-
-/// The maximum length of a headline.
-const TITLE_MAX: usize = 90;
+use crate::story::words;
 
 /// A finished run of one system.
 #[derive(Clone, Debug)]
@@ -114,14 +112,16 @@ impl Report {
             let changes = changes.unwrap_or_else(|| format!("seed {}", self.outcome.seed));
             return format!("{} with {changes}", self.scenario);
         };
-        let title = format!("Violation: {}", violation.why);
-        if title.chars().count() <= TITLE_MAX { title } else { format!("{name} is violated") }
+        match words::main_clause(&violation.why) {
+            Some(clause) => format!("Violation: {clause}"),
+            None => format!("{name} is violated"),
+        }
     }
 
     /// The message of an unexpected violation, if the headline has no room for it.
     pub(crate) fn finding(&self) -> Option<&str> {
         let why = self.unexpected_violation()?.1.why.as_str();
-        (!self.headline().ends_with(why)).then_some(why)
+        words::main_clause(why).is_none().then_some(why)
     }
 
     /// The command with the options that select the page, the content and the language of the figure.
@@ -243,11 +243,14 @@ mod tests {
         report.unmet.push("`log-matching` was violated".to_owned());
         report.subject = Some("election-safety".to_owned());
         assert_eq!(report.headline(), title, "an earlier violation is not the subject");
-        let long =
-            "n3 and n1 both became leader in term 2, without an entry that was committed earlier";
-        report.outcome.invariants[0].violation.as_mut().unwrap().why = long.to_owned();
+        let detailed =
+            "n3 and n1 both became leader in term 2; n3 lacks an entry that was committed earlier";
+        report.outcome.invariants[0].violation.as_mut().unwrap().why = detailed.to_owned();
+        assert_eq!(report.headline(), title);
+        let long = &"n3 and n1 both became leader, and ".repeat(5);
+        report.outcome.invariants[0].violation.as_mut().unwrap().why.clone_from(long);
         assert_eq!(report.headline(), "election-safety is violated");
-        assert_eq!(report.finding(), Some(long));
+        assert_eq!(report.finding(), Some(long.as_str()));
     }
 
     #[test]

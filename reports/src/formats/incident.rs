@@ -2,8 +2,9 @@
 //! the rules that blocked recovery.
 
 use std::cmp::Reverse;
+use std::collections::BTreeSet;
 
-use sim_engine::{Instant, Meaning, NodeId, Outage};
+use sim_engine::{Duration, EventKind, Instant, Meaning, NodeId, Outage, TraceEvent};
 
 use crate::preset::Detail;
 use crate::report::{Report, violations};
@@ -15,6 +16,8 @@ const OUTAGES_MAX: usize = 8;
 const FAULTS_MAX: usize = 20;
 /// The same for captions beyond those of the figure.
 const FURTHER_MAX: usize = 11;
+/// A client that has waited less has received an error, or has lost its connection.
+const PROMPT: Duration = Duration::millis(100);
 
 fn most(report: &Report, usually: usize) -> usize {
     if report.detail == Detail::Full { usize::MAX } else { usually }
@@ -40,9 +43,19 @@ fn tell(report: &Report, outage: &Outage) -> String {
     let client = words::name(&report.trace.node_list, outage.client);
     let length = words::short_ms(outage.length().as_nanos());
     let from = words::moment(outage.time.start);
-    let is_open = !outage.has_ended && outage.time.end >= report.trace.end;
-    let until = if is_open { " until the end" } else { "" };
+    // One error says nothing about how long the system was unavailable.
+    let operations = report.outcome.history.operations.iter();
+    let own = operations.filter(|operation| operation.client == outage.client);
+    let tries = own.filter(|operation| outage.time.contains(&operation.invoked_at)).count();
     let error = outage.error.map(|error| format!(": {error}")).unwrap_or_default();
+    if tries == 1 && outage.length() < PROMPT {
+        return format!("one operation of {client} is not served, at {from}{error}");
+    }
+    let until = match (outage.has_ended, outage.time.end >= report.trace.end) {
+        (true, _) => "",
+        (false, true) => " until the end",
+        (false, false) => " until its last attempt",
+    };
     format!("{client} is not served for {length}, from {from}{until}{error}")
 }
 
@@ -59,6 +72,8 @@ pub(super) fn lines(report: &Report, story: &Story, is_incident: bool) -> Vec<Li
     let mut omitted = if is_incident { faults::all(&report.trace) } else { Vec::new() };
     omitted.retain(|fault| !story.steps.iter().any(|step| step.tells(fault)));
     let omitted = faults::told(&report.trace, &omitted);
+    // Faults come first, and other captions take the room that they leave.
+    let room = FURTHER_MAX.min(FAULTS_MAX.saturating_sub(omitted.len()));
     let line = |at, sentence| Line { number: None, at, sentence };
     let mut lines = match omitted.last().filter(|_| omitted.len() > most(report, FAULTS_MAX)) {
         Some(last) => {
@@ -69,8 +84,20 @@ pub(super) fn lines(report: &Report, story: &Story, is_incident: bool) -> Vec<Li
         None => omitted.into_iter().map(|fault| line(fault.at, fault.sentence)).collect(),
     };
     if is_incident {
-        let further = story.further(report, most(report, FURTHER_MAX));
+        let room = most(report, room);
+        let further = story.further(report, room);
+        let is_told = |event: &TraceEvent| {
+            let mut told = story.steps.iter().chain(&further);
+            told.any(|step| (step.at, step.node) == (event.at, event.node))
+        };
+        let untold = new_leaders(report).filter(|(event, _)| !is_told(event));
+        lines.extend(untold.take(room).map(|(event, sentence)| line(event.at, sentence)));
         lines.extend(further.into_iter().map(|step| line(step.at, step.sentence)));
+    }
+    if !is_incident {
+        lines.extend(
+            story.further(report, usize::MAX).into_iter().map(|step| line(step.at, step.sentence)),
+        );
     }
     lines.extend(story.steps.iter().map(|step| Line {
         number: Some(step.number),
@@ -79,6 +106,27 @@ pub(super) fn lines(report: &Report, story: &Story, is_incident: bool) -> Vec<Li
     }));
     lines.order_by(|line| (line.at, line.number));
     lines
+}
+
+/// Each time after the first fault that a server begins to lead, with a sentence.
+fn new_leaders(report: &Report) -> impl Iterator<Item = (&TraceEvent, String)> {
+    let trace = &report.trace;
+    let first_fault = faults::all(trace).first().map(|fault| fault.id);
+    let mut leaders = BTreeSet::new();
+    trace.events.iter().filter_map(move |event| {
+        let node = event.node.filter(|node| !trace.node_list.node_spec(*node).is_client)?;
+        let role = match &event.what {
+            EventKind::StateChanged(standing) => standing.leads.then_some(standing.role),
+            EventKind::Crashed { .. } => None,
+            _ => return None,
+        };
+        let Some(role) = role else {
+            leaders.remove(&node);
+            return None;
+        };
+        let is_new = leaders.insert(node) && first_fault.is_some_and(|fault| fault < event.id);
+        is_new.then(|| (event, format!("{} is now {role}.", words::name(&trace.node_list, node))))
+    })
 }
 
 /// A rule that nodes have applied.

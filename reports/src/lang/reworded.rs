@@ -43,7 +43,7 @@ pub(super) const REWORDED: &[[&str; 2]] = &[
     ],
     [
         "{n5} was in the same epoch with {n3} and rejects it. {n2} tries the next one",
-        "{n5} has rejected epoch 2, which {n3} has used. {n2} tries epoch 3",
+        "{n2} tries the next epoch: {n5} has rejected the one that {n3} had already used",
     ],
     [
         "Write all, read one: a single crash stops all writes, but the last replica still \
@@ -70,7 +70,7 @@ pub(super) const REWORDED: &[[&str; 2]] = &[
     ],
     [
         "{c1} and {c2} both expect the same value",
-        "{c1} and {c2} both want to change x if it is still 1",
+        "{c1} and {c2} both want to change x, on the condition that x=1 still holds",
     ],
     [
         "A zxid has 32 bits for the counter. The last one, 0xffffffff, is never used: the \
@@ -229,5 +229,9 @@ pub(super) const REWORDED: &[[&str; 2]] = &[
          (Raft: 2 to 3 s). With Sentinel, the first client stays with its master; the second \
          one asks the Sentinels. Sentinel demotes the old master only about 10 s after the \
          partition heals. Each bar is the client on one side",
+    ],
+    [
+        "{n} of {all} acknowledged writes are lost",
+        "{n} of the run's {all} acknowledged writes are lost",
     ],
 ];

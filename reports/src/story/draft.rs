@@ -402,13 +402,17 @@ impl<'a> Drafts<'_, 'a> {
             return;
         }
         let name = words::name(&self.scene.trace.node_list, node);
-        let sentence = if is_erased {
-            format!("{name} restarts with an empty disk.")
-        } else {
-            format!("{name} restarts with the state on its disk.")
+        let mut earlier = self.scene.trace.events.iter().take_while(|other| other.id < event.id);
+        let has_written = earlier.any(|other| {
+            other.node == event.node && matches!(other.what, EventKind::Written { .. })
+        });
+        let sentence = match (is_erased, has_written) {
+            (true, _) => format!("{name} restarts with an empty disk."),
+            (false, true) => format!("{name} restarts with the state on its disk."),
+            (false, false) => format!("{name} restarts."),
         };
         self.push(event, sentence, 84, (Kind::Restart, 6));
-        if !is_erased {
+        if !is_erased && has_written {
             self.share(Shared::Restart);
         }
     }

@@ -7,7 +7,7 @@ use super::draft::{Draft, Kind};
 use super::scene::Scene;
 use super::sign::Sign;
 use super::{MERGE_MIN, episode};
-use crate::report::Report;
+use crate::report::{Report, shows_at};
 use crate::sort::{IntoSet, Sort};
 
 /// The minimum scores of a witness or the last change of leader, and of another cause.
@@ -17,7 +17,7 @@ const CAUSE: i32 = 92;
 const SIDE_FAULT: i32 = 25;
 
 /// The event at which a failure shows. A history is checked after the run, but it is
-/// inconsistent from its last witness on.
+/// inconsistent from its last witness on, and writes are lost with their last copy.
 pub(super) fn find<'a>(report: &Report, scene: &Scene<'a>) -> Option<&'a TraceEvent> {
     let violation = scene.violation?;
     let witness = scene.chain.witness.iter().max().and_then(|id| scene.causes.get(id).copied());
@@ -25,8 +25,9 @@ pub(super) fn find<'a>(report: &Report, scene: &Scene<'a>) -> Option<&'a TraceEv
         scene.trace.meanings(violation).contains(&Meaning::InconsistentHistory)
             && matches!(event.what, EventKind::Finished { .. })
     });
+    let shown = reply.or_else(|| shows_at(scene.trace, violation));
     let is_unexplained = report.unexpected_violation().is_some() && !scene.has_captions();
-    (is_unexplained || episode::is_needed(scene)).then(|| reply.unwrap_or(violation))
+    (is_unexplained || episode::is_needed(scene)).then(|| shown.unwrap_or(violation))
 }
 
 /// Prefers the causes of a failure, and drops what follows it. Among many random faults, other

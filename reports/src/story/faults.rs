@@ -7,6 +7,7 @@ use sim_engine::{
 };
 
 use super::{fault_words, words};
+use crate::sort::Sort;
 
 /// A fault or its end, on one node or on several at once.
 #[derive(Clone, Debug)]
@@ -53,6 +54,22 @@ pub(crate) fn all(trace: &Trace) -> Vec<&TraceEvent> {
     trace.events.iter().filter(|event| is_fault(event)).collect()
 }
 
+/// The begins of the faults that have not ended before an event.
+pub(super) fn in_force(trace: &Trace, at: EventId) -> Vec<&TraceEvent> {
+    let mut open: Vec<&TraceEvent> = Vec::new();
+    for event in trace.events.iter().take_while(|event| event.id < at) {
+        match event.what {
+            EventKind::FaultBegan(_) | EventKind::Crashed { .. } => open.push(event),
+            EventKind::FaultEnded { began, .. } => open.retain(|fault| fault.id != began),
+            EventKind::Started { .. } => {
+                open.retain(|fault| of_nodes(fault).is_none() || fault.node != event.node);
+            }
+            _ => {}
+        }
+    }
+    open
+}
+
 /// Those before a violation without which it does not occur.
 pub(crate) fn needed<'a>(trace: &'a Trace, violation: &TraceEvent) -> Vec<&'a TraceEvent> {
     let EventKind::Violated { invariant, .. } = violation.what else { return Vec::new() };
@@ -81,6 +98,14 @@ pub(crate) fn needed<'a>(trace: &'a Trace, violation: &TraceEvent) -> Vec<&'a Tr
         let armed = faults.iter().find(is_armed).filter(|_| effects.clone().next().is_none());
         needed.extend(effects.chain(armed).copied());
     }
+    // Without its begin, there would be no end of a fault.
+    let is_ended = |fault: &&&TraceEvent| {
+        let ends = |end: &&TraceEvent| matches!(end.what, EventKind::FaultEnded { began, .. } if began == fault.id);
+        needed.iter().any(ends) && needed.iter().all(|known| known.id != fault.id)
+    };
+    let begins: Vec<&TraceEvent> = faults.iter().filter(is_ended).copied().collect();
+    needed.extend(begins);
+    needed.order_by(|fault| fault.id);
     needed
 }
 

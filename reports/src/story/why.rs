@@ -7,7 +7,7 @@ use sim_engine::{
 };
 
 use super::{fault_words, faults, words};
-use crate::report::violations;
+use crate::report::{shows_at, violations};
 use crate::sort::Sort;
 
 /// A line of the explanation.
@@ -47,7 +47,7 @@ pub(crate) fn reasons(trace: &Trace, chain: &Chain, violated: &TraceEvent) -> Ve
         lines.extend(narrator.link(link).map(|(id, reason)| (id, 1, reason)));
     }
     lines.extend(chain.links.iter().filter_map(|link| narrator.root(link.from, &chain.links)));
-    for fault in faults::told(trace, &faults::needed(trace, violated)) {
+    for fault in faults_behind(trace, chain, violated) {
         if lines.iter().all(|(id, ..)| !fault.events.contains(id)) {
             lines.push((fault.events[0], 0, Reason { at: fault.at, words: fault.clause }));
         }
@@ -56,11 +56,31 @@ pub(crate) fn reasons(trace: &Trace, chain: &Chain, violated: &TraceEvent) -> Ve
         lines.extend(narrator.fact(*id).map(|reason| (*id, 2, reason)));
     }
     if let EventKind::Violated { why, .. } = &violated.what {
-        lines.push((violated.id, 3, Reason { at: violated.at, words: why.clone() }));
+        let latest = lines.iter().map(|(.., reason)| reason.at).max();
+        let shown = shows_at(trace, violated).unwrap_or(violated).at;
+        let at = latest.map_or(shown, |latest| shown.max(latest));
+        lines.push((violated.id, 3, Reason { at, words: why.clone() }));
     }
     lines.order_by(|(id, rank, _)| (*id, *rank));
     lines.dedup_by(|a, b| a.2 == b.2);
     lines.into_iter().map(|(_, _, reason)| reason).collect()
+}
+
+/// The faults that a violation needs. If none is known, as among random faults, those that are in
+/// force at its first witness.
+fn faults_behind(trace: &Trace, chain: &Chain, violated: &TraceEvent) -> Vec<faults::Told> {
+    const IN_FORCE_MAX: usize = 3;
+    let needed = faults::needed(trace, violated);
+    if !needed.is_empty() {
+        return faults::told(trace, &needed);
+    }
+    let first = chain.witness.iter().min().copied().unwrap_or(violated.id);
+    let mut in_force = faults::told(trace, &faults::in_force(trace, first));
+    in_force.drain(..in_force.len().saturating_sub(IN_FORCE_MAX));
+    for fault in &mut in_force {
+        fault.clause = format!("meanwhile: {}", fault.clause);
+    }
+    in_force
 }
 
 struct Narrator<'t> {

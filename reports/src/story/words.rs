@@ -192,6 +192,17 @@ pub(crate) fn first_clauses(why: &str) -> String {
     if crate::lang::can_shorten(why, &text) { text } else { why.to_owned() }
 }
 
+/// The message of a violation as a title: whole if it is short, or else without its details. `None`
+/// if two lines are not enough.
+pub(crate) fn main_clause(why: &str) -> Option<&str> {
+    const ONE_LINE: usize = 80;
+    const TWO_LINES: usize = 150;
+    let clause = why.split_once("; ").map_or(why, |(first, _)| first);
+    let clause = clause.split_once(": `").map_or(clause, |(head, _)| head);
+    let is_cut = why.len() > ONE_LINE && crate::lang::can_shorten(why, clause);
+    Some(if is_cut { clause } else { why }).filter(|title| title.len() <= TWO_LINES)
+}
+
 /// A rounded time since the start.
 pub(crate) fn moment(at: Instant) -> String {
     short_ms(at.nanos())

@@ -6,6 +6,7 @@ use reports::figure::{Options, render};
 use reports::{Report, terminal};
 use scenarios::{Scenario, prepare};
 
+use crate::figures::without_lesson;
 use crate::folder::{Folder, assert_result};
 
 fn report(name: &str, mutant: Option<&str>) -> Report {
@@ -29,13 +30,13 @@ fn an_entry_in_a_snapshot_is_not_lost() {
 
 #[test]
 fn a_table_tells_equal_values_apart_and_shows_the_last_write() {
-    let svg = figure("raft-crash-2-local-append");
+    let svg = render(&without_lesson("raft-crash-2-local-append"), &Options::default()).svg;
     assert!(svg.contains("x+1 of T1 was never") && svg.contains("Logs at the crash"));
 }
 
 #[test]
 fn a_violation_is_at_its_wrong_reply() {
-    let report = report("waro-availability", None);
+    let report = without_lesson("waro-availability");
     let last = reports::Story::of(&report).steps.pop().unwrap();
     assert!(last.sentence.starts_with("Violation: no order"), "{last:?}");
     assert_eq!(last.node, report.trace.node_list.find("c2"));
@@ -54,6 +55,17 @@ fn the_causes_of_a_violation_have_the_faults_that_it_needs() {
     let split = report("sen-partition-split-brain", None);
     let causes = reports::why(&split.trace, "acknowledged-writes-survive").join("\n");
     assert!(causes.contains("is partitioned") && causes.contains("heals"), "{causes}");
+}
+
+#[test]
+fn among_random_faults_a_loss_is_told_when_it_is_complete_and_with_the_faults_in_force() {
+    let report = report("sentinel-chaos@quorum-1", None);
+    let causes = reports::why(&report.trace, "acknowledged-writes-survive");
+    assert!(causes[0].contains("meanwhile: the network is partitioned"), "{causes:#?}");
+    let loss = reports::Story::of(&report).steps.pop().unwrap();
+    assert!(loss.sentence.contains("writes are lost") && loss.at < report.trace.end, "{loss:?}");
+    let when = format!("{} ms: ", (loss.at.nanos() + 500_000) / 1_000_000);
+    assert!(causes.last().unwrap().starts_with(&when), "{when} {causes:#?}");
 }
 
 /// The master crashes last. Eight pauses of the replica come before, and change nothing.
@@ -102,9 +114,24 @@ fn a_loss_is_marked_where_the_last_copy_goes_and_its_writes_have_no_tick() {
 fn marks_of_roles_and_waits_are_about_the_right_node() {
     assert!(!figure("sen-old-master-returns").contains("still master"));
     assert!(!figure("rcl-no-failover").contains("until CLUSTERDOWN"));
-    assert!(!figure("zab-client-returns").contains("630 ms"));
+    let returns = render(&without_lesson("zab-client-returns"), &Options::default()).svg;
+    assert!(!returns.contains("630 ms"));
     assert!(!figure("sen-leader-vote-majority").contains("in flight"));
     assert!(figure("raft-reordered-appends").contains("s3 has not started"));
+}
+
+#[test]
+fn the_terminal_tells_each_new_leader_and_claims_no_recovery() {
+    let told = |name| {
+        let text = terminal(&report(name, None), false);
+        text.split_whitespace().collect::<Vec<_>>().join(" ")
+    };
+    let short = told("lease-length-tradeoff@short");
+    let (_, after_crash) = short.split_once("A crashes").unwrap();
+    assert!(after_crash.contains(" 42040 ms "), "{short}");
+    assert!(told("sen-leader-vote-majority@two-of-five").contains("until its last attempt"));
+    let empty = told("sen-no-failover@empty-restart");
+    assert!(empty.contains("one operation of c1 is") && !empty.contains("state on its disk"));
 }
 
 #[test]
@@ -120,6 +147,10 @@ fn texts_are_withdrawn_with_their_premise() {
         let (_, out, _) = folder.texts(&format!("quorum-nwr-basic --no-files --set {change}"));
         assert!(out.starts_with(&format!("quorum-nwr-basic with {change}\n")), "{out}");
         assert!(!out.contains("3 + 3 > 5") && !out.contains("other three"), "{out}");
+    }
+    for change in ["raft-elect --set config.pre_vote=true", "raft-elect --mutant no-log-check"] {
+        let (_, out, _) = folder.texts(&format!("{change} --no-files"));
+        assert!(out.starts_with("raft-elect with ") && !out.contains("Each server waits"), "{out}");
     }
     assert_result(&folder, "quorum-nwr-basic --set duration=300ms", 0, "3 + 3 > 5");
     assert_result(&folder, "split-brain --set nodes=7", 0, "Raft split brain");

@@ -166,7 +166,7 @@ pub(super) fn violation(lost: &[&Write], all: u64, node_list: &NodeList<RedisRol
     });
     let causes: Vec<String> = causes.collect();
     let n = lost.len();
-    let why = format!("{n} of {all} acknowledged writes are lost; {}", causes.join("; "));
+    let why = format!("{n} of the run's {all} acknowledged writes are lost; {}", causes.join("; "));
     let unexplained = || lost.iter().filter(|write| write.exemption().is_none());
     if unexplained().next().is_some() {
         return Violation::new(why, unexplained().take(NAMED).map(|write| write.event));
