@@ -46,7 +46,7 @@ fn unknown_columns(report: &Report) -> String {
             _ => &[],
         });
         let known: BTreeSet<&str> = rows.map(|row| row.name).collect();
-        let names = Vec::from_iter(known.iter().copied()).join(", ");
+        let names = known.iter().copied().collect::<Vec<_>>().join(", ");
         for column in columns.iter().filter(|column| !known.contains(column.as_str())) {
             let _infallible = writeln!(
                 notes,

@@ -74,8 +74,8 @@ fn futures(request: Futures) -> Result<Value, Problem> {
     let scenario = Scenario::parse(FILE, &request.scenario)?;
     let _language = Translations::load(request.lang, &[])?.enter(Some(&scenario));
     let (prepared, original) = run_first(&scenario)?;
-    let changes = Changes::new(request.steps, request.skips_later_steps)?;
-    let Future { mut file, own, added, limits } = changes.apply(&scenario, &prepared, &original)?;
+    let edits = Changes::new(request.steps, request.skips_later_steps)?;
+    let Future { mut file, own, added, limits } = edits.apply(&scenario, &prepared, &original)?;
     file["title"] = json!(request.title);
     file["lesson"] = json!(request.title);
     let (_, mut changed) = run_first(&Scenario::parse(FILE, &file.to_string())?)?;

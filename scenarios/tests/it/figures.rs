@@ -7,7 +7,7 @@ use std::fmt::Write;
 use reports::figure::{Detail, Figure, Options, Preset, render};
 use reports::{Contrast, Report, terminal};
 use scenarios::{Prepared, Scenario, prepare, run};
-use sim_engine::{CauseGraph, Chain, DropCause, EventId, EventKind, Recording, Trace};
+use sim_engine::{CauseGraph, Chain, DropCause, EventId, EventKind, Meaning, Recording, Trace};
 
 use crate::selection::{only, sampled_systems, scaled, systems};
 
@@ -102,7 +102,10 @@ fn check_chains(name: &str, report: &Report, svg: &str) -> usize {
         assert!((1..=24).contains(&lines.len()), "{name}: {lines:?}");
         assert!(lines.last().is_some_and(|last| last.ends_with(why.as_str())), "{lines:?}");
     }
-    assert_eq!(svg.contains("id=\"fig-chain\""), has_links.unwrap_or(false), "{name}");
+    let mut meanings = report.trace.events.iter().flat_map(|event| report.trace.meanings(event));
+    let is_omitted = meanings.any(|meaning| *meaning == Meaning::Omits("causes".to_owned()));
+    let is_drawn = has_links.unwrap_or(false) && !is_omitted;
+    assert_eq!(svg.contains("id=\"fig-chain\""), is_drawn, "{name}");
     violations
 }
 
@@ -168,6 +171,13 @@ fn lost_messages_are_drawn_or_counted() {
     assert!(u64::try_from(lost).unwrap() > 5 * seeds, "{lost}");
 }
 
+/// The run of a scenario whose figure chooses by itself, like that of a user's own file.
+pub(crate) fn without_lesson(name: &str) -> Report {
+    let changed = Scenario::load(name).and_then(|scenario| scenario.with_sets(&["figure=null"]));
+    let scenario = changed.unwrap_or_else(|problem| panic!("{problem}"));
+    report(&systems(&scenario)[0], scenario.seed())
+}
+
 /// The figure of a scenario with one system.
 fn svg_of(name: &str, detail: Detail) -> String {
     let scenario = Scenario::load(name).unwrap_or_else(|problem| panic!("{problem}"));
@@ -193,7 +203,7 @@ fn majorities_show_their_voters() {
         ("zab-crash-leader", [">vote for n2 ", ">NEWLEADER", ", enlarged "]),
         ("zab-vote-order-epoch-zxid-sid", [">vote for n1 ", ">vote for n2 ", ">n3<"]),
     ] {
-        let svg = svg_of(name, Detail::Lesson);
+        let svg = render(&without_lesson(name), &Options::default()).svg;
         assert_eq!(labels.map(|label| svg.contains(label)), [true; 3], "{name}: {labels:?}");
     }
 }

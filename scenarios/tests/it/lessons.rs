@@ -152,20 +152,32 @@ fn a_lesson_decides_captions_labels_and_lanes_but_not_the_run() {
 }
 
 #[test]
-fn a_figure_survives_lanes_without_terms_and_a_change_of_an_unstated_setting() {
+fn a_figure_survives_lanes_without_terms_but_no_change_of_a_setting() {
     let folder = Folder::new("lessons-changed");
     let mut lease = file_of("lease-dual-primary-prevented");
     lease["figure"] = json!({"shows": [{"reply": "c1"}], "lanes": ["c1"]});
     for step in lease["steps"].as_array_mut().unwrap() {
         step.as_object_mut().unwrap().remove("say");
     }
-    assert_result(folder.file("lease.json", &lease.to_string()), "lease.json", 0, "figure.svg");
+    let (code, out, err) = folder.file("lease.json", &lease.to_string()).texts("lease.json");
+    assert!(code == 0 && out.contains("figure.svg"), "{out}{err}");
     let figure =
         json!({"shows": [{"fact": "became-leader", "say": "Mine!"}], "columns": ["comit"]});
     folder.file("own.json", &own(&figure));
-    let (_, out, err) = folder.texts("own.json --no-files --set systems.0.config.pre_vote=true");
+    let (_, out, _) = folder.texts("own.json --no-files --set systems.0.config.pre_vote=true");
+    assert!(out.contains("becomes leader") && !out.contains("Mine!"), "{out}");
+    let (_, out, err) = folder.texts("own.json --no-files --set duration=2s");
     assert!(out.contains("Mine!"), "{out}");
     assert!(format!("{out}{err}").contains("the value `comit`"), "{out}{err}");
+}
+
+#[test]
+fn the_terminal_has_the_captions_for_which_a_figure_has_no_room() {
+    let say = |letter: char| json!({"sent": "AppendEntries", "to": "n2", "say": format!("Beat {letter}.")});
+    let shows: Vec<Value> = ('a'..='k').map(say).collect();
+    let report = report_of("many", &json!({"shows": shows}));
+    assert_eq!(Story::of(&report).steps.len(), 9);
+    assert_eq!(reports::terminal(&report, false).matches("Beat ").count(), 11);
 }
 
 #[test]
@@ -186,6 +198,6 @@ fn a_missing_event_is_named_and_a_wrong_entry_is_refused() {
         (json!({"shows": [leader], "lanes": ["n9"]}), "figure.lanes[0]"),
     ];
     for (figure, part) in wrong {
-        assert_result(folder.file("own.json", &own(&figure)), "own.json --no-files", 2, part);
+        assert_result(folder.file("own.json", &own(&figure)), "own.json", 2, part);
     }
 }

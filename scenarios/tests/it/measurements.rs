@@ -114,7 +114,8 @@ fn leadership(trace: &Trace, end: Instant) -> [Duration; 2] {
 fn shards_in(view: &NodeView) -> Vec<usize> {
     let Some(slots) = view.rows.iter().find(|row| row.name == "slots") else {
         let groups = view.rows.iter().enumerate();
-        return groups.filter(|(_, row)| row.value.starts_with("L ")).map(|(at, _)| at).collect();
+        let led = groups.filter(|(_, row)| row.value.starts_with("leader"));
+        return led.map(|(at, _)| at).collect();
     };
     let is_master = slots.tone != Tone::Plain;
     let ranges = slots.value.split(',').filter(|range| is_master && *range != "none");

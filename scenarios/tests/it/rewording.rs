@@ -3,7 +3,7 @@
 //! Each word is written backwards. That keeps its width, so the same labels have room in a figure.
 //! Captions also become longer. Numbers, placeholders and the names of nodes stay.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use reports::Report;
 use sim_engine::{Caption, EventKind, FactView, FaultView, Meaning, NodeList, NodeView, Row};
@@ -13,7 +13,13 @@ const FILLER: &str = "This sentence says nothing, but it makes the caption a goo
 
 /// The same run in other words.
 pub(crate) fn reworded(report: &Report) -> Report {
-    let mut words = Words { nodes: &report.trace.node_list, constants: BTreeMap::new() };
+    let operations = report.trace.events.iter().filter_map(|event| match &event.what {
+        EventKind::Invoked { operation, .. } => Some(operation.to_string()),
+        _ => None,
+    });
+    let operations = operations.collect();
+    let mut words =
+        Words { nodes: &report.trace.node_list, operations, constants: BTreeMap::new() };
     let mut other = report.clone();
     for (index, event) in report.trace.events.iter().enumerate() {
         words.event(&mut other.trace.events[index].what);
@@ -36,6 +42,8 @@ pub(crate) fn reworded(report: &Report) -> Report {
 
 struct Words<'r> {
     nodes: &'r NodeList<()>,
+    /// Their words are those of the engine, and stay. So does a label that repeats one.
+    operations: BTreeSet<String>,
     /// Each constant is leaked once.
     constants: BTreeMap<String, &'static str>,
 }
@@ -70,7 +78,9 @@ impl Words<'_> {
         match what {
             EventKind::Sent { kind, label, .. } => {
                 self.rename(kind);
-                self.rewrite(label);
+                if !self.operations.contains(label) {
+                    self.rewrite(label);
+                }
             }
             EventKind::TimerSet { timer, .. } | EventKind::TimerFired { timer, .. } => {
                 self.rename(timer);

@@ -75,8 +75,17 @@ fn objects(value: &Value, here: &str, found: &mut Vec<String>) {
 }
 
 /// Objects whose keys are names.
-const NO_FIELDS: [&str; 8] =
-    ["/theory", "/bind", "/mix", "/tune", "/accounts", "/store", "/durable/keys", "/measurements"];
+const NO_FIELDS: [&str; 9] = [
+    "/with",
+    "/theory",
+    "/bind",
+    "/mix",
+    "/tune",
+    "/accounts",
+    "/store",
+    "/durable/keys",
+    "/measurements",
+];
 
 /// True if the parser and the protocols accept the file.
 fn is_accepted(file: &Value) -> bool {
