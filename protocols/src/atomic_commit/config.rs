@@ -61,14 +61,14 @@ pub struct Config {
     /// Two or three phases.
     #[serde(skip)]
     pub phases: Phases,
-    /// The decision presumed without a record; two phases only.
+    /// The decision presumed without a record; two phases only. Default: `nothing`.
     pub presumption: Presumption,
     /// Participants in doubt also send inquiries to each other; two phases only.
     pub cooperative: bool,
     /// The last participant does not vote: it decides once all others have voted yes; two phases
     /// only.
     pub last_agent: bool,
-    /// The termination protocol; three phases only.
+    /// The termination protocol; three phases only. Default: `skeen`.
     pub variant: Variant,
     /// When participants take their locks; three phases only. Default: with the pre-commit in the
     /// popular variant, before the vote in the others.

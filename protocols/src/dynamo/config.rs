@@ -16,7 +16,7 @@ pub struct DynamoConfig {
     pub write_quorum: u64,
     /// R: the number of servers that must reply to a get.
     pub read_quorum: u64,
-    /// When a version replaces another one.
+    /// When a version replaces another one. Default: `dotted`.
     pub versions: Versions,
     /// Whether other servers stand in for homes that do not reply: a sloppy quorum.
     pub sloppy_quorum: bool,

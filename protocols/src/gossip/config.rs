@@ -16,7 +16,7 @@ pub struct GossipConfig {
     pub round: Duration,
     /// The number of random peers that a node contacts in a round.
     pub fanout: u16,
-    /// How nodes compare all their updates.
+    /// How nodes compare all their updates. Default: `push-pull`.
     pub anti_entropy: AntiEntropy,
     /// Anti-entropy runs once in this number of rounds.
     pub anti_entropy_every: u16,
@@ -27,7 +27,7 @@ pub struct GossipConfig {
     pub swim: bool,
     /// Time until a ping without a reply is repeated through other members.
     pub ping_timeout: Duration,
-    /// The number of these members.
+    /// The number of members through which a ping without a reply is repeated.
     pub indirect_probes: u16,
     /// The rounds until a suspected member is declared dead.
     pub suspicion_rounds: u16,

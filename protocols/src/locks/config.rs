@@ -77,15 +77,15 @@ pub struct Renewals {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, default)]
 pub struct LockConfig {
-    /// Where the lock is stored, and how a client acquires it.
+    /// Where the lock is stored, and how a client acquires it. Default: `set-nx-ex`.
     pub design: Design,
     /// The time to live of a key or a row. With 0, a row never expires.
     pub ttl: Duration,
-    /// How a client deletes a key or a row.
+    /// How a client deletes a key or a row. Default: `compare-and-delete`.
     pub release: Release,
-    /// What identifies the owner in a key or a row.
+    /// What identifies the owner in a key or a row. Default: `unique`.
     pub owner_id: OwnerId,
-    /// When a holder extends a key or a row.
+    /// When a holder extends a key or a row. Default: `off`.
     pub watchdog: Watchdog,
     /// A holder abandons its job when the validity ends by its own clock, a renewal is refused, or
     /// its connection to ZooKeeper is lost.

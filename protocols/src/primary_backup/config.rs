@@ -10,18 +10,19 @@ use crate::kit::{ClientSettings, ClientTimes, LeaseTerm};
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, default)]
 pub struct BackupConfig {
-    /// The backups that must have a write before the primary acknowledges it.
+    /// The backups that must have a write before the primary acknowledges it. Default: `semi-sync`.
     pub acknowledgment: Acknowledgment,
-    /// With `semi-sync`, the number of these backups.
+    /// With `semi-sync`, the number of backups that must have a write before it is acknowledged.
     pub wait_count: u16,
-    /// Whether reads return a write while it waits for backups.
+    /// Whether reads return a write while it waits for backups. Default: `after-sync`.
     pub wait_point: WaitPoint,
     /// Time until the primary stops waiting: `semi-sync` falls back to `async`; with `full-sync`,
     /// the manager removes the late backups from the in-sync set. Unlimited if absent.
     pub ack_timeout: Option<Duration>,
-    /// With `semi-sync`, the servers whose logs the manager compares in a failover.
+    /// With `semi-sync`, the servers whose logs the manager compares in a failover. Default:
+    /// `quorum`.
     pub promotion: Promotion,
-    /// How entries reach the backups.
+    /// How entries reach the backups. Default: `push`.
     pub shipping: Shipping,
     /// Time between two batches, polls or retransmissions, and between checks of `ack_timeout`.
     pub shipping_interval: Duration,

@@ -14,9 +14,9 @@ pub struct QuorumConfig {
     pub write_quorum: Option<u64>,
     /// R: the number of replicas that must reply to a read; default: a majority.
     pub read_quorum: Option<u64>,
-    /// When a read returns.
+    /// When a read returns. Default: `plain`.
     pub reads: Reads,
-    /// How a write gets its version.
+    /// How a write gets its version. Default: `read`.
     pub versions: Versions,
     /// Whether a client sends the latest version to replicas that replied with an older one.
     pub read_repair: bool,

@@ -11,29 +11,50 @@ use crate::command_text::{self, TextOrObject};
 /// accepts them, except `snapshot`.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Deserialize, JsonSchema)]
 #[serde(remote = "Self", rename_all = "kebab-case", deny_unknown_fields)]
-#[expect(missing_docs, reason = "the sentence of a variant says what its fields are")]
 pub enum Admin {
     /// Transfer leadership (dissertation 3.10).
-    Transfer { to: String },
+    Transfer {
+        /// The name of the server that is to become leader.
+        to: String,
+    },
     /// Add a voter.
-    AddVoter { server: String },
+    AddVoter {
+        /// The name of the new voter.
+        server: String,
+    },
     /// Add a learner, which receives the log but does not vote (dissertation 4.2.1).
-    AddLearner { server: String },
+    AddLearner {
+        /// The name of the new learner.
+        server: String,
+    },
     /// Make a learner a voter.
-    Promote { server: String },
+    Promote {
+        /// The name of the learner.
+        server: String,
+    },
     /// Make a voter a learner.
-    Demote { server: String },
+    Demote {
+        /// The name of the voter.
+        server: String,
+    },
     /// Remove a server from the cluster.
-    Remove { server: String },
+    Remove {
+        /// The name of the server to remove.
+        server: String,
+    },
     /// Change several members at once, through a joint configuration (section 6). The leader leaves
     /// it automatically unless `leave_by_hand` is set.
     Join {
+        /// The servers that become voters.
         #[serde(default)]
         add: Vec<String>,
+        /// The servers that become learners.
         #[serde(default)]
         learn: Vec<String>,
+        /// The servers to remove.
         #[serde(default)]
         remove: Vec<String>,
+        /// Stay in the joint configuration until the command `leave`.
         #[serde(default)]
         leave_by_hand: bool,
     },

@@ -33,38 +33,66 @@ pub enum Reads {
     Local,
 }
 
-/// The settings in a scenario file. The profile provides the defaults.
+/// The settings of Raft. The profile provides the defaults.
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, default)]
 struct Written {
+    /// The system whose defaults and behavior apply. Default: `paper`.
     profile: Profile,
+    /// The range of the random time without a leader after which a server starts an election.
+    /// Default: 150ms to 300ms; in `etcd` 1s to 1900ms.
     election_timeout: Option<Range>,
+    /// The length of a tick. If it is not 0, timeouts are whole ticks. Default: 0ms; in `etcd`
+    /// 100ms.
     tick: Option<Duration>,
+    /// Time between two heartbeats of the leader; less than the shortest election timeout. Default:
+    /// 50ms; in `etcd` 100ms.
     heartbeat_interval: Option<Duration>,
+    /// PreVote: a server starts an election only if it could win (dissertation 9.6). Default:
+    /// false.
     pre_vote: Option<bool>,
+    /// CheckQuorum: a leader steps down after an election timeout without contact to a majority,
+    /// and servers in contact with a leader ignore candidates. Default: false; in `etcd` true.
     check_quorum: Option<bool>,
+    /// The largest number of entries in one AppendEntries. Default: 64.
     max_entries_per_append: Option<u32>,
+    /// The largest number of unacknowledged AppendEntries with entries for each follower. Default:
+    /// 256; in `etcd` 512.
     max_inflight: Option<u32>,
+    /// How a read is answered; `lease` requires `check_quorum`. Default: `log`; in `etcd`
+    /// `read-index`.
     reads: Option<Reads>,
+    /// The largest assumed difference of clock rates, in percent. The lease for reads is shorter
+    /// than the election timeout by this margin. Default: 10.
     lease_drift_percent: Option<u32>,
+    /// The number of applied entries between two snapshots; 0 disables them. Default: 0; in `etcd`
+    /// 100000.
     compact_after: Option<u64>,
+    /// The number of entries before a snapshot that stay in the log for slow followers. Default: 0;
+    /// in `etcd` 5000.
     compact_keeps: Option<u64>,
+    /// The largest number of records in one InstallSnapshot. Default: 64.
     snapshot_chunk: Option<u32>,
     /// Behave as the etcd server, not only as its Raft library: a leader waits for its disk, a
-    /// member with a lost log halts, and members change one at a time. Default: on in `etcd`.
+    /// member with a lost log halts, and members change one at a time. Requires the profile `etcd`.
+    /// Default: false; in `etcd` true.
     etcd_server: Option<bool>,
-    /// The etcd server refuses changes of the members that endanger the quorum. Default: on.
+    /// The etcd server refuses changes of the members that endanger the quorum. Default: true.
     strict_reconfig_check: Option<bool>,
+    /// Time until a client retries at the next server. Default: 100ms; in `etcd` 500ms.
     client_retry: Option<Duration>,
+    /// Time until a client gives up; the outcome of its operation is then unknown. Default: 1s; in
+    /// `etcd` 5s.
     client_give_up: Option<Duration>,
 }
 
-/// A range of durations, inclusive.
+/// The range of election timeouts, both ends included.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct Range {
+    /// The shortest election timeout.
     min: Duration,
-    /// Default: twice `min`, less one tick, as in etcd.
+    /// The longest election timeout. Default: twice `min`, less one tick, as in etcd.
     max: Option<Duration>,
 }
 

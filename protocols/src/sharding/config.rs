@@ -10,7 +10,7 @@ use crate::kit::{ClientTimes, check_count, check_interval};
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, default)]
 pub struct ShardingConfig {
-    /// How keys are assigned to servers.
+    /// How keys are assigned to servers. Default: `ring`.
     pub scheme: Scheme,
     /// The number of keys at the start: `k1`, `k2` and so on, without values.
     pub keys: u16,

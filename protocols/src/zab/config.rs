@@ -36,7 +36,7 @@ pub struct ZabConfig {
     /// Time that an elected leader needs to open its port. A learner that it refuses tries again
     /// after 100 ms.
     pub listen_delay: Duration,
-    /// The version whose synchronization applies.
+    /// The version whose synchronization applies. Default: `zk38`.
     pub sync_policy: SyncPolicy,
     /// The log on disk serves learners that are far behind; `snapshotSizeFactor=-1` turns it off.
     pub diff_from_disk: bool,

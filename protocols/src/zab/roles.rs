@@ -33,7 +33,7 @@ pub struct ClientSettings {
     pub session_timeout: Option<Duration>,
     /// The longest pause before it connects again; default: the pauses of `client_backoff`.
     pub backoff: Option<Duration>,
-    /// What it does when the connection is lost.
+    /// What it does when the connection is lost. Default: `automatic`.
     pub reconnect: Reconnect,
     /// Call `sync` before each read.
     pub sync: bool,

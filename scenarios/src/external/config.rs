@@ -58,7 +58,7 @@ pub(crate) struct Config {
     /// by 2001, and so on.
     #[serde(default)]
     pub(super) max_writes_per_key: Option<NonZeroU32>,
-    /// The same for key 1 and its successors alone.
+    /// Like `max_writes_per_key`, but only for key 1 and the keys that replace it.
     #[serde(default)]
     pub(super) max_writes_to_first_key: Option<NonZeroU32>,
     /// Whether a client commits the offsets of a poll in the same operation, as in Maelstrom.

@@ -180,8 +180,7 @@ pub enum CorruptionMode {
     /// The receiver detects the corruption with a checksum and drops the message.
     #[default]
     Checksum,
-    /// The receiver does not detect the corruption and gets the result of
-    /// [`Payload::corrupted`](crate::Payload::corrupted). If that returns `None`, the message
-    /// arrives intact and the fault does not take effect.
+    /// The receiver does not detect the corruption and gets a changed message. If the protocol
+    /// defines no such change, the message arrives intact and the fault does not take effect.
     Mutate,
 }

@@ -113,6 +113,7 @@ pub struct Initial {
 #[derive(Clone, Copy, Debug, JsonSchema)]
 #[schemars(untagged)]
 enum InitialEntry {
+    /// An entry of this term, which writes its own index to `x`.
     Term(u64),
     Write(WriteEntry),
 }
@@ -121,8 +122,11 @@ enum InitialEntry {
 #[derive(Clone, Copy, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct WriteEntry {
+    /// The term of the entry.
     term: u64,
+    /// The register.
     key: Key,
+    /// The value that the entry writes.
     value: i64,
 }
 

@@ -30,15 +30,15 @@ pub struct RedisConfig {
     pub repl_backlog_ttl: Duration,
     /// Send snapshots directly to the replicas, without a file of the master.
     pub repl_diskless_sync: bool,
-    /// Time for more replicas to arrive before such a snapshot begins.
+    /// Time for more replicas to arrive before a diskless snapshot begins.
     pub repl_diskless_sync_delay: Duration,
     /// `client-output-buffer-limit replica`: the size in bytes at which a master drops a replica; 0
     /// is unlimited. A smaller limit than `repl_backlog_size` counts as that.
     pub replica_output_buffer_limit: u64,
-    /// The size in bytes that such a buffer may have only for some time; 0 is unlimited. Redis has
-    /// 64 MB.
+    /// The size in bytes that the output buffer for a replica may have only for
+    /// `replica_output_buffer_soft_time`; 0 is unlimited. Redis has 64 MB.
     pub replica_output_buffer_soft_limit: u64,
-    /// That time.
+    /// Time for which the output buffer for a replica may stay at its soft limit or above.
     pub replica_output_buffer_soft_time: Duration,
     /// The number of good replicas below which a master refuses writes; 0 disables this.
     pub min_replicas_to_write: u32,
@@ -57,7 +57,7 @@ pub struct RedisConfig {
     pub stop_writes_on_bgsave_error: Option<bool>,
     /// Log each write in a file, and start from that instead of the snapshot.
     pub appendonly: bool,
-    /// When that file is synced.
+    /// When the append-only file is synced.
     pub appendfsync: AppendFsync,
     /// The longest time for which `SHUTDOWN` waits for replicas.
     pub shutdown_timeout: Duration,

@@ -11,23 +11,29 @@ use sim_engine::{ChaosKind, Duration, PerMillion};
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ChaosFile {
+    /// The earliest time of the first fault.
     pub from: Duration,
+    /// The time at which the faults end and the nodes of `core` recover.
     pub until: Duration,
-    /// The kinds that every protocol tolerates if absent.
+    /// The kinds of faults. Each seed uses a random subset of them, with at least one.
     #[serde(default = "usual")]
     #[schemars(schema_with = "super::schema::chaos_kinds")]
     pub kinds: Vec<String>,
+    /// The interval between the starts of two faults.
     pub(crate) every: SpanFile,
+    /// The duration of each fault.
     pub(crate) lasts: SpanFile,
+    /// The largest number of nodes that are down at the same time.
     #[serde(default = "one")]
     pub(crate) down_max: u16,
-    /// Options of single kinds.
+    /// Options for single kinds of faults, by the name of the kind.
     #[serde(default)]
     pub(crate) tune: BTreeMap<String, KnobsFile>,
     /// The nodes that recover at the end; all if absent.
     #[serde(default)]
     pub(crate) core: Option<Selectors>,
-    /// The time after the end within which liveness properties must hold.
+    /// The time after `until` within which liveness properties must hold. If absent, they are not
+    /// checked.
     #[serde(default)]
     pub(crate) within: Option<Duration>,
 }
@@ -36,11 +42,14 @@ pub struct ChaosFile {
 #[derive(Clone, Copy, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct KnobsFile {
+    /// The duration of a fault of this kind. Default: `lasts` of `chaos`.
     #[serde(default)]
     pub(crate) lasts: Option<SpanFile>,
+    /// The share of messages that are affected, for kinds with a rate. Default: 1% to 30%.
     #[serde(default)]
     pub(crate) rate: Option<RatesFile>,
-    /// The largest number of nodes affected at once.
+    /// The largest number of nodes with this fault at the same time. Default: 1; for crashes
+    /// `down_max`.
     #[serde(default)]
     pub(crate) at_once: Option<u16>,
 }
@@ -49,7 +58,9 @@ pub(crate) struct KnobsFile {
 #[derive(Clone, Copy, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct RatesFile {
+    /// The lowest rate.
     pub(crate) min: PerMillion,
+    /// The highest rate.
     pub(crate) max: PerMillion,
 }
 
@@ -57,7 +68,9 @@ pub(crate) struct RatesFile {
 #[derive(Clone, Copy, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct SpanFile {
+    /// The shortest duration.
     pub(crate) min: Duration,
+    /// The longest duration.
     pub(crate) max: Duration,
 }
 

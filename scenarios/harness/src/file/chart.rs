@@ -12,6 +12,7 @@ use sim_engine::Duration;
 pub struct ChartFile {
     /// The name of its files.
     pub name: String,
+    /// The title of the chart.
     pub title: String,
     /// The label of the horizontal axis.
     pub axis: String,
@@ -23,8 +24,10 @@ pub struct ChartFile {
     /// Earlier facts are left out, and `time` counts from here.
     #[serde(default)]
     pub from: Duration,
+    /// How the values of a run, or of a node, become one number. Default: `sum`.
     #[serde(default)]
     pub take: Take,
+    /// What is drawn for each system. Default: `bar`.
     #[serde(default)]
     pub plot: Plot,
     /// The theoretical values of bars, by system. Not shown if the command changes the scenario.
@@ -36,10 +39,14 @@ pub struct ChartFile {
 #[derive(Clone, Copy, Debug, Default, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum Take {
+    /// The sum of the values.
     #[default]
     Sum,
+    /// The mean of the values.
     Mean,
+    /// The value of the first fact.
     First,
+    /// The value of the last fact.
     Last,
 }
 

@@ -24,6 +24,7 @@ pub struct ChartFigure {
     /// Bars are the means of this many runs, with consecutive seeds; 1 if absent.
     #[schemars(range(min = 1, max = RUNS_MAX))]
     pub runs: Option<u64>,
+    /// A field of the scenario whose values are compared, with one row for each.
     pub vary: Option<Varied>,
 }
 
@@ -32,8 +33,9 @@ pub struct ChartFigure {
 #[serde(deny_unknown_fields)]
 #[non_exhaustive]
 pub struct Varied {
-    /// As for `--set`: `config.lease_term`.
+    /// The path of the field, as in `--set`: `config.lease_term`.
     pub path: String,
+    /// The values to compare.
     #[schemars(length(min = 1, max = VALUES_MAX))]
     pub values: Vec<Value>,
 }

@@ -14,20 +14,26 @@ use super::values::Holds;
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case", deny_unknown_fields)]
 pub struct ExpectFile {
+    /// `all` for every invariant that is not in `violates` or `may-violate`, or a list of
+    /// invariants that must be exercised and hold. Default: `all`.
     #[serde(default)]
     pub holds: Holds,
+    /// Invariants that must be violated.
     #[serde(default)]
     pub violates: Vec<String>,
+    /// Invariants that may be violated.
     #[serde(default)]
     pub may_violate: Vec<String>,
     /// Accepts a violation whose cause is a known limit of the real system, as `--randomize` does.
     #[serde(default)]
     pub(crate) exemptions: bool,
+    /// Facts that some node must emit.
     #[serde(default)]
     pub reaches: Vec<String>,
     /// Facts that no node may emit.
     #[serde(default)]
     pub never: Vec<String>,
+    /// The number of operations with each outcome. Sweeps do not check it.
     #[serde(default)]
     pub(crate) operations: OperationsFile,
     /// Replies to operations, and to the commands of administrators.
@@ -49,10 +55,13 @@ pub struct ExpectFile {
 #[derive(Clone, Copy, Debug, Default, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct OperationsFile {
+    /// The number of operations that succeed; any number if absent.
     #[serde(default)]
     pub(crate) ok: Option<u64>,
+    /// The number of operations that fail; any number if absent.
     #[serde(default)]
     pub(crate) failed: Option<u64>,
+    /// The number of operations with an unknown outcome; any number if absent.
     #[serde(default)]
     pub(crate) unknown: Option<u64>,
 }
@@ -69,7 +78,7 @@ pub(crate) struct ReplyFile {
     /// Only operations that begin, and commands that are answered, from this time on.
     #[serde(default)]
     pub(crate) from: Duration,
-    /// Only those before this time.
+    /// Only operations that begin, and commands that are answered, before this time.
     #[serde(default)]
     pub(crate) until: Option<Duration>,
     /// The whole reply: a number, a text, a list, or `null` for a missing key.

@@ -57,11 +57,11 @@ pub(crate) struct ShownFile {
     pub(crate) reply: Option<String>,
     /// The name, role or place of the node of a fact, a state or a timer.
     pub(crate) node: Option<String>,
-    /// The same for the sender of a message.
+    /// The name, role or place of the sender of a message.
     pub(crate) from: Option<String>,
-    /// The same for its receiver.
+    /// The name, role or place of the receiver of a message.
     pub(crate) to: Option<String>,
-    /// The begin of the label of a message, such as the name of a Redis command.
+    /// The beginning of the label of a message, such as the name of a Redis command.
     pub(crate) begins: Option<String>,
     /// Details that the fact has.
     #[serde(default)]

@@ -30,48 +30,69 @@ pub struct ScenarioFile {
     _schema: Option<IgnoredAny>,
     #[schemars(schema_with = "schema::format")]
     pub(crate) format: u64,
+    /// The name of the scenario, in lower case with hyphens: `leader-crash`.
     pub name: String,
+    /// The group of the scenario, in lower case with hyphens. `--family` selects by it.
     pub(crate) family: String,
+    /// One line that says what happens and why. Lists and figures show it.
     pub title: String,
+    /// A few sentences that explain what the run shows.
     pub(crate) lesson: String,
     /// Words by which `list` and `test` find it. With `slow`, `test` runs it only
     /// with `--slow`. With `any-size`, its texts are kept if `--set` changes the number of nodes.
     #[serde(default)]
     pub tags: Vec<String>,
+    /// The systems to run. Several systems run one by one, with the same steps and workload, and
+    /// are compared.
     #[schemars(length(min = 1, max = SYSTEMS_MAX))]
     pub systems: Vec<SystemFile>,
     /// The nodes of every system that has none of its own.
     #[serde(default)]
     #[schemars(length(min = 1, max = NODES_MAX))]
     pub(crate) nodes: Vec<NodeListFile>,
+    /// The delay, loss and duplication of messages without faults.
     #[serde(default)]
     pub network: NetworkFile,
+    /// Rooms, data centers and the links between them. A node names its room in `place`.
     #[serde(default)]
     pub(crate) topology: Option<TopologyFile>,
+    /// The behavior of disks without faults. Default: a sync takes no time.
     #[serde(default)]
     pub(crate) disk: DiskFile,
+    /// The simulated time at which the run ends.
     pub duration: Duration,
+    /// The largest number of events, such as deliveries and timers. A run that reaches it stops and
+    /// misses its expectation.
     #[serde(default = "million")]
     #[schemars(range(min = 1, max = EVENTS_MAX))]
     pub events_max: u64,
+    /// The random seed; `--seed` overrides it. The same seed gives the same run.
     #[serde(default = "forty_two")]
     pub seed: u64,
+    /// Client operations that are drawn from the seed.
     #[serde(default)]
     pub workload: Vec<WorkloadFile>,
+    /// Client operations at fixed times.
     #[serde(default)]
     #[schemars(length(max = OPERATIONS_MAX))]
     pub operations: Vec<OperationAtFile>,
+    /// Random faults, drawn from the seed.
     #[serde(default)]
     pub chaos: Option<ChaosFile>,
+    /// The script of the run: faults, operations and commands, each at a time or on a condition.
     #[serde(default)]
     #[schemars(length(max = STEPS_MAX))]
     pub steps: Vec<StepFile>,
+    /// What the run must show. Default: no invariant is violated.
     #[serde(default)]
     pub expect: ExpectFile,
+    /// Charts of numbers from the facts of a run.
     #[serde(default)]
     pub charts: Vec<ChartFile>,
+    /// What the figure shows. Default: the events are chosen automatically.
     #[serde(default)]
     pub(crate) figure: Option<FigureFile>,
+    /// Named changes of this scenario. `NAME@VARIANT` runs one.
     #[serde(default)]
     #[schemars(length(max = VARIANTS_MAX))]
     pub variants: Vec<VariantFile>,
@@ -130,14 +151,18 @@ const fn forty_two() -> u64 {
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct SystemFile {
+    /// The name by which `--system`, `only` and the output refer to the system.
     pub name: String,
     /// The name in a comparison, with details after a colon: `Quorum: N=3, W=2, R=2`.
     #[serde(default)]
     pub title: Option<String>,
+    /// The protocol that the nodes run.
     #[schemars(schema_with = "schema::protocol")]
     pub protocol: String,
+    /// The settings of the protocol. Omitted ones have their defaults.
     #[serde(default = "empty")]
     pub config: Value,
+    /// A mutant of the protocol to run in place of the correct one.
     #[serde(default)]
     pub mutant: Option<String>,
     /// The nodes of this system, in place of the scenario's. Clients, operations and faults refer
@@ -158,22 +183,29 @@ fn empty() -> Value {
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct NodeListFile {
+    /// The name of a single node.
     #[serde(default)]
     pub(crate) name: Option<String>,
+    /// The names of several nodes with the same role.
     #[serde(default)]
     pub(crate) names: Option<Vec<String>>,
+    /// The number of nodes with the same role. Each is named by `prefix` and a number.
     #[serde(default)]
     #[schemars(range(min = 1, max = NODES_MAX))]
     pub(crate) count: Option<u32>,
+    /// The beginning of the names; only with `count`. Default: `n`.
     #[serde(default)]
     pub(crate) prefix: Option<String>,
+    /// The role and its settings: `{"server": {}}`. The protocol defines the roles.
     #[schemars(schema_with = "schema::role")]
     pub(crate) role: Value,
     /// The room; without a topology, a name for a group of nodes.
     #[serde(default)]
     pub(crate) place: Option<String>,
+    /// The node does not run until a step `start` starts it.
     #[serde(default)]
     pub(crate) late: bool,
+    /// The content of the disk at the start, if the protocol accepts one. Default: an empty disk.
     #[serde(default)]
     #[schemars(schema_with = "schema::durable")]
     pub(crate) durable: Option<Value>,
@@ -183,10 +215,13 @@ pub struct NodeListFile {
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct NetworkFile {
+    /// The time that a message takes, drawn for each message.
     #[serde(default = "usual_delay")]
     pub delay: Delay,
+    /// The share of messages that are lost.
     #[serde(default)]
     pub loss: PerMillion,
+    /// The share of messages that arrive twice.
     #[serde(default)]
     pub duplication: PerMillion,
 }
@@ -209,6 +244,7 @@ const fn usual_delay() -> Delay {
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct DiskFile {
+    /// The time that a sync takes to make writes durable.
     pub(crate) sync: Delay,
 }
 
@@ -222,17 +258,21 @@ impl Default for DiskFile {
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct WorkloadFile {
+    /// The clients. Each draws its own operations.
     pub clients: Selectors,
+    /// The time at which the workload begins.
     #[serde(default)]
     pub from: Duration,
-    /// The end of the run if absent.
+    /// The time at which the workload ends. Default: the end of the run.
     #[serde(default)]
     pub until: Option<Duration>,
+    /// The interval between two operations of one client.
     pub every: Delay,
+    /// The keys from which each operation draws its own.
     pub(crate) keys: Vec<sim_engine::Key>,
-    /// The weights of operations. `insert` writes a new key that begins with one of `keys`,
-    /// `read-latest` reads the last such key of another client, and `read-back` reads each of them
-    /// once, which reveals lost writes.
+    /// The weight of each kind of operation: `{"read": 3, "write": 1}`. `insert` writes a new key
+    /// that begins with one of `keys`, `read-latest` reads the last such key of another client, and
+    /// `read-back` reads each of them once, which reveals lost writes.
     pub mix: BTreeMap<String, u32>,
 }
 
@@ -240,8 +280,11 @@ pub struct WorkloadFile {
 #[derive(Clone, Debug, Deserialize, JsonSchema, Serialize)]
 #[serde(deny_unknown_fields)]
 pub struct OperationAtFile {
+    /// The earliest time at which the operation starts.
     pub at: Duration,
+    /// The client that executes the operation.
     pub client: String,
+    /// The operation: `{"write": {"key": "x", "value": 2}}`.
     #[serde(with = "super::operation")]
     #[schemars(with = "super::operation::OperationFile")]
     pub operation: Operation,
@@ -251,15 +294,21 @@ pub struct OperationAtFile {
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct VariantFile {
+    /// The name after the `@` in `NAME@VARIANT`, in lower case with hyphens.
     pub name: String,
+    /// The title of the variant. Default: that of the scenario.
     #[serde(default)]
     pub title: Option<String>,
+    /// The lesson of the variant. Default: that of the scenario.
     #[serde(default)]
     pub(crate) lesson: Option<String>,
+    /// The fields to change, by their paths as in `--set`: `{"config.pre_vote": true}`.
     #[serde(default)]
     pub(crate) set: BTreeMap<String, Value>,
+    /// A mutant to run in place of the correct protocol.
     #[serde(default)]
     pub mutant: Option<String>,
+    /// The expectation for this variant, in place of the scenario's.
     #[serde(default)]
     pub expect: Option<ExpectFile>,
 }

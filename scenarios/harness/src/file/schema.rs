@@ -60,9 +60,11 @@ pub(super) fn final_states(_: &mut SchemaGenerator) -> Schema {
 /// The bounds of measurements.
 pub(super) fn bounds(_: &mut SchemaGenerator) -> Schema {
     let amount = json_schema!({ "type": ["integer", "string"] });
+    let bound = |about: &str| json_schema!({ "description": about, "type": ["integer", "string"] });
+    let (min, max) = (bound("The smallest accepted value."), bound("The largest accepted value."));
     let range = json_schema!({
         "type": "object",
-        "properties": { "min": amount, "max": amount },
+        "properties": { "min": min, "max": max },
         "additionalProperties": false
     });
     json_schema!({ "type": "object", "additionalProperties": { "anyOf": [amount, range] } })

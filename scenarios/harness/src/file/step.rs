@@ -20,10 +20,13 @@ use crate::document::quoted;
 #[derive(Clone, Debug, Deserialize, JsonSchema, Serialize)]
 #[serde(deny_unknown_fields)]
 pub struct StepFile {
+    /// The time of the step, from the start of the run.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub at: Option<Duration>,
+    /// The event that triggers the step. Only events after the previous step count.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub when: Option<WhenFile>,
+    /// The delay between the trigger or the previous step and this step. Default: 0ms.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub after: Option<Duration>,
     /// Names for the nodes that selectors match when the step is executed.
@@ -37,19 +40,21 @@ pub struct StepFile {
     #[serde(skip_serializing_if = "ActionFile::is_mark")]
     #[schemars(with = "Option<ActionFile>")]
     pub action: ActionFile,
-    /// The time after which its fault ends.
+    /// The time after which the fault of the step ends. Default: it lasts until another step ends
+    /// it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub lasts: Option<Duration>,
-    /// The number of repetitions; executed once if absent.
+    /// Repeats the step. Default: it is executed once.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub repeat: Option<RepeatFile>,
+    /// The caption of the step in the figure.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub say: Option<String>,
     /// What `say` is about: kinds of messages, whose arrows are preferred; names of facts, or
     /// `crash`, whose captions it replaces; `disk`, for the sync of its node.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub about: Vec<String>,
-    /// True if the step may have no effect, or may not be executed.
+    /// True if the step may have no effect, or may not be executed. Default: false.
     #[serde(default, skip_serializing_if = "Not::not")]
     pub(crate) may_miss: bool,
 }
@@ -61,6 +66,7 @@ pub struct RepeatFile {
     /// The number of executions, the first one included.
     #[schemars(range(min = 2, max = REPEATS_MAX))]
     pub times: u32,
+    /// The interval between two executions. If absent, the step waits for its condition again.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub every: Option<Duration>,
 }
@@ -71,27 +77,37 @@ pub struct RepeatFile {
 pub enum WhenFile {
     /// A node emits a fact.
     Fact {
+        /// The name of the fact, such as `became-leader`.
         name: String,
+        /// A selector for the node that emits it; any node if absent.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         node: Option<String>,
+        /// The step waits for this occurrence: 2 is the second one.
         #[serde(default = "once")]
         count: u32,
     },
     /// A node changes its state.
     Role {
+        /// The new state, such as `leader`.
         role: String,
+        /// A selector for the node; any node if absent.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         node: Option<String>,
+        /// The step waits for this occurrence: 2 is the second one.
         #[serde(default = "once")]
         count: u32,
     },
     /// A message is delivered.
     Delivered {
+        /// The kind of message.
         kind: String,
+        /// A selector for the sender; any node if absent.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         from: Option<String>,
+        /// A selector for the receiver; any node if absent.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         to: Option<String>,
+        /// The step waits for this occurrence: 2 is the second one.
         #[serde(default = "once")]
         count: u32,
     },
@@ -109,33 +125,51 @@ fn action_or_null<'de, D: Deserializer<'de>>(deserializer: D) -> Result<ActionFi
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema, Serialize)]
 #[serde(remote = "Self", rename_all = "kebab-case", deny_unknown_fields)]
 pub enum ActionFile {
+    /// A client starts an operation, as soon as it is idle.
     Client {
+        /// A selector for the client.
         client: String,
+        /// The operation: `{"write": {"key": "x", "value": 2}}`.
         #[serde(with = "super::operation")]
         #[schemars(with = "super::operation::OperationFile")]
         operation: Operation,
     },
+    /// An administrator sends a command to nodes.
     Admin {
+        /// A selector for the nodes that receive the command.
         node: String,
+        /// The command. The protocol defines the commands.
         #[schemars(schema_with = "schema::admin")]
         command: Value,
     },
+    /// Holds matching messages that are sent from now on, until a step `release`.
     Hold(ChooseFile),
+    /// Drops matching messages that are sent from now on.
     Drop(ChooseFile),
+    /// Delivers matching messages that are sent from now on without a delay.
     Deliver(ChooseFile),
+    /// Delivers or drops held messages, the oldest first.
     Release(ReleaseFile),
+    /// Makes a timer expire now, even if it is not set.
     Fire {
+        /// A selector for the nodes.
         node: String,
+        /// The name of the timer, such as `election`.
         timer: String,
     },
     /// From now on, a timer with this name that would last longer than `max` lasts from `min` to
     /// `max`. Those that are running begin again.
     Shorten {
+        /// The name of the timer, such as `election`.
         timer: String,
+        /// The shortest time that a shortened timer lasts.
         min: Duration,
+        /// The longest time that the timer lasts.
         max: Duration,
     },
+    /// Starts nodes that are `late`.
     Start {
+        /// A selector for the nodes.
         node: String,
     },
     /// Restarts crashed nodes with new addresses. Other nodes have only the old ones.
@@ -145,19 +179,21 @@ pub enum ActionFile {
     #[default]
     #[serde(skip)]
     Mark,
-    /// Every other word.
+    /// A fault or a recovery action.
     #[serde(skip)]
     #[schemars(!skip, untagged)]
     Fault(Fault<String>),
 }
 
-/// A restart.
+/// Restarts crashed nodes from their disks.
 #[derive(Clone, Debug, Deserialize, JsonSchema, Serialize)]
 #[serde(deny_unknown_fields)]
 #[schemars(inline, transform = super::schema::restart)]
 pub struct RestartFile {
+    /// The nodes.
     #[serde(rename = "node", alias = "nodes", serialize_with = "selectors")]
     pub nodes: Selectors,
+    /// The nodes restart with new addresses. Other nodes have only the old ones.
     #[serde(default)]
     new_address: bool,
 }
@@ -244,12 +280,16 @@ impl Serialize for ActionFile {
 #[derive(Clone, Debug, Deserialize, JsonSchema, Serialize)]
 #[serde(deny_unknown_fields)]
 pub struct ChooseFile {
+    /// The kind of message; any kind if absent.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub kind: Option<String>,
+    /// A selector for the senders; all nodes if absent.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub from: Option<String>,
+    /// A selector for the receivers; all nodes if absent.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub to: Option<String>,
+    /// The number of messages after which the filter ends; unlimited if absent.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub count: Option<u32>,
 }
@@ -258,14 +298,19 @@ pub struct ChooseFile {
 #[derive(Clone, Debug, Deserialize, JsonSchema, Serialize)]
 #[serde(deny_unknown_fields)]
 pub struct ReleaseFile {
+    /// The kind of message; any kind if absent.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub kind: Option<String>,
+    /// A selector for the senders; all nodes if absent.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub from: Option<String>,
+    /// A selector for the receivers; all nodes if absent.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub to: Option<String>,
+    /// The number of messages, the oldest first; all if absent.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub count: Option<u32>,
+    /// Drop the messages instead of delivering them. Default: false.
     #[serde(default, skip_serializing_if = "Not::not")]
     pub drop: bool,
 }

@@ -8,11 +8,13 @@ use sim_engine::Delay;
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct TopologyFile {
+    /// The data centers, each with its rooms.
     #[serde(default)]
     pub(crate) data_centers: Vec<DataCenterFile>,
     /// Rooms in no data center.
     #[serde(default)]
     pub(crate) rooms: Vec<String>,
+    /// The links between rooms. Messages take a path of links from room to room.
     #[serde(default)]
     pub(crate) links: Vec<RoomLinkFile>,
 }
@@ -21,7 +23,9 @@ pub(crate) struct TopologyFile {
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct DataCenterFile {
+    /// The name by which faults and selectors refer to the data center.
     pub(crate) name: String,
+    /// The names of its rooms.
     pub(crate) rooms: Vec<String>,
 }
 
@@ -29,6 +33,8 @@ pub(crate) struct DataCenterFile {
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct RoomLinkFile {
+    /// The names of the two rooms.
     pub(crate) between: [String; 2],
+    /// The time that a message takes over the link.
     pub(crate) delay: Delay,
 }

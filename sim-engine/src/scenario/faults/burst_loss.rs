@@ -14,12 +14,12 @@ link_fault! {
     /// either all messages or none, and changes between the two at random (Gilbert model). If
     /// several of these faults match a link, the newest applies.
     ///
-    /// With the same rate, [`Loss`](super::Loss) loses single messages, which a retry repairs. A
-    /// burst loses the retries, too. Messages in flight do not change.
+    /// With the same rate, `loss` loses single messages, which a retry repairs. A burst loses the
+    /// retries, too. Messages in flight do not change.
     BurstLoss {
         /// The share of lost messages, per million.
         #[serde(rename = "rate", with = "crate::rate::per_million")]
-        #[schemars(with = "PerMillion")]
+        #[schemars(with = "PerMillion", description = "The share of messages that are lost.")]
         per_million: u32,
         /// After this many messages on average, chance decides anew whether a link loses messages.
         burst: NonZeroU32,

@@ -5,11 +5,12 @@ use serde::{Deserialize, Serialize, Serializer};
 
 use super::{Clear, Fault};
 
-/// The object in files; without a kind all faults end.
+/// Ends link faults.
 #[derive(Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 #[schemars(inline)]
 pub(super) struct Form {
+    /// The kind of link fault to end; all kinds if absent.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     of: Option<Clear>,
 }

@@ -15,7 +15,7 @@ link_fault! {
     Corruption {
         /// The rate per million.
         #[serde(rename = "rate", with = "crate::rate::per_million")]
-        #[schemars(with = "PerMillion")]
+        #[schemars(with = "PerMillion", description = "The share of messages that are corrupted.")]
         per_million: u32,
         /// The effect on the receiver.
         #[serde(default)]

@@ -46,9 +46,9 @@ node_fault! {
         /// What crashes.
         #[serde(default)]
         of: CrashOf,
-        /// The step: a kind of message, the name of a timer, or one of [`CRASH_STEPS`]. If absent,
-        /// the next step with enough effects. With `synced`, the effects that waited for the disk
-        /// count.
+        /// The step: a kind of message, the name of a timer, `started`, `command`, `admin`,
+        /// `synced`, `disk-failed`, `link-up` or `link-down`. If absent, the next step with enough
+        /// effects. With `synced`, the effects that waited for the disk count.
         #[serde(default)]
         on: Option<String>,
         /// The number of effects before the crash.

@@ -36,8 +36,8 @@ link_fault! {
     }
 }
 
-/// The links that files cut or heal, one way unless `both`: between nodes, around a place, or
-/// between two rooms.
+/// The links to cut or heal: between nodes, one way unless `both`; around a place; or between two
+/// rooms.
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(super) struct Form<S> {
@@ -45,8 +45,11 @@ pub(super) struct Form<S> {
     place: Option<String>,
     /// Two rooms with the link between them.
     between: Option<[String; 2]>,
+    /// The senders; all nodes if absent.
     from: Option<Selectors<S>>,
+    /// The receivers; all nodes if absent.
     to: Option<Selectors<S>>,
+    /// Also the links in the opposite direction, from `to` to `from`.
     #[serde(default)]
     both: bool,
 }

@@ -13,7 +13,7 @@ link_fault! {
     Duplication {
         /// The rate per million.
         #[serde(rename = "rate", with = "crate::rate::per_million")]
-        #[schemars(with = "PerMillion")]
+        #[schemars(with = "PerMillion", description = "The share of messages that are duplicated.")]
         per_million: u32,
     }
 }

@@ -12,7 +12,7 @@ link_fault! {
     Loss {
         /// The rate per million.
         #[serde(rename = "rate", with = "crate::rate::per_million")]
-        #[schemars(with = "PerMillion")]
+        #[schemars(with = "PerMillion", description = "The share of messages that are lost.")]
         per_million: u32,
     }
 }

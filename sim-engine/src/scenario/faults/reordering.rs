@@ -17,7 +17,7 @@ link_fault! {
     Reordering {
         /// The rate per million.
         #[serde(rename = "rate", with = "crate::rate::per_million")]
-        #[schemars(with = "PerMillion")]
+        #[schemars(with = "PerMillion", description = "The share of messages that are delayed.")]
         per_million: u32,
         /// The additional delay.
         by: Delay,
