@@ -7,6 +7,7 @@ use sim_engine::{Duration, NodeId, NodeList};
 /// The role of a node: `{"server": {}}` or `{"client": {"contact": "n2"}}`.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case", deny_unknown_fields)]
+#[schemars(rename = "ServerOrClientRole")]
 pub enum Role {
     /// A server.
     Server {},
@@ -40,6 +41,7 @@ impl Role {
 /// The settings of one client.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, default)]
+#[schemars(rename = "CommonClientSettings")]
 pub struct ClientSettings {
     /// The server that receives the first request; default: the first server.
     pub contact: Option<String>,

@@ -18,6 +18,7 @@ pub enum Phases {
 /// Obermarck).
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
+#[schemars(rename = "CommitPresumption")]
 pub enum Presumption {
     /// None: the coordinator keeps every transaction until all participants have acknowledged the
     /// decision.
@@ -32,6 +33,7 @@ pub enum Presumption {
 /// The termination protocol of three-phase commit, used when the coordinator does not respond.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
+#[schemars(rename = "CommitTermination")]
 pub enum Variant {
     /// Skeen 1981: votes bind. One participant takes over and decides by the states of all that are
     /// up.
@@ -47,6 +49,7 @@ pub enum Variant {
 /// The phase in which a participant of three-phase commit takes its locks and logs PREPARED.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
+#[schemars(rename = "CommitLockPhase")]
 pub enum LockPhase {
     /// Before the vote: a yes binds the participant.
     Vote,
@@ -57,6 +60,7 @@ pub enum LockPhase {
 /// The settings of a system.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, default)]
+#[schemars(rename = "CommitConfig")]
 pub struct Config {
     /// Two or three phases.
     #[serde(skip)]

@@ -28,6 +28,7 @@ pub enum CommitRole {
 /// The settings of one coordinator.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, default)]
+#[schemars(rename = "CommitCoordinatorSettings")]
 pub struct CoordinatorSettings {
     /// Runs no transactions, but finds out decisions for participants in doubt.
     pub backup: bool,
@@ -36,6 +37,7 @@ pub struct CoordinatorSettings {
 /// The settings of one participant.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, default)]
+#[schemars(rename = "CommitParticipantSettings")]
 pub struct ParticipantSettings {
     /// Keys with their initial values. A key is stored by the participants that list it here, or by
     /// all participants if none does.
@@ -45,6 +47,7 @@ pub struct ParticipantSettings {
 /// The settings of one client.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, default)]
+#[schemars(rename = "CommitClientSettings")]
 pub struct ClientSettings {
     /// The coordinator that receives its requests; default: the first one.
     pub contact: Option<String>,
@@ -92,6 +95,7 @@ pub enum Alarm {
 /// An administrative command for a participant: `{"read-only": true}`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case", deny_unknown_fields)]
+#[schemars(rename = "CommitCommand")]
 pub enum Administration {
     /// Reject every change while this is true.
     ReadOnly(bool),

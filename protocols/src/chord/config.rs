@@ -39,6 +39,7 @@ impl ChordConfig {
 /// The role of a node: `{"server": {"id": 5}}`.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case", deny_unknown_fields)]
+#[schemars(rename = "ChordRole")]
 pub enum Role {
     /// A node of the ring. Others join through the first one.
     Server {
@@ -63,6 +64,7 @@ impl sim_engine::Role for Role {
 /// A command: `{"lookup": {"key": 24}}`.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case", deny_unknown_fields)]
+#[schemars(rename = "ChordCommand")]
 pub enum Admin {
     /// The node looks up the owner of a key.
     Lookup {

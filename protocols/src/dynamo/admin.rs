@@ -9,6 +9,7 @@ use sim_engine::Key;
 /// A command in a scenario file: `{"delete": {"key": "x"}}`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case", deny_unknown_fields)]
+#[schemars(rename = "DynamoCommand")]
 pub enum Admin {
     /// The server coordinates the deletion of a key. It replaces the versions that the server has.
     Delete {

@@ -40,6 +40,7 @@ pub struct DynamoConfig {
 /// When a version replaces another one.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
+#[schemars(rename = "DynamoVersions")]
 pub enum Versions {
     /// A version replaces those that its client had seen. Each version has a dot, and the context
     /// of its client: dotted version vectors.

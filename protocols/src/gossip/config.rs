@@ -38,6 +38,7 @@ pub struct GossipConfig {
 /// How nodes compare all their updates.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
+#[schemars(rename = "GossipAntiEntropy")]
 pub enum AntiEntropy {
     /// They do not.
     Off,
@@ -100,6 +101,7 @@ impl GossipConfig {
 /// The role of a node: `{"server": {}}`.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case", deny_unknown_fields)]
+#[schemars(rename = "GossipRole")]
 pub enum Role {
     /// A member. It has the addresses of all others.
     Server {},
@@ -118,6 +120,7 @@ impl sim_engine::Role for Role {
 /// A command: `{"update": {}}`.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case", deny_unknown_fields)]
+#[schemars(rename = "GossipCommand")]
 pub enum Admin {
     /// The node creates the next version of its own entry.
     Update {},

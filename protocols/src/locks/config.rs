@@ -10,6 +10,7 @@ use crate::zab::ZabConfig;
 /// Where the lock is stored, and how a client acquires it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
+#[schemars(rename = "LockDesign")]
 pub enum Design {
     /// A row with a unique key in one database.
     Database,
@@ -28,6 +29,7 @@ pub enum Design {
 /// How a client deletes a key or a row.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
+#[schemars(rename = "LockRelease")]
 pub enum Release {
     /// One command compares the owner and deletes.
     CompareAndDelete,
@@ -40,6 +42,7 @@ pub enum Release {
 /// What identifies the owner in a key or a row.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
+#[schemars(rename = "LockOwnerId")]
 pub enum OwnerId {
     /// A value that no other job has. In Redis, each attempt has its own.
     Unique,
@@ -51,6 +54,7 @@ pub enum OwnerId {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case", deny_unknown_fields)]
 #[serde(expecting = "expected `off`, `third`, or an object with `first`, `every` and `ttl`")]
+#[schemars(rename = "LockWatchdog")]
 pub enum Watchdog {
     /// Never.
     Off,
@@ -64,6 +68,7 @@ pub enum Watchdog {
 /// The times of a watchdog.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
+#[schemars(rename = "LockRenewals")]
 pub struct Renewals {
     /// Time from the acquisition to the first renewal.
     pub first: Duration,

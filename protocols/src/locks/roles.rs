@@ -28,6 +28,7 @@ pub enum LockRole {
 /// The jobs of a client. A job writes to the store when it begins and when it ends.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
+#[schemars(rename = "LockJobs")]
 pub struct Jobs {
     /// The time of the first job.
     #[serde(default)]

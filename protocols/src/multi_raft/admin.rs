@@ -11,6 +11,7 @@ use crate::raft;
 /// A command in a scenario file: `{"group": "g2", "ask": {"transfer": {"to": "n3"}}}`.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
+#[schemars(rename = "MultiRaftCommand")]
 pub struct Admin {
     /// The group.
     pub group: GroupId,

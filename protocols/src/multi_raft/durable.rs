@@ -35,6 +35,7 @@ impl fmt::Display for Delta {
 /// The initial state in a scenario file: `{"groups": {"g2": {"term": 1, "vote": "n1"}}}`.
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, default)]
+#[schemars(rename = "MultiRaftInitialDisk")]
 pub struct Initial {
     /// The initial state of each group, by name.
     groups: BTreeMap<String, raft::Initial>,

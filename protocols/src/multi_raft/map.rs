@@ -66,7 +66,7 @@ impl<'de> Deserialize<'de> for GroupId {
 
 impl JsonSchema for GroupId {
     fn schema_name() -> Cow<'static, str> {
-        "GroupId".into()
+        "MultiRaftGroupId".into()
     }
 
     fn json_schema(_: &mut SchemaGenerator) -> Schema {
@@ -98,6 +98,7 @@ impl GroupSet {
 /// change of the map increases its epoch.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
+#[schemars(rename = "MultiRaftPartitionMap")]
 pub struct PartitionMap {
     /// The version of the map.
     pub epoch: u64,
@@ -108,6 +109,7 @@ pub struct PartitionMap {
 /// A range of keys.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
+#[schemars(rename = "MultiRaftKeyRange")]
 pub struct Range {
     /// The first key; omitted in the first range.
     pub from: Option<Key>,

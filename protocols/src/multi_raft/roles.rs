@@ -22,6 +22,7 @@ pub enum MultiRaftRole {
 /// The settings of a single client.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, default)]
+#[schemars(rename = "MultiRaftClientSettings")]
 pub struct ClientSettings {
     /// Whether the client starts with the `old_map` of the settings.
     pub old_map: bool,

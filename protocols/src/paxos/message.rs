@@ -74,6 +74,7 @@ pub enum Alarm {
 /// A command in a scenario file: `{"propose": {"value": "x"}}`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case", deny_unknown_fields)]
+#[schemars(rename = "PaxosCommand")]
 pub enum PaxosAdmin {
     /// A proposer tries to get a value chosen. Unless it is the leader, it begins a ballot.
     Propose {

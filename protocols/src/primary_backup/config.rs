@@ -45,6 +45,7 @@ pub struct BackupConfig {
 /// The backups that must have a write before the primary acknowledges it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
+#[schemars(rename = "BackupAcknowledgment")]
 pub enum Acknowledgment {
     /// None.
     Async,
@@ -57,6 +58,7 @@ pub enum Acknowledgment {
 /// When the primary waits for backups, as in `rpl_semi_sync_source_wait_point`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
+#[schemars(rename = "BackupWaitPoint")]
 pub enum WaitPoint {
     /// Before reads return the write.
     AfterSync,
@@ -67,6 +69,7 @@ pub enum WaitPoint {
 /// The servers whose logs the manager compares.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
+#[schemars(rename = "BackupPromotion")]
 pub enum Promotion {
     /// At least all but `wait_count`, so that one of them has every acknowledged write.
     Quorum,
@@ -77,6 +80,7 @@ pub enum Promotion {
 /// How entries reach the backups.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
+#[schemars(rename = "BackupShipping")]
 pub enum Shipping {
     /// The primary sends each entry at once.
     Push,

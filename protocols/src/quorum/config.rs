@@ -29,6 +29,7 @@ pub struct QuorumConfig {
 /// When a read returns.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
+#[schemars(rename = "QuorumReads")]
 pub enum Reads {
     /// At once: it returns the highest version of R replies. Two reads can return a concurrent
     /// write in the wrong order.
@@ -45,6 +46,7 @@ pub enum Reads {
 /// How a write gets its version.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
+#[schemars(rename = "QuorumVersions")]
 pub enum Versions {
     /// The client first reads the highest version of enough replicas to find each completed write.
     #[default]

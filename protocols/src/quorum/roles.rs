@@ -23,6 +23,7 @@ pub enum QuorumRole {
 /// The settings of a single client.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, default)]
+#[schemars(rename = "QuorumClientSettings")]
 pub struct ClientSettings {
     /// The replicas to which the client sends its reads; default: all.
     pub reads_from: Option<Vec<String>>,

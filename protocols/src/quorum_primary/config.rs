@@ -9,6 +9,7 @@ use crate::kit::ClientTimes;
 /// The settings of a run. All quorums are majorities.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, default)]
+#[schemars(rename = "QuorumPrimaryConfig")]
 pub struct PrimaryConfig {
     /// Shortest time without a message from the primary until a server tries to replace it. The
     /// longest is twice as long, so that servers rarely try at the same time.

@@ -95,6 +95,7 @@ pub enum Fact {
 /// A command in a scenario file: `{"take-over": {}}`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case", deny_unknown_fields)]
+#[schemars(rename = "QuorumPrimaryCommand")]
 pub enum Admin {
     /// The server replaces the primary.
     TakeOver {},

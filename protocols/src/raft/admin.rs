@@ -11,6 +11,7 @@ use crate::command_text::{self, TextOrObject};
 /// accepts them, except `snapshot`.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Deserialize, JsonSchema)]
 #[serde(remote = "Self", rename_all = "kebab-case", deny_unknown_fields)]
+#[schemars(rename = "RaftCommand")]
 pub enum Admin {
     /// Transfer leadership (dissertation 3.10).
     Transfer {

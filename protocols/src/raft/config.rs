@@ -7,6 +7,7 @@ use sim_engine::{Duration, Span};
 /// The system whose defaults and behavior apply.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
+#[schemars(rename = "RaftProfile")]
 pub enum Profile {
     /// The paper: election timeouts of 150–300 ms, heartbeats every 50 ms.
     #[default]
@@ -19,6 +20,7 @@ pub enum Profile {
 /// How a read is answered (dissertation 6.4).
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
+#[schemars(rename = "RaftReads")]
 pub enum Reads {
     /// Through the log, like every command.
     #[default]
@@ -89,6 +91,7 @@ struct Written {
 /// The range of election timeouts, both ends included.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
+#[schemars(rename = "RaftElectionTimeout")]
 struct Range {
     /// The shortest election timeout.
     min: Duration,

@@ -23,6 +23,7 @@ pub enum RaftRole {
 /// The settings of a client.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, default)]
+#[schemars(rename = "RaftClientSettings")]
 pub struct ClientSettings {
     /// The server that receives the first request; default: the first server.
     pub contact: Option<String>,

@@ -49,6 +49,7 @@ impl RedisRole {
 /// The settings of one server.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, default)]
+#[schemars(rename = "RedisServerSettings")]
 pub struct ServerSettings {
     /// The master of a replica; a server without one is a master.
     pub replica_of: Option<String>,
@@ -90,6 +91,7 @@ pub struct SentinelSettings {
 /// The settings of one client.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, default)]
+#[schemars(rename = "RedisClientSettings")]
 pub struct ClientSettings {
     /// The first server that the client connects to; default: the first server.
     pub contact: Option<String>,
@@ -110,6 +112,7 @@ pub struct ClientSettings {
 /// The arguments of `WAIT`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
+#[schemars(rename = "RedisWait")]
 pub struct Wait {
     /// The number of replicas that are to acknowledge the write.
     pub replicas: u32,

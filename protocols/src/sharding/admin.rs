@@ -8,6 +8,7 @@ use serde::Deserialize;
 /// A command in a scenario file: `{"add": ["n5"]}`. A server forwards it to the coordinator.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
+#[schemars(rename = "ShardingCommand")]
 pub enum Admin {
     /// Adds servers to the map.
     Add(Vec<String>),

@@ -38,6 +38,7 @@ pub struct ShardingConfig {
 /// How keys are assigned to servers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
+#[schemars(rename = "ShardingScheme")]
 pub enum Scheme {
     /// The hash modulo the number of servers.
     Modulo,

@@ -7,6 +7,7 @@ use sim_engine::{NodeId, NodeList};
 /// The role of a node.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case", deny_unknown_fields)]
+#[schemars(rename = "ShardingRole")]
 pub enum Role {
     /// The node that stores and changes the map.
     Coordinator {},

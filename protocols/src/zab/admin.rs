@@ -15,6 +15,7 @@ const USAGE: &str = "`create [-e] [-s] PATH [VALUE]`, `set [-v VERSION] PATH VAL
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Deserialize, schemars::JsonSchema)]
 #[serde(try_from = "String")]
 #[schemars(with = "String")]
+#[schemars(rename = "ZabCommand")]
 pub enum Command {
     /// A call of the API.
     Call(Call),

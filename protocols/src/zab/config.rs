@@ -7,6 +7,7 @@ use sim_engine::Duration;
 /// The version of ZooKeeper whose decision applies.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
+#[schemars(rename = "ZabSyncPolicy")]
 pub enum SyncPolicy {
     /// 3.5 and later: no TRUNC across epochs; the log on disk serves learners that are far behind.
     #[default]

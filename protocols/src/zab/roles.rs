@@ -22,6 +22,7 @@ pub enum ZabRole {
 /// The settings of one client.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, default)]
+#[schemars(rename = "ZabClientSettings")]
 pub struct ClientSettings {
     /// The server that the client connects to first; default: the first server.
     pub contact: Option<String>,
@@ -44,6 +45,7 @@ pub struct ClientSettings {
 /// When a client connects again.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
+#[schemars(rename = "ZabReconnect")]
 pub enum Reconnect {
     /// After a pause. It also gives up a server that is silent.
     #[default]

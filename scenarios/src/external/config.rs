@@ -120,6 +120,7 @@ impl Config {
 /// A workload of Maelstrom.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema, ValueEnum)]
 #[serde(rename_all = "kebab-case")]
+#[schemars(rename = "ExternalWorkload")]
 pub(crate) enum Workload {
     Echo,
     UniqueIds,
@@ -161,6 +162,7 @@ impl fmt::Display for Workload {
 /// When simulated time waits for the wall clock.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema, ValueEnum)]
 #[serde(rename_all = "kebab-case")]
+#[schemars(rename = "ExternalClock")]
 pub(crate) enum Clock {
     /// While a program may have a timer of its own.
     #[default]

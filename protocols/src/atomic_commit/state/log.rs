@@ -98,6 +98,7 @@ pub struct Log {
 /// The initial state in a scenario file: `{"store": {"x": 1}}`.
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, default)]
+#[schemars(rename = "CommitInitialDisk")]
 pub struct Initial {
     /// Committed values at the start of the run.
     store: BTreeMap<Key, i64>,

@@ -100,6 +100,7 @@ impl fmt::Display for Delta {
 /// `log` is an entry of that term, which writes its own index to `x`.
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, default)]
+#[schemars(rename = "RaftInitialDisk")]
 pub struct Initial {
     /// The current term; default: the term of the last entry.
     term: Option<u64>,
@@ -112,6 +113,7 @@ pub struct Initial {
 /// A log entry in a scenario file: a term, or `{"term": 3, "key": "x", "value": 7}`.
 #[derive(Clone, Copy, Debug, JsonSchema)]
 #[schemars(untagged)]
+#[schemars(rename = "RaftInitialEntry")]
 enum InitialEntry {
     /// An entry of this term, which writes its own index to `x`.
     Term(u64),
@@ -121,6 +123,7 @@ enum InitialEntry {
 /// An entry that writes a register.
 #[derive(Clone, Copy, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
+#[schemars(rename = "RaftWriteEntry")]
 struct WriteEntry {
     /// The term of the entry.
     term: u64,

@@ -18,6 +18,7 @@ use crate::command_text::{self, TextOrObject};
 /// A command that an administrator sends to one server: `{"replicaof": {"master": "redis2"}}`.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Deserialize, JsonSchema)]
 #[serde(remote = "Self", rename_all = "kebab-case", deny_unknown_fields)]
+#[schemars(rename = "RedisCommand")]
 pub enum Admin {
     /// `REPLICAOF`: follow this master.
     Replicaof {
@@ -93,6 +94,7 @@ pub enum Admin {
 /// Writes to keys with the same beginning.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
+#[schemars(rename = "RedisWriteSeries")]
 pub struct Series {
     /// The key, or the beginning of the keys.
     pub key: Key,
@@ -113,6 +115,7 @@ pub struct Series {
 /// A command that only Sentinels execute.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
+#[schemars(rename = "SentinelCommand")]
 pub enum SentinelAdmin {
     /// `SENTINEL FAILOVER`: replace the master without asking the other Sentinels.
     Failover,

@@ -10,6 +10,7 @@ use crate::redis::state::cluster::Slots;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Deserialize, JsonSchema, Serialize)]
 #[serde(deny_unknown_fields, default)]
 #[expect(clippy::struct_excessive_bools, reason = "independent options of Redis")]
+#[schemars(rename = "RedisClusterConfig")]
 pub struct ClusterConfig {
     /// Set by the protocol `redis-cluster`.
     #[serde(skip)]
@@ -73,6 +74,7 @@ impl ClusterConfig {
 /// The settings of one node of a cluster.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, default)]
+#[schemars(rename = "RedisClusterNodeSettings")]
 pub struct MemberSettings {
     /// The slots of a master: `0-5460,7000`. If no server has any, the masters get equal ranges.
     #[schemars(with = "Option<String>")]

@@ -9,6 +9,7 @@ use super::RedisConfig;
 /// Some fields of the settings of the system: `{"sentinel": {"down_after": "5s"}}`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Deserialize, JsonSchema)]
 #[serde(transparent)]
+#[schemars(rename = "RedisOverrides")]
 pub struct Overrides(pub(in crate::redis) Map<String, Value>);
 
 impl Overrides {

@@ -10,6 +10,7 @@ use sim_engine::Duration;
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Deserialize, JsonSchema, Serialize)]
 #[serde(rename_all = "lowercase")]
 #[non_exhaustive]
+#[schemars(rename = "RedisAppendFsync")]
 pub enum AppendFsync {
     /// Before the reply.
     Always,

@@ -92,6 +92,7 @@ impl fmt::Display for Change {
 /// The initial content of `dump.rdb`: `{"keys": {"x": 1}}`.
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, default)]
+#[schemars(rename = "RedisInitialDisk")]
 pub struct Initial {
     /// Keys with their values.
     keys: BTreeMap<Key, i64>,

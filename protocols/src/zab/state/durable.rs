@@ -104,6 +104,7 @@ impl fmt::Display for Delta {
 /// writes its counter to `x`.
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, default)]
+#[schemars(rename = "ZabInitialDisk")]
 pub struct Initial {
     /// The epoch of the last accepted leader; default: the current epoch.
     accepted_epoch: Option<u64>,

@@ -38,6 +38,7 @@ pub struct ChartFile {
 /// How the values of a run, or of a node, become one number.
 #[derive(Clone, Copy, Debug, Default, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
+#[schemars(rename = "ChartAggregate")]
 pub enum Take {
     /// The sum of the values.
     #[default]
@@ -53,6 +54,7 @@ pub enum Take {
 /// What is drawn for each system.
 #[derive(Clone, Copy, Debug, Default, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
+#[schemars(rename = "ChartPlot")]
 pub enum Plot {
     /// One number for each run.
     #[default]

@@ -32,6 +32,7 @@ pub struct ChartFigure {
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 #[non_exhaustive]
+#[schemars(rename = "ChartVariedField")]
 pub struct Varied {
     /// The path of the field, as in `--set`: `config.lease_term`.
     pub path: String,

@@ -35,7 +35,7 @@ pub(super) fn admin(_: &mut SchemaGenerator) -> Schema {
 
 impl JsonSchema for Holds {
     fn schema_name() -> Cow<'static, str> {
-        "Holds".into()
+        "InvariantsThatHold".into()
     }
 
     fn json_schema(_: &mut SchemaGenerator) -> Schema {

@@ -108,7 +108,7 @@ impl Role for () {
 
 impl JsonSchema for Never {
     fn schema_name() -> Cow<'static, str> {
-        "Never".into()
+        "Unsupported".into()
     }
 
     fn json_schema(_: &mut SchemaGenerator) -> Schema {

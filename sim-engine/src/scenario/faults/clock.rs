@@ -165,7 +165,7 @@ impl<'de> serde::Deserialize<'de> for Shift {
 
 impl JsonSchema for Shift {
     fn schema_name() -> Cow<'static, str> {
-        "Shift".into()
+        "ClockShift".into()
     }
 
     fn json_schema(_: &mut SchemaGenerator) -> Schema {

@@ -25,6 +25,7 @@ node_fault! {
 /// What crashes: the machine or only the process.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
+#[schemars(rename = "CrashScope")]
 pub enum CrashOf {
     /// The machine loses power: unsynced writes are lost.
     #[default]

@@ -40,6 +40,7 @@ link_fault! {
 /// rooms.
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
+#[schemars(rename = "LinkSelection")]
 pub(super) struct Form<S> {
     /// A room or a data center with all its links to others.
     place: Option<String>,

@@ -50,6 +50,7 @@ macro_rules! faults {
 
         /// Which link faults to end.
         #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, JsonSchema)]
+        #[schemars(rename = "LinkFaultKind")]
         pub enum Clear {
             /// All of them.
             #[serde(skip)]

@@ -231,6 +231,7 @@ const SUBCOMMANDS: &str = "MEET, FORGET, RESET, REPLICATE, FAILOVER, ADDSLOTS, A
 /// The migration of one slot, as `redis-cli --cluster reshard` executes it.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
+#[schemars(rename = "RedisReshard")]
 pub struct Reshard {
     /// The slot, from 0 to 16383.
     #[serde(deserialize_with = "slot")]
