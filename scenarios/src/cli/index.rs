@@ -117,6 +117,6 @@ fn similar(all: &[Indexed], word: &str) -> Option<String> {
     let text = all.iter().flat_map(|one| [plain(&one.name), plain(&one.title)]);
     let text = text.collect::<Vec<_>>().join(" ");
     let words = text.split(|c: char| !c.is_alphanumeric()).filter(|word| word.len() > 2);
-    let names = terms::ALL.iter().flat_map(|term| term.names.iter().copied());
+    let names = terms::all().flat_map(|term| term.names.iter().copied());
     nearest(word, words.chain(names)).map(str::to_owned)
 }

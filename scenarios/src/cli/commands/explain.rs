@@ -57,7 +57,7 @@ fn meanings(name: &str, all: &[Indexed]) -> Vec<Meaning> {
     meanings.extend(terms::find(&name).map(|term| Meaning {
         head: format!("{} (term)", term.names.join(", ")),
         about: vec![term.about.to_owned()],
-        shown: Some(("Shown by", term.scenario.to_owned())),
+        shown: term.scenario.map(|scenario| ("Shown by", scenario.to_owned())),
     }));
     meanings.extend(invariant(&name, all));
     meanings.extend(mutants(&name, all));
@@ -205,7 +205,7 @@ fn names() -> String {
     };
     let invariants = registry::ALL.iter().flat_map(|protocol| protocol.invariants);
     [
-        ("Terms", list(terms::ALL.iter().map(|term| term.names[0]).collect())),
+        ("Terms", list(terms::all().map(|term| term.names[0]).collect())),
         ("Invariants", list(invariants.map(|info| info.name).collect())),
         ("Faults", list(terms::faults().map(|(name, _)| name).collect())),
         ("Mutants", list(crate::cli::names::mutants())),
@@ -216,7 +216,7 @@ fn names() -> String {
 
 /// Every name that can be explained, for suggestions.
 fn known() -> Vec<String> {
-    let terms = terms::ALL.iter().flat_map(|term| term.names.iter().copied());
+    let terms = terms::all().flat_map(|term| term.names.iter().copied());
     let invariants = registry::ALL.iter().flat_map(|protocol| protocol.invariants);
     let protocols = registry::ALL.iter().map(|protocol| protocol.name);
     let scenarios = crate::catalog::ALL.iter().map(|entry| entry.name);
