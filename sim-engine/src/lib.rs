@@ -2,7 +2,7 @@
 //!
 //! A run is a pure function of a scenario and a seed. A single-threaded event loop drives the
 //! nodes, which are state machines, through a simulated network and a list of faults. It checks
-//! every invariant after every step and records a trace that can be replayed and drawn.
+//! invariants and records a trace that can be replayed and drawn.
 //!
 //! # Overview
 //!

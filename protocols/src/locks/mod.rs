@@ -12,7 +12,8 @@
 //!
 //! A client *holds* the lock while it believes that it may act, whatever the servers have stored.
 //! Redis servers, Sentinels, and the servers and sessions of ZooKeeper are the nodes of
-//! [`redis`](crate::redis) and [`zab`](crate::zab), embedded.
+//! [`redis`](crate::redis) and [`zab`](crate::zab), embedded. Clients are ordinary nodes for the
+//! engine, so that random faults crash and pause them; the holder is the node that `leads`.
 //!
 //! # What is left out
 //!

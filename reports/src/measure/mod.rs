@@ -1,4 +1,9 @@
 //! What a run cost its clients, from its client history and its trace alone.
+//!
+//! To count lost writes, a workload writes each key once (`insert`) and reads all keys at the end
+//! (`read-back`); if one acknowledged write is not checked, no number is reported.
+//! `History::outages` defines when a client is not served; operations that become due meanwhile are
+//! sent afterwards. Bytes are the sizes in the model of each protocol.
 
 mod holders;
 mod leaders;

@@ -1,4 +1,8 @@
 //! The events of a run for the player: each is an input of a node with all its effects.
+//!
+//! Of a longer run, the 20,000 events nearest to the story are kept; each gap is one event with the
+//! state at its end. The fields of messages and the settings of timers (`Trace::fields`,
+//! `Trace::timers`) are no events; only a recording of everything has them.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,5 +1,10 @@
 //! Web pages: the player of a run, the gallery and the report of sweeps. Their scripts and styles
 //! are in `web/`.
+//!
+//! The scripts share one scope and need no build. `words.js` has all their words, and `.ci/browser`
+//! checks their types and tests them. They do not depend on the layout: each plot states its times
+//! and lanes (`figure/draw/panel.rs`); besides, they use the axis and the classes `lane`, `role`,
+//! `msg`, `chain`, `funnel` and `snapshot`.
 
 mod events;
 mod gallery;

@@ -1,4 +1,6 @@
 //! Estimates text widths without a font: the maximum of three common fonts per character.
+//!
+//! `.ci/browser` compares the table of widths with Chromium.
 
 use super::Px;
 use super::geometry::clamp_px;

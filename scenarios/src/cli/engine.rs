@@ -1,4 +1,7 @@
 //! The engine of "What if?": in the page, or in one file for all pages of an output folder.
+//!
+//! Pages that share a folder, and those that would exceed 3 MB, load it from `engine.js`. An
+//! exported page always contains it.
 
 use std::path::Path;
 

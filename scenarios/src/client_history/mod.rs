@@ -1,6 +1,9 @@
 //! Reads client histories: what Jepsen writes as EDN and as lines, and JSON.
 //!
 //! The EDN parser is our own because error messages need the positions of values.
+//!
+//! `source.rs` and `log.rs` read files as events, `pairs.rs` joins them, and `infer.rs` infers the
+//! model. The pairs then become operations or transactions.
 
 mod drains;
 mod edn;

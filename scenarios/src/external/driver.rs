@@ -1,5 +1,8 @@
 //! Runs a simulation in slices of a millisecond. Between them, crashes and pauses become signals,
 //! simulated time waits for the wall clock, and the output of timers enters the network.
+//!
+//! The run waits only while a program may have a timer. The slices are no events, so they leave the
+//! digest unchanged.
 #![expect(clippy::disallowed_types, clippy::disallowed_methods, reason = "programs use real time")]
 
 use std::time;

@@ -3,6 +3,10 @@
 //!
 //! Processes cannot be cloned or compared, so the state of all nodes is in one `Session`. The node
 //! type of the engine only passes events to it.
+//!
+//! This is the one impure protocol; only the command line may start its programs. `server.rs`
+//! writes one message to a process, and routes the answers once `process/threads.rs` finds all its
+//! threads asleep. A watchdog process kills what is left when its pipe closes.
 
 mod build;
 mod call;

@@ -1,4 +1,12 @@
 //! The requests of the player: a run, and the same run with the changes of a reader.
+//!
+//! The player runs this crate without its command line as WebAssembly. The page has the scenario of
+//! its run, and a click adds a step to it. The captions of later steps are removed: they describe
+//! another future.
+//!
+//! `scenarios/engine.wasm.gz` is committed, because `.ci/engine` needs other tools to build it. A
+//! test compares it with the golden digests, and a page refuses an engine that does not repeat its
+//! run.
 
 mod changes;
 #[cfg(target_family = "wasm")]

@@ -1,5 +1,7 @@
 //! Scripted timers. A scenario sets a timeout that exceeds its run and fires the timer by hand;
 //! after a change, no step fires it at the right time, so it gets its default duration again.
+//!
+//! A run without the durations of the file finds the defaults, which become `shorten` steps.
 
 use std::collections::BTreeMap;
 

@@ -13,6 +13,10 @@
 //! | isolation of transactions | [`check_transactions`] of an [`Isolation`] |
 //! | logs with offsets | [`check_kafka`] |
 //! | any consistency level by name | [`Check`] of a [`Consistency`] |
+//!
+//! A search that uses up its budget is undecided. One illegal partition proves a history illegal,
+//! even if another one is undecided. Large states share their memory. Isolation anomalies are
+//! cycles in a dependency graph.
 
 mod anomaly;
 mod check;

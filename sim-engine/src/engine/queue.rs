@@ -1,5 +1,8 @@
 //! The event queue, ordered by time, then by insertion. It holds packed keys only; their data is in
 //! slabs.
+//!
+//! A key has 128 bits. The next few are sorted; later ones lie in buckets, which are sorted when
+//! their time comes.
 
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;

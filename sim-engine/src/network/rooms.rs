@@ -1,4 +1,7 @@
 //! Routing between rooms.
+//!
+//! Each pair of rooms has one next hop, which is computed again when a link between rooms is cut or
+//! healed.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -5,6 +5,8 @@
 //! START`, wrapping, where `K = 0x9E37_79B9_7F4A_7C15` and `START = 0x243F_6A88_85A3_08D3`. A tag
 //! is a small number that describes the following words and is processed faster: the next state is
 //! `(rotated ^ tag) * K`, wrapping, where `rotated` is the state rotated left by 23 bits.
+//!
+//! Neither the digest nor the ids of events depend on what is recorded.
 
 use std::fmt;
 use std::hash::Hasher;

@@ -1,5 +1,5 @@
-//! The invariants of atomic commit, checked after every step. AC1 to AC5 are the properties in
-//! Bernstein, Hadzilacos and Goodman, chapter 7.
+//! The invariants of atomic commit. AC1 to AC5 are the properties in Bernstein, Hadzilacos and
+//! Goodman, chapter 7.
 
 mod balance;
 mod decisions;

@@ -1,4 +1,7 @@
 //! Persistent state: term, vote, log and snapshot (Figure 2; section 7).
+//!
+//! With the profile `etcd`, the commit index is written before the entries that arrive with it, so
+//! that a restarted server never uses an older configuration than its log implies.
 
 use std::fmt;
 use std::sync::Arc;

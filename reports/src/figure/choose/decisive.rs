@@ -1,4 +1,6 @@
 //! The arrows, boxes and timers of the decisive events. They are taken before all others.
+//!
+//! Any that has no room is reported.
 
 use sim_engine::{EventKind, NodeId, TraceEvent};
 

@@ -2,6 +2,10 @@
 //!
 //! A [`Frame`] maps times to x and nodes to y. A [`Plot`] holds the marks of one frame, and a
 //! [`Layout`] is the page around it.
+//!
+//! An axis has one scale and a few labeled gaps. If messages are still too short to be seen, it has
+//! none, and a lens enlarges the part with the most steps. The lens of a failure detection has
+//! steps in place of a scale.
 
 mod as_text;
 mod axis;

@@ -1,4 +1,6 @@
 //! Gives each label the cheapest of its places that is still free, in the order of their ranks.
+//!
+//! A message whose label has no room is removed.
 
 use super::labels::Form;
 use super::obstacles::{LINE_COST, crossings};

@@ -3,6 +3,9 @@
 //! A rerun repeats the run up to a time and continues with new random streams. A failure file
 //! lists its steps and operations, so streams alone would rarely change the result: each later one
 //! is also kept only with a probability of one half.
+//!
+//! Each rerun starts from the beginning and replaces the streams on the way
+//! (`Simulation::reseed_after`), so no state is copied.
 
 use std::collections::BTreeSet;
 

@@ -1,4 +1,7 @@
 //! Compares the outcome of a run with the expectation of its scenario.
+//!
+//! A step that was not executed, a fault without effect and a named invariant that was not
+//! exercised also leave the expectation unmet.
 
 use reports::sweep::Expected;
 use sim_engine::{Exemption, InvariantResult, Outcome, Status, Stopped};

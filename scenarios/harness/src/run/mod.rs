@@ -1,4 +1,7 @@
 //! A scenario and a protocol become a judged run.
+//!
+//! The names of a file are checked against its protocol and become a `Prepared`, which runs any
+//! number of seeds.
 
 mod captions;
 mod custom;

@@ -1,4 +1,6 @@
 //! Runs the seeds of one thread of a sweep, with or without a time limit for each.
+//!
+//! With a time limit, seeds run in threads that can be abandoned.
 
 use std::sync::mpsc::{Receiver, RecvTimeoutError, Sender, channel};
 use std::time::Duration;

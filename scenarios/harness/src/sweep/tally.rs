@@ -1,4 +1,7 @@
 //! Sums the results of seeds.
+//!
+//! A summary consists of sums, first occurrences and unions, which makes it independent of threads,
+//! blocks and shards.
 
 use std::collections::{BTreeMap, BTreeSet};
 

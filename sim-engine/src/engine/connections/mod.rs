@@ -1,5 +1,12 @@
 //! Links as nodes use them. `kernel.rs` has the transport between two nodes, `table.rs` and
 //! `stream.rs` its state.
+//!
+//! `LinkId` documents the rules, which are those of TCP sockets. A connection is the state of one
+//! dial in two kernels; a link is the name that a node has for it. Dialing again creates a new
+//! connection under the old name, so that bytes of an older one cannot arrive. A kernel sends,
+//! retransmits, accepts and resets as long as its machine has power.
+//!
+//! Not modeled: fast retransmit, windows, kernel memory limits and half-closed links.
 
 mod kernel;
 mod stream;

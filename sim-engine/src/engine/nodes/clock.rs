@@ -1,4 +1,7 @@
 //! Faults of the clocks of one node.
+//!
+//! The time of day can be wrong and jump. The monotonic clock, which timers use, can only run too
+//! fast or too slow.
 
 use crate::engine::Simulation;
 use crate::id::{EventId, NodeId};

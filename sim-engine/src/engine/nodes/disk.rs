@@ -1,4 +1,13 @@
 //! The disk of one node: durable state, writes that are not yet synced, and effects that wait.
+//!
+//! A visible effect after a `Persist` waits here until the write is synced; a crash discards what
+//! waits. Timers take effect at once. `send_now` and `emit_now` do not wait, so that a leader can
+//! replicate while its own disk still writes.
+//!
+//! A write has one of three states: synced to the platter, reported as synced, or held by the
+//! kernel. A disk that ignores fsync separates the first two; a crash of the process keeps the
+//! third. Invariants read the platter. After a failed sync, further writes are refused until the
+//! node has received `DiskFailed`; otherwise they would follow lost ones.
 
 use std::borrow::Cow;
 use std::collections::VecDeque;

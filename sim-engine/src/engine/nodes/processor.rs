@@ -1,4 +1,7 @@
 //! Nodes that are up but suspended, and the inputs deferred until they run.
+//!
+//! A paused or slow node leaves its slot in the table of nodes, so that the event loop needs no
+//! extra check. Its inputs are buffered in order.
 
 use std::collections::VecDeque;
 

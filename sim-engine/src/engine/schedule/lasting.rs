@@ -1,4 +1,7 @@
 //! Steps with a duration, and steps that repeat.
+//!
+//! A fault ends only what it began: a step that `lasts` ends what began at its own events, and the
+//! network is restored from the faults that are still open.
 
 use std::collections::BTreeMap;
 use std::ops::Range;

@@ -1,4 +1,7 @@
 //! Execution of scenario steps: triggers, selectors, directives.
+//!
+//! A step without `at` or `when` follows the previous one, and a `when` waits only once the
+//! previous step has been executed: a scenario reads from top to bottom.
 
 mod captions;
 mod faults;

@@ -1,4 +1,7 @@
 //! Recovery: ends the faults of the core nodes, then checks liveness within a time window.
+//!
+//! Each protocol states what it needs for progress; with less, a property is suspended.
+//! `Protocol::recovery_time` derives from the same bounds the time that `--randomize` allows.
 
 use crate::engine::Simulation;
 use crate::id::{EventId, NodeId};

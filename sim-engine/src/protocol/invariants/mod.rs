@@ -1,4 +1,13 @@
-//! Invariants, which are checked after every step.
+//! Invariants, which are checked while a run goes on or, like linearizability, at its end.
+//!
+//! `Invariant::look` receives a step: the released effects with their event ids, and the writes
+//! that became durable. `Invariant::delivered` shows a message before its receiver processes it,
+//! `Invariant::commanded` the command of an administrator, and `MachineTimes` the clocks and pauses
+//! of a node. An invariant that was never exercised is reported as such, not as held.
+//!
+//! `Invariant::reads` declares which steps an invariant depends on; the others are skipped. Tests
+//! also check every invariant on every step, with every mutant, and compare the results
+//! (`protocols/tests/it/common/awake.rs`).
 
 mod cluster;
 mod delivery;

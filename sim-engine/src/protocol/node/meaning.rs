@@ -1,4 +1,12 @@
 //! What facts, messages, timers and states mean, in terms that no protocol owns.
+//!
+//! Marks of figures and measurements come from these meanings, not from words. A text counts in
+//! three ways only: the nodes or the invariant that it names, its width, and whether it equals
+//! another one. `sim-engine/tests/it/prose.rs` lists the functions that may read a text, and
+//! `scenarios/tests/it/meanings.rs` rewords runs.
+//!
+//! The meanings of a trace, and what measurements need whatever was recorded (`RunNotes`), are
+//! stored in its node list, the only part of it with private fields.
 
 use super::view::{Caption, Row};
 use crate::id::{EventId, NodeId};

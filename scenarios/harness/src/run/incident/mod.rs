@@ -1,4 +1,6 @@
 //! Expectations that state an incident: replies, the final states of nodes, and measurements.
+//!
+//! An observer collects replies and states as an invariant, so that they need no recording.
 
 mod bounds;
 mod observer;

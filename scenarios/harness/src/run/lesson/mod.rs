@@ -1,4 +1,6 @@
 //! The decisive events of a lesson: checked against a protocol, and found in its runs.
+//!
+//! They are matched against the finished trace, and reach `reports` as meanings.
 
 mod check;
 mod find;

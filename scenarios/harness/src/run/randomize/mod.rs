@@ -1,5 +1,11 @@
 //! Random settings: each seed draws the configuration, the number of nodes, delays, the workload,
 //! the kinds of faults and the commands of administrators.
+//!
+//! The JSON of the scenario is changed from the tables of its protocol (`SETTINGS`, `COMMANDS`,
+//! `SURVIVES`), and drawn again until it is valid. `recovery.rs` sets the recovery, and turns
+//! delays that allow no progress into a fault that ends before it. `Protocol::exemptions` declares
+//! what settings give up; `Violation::exempt_if` marks a single violation whose cause is a known
+//! limit of the real system.
 
 mod incidents;
 mod recovery;
