@@ -47,9 +47,18 @@ class Playback extends EventTarget {
     return this.speed.value !== "steps";
   }
 
+  /** The time at which the figure begins, or the story if that is earlier. */
+  get begin() {
+    const { run, views, position } = this.player;
+    const told = run.data.story.map(({ event }) => run.times[event]);
+    return Math.min(views[position.run].panels[0].times[0], ...told);
+  }
+
   play() {
     const { player } = this;
-    if (this.isContinuous && player.time >= player.run.data.end) player.goToTime(0);
+    const { mode, index } = player.position;
+    const beginsAnew = (mode === "story" && index === 0) || player.time >= player.run.data.end;
+    if (this.isContinuous && beginsAnew) player.goToTime(this.begin);
     this.setPlaying(true);
     if (this.isContinuous) this.nextFrame(performance.now());
     else this.step();

@@ -207,6 +207,7 @@ const lanes = () => page.evaluate(() => player.views.map(({ panels }) => [...pan
 
 test("it plays at the chosen speed, with timers and messages whose fields a click shows", async () => {
   await openPlayer("raft-fault-budget");
+  await press("Home");
   await page.selectOption("#speed", "20");
   const start = performance.now();
   await page.click("#play");
@@ -279,6 +280,18 @@ test("on a phone and in Chinese, forms add a partition and a request; lanes stay
   }
   await assertNone(textDefects);
   await page.setViewportSize(WINDOW);
+});
+
+test("playing begins where the figure does, unless the reader has chosen a time", async () => {
+  await openPlayer("sen-failover-end-to-end");
+  const begin = await page.evaluate(() => player.views[0].panels[0].times[0]);
+  assert(begin > 1e9);
+  const startOfPlaying = () => page.evaluate(() => (playback.play(), playback.pause(), player.time));
+  assert.equal(await startOfPlaying(), begin);
+  await press("Home");
+  assert.equal(await startOfPlaying(), 0);
+  await goToMillis(1e6);
+  assert.equal(await startOfPlaying(), begin);
 });
 
 test("the gallery shows figures and links their players", async () => {
