@@ -139,7 +139,7 @@ class Player extends EventTarget {
       const time = interpolate(panel.xs, panel.times, interpolate([0, GLIDE], xs, now - start));
       const isMoving = now - start < GLIDE;
       for (const view of this.views) {
-        const passing = isMoving ? { time, event: view.run.eventAt(time) } : {};
+        const passing = isMoving ? view.run.instant(time) : {};
         view.showPlayhead({ ...this.frame(view.run), ...passing });
       }
       if (isMoving) this.animation = requestAnimationFrame(draw);
@@ -147,7 +147,7 @@ class Player extends EventTarget {
     this.animation = requestAnimationFrame(draw);
   }
 
-  /** What a run shows at the position. The other run shows the same time.
+  /** What a run shows at the position. The other run shows the same time, or its end.
    * @param {Run} run @returns {Frame} */
   frame(run) {
     const { event, mode, index } = this.position;
@@ -155,7 +155,7 @@ class Player extends EventTarget {
     const previous = mode === "story" ? story[index - 2]?.event ?? event : event;
     const [time, since] = [this.time, Math.max(0, Math.min(previous, event - 1))];
     if (run !== this.run) {
-      return { time, event: run.eventAt(time), since: run.eventAt(times[since]), links: [] };
+      return { ...run.instant(time), since: run.eventAt(times[since]), links: [] };
     }
     /** @type {number[]} */
     const marked = mode === "causes" ? [event] : mode === "violation" ? chains[index] : [];

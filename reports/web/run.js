@@ -144,6 +144,11 @@ class Run {
     return lastAtMost(this.times, time);
   }
 
+  /** A time and its last event. Nothing is known after the end. @param {number} time */
+  instant(time) {
+    return { time: Math.min(time, this.data.end), event: this.eventAt(time) };
+  }
+
   /** The node of an event; empty for the network and the whole run. @param {number} event */
   nodeOf(event) {
     const parts = this.parts[event];

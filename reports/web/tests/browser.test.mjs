@@ -294,6 +294,17 @@ test("playing begins where the figure does, unless the reader has chosen a time"
   assert.equal(await startOfPlaying(), begin);
 });
 
+test("the original run stops at its end while a longer future goes on", async () => {
+  await openPlayer("raft-fault-budget");
+  await goToMillis(60);
+  await press("w");
+  await page.click("#crash");
+  await waitForFaults(1);
+  await goToMillis(900);
+  const captions = await page.locator("caption").allTextContents();
+  assert.deepEqual(captions, ["State at 500 ms", "State at 900 ms"]);
+});
+
 test("the gallery shows figures and links their players", async () => {
   await page.goto(`file://${folder}/${partitura("gallery", "gallery", "deadlock").trim()}`);
   await page.$eval("img", (image) => image.decode());
