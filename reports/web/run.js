@@ -219,7 +219,9 @@ class Run {
   /** The input of an event and its main effect. @param {number} event */
   summary(event) {
     const all = this.sentences(event);
-    const [input, ...effects] = all.length > 1 ? all.filter(({ kind }) => kind !== "step") : all;
+    // A partition that replaces another one is no healing.
+    const minor = all.some(({ kind }) => kind === "fault") ? ["step", "faultEnded"] : ["step"];
+    const [input, ...effects] = all.length > 1 ? all.filter(({ kind }) => !minor.includes(kind)) : all;
     if (!input || event === 0) return input?.text ?? WORDS.stateChanges;
     const kinds = "crashed crashedWithLoss caption ok failed unknown sent role".split(" ");
     const main = kinds.flatMap((kind) => effects.filter((effect) => effect.kind === kind)).at(0);

@@ -305,6 +305,17 @@ test("the original run stops at its end while a longer future goes on", async ()
   assert.deepEqual(captions, ["State at 500 ms", "State at 900 ms"]);
 });
 
+test("a partition that replaces another one is not told as a healing", async () => {
+  await openPlayer("zab-leader-loses-quorum");
+  await goToMillis(1000);
+  await press("w");
+  await page.click("#partition");
+  await page.click("#submit");
+  await waitForFaults(1);
+  await page.evaluate(() => player.goToEvent(player.position.event));
+  assert.match(await sentence(), /^n1 is isolated/);
+});
+
 test("the gallery shows figures and links their players", async () => {
   await page.goto(`file://${folder}/${partitura("gallery", "gallery", "deadlock").trim()}`);
   await page.$eval("img", (image) => image.decode());
