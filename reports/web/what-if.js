@@ -13,7 +13,7 @@ class WhatIf {
   /** The scenario of the changed run. */
   scenario = "";
   skips = html("input", { id: "skips", type: "checkbox" });
-  added = html("p", { id: "added", class: "row" }, WORDS.whatIf.hint);
+  added = html("p", { id: "added", class: "row" });
   note = html("p", { id: "shortened" });
 
   /** @param {Player} player @param {Playback} playback @param {Run[]} runs */
@@ -22,6 +22,8 @@ class WhatIf {
     this.playback = playback;
     this.runs = runs;
     this.isAvailable = runs.every(({ data }) => data.scenario);
+    this.hint = runs[0].data.clients.length ? WORDS.whatIf.hint : WORDS.whatIf.hintWithoutRequests;
+    this.added.append(this.hint);
     this.skips.addEventListener("change", () =>
       this.change(this.faults, player.time, this.skips.checked));
   }
@@ -132,7 +134,7 @@ class WhatIf {
 
   /** @param {EngineAnswer | undefined} answer */
   listFaults(answer) {
-    if (!answer) return this.added.replaceChildren(WORDS.whatIf.hint);
+    if (!answer) return this.added.replaceChildren(this.hint);
     const chips = this.faults.map((fault) => {
       const text = `${timeText(fault.at)} · ${faultText(fault, this.runs[this.base])}`;
       const remove = () => this.change(this.faults.filter((other) => other !== fault), fault.at);

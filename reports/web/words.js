@@ -94,6 +94,7 @@ const WORDS = {
   },
   whatIf: {
     hint: "Click a server to crash or restart it, a client to send a request, a link to cut it, a timer to fire it, or a message to read or drop it.",
+    hintWithoutRequests: "Click a node to crash or restart it, a link to cut it, a timer to fire it, or a message to read or drop it.",
     node: "Node",
     peer: "Other end of the link",
     noMessage: "No message is in flight",

@@ -316,6 +316,13 @@ test("a partition that replaces another one is not told as a healing", async () 
   assert.match(await sentence(), /^n1 is isolated/);
 });
 
+test("the hint offers requests only if a click can send one", async () => {
+  await openPlayer("lock-gc-pause-fencing");
+  await press("w");
+  assert(await page.isDisabled("#request"));
+  assert.match(await page.textContent("#added"), /^Click a node to crash/);
+});
+
 test("the gallery shows figures and links their players", async () => {
   await page.goto(`file://${folder}/${partitura("gallery", "gallery", "deadlock").trim()}`);
   await page.$eval("img", (image) => image.decode());
