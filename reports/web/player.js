@@ -178,7 +178,8 @@ class Player extends EventTarget {
     const isInside = this.views[this.position.run].panels.some((panel) => panel.contains(time));
     const where = fill(WORDS.position, timeText(time), event, run.last);
     const notes = [where, !isInside && WORDS.outside, run.data.forgotten && WORDS.forgotten];
-    this.status.textContent = [...notes, WORDS.modes[mode]].filter(Boolean).join(" · ");
+    const keys = html("span", { class: "keys" }, ` · ${WORDS.modes[mode]}`);
+    this.status.replaceChildren(notes.filter(Boolean).join(" · "), keys);
     if (this.listed?.run !== run || this.listed.event !== event) this.listDetails();
     this.listed = { run, event };
   }

@@ -11,14 +11,18 @@ import { folder, partitura } from "./program.mjs";
 
 const GROUNDS = { light: "rgb(255, 255, 255)", dark: "rgb(13, 17, 23)" };
 const WINDOW = { width: 1440, height: 900 };
+const PHONE = { width: 375, height: 700 };
 const reports = new URL("../../", import.meta.url);
 
 const browser = await chromium.launch({ executablePath: process.env.CHROMIUM });
 const page = await browser.newPage({ viewport: WINDOW, reducedMotion: "reduce" });
 const errors = [];
-page.on("pageerror", (error) => errors.push(error.stack));
-page.on("console", (message) => message.type() === "error" && errors.push(message.text()));
-page.on("request", (request) => /^(file|data|blob):/.test(request.url()) || errors.push(request.url()));
+function watch(page) {
+  page.on("pageerror", (error) => errors.push(error.stack));
+  page.on("console", (message) => message.type() === "error" && errors.push(message.text()));
+  page.on("request", (request) => /^(file|data|blob):/.test(request.url()) || errors.push(request.url()));
+}
+watch(page);
 afterEach(() => assert.deepEqual(errors.splice(0), []));
 after(() => browser.close());
 
@@ -321,6 +325,25 @@ test("the hint offers requests only if a click can send one", async () => {
   await press("w");
   assert(await page.isDisabled("#request"));
   assert.match(await page.textContent("#added"), /^Click a node to crash/);
+});
+
+/** Opens the current page once more, on a touch screen. */
+async function openOnPhone(context) {
+  const phone = await browser.newPage({ viewport: PHONE, hasTouch: true, reducedMotion: "reduce" });
+  context.after(() => phone.close());
+  watch(phone);
+  await phone.goto(page.url());
+  await phone.waitForSelector("#sentence");
+  return phone;
+}
+
+test("keys are explained only where there is a keyboard", async (context) => {
+  await openPlayer("raft-fault-budget");
+  assert.match(await page.innerText("#status"), /←/);
+  const phone = await openOnPhone(context);
+  assert.doesNotMatch(await phone.innerText("#status"), /←/);
+  await phone.setViewportSize(WINDOW);
+  assert.doesNotMatch(await phone.innerText("#status"), /←/);
 });
 
 test("the gallery shows figures and links their players", async () => {
