@@ -32,6 +32,7 @@ class Panel {
     this.causes = svg("g", { class: "overlay causes" });
     this.line = svg("line", { class: "overlay now", y1: this.top - 4, y2: this.bottom });
     this.wires = svg("g", { class: "wires" });
+    this.names = svg("g");
     this.playhead = svg("g", { class: "overlay playhead" });
     this.arrangeLayers(id);
   }
@@ -78,7 +79,7 @@ class Panel {
     const future = svg("g", { class: "overlay future" }, ...bars);
     [...this.group.querySelectorAll(":scope > .lane")].at(-1)?.after(future, this.causes);
     const labels = this.labels.map(({ element }) => element);
-    this.group.append(svg("clipPath", { id }, this.past), this.line, ...labels, this.playhead);
+    this.group.append(svg("clipPath", { id }, this.past), this.line, ...labels, this.names, this.playhead);
   }
 
   /** @param {number} time */
@@ -96,6 +97,16 @@ class Panel {
     const toPanel = this.group.getScreenCTM()?.inverse();
     const { x, y } = new DOMPoint(clientX, clientY).matrixTransform(toPanel);
     return y < this.top - 30 || y > this.bottom ? undefined : interpolate(this.xs, this.times, x);
+  }
+
+  /** Repeats the names of the lanes if they are scrolled away. @param {number} edge On the screen. */
+  pinNames(edge) {
+    const { x } = new DOMPoint(edge).matrixTransform(this.group.getScreenCTM()?.inverse());
+    const hidden = x > this.xs[0] - 30 ? [...this.lanes] : [];
+    this.names.replaceChildren(...hidden.map(([name, y]) =>
+      svg("g", { class: "token pinned", "data-name": name, transform: `translate(${x} ${y})` },
+        svg("rect", { y: -10, width: textWidth(name) + 10, height: 20, rx: 4 }),
+        svg("text", { x: 4, y: 4 }, name))));
   }
 
   /** @param {Frame} frame @param {State} state @param {Message[]} inFlight */

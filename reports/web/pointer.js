@@ -32,8 +32,11 @@ class Pointer {
       pointer.preventDefault();
       action();
     } else if (view.figure.contains(target)) {
-      view.figure.setPointerCapture(pointer.pointerId);
-      this.drag(pointer);
+      if (pointer.pointerType === "touch" && NARROW.matches) this.tap = () => this.seek(pointer, view);
+      else {
+        view.figure.setPointerCapture(pointer.pointerId);
+        this.seek(pointer, view);
+      }
     }
   }
 
@@ -72,11 +75,16 @@ class Pointer {
 
   /** @param {PointerEvent} pointer */
   drag(pointer) {
-    const { views } = this.player;
-    const index = views.findIndex(({ figure }) => figure.hasPointerCapture(pointer.pointerId));
-    const time = views[index]?.panels.flatMap((panel) => panel.timeUnder(pointer) ?? []).at(0);
+    const view = this.player.views.find(({ figure }) => figure.hasPointerCapture(pointer.pointerId));
+    if (view) this.seek(pointer, view);
+  }
+
+  /** Goes to the time under the pointer. @param {PointerEvent} pointer @param {View} view */
+  seek(pointer, view) {
+    const index = this.player.views.indexOf(view);
+    const time = view.panels.flatMap((panel) => panel.timeUnder(pointer) ?? []).at(0);
     if (time === undefined) return;
     if (document.body.classList.contains("live")) this.player.goToTime(time, index);
-    else this.player.goToEvent(views[index].run.eventAt(time), "event", index);
+    else this.player.goToEvent(view.run.eventAt(time), "event", index);
   }
 }

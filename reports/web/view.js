@@ -1,5 +1,10 @@
 // One run on the page: its figure, cropped to the plots, its network, and the state of each node.
 
+/** In such a window, `player.css` lets a figure scroll sideways. */
+const NARROW = matchMedia("(max-width: 1099px)");
+/** Where a figure scrolls, its playhead stays between these parts of the visible width. */
+const FOLLOWED = { from: 0.35, to: 0.75 };
+
 class View {
   /** The events between which the table shows the changes. */
   tabulated = "";
@@ -8,11 +13,16 @@ class View {
    * @param {Run} run @param {HTMLElement} parent */
   constructor(run, parent) {
     const { figure, nodes, title, changes, command, digest } = run.data;
-    const stage = html("div", { class: "stage" });
+    const stage = html("div", { class: "stage", tabindex: 0 });
     stage.innerHTML = figure;
     this.run = run;
+    this.stage = stage;
     this.figure = /** @type {SVGSVGElement} */ (stage.firstElementChild);
     for (const size of ["width", "height"]) this.figure.removeAttribute(size);
+    stage.style.setProperty("--width", `${this.figure.viewBox.baseVal.width}px`);
+    stage.addEventListener("scroll", () => {
+      for (const panel of this.panels) panel.pinNames(stage.getBoundingClientRect().left);
+    });
     this.caption = html("caption");
     this.faults = html("p", { class: "faults" });
     const body = html("tbody");
@@ -96,7 +106,16 @@ class View {
     const [state, inFlight] = [this.run.stateAfter(frame.event), this.run.inFlight(frame.event)];
     for (const panel of this.panels) panel.show(frame, state, inFlight);
     if (document.body.classList.contains("live")) this.showNetwork(frame, state);
+    if (NARROW.matches) this.follow();
     return state;
+  }
+
+  /** Scrolls as little as needed to show the playhead. */
+  follow() {
+    const { left, width } = this.stage.getBoundingClientRect();
+    const share = (this.panels[0].line.getBoundingClientRect().left - left) / width;
+    const wanted = Math.max(FOLLOWED.from, Math.min(FOLLOWED.to, share));
+    this.stage.scrollLeft += (share - wanted) * width;
   }
 
   /** @param {Frame} frame @param {State} state */

@@ -346,6 +346,31 @@ test("keys are explained only where there is a keyboard", async (context) => {
   assert.doesNotMatch(await phone.innerText("#status"), /←/);
 });
 
+test("on a phone the figure is readable, follows the playhead and scrolls by touch", async (context) => {
+  await openPlayer("raft-fault-budget");
+  const phone = await openOnPhone(context);
+  assert((await phone.evaluate(() => player.views[0].figure.getScreenCTM().a)) > 0.89);
+  await phone.tap("#steps :last-child");
+  for (const selector of [".now", ".pinned[data-name=n1]"]) {
+    const { x } = await phone.locator(selector).boundingBox();
+    assert(0 <= x && x < PHONE.width, selector);
+  }
+  assert.deepEqual(await phone.evaluate(textDefects), []);
+  const where = () => phone.evaluate(() => [player.time, player.views[0].stage.scrollLeft]);
+  const [time, scrolled] = await where();
+  const y = (await phone.locator(".stage").boundingBox()).y + 12;
+  const screen = await phone.context().newCDPSession(phone);
+  for (const [type, x] of [["touchStart", 60], ["touchMove", 120], ["touchMove", 180], ["touchEnd"]]) {
+    await screen.send("Input.dispatchTouchEvent", { type, touchPoints: x ? [{ x, y }] : [] });
+  }
+  await phone.waitForFunction((scrolled) => player.views[0].stage.scrollLeft < scrolled, scrolled);
+  assert.equal((await where())[0], time);
+  await phone.reload();
+  await phone.waitForSelector("#sentence");
+  await phone.touchscreen.tap(60, y);
+  await phone.waitForFunction((time) => 0 < player.time && player.time !== time, time);
+});
+
 test("the gallery shows figures and links their players", async () => {
   await page.goto(`file://${folder}/${partitura("gallery", "gallery", "deadlock").trim()}`);
   await page.$eval("img", (image) => image.decode());
