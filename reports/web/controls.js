@@ -5,7 +5,7 @@ class Controls {
   commands = new Map();
   /** The switches that are on. @type {Set<string>} */
   switches = new Set();
-  /** False until the reader shows or hides the network; until then, playing shows it. */
+  /** False until the reader shows or hides the network; until then, it appears when needed. */
   hasChosenLive = false;
   /** The run whose steps are listed. @type {Run | undefined} */
   listed;
@@ -124,6 +124,7 @@ class Controls {
     const isOn = this.toggle("whatIf");
     this.form.update();
     if (!isOn) return;
+    if (NARROW.matches && !this.hasChosenLive) this.showLive(true);
     this.form.whatIf.engine.load().catch((error) => {
       this.toggle("whatIf", false);
       this.form.whatIf.report(error);

@@ -371,6 +371,22 @@ test("on a phone the figure is readable, follows the playhead and scrolls by tou
   await phone.waitForFunction((time) => 0 < player.time && player.time !== time, time);
 });
 
+test("on a phone, the sandbox shows the network without scrolling, and the form below it", async (context) => {
+  await openPlayer("raft-fault-budget");
+  const phone = await openOnPhone(context);
+  await phone.tap("#steps :nth-child(2)");
+  await phone.tap("#whatIf");
+  await phone.tap(".network [data-name=n1]");
+  await phone.waitForFunction(() => whatIf.faults.length === 1);
+  const { y, height } = await phone.locator(".active .network svg").boundingBox();
+  assert.equal(await phone.evaluate(() => scrollY), 0);
+  assert(y + height <= PHONE.height, `the network ends at ${y + height}`);
+  const top = async (selector) => (await phone.locator(selector).boundingBox()).y;
+  assert((await top("#reconnect")) - y < PHONE.height - 30);
+  assert((await top(".active .stage")) < (await top(".view:not(.active)")));
+  assert.deepEqual(await phone.evaluate(textDefects), []);
+});
+
 test("the gallery shows figures and links their players", async () => {
   await page.goto(`file://${folder}/${partitura("gallery", "gallery", "deadlock").trim()}`);
   await page.$eval("img", (image) => image.decode());
