@@ -9,7 +9,8 @@ function setChoices(select, choices, none = "") {
   const all = choices.length ? choices : [{ text: none, value: "" }];
   const selected = select.value;
   select.disabled = !choices.length;
-  if (`${[...select.options].map(({ value }) => value)}` === `${all.map(({ value }) => value)}`) return;
+  const key = (/** @type {Choice[]} */ list) => list.map(({ text, value }) => `${value} ${text}`).join();
+  if (key([...select.options]) === key(all)) return;
   select.replaceChildren(...all.map(({ text, value }) =>
     new Option(text, value, false, value === selected)));
 }

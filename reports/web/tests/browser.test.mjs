@@ -387,6 +387,12 @@ test("on a phone, the sandbox shows the network without scrolling, and the form 
   assert.deepEqual(await phone.evaluate(textDefects), []);
 });
 
+test("a list that is empty from the start says so", async () => {
+  await openPlayer("lock-gc-pause-fencing");
+  await press("w");
+  assert.equal(await page.textContent("#message"), "No message is in flight");
+});
+
 test("the gallery shows figures and links their players", async () => {
   await page.goto(`file://${folder}/${partitura("gallery", "gallery", "deadlock").trim()}`);
   await page.$eval("img", (image) => image.decode());
