@@ -4,21 +4,24 @@
 const PAUSE = { story: 3500, event: 300, time: 300, causes: 2000, violation: 2000 };
 /** The milliseconds of the run that pass in one second. */
 const SPEEDS = [1, 2, 5, 10, 20, 50, 100, 200, 500, 1000, 5000];
-/** At the automatic speed: the seconds that a usual message takes, and those of a quiet run. */
-const AUTOMATIC = { message: 0.8, run: 12 };
+/** At the automatic speed: the seconds that a usual message takes, and those of a quiet run; and
+ * the number of message delays before the story from which on messages are shown slowly. */
+const AUTOMATIC = { message: 0.8, run: 12, lead: 10 };
 
 /** The time after playing for a while at the automatic speed: slowly while a message is in flight
  * that is not routine, otherwise fast until the next one is sent.
  * @param {Run} run @param {number} time @param {number} seconds */
 function advanceAutomatically(run, time, seconds) {
   const slowly = time + (seconds * run.usualDelay) / AUTOMATIC.message;
+  const fast = time + (seconds * run.data.end) / AUTOMATIC.run;
+  const opening = run.times[run.data.story[0]?.event ?? 0] - AUTOMATIC.lead * run.usualDelay;
+  if (time < Math.floor(opening)) return Math.min(fast, opening);
   const event = run.eventAt(time);
   // A message that is held or retransmitted would slow a long time.
   const isBusy = run.inFlight(event).some(({ sent, body }) =>
     !body.routine && time - run.times[sent] < 3 * run.usualDelay);
   if (isBusy) return slowly;
   const next = run.messages.find(({ sent, body }) => sent > event && !body.routine);
-  const fast = time + (seconds * run.data.end) / AUTOMATIC.run;
   return Math.max(slowly, Math.min(fast, next ? run.times[next.sent] : Infinity));
 }
 

@@ -393,6 +393,17 @@ test("a list that is empty from the start says so", async () => {
   assert.equal(await page.textContent("#message"), "No message is in flight");
 });
 
+test("the automatic speed hurries through the requests before the story", async () => {
+  await openPlayer("sen-partition-split-brain");
+  const seconds = await page.evaluate(() => {
+    const { times, data: { story } } = player.run;
+    let frames = 0;
+    for (; player.time < times[story[0].event]; frames++) playback.advance(0.25);
+    return frames / 4;
+  });
+  assert(seconds < 15, `${seconds} s`);
+});
+
 test("the gallery shows figures and links their players", async () => {
   await page.goto(`file://${folder}/${partitura("gallery", "gallery", "deadlock").trim()}`);
   await page.$eval("img", (image) => image.decode());
