@@ -136,7 +136,7 @@ test("two runs share the time, and the causes of a violation are marked", async 
 });
 
 test("the player moves through a figure with a lens", async () => {
-  await openPlayer("sen-failover-end-to-end");
+  await openPlayer("sen-partition-split-brain");
   assert.equal(await page.locator(".playhead").count(), 2);
   await assertStory();
 });
