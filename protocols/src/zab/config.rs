@@ -9,7 +9,8 @@ use sim_engine::Duration;
 #[serde(rename_all = "kebab-case")]
 #[schemars(rename = "ZabSyncPolicy")]
 pub enum SyncPolicy {
-    /// 3.5 and later: no TRUNC across epochs; the log on disk serves learners that are far behind.
+    /// 3.5 and later: no TRUNC across epochs; the log on disk serves a follower or observer that
+    /// is far behind.
     #[default]
     Zk38,
     /// 3.4: a TRUNC can be followed by transactions of later epochs; only the committed log counts.
@@ -28,20 +29,21 @@ pub struct ZabConfig {
     /// Ticks for which a new leader waits for a quorum to connect, to accept its epoch, and to
     /// store its history: each of the three waits has this limit.
     pub init_limit: u32,
-    /// Ticks of silence after which a learner and its leader give each other up.
+    /// Ticks of silence after which a follower or observer and its leader give each other up.
     pub sync_limit: u32,
     /// Time without a better vote after which an election ends.
     pub finalize_wait: Duration,
     /// Maximum time for which a vote waits in the queue of its receiver. A newer one replaces it.
     pub vote_delay: Duration,
-    /// Time that an elected leader needs to open its port. A learner that it refuses tries again
-    /// after 100 ms.
+    /// Time that an elected leader needs to open its port. A follower or observer that it refuses
+    /// tries again after 100 ms.
     pub listen_delay: Duration,
     /// The version whose synchronization applies. Default: `zk38`.
     pub sync_policy: SyncPolicy,
-    /// The log on disk serves learners that are far behind; `snapshotSizeFactor=-1` turns it off.
+    /// The log on disk serves a follower or observer that is far behind; `snapshotSizeFactor=-1`
+    /// turns it off.
     pub diff_from_disk: bool,
-    /// Number of committed transactions that the leader keeps in memory for learners.
+    /// Number of committed transactions that the leader keeps in memory for a follower or observer.
     pub commit_log_count: u64,
     /// A server writes a snapshot after half to all of this number of transactions.
     pub snap_count: u64,

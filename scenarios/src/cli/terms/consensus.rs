@@ -1,23 +1,51 @@
 //! Terms of Raft, Paxos and ZooKeeper.
 
-use super::{Term, term};
+use super::{Term, term, without_scenario};
 
 pub(super) const TERMS: &[Term] = &[
     term(
-        &["quorum", "majority"],
+        &["consensus", "共识"],
+        "Nodes agree on one of the values that were proposed, and never change that decision, \
+         although some of them fail.",
+        "paxos-single-decree",
+    ),
+    without_scenario(
+        &["FLP"],
+        "The theorem of Fischer, Lynch and Paterson: without a bound on delays, no deterministic \
+         protocol of consensus always terminates if even one node may crash.",
+    ),
+    term(
+        &["quorum", "majority", "法定人数"],
         "A set of nodes that is large enough to decide. Two majorities always share a node.",
         "raft-fault-budget",
     ),
     term(
-        &["leader"],
+        &["leader", "领导者"],
         "The server that orders the commands of clients and replicates them to the followers.",
         "raft-elect",
     ),
-    term(&["candidate"], "A server that requests votes to become leader.", "raft-elect"),
     term(
-        &["term", "epoch"],
+        &["follower", "跟随者"],
+        "A server that copies the log of the leader, and votes in elections.",
+        "raft-elect",
+    ),
+    term(
+        &["election", "选举"],
+        "Servers vote to select a leader. The winner needs a majority.",
+        "raft-elect",
+    ),
+    term(&["candidate", "候选者"], "A server that requests votes to become leader.", "raft-elect"),
+    term(
+        &["term", "任期"],
         "A numbered period of Raft. It begins with an election and has at most one leader.",
         "raft-elect",
+    ),
+    term(
+        &["epoch", "纪元"],
+        "A number that grows with each change of leader, so that nodes can reject an outdated \
+         one. Raft calls it term. In ZAB it is the first part of a zxid. In Redis Sentinel and \
+         Cluster it numbers elections and configurations, and the greater one wins.",
+        "zab-accepted-epoch",
     ),
     term(
         &["election timeout"],
@@ -30,7 +58,7 @@ pub(super) const TERMS: &[Term] = &[
         "raft-elect-split-vote",
     ),
     term(
-        &["split brain", "two leaders"],
+        &["split brain", "two leaders", "脑裂"],
         "Two nodes act as leader at the same time.",
         "split-brain",
     ),
@@ -55,13 +83,13 @@ pub(super) const TERMS: &[Term] = &[
         "raft-read-paths",
     ),
     term(
-        &["lease"],
+        &["lease", "租约"],
         "A right that expires unless it is renewed: to act as primary, to use a cached value, or \
          in Raft to answer reads alone. It depends on the rates of clocks.",
         "lease-dual-primary-prevented",
     ),
     term(
-        &["snapshot", "log compaction"],
+        &["snapshot", "log compaction", "快照"],
         "A copy of the state that replaces the log entries before it.",
         "raft-snapshot-install-lagging",
     ),
@@ -72,7 +100,8 @@ pub(super) const TERMS: &[Term] = &[
     ),
     term(
         &["learner"],
-        "A server that receives the log but does not vote.",
+        "In Raft, a server that receives the log but does not vote. ZooKeeper calls both its \
+         followers and its observers learners.",
         "raft-learner-must-vote",
     ),
     term(
@@ -122,6 +151,11 @@ pub(super) const TERMS: &[Term] = &[
         &["observer"],
         "A ZooKeeper server that receives all transactions, but neither votes nor acknowledges.",
         "zab-observer-nonvoting",
+    ),
+    term(
+        &["znode"],
+        "A node of ZooKeeper's tree: it has a path, a value and a version, and can have children.",
+        "zab-conditional-writes@versions",
     ),
     term(
         &["ephemeral node"],

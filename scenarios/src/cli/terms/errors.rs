@@ -15,6 +15,46 @@ pub(super) const TERMS: &[Term] = &[
          the previous change is not committed, or it has not committed an entry of its term.",
         "raft-one-change-at-a-time",
     ),
+    without_scenario(
+        &["unhealthy cluster", "etcdserver: unhealthy cluster"],
+        "etcd refuses to add a member unless all voters have been connected for 5 s, and to \
+         remove a connected voter if too few such voters would remain for a quorum.",
+    ),
+    without_scenario(
+        &[
+            "not enough started members",
+            "etcdserver: re-configuration failed due to not enough started members",
+        ],
+        "etcd refuses a change of the members after which those that have started would be no \
+         quorum.",
+    ),
+    without_scenario(
+        &["Peer URLs already exists", "etcdserver: Peer URLs already exists"],
+        "etcd refuses to add a server that is already a member.",
+    ),
+    without_scenario(
+        &["too many learner members", "etcdserver: too many learner members in cluster"],
+        "etcd 3.4 refuses to add a second learner.",
+    ),
+    without_scenario(
+        &["member not found", "etcdserver: member not found"],
+        "etcd refuses to promote or remove a server that is not a member.",
+    ),
+    without_scenario(
+        &["can only promote a learner", "etcdserver: can only promote a learner member"],
+        "etcd refuses to promote a member that is already a voter.",
+    ),
+    without_scenario(
+        &[
+            "learner not in sync",
+            "etcdserver: can only promote a learner member which is in sync with leader",
+        ],
+        "etcd refuses to promote a learner that has less than 90 % of the log of the leader.",
+    ),
+    without_scenario(
+        &["bad leader transferee", "etcdserver: bad leader transferee"],
+        "etcd refuses to transfer the leadership to a server that is not a voter.",
+    ),
     term(
         &["ConnectionLoss", "connection loss"],
         "The ZooKeeper client lost its connection before the reply. A write that was sent may or \

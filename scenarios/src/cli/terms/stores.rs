@@ -34,7 +34,7 @@ pub(super) const TERMS: &[Term] = &[
         "dyn-vector-clock-siblings",
     ),
     term(
-        &["vector clock", "version vector"],
+        &["vector clock", "version vector", "向量时钟"],
         "One counter for each server that has coordinated writes of a key. It shows whether one \
          version follows another or is concurrent with it.",
         "dyn-vector-clock-siblings",
@@ -79,7 +79,7 @@ pub(super) const TERMS: &[Term] = &[
         "pb-async-loss@semi-sync",
     ),
     term(
-        &["consistent hashing"],
+        &["consistent hashing", "一致性哈希"],
         "Keys and servers have positions on a ring, and a key belongs to the next server. A server \
          that joins or leaves moves only its own keys.",
         "shard-ring-join",

@@ -14,7 +14,7 @@ pub(super) const TERMS: &[Term] = &[
         "txn3-coordinator-crash",
     ),
     term(
-        &["coordinator"],
+        &["coordinator", "协调者"],
         "The node that collects the votes for a transaction and decides it.",
         "txn2-coordinator-crash",
     ),
@@ -49,7 +49,7 @@ pub(super) const TERMS: &[Term] = &[
         "txn2-last-agent",
     ),
     term(
-        &["deadlock"],
+        &["deadlock", "死锁"],
         "Transactions wait for the locks of each other. One of them must be aborted.",
         "txn2-deadlock",
     ),
