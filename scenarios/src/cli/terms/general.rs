@@ -46,7 +46,7 @@ pub(super) const TERMS: &[Term] = &[
         &["heartbeat", "心跳"],
         "A periodic message that shows that its sender runs. Silence does not tell a crash from a \
          pause or a lost link.",
-        "raft-crash-leader",
+        "raft-paused-leader",
     ),
     term(
         &["network partition", "网络分区"],
