@@ -2,14 +2,14 @@
 
 use sim_engine::Instant;
 
-use crate::figure::choose::{fold, waits};
+use crate::figure::choose::{Chosen, Panel, moments_of, waits};
 use crate::figure::layout::Room;
 use crate::figure::marks::{bars, clients, timers as marks, values};
 use crate::story::{Scene, Story};
 use crate::svg::Font;
 
 /// The times that must be distinguishable on the axis.
-pub(crate) fn moments(scene: &Scene<'_>, story: &Story, chosen: &fold::Chosen) -> Vec<Instant> {
+pub(crate) fn moments(scene: &Scene<'_>, story: &Story, chosen: &Chosen) -> Vec<Instant> {
     let mut moments = vec![chosen.from, chosen.to];
     moments.extend(of_events(scene, story, chosen));
     moments.extend(bars::changes(scene, chosen.from, chosen.to));
@@ -17,15 +17,15 @@ pub(crate) fn moments(scene: &Scene<'_>, story: &Story, chosen: &fold::Chosen) -
 }
 
 /// The times of what is drawn, apart from the changes of roles.
-pub(crate) fn of_events(scene: &Scene<'_>, story: &Story, chosen: &fold::Chosen) -> Vec<Instant> {
+pub(crate) fn of_events(scene: &Scene<'_>, story: &Story, chosen: &Chosen) -> Vec<Instant> {
     let lesson = &scene.lesson;
     let mut moments: Vec<Instant> =
         lesson.events.iter().map(|decisive| decisive.event.at).collect();
     moments.extend(lesson.tables.iter().map(|table| table.at));
-    moments.extend(chosen.messages.iter().flat_map(|i| fold::moments_of(scene, *i)));
+    moments.extend(chosen.messages.iter().flat_map(|i| moments_of(scene, *i)));
     // The steps of clients stay in the overview.
     let steps = story.steps.iter().filter(|step| {
-        chosen.panel != fold::Panel::Lens || !step.node.is_some_and(|node| scene.is_client(node))
+        chosen.panel != Panel::Lens || !step.node.is_some_and(|node| scene.is_client(node))
     });
     moments.extend(steps.map(|step| step.at));
     for op in chosen.ops.iter().map(|i| &scene.ops[*i]) {
@@ -45,7 +45,7 @@ pub(crate) fn of_events(scene: &Scene<'_>, story: &Story, chosen: &fold::Chosen)
 }
 
 /// The room needed for the labels of long intervals.
-pub(crate) fn rooms(scene: &Scene<'_>, chosen: &fold::Chosen) -> Vec<Room> {
+pub(crate) fn rooms(scene: &Scene<'_>, chosen: &Chosen) -> Vec<Room> {
     let mut rooms = Vec::new();
     for waits::Wait { span, words, .. } in waits::find(scene, chosen) {
         rooms.push(Room { from: span.from, to: span.to, width: Font::SMALL.width(&words) + 400 });

@@ -17,7 +17,7 @@ const LAYERS: [(&str, &str); 6] = [
     ),
     (
         "protocols/src",
-        "kit vec_map time_bounds command_text \
+        "kit vec_map time_bounds command_text term \
          echo raft atomic_commit multi_raft paxos quorum quorum_primary \
          dynamo zab redis primary_backup lease locks sharding chord gossip compiled",
     ),
@@ -41,7 +41,8 @@ const LAYERS: [(&str, &str); 6] = [
 
 /// The same within a protocol; where it has a part, this is its place.
 const PARTS: &str = "map config spellings random mutants state operation admin roles own_config \
-                     directory topics message durable events process facts resolution group \
+                     obstacles directory topics message durable events process facts \
+                     resolution group \
                      standing node server sentinel participant coordinator client sentinel/client \
                      router invariants sentinel/invariants view details recorded nodes script \
                      sentinel/recorded sentinel/protocol cluster deprecated";

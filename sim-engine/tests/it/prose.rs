@@ -30,11 +30,12 @@ const TEXTS: [&str; 12] = [
 
 /// The functions that may read a text, by file. None of them depends on the words of a protocol
 /// for anything but another text.
-const ALLOWED: [(&str, &str); 20] = [
+const ALLOWED: [(&str, &str); 22] = [
     // Grammar, punctuation, and short forms of a text.
     ("comparison/mod.rs", "headline names"),
     ("comparison/strips.rs", "draw_wall labels"),
     ("figure/captions.rs", "subtitle"),
+    ("figure/chart_page.rs", "description"),
     ("figure/layout/lanes.rs", "kind"),
     ("figure/marks/clients.rs", "ending"),
     ("figure/marks/message_labels.rs", "repetitions"),
@@ -46,14 +47,16 @@ const ALLOWED: [(&str, &str); 20] = [
     ("story/words.rs", "first_clauses fmt full_stop has_verb_of ranges rounded serialize two"),
     // `nodes_in` finds the nodes that a caption names, and `is_about` the invariant
     // that an unmet expectation names. Both are identifiers from the scenario.
-    ("story/draft.rs", "nodes_in predicate"),
-    ("report.rs", "finding is_about"),
+    ("story/draft/mod.rs", "nodes_in predicate"),
+    ("report.rs", "is_about main_clause"),
+    // No table has the letter that is the name of a node.
+    ("figure/tables/place.rs", "letters"),
     // Decimal numbers for JSON, headings, and keywords of scenario files.
     ("comparison/holders.rs", "from"),
     ("comparison/table.rs", "from heading text"),
     ("compare/charts.rs", "charts values"),
     // A dash stands for a missing value: a column of dashes is omitted.
-    ("figure/tables/rows.rs", "has_value"),
+    ("figure/tables/rows.rs", "is_value"),
     // Marks that the figure has made itself.
     ("figure/legend.rs", "marks"),
     ("figure/marks/bars.rs", "inscriptions"),

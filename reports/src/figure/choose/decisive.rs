@@ -4,8 +4,9 @@
 
 use sim_engine::{EventKind, NodeId, TraceEvent};
 
-use super::fold::{Chosen, moments_of};
+use super::fold::Chosen;
 use super::pick::is_open;
+use super::rounds::moments_of;
 use crate::story::{Op, Scene, Story, Window, words};
 
 /// The indices of the decisive messages.

@@ -4,8 +4,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use sim_engine::{DropCause, EventKind, Meaning, RoleClass};
 
-use super::fold::{Round, SCORE_MIN};
+use super::fold::SCORE_MIN;
 use super::pick::{causes_of, is_mentioned, lost_in};
+use super::rounds::Round;
 use crate::report::violations;
 use crate::sort::{IntoSet, Sort};
 use crate::story::{Fate, Message, Scene, Story, episode};

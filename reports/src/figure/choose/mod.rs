@@ -6,9 +6,11 @@ pub(crate) mod fold;
 pub(crate) mod lens;
 mod lesson;
 mod pick;
+mod rounds;
 pub(crate) mod streams;
 mod timers;
 pub(crate) mod waits;
 
-pub(crate) use fold::{Chosen, Fold, Panel, Ranking, moments_of};
+pub(crate) use fold::{Chosen, Panel, Ranking};
 pub(crate) use pick::is_open;
+pub(crate) use rounds::{Fold, moments_of};

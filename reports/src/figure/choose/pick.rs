@@ -6,9 +6,10 @@ use sim_engine::{
     Action, Direct, DropCause, Ending, EventId, EventKind, FilterAction, Instant, NodeId, RoleClass,
 };
 
-use super::fold::{Chosen, Round, SCORE_MIN};
+use super::fold::{Chosen, SCORE_MIN};
 use super::lens::becomes;
 use super::lesson;
+use super::rounds::Round;
 use crate::preset::Detail;
 use crate::sort::{IntoSet, Sort};
 use crate::story::{EventMap, Fate, Op, Scene, Sign, Story, Window};

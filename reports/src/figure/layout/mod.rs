@@ -12,6 +12,7 @@ mod axis;
 mod collisions;
 mod frame;
 mod labels;
+mod lane_order;
 pub(crate) mod lanes;
 mod marks;
 mod obstacles;
@@ -26,7 +27,8 @@ mod ticks;
 pub(crate) use axis::{Axis, Room};
 pub(crate) use frame::{DOWN_HALF, Frame, OP_HALF, VALUE_HALF, epoch_sign, mid};
 pub(crate) use labels::{Fan, Label, Movable, Rank, Spot, along, beside};
-pub(crate) use lanes::{BESIDE_NAMES, Lane, Lanes, group_of};
+pub(crate) use lane_order::group_of;
+pub(crate) use lanes::{BESIDE_NAMES, Lane, Lanes};
 pub(crate) use marks::{
     Arrow, Ballot, Band, Bar, BarStyle, Bracket, Diamond, Disc, Head, Line, NodeFault, OpBox,
     OpEnd, SnapshotLine, Stored, Stripe, TimerLine, ViolationLine, Vote, Wall,

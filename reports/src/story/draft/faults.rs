@@ -1,0 +1,125 @@
+//! The captions of faults, crashes and restarts that no step describes.
+
+use sim_engine::{CrashCause, EventKind, FaultView, NodeId, RoleClass, TraceEvent};
+
+use super::{Drafts, Kind};
+use crate::story::groups::Shared;
+use crate::story::scene::StateSpan;
+use crate::story::{fault_words, wipes, words};
+
+impl Drafts<'_, '_> {
+    pub(super) fn add_fault_begin(&mut self, event: &TraceEvent, view: &FaultView) {
+        if self.is_described(event) {
+            return;
+        }
+        let span = self.scene.conditions.iter().find(|condition| condition.event == event.id);
+        let lasted = span.and_then(|span| Some((span.to? - span.from).as_nanos()));
+        let sentence = fault_words::began(self.scene.trace, event, view, lasted).sentence();
+        let is_network = matches!(view, FaultView::Network { .. });
+        self.push(event, sentence, if is_network { 72 } else { 90 }, (Kind::Fault, 6));
+    }
+
+    pub(super) fn add_fault_end(&mut self, event: &TraceEvent, fault: &FaultView) {
+        let is_replaced = self.scene.conditions.iter().any(|condition| {
+            condition.from == event.at
+                && condition.event > event.id
+                && matches!(
+                    (condition.view, fault),
+                    (FaultView::Partition { .. }, FaultView::Partition { .. })
+                )
+        });
+        if self.is_described(event) || is_replaced {
+            return;
+        }
+        let sentence = fault_words::ended(self.scene.trace, event, fault).sentence();
+        let is_network = matches!(fault, FaultView::Network { .. });
+        self.push(event, sentence, if is_network { 60 } else { 88 }, (Kind::FaultEnd, 6));
+    }
+
+    pub(super) fn add_crash(&mut self, event: &TraceEvent, death: CrashCause, writes_lost: u32) {
+        let Some(node) = event.node.filter(|_| !self.is_described(event)) else { return };
+        let name = words::name(&self.scene.trace.node_list, node);
+        let trace = self.scene.trace;
+        let ended = |state: &&StateSpan| state.node == node && state.to == event.at;
+        let led = self.scene.states.iter().filter(ended).find(|state| state.standing.leads);
+        // Without epochs the role is the state of a transaction.
+        let has_roles = !trace.lexicon.epoch_sign.is_empty() || self.scene.has_hues_of_leaders();
+        let kind = trace.node_list.node_spec(node).kind.as_str();
+        let mut servers = trace.node_list.iter().filter(|(_, spec)| !spec.is_client);
+        let is_common = servers.all(|(_, spec)| spec.kind == kind);
+        // One of several masters is not "the master".
+        let led = led.filter(|_| self.scene.first_epochs.is_none());
+        let role = led.map(|state| match state.standing.class {
+            RoleClass::Observer => kind,
+            _ if has_roles || is_common => state.standing.role,
+            _ => kind,
+        });
+        let subject = role.map_or_else(|| name.clone(), |role| format!("{name}, the {role},"));
+        let lost = match writes_lost {
+            0 => String::new(),
+            n => format!(" and {}", words::count(u64::from(n), "unsynced write")),
+        };
+        let is_erased = wipes::follows(event, node, self.scene);
+        let sentence = match death {
+            CrashCause::Machine => format!("{subject} crashes and loses its memory{lost}."),
+            CrashCause::Process if is_erased => format!("The process of {subject} crashes."),
+            CrashCause::Halt if is_erased => format!("{subject} exits."),
+            CrashCause::Process => {
+                format!("The process of {subject} crashes; its files are kept.")
+            }
+            CrashCause::Halt => format!("{subject} exits; its files are kept."),
+        };
+        self.push(event, sentence, 90, (Kind::Crash, 6));
+        match death {
+            _ if role.is_some() || is_erased || writes_lost > 0 => {}
+            CrashCause::Machine => self.share(Shared::MachineCrash),
+            CrashCause::Process => self.share(Shared::ProcessCrash),
+            CrashCause::Halt => {}
+        }
+    }
+
+    pub(super) fn add_disk_failure(&mut self, event: &TraceEvent, writes_lost: u32) {
+        let Some(node) = event.node else { return };
+        let name = words::name(&self.scene.trace.node_list, node);
+        let lost = words::count(u64::from(writes_lost), "write");
+        let sentence = format!("The disk of {name} fails and loses {lost}.");
+        self.push(event, sentence, 86, (Kind::DiskFailure, 6));
+    }
+
+    pub(super) fn add_wipes(&mut self, step: &TraceEvent, nodes: &[NodeId]) {
+        for node in nodes {
+            let name = words::name(&self.scene.trace.node_list, *node);
+            let event = TraceEvent { node: Some(*node), ..step.clone() };
+            self.push(&event, format!("The disk of {name} is erased."), 94, (Kind::Wipe, 6));
+        }
+    }
+
+    pub(super) fn add_restart(&mut self, event: &TraceEvent) {
+        let Some(node) = event.node else { return };
+        let is_erased = self.erased.contains(&node);
+        self.erased.retain(|other| *other != node);
+        if self.is_described(event) {
+            return;
+        }
+        let name = words::name(&self.scene.trace.node_list, node);
+        let mut earlier = self.scene.trace.events.iter().take_while(|other| other.id < event.id);
+        let has_written = earlier.any(|other| {
+            other.node == event.node && matches!(other.what, EventKind::Written { .. })
+        });
+        let sentence = match (is_erased, has_written) {
+            (true, _) => format!("{name} restarts with an empty disk."),
+            (false, true) => format!("{name} restarts with the state on its disk."),
+            (false, false) => format!("{name} restarts."),
+        };
+        self.push(event, sentence, 84, (Kind::Restart, 6));
+        if !is_erased && has_written {
+            self.share(Shared::Restart);
+        }
+    }
+
+    fn share(&mut self, shared: Shared) {
+        if let Some(draft) = self.list.last_mut() {
+            draft.shared = Some(shared);
+        }
+    }
+}
