@@ -61,7 +61,10 @@ pub(super) fn subtitle_lines(report: &Report, width: Px) -> usize {
 fn hidden(frame: &Frame<'_>, layout: &Layout) -> Vec<String> {
     let Frame { scene, chosen, .. } = *frame;
     let mut sentences = Vec::new();
-    if chosen.messages.len() < scene.messages.len() {
+    let has_arrows = layout.plots().any(|plot| !plot.arrows.is_empty());
+    if !has_arrows && !scene.messages.is_empty() {
+        sentences.push("Messages are not drawn.".to_owned());
+    } else if chosen.messages.len() < scene.messages.len() {
         sentences.push("Selected messages are drawn.".to_owned());
     }
     if chosen.detail == Detail::Full {

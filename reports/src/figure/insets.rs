@@ -4,10 +4,16 @@ use super::captions::MARGIN;
 use crate::figure::choose::Panel;
 use crate::figure::layout::{Frame, Inset};
 use crate::figure::marks::{terms, version_graph};
+use crate::story::Scene;
 use crate::svg::Px;
 
 /// The distance from the end of an inset to the heading of the next one.
 const APART: Px = 330;
+
+/// False if a run has nothing that an inset could show.
+pub(super) fn may_exist(scene: &Scene<'_>) -> bool {
+    !scene.terms.is_empty() || !scene.contents.is_empty()
+}
 
 /// The insets of a figure, the first one with its heading at `top`.
 pub(super) fn all(frame: &Frame<'_>, width: Px, top: Px) -> Vec<Inset> {

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use sim_engine::NodePart;
+use sim_engine::{NodePart, Tone};
 
 use crate::figure::layout::{
     Bar, BarStyle, Frame, Head, Layout, LegendItem, LegendMark, Line, SnapshotCell, mark_width,
@@ -122,6 +122,9 @@ fn marks(frame: &Frame<'_>, layout: &Layout) -> Vec<(LegendMark, String)> {
     // The tables of a slide are filled after its legend.
     let has_entries = cells().any(|cell| matches!(cell, SnapshotCell::Entry { .. }))
         || (layout.is_slide && !is_by_rows(frame.scene));
+    let lines = layout.snapshots.iter().flat_map(|shot| &shot.table).flat_map(|table| &table.lines);
+    let mut values = lines.flat_map(|line| line.cells.iter().flatten());
+    let has_open_values = values.any(|cell| matches!(cell.tone, Tone::Open(_)));
     let is_paused = |paused: bool| {
         layout
             .plot
@@ -137,7 +140,7 @@ fn marks(frame: &Frame<'_>, layout: &Layout) -> Vec<(LegendMark, String)> {
         (arrows().any(|a| a.style == Line::Slow), LegendMark::Slow, "slow"),
         (has_state("in-flight"), LegendMark::InFlight, "in flight"),
         (layout.plots().any(|p| !p.timers.is_empty()), LegendMark::Timer, "timer fires"),
-        (layout.plots().any(|p| !p.diamonds.is_empty()), LegendMark::Majority, "quorum reached"),
+        (layout.plots().any(|p| !p.diamonds.is_empty()), LegendMark::Majority, "enough replies"),
         (layout.plots().any(|p| !p.ballots.is_empty()), LegendMark::Ballot, "node that agrees"),
         (layout.plots().any(|p| !p.stored.is_empty()), LegendMark::Stored, "written to disk"),
         (!layout.plot.bands.is_empty(), LegendMark::Down, "down"),
@@ -145,7 +148,8 @@ fn marks(frame: &Frame<'_>, layout: &Layout) -> Vec<(LegendMark, String)> {
         (is_paused(false), LegendMark::NodeFault, "node fault"),
         (layout.plot.ops.iter().any(|op| op.waits.is_some()), LegendMark::Waits, "waits"),
         (layout.plots().any(|p| !p.chain.is_empty()), LegendMark::Chain, "causes of the violation"),
-        (has_entries, LegendMark::Committed, "committed, uncommitted"),
+        (has_entries, LegendMark::Committed, "committed, not known to be committed"),
+        (has_open_values, LegendMark::Committed, "final, not known to be final"),
         (
             layout.plots().any(|p| !p.axis.breaks.is_empty()),
             LegendMark::Compressed,

@@ -24,8 +24,9 @@ pub(super) fn divide<'a>(
     let scene = &whole.run.scene;
     let least = MESSAGE_MIN
         * if episode::is_about_causes(scene) || episode::is_needed(scene) { 2 } else { 1 };
+    let is_omitted = scene.lesson.omits("lens");
     let lens = match preset {
-        _ if scene.lesson.omits("lens") => None,
+        _ if is_omitted => None,
         Preset::Figure | Preset::Readme => {
             of_detection(&whole).or_else(|| enlarged(&whole, ranking, density, is_short(least)?))
         }

@@ -166,7 +166,7 @@ fn operation_shows_the_lock_it_waits_for() {
     s.finish(ms(306), "c1", op, Ending::Ok(Reply::Done), Some(got));
     let layout = laid_out("waits", &report("A lock", s.trace(ms(320))));
     assert!(layout.plot.ops[0].waits.is_some_and(|(from, to)| to > from + 1_000), "{layout}");
-    assert!(layout.plot.tags.iter().any(|tag| tag.text == "waits for n2’s lock"), "{layout}");
+    assert!(layout.plot.tags.iter().any(|tag| tag.text == "waits for lock at n2"), "{layout}");
 }
 
 /// Two-phase commit: hues show decisions, nodes have named values.

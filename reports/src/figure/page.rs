@@ -6,7 +6,7 @@ use super::{concepts, insets, legend, lens, slide};
 use crate::figure::layout::{Frame, Layout};
 use crate::figure::marks::losses;
 use crate::figure::tables::{self, Shot, snapshots};
-use crate::preset::Preset;
+use crate::preset::{Preset, SLIDE_MAX};
 use crate::story::words::first_clauses;
 use crate::svg::sketch::Sketch;
 use crate::svg::{Font, count_px, wrap};
@@ -17,6 +17,27 @@ pub(super) fn page(
     panel: &mut Panel<'_>,
     lens: Option<&mut Panel<'_>>,
     preset: Preset,
+) -> Layout {
+    if preset == Preset::Slide && lens.is_none() && insets::may_exist(&panel.run.scene) {
+        // A slide has its insets if they fit.
+        let slide = stacked(title, &mut panel.clone(), None, preset, true);
+        if !slide.insets.is_empty()
+            && slide.height <= SLIDE_MAX
+            && slide.collisions().is_empty()
+            && slide.omitted().is_empty()
+        {
+            return slide;
+        }
+    }
+    stacked(title, panel, lens, preset, matches!(preset, Preset::Figure | Preset::Readme))
+}
+
+fn stacked(
+    title: &str,
+    panel: &mut Panel<'_>,
+    lens: Option<&mut Panel<'_>>,
+    preset: Preset,
+    has_insets: bool,
 ) -> Layout {
     let (width, shots) = (preset.width(), shots(panel, preset));
     let title = wrap(title, Font::TITLE, width - 2 * MARGIN, 2);
@@ -37,10 +58,7 @@ pub(super) fn page(
         sketch.insert(concept.clone(), (MARGIN, top - 120));
         top = sketch.height + 520;
     }
-    let insets = match preset {
-        Preset::Figure | Preset::Readme => insets::all(&panel.frame(top), width, top),
-        Preset::Slide | Preset::Steps | Preset::Poster => Vec::new(),
-    };
+    let insets = if has_insets { insets::all(&panel.frame(top), width, top) } else { Vec::new() };
     let top = insets.last().map_or(top, |inset| inset.bottom + 450);
     let plot = panel.plot(top, &shots);
     let lens = lens.map(|lens| lens::below(&plot, &panel.axis, lens));

@@ -36,6 +36,7 @@ pub(super) struct Run<'a> {
 }
 
 /// The content of a panel and its geometry.
+#[derive(Clone)]
 pub(super) struct Panel<'a> {
     pub(super) run: &'a Run<'a>,
     pub(super) chosen: Chosen,
@@ -85,8 +86,9 @@ pub(super) fn panels<'a>(
     let edges = (lanes::LEFT.max(names + lanes::BESIDE_NAMES), preset.width() - 220);
     let has_terms =
         runs.iter().all(|run| run.scene.lesson.is_declared() && !run.scene.terms.is_empty());
+    let is_to_scale = runs.iter().all(|run| run.scene.lesson.omits("compression"));
     let axis = match (runs, &mut selections[..]) {
-        _ if has_terms => Axis::new(times, edges, &rooms, BREAKS_WITH_TERMS),
+        _ if has_terms && !is_to_scale => Axis::new(times, edges, &rooms, BREAKS_WITH_TERMS),
         ([run], [chosen]) if run.scene.lesson.is_declared() && chosen.detail == Detail::Lesson => {
             super::lesson_axis::fit(run, chosen, edges)
         }

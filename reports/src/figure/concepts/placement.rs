@@ -178,7 +178,9 @@ impl<'a> Placement<'a> {
 
 impl Phase<'_> {
     pub(super) fn heading(&self) -> String {
-        let until = |at| format!("Until {}", words::moment(at));
+        // A migration that goes on has other keys later.
+        let word = if self.at_end.migrations().is_empty() { "Until" } else { "Before" };
+        let until = |at| format!("{word} {}", words::moment(at));
         self.until.map_or_else(|| "At the end".to_owned(), until)
     }
 

@@ -68,9 +68,10 @@ impl Pen<'_> {
         for (x, text) in &axis.ticks {
             self.line((*x, axis.y - 40), (*x, axis.y + 40), line, "");
             self.line((*x, axis.grid.0), (*x, axis.grid.1), (Token::Grid, 10), "");
-            let anchor = if *x > axis.right - 160 { "end" } else { "middle" };
+            let is_last = *x > axis.right - 160;
+            let anchor = if is_last { "end" } else { "middle" };
             let width = Font::AXIS.width(text);
-            let left = if anchor == "end" { x - width } else { x - width / 2 };
+            let left = if is_last { x - width } else { x - width / 2 };
             if left >= taken {
                 self.write(text, (*x, axis.y - 90), (Font::AXIS, Token::Muted), anchor);
                 taken = left + width;

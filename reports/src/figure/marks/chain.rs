@@ -1,6 +1,6 @@
 //! The causal chain of a violation: highlighted arrows, intervals and timers.
 
-use sim_engine::{ChainLink, How, TraceEvent};
+use sim_engine::{ChainLink, EventKind, How, TraceEvent};
 
 use super::timers::timer_id;
 use crate::figure::layout::{DOWN_HALF, Frame, Lane, Plot};
@@ -24,7 +24,10 @@ pub(super) fn highlights(frame: &Frame<'_>, plot: &Plot) -> Vec<Segment> {
         lines.extend(last_event(frame));
     }
     let needed = scene.violation.map(|violation| faults::needed(scene.trace, violation));
-    lines.extend(needed.into_iter().flatten().filter_map(|event| fault(frame, event)));
+    // The end of a fault only lets its damage show.
+    let is_begin = |event: &&TraceEvent| !matches!(event.what, EventKind::FaultEnded { .. });
+    let needed = needed.into_iter().flatten().filter(is_begin);
+    lines.extend(needed.filter_map(|event| fault(frame, event)));
     lines
 }
 

@@ -136,7 +136,7 @@ fn wait(frame: &Frame<'_>, op: &Op<'_>, free: (Px, Px), y: Px) -> Option<((Px, P
     let (at, node, what) = wait_of(frame.scene, op)?;
     let (from, to) = frame.across(at, answered(frame.scene, op, node).filter(|to| *to > at));
     let (from, to) = (from.max(free.0), to.min(free.1));
-    let text = format!("waits for {}’s {what}", frame.name(node));
+    let text = format!("waits for {what} at {}", frame.name(node));
     let tag = Tag::new(text, Font::SMALL, Token::Warn).filled(Token::Neutral).on(Home::Op);
     let spots = along((from + 80, to - 80), y, tag.rect.w);
     (to - from >= 200).then(|| ((from, to), Label::new(Rank::Interval).form(tag, spots, 1_000)))

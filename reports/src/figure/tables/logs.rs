@@ -78,11 +78,14 @@ pub(super) fn fill(
         let note = match (lost, gone.as_slice()) {
             (Some(lost), _) => format!("lost {}", lost.1),
             _ if scene.is_down(*id, shot.at) => scene.absence(*id, shot.at).to_owned(),
+            // A lesson says in its heading what matters.
+            (None, []) if scene.lesson.is_declared() => String::new(),
             (None, []) => commit_note(shot, line, committed).to_owned(),
             (None, [one]) if !size.is_terse => {
                 format!("removed {}", name_of_removed(scene, shot, one))
             }
-            (None, several) => format!("{} removed", several.len()),
+            (None, [_]) => "1 entry removed".to_owned(),
+            (None, several) => format!("{} entries removed", several.len()),
         };
         let snapshot = shot.snapshots.get(id).copied().unwrap_or(0);
         let mut parts: Vec<String> = named_values(scene, *id, shot).collect();

@@ -140,6 +140,9 @@ fn values(scene: &Scene<'_>, shots: &[Shot], which: usize) -> (Vec<String>, Vec<
         }
         let row = rows.iter().find(|row| row.name == head && !row.value.is_empty());
         let value = row.map_or(NOTHING, |row| row.value.as_str());
+        // What a node that is down does not show, it may still have.
+        let is_hidden = !row.is_some_and(is_value) && scene.is_down(node, shot.at);
+        let value = if is_hidden { scene.absence(node, shot.at) } else { value };
         let text = cut(value, font, font.scaled(VALUE_MAX));
         let tone = row.map_or(Tone::Plain, |row| scene.tone(row.tone));
         let earlier = which.checked_sub(1).and_then(|earlier| rows_of(&shots[earlier], node));
