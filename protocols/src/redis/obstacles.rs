@@ -13,7 +13,7 @@ pub(super) enum Obstacle {
     FailedSnapshot,
     FullBuffer,
     NoQuorum,
-    NotElected,
+    StillWaiting,
     PriorityZero,
     LongDisconnected,
     RetryPause,
@@ -48,8 +48,8 @@ impl Obstacle {
             Self::FailedSnapshot => "a server that cannot save a snapshot refuses writes",
             Self::FullBuffer => "a master drops a replica for which it has buffered too much",
             Self::NoQuorum => "no failover starts until a quorum of Sentinels sees the master down",
-            Self::NotElected => {
-                "a failover needs the votes of the quorum and of a majority of all known Sentinels"
+            Self::StillWaiting => {
+                "a Sentinel confirms that the master is down only after its own timeout"
             }
             Self::PriorityZero => "a replica with priority 0 is never promoted",
             Self::LongDisconnected => {
@@ -82,9 +82,9 @@ impl Obstacle {
                 config.replica_output_buffer_soft_limit,
                 seconds(config.replica_output_buffer_soft_time)
             ),
-            Self::NoQuorum | Self::NotElected => format!("quorum {}", sentinel.quorum),
+            Self::NoQuorum => format!("quorum {}", sentinel.quorum),
             Self::PriorityZero => "replica-priority 0".to_owned(),
-            Self::LongDisconnected => {
+            Self::StillWaiting | Self::LongDisconnected => {
                 format!("down-after-milliseconds {}", sentinel.down_after.as_millis())
             }
             Self::RetryPause => {
@@ -99,6 +99,20 @@ impl Obstacle {
             ),
         }
     }
+}
+
+/// A candidate has `votes`, and `known` Sentinels could give one.
+pub(super) fn few_votes(votes: u32, known: u32, config: &RedisConfig) -> Meaning {
+    let quorum = config.sentinel.quorum;
+    if votes < quorum {
+        let rule = "a failover needs the votes of the quorum".to_owned();
+        return Meaning::BlockedBy { rule, setting: format!("quorum {quorum}") };
+    }
+    let rule = format!(
+        "a failover needs the votes of a majority of the {known} known Sentinels, \
+         whatever the quorum"
+    );
+    Meaning::BlockedBy { rule, setting: String::new() }
 }
 
 /// The value of an option in seconds. A scenario can set a fraction, which keeps its unit.

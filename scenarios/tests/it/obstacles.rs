@@ -57,15 +57,31 @@ fn a_master_names_the_setting_that_it_has_now() {
 
 #[test]
 fn a_lone_sentinel_lacks_the_quorum_or_the_majority() {
-    for (quorum, rule) in [(2, "until a quorum of Sentinels"), (1, "majority of all known")] {
+    for (quorum, rule) in
+        [(2, "the master down quorum 2"), (1, "majority of the 3 known Sentinels")]
+    {
         let sentinel = json!({"quorum": quorum, "down_after": "2s"});
         let system =
             json!({"name": "s", "protocol": "redis-sentinel", "config": {"sentinel": sentinel}});
         let steps = crashes(&["r1", "s1", "s2"]);
         let text = blocked(&format!("quorum-{quorum}"), &system, &redis_nodes(3), &steps);
         assert!(text.starts_with("at s3,") && text.contains(rule), "{text}");
-        assert!(text.contains(&format!("quorum {quorum}")), "{text}");
+        assert!(!text.contains("quorum 1"), "{text}");
     }
+}
+
+#[test]
+fn sentinels_with_a_longer_timeout_delay_the_failover() {
+    let config = json!({"sentinel": {"down_after": "25s"}});
+    let system = json!({"name": "s", "protocol": "redis-sentinel", "config": config});
+    let mut nodes = redis_nodes(2);
+    let hasty = json!({"sentinel": {"down-after-milliseconds": 2000}});
+    nodes.as_array_mut().unwrap().push(json!({"name": "hasty", "role": hasty}));
+    let text = blocked("down-after", &system, &nodes, &crashes(&["r1"]));
+    assert!(
+        text.contains("at s1, s2,") && text.contains("down-after-milliseconds 25000"),
+        "{text}"
+    );
 }
 
 #[test]

@@ -18,7 +18,7 @@ pub(super) const SWITCHES: Topics = Topics::one(12);
 /// An event of a Sentinel.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, kit::Fact)]
 pub enum SentinelEvent {
-    /// An event that only names an instance, such as `+slave`.
+    /// An event about one instance, with the name and the meaning that it has in Sentinel's log.
     #[fact(
         name = *name,
         names("+reset-master", "+slave", "+sentinel", "-sdown", "-odown", "+slave-reconf-inprog",
@@ -285,8 +285,8 @@ pub enum SentinelEvent {
     #[fact(
         name = "+convert-to-slave",
         weight = 86,
-        caption = "{of} has reported role:master for {wrong}, but {master} is the \
-                   master. {node} makes it a replica.",
+        caption = "{node} has known for {wrong} that {of} reports role:master in place of \
+                   {master}, and makes it a replica.",
         topics = SWITCHES,
         details = of.payload()
     )]

@@ -165,8 +165,12 @@ pub(super) fn violation(lost: &[&Write], all: u64, node_list: &NodeList<RedisRol
         format!("{cause}: {}{more}", named.join(", "))
     });
     let causes: Vec<String> = causes.collect();
-    let n = lost.len();
-    let why = format!("{n} of the run's {all} acknowledged writes are lost; {}", causes.join("; "));
+    let count = match (lost.len(), all) {
+        (1, 1) => "the only acknowledged write is lost".to_owned(),
+        (1, _) => format!("1 of the run's {all} acknowledged writes is lost"),
+        (n, _) => format!("{n} of the run's {all} acknowledged writes are lost"),
+    };
+    let why = format!("{count}; {}", causes.join("; "));
     let unexplained = || lost.iter().filter(|write| write.exemption().is_none());
     if unexplained().next().is_some() {
         return Violation::new(why, unexplained().take(NAMED).map(|write| write.event));

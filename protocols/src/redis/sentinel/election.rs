@@ -113,6 +113,12 @@ impl Sentinel {
         let is_mine = master == self.master.node;
         let may_say = self.tilt_since.is_none() || cx.mutant(TILT_SAYS_DOWN);
         let is_down = is_mine && may_say && self.suspect(cx).is_some();
+        // Sentinels with equal timeouts are less than this apart.
+        let silent = self.master.link.silent_for(cx.local_now());
+        let left = cx.config().sentinel.down_after.as_nanos().saturating_sub(silent.as_nanos());
+        if is_mine && silent > ANSWER_VALIDITY && left > ANSWER_VALIDITY.as_nanos() {
+            out.explain(|| Obstacle::StillWaiting.meaning(cx.config()));
+        }
         let vote = candidate.filter(|_| is_mine).and_then(|it| self.vote(cx, epoch, it, out));
         Reply::MasterDown { is_down, vote }
     }

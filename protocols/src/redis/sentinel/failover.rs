@@ -10,7 +10,7 @@ use super::mutants::{
 use super::{Reconfiguration, Replica, Sentinel};
 use crate::redis::events::SentinelEvent;
 use crate::redis::facts::Fact;
-use crate::redis::obstacles::Obstacle;
+use crate::redis::obstacles::{Obstacle, few_votes};
 use crate::redis::state::{Command, Subject, SubjectKind};
 use crate::redis::{Cx, Out};
 
@@ -142,7 +142,7 @@ impl Sentinel {
         let timeout = ELECTION_TIMEOUT.min(cx.config().sentinel.failover_timeout);
         if self.failover.started_at.is_some_and(|at| now.since(at) > timeout) {
             out.emit(Fact::Sentinel(SentinelEvent::NotElected { of, votes, known, needed }));
-            out.explain(|| Obstacle::NotElected.meaning(cx.config()));
+            out.explain(|| few_votes(votes, known, cx.config()));
             self.abort_failover(cx, now, out);
         }
     }

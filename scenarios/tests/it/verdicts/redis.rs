@@ -57,7 +57,8 @@ fn failover_loses_each_kind_of_acknowledged_write() {
         (by_administrator(json!({"set": {"key": "y"}})), "`SET y 0` of an administrator"),
     ] {
         let lost = format!(
-            "1 of the run's 2 acknowledged writes are lost; redis1, the last server with them, loaded a \
+            "1 of the run's 2 acknowledged writes is lost; redis1, the last server with them, \
+             loaded a \
              snapshot of redis2: {write}"
         );
         assert_result(&undone(step), "s.json", 0, &lost);
@@ -82,7 +83,7 @@ fn cluster_loses_a_write_of_redis_cli() {
 #[test]
 fn restart_loses_only_the_writes_after_the_snapshot() {
     let folder = with_limits(regression("redis-write-after-the-snapshot"));
-    assert_result(&folder, "s.json", 0, "1 of the run's 2 acknowledged writes are lost");
+    assert_result(&folder, "s.json", 0, "1 of the run's 2 acknowledged writes is lost");
 }
 
 #[test]
