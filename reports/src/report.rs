@@ -7,7 +7,6 @@ use sim_engine::{
 
 use crate::lang::{self, Language};
 use crate::preset::{Detail, Preset};
-use crate::story::words;
 
 /// A finished run of one system.
 #[derive(Clone, Debug)]
@@ -112,7 +111,7 @@ impl Report {
             let changes = changes.unwrap_or_else(|| format!("seed {}", self.outcome.seed));
             return format!("{} with {changes}", self.scenario);
         };
-        match words::main_clause(&violation.why) {
+        match main_clause(&violation.why) {
             Some(clause) => format!("Violation: {clause}"),
             None => format!("{name} is violated"),
         }
@@ -121,10 +120,10 @@ impl Report {
     /// The message of an unexpected violation, if the headline has no room for it.
     pub(crate) fn finding(&self) -> Option<&str> {
         let why = self.unexpected_violation()?.1.why.as_str();
-        words::main_clause(why).is_none().then_some(why)
+        main_clause(why).is_none().then_some(why)
     }
 
-    /// The command with the options that select the page, the content and the language of the figure.
+    /// The command with the options that select the page, content and language of the figure.
     pub(crate) fn full_command(&self) -> String {
         let preset = match self.preset {
             Preset::Figure => "",
@@ -182,6 +181,17 @@ impl Report {
         self.info(invariant)
             .map_or_else(|| invariant.replace('-', " "), |info| info.short.to_owned())
     }
+}
+
+/// The message of a violation as a title: whole if it is short, or else without its details. `None`
+/// if two lines are not enough.
+fn main_clause(why: &str) -> Option<&str> {
+    const ONE_LINE: usize = 80;
+    const TWO_LINES: usize = 150;
+    let clause = why.split_once("; ").map_or(why, |(first, _)| first);
+    let clause = clause.split_once(": `").map_or(clause, |(head, _)| head);
+    let is_cut = why.len() > ONE_LINE && lang::can_shorten(why, clause);
+    Some(if is_cut { clause } else { why }).filter(|title| title.len() <= TWO_LINES)
 }
 
 /// The violations in a trace, in order, without an exempt one that a later one has replaced.

@@ -2,20 +2,22 @@
 //! the rules that blocked recovery.
 
 use std::cmp::Reverse;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
-use sim_engine::{Duration, EventKind, Instant, Meaning, NodeId, Outage, TraceEvent};
+use sim_engine::{Duration, EventKind, Instant, Meaning, NodeId, Outage, Trace, TraceEvent};
 
 use crate::preset::Detail;
 use crate::report::{Report, violations};
 use crate::sort::Sort;
-use crate::story::{Story, faults, words};
+use crate::story::{Story, StoryStep, faults, words};
 
 /// The most outages and further faults without `--detail full`. Random faults cause many.
 const OUTAGES_MAX: usize = 8;
 const FAULTS_MAX: usize = 20;
 /// The same for captions beyond those of the figure.
 const FURTHER_MAX: usize = 11;
+/// The number of further lines from which on only faults are added.
+const LINES_MAX: usize = 14;
 /// A client that has waited less has received an error, or has lost its connection.
 const PROMPT: Duration = Duration::millis(100);
 
@@ -67,45 +69,84 @@ pub(super) struct Line {
     pub(super) sentence: String,
 }
 
-/// The captions of the figure, and for an incident the faults and important events that they omit.
+/// The captions of the figure, and those for which it has no room.
 pub(super) fn lines(report: &Report, story: &Story, is_incident: bool) -> Vec<Line> {
-    let mut omitted = if is_incident { faults::all(&report.trace) } else { Vec::new() };
-    omitted.retain(|fault| !story.steps.iter().any(|step| step.tells(fault)));
-    let omitted = faults::told(&report.trace, &omitted);
-    // Faults come first, and other captions take the room that they leave.
-    let room = FURTHER_MAX.min(FAULTS_MAX.saturating_sub(omitted.len()));
-    let line = |at, sentence| Line { number: None, at, sentence };
-    let mut lines = match omitted.last().filter(|_| omitted.len() > most(report, FAULTS_MAX)) {
-        Some(last) => {
-            let count = omitted.len();
-            let hint = "`--detail full` lists them";
-            vec![line(last.at, format!("Further begins and ends of faults: {count}; {hint}."))]
-        }
-        None => omitted.into_iter().map(|fault| line(fault.at, fault.sentence)).collect(),
+    let mut lines = if is_incident {
+        let mut lines = further_faults(report, story);
+        // Faults come first, and other events take the room that they leave.
+        let room = most(report, FURTHER_MAX.min(LINES_MAX.saturating_sub(lines.len())));
+        lines.extend(further_events(report, story, room));
+        lines
+    } else {
+        story.further(report).into_iter().map(|step| Line::new(step.at, step.sentence)).collect()
     };
-    if is_incident {
-        let room = most(report, room);
-        let further = story.further(report, room);
-        let is_told = |event: &TraceEvent| {
-            let mut told = story.steps.iter().chain(&further);
-            told.any(|step| (step.at, step.node) == (event.at, event.node))
-        };
-        let untold = new_leaders(report).filter(|(event, _)| !is_told(event));
-        lines.extend(untold.take(room).map(|(event, sentence)| line(event.at, sentence)));
-        lines.extend(further.into_iter().map(|step| line(step.at, step.sentence)));
-    }
-    if !is_incident {
-        lines.extend(
-            story.further(report, usize::MAX).into_iter().map(|step| line(step.at, step.sentence)),
-        );
-    }
     lines.extend(story.steps.iter().map(|step| Line {
         number: Some(step.number),
-        at: step.at,
-        sentence: step.sentence.clone(),
+        ..Line::new(step.at, step.sentence.clone())
     }));
     lines.order_by(|line| (line.at, line.number));
     lines
+}
+
+impl Line {
+    const fn new(at: Instant, sentence: String) -> Self {
+        Self { number: None, at, sentence }
+    }
+}
+
+fn further_faults(report: &Report, story: &Story) -> Vec<Line> {
+    let mut omitted = faults::all(&report.trace);
+    omitted.retain(|fault| !story.steps.iter().any(|step| step.tells(fault)));
+    let omitted = with_their_ends(&report.trace, &omitted);
+    match omitted.last().filter(|_| omitted.len() > most(report, FAULTS_MAX)) {
+        Some(last) => {
+            let (count, hint) = (omitted.len(), "`--detail full` lists them");
+            vec![Line::new(last.at, format!("Further faults: {count}; {hint}."))]
+        }
+        None => omitted.into_iter().map(|fault| Line::new(fault.at, fault.sentence)).collect(),
+    }
+}
+
+/// New leaders, and then the most important other events of servers.
+fn further_events(report: &Report, story: &Story, room: usize) -> Vec<Line> {
+    let mut further = story.further(report);
+    // The outages tell which operations got no result.
+    let is_client = |node| report.trace.node_list.node_spec(node).is_client;
+    further.retain(|step| !step.node.is_some_and(is_client));
+    let is_at =
+        |step: &StoryStep, event: &TraceEvent| (step.at, step.node) == (event.at, event.node);
+    let mut lines = Vec::new();
+    for (event, sentence) in new_leaders(report) {
+        if story.steps.iter().all(|step| !is_at(step, event)) {
+            let caption = further.iter().position(|step| is_at(step, event));
+            let sentence = caption.map_or(sentence, |place| further.remove(place).sentence);
+            lines.push(Line::new(event.at, sentence));
+        }
+    }
+    lines.extend(further.into_iter().map(|step| Line::new(step.at, step.sentence)));
+    lines.truncate(room);
+    lines
+}
+
+/// Describes faults. One whose end is among them takes one line.
+fn with_their_ends(trace: &Trace, events: &[&TraceEvent]) -> Vec<faults::Told> {
+    let begin_of = |event: &TraceEvent| match event.what {
+        EventKind::FaultEnded { began, .. } => {
+            events.binary_search_by_key(&began, |other| other.id).is_ok().then_some(began)
+        }
+        _ => None,
+    };
+    let ends: BTreeMap<_, _> =
+        events.iter().filter_map(|end| Some((begin_of(end)?, end.at))).collect();
+    let others: Vec<&TraceEvent> =
+        events.iter().copied().filter(|event| begin_of(event).is_none()).collect();
+    let mut told = faults::told(trace, &others);
+    for fault in &mut told {
+        if let Some(end) = ends.get(&fault.events[0]) {
+            fault.sentence = format!("{} This ends at {}.", fault.sentence, words::moment(*end));
+        }
+    }
+    told
 }
 
 /// Each time after the first fault that a server begins to lead, with a sentence.

@@ -2,14 +2,19 @@
 
 use std::fmt::Write;
 
-use sim_engine::{CauseGraph, Chain, Duration, InvariantResult, Meaning, Outage, Status};
+use sim_engine::{
+    CauseGraph, Chain, Duration, InvariantResult, Meaning, Outage, Status, ViolationRecord,
+};
 
 use super::incident;
 use crate::lang::{fragment, padded, translate, wrap_columns};
 use crate::measure::Holders;
 use crate::preset::Detail;
-use crate::report::Report;
+use crate::report::{Report, is_about, violations};
 use crate::story::{Story, reasons, words};
+
+/// A longer message of a violation is complete only with `--detail full`.
+const WHY_MAX: usize = 320;
 
 /// The maximum line length.
 const WIDTH: usize = 96;
@@ -184,19 +189,7 @@ impl Writer {
                 }
                 None => self.wrapped(&line, 21 + width, &short),
                 Some(violation) => {
-                    let at = report.shows_at(invariant.name).map_or(violation.at, |event| event.at);
-                    let why = format!("at {}: {}", words::moment(at), violation.why);
-                    self.wrapped(&line, 21 + width, &why);
-                    let events: Vec<_> =
-                        violation.witness.iter().map(ToString::to_string).collect();
-                    if !events.is_empty() {
-                        let events = format!("witnesses: events {}", events.join(", "));
-                        self.wrapped(&" ".repeat(21 + width), 21 + width, &events);
-                    }
-                    if let Some(reason) = violation.exemption {
-                        let limit = format!("known limit: {reason}");
-                        self.wrapped(&" ".repeat(21 + width), 21 + width, &limit);
-                    }
+                    self.violation(report, invariant.name, violation, &line, 21 + width)
                 }
             }
         }
@@ -213,8 +206,38 @@ impl Writer {
             (Style::Bad, format!("  ✕ {}", padded("not as expected", 15)))
         };
         for unmet in &report.unmet {
+            // The violation stands above, with the time at which it shows.
+            let mut violated = violations(&report.trace).map(|(_, name)| name);
+            let repeated =
+                violated.find(|name| is_about(unmet, name) && report.shows_at(name).is_some());
+            let unmet =
+                &repeated.map_or_else(|| unmet.clone(), |name| format!("`{name}` was violated"));
             let head = self.paint(style, &head);
             self.wrapped(&format!("{head}  "), 21, unmet);
+        }
+    }
+
+    /// Writes a violation after `head`, and its evidence below.
+    fn violation(
+        &mut self,
+        report: &Report,
+        invariant: &str,
+        violation: &ViolationRecord,
+        head: &str,
+        indent: usize,
+    ) {
+        let at = report.shows_at(invariant).map_or(violation.at, |event| event.at);
+        let is_whole = report.detail == Detail::Full || violation.why.len() <= WHY_MAX;
+        let why =
+            if is_whole { violation.why.clone() } else { words::first_clauses(&violation.why) };
+        self.wrapped(head, indent, &format!("at {}: {why}", words::moment(at)));
+        let events: Vec<_> = violation.witness.iter().map(ToString::to_string).collect();
+        if !events.is_empty() {
+            let events = format!("witnesses: events {}", events.join(", "));
+            self.wrapped(&" ".repeat(indent), indent, &events);
+        }
+        if let Some(reason) = violation.exemption {
+            self.wrapped(&" ".repeat(indent), indent, &format!("known limit: {reason}"));
         }
     }
 

@@ -3,7 +3,7 @@
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
-use sim_engine::{Duration, EventKind, Instant};
+use sim_engine::{Duration, EventKind, Instant, Meaning};
 
 use super::scene::Scene;
 use super::window::{Window, before};
@@ -37,7 +37,11 @@ pub(crate) fn is_needed(scene: &Scene<'_>) -> bool {
 
 /// True if a failure was found when it happened, among many faults or operations.
 pub(crate) fn is_about_causes(scene: &Scene<'_>) -> bool {
+    // A loss is found after the run, and all events up to it can matter.
+    let meanings = scene.violation.map_or(&[][..], |event| scene.trace.meanings(event));
+    let is_loss = meanings.iter().any(|meaning| matches!(meaning, Meaning::ShowsAt(_)));
     scene.failure.is_some_and(|event| event.at < scene.trace.end)
+        && !is_loss
         && (is_needed(scene) || scene.has_workload())
 }
 

@@ -99,13 +99,15 @@ pub(crate) fn needed<'a>(trace: &'a Trace, violation: &TraceEvent) -> Vec<&'a Tr
         needed.extend(effects.chain(armed).copied());
     }
     // Without its begin, there would be no end of a fault.
-    let is_ended = |fault: &&&TraceEvent| {
-        let ends = |end: &&TraceEvent| matches!(end.what, EventKind::FaultEnded { began, .. } if began == fault.id);
-        needed.iter().any(ends) && needed.iter().all(|known| known.id != fault.id)
-    };
-    let begins: Vec<&TraceEvent> = faults.iter().filter(is_ended).copied().collect();
+    let ended = needed.iter().filter_map(|end| match end.what {
+        EventKind::FaultEnded { began, .. } => Some(began),
+        _ => None,
+    });
+    let ended: Vec<EventId> = ended.collect();
+    let begins = faults.iter().filter(|fault| ended.contains(&fault.id));
     needed.extend(begins);
     needed.order_by(|fault| fault.id);
+    needed.dedup_by_key(|fault| fault.id);
     needed
 }
 

@@ -104,27 +104,26 @@ impl Story {
     }
 
     pub(crate) fn from_scene(report: &Report, scene: &Scene<'_>) -> Self {
-        Self::within(report, scene, Window::of(scene), STEPS_MAX)
+        Self::within(report, scene, Window::of(scene), Some(STEPS_MAX))
     }
 
     /// The most important captions of the whole run that this story has no room for, except faults.
-    pub(crate) fn further(&self, report: &Report, most: usize) -> Vec<StoryStep> {
+    pub(crate) fn further(&self, report: &Report) -> Vec<StoryStep> {
         if self.untold == 0 {
             return Vec::new();
         }
         let whole = Window { from: Instant::ZERO, to: report.trace.end };
-        let mut steps = Self::within(report, &Scene::of(report), whole, usize::MAX).steps;
+        let mut steps = Self::within(report, &Scene::of(report), whole, None).steps;
         let is_told = |step: &StoryStep| {
             let mut told = self.steps.iter();
             told.any(|told| told.sources.iter().any(|source| step.sources.contains(source)))
         };
         steps.retain(|step| step.score >= FURTHER_MIN && step.fault.is_none() && !is_told(step));
         steps.order_by(|step| (-step.score, step.number));
-        steps.truncate(most);
         steps
     }
 
-    fn within(report: &Report, scene: &Scene<'_>, window: Window, most: usize) -> Self {
+    fn within(report: &Report, scene: &Scene<'_>, window: Window, limit: Option<usize>) -> Self {
         let mut drafts = draft::all(report, scene, captions_valid_until(report, scene));
         let total = drafts.len();
         if let Some(event) = scene.failure {
@@ -149,9 +148,10 @@ impl Story {
         merge_violations(scene, &mut drafts);
         groups::merge(scene, &mut drafts);
         merge_simultaneous(scene, &mut drafts);
-        devalue_repeats(scene, &mut drafts);
+        devalue_repeats(scene, &mut drafts, limit.is_none());
         drafts.retain(|draft| draft.score >= SCORE_MIN || draft.is_awaited);
         rank(scene, &mut drafts);
+        let most = limit.unwrap_or(drafts.len());
         let untold = outside + drafts.len().saturating_sub(most);
         drafts.truncate(most);
         drafts.order_by(Draft::order);
@@ -313,14 +313,16 @@ fn join_captions(scene: &Scene<'_>, first: &mut Draft, second: &Draft, are_facts
 }
 
 /// Lowers the score of repeated kinds of events and of equal events on other nodes. Removes equal
-/// captions.
-fn devalue_repeats(scene: &Scene<'_>, drafts: &mut Vec<Draft>) {
+/// captions. Where there is room, a key event is told however often it occurs.
+fn devalue_repeats(scene: &Scene<'_>, drafts: &mut Vec<Draft>, has_room: bool) {
+    const KEY_MIN: i32 = 88;
     const SAME_ON_OTHER_NODE: i32 = 25;
     let mut kinds: BTreeMap<Kind, i32> = BTreeMap::new();
     let mut sentences: BTreeSet<String> = BTreeSet::new();
     let mut predicates: BTreeSet<String> = BTreeSet::new();
     rank(scene, drafts);
     drafts.retain_mut(|draft| {
+        let least = if has_room && draft.score >= KEY_MIN { FURTHER_MIN } else { i32::MIN };
         let repeats = kinds.entry(draft.kind).or_default();
         draft.score -= *repeats * draft.repeat_cost;
         *repeats += 1;
@@ -336,6 +338,7 @@ fn devalue_repeats(scene: &Scene<'_>, drafts: &mut Vec<Draft>) {
         if is_repeated {
             draft.score -= SAME_ON_OTHER_NODE;
         }
+        draft.score = draft.score.max(least);
         sentences.insert(draft.sentence.clone())
     });
 }

@@ -70,7 +70,11 @@ pub(crate) fn reasons(trace: &Trace, chain: &Chain, violated: &TraceEvent) -> Ve
 /// force at its first witness.
 fn faults_behind(trace: &Trace, chain: &Chain, violated: &TraceEvent) -> Vec<faults::Told> {
     const IN_FORCE_MAX: usize = 3;
-    let needed = faults::needed(trace, violated);
+    let mut needed = faults::needed(trace, violated);
+    // The crash that takes the last copy of a write is a cause, whether it was tried or not.
+    let crash =
+        shows_at(trace, violated).filter(|event| matches!(event.what, EventKind::Crashed { .. }));
+    needed.extend(crash.filter(|crash| needed.iter().all(|known| known.id != crash.id)));
     if !needed.is_empty() {
         return faults::told(trace, &needed);
     }

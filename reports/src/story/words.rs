@@ -67,6 +67,10 @@ pub(crate) fn direction(
     match (from, to) {
         (Some(_), None) if !both => format!("from {}", side(node_list, from)),
         (None, Some(_)) if !both => format!("to {}", side(node_list, to)),
+        // With a list on one side, a second `and` would be ambiguous.
+        _ if both && [from, to].iter().flatten().any(|nodes| nodes.len() > 1) => {
+            format!("from {} to {} and back", side(node_list, from), side(node_list, to))
+        }
         _ if both => format!("between {} and {}", side(node_list, from), side(node_list, to)),
         _ => format!("from {} to {}", side(node_list, from), side(node_list, to)),
     }
@@ -174,10 +178,11 @@ pub(crate) fn length(nanos: u64) -> String {
     format!("{}.{} s", tenths / 10, tenths % 10)
 }
 
-/// The message of a violation. A long one loses its examples, and then its last clauses.
+/// The message of a violation. One of several clauses loses their examples, and a long one its
+/// last clauses.
 pub(crate) fn first_clauses(why: &str) -> String {
     const LENGTH_MAX: usize = 170;
-    if why.len() <= LENGTH_MAX {
+    if why.len() <= LENGTH_MAX && !why.contains("; ") {
         return why.to_owned();
     }
     let mut clauses = why.split("; ").map(|it| it.split_once(": `").map_or(it, |(head, _)| head));
@@ -190,17 +195,6 @@ pub(crate) fn first_clauses(why: &str) -> String {
         text = format!("{text}; {clause}");
     }
     if crate::lang::can_shorten(why, &text) { text } else { why.to_owned() }
-}
-
-/// The message of a violation as a title: whole if it is short, or else without its details. `None`
-/// if two lines are not enough.
-pub(crate) fn main_clause(why: &str) -> Option<&str> {
-    const ONE_LINE: usize = 80;
-    const TWO_LINES: usize = 150;
-    let clause = why.split_once("; ").map_or(why, |(first, _)| first);
-    let clause = clause.split_once(": `").map_or(clause, |(head, _)| head);
-    let is_cut = why.len() > ONE_LINE && crate::lang::can_shorten(why, clause);
-    Some(if is_cut { clause } else { why }).filter(|title| title.len() <= TWO_LINES)
 }
 
 /// A rounded time since the start.
