@@ -1,6 +1,6 @@
 //! The translation files of the program, and their order for a scenario.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use partitura::check::read;
@@ -10,6 +10,9 @@ use reports::lang::{self, Language, Scope, Table, Translator};
 use serde_json::Value;
 
 use crate::scenario::Scenario;
+
+/// English texts with their translations.
+type Entries = BTreeMap<String, String>;
 
 macro_rules! embed {
     ($lang:literal: $($name:literal),* $(,)?) => {
@@ -77,7 +80,8 @@ impl Translations {
             Lang::Zh => Language::CHINESE,
         };
         let own = scenario.and_then(|scenario| scenario.file.translations.get(&self.lang));
-        let own = own.and_then(|entries| table(entries, &Path::root()).ok()).map(Arc::new);
+        let own = own.map(|entries| with_current_wordings(entries.clone()));
+        let own = own.and_then(|entries| table(&entries, &Path::root()).ok()).map(Arc::new);
         let mut files = self.files.clone();
         files.sort_by_key(|(name, _)| !scenario.is_some_and(|scenario| is_of(scenario, name)));
         let files = files.into_iter().map(|(_, table)| table);
@@ -94,8 +98,27 @@ fn is_of(scenario: &Scenario, family: &str) -> bool {
 
 fn parse(origin: &str, text: &str) -> Result<Arc<Table>, Problem> {
     let document = Document::parse(origin, text)?;
-    let table = table(&document.typed()?, &Path::root());
+    let table = table(&with_current_wordings(document.typed()?), &Path::root());
     table.map(Arc::new).map_err(|complaint| document.problem(complaint))
+}
+
+/// The old wordings of texts of protocols and of the catalog, with the current ones.
+fn reworded() -> Entries {
+    serde_json::from_str(include_str!("../lang/reworded.json")).unwrap_or_default()
+}
+
+/// Lets the translation of an old wording serve the current one, unless that has its own.
+fn with_current_wordings(mut entries: Entries) -> Entries {
+    let bare = |text: &str| text.strip_suffix('.').unwrap_or(text).to_owned();
+    let translated = entries.iter().filter(|(_, translation)| !translation.is_empty());
+    let known: Entries =
+        translated.map(|(text, translation)| (bare(text), translation.clone())).collect();
+    for (old, current) in reworded() {
+        if let Some(translation) = known.get(&old).filter(|_| !known.contains_key(&current)) {
+            entries.insert(current, translation.clone());
+        }
+    }
+    entries
 }
 
 /// The words of a scenario outside its prose: nodes, rooms, keys, values.
@@ -120,5 +143,26 @@ impl Scenario {
         let charts = self.file.charts.iter().map(|chart| chart.title.as_str());
         let of_figure = self.file.figure_texts();
         [self.title(), self.lesson()].into_iter().chain(captions).chain(of_figure).chain(charts)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_translation_of_an_old_wording_serves_the_current_one() {
+        let reworded = reworded();
+        assert!(reworded.len() > 50);
+        let shipped: String = CHINESE.iter().map(|(_, text)| *text).collect();
+        for (old, current) in reworded {
+            let entries = with_current_wordings([(format!("{old}."), old.clone())].into());
+            assert_eq!(entries[&current], old);
+            assert!(table(&entries, &Path::root()).is_ok(), "other placeholders: {current}");
+            let both = [(old.clone(), old), (current.clone(), current.clone())];
+            assert_eq!(with_current_wordings(both.into())[&current], current);
+            let key = Value::from(current.as_str()).to_string();
+            assert!(shipped.contains(key.trim_end_matches('"')), "not in use: {current}");
+        }
     }
 }
