@@ -6,6 +6,7 @@ use partitura::document::Problem;
 use partitura::sweep::{Sweep, Workers};
 use reports::charts::{self, Series};
 use reports::comparison::{Compared, Comparison};
+use reports::figure::{Detail, Preset};
 use reports::sweep::{SweepSummary, count};
 
 use super::answer::io_problem;
@@ -50,6 +51,20 @@ pub(super) fn files(systems: &[Compared<'_>]) -> Files {
         files.add("comparison.json", output::pretty(&outcomes));
     }
     files
+}
+
+/// Makes the comparison the figure of each system, unless the reader asks for another layout or a
+/// run has to be explained.
+pub(super) fn add_as_figures(systems: &[Compared<'_>], files: &mut Files) {
+    let is_usual = |system: &Compared<'_>| {
+        let report = system.report;
+        report.is_met() && report.preset == Preset::Figure && report.detail == Detail::Lesson
+    };
+    let comparison = Comparison::new(systems).filter(|_| systems.iter().all(is_usual));
+    let Some(svg) = comparison.map(|comparison| comparison.svg()) else { return };
+    for system in systems {
+        files.add(Path::new(&system.report.system).join("figure.svg"), svg.clone());
+    }
 }
 
 fn chart_files(series: &[Series], subtitle: &str) -> Files {

@@ -1,5 +1,5 @@
-//! The texts of a scenario speak of its nodes and its settings, defaults included. If `--set`
-//! changes one of these, they are withdrawn.
+//! The texts of a scenario speak of its nodes, settings, steps and network. If `--set` changes one
+//! of these, they are withdrawn.
 
 use reports::Report;
 use serde_json::Value;
@@ -9,25 +9,49 @@ use crate::scenario::Scenario;
 
 /// The tag of a scenario whose texts hold for any number of nodes.
 const ANY_SIZE: &str = "any-size";
+/// The fields, at any depth, that judge, describe or end a run, but do not change its course.
+const NO_PREMISE: [&str; 11] = [
+    "expect",
+    "variants",
+    "title",
+    "lesson",
+    "say",
+    "figure",
+    "charts",
+    "tags",
+    "translations",
+    "duration",
+    "events_max",
+];
 
 /// True if the texts of `original` are still about `changed`, or were set, too.
 pub(super) fn holds(original: &Scenario, changed: &Scenario) -> bool {
     let is_any_size = original.file.tags.iter().any(|tag| tag == ANY_SIZE);
-    let [before, after] = [original, changed].map(Scenario::value);
-    let systems = |file: &Value| file["systems"].as_array().cloned().unwrap_or_default();
-    let has_size = |before: &Value, after: &Value| is_any_size || sizes(before) == sizes(after);
-    let is_kept = |(before, after): (Value, Value)| {
-        has_size(&before, &after) && before["config"] == after["config"]
-    };
-    original.title() != changed.title()
-        || has_size(before, after) && systems(before).into_iter().zip(systems(after)).all(is_kept)
+    let [before, after] = [original, changed].map(|scenario| {
+        let mut premise = scenario.value().clone();
+        remove_fields(&mut premise, &NO_PREMISE);
+        if is_any_size && let Some(nodes) = premise.get_mut("nodes") {
+            remove_fields(nodes, &["count"]);
+        }
+        // `--seed` keeps the texts, too.
+        premise.as_object_mut().and_then(|fields| fields.remove("seed"));
+        premise
+    });
+    original.title() != changed.title() || before == after
 }
 
-/// The size of each group of nodes.
-fn sizes(owner: &Value) -> Vec<u64> {
-    let names = |group: &Value| u64::try_from(group["names"].as_array()?.len()).ok();
-    let size = |group: &Value| group["count"].as_u64().or_else(|| names(group)).unwrap_or(1);
-    owner["nodes"].as_array().into_iter().flatten().map(size).collect()
+fn remove_fields(value: &mut Value, names: &[&str]) {
+    match value {
+        Value::Object(fields) => {
+            fields.retain(|name, _| !names.contains(&name.as_str()));
+            // The settings of a protocol can have any name.
+            for (_, field) in fields.iter_mut().filter(|(name, _)| *name != "config") {
+                remove_fields(field, names);
+            }
+        }
+        Value::Array(items) => items.iter_mut().for_each(|item| remove_fields(item, names)),
+        Value::Null | Value::Bool(_) | Value::Number(_) | Value::String(_) => {}
+    }
 }
 
 /// Names the run by its changes, and leaves its captions to the protocol.

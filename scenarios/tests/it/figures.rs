@@ -187,7 +187,7 @@ fn svg_of(name: &str, detail: Detail) -> String {
 
 #[test]
 fn a_long_run_has_a_lens_waits_and_streams() {
-    let svg = svg_of("sen-partition-split-brain", Detail::Lesson);
+    let svg = render(&without_lesson("sen-partition-split-brain"), &Options::default()).svg;
     for words in [", enlarged ", " s with two masters", "acknowledged by redis1, and lost"] {
         assert!(svg.contains(words), "{words}");
     }

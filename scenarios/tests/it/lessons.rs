@@ -173,11 +173,23 @@ fn a_figure_survives_lanes_without_terms_but_no_change_of_a_setting() {
 
 #[test]
 fn the_terminal_has_the_captions_for_which_a_figure_has_no_room() {
-    let say = |letter: char| json!({"sent": "AppendEntries", "to": "n2", "say": format!("Beat {letter}.")});
-    let shows: Vec<Value> = ('a'..='k').map(say).collect();
+    let captions = ('a'..='k').map(|letter| format!("Beat {letter}."));
+    let entry = |say: String| json!({"sent": "AppendEntries", "to": "n2", "say": say});
+    let mut shows: Vec<Value> = captions.map(entry).collect();
+    shows[0] = json!({"reply": "c1", "say": "Beat of a client."});
     let report = report_of("many", &json!({"shows": shows}));
     assert_eq!(Story::of(&report).steps.len(), 9);
     assert_eq!(reports::terminal(&report, false).matches("Beat ").count(), 11);
+}
+
+#[test]
+fn a_comparison_is_the_figure_unless_one_system_is_selected() {
+    let folder = Folder::new("lessons-comparison");
+    let read = |file: &str| std::fs::read_to_string(folder.0.join(file)).unwrap();
+    assert!(folder.run("lock-same-faults --out all").status.success());
+    assert_eq!(read("all/setnx/figure.svg"), read("all/comparison.svg"));
+    assert!(folder.run("lock-same-faults --system setnx --out one").status.success());
+    assert!(read("one/setnx/figure.svg").contains("fig-lane-"));
 }
 
 #[test]

@@ -130,6 +130,9 @@ impl Words<'_> {
             Meaning::AboutMessages(name) | Meaning::AboutFacts(name) => self.rewrite(name),
             Meaning::Omits(kind) if kind.starts_with(char::is_uppercase) => self.rewrite(kind),
             Meaning::Columns(names) => names.iter_mut().for_each(|name| self.rewrite(name)),
+            Meaning::Decisive { caption: Some(caption) } => {
+                *caption = format!("{} {FILLER}", self.backwards(caption));
+            }
             Meaning::Carries { entry } => self.rewrite(entry),
             Meaning::Slots { row, .. } => self.row(row),
             Meaning::ShownAs(label) | Meaning::NeededFor(label) => self.rename(label),

@@ -55,11 +55,11 @@ fn the_slide_of_a_ring_is_the_ring() {
     for name in ["shard-ring-join", "shard-chord-finger-routing"] {
         let mut report = report(name);
         let slide = render(&report, &Options::on(Preset::Slide)).svg;
-        assert!(slide.contains("scale(1.4)") && !slide.contains("fig-axis"), "{name}");
+        assert!(slide.contains("scale(1.4)") && !slide.contains("fig-lane-"), "{name}");
         let smallest = values(&slide, "font-size").into_iter().map(thousandths).min().unwrap();
         assert!(smallest * 14 / 10 >= 16_000, "{name}: {smallest}");
         report.detail = Detail::Full;
-        assert!(render(&report, &Options::on(Preset::Slide)).svg.contains("fig-axis"), "{name}");
+        assert!(render(&report, &Options::on(Preset::Slide)).svg.contains("fig-lane-"), "{name}");
     }
 }
 

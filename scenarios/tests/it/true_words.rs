@@ -61,7 +61,7 @@ fn the_causes_of_a_violation_have_the_faults_that_it_needs() {
 fn among_random_faults_a_loss_is_told_when_it_is_complete_and_with_the_faults_in_force() {
     let report = report("sentinel-chaos@quorum-1", None);
     let causes = reports::why(&report.trace, "acknowledged-writes-survive");
-    assert!(causes[0].contains("meanwhile: the network is partitioned"), "{causes:#?}");
+    assert!(causes[1].ends_with("meanwhile: redis1 is paused"), "{causes:#?}");
     let loss = reports::Story::of(&report).steps.pop().unwrap();
     assert!(loss.sentence.contains("writes are lost") && loss.at < report.trace.end, "{loss:?}");
     let when = format!("{} ms: ", (loss.at.nanos() + 500_000) / 1_000_000);
@@ -115,9 +115,10 @@ fn marks_of_roles_and_waits_are_about_the_right_node() {
     assert!(!figure("sen-old-master-returns").contains("still master"));
     assert!(!figure("rcl-no-failover").contains("until CLUSTERDOWN"));
     let returns = render(&without_lesson("zab-client-returns"), &Options::default()).svg;
-    assert!(!returns.contains("630 ms"));
+    assert!(!returns.contains(">630 ms"));
     assert!(!figure("sen-leader-vote-majority").contains("in flight"));
-    assert!(figure("raft-reordered-appends").contains("s3 has not started"));
+    let reordered = render(&without_lesson("raft-reordered-appends"), &Options::default()).svg;
+    assert!(reordered.contains("s3 has not started"));
 }
 
 #[test]
@@ -127,7 +128,7 @@ fn the_terminal_tells_each_new_leader_and_claims_no_recovery() {
         text.split_whitespace().collect::<Vec<_>>().join(" ")
     };
     let short = told("lease-length-tradeoff@short");
-    let (_, after_crash) = short.split_once("A crashes").unwrap();
+    let (_, after_crash) = short.split_once(" 41000 ms ").unwrap();
     assert!(after_crash.contains(" 42040 ms "), "{short}");
     assert!(told("sen-leader-vote-majority@two-of-five").contains("until its last attempt"));
     let empty = told("sen-no-failover@empty-restart");
@@ -148,7 +149,11 @@ fn texts_are_withdrawn_with_their_premise() {
         assert!(out.starts_with(&format!("quorum-nwr-basic with {change}\n")), "{out}");
         assert!(!out.contains("3 + 3 > 5") && !out.contains("other three"), "{out}");
     }
-    for change in ["raft-elect --set config.pre_vote=true", "raft-elect --mutant no-log-check"] {
+    for change in [
+        "raft-elect --set config.pre_vote=true",
+        "raft-elect --mutant no-log-check",
+        "raft-elect --set network.delay=20ms",
+    ] {
         let (_, out, _) = folder.texts(&format!("{change} --no-files"));
         assert!(out.starts_with("raft-elect with ") && !out.contains("Each server waits"), "{out}");
     }

@@ -52,6 +52,18 @@ impl Varied {
 }
 
 impl super::ScenarioFile {
+    /// True if it says what its figure shows.
+    #[doc(hidden)]
+    pub const fn has_figure(&self) -> bool {
+        self.figure.is_some()
+    }
+
+    /// True if the comparison of its systems is its figure.
+    #[doc(hidden)]
+    pub fn has_comparison_figure(&self) -> bool {
+        self.figure.as_ref().is_some_and(|figure| figure.comparison)
+    }
+
     /// The charts, if they are the figure.
     #[doc(hidden)]
     pub fn chart_figure(&self) -> Option<&ChartFigure> {

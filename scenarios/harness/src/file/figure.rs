@@ -20,6 +20,9 @@ pub(crate) struct FigureFile {
     pub(crate) shows: Vec<ShownFile>,
     /// For a statistical lesson. `shows` is then optional, and serves the terminal and the player.
     pub(crate) chart: Option<ChartFigure>,
+    /// The figure of each system is the comparison of all, unless `--system` selects one.
+    #[serde(default)]
+    pub(crate) comparison: bool,
     /// What is not drawn unless it is decisive: `insets`, `lens`, `tables`, `summaries`, `timers`,
     /// `waits`, `causes`, `compression`, `messages`, or kinds of messages.
     #[serde(default)]

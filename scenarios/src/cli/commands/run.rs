@@ -35,11 +35,8 @@ pub(crate) fn answer(arguments: &RunArguments) -> Result<Answer, Problem> {
     let original =
         input::scenario(argument).map_err(|problem| suggest_command(argument, problem))?;
     let scenario = original.clone().with_sets(&arguments.sets)?;
-    // A poster compares the changed run with the original one.
-    let is_compared = arguments.preset == Preset::Poster;
     // A mutant lacks a rule that the texts may rely on.
-    let is_unchanged = arguments.mutant.is_none() && premise::holds(&original, &scenario);
-    let has_texts = is_compared || is_unchanged;
+    let has_texts = arguments.mutant.is_none() && premise::holds(&original, &scenario);
     answer_for(&scenario, arguments, has_texts)
 }
 
@@ -81,6 +78,9 @@ pub(super) fn answer_for(
     let mut written = Ok(Vec::new());
     if let Some(folder) = &folder {
         let mut others = comparison::files(&measured);
+        if scenario.file.has_comparison_figure() {
+            comparison::add_as_figures(&measured, &mut others);
+        }
         for system in &systems {
             others.add_logs(&system.prepared);
         }
@@ -112,14 +112,25 @@ pub(super) fn answer_for(
             localize(&text(scenario, &reports, &stories, &measured, folder.as_deref()))
         }
     };
-    let mut notes = drawn(&systems) + &notes(&reports, arguments) + too_long;
-    if partitura::check::is_path(scenario.argument()) && !arguments.randomize && has_texts {
-        notes.extend(reports.iter().map(|report| captions::left_out(scenario, report)));
-    }
-    if arguments.randomize {
-        notes += &crate::cli::advice::on_random_settings(scenario);
-    }
+    let notes = drawn(&systems) + &notes(&reports, arguments) + too_long;
+    let notes = notes + &advice(scenario, &reports, arguments, has_texts);
     Ok(with_results(Answer { out, notes, code }, &systems, arguments))
+}
+
+/// What the author of a file, or a search with random settings, should know.
+fn advice(
+    scenario: &Scenario,
+    reports: &[Report],
+    arguments: &RunArguments,
+    has_texts: bool,
+) -> String {
+    if arguments.randomize {
+        crate::cli::advice::on_random_settings(scenario)
+    } else if partitura::check::is_path(scenario.argument()) && has_texts {
+        reports.iter().map(|report| captions::left_out(scenario, report)).collect()
+    } else {
+        String::new()
+    }
 }
 
 fn reports(
@@ -180,7 +191,8 @@ fn text(
         comparison.is_none_or(|it| !it.has_holders() && scenario.file.read_back().is_none());
     let mut files = String::new();
     for (name, systems) in [("comparison.svg", 2), ("charts", 1)] {
-        if let Some(folder) = folder.filter(|_| measured.len() >= systems) {
+        let is_written = |folder: &&Path| measured.len() >= systems && folder.join(name).exists();
+        if let Some(folder) = folder.filter(is_written) {
             let _infallible =
                 writeln!(files, "{} {}", translate("Wrote"), folder.join(name).display());
         }
