@@ -1,7 +1,10 @@
 //! The harness with the registry of this program filled in: a scenario is loaded by its name alone.
 
+use std::collections::BTreeMap;
+
 use partitura::{Prepared, Problem};
 use serde_json::Value;
+use serde_json::json;
 
 use crate::registry::shipped;
 
@@ -166,5 +169,21 @@ pub fn concrete(scenario: &Scenario, system: &Prepared, seed: u64) -> Result<Val
 
 /// The schema of scenario files, as text.
 pub fn schema() -> String {
-    shipped().schema()
+    let text = shipped().schema();
+    with_old_names(&text).unwrap_or(text)
+}
+
+/// Adds the names that definitions had in earlier releases: other schemas can refer to them.
+fn with_old_names(text: &str) -> Option<String> {
+    let aliases: BTreeMap<&str, &str> =
+        serde_json::from_str(include_str!("../schema-aliases.json")).ok()?;
+    let mut schema: schemars::Schema = serde_json::from_str(text).ok()?;
+    let defined = schema.get_mut("$defs")?.as_object_mut()?;
+    for (old, current) in aliases {
+        if defined.contains_key(current) {
+            let alias = json!({"$ref": format!("#/$defs/{current}"), "deprecated": true});
+            defined.entry(old).or_insert(alias);
+        }
+    }
+    Some(serde_json::to_string_pretty(&schema).ok()? + "\n")
 }

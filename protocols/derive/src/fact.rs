@@ -14,6 +14,7 @@ const ARGUMENTS: &[&str] = &[
 pub(crate) fn derive(input: &DeriveInput) -> syn::Result<TokenStream> {
     let (name, variants) = (&input.ident, variants(input, "fact", ARGUMENTS)?);
     let (names, detail_names) = (joined(variants.iter().map(names)), detail_names(&variants)?);
+    let about = about(&variants);
     let arms = |method: TokenStream, own: &dyn Fn(&Variant<'_>) -> syn::Result<TokenStream>| {
         let arm = |variant: &Variant<'_>| {
             if variant.has("inner") {
@@ -53,6 +54,7 @@ pub(crate) fn derive(input: &DeriveInput) -> syn::Result<TokenStream> {
                 match self { #details }
             }
             #detail_names
+            #about
             fn weight(&self) -> u8 { match self { #weight } }
             fn caption(&self) -> Option<__engine::Caption> { match self { #caption } }
             fn mark(&self) -> __engine::Mark { match self { #mark } }
@@ -111,6 +113,26 @@ fn detail_names(variants: &[Variant<'_>]) -> syn::Result<TokenStream> {
             Some(all)
         }
     })
+}
+
+/// The method `about`.
+fn about(variants: &[Variant<'_>]) -> TokenStream {
+    let (mut rows, mut inner) = (Vec::new(), Vec::new());
+    for variant in variants {
+        let (names, about) = (names(variant), variant.about());
+        match variant.only_field() {
+            Some(field) if variant.has("inner") => inner.push(&field.ty),
+            _ if about.is_empty() => {}
+            _ => rows.push(quote!((#names, #about))),
+        }
+    }
+    quote! {
+        fn about(fact: &str) -> Option<&'static str> {
+            const ROWS: &[(&[&str], &str)] = &[#(#rows),*];
+            let own = ROWS.iter().find(|(names, _)| names.contains(&fact));
+            own.map(|(_, about)| *about)#(.or_else(|| <#inner as __engine::Fact>::about(fact)))*
+        }
+    }
 }
 
 fn name_of(variant: &Variant<'_>) -> TokenStream {

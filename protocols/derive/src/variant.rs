@@ -50,6 +50,7 @@ fn arguments(attributes: &[Attribute], of: &str) -> syn::Result<Vec<Argument>> {
 /// A variant.
 pub(crate) struct Variant<'a> {
     pub(crate) name: &'a Ident,
+    attributes: &'a [Attribute],
     fields: &'a Fields,
     arguments: Vec<Argument>,
     attribute: &'static str,
@@ -73,7 +74,13 @@ pub(crate) fn variants<'a>(
             let what = format!("unknown argument; accepted are `{accepted}`");
             return Err(Error::new_spanned(&other.name, what));
         }
-        Ok(Variant { name: &variant.ident, fields: &variant.fields, arguments, attribute })
+        Ok(Variant {
+            name: &variant.ident,
+            attributes: &variant.attrs,
+            fields: &variant.fields,
+            arguments,
+            attribute,
+        })
     };
     data.variants.iter().map(of_variant).collect()
 }
@@ -89,6 +96,16 @@ impl Variant<'_> {
             kebab.extend(letter.to_lowercase());
         }
         kebab
+    }
+
+    /// Its doc comment, on one line.
+    pub(crate) fn about(&self) -> String {
+        let docs = self.attributes.iter().filter(|attribute| attribute.path().is_ident("doc"));
+        let line = |doc: &Attribute| {
+            let text = doc.meta.require_name_value().ok()?.value.to_token_stream();
+            Some(syn::parse2::<LitStr>(text).ok()?.value().trim().to_owned())
+        };
+        docs.filter_map(line).collect::<Vec<_>>().join(" ")
     }
 
     pub(crate) fn has(&self, name: &str) -> bool {

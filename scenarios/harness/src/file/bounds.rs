@@ -2,6 +2,10 @@
 
 use sim_engine::Duration;
 
+use super::chart_figure::{CHARTS_MAX, RUNS_MAX, VALUES_MAX};
+use super::figure::SHOWN_MAX;
+use crate::document::BYTES_MAX;
+
 /// The longest run, and the longest duration in it.
 pub(crate) const DURATION_MAX: Duration = Duration::secs(24 * 60 * 60);
 /// The largest number of events.
@@ -22,3 +26,29 @@ pub(crate) const STEPS_MAX: usize = 10_000;
 pub(crate) const REPEATS_MAX: u32 = 1_000_000;
 /// The largest number of variants.
 pub(crate) const VARIANTS_MAX: usize = 1_000;
+
+/// Each limit by the name of what it bounds, for the reference.
+#[doc(hidden)]
+pub fn limits() -> Vec<(&'static str, String)> {
+    vec![
+        ("file size", format!("{} MiB", BYTES_MAX >> 20)),
+        (
+            "duration",
+            format!(
+                "{} hours, also for any other time",
+                DURATION_MAX.as_nanos() / 3_600_000_000_000
+            ),
+        ),
+        ("events_max", format!("{EVENTS_MAX} events")),
+        ("systems", format!("{SYSTEMS_MAX} systems")),
+        ("nodes", format!("{NODES_MAX} nodes, clients included")),
+        ("rooms", format!("{ROOMS_MAX} rooms")),
+        ("operations", format!("{OPERATIONS_MAX}, listed and drawn ones together")),
+        ("chaos", format!("{FAULTS_MAX} random faults")),
+        ("steps", format!("{STEPS_MAX} steps")),
+        ("repeat", format!("{REPEATS_MAX} executions of one step")),
+        ("variants", format!("{VARIANTS_MAX} variants")),
+        ("figure.shows", format!("{SHOWN_MAX} entries")),
+        ("figure.chart", format!("{CHARTS_MAX} charts, {RUNS_MAX} runs and {VALUES_MAX} values")),
+    ]
+}

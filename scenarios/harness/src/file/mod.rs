@@ -19,6 +19,8 @@ mod translations;
 mod upgrade;
 mod values;
 
+#[doc(hidden)]
+pub use bounds::limits;
 pub(crate) use bounds::{
     DURATION_MAX, EVENTS_MAX, FAULTS_MAX, NODES_MAX, OPERATIONS_MAX, REPEATS_MAX, ROOMS_MAX,
     STEPS_MAX, SYSTEMS_MAX, VARIANTS_MAX,

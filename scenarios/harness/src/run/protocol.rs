@@ -28,6 +28,8 @@ pub struct Words {
     pub(crate) durable: Describe,
     /// The commands of an administrator.
     pub(crate) admin: Describe,
+    /// The meaning of a fact.
+    fact: fn(&str) -> Option<&'static str>,
 }
 
 impl Words {
@@ -46,7 +48,14 @@ impl Words {
                 <<P::Node as Node>::Durable as Durable>::Initial,
             >,
             admin: SchemaGenerator::subschema_for::<<P::Node as Node>::Admin>,
+            fact: <<P::Node as Node>::Fact as sim_engine::Fact>::about,
         }
+    }
+
+    /// What the facts with this name mean.
+    #[doc(hidden)]
+    pub fn about_fact(self, name: &str) -> Option<&'static str> {
+        (self.fact)(name)
     }
 }
 

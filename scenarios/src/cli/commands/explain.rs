@@ -1,4 +1,5 @@
-//! `partitura explain`: an invariant, a mutant, a fault, a term, a protocol or a scenario.
+//! `partitura explain`: an invariant, a mutant, a fault, a term, a protocol, a scenario, or an
+//! entry of the reference.
 
 use std::fmt::Write;
 
@@ -11,13 +12,15 @@ use crate::cli::answer::Answer;
 use crate::cli::index::{Indexed, plain};
 use crate::cli::output::wrapped;
 use crate::cli::program::localize;
-use crate::cli::{index, terms};
+use crate::cli::reference::search::{self, Found};
+use crate::cli::{index, reference, terms};
 use crate::registry;
 
 #[derive(Debug, Args)]
 pub(crate) struct ExplainArguments {
-    /// Name of an invariant, a mutant, a fault or a term [default: list all names]
-    #[arg(value_name = "NAME")]
+    /// A term, invariant, mutant, fault, setting, command, fact, error reply or measurement
+    /// [default: list names]
+    #[arg(value_name = "NAME", allow_hyphen_values = true)]
     pub(super) name: Vec<String>,
 }
 
@@ -41,14 +44,43 @@ pub(crate) fn answer(arguments: &ExplainArguments) -> Result<Answer, Problem> {
         let current = current_name(Named::Action, current_name(Named::Invariant, &name));
         meanings = self::meanings(current, &all);
     }
+    let pages = reference::pages();
+    let entries = search::find(&pages, &name).into_iter();
+    // A fault has been explained with its scenario.
+    let is_fault = terms::faults().any(|(fault, _)| plain(fault) == plain(&name));
+    meanings.extend(entries.filter(|found| !is_fault || found.kinds != ["fault"]).map(of_entry));
     if meanings.is_empty() {
         let known = known();
-        let hint = suggest(&name, known.iter().map(String::as_str))
-            .unwrap_or_else(|| "`partitura explain` lists all names".to_owned());
+        let hint = suggest(&name, known.iter().map(String::as_str).chain(search::names(&pages)))
+            .unwrap_or_else(|| "`partitura explain` lists names".to_owned());
         return Err(Problem::new(format!("unknown name `{name}`")).hint(hint));
     }
     let out = meanings.iter().map(text).collect::<Vec<_>>().join("\n");
     Ok(Answer { out: localize(&out), ..Answer::default() })
+}
+
+fn of_entry(Found { row, kinds, form_name }: Found) -> Meaning {
+    let names: Vec<&str> = [row.name.as_str()].into_iter().chain(row.spellings).collect();
+    let parts = [(form_name, row.form), ("default", row.default)];
+    let parts = parts.into_iter().filter(|(_, text)| !text.is_empty());
+    let parts = parts.map(|(what, text)| format!("{what}: {}", without_links(&text)));
+    Meaning {
+        head: format!("{} ({})", names.join(", "), kinds.join("; ")),
+        about: [without_links(&row.about)].into_iter().chain(parts).collect(),
+        shown: None,
+    }
+}
+
+/// Keeps only the words of the links in a Markdown text.
+fn without_links(text: &str) -> String {
+    let mut text = text.to_owned();
+    while let Some((before, after)) = text.split_once("](")
+        && let (Some((start, words)), Some((_, rest))) =
+            (before.rsplit_once('['), after.split_once(')'))
+    {
+        text = format!("{start}{words}{rest}");
+    }
+    text
 }
 
 fn meanings(name: &str, all: &[Indexed]) -> Vec<Meaning> {
@@ -212,6 +244,7 @@ fn names() -> String {
     ]
     .map(|(kind, names)| format!("{kind}\n  {}\n", wrapped(&names, 2)))
     .join("\n")
+        + "\nSettings, commands, facts, fields, selectors and measurements have names, too.\n"
 }
 
 /// Every name that can be explained, for suggestions.

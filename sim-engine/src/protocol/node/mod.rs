@@ -269,6 +269,11 @@ pub trait Fact: Data {
     fn detail_names(_fact: &str) -> Option<Vec<&'static str>> {
         None
     }
+    /// Returns what facts with this name mean, for the reference. The derive macro takes it from
+    /// the doc comment.
+    fn about(_fact: &str) -> Option<&'static str> {
+        None
+    }
     /// Returns the importance for captions, from 0 to 100.
     fn weight(&self) -> u8;
     /// Returns the caption; required from weight 60 on.

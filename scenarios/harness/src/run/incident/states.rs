@@ -1,5 +1,7 @@
 //! `expect.nodes`: what nodes show at the end of a run.
 
+use std::collections::BTreeSet;
+
 use serde_json::Value;
 use sim_engine::{NodeId, NodeList};
 
@@ -83,8 +85,9 @@ impl ExpectedValue {
                     return None;
                 }
                 let Some((_, value)) = values.next() else {
-                    let known: Vec<&str> = state.values.iter().map(|(own, _)| *own).collect();
-                    let known = quoted(&[&[STATE], &known[..]].concat());
+                    let names = state.values.iter().map(|(own, _)| *own);
+                    let others: BTreeSet<&str> = names.filter(|own| *own != STATE).collect();
+                    let known = quoted(&[STATE].into_iter().chain(others).collect::<Vec<_>>());
                     return Some(format!("{node} has no `{name}` at the end; it has {known}"));
                 };
                 value

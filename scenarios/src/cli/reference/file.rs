@@ -1,0 +1,73 @@
+//! The pages about the parts of a scenario file that every protocol has.
+
+use super::fields::{Schema, about};
+use super::{Page, Section, VALUES};
+
+/// The types with a section on the page of the file, and their headings.
+const SECTIONS: [(&str, &str); 15] = [
+    ("", "File"),
+    ("SystemFile", "System"),
+    ("NodeListFile", "Nodes"),
+    ("StepFile", "Step"),
+    ("WhenFile", "Condition"),
+    ("ActionFile", "Action"),
+    ("Operation", "Operation"),
+    ("WorkloadFile", "Workload"),
+    ("ChaosFile", "Chaos"),
+    ("ExpectFile", "Expectation"),
+    ("VariantFile", "Variant"),
+    ("FigureFile", "Figure"),
+    ("ChartFile", "Chart"),
+    ("TopologyFile", "Topology"),
+    ("Delay", "Delay"),
+];
+
+/// The form of a type that is explained elsewhere than in the row of each field.
+pub(super) fn section_of(name: &str) -> Option<String> {
+    let form = match name {
+        "Duration" => "duration",
+        "Rate" => "rate",
+        "Key" => "key",
+        "Fault" => "[fault](faults.md)",
+        "Selectors" => "[selectors](selectors.md)",
+        "ProtocolName" | "NodeRole" | "InitialDisk" | "AdminCommand" => {
+            "see the [protocol](README.md)"
+        }
+        _ => {
+            let (_, heading) = SECTIONS.iter().find(|(known, _)| *known == name)?;
+            return Some(format!("[{0}](scenario.md#{0})", heading.to_lowercase()));
+        }
+    };
+    Some(form.to_owned())
+}
+
+pub(super) fn scenario(schema: &Schema) -> Page {
+    let section = |(name, heading): (&str, &'static str)| Section {
+        heading,
+        intro: about(schema.named(name)),
+        kind: format!("field of a scenario, in {}", heading.to_lowercase()),
+        form_name: VALUES,
+        rows: schema.rows(schema.named(name)),
+    };
+    let values = ["Duration", "Rate", "Key"]
+        .map(|name| format!("- **{}**: {}", name.to_lowercase(), about(schema.named(name))));
+    let intro = format!(
+        "`partitura new PROTOCOL` writes a first file, and `partitura schema` prints the JSON \
+         Schema for editors. A name with dots is a nested field, and `[]` stands for each item \
+         of a list.\n\n{}",
+        values.join("\n")
+    );
+    let title = "The scenario file".to_owned();
+    Page { name: "scenario", title, intro, sections: SECTIONS.map(section).into() }
+}
+
+pub(super) fn faults(schema: &Schema) -> Page {
+    let rows = schema.rows(schema.named("Fault"));
+    let section = Section::new("fault", rows);
+    let intro = "A [step](scenario.md#step) injects a fault or ends one: \
+                 `{\"at\": \"1s\", \"do\": {\"crash\": {\"node\": \"leader\"}}, \
+                 \"lasts\": \"500ms\"}`. \
+                 Nodes are given by [selectors](selectors.md).";
+    let (title, intro) = ("Faults".to_owned(), intro.to_owned());
+    Page { name: "faults", title, intro, sections: vec![section] }
+}

@@ -1,0 +1,60 @@
+//! The pages of the reference as Markdown.
+
+use std::fmt::Write;
+
+use super::{Page, Row, Section};
+
+/// A column that only some tables have.
+struct Column {
+    heading: &'static str,
+    cell: fn(&Row) -> &str,
+}
+
+/// The list of all pages.
+pub(in crate::cli) fn contents(pages: &[Page]) -> String {
+    let mut out = "# Reference\n\n`partitura explain NAME` prints any entry of these pages.\n\n\
+                   - [Scenarios](../scenarios.md), [invariants](../invariants.md) and \
+                   [mutants](../mutants.md)\n"
+        .to_owned();
+    for Page { name, title, .. } in pages {
+        let _infallible = writeln!(out, "- [{title}]({name}.md)");
+    }
+    out
+}
+
+pub(in crate::cli) fn text(page: &Page) -> String {
+    let mut out = format!("# {}\n\n{}\n", page.title, page.intro);
+    for section in &page.sections {
+        if !section.heading.is_empty() {
+            let _infallible = writeln!(out, "\n## {}", section.heading);
+        }
+        if !section.intro.is_empty() {
+            let _infallible = writeln!(out, "\n{}", section.intro);
+        }
+        if !section.rows.is_empty() {
+            table(&mut out, section);
+        }
+    }
+    out
+}
+
+fn table(out: &mut String, section: &Section) {
+    let mut columns = vec![
+        Column { heading: section.form_name, cell: |row| &row.form },
+        Column { heading: "default", cell: |row| &row.default },
+        Column { heading: "meaning", cell: |row| &row.about },
+    ];
+    columns.retain(|column| section.rows.iter().any(|row| !(column.cell)(row).is_empty()));
+    let headings: Vec<&str> = columns.iter().map(|column| column.heading).collect();
+    let rule = "|---".repeat(columns.len() + 1);
+    let _infallible = writeln!(out, "\n| name | {} |\n{rule}|", headings.join(" | "));
+    for row in &section.rows {
+        let spellings = match &row.spellings[..] {
+            [] => String::new(),
+            names => format!(" (`{}`)", names.join("`, `")),
+        };
+        let cells = columns.iter().map(|column| (column.cell)(row).replace('|', "\\|"));
+        let cells = cells.collect::<Vec<_>>().join(" | ");
+        let _infallible = writeln!(out, "| `{}`{spellings} | {cells} |", row.name);
+    }
+}
