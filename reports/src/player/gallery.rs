@@ -38,8 +38,9 @@ pub fn gallery(exhibits: &[Exhibit]) -> String {
             members.chunk_by(|a, b| a.name.split('@').next() == b.name.split('@').next());
         let cards: Vec<String> = scenarios.map(|all| card(all[0], &all[1..])).collect();
         let (group, count, cards) = (escaped(group), cards.len(), cards.concat());
-        let _ = writeln!(links, "<a href=\"#{group}\">{group} ({count})</a>");
-        let _ = writeln!(sections, "<h2 id=\"{group}\">{group}</h2>\n<div>\n{cards}</div>");
+        let id = group.to_lowercase().replace(' ', "-");
+        let _ = writeln!(links, "<a href=\"#{id}\">{group} ({count})</a>");
+        let _ = writeln!(sections, "<h2 id=\"{id}\">{group}</h2>\n<div>\n{cards}</div>");
     }
     let title = "Partitura gallery";
     let [heading, about] =

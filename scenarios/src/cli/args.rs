@@ -12,6 +12,7 @@ use crate::cli::commands::check_history::CheckHistoryArguments;
 use crate::cli::commands::explain::ExplainArguments;
 use crate::cli::commands::gallery::GalleryArguments;
 use crate::cli::commands::merge::MergeArguments;
+use crate::cli::commands::new::NewArguments;
 use crate::cli::commands::replay::ReplayArguments;
 use crate::cli::commands::sweep::SweepArguments;
 use crate::cli::commands::test::TestArguments;
@@ -27,7 +28,8 @@ Export kinds:
 Examples:
   partitura split-brain                             Run a scenario and draw its figure
   partitura split-brain --set nodes=7               Run it with seven servers
-  partitura my-first.json                           Run a scenario file
+  partitura list                                    See the first lessons of each family
+  partitura new raft                                Write a scenario file of your own
   partitura sweep raft-chaos --seeds 0..10000       Search 10,000 seeds for violations
   partitura check-history h.edn --model register    Check a Jepsen history
 
@@ -57,7 +59,7 @@ pub(super) enum Command {
     List(ListArguments),
     /// Show the lesson, the nodes and the steps of a scenario
     Show(ShowArguments),
-    /// Explain an invariant, a mutant, a fault or a term
+    /// Explain a term, an invariant, a setting, an error reply or any other name
     Explain(ExplainArguments),
     /// Write a web page with the figure and the player of every scenario
     Gallery(GalleryArguments),
@@ -86,6 +88,8 @@ pub(super) enum Command {
     Verify(VerifyArguments),
     /// Measure the speed of a scenario
     Bench(BenchArguments),
+    /// Write a small scenario to start from
+    New(NewArguments),
     /// Print the JSON Schema of scenario files
     Schema,
     /// Convert files of an older format
@@ -181,9 +185,12 @@ pub(crate) struct ListArguments {
     /// List only scenarios that contain these words, such as `2pc` or `lost vote`
     #[arg(value_name = "WORD")]
     pub(super) words: Vec<String>,
-    /// List only scenarios of this protocol
+    /// List only scenarios of this protocol or family
     #[arg(long, value_name = "PROTOCOL")]
     pub(super) family: Option<String>,
+    /// List all scenarios and variants [default: unless the output is a terminal]
+    #[arg(long)]
+    pub(super) all: bool,
     #[command(flatten)]
     pub(super) language: LanguageArguments,
     /// Output format: text or json

@@ -50,7 +50,8 @@ fn unknown_columns(report: &Report) -> String {
         for column in columns.iter().filter(|column| !known.contains(column.as_str())) {
             let _infallible = writeln!(
                 notes,
-                "note: no node of {} has the value `{column}` of `figure.columns`; they have: {names}",
+                "note: no node of {} has the value `{column}` of `figure.columns`; \
+                 they have: {names}",
                 report.system
             );
         }

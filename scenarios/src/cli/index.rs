@@ -1,10 +1,12 @@
 //! The scenarios of the catalog with their variants, for lists, searches and explanations.
 
 use partitura::document::{Problem, nearest, suggest};
-use partitura::file::ExpectFile;
+use partitura::file::{ExpectFile, Lang};
 
+use super::course::{CHAPTERS, Purpose};
 use super::terms;
 use crate::catalog;
+use crate::lang::Translations;
 use crate::registry;
 use crate::scenario::Scenario;
 
@@ -13,6 +15,7 @@ use crate::scenario::Scenario;
 pub(crate) struct Indexed {
     pub(super) name: String,
     pub(super) family: String,
+    pub(super) purpose: Purpose,
     pub(super) systems: Vec<String>,
     /// The protocols of the systems. The first one names the group in lists.
     pub(super) protocols: Vec<String>,
@@ -29,11 +32,15 @@ pub(crate) struct Indexed {
 /// All scenarios of the catalog, each followed by its variants.
 pub(super) fn all() -> Vec<Indexed> {
     // A test loads every scenario of the catalog and every variant.
-    let loaded = catalog::ALL.iter().flat_map(|entry| Scenario::load(entry.name)?.with_variants());
-    loaded.flatten().map(|scenario| indexed(&scenario)).collect()
+    let with_variants = |entry: &catalog::CatalogEntry| -> Result<Vec<Indexed>, Problem> {
+        let scenario = Scenario::load(entry.name)?;
+        let purpose = Purpose::of(&scenario);
+        Ok(scenario.with_variants()?.iter().map(|one| indexed(one, purpose)).collect())
+    };
+    catalog::ALL.iter().flat_map(with_variants).flatten().collect()
 }
 
-fn indexed(scenario: &Scenario) -> Indexed {
+fn indexed(scenario: &Scenario, purpose: Purpose) -> Indexed {
     let file = &scenario.file;
     let variant = scenario.variant.as_ref();
     let expect = variant.and_then(|variant| variant.expect.as_ref()).unwrap_or(&file.expect);
@@ -51,6 +58,7 @@ fn indexed(scenario: &Scenario) -> Indexed {
     Indexed {
         name: scenario.label(),
         family: scenario.family().to_owned(),
+        purpose,
         systems: scenario.systems().into_iter().map(str::to_owned).collect(),
         protocols,
         title: scenario.title().to_owned(),
@@ -70,13 +78,24 @@ pub(super) fn matching(words: &[String], family: Option<&str>) -> Result<Vec<Ind
         found.retain(|one| one.belongs_to(family));
         if found.is_empty() {
             let known = registry::ALL.iter().map(|protocol| protocol.name);
+            let known = known.chain(CHAPTERS.iter().map(|chapter| chapter.name));
             let what = format!("unknown protocol `{family}`");
             return Err(Problem::new(what).hint(suggest(family, known)));
         }
     }
     let text = words.join(" ");
+    // Chinese words find their scenarios in any language of the output.
+    let is_chinese = reports::lang::columns(&text) > text.chars().count();
+    let needs_chinese = is_chinese && reports::lang::current().is_none();
+    let chinese = needs_chinese.then(|| Translations::load(Lang::Zh, &[])).transpose()?;
+    let _language = chinese.map(|translations| translations.enter(None));
     // The words may be one term, such as `in doubt`, or occur apart from each other.
-    found.retain(|one| one.contains(&text) || words.iter().all(|word| one.contains(word)));
+    let shown_by = terms::find(&text).and_then(|term| term.scenario);
+    found.retain(|one| {
+        Some(one.name.as_str()) == shown_by
+            || one.contains(&text)
+            || words.iter().all(|word| one.contains(word))
+    });
     if found.is_empty() {
         let similar = similar(&all, &text).filter(|word| *word != text);
         let hint = similar.map(|word| format!("did you mean `{word}`?"));

@@ -8,9 +8,11 @@ mod chart_figure;
 mod charts;
 mod commands;
 mod comparison;
+mod course;
 mod engine;
 mod exports;
 mod folder;
+mod help;
 mod index;
 mod input;
 mod language;
@@ -26,12 +28,13 @@ mod program;
 mod progress;
 mod ranges;
 mod records;
+mod reference;
 mod steps;
 mod terms;
 mod trace;
 mod words;
 
-pub use pages::pages;
+pub use pages::{pages, reference_pages};
 
 use std::ffi::OsString;
 use std::io::Write;
@@ -93,7 +96,7 @@ fn parse(arguments: Vec<OsString>, called: &'static str) -> Result<Arguments, cl
         None => command,
     };
     let command = localize(Arguments::command()).bin_name(called).mut_subcommands(localize);
-    let mut command = command.mut_subcommands(with_old_flags);
+    let mut command = help::grouped(command.mut_subcommands(with_old_flags));
     let first = arguments.get(1).and_then(|word| word.to_str()).map(str::to_owned);
     let matches = command
         .try_get_matches_from_mut(arguments)
@@ -152,6 +155,7 @@ fn answer(arguments: Arguments) -> Result<Answer, Problem> {
         Some(Command::Show(show)) => commands::show::answer(&show),
         Some(Command::Explain(explain)) => commands::explain::answer(&explain),
         Some(Command::Gallery(gallery)) => commands::gallery::answer(&gallery),
+        Some(Command::New(new)) => commands::new::answer(&new),
         Some(Command::Schema) => Ok(Answer { out: crate::scenario::schema(), ..Answer::default() }),
         Some(Command::Upgrade(upgrade)) => commands::upgrade::answer(&upgrade),
         Some(Command::Untranslated(texts)) => commands::untranslated::answer(&texts),

@@ -433,85 +433,14 @@ fn unknown_names_of_the_protocol_are_refused() {
 #[test]
 fn help_lists_commands_options_and_examples() {
     let folder = Folder::new("help");
-    assert_snapshot!(folder.answer("--help"), @"
-    exit 0
-    Deterministic simulator of distributed systems
-
-    Usage: partitura [OPTIONS] [SCENARIO]
-           partitura <COMMAND>
-
-    Commands:
-      run            Run one scenario (default)
-      list           List scenarios
-      show           Show the lesson, the nodes and the steps of a scenario
-      explain        Explain an invariant, a mutant, a fault or a term
-      gallery        Write a web page with the figure and the player of every scenario
-      node           Test a program in any language that speaks Maelstrom's protocol
-      test           Run all scenarios with many seeds, with one result
-      sweep          Run a scenario with many seeds
-      merge          Combine the summaries of sweep shards
-      shrink         Minimize a run that violates an invariant
-      replay         Replay a failure file
-      why            Find the time at which a violation became inevitable
-      mutants        Check that each mutant violates an invariant
-      check-history  Check the consistency of a client history
-      conform        Compare simulated runs with recordings of a real system
-      verify         Check that each seed always produces the same run
-      bench          Measure the speed of a scenario
-      schema         Print the JSON Schema of scenario files
-      upgrade        Convert files of an older format
-      untranslated   List the texts of scenarios that have no translation
-      completions    Print a shell completion script
-      man            Write manual pages
-
-    Arguments:
-      [SCENARIO]  Scenario to run: NAME, NAME@VARIANT or a file
-
-    Options:
-          --scenario <SCENARIO>  Same as the argument
-          --seed <N>             Random seed [default: set by the scenario]
-          --system <NAME>        Run only this system of the scenario
-          --set <PATH=VALUE>     Override a field of the scenario; repeatable
-          --randomize            Also draw the settings, the number of nodes and the delays from the
-                                 seed
-          --mutant <NAME>        Run a mutant; the expectations stay unchanged
-          --out <DIR>            Output directory [default: partitura-out/SCENARIO-SEED[+CHANGES]]
-          --no-files             Write no files
-          --charts               Also draw charts [default with several systems]
-          --preset <PRESET>      Figure layout: figure, readme, slide, steps, poster [default: figure]
-          --detail <LEVEL>       Figure content: lesson or full [default: lesson]
-          --lang <LANG>          Language of figures, pages and text: en or zh [default: en]
-          --translations <FILE>  Also use this translation file; repeatable
-          --format <FORMAT>      Output format: text or json [default: text]
-          --export <KIND=FILE>   Write one more output to FILE, or to stdout with `-`; repeatable
-      -h, --help                 Print help
-      -V, --version              Print version
-
-    Export kinds:
-      captions, causes-dot, facts, html, jepsen, jepsen-txn, mermaid, outcome, perfetto, plantuml,
-      shiviz, svg, svg-dark, svg-light, text, topology-dot, trace
-
-    Examples:
-      partitura split-brain                             Run a scenario and draw its figure
-      partitura split-brain --set nodes=7               Run it with seven servers
-      partitura my-first.json                           Run a scenario file
-      partitura sweep raft-chaos --seeds 0..10000       Search 10,000 seeds for violations
-      partitura check-history h.edn --model register    Check a Jepsen history
-
-    Exit codes:
-      0    expectation met
-      1    expectation not met
-      2    invalid input
-      3    undecided: time limit reached, or nothing judged
-      101  bug in Partitura
-    ");
+    assert_snapshot!(folder.answer("--help"));
 }
 
 #[test]
 fn list_prints_all_scenarios() {
     let folder = Folder::new("list");
     let listed = folder.answer("list");
-    assert!(listed.starts_with("exit 0\nraft\n  split-brain  "), "{listed}");
+    assert!(listed.starts_with("exit 0\nraft\n  raft-elect  "), "{listed}");
     for entry in scenarios::catalog::ALL {
         let scenario = scenarios::Scenario::load(entry.name).unwrap();
         let line = listed.lines().find(|line| line.trim().split(' ').next() == Some(entry.name));

@@ -104,8 +104,8 @@ fn text(bench: &Bench) -> String {
     let memory = bench.peak_rss_kb.map_or("unknown".to_owned(), |kb| format!("{kb} kB"));
     format!(
         "{} · {}\n  {:>12} messages per CPU second\n  {:>12} events per CPU second\n  \
-         {:>12} seeds per CPU second ({} in {} ms)\n  {:>12} invariants checked \
-         after every step\n  {memory:>12} peak memory\n",
+         {:>12} seeds per CPU second ({} in {} ms)\n  {:>12} invariants \
+         checked\n  {memory:>12} peak memory\n",
         bench.scenario,
         bench.system,
         bench.messages_per_cpu_s,

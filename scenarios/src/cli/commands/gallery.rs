@@ -45,7 +45,8 @@ pub(crate) struct GalleryArguments {
 pub(crate) fn answer(arguments: &GalleryArguments) -> Result<Answer, Problem> {
     let folder = &arguments.folder;
     let translations = arguments.language.load()?;
-    let matching = index::matching(&arguments.words, arguments.family.as_deref())?;
+    let mut matching = index::matching(&arguments.words, arguments.family.as_deref())?;
+    matching.sort_by_key(|found| found.purpose);
     // A figure with its player costs about as much as twenty runs.
     advice::before_runs(u64::try_from(20 * matching.len()).unwrap_or(u64::MAX));
     let (mut exhibits, mut notes) = (Vec::new(), String::new());
@@ -56,8 +57,7 @@ pub(crate) fn answer(arguments: &GalleryArguments) -> Result<Answer, Problem> {
         let _language = translations.enter(Some(&scenario));
         let name = &found.name;
         if scenario.file.events_max < EVENTS_MAX || arguments.words.contains(name) {
-            let group = if let [protocol] = &found.protocols[..] { protocol } else { "comparison" };
-            exhibits.push(write_exhibit(&scenario, group, folder)?);
+            exhibits.push(write_exhibit(&scenario, &translate(found.purpose.title()), folder)?);
         } else {
             let _infallible = writeln!(notes, "{name} takes minutes; name it to include it");
         }

@@ -1,14 +1,17 @@
 //! `partitura list`: the scenarios of the catalog with their variants.
 
 use std::fmt::Write;
+use std::io::IsTerminal;
 
 use partitura::document::Problem;
-use reports::lang::translate;
+use reports::lang::{columns, translate};
 use serde::Serialize;
 
 use crate::cli::answer::Answer;
 use crate::cli::args::{Format, ListArguments};
+use crate::cli::course::{CHAPTERS, Purpose};
 use crate::cli::index::Indexed;
+use crate::cli::program::localize;
 use crate::cli::{index, output};
 use crate::registry;
 
@@ -32,6 +35,7 @@ pub(crate) fn answer(arguments: &ListArguments) -> Result<Answer, Problem> {
     let _language = arguments.language.load()?.enter(None);
     let found = index::matching(&arguments.words, arguments.family.as_deref())?;
     let out = match arguments.format {
+        Format::Text if is_overview(arguments) => overview(&found),
         Format::Text => text_of(&found),
         Format::Json => {
             let scenarios = found.into_iter().map(line).collect();
@@ -39,6 +43,51 @@ pub(crate) fn answer(arguments: &ListArguments) -> Result<Answer, Problem> {
         }
     };
     Ok(Answer { out, ..Answer::default() })
+}
+
+/// A person who asks for nothing special gets two screens, a program gets everything.
+fn is_overview(arguments: &ListArguments) -> bool {
+    let is_narrowed = !arguments.words.is_empty() || arguments.family.is_some();
+    !arguments.all && !is_narrowed && std::io::stdout().is_terminal()
+}
+
+/// The chapters of the course with their first lessons.
+fn overview(all: &[Indexed]) -> String {
+    const LESSONS: usize = 2;
+    const COLUMNS: usize = 100;
+    let mut out = String::new();
+    for (position, chapter) in CHAPTERS.iter().enumerate() {
+        let is_lesson =
+            |one: &&Indexed| one.purpose == Purpose::Lesson(position) && !one.name.contains('@');
+        let lessons: Vec<&Indexed> = all.iter().filter(is_lesson).collect();
+        let count = format!("{} lessons", lessons.len());
+        let (title, count) = (translate(chapter.title), translate(&count));
+        let _infallible = writeln!(out, "{title} (--family {}): {count}", chapter.name);
+        for lesson in lessons.iter().take(LESSONS) {
+            let line = format!("  {:32}  {}", lesson.name, translate(&lesson.title));
+            let _infallible = writeln!(out, "{}", shortened(line, COLUMNS));
+        }
+    }
+    out.push('\n');
+    for (command, purpose) in [
+        ("partitura NAME", "runs a scenario and draws its figure"),
+        ("partitura list --family NAME", "lists a family with its variants"),
+        ("partitura list WORD", "searches titles and lessons"),
+        ("partitura list --all", "lists everything"),
+    ] {
+        let _infallible = writeln!(out, "  {command:32}  {}", translate(purpose));
+    }
+    localize(&out)
+}
+
+fn shortened(mut line: String, most: usize) -> String {
+    if columns(&line) > most {
+        while columns(&line) >= most {
+            line.pop();
+        }
+        line.push('…');
+    }
+    line
 }
 
 fn line(one: Indexed) -> Line {
@@ -65,4 +114,23 @@ fn text_of(found: &[Indexed]) -> String {
         }
     }
     out
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_overview_has_each_chapter_and_fits_two_screens() {
+        let text = overview(&index::all());
+        assert!(
+            text.lines().count() <= 50 && text.lines().all(|line| columns(line) <= 100),
+            "{text}"
+        );
+        assert_eq!(text.matches("(--family ").count(), CHAPTERS.len());
+        assert!(!text.contains(": 0 lessons") && text.contains("list --all"), "{text}");
+        for chapter in CHAPTERS {
+            assert!(index::matching(&[], Some(chapter.name)).is_ok(), "{}", chapter.name);
+        }
+    }
 }

@@ -9,6 +9,7 @@ pub(crate) mod gallery;
 pub(crate) mod list;
 pub(crate) mod merge;
 pub(crate) mod mutants;
+pub(crate) mod new;
 #[cfg(unix)]
 pub(crate) mod node;
 mod plan;

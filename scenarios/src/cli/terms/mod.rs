@@ -61,6 +61,10 @@ pub(super) fn aliases(name: &str) -> Vec<&'static str> {
     let protocol = match plain(name).as_str() {
         "2pc" | "two phase commit" => Some("two-phase-commit"),
         "3pc" | "three phase commit" => Some("three-phase-commit"),
+        "etcd" => Some("raft"),
+        "zookeeper" => Some("zab"),
+        "sentinel" => Some("redis-sentinel"),
+        "lock" | "locks" => Some("distributed-lock"),
         _ => None,
     };
     find(name).into_iter().flat_map(|term| term.names).copied().chain(protocol).collect()

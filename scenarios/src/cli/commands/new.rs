@@ -1,0 +1,84 @@
+//! `partitura new`: a small scenario to start from.
+
+use std::path::PathBuf;
+
+use clap::Args;
+use partitura::document::{Problem, STDIN, suggest};
+use partitura::output::command::quoted;
+
+use crate::cli::answer::{Answer, io_problem};
+use crate::cli::files::Drafts;
+use crate::cli::program::localize;
+use crate::cli::terms;
+
+macro_rules! embed {
+    ($($protocol:literal),* $(,)?) => {
+        &[$(($protocol, include_str!(concat!("../../../templates/", $protocol, ".json")))),*]
+    };
+}
+
+/// A scenario for each protocol. A test compares the list with the registry.
+const TEMPLATES: &[(&str, &str)] = embed![
+    "raft",
+    "multi-raft",
+    "paxos",
+    "multi-paxos",
+    "two-phase-commit",
+    "three-phase-commit",
+    "quorum",
+    "quorum-primary",
+    "dynamo",
+    "primary-backup",
+    "lease",
+    "sharding",
+    "chord",
+    "gossip",
+    "zab",
+    "redis-replication",
+    "redis-sentinel",
+    "redis-cluster",
+    "distributed-lock",
+];
+
+#[derive(Debug, Args)]
+pub(crate) struct NewArguments {
+    /// Protocol of the scenario, such as `raft` or `redis-sentinel`
+    #[arg(value_name = "PROTOCOL")]
+    protocol: String,
+    /// File to create, or `-` for stdout [default: my-PROTOCOL.json]
+    #[arg(long, value_name = "FILE")]
+    out: Option<PathBuf>,
+}
+
+pub(crate) fn answer(arguments: &NewArguments) -> Result<Answer, Problem> {
+    let (protocol, text) = template(&arguments.protocol)?;
+    let file = arguments.out.clone().unwrap_or_else(|| format!("my-{protocol}.json").into());
+    if file.as_os_str() == STDIN {
+        return Ok(Answer { out: text.to_owned(), ..Answer::default() });
+    }
+    let name = file.display().to_string();
+    if file.symlink_metadata().is_ok() {
+        let hint = "choose another file with `--out FILE`".to_owned();
+        return Err(Problem::new(format!("`{name}` exists already")).hint(hint));
+    }
+    let mut drafts = Drafts::default();
+    drafts.add(&file, text).map_err(|error| io_problem(&file, &error))?;
+    drafts.keep().map_err(|(path, error)| io_problem(&path, &error))?;
+    let out = localize(&format!("Wrote {name}. Run it:\n  partitura {}\n", quoted(&name)));
+    Ok(Answer { out, ..Answer::default() })
+}
+
+fn template(name: &str) -> Result<(&'static str, &'static str), Problem> {
+    // `redis` is a family, and replication its first protocol.
+    let lower = name.to_lowercase();
+    let lower = if lower == "redis" { "redis-replication".to_owned() } else { lower };
+    let mut names = terms::aliases(name);
+    names.push(&lower);
+    let found = TEMPLATES.iter().find(|(protocol, _)| names.contains(protocol));
+    found.copied().ok_or_else(|| {
+        let known = || TEMPLATES.iter().map(|(protocol, _)| *protocol);
+        let all = || format!("there is one for {}", known().collect::<Vec<_>>().join(", "));
+        let hint = suggest(name, known()).unwrap_or_else(all);
+        Problem::new(format!("there is no first scenario for `{name}`")).hint(hint)
+    })
+}
