@@ -2,11 +2,12 @@
 
 #![expect(clippy::unwrap_used, reason = "a test that cannot draw must fail")]
 
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use reports::comparison::Comparison;
-use scenarios::{Scenario, compared, measure};
+use scenarios::{Scenario, catalog, compared, measure};
 
 use crate::figures::report_of;
 use crate::selection::systems;
@@ -57,7 +58,14 @@ fn gallery_command_refuses_a_file_as_its_directory() {
 #[test]
 #[expect(clippy::disallowed_methods, reason = "the variable selects between writing and checking")]
 fn the_gallery_is_up_to_date() {
-    let figures = FIGURES.into_iter().map(|name| (name, draw(name)));
+    let chapters = crate::manual::chapters();
+    let links = chapters.iter().flat_map(crate::manual::Page::links);
+    let of_course =
+        links.filter_map(|link| link.strip_prefix("../../reports/gallery/")?.strip_suffix(".svg"));
+    let mut names: BTreeSet<&str> =
+        of_course.filter(|name| catalog::find(name).is_some()).collect();
+    names.extend(FIGURES);
+    let figures = names.into_iter().map(|name| (name, draw(name)));
     for (name, drawn) in figures.chain([("comparison-small", draw_comparison())]) {
         if std::env::var("REWRITE").is_ok() {
             std::fs::write(file(name), &drawn).unwrap();
@@ -65,7 +73,7 @@ fn the_gallery_is_up_to_date() {
         let kept = std::fs::read_to_string(file(name)).unwrap_or_default();
         assert!(
             drawn == kept,
-            "the figure of {name} has changed; if that is intended, run `REWRITE=1 cargo test`"
+            "the figure of {name} has changed; if that is intended, run `.ci/generate`"
         );
     }
 }

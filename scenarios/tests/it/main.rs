@@ -19,6 +19,7 @@ mod conform_staging;
 mod engine_file;
 mod exemptions;
 mod figures;
+mod first_steps;
 #[cfg(fuzzing)]
 mod fuzz;
 mod gallery;
@@ -27,6 +28,7 @@ mod intervals;
 mod jepsen_verdicts;
 mod lang;
 mod lessons;
+mod manual;
 mod meanings;
 mod measurements;
 mod mutant_seeds;

@@ -1,12 +1,9 @@
-//! The README and the generated pages in `docs/` are correct.
+//! The examples of the manual work, and its generated pages are up to date.
 
 use std::path::Path;
-use std::sync::LazyLock;
 
 use scenarios::{Scenario, cli, prepare, run};
 use sim_engine::Recording;
-
-static README: LazyLock<String> = LazyLock::new(|| read("README.md"));
 
 /// Reads a file of the workspace, which is not part of this package.
 fn read(path: &str) -> String {
@@ -16,7 +13,7 @@ fn read(path: &str) -> String {
 
 #[test]
 fn the_scenarios_in_the_pages_meet_their_expectations() {
-    for (page, seeds) in [("README.md", 20), ("docs/expectations.md", 2)] {
+    for (page, seeds) in [("docs/writing-scenarios.md", 20), ("docs/expectations.md", 2)] {
         let text = read(page);
         let start = text.find("```json\n").unwrap() + 8;
         let end = start + text[start..].find("```").unwrap();
@@ -26,37 +23,6 @@ fn the_scenarios_in_the_pages_meet_their_expectations() {
             .unwrap_or_else(|problem| panic!("{problem}"));
         for seed in 0..seeds {
             assert_eq!(run(&prepared, seed, Recording::Nothing).unmet, [""; 0], "{page} {seed}");
-        }
-    }
-}
-
-#[test]
-fn scenarios_in_the_readme_exist_and_represent_every_family() {
-    let rows = README.lines().filter_map(|line| line.strip_prefix("| `")?.split('`').next());
-    let named: Vec<&str> = rows.collect();
-    for name in &named {
-        assert!(scenarios::catalog::find(name).is_some(), "unknown scenario `{name}`");
-    }
-    for family in scenarios::catalog::ALL.iter().map(|entry| entry.family) {
-        let is_named = |name: &&str| scenarios::catalog::find(name).unwrap().family == family;
-        assert!(named.iter().any(is_named), "no scenario of the family {family}");
-    }
-}
-
-#[test]
-fn the_readme_is_short_and_its_links_exist() {
-    assert!(README.lines().count() < 250);
-    let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("..");
-    let links = README.split("](").skip(1).filter_map(|rest| rest.split(')').next());
-    for link in links.filter(|link| !link.starts_with("http")) {
-        match link.strip_prefix('#') {
-            Some(heading) => {
-                let is_meant = |line: &str| {
-                    line.starts_with("## ") && line[3..].to_lowercase().replace(' ', "-") == heading
-                };
-                assert!(README.lines().any(is_meant), "{link}");
-            }
-            None => assert!(root.join(link).exists(), "{link}"),
         }
     }
 }
@@ -79,16 +45,16 @@ fn the_guide_quotes_the_example() {
 #[expect(clippy::disallowed_methods, reason = "the variable selects between writing and checking")]
 fn generated_pages_are_up_to_date() {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../docs");
-    for (name, text) in cli::pages() {
-        let file = folder.join(name);
+    let lists = cli::pages().map(|(name, text)| (name.to_owned(), text));
+    let reference =
+        cli::reference_pages().into_iter().map(|(name, text)| (format!("reference/{name}"), text));
+    for (name, text) in reference.chain(lists) {
+        let file = folder.join(&name);
         if std::env::var("REWRITE").is_ok() {
-            std::fs::create_dir_all(&folder).unwrap();
+            std::fs::create_dir_all(file.parent().unwrap()).unwrap();
             std::fs::write(&file, &text).unwrap();
         }
         let kept = std::fs::read_to_string(&file).unwrap_or_default();
-        assert!(
-            kept == text,
-            "docs/{name} is outdated; run `REWRITE=1 cargo test -p scenarios readme`"
-        );
+        assert!(kept == text, "docs/{name} is outdated; run `.ci/generate`");
     }
 }
