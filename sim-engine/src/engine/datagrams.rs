@@ -236,7 +236,15 @@ impl<N: Node> Simulation<N> {
         let event = self.next_id();
         self.count_with(to, code::DELIVER, message);
         self.messages.delivered += 1;
-        self.record(event, to, Some(message), |_| EventKind::Delivered { message, from });
+        if self.sink.is_on() {
+            self.record_delivery(from, to, message, event);
+        }
         event
+    }
+
+    #[cold]
+    #[inline(never)]
+    fn record_delivery(&mut self, from: NodeId, to: NodeId, message: EventId, event: EventId) {
+        self.record(event, to, Some(message), |_| EventKind::Delivered { message, from });
     }
 }
