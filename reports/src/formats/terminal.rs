@@ -189,7 +189,7 @@ impl Writer {
                 }
                 None => self.wrapped(&line, 21 + width, &short),
                 Some(violation) => {
-                    self.violation(report, invariant.name, violation, &line, 21 + width)
+                    self.violation(report, invariant.name, violation, &line, 21 + width);
                 }
             }
         }
