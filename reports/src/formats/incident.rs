@@ -6,6 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use sim_engine::{Duration, EventKind, Instant, Meaning, NodeId, Outage, Trace, TraceEvent};
 
+use crate::lang::{fragment, translate};
 use crate::preset::Detail;
 use crate::report::{Report, violations};
 use crate::sort::Sort;
@@ -187,7 +188,9 @@ impl Obstacle<'_> {
             0..=NAMED_MAX => self.nodes.iter().map(name).collect::<Vec<_>>().join(", "),
             count => format!("{count} nodes"),
         };
-        format!("at {nodes}, first at {}: {}", words::moment(self.first_at), self.rule)
+        // A rule can have commas, at which the whole sentence would be taken apart.
+        let rule = fragment(translate(self.rule).into_owned());
+        format!("at {nodes}, first at {}: {rule}", words::moment(self.first_at))
     }
 }
 

@@ -101,3 +101,10 @@ fn a_minority_is_blocked_and_a_majority_is_not() {
         assert_eq!(blocked(&format!("{protocol}-majority"), &system, &three_servers(), &steps), "");
     }
 }
+
+#[test]
+fn a_rule_with_a_comma_is_translated_as_a_whole() {
+    let words = "zab-even-ensemble --no-files --lang zh --set figure=null";
+    let (_, out, err) = Folder::new("obstacles-chinese").texts(words);
+    assert!(out.contains("，最早在 ") && !out.contains("第一个（"), "{out}{err}");
+}
