@@ -3,7 +3,7 @@
 
 fn main() {
     println!("cargo::rerun-if-changed=build.rs");
-    println!("cargo::rustc-check-cfg=cfg(unoptimized, fuzzing)");
+    println!("cargo::rustc-check-cfg=cfg(unoptimized, fuzzing, player_engine)");
     if std::env::var_os("OPT_LEVEL").is_some_and(|level| level == "0") {
         println!("cargo::rustc-cfg=unoptimized");
     }

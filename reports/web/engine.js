@@ -18,6 +18,16 @@ function askEngine(module, request) {
   return JSON.parse(new TextDecoder().decode(buffer(engine.answer())));
 }
 
+/** The engine is compressed inside another module: `scenarios/unpacker`.
+ * @param {BufferSource} packed @returns {Promise<WebAssembly.Module>} */
+async function compileEngine(packed) {
+  const { instance } = await WebAssembly.instantiate(packed);
+  const unpacker = /** @type {UnpackerExports} */ (instance.exports);
+  // Unpacking replaces the buffer of the memory, so it comes first.
+  const address = unpacker.address() >>> 0;
+  return WebAssembly.compile(new Uint8Array(unpacker.memory.buffer, address, unpacker.length()));
+}
+
 /** The pages of one folder share the engine as a file; so does a long run. */
 async function loadEngine() {
   const src = document.getElementById("engine")?.dataset.src;
@@ -60,7 +70,7 @@ class Engine {
   async ask(request) {
     const number = this.cancel();
     await this.load();
-    this.module ??= unpack(ENGINE, "gzip").arrayBuffer().then(WebAssembly.compile);
+    this.module ??= unpack(ENGINE, "gzip").arrayBuffer().then(compileEngine);
     const module = await this.module;
     return new Promise((resolve, reject) => {
       if (number !== this.requests) return;

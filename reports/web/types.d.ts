@@ -112,6 +112,12 @@ interface Fault { kind: string; at: number; values: string[] }
 /** The simulator: WebAssembly, compressed, in Base64. */
 declare var ENGINE: string;
 
+type UnpackerExports = {
+  memory: WebAssembly.Memory;
+  address(): number;
+  length(): number;
+};
+
 type EngineExports = {
   memory: WebAssembly.Memory;
   buffer(length: number): number;

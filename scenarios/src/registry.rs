@@ -20,8 +20,7 @@ static ADDED: OnceLock<Vec<Entry>> = OnceLock::new();
 /// The protocols of [`ALL`] and the scenarios of the catalog.
 pub fn shipped() -> &'static Registry {
     // A page brings its scenario: the catalog would only enlarge the engine of the player.
-    const CATALOG: &[catalog::CatalogEntry] =
-        if cfg!(target_family = "wasm") { &[] } else { catalog::ALL };
+    const CATALOG: &[catalog::CatalogEntry] = if cfg!(player_engine) { &[] } else { catalog::ALL };
     static SHIPPED: LazyLock<Registry> = LazyLock::new(|| Registry::of(&ALL, CATALOG));
     &SHIPPED
 }

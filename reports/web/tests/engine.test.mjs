@@ -7,8 +7,9 @@ import { gunzipSync } from "node:zlib";
 
 const scenarios = new URL("../../../scenarios/", import.meta.url);
 const read = (file, encoding = "utf8") => readFileSync(new URL(file, scenarios), encoding);
-const askEngine = new Function(`${read("../reports/web/engine.js")} return askEngine;`)();
-const engine = await WebAssembly.compile(gunzipSync(read("engine.wasm.gz", null)));
+const script = `${read("../reports/web/engine.js")} return { askEngine, compileEngine };`;
+const { askEngine, compileEngine } = new Function(script)();
+const engine = await compileEngine(gunzipSync(read("engine.wasm.gz", null)));
 
 test("the engine has the golden digest of every scenario", () => {
   const files = readdirSync(new URL("catalog", scenarios), { recursive: true });

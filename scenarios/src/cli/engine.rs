@@ -11,7 +11,7 @@ use reports::{Report, Source, player};
 use super::files::Files;
 use crate::registry;
 
-/// This library as WebAssembly, for the player. `.ci/engine` builds it.
+/// This library as WebAssembly inside `unpacker/`, for the player. `.ci/engine` builds it.
 const ENGINE: &[u8] = include_bytes!("../../engine.wasm.gz");
 const FILE: &str = "engine.js";
 
