@@ -104,35 +104,36 @@ impl Write {
         }
     }
 
-    fn cause(&self, node_list: &NodeList<RedisRole>) -> String {
+    /// `them` is the pronoun for all writes with this cause.
+    fn cause(&self, them: &str, node_list: &NodeList<RedisRole>) -> String {
         if let Some(master) = self.withheld_by {
             let name = node_list.name(master);
-            return format!("{name} did not send them to a connected replica");
+            return format!("{name} did not send {them} to a connected replica");
         }
         let Some(Loss { server, cause }) = self.loss else {
-            return "no server has them".to_owned();
+            return format!("no server has {them}");
         };
         let name = node_list.name(server);
         match cause {
-            Cause::Failure => format!("{name}, the last server with them, failed"),
+            Cause::Failure => format!("{name}, the last server with {them}, failed"),
             Cause::Snapshot(master) => {
                 let master = node_list.name(master);
-                format!("{name}, the last server with them, loaded a snapshot of {master}")
+                format!("{name}, the last server with {them}, loaded a snapshot of {master}")
             }
             Cause::Slot(owner) => {
                 let owner = node_list.name(owner);
-                format!("{name} deleted them when it lost their slot to {owner}")
+                format!("{name} deleted {them} when it lost the slot to {owner}")
             }
             Cause::Replacement(source) => {
                 let source = node_list.name(source);
-                format!("{name} replaced them with older keys of {source}")
+                format!("{name} replaced {them} with older keys of {source}")
             }
             Cause::Leftover(target) => {
                 let target = node_list.name(target);
-                format!("{name} left their slot to {target}, which had older copies of the keys")
+                format!("{name} left the slot to {target}, which had older copies of the keys")
             }
-            Cause::Reset => format!("{name}, the last server with them, was reset"),
-            Cause::Other => format!("{name} gave them up without a failure or a snapshot"),
+            Cause::Reset => format!("{name}, the last server with {them}, was reset"),
+            Cause::Other => format!("{name} gave {them} up without a failure or a snapshot"),
         }
     }
 
@@ -156,9 +157,10 @@ pub(super) fn last_of_keys<'a>(
 pub(super) fn violation(lost: &[&Write], all: u64, node_list: &NodeList<RedisRole>) -> Violation {
     let mut by_cause: BTreeMap<String, Vec<&Write>> = BTreeMap::new();
     for write in lost {
-        by_cause.entry(write.cause(node_list)).or_default().push(write);
+        by_cause.entry(write.cause("them", node_list)).or_default().push(write);
     }
     let causes = by_cause.into_iter().map(|(cause, writes)| {
+        let cause = if let [only] = writes[..] { only.cause("it", node_list) } else { cause };
         let named: Vec<_> = writes.iter().take(NAMED).map(|write| write.words(node_list)).collect();
         let more = writes.len() - named.len();
         let more = if more > 0 { format!(" and {more} more") } else { String::new() };

@@ -75,10 +75,10 @@ fn a_decision_is_judged_by_messages_disks_and_time() {
 #[test]
 fn a_write_that_is_lost_in_a_migration_has_its_cause() {
     for (name, cause) in [
-        ("target-loses-moved-key", "node2, the last server with them, failed"),
-        ("old-copy-replaces-key", "node2 replaced them with older keys of node1"),
-        ("old-copy-undoes-deletion", "node1 left their slot to node2, which had older copies"),
-        ("old-copy-is-rewritten", "node1 deleted them when it lost their slot to node2"),
+        ("target-loses-moved-key", "node2, the last server with it, failed"),
+        ("old-copy-replaces-key", "node2 replaced it with older keys of node1"),
+        ("old-copy-undoes-deletion", "node1 left the slot to node2, which had older copies"),
+        ("old-copy-is-rewritten", "node1 deleted it when it lost the slot to node2"),
     ] {
         assert_result(&with_case(name), "s.json", 0, cause);
     }

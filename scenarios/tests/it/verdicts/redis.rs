@@ -57,7 +57,7 @@ fn failover_loses_each_kind_of_acknowledged_write() {
         (by_administrator(json!({"set": {"key": "y"}})), "`SET y 0` of an administrator"),
     ] {
         let lost = format!(
-            "1 of the run's 2 acknowledged writes is lost; redis1, the last server with them, \
+            "1 of the run's 2 acknowledged writes is lost; redis1, the last server with it, \
              loaded a \
              snapshot of redis2: {write}"
         );
