@@ -148,7 +148,7 @@ fn marks(frame: &Frame<'_>, layout: &Layout) -> Vec<(LegendMark, String)> {
         (is_paused(false), LegendMark::NodeFault, "node fault"),
         (layout.plot.ops.iter().any(|op| op.waits.is_some()), LegendMark::Waits, "waits"),
         (layout.plots().any(|p| !p.chain.is_empty()), LegendMark::Chain, "causes of the violation"),
-        (has_entries, LegendMark::Committed, "committed, not known to be committed"),
+        (has_entries, LegendMark::Committed, "committed by some node, by none yet"),
         (has_open_values, LegendMark::Committed, "final, not known to be final"),
         (
             layout.plots().any(|p| !p.axis.breaks.is_empty()),

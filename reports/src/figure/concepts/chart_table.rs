@@ -110,7 +110,7 @@ fn draw_key(sketch: &mut Sketch, charts: &[Declared], y: Px) {
     let Some((series, _)) = rows.clone().next() else { return };
     let words = match series.runs.len() {
         1 => "one run".to_owned(),
-        runs => format!("mean of {runs} runs"),
+        runs => format!("horizontal bar: mean of {runs} runs"),
     };
     let x = explain(sketch, (0, y), [Token::Epoch(0); 2], &words);
     if rows.any(|(_, theory)| theory.is_some()) {
