@@ -39,7 +39,8 @@ pub(crate) fn is_needed(scene: &Scene<'_>) -> bool {
 pub(crate) fn is_about_causes(scene: &Scene<'_>) -> bool {
     // A loss is found after the run, and all events up to it can matter.
     let meanings = scene.violation.map_or(&[][..], |event| scene.trace.meanings(event));
-    let is_loss = meanings.iter().any(|meaning| matches!(meaning, Meaning::ShowsAt(_)));
+    let is_loss = meanings.iter().any(|meaning| matches!(meaning, Meaning::ShowsAt(_)))
+        && meanings.iter().any(|meaning| matches!(meaning, Meaning::LostWrites(_)));
     scene.failure.is_some_and(|event| event.at < scene.trace.end)
         && !is_loss
         && (is_needed(scene) || scene.has_workload())

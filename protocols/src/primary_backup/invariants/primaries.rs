@@ -1,8 +1,10 @@
 //! Invariants about an old and a new primary.
 
+use std::cell::Cell;
+
 use sim_engine::{
-    Delivery, Duration, End, EventId, Instant, Invariant, Look, NodeId, NodeList, Payload, Reads,
-    Violation,
+    Delivery, Duration, End, EventId, Instant, Invariant, Look, Meaning, NodeId, NodeList, Payload,
+    Reads, Violation,
 };
 
 use super::drift::Reading;
@@ -24,6 +26,8 @@ pub(super) struct SinglePrimary {
     mandates: Mandates,
     /// The number of requests that each server had accepted at its latest step.
     requests: VecMap<NodeId, u64>,
+    /// The event in which the second of two primaries began.
+    overlap_began: Cell<Option<EventId>>,
     exercised: u64,
 }
 
@@ -81,6 +85,7 @@ impl SinglePrimary {
         let exemption = new.limit.or(self.mandates.limit(old.server, old.claim, config, read));
         let overlap = old.until - new.since;
         let witness = [new.event, old.witness];
+        self.overlap_began.set(Some(new.event));
         let [old, new] = [old.server, new.server].map(|id| node_list.name(id));
         let why = format!("{old} is still primary {overlap} after {new} became primary");
         Err(Violation { exemption, ..Violation::new(why, witness) })
@@ -148,6 +153,10 @@ impl Invariant<BackupNode> for SinglePrimary {
             self.check(acted, end.node_list(), end.config(), read).err()
         });
         violations.min_by_key(|violation| violation.exemption.is_some()).map_or(Ok(()), Err)
+    }
+
+    fn meanings(&self) -> Vec<Meaning> {
+        self.overlap_began.get().map(Meaning::ShowsAt).into_iter().collect()
     }
 
     fn exercised(&self) -> u64 {
