@@ -88,6 +88,7 @@ impl Window {
             Some(_) | None => start,
         };
         let marks = marks(scene);
+        let from = late_start(scene, &marks, from).unwrap_or(from);
         let mut to = end;
         for (kind, most) in [(Mark::Change, CHANGES_MAX), (Mark::Fault, FAULTS_MAX)] {
             let mut later = marks.iter().filter(|(at, mark)| *mark == kind && *at > from);
@@ -143,6 +144,15 @@ fn marks(scene: &Scene<'_>) -> Vec<(Instant, Mark)> {
     let mut marks: Vec<_> = changes.chain(faults).chain(downs).collect();
     marks.order();
     marks
+}
+
+/// A start closer to the first fault, if the changes since `from` would fill the figure.
+fn late_start(scene: &Scene<'_>, marks: &[(Instant, Mark)], from: Instant) -> Option<Instant> {
+    let fault = scene.first_fault().filter(|_| !scene.has_captions())?;
+    let earlier =
+        marks.iter().filter(|(at, mark)| *mark == Mark::Change && from < *at && *at < fault);
+    let is_full = earlier.clone().count() > CHANGES_MAX / 2;
+    earlier.rev().nth(CHANGES_MAX / 8).map(|(at, _)| *at).filter(|_| is_full)
 }
 
 /// True if a state changes between the start and the fault.
