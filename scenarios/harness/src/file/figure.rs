@@ -21,6 +21,7 @@ pub(crate) struct FigureFile {
     /// For a statistical lesson. `shows` is then optional, and serves the terminal and the player.
     pub(crate) chart: Option<ChartFigure>,
     /// The figure of each system is the comparison of all, unless `--system` selects one.
+    /// `shows` is then optional.
     #[serde(default)]
     pub(crate) comparison: bool,
     /// What is not drawn unless it is decisive: `insets`, `lens`, `tables`, `summaries`, `timers`,

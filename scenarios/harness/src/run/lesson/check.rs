@@ -30,7 +30,8 @@ pub(crate) fn check(
 ) -> Result<Lesson, Complaint> {
     let Some(figure) = &file.figure else { return Ok(Lesson::default()) };
     let root = Path::root().key("figure");
-    if !(usize::from(figure.chart.is_none())..=SHOWN_MAX).contains(&figure.shows.len()) {
+    let needs_events = figure.chart.is_none() && !figure.comparison;
+    if !(usize::from(needs_events)..=SHOWN_MAX).contains(&figure.shows.len()) {
         let what = format!("`shows` must have 1 to {SHOWN_MAX} entries");
         return Err(Complaint::new(&root.key("shows"), what));
     }
