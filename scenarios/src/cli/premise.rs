@@ -31,7 +31,8 @@ pub(super) fn holds(original: &Scenario, changed: &Scenario) -> bool {
         let mut premise = scenario.value().clone();
         remove_fields(&mut premise, &NO_PREMISE);
         if is_any_size && let Some(nodes) = premise.get_mut("nodes") {
-            remove_fields(nodes, &["count"]);
+            // In a smaller group, a client can get another contact.
+            remove_fields(nodes, &["count", "contact"]);
         }
         // `--seed` keeps the texts, too.
         premise.as_object_mut().and_then(|fields| fields.remove("seed"));
