@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use sim_engine::{Duration, EventKind, Instant, Meaning, NodeId, Outage, Trace, TraceEvent};
 
-use crate::lang::{fragment, translate};
+use crate::lang::{fragment, template, translate};
 use crate::preset::Detail;
 use crate::report::{Report, violations};
 use crate::sort::Sort;
@@ -189,8 +189,11 @@ impl Obstacle<'_> {
             count => format!("{count} nodes"),
         };
         // A rule can have commas, at which the whole sentence would be taken apart.
-        let rule = fragment(translate(self.rule).into_owned());
-        format!("at {nodes}, first at {}: {rule}", words::moment(self.first_at))
+        let sentence = template("at {nodes}, first at {time}: {rule}")
+            .replace("{time}", &words::moment(self.first_at))
+            .replace("{rule}", &translate(self.rule))
+            .replace("{nodes}", &translate(&nodes));
+        fragment(sentence)
     }
 }
 
