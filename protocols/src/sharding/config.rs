@@ -103,7 +103,7 @@ impl ShardingConfig {
             Scheme::Ring | Scheme::RingPredecessor => {
                 format!("ring with {} virtual nodes per server", self.virtual_nodes)
             }
-            Scheme::Ranges => format!("ranges of at most {} keys", self.split_size),
+            Scheme::Ranges => format!("ranges that split above {} keys", self.split_size),
             Scheme::Chunks => format!("{} replica groups", self.buckets),
         };
         let keys = (self.keys > 1).then(|| format!("{} keys", self.keys));

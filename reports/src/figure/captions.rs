@@ -30,7 +30,9 @@ pub(super) fn subtitle(frame: &Frame<'_>, layout: &Layout) -> Vec<String> {
         "Bars show what a replica stores; equal contents have one hue.".to_owned()
     } else if has_hues && !lexicon.epoch.is_empty() {
         let which = if frame.scene.first_epochs.is_some() { "first or later " } else { "" };
-        format!("Hue = {which}{}, bar height = role.", lexicon.epoch)
+        // In a panel, hues stand for the owners of keys.
+        let of = if which.is_empty() && layout.sketch.height > 0 { " of lanes" } else { "" };
+        format!("Hue{of} = {which}{}, bar height = role.", lexicon.epoch)
     } else {
         "Bar height = role.".to_owned()
     });

@@ -2,10 +2,11 @@
 
 use std::collections::BTreeSet;
 
-use sim_engine::{NodePart, Tone};
+use sim_engine::{Meaning, NodePart, Tone};
 
 use crate::figure::layout::{
-    Bar, BarStyle, Frame, Head, Layout, LegendItem, LegendMark, Line, SnapshotCell, mark_width,
+    Bar, BarStyle, Frame, Head, Layout, LegendItem, LegendMark, Line, RowTable, SnapshotCell,
+    mark_width,
 };
 use crate::figure::marks::DUPLICATE;
 use crate::figure::tables::is_by_rows;
@@ -95,8 +96,12 @@ fn bars(frame: &Frame<'_>, layout: &Layout) -> Vec<(LegendMark, String)> {
             marks.push((LegendMark::Bar(style), roles.join(", ")));
         }
     }
-    let epochs: BTreeSet<u64> =
-        layout.plot.bars.iter().map(|bar| bar.epoch).filter(|epoch| *epoch > 0).into_set();
+    let cells = layout.snapshots.iter().flat_map(|shot| &shot.rows).flat_map(|row| &row.cells);
+    let of_entries = cells.filter_map(|cell| {
+        if let SnapshotCell::Entry { epoch, .. } = cell { Some(*epoch) } else { None }
+    });
+    let of_bars = layout.plot.bars.iter().map(|bar| bar.epoch);
+    let epochs: BTreeSet<u64> = of_bars.chain(of_entries).filter(|epoch| *epoch > 0).into_set();
     if frame.scene.first_epochs.is_some() {
         marks.push((
             LegendMark::Hues(vec![1, 2]),
@@ -122,9 +127,11 @@ fn marks(frame: &Frame<'_>, layout: &Layout) -> Vec<(LegendMark, String)> {
     // The tables of a slide are filled after its legend.
     let has_entries = cells().any(|cell| matches!(cell, SnapshotCell::Entry { .. }))
         || (layout.is_slide && !is_by_rows(frame.scene));
-    let lines = layout.snapshots.iter().flat_map(|shot| &shot.table).flat_map(|table| &table.lines);
-    let mut values = lines.flat_map(|line| line.cells.iter().flatten());
-    let has_open_values = values.any(|cell| matches!(cell.tone, Tone::Open(_)));
+    let mut tables = layout.snapshots.iter().flat_map(|shot| &shot.table);
+    let key_of_boxes = tables.find(|table| has_open_values(table)).map(|table| table.key);
+    let has_stored = |is_lost: bool| {
+        layout.plots().flat_map(|plot| &plot.stored).any(|stored| stored.is_lost == is_lost)
+    };
     let is_paused = |paused: bool| {
         layout
             .plot
@@ -142,14 +149,20 @@ fn marks(frame: &Frame<'_>, layout: &Layout) -> Vec<(LegendMark, String)> {
         (layout.plots().any(|p| !p.timers.is_empty()), LegendMark::Timer, "timer fires"),
         (layout.plots().any(|p| !p.diamonds.is_empty()), LegendMark::Majority, "enough replies"),
         (layout.plots().any(|p| !p.ballots.is_empty()), LegendMark::Ballot, "node that agrees"),
-        (layout.plots().any(|p| !p.stored.is_empty()), LegendMark::Stored, "written to disk"),
+        (has_stored(false), LegendMark::Stored, "written to disk"),
+        (has_stored(true), LegendMark::NotSynced, "unsynced write, lost"),
         (!layout.plot.bands.is_empty(), LegendMark::Down, "down"),
         (is_paused(true), LegendMark::Paused, "paused"),
         (is_paused(false), LegendMark::NodeFault, "node fault"),
         (layout.plot.ops.iter().any(|op| op.waits.is_some()), LegendMark::Waits, "waits"),
         (layout.plots().any(|p| !p.chain.is_empty()), LegendMark::Chain, "causes of the violation"),
         (has_entries, LegendMark::Committed, "committed by some node, by none yet"),
-        (has_open_values, LegendMark::Committed, "final, not known to be final"),
+        (key_of_boxes.is_some(), LegendMark::Committed, key_of_boxes.unwrap_or_default()),
+        (
+            has_entries && frame.scene.is_declared(&Meaning::EntriesShowEpoch),
+            LegendMark::Nothing,
+            "1.2: epoch 1, counter 2",
+        ),
         (
             layout.plots().any(|p| !p.axis.breaks.is_empty()),
             LegendMark::Compressed,
@@ -163,6 +176,11 @@ fn marks(frame: &Frame<'_>, layout: &Layout) -> Vec<(LegendMark, String)> {
             .map(|(_, mark, words)| (mark, words.to_owned())),
     );
     marks
+}
+
+fn has_open_values(table: &RowTable) -> bool {
+    let mut values = table.lines.iter().flat_map(|line| line.cells.iter().flatten());
+    values.any(|cell| matches!(cell.tone, Tone::Open(_)))
 }
 
 /// The hues with their epochs. There are eight hues: the ninth epoch has that of the first.

@@ -141,7 +141,7 @@ fn slow_messages_are_dashed_and_labeled() {
     let lines: Vec<_> =
         layout.plot.arrows.iter().filter(|arrow| arrow.style == Line::Slow).collect();
     assert!(matches!(&lines[..], [line] if line.holds(slow)));
-    assert!(layout.plot.tags.iter().any(|tag| tag.text == "+92 ms"), "{layout}");
+    assert!(layout.plot.tags.iter().any(|tag| tag.text == "100 ms"), "{layout}");
 }
 
 #[test]

@@ -160,3 +160,25 @@ fn texts_are_withdrawn_with_their_premise() {
     assert_result(&folder, "quorum-nwr-basic --set duration=300ms", 0, "3 + 3 > 5");
     assert_result(&folder, "split-brain --set nodes=7", 0, "Raft split brain");
 }
+
+#[test]
+fn two_primaries_are_marked_where_the_second_begins() {
+    assert!(figure("lease-dual-primary-without").contains("single-primary is violated at 440 ms"));
+}
+
+#[test]
+fn keys_explain_the_marks_that_are_drawn() {
+    let slots = figure("rcl-failover-three-rooms");
+    assert!(slots.contains("serves, refuses commands") && !slots.contains("to be final"));
+    assert!(figure("raft-etcd-restart-keeps-members").contains("unsynced write, lost"));
+    assert!(figure("zab-broadcast-commit").contains("1.2: epoch 1, counter 2"));
+    assert!(figure("quorum-primary-selection").contains(">n1 (down)<"));
+}
+
+#[test]
+fn a_busy_run_is_drawn_with_its_fault() {
+    let scenario = Scenario::load("one-partition-six-systems").unwrap();
+    let quorum = prepare(&scenario, "quorum", None).unwrap();
+    let report = partitura::run::recorded(&quorum, scenario.seed(), String::new());
+    assert!(render(&report, &Options::default()).svg.contains("fault-partition-1"));
+}

@@ -86,7 +86,7 @@ fn headings(rounds: &[u64], pitch: Px) -> Sketch {
 
 fn with_legend(mut sketch: Sketch) -> Sketch {
     let y = sketch.height + 170;
-    let x = explain(&mut sketch, (0, y), [NEW; 2], "newly informed");
+    let x = explain(&mut sketch, (0, y), [NEW; 2], "informed since the previous grid");
     let x = explain(&mut sketch, (x, y), [EARLIER; 2], "informed earlier");
     explain(&mut sketch, (x, y), [Token::Grid; 2], "not informed");
     sketch.height = y + 80;

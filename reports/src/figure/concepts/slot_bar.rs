@@ -5,7 +5,7 @@ use std::ops::RangeInclusive;
 
 use sim_engine::NodeId;
 
-use super::placement::{Hues, Phase, Placement, listed};
+use super::placement::{Phase, Placement, listed};
 use super::{HEADING, HEADING_WIDTH, REMARK};
 use crate::sort::IntoSet;
 use crate::story::Scene;
@@ -41,7 +41,6 @@ pub(super) fn sketch(scene: &Scene<'_>, phases: &[Phase<'_>], width: Px) -> Opti
         return None;
     }
     let columns = columns(scene, phases, width)?;
-    let hues = Hues::of(phases);
     let mut sketch = Sketch::default();
     sketch.write(&cut(space.label(), REMARK.font, HEADING_WIDTH - 50), (0, 80), REMARK);
     for column in &columns {
@@ -53,7 +52,7 @@ pub(super) fn sketch(scene: &Scene<'_>, phases: &[Phase<'_>], width: Px) -> Opti
         sketch.write(&phase.heading(), (0, y + BAR_HEIGHT / 2), HEADING);
         for column in &columns {
             let area = Rect::new(column.left, y, column.width - 30, BAR_HEIGHT);
-            column.cells[index].draw(&mut sketch, scene, area, &hues, column.changes());
+            column.cells[index].draw(&mut sketch, scene, area, column.changes());
         }
         y += BAR_HEIGHT + 120;
         // Keys are named if they belong to the only range that changes.
@@ -164,11 +163,12 @@ impl Cell {
         }
     }
 
-    fn draw(&self, sketch: &mut Sketch, scene: &Scene<'_>, area: Rect, hues: &Hues, changes: bool) {
+    /// Owners have no hues: in the timeline below, these stand for epochs.
+    fn draw(&self, sketch: &mut Sketch, scene: &Scene<'_>, area: Rect, changes: bool) {
         let [ground, edge, ink] = match self.owners[..] {
             [_] if self.target.is_some() => [Token::Highlight, Token::Warn, Token::Ink],
-            [owner] if changes => [hues.ink(owner), hues.ink(owner), Token::Onfill],
-            [owner] => [hues.tint(owner), hues.ink(owner), hues.ink(owner)],
+            [_] if changes => [Token::Ink, Token::Ink, Token::Bg],
+            [_] => [Token::Neutral, Token::Muted, Token::Ink],
             _ => [Token::Fault, Token::Fault, Token::Onfill],
         };
         sketch.tile(area, ground, edge);

@@ -151,6 +151,8 @@ impl Pen<'_> {
             }
             LegendMark::Slow => self.sample((x, y), Line::Slow, Head::Filled),
             LegendMark::Stored => self.cylinder((x + 60, y), Token::Muted, ""),
+            LegendMark::NotSynced => self.cylinder((x + 60, y), Token::Fault, "2.5 2"),
+            LegendMark::Nothing => {}
             LegendMark::Paused => self.pause((x + 60, y)),
             LegendMark::NodeFault => self.line((x, y), (x + 300, y), (Token::Fault, 14), "1.5 3"),
             LegendMark::Waits => self.line((x, y), (x + 300, y), (Token::Warn, 18), "1.8 5"),

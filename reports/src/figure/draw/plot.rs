@@ -204,7 +204,9 @@ impl Pen<'_> {
             self.svg.put(&head.fill(Token::Bg).stroke(Token::Fault, 12));
         }
         let (x1, x2, y1, y2) = (wall.span.x, wall.span.right(), wall.span.y, wall.span.bottom());
-        self.line((x1, y1), (x1, y2), (Token::Fault, 12), "4 3");
+        if !wall.is_ongoing {
+            self.line((x1, y1), (x1, y2), (Token::Fault, 12), "4 3");
+        }
         if !wall.is_open {
             self.line((x2, y1), (x2, y2), (Token::Fault, 12), "4 3");
         }

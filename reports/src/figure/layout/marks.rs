@@ -83,6 +83,8 @@ pub(crate) struct Wall {
     pub(crate) stripes: Vec<Stripe>,
     /// The arrow heads of a one-way cut: position, and whether they point down.
     pub(crate) heads: Vec<(Px, Px, bool)>,
+    /// True if it began before the figure.
+    pub(crate) is_ongoing: bool,
     /// True if it does not end within the figure.
     pub(crate) is_open: bool,
     pub(crate) title: String,

@@ -40,11 +40,11 @@ impl Pace {
         delays.get(delays.len() / 2).copied()
     }
 
-    /// The delay of a slow message beyond the median, in nanoseconds.
-    pub(in crate::figure) fn extra(&self, message: &Message<'_>) -> Option<u64> {
+    /// The delay of a message in nanoseconds, if it is slow for its link.
+    pub(in crate::figure) fn slow_delay(&self, message: &Message<'_>) -> Option<u64> {
         let usual = *self.links.get(&(message.from, message.to))?;
         let took = delay(message)?;
-        (usual > 0 && took > SLOW * usual).then(|| took - usual)
+        (usual > 0 && took > SLOW * usual).then_some(took)
     }
 }
 

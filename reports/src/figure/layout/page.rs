@@ -112,6 +112,8 @@ pub(crate) struct Snapshot {
 pub(crate) struct RowTable {
     /// The heading above the names of the lines.
     pub(crate) corner: &'static str,
+    /// What a solid and a dashed box stand for.
+    pub(crate) key: &'static str,
     pub(crate) heads: Vec<String>,
     pub(crate) widths: Vec<Px>,
     pub(crate) lines: Vec<RowLine>,
@@ -205,11 +207,14 @@ pub(crate) enum LegendMark {
     Down,
     Slow,
     Stored,
+    NotSynced,
     Paused,
     NodeFault,
     Waits,
     Chain,
     Compressed,
+    /// The words explain a notation.
+    Nothing,
 }
 
 /// The results of the invariants, and the command.
@@ -240,7 +245,12 @@ pub(crate) fn mark_width(mark: &LegendMark) -> Px {
         | LegendMark::Dropped
         | LegendMark::InFlight
         | LegendMark::Duplicate => 340,
-        LegendMark::Timer | LegendMark::Majority | LegendMark::Stored | LegendMark::Paused => 130,
+        LegendMark::Timer
+        | LegendMark::Majority
+        | LegendMark::Stored
+        | LegendMark::NotSynced
+        | LegendMark::Paused => 130,
+        LegendMark::Nothing => 0,
         LegendMark::Committed => 460,
         LegendMark::Removed => 220,
         LegendMark::Reply(..) | LegendMark::Ballot => 160,

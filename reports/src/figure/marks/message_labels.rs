@@ -144,8 +144,8 @@ pub(super) fn receivers(frame: &Frame<'_>, lost: &[&Message<'_>], (x, y): (Px, P
 
 /// Says near the head of an arrow that its message is slow, overtaken or a duplicate.
 pub(super) fn remarks(frame: &Frame<'_>, message: &Message<'_>, line: Segment) -> Vec<Label> {
-    let delay = match frame.pace.extra(message).filter(|_| !message.routine) {
-        Some(extra) => Some(format!("+{}", words::short_ms(extra))),
+    let delay = match frame.pace.slow_delay(message).filter(|_| !message.routine) {
+        Some(delay) => Some(words::short_ms(delay)),
         None => is_overtaken(frame, message).then(|| "late".to_owned()),
     };
     let label = |text: String| {

@@ -38,7 +38,10 @@ pub(super) fn marks(frame: &Frame<'_>) -> Vec<Mark> {
         for lost in lost_groups(frame, &round) {
             let Some(arrow) = dropped(frame, &lost) else { continue };
             let cross = (arrow.line.x2, arrow.line.y2);
-            texts.extend((lost.len() > 1).then(|| labels::receivers(frame, &lost, cross)));
+            // Beside delivered ones, a decisive loss has no label of its contents.
+            let is_named =
+                lost.len() > 1 || (!are_all_lost && frame.scene.lesson.has_message(lost[0].id));
+            texts.extend(is_named.then(|| labels::receivers(frame, &lost, cross)));
             lines.extend(are_all_lost.then_some((lost[0], arrow.line)));
             arrows.push(arrow);
         }
@@ -135,8 +138,7 @@ fn delivered(frame: &Frame<'_>, message: &Message<'_>) -> Option<Arrow> {
         }
         Fate::Lost { .. } => return None,
     };
-    let extra = frame.pace.extra(message);
-    let style = match extra {
+    let style = match frame.pace.slow_delay(message) {
         _ if message.routine && !frame.scene.lesson.has_message(message.id) => Line::Thin,
         Some(_) if message.routine => Line::Solid,
         Some(_) => Line::Slow,

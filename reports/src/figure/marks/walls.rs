@@ -65,7 +65,8 @@ pub(super) fn walls(frame: &Frame<'_>) -> Vec<(Wall, Sides)> {
         }
         let heads = if sides.is_one_way { heads(frame, &sides, &walls) } else { Vec::new() };
         let is_open = ended.is_none();
-        all.push((Wall { id, span, walls, stripes, heads, is_open, title }, sides));
+        let is_ongoing = condition.from < frame.chosen.from;
+        all.push((Wall { id, span, walls, stripes, heads, is_ongoing, is_open, title }, sides));
     }
     all
 }

@@ -138,6 +138,7 @@ impl<'s> Panel<'s> {
                 walls: borders.map(|two| wall(two[0].1.midpoint(two[1].1))).collect(),
                 stripes: Vec::new(),
                 heads: Vec::new(),
+                is_ongoing: false,
                 is_open: span.right() == area.right(),
                 title: format!("Partition {}", named(self.scene, &sides)),
             });

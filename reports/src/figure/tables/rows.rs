@@ -7,6 +7,7 @@ use super::owners;
 use super::snapshots::{Shot, during, end_words, is_in_fault};
 use crate::figure::choose::Chosen;
 use crate::figure::layout::{RowCell, RowLine, RowTable, Snapshot};
+use crate::lang::{fragment, translate};
 use crate::story::{Scene, words};
 use crate::svg::{Font, Px, cut};
 
@@ -106,6 +107,11 @@ pub(super) fn fill(table: &mut Snapshot, scene: &Scene<'_>, (shots, which): (&[S
     } else {
         ("node", values(scene, shots, which))
     };
+    let key = if shots[which].of_owners {
+        "serves, refuses commands"
+    } else {
+        "final, not known to be final"
+    };
     let widths = heads.iter().enumerate().map(|(i, head)| {
         let cells = lines.iter().filter_map(|line| line.cells.as_ref()?.get(i));
         let bar = |cell: &RowCell| cell.bar.map_or(0, |(kept, lost)| kept + lost);
@@ -115,7 +121,7 @@ pub(super) fn fill(table: &mut Snapshot, scene: &Scene<'_>, (shots, which): (&[S
     });
     let widths = widths.collect();
     table.name_width = lines.iter().map(|line| Font::OP.width(&line.name)).max().unwrap_or(0);
-    table.table = Some(RowTable { corner, heads, widths, lines });
+    table.table = Some(RowTable { corner, key, heads, widths, lines });
 }
 
 /// The names of the nodes' values in their order, and a line for each node.
@@ -159,11 +165,30 @@ fn values(scene: &Scene<'_>, shots: &[Shot], which: usize) -> (Vec<String>, Vec<
         .filter(|(node, _)| !scene.lesson.is_declared() || is_of_interest(*node))
         .map(|(node, rows)| RowLine {
             absence: scene.absence(*node, shot.at),
-            name: cut(&words::name(&scene.trace.node_list, *node), font, font.scaled(1_000)),
+            name: line_name(scene, *node, shot.at, rows.as_deref(), &heads),
             cells: rows.as_ref().map(|rows| heads.iter().map(|h| cell(*node, rows, h)).collect()),
         })
         .collect();
     (heads.into_iter().map(str::to_owned).collect(), lines)
+}
+
+/// The name of a node. It says that the node is down, unless a cell does.
+fn line_name(
+    scene: &Scene<'_>,
+    node: NodeId,
+    at: Instant,
+    rows: Option<&[Row]>,
+    heads: &[&str],
+) -> String {
+    let name =
+        cut(&words::name(&scene.trace.node_list, node), Font::CELL, Font::CELL.scaled(1_000));
+    let has_cell =
+        |head: &&str| rows.into_iter().flatten().any(|row| row.name == *head && is_value(row));
+    if scene.is_down(node, at) && heads.iter().all(has_cell) {
+        fragment(format!("{name} ({})", translate(scene.absence(node, at))))
+    } else {
+        name
+    }
 }
 
 /// True if a node has a value with this name.

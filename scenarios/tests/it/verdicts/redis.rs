@@ -94,7 +94,7 @@ fn write_that_a_bug_loses_is_no_known_limit() {
 
     let crash = with_limits(pair(&[json!({"at": "1200ms", "do": {"crash": {"node": "redis1"}}})]));
     assert_result(&crash, "s.json", 0, "held acknowledged-writes-survive");
-    assert_result(&crash, "s.json --mutant send-late", 1, "did not send them");
+    assert_result(&crash, "s.json --mutant send-late", 1, "did not send it");
 }
 
 #[test]
