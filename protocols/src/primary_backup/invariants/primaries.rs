@@ -1,7 +1,5 @@
 //! Invariants about an old and a new primary.
 
-use std::cell::Cell;
-
 use sim_engine::{
     Delivery, Duration, End, EventId, Instant, Invariant, Look, Meaning, NodeId, NodeList, Payload,
     Reads, Violation,
@@ -27,7 +25,7 @@ pub(super) struct SinglePrimary {
     /// The number of requests that each server had accepted at its latest step.
     requests: VecMap<NodeId, u64>,
     /// The event in which the second of two primaries began.
-    overlap_began: Cell<Option<EventId>>,
+    overlap_began: Option<EventId>,
     exercised: u64,
 }
 
@@ -85,27 +83,12 @@ impl SinglePrimary {
         let exemption = new.limit.or(self.mandates.limit(old.server, old.claim, config, read));
         let overlap = old.until - new.since;
         let witness = [new.event, old.witness];
-        self.overlap_began.set(Some(new.event));
         let [old, new] = [old.server, new.server].map(|id| node_list.name(id));
-        let why = format!("{old} is still primary {overlap} after {new} became primary");
+        let why = format!("{new} becomes primary while {old} still is, for at least {overlap}");
         Err(Violation { exemption, ..Violation::new(why, witness) })
     }
-}
 
-impl Invariant<BackupNode> for SinglePrimary {
-    fn name(&self) -> &'static str {
-        SINGLE_PRIMARY.name
-    }
-
-    fn reads_deliveries(&self) -> bool {
-        true
-    }
-
-    fn delivered(&mut self, delivery: &Delivery<'_, BackupNode>) {
-        self.mandates.note_delivery(delivery);
-    }
-
-    fn look(&mut self, look: &Look<'_, BackupNode>) -> Result<(), Violation> {
+    fn check_step(&mut self, look: &Look<'_, BackupNode>) -> Result<(), Violation> {
         let Look { node, at, event, .. } = *look;
         self.mandates.note_step(look);
         let read = |id| Reading::new(look.at, look.machine(id));
@@ -145,6 +128,30 @@ impl Invariant<BackupNode> for SinglePrimary {
         check(self, until.max(last.certain_until(at)), last.until)
     }
 
+    /// The first witness of an overlap is its begin.
+    fn note_begin(&mut self, result: Result<(), Violation>) -> Result<(), Violation> {
+        result.inspect_err(|violation| self.overlap_began = violation.witness.first().copied())
+    }
+}
+
+impl Invariant<BackupNode> for SinglePrimary {
+    fn name(&self) -> &'static str {
+        SINGLE_PRIMARY.name
+    }
+
+    fn reads_deliveries(&self) -> bool {
+        true
+    }
+
+    fn delivered(&mut self, delivery: &Delivery<'_, BackupNode>) {
+        self.mandates.note_delivery(delivery);
+    }
+
+    fn look(&mut self, look: &Look<'_, BackupNode>) -> Result<(), Violation> {
+        let result = self.check_step(look);
+        self.note_begin(result)
+    }
+
     fn at_end(&mut self, end: &End<'_, BackupNode>) -> Result<(), Violation> {
         let read = |id| Reading::new(end.at, end.machine(id));
         let violations = self.primaries.iter().filter_map(|(&server, last)| {
@@ -152,11 +159,12 @@ impl Invariant<BackupNode> for SinglePrimary {
             let acted = Acted { server, until, witness: last.event, claim: last.until };
             self.check(acted, end.node_list(), end.config(), read).err()
         });
-        violations.min_by_key(|violation| violation.exemption.is_some()).map_or(Ok(()), Err)
+        let worst = violations.min_by_key(|violation| violation.exemption.is_some());
+        self.note_begin(worst.map_or(Ok(()), Err))
     }
 
     fn meanings(&self) -> Vec<Meaning> {
-        self.overlap_began.get().map(Meaning::ShowsAt).into_iter().collect()
+        self.overlap_began.map(Meaning::ShowsAt).into_iter().collect()
     }
 
     fn exercised(&self) -> u64 {
