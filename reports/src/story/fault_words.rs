@@ -89,7 +89,11 @@ fn end_of(view: &FaultView, node_list: &NodeList<()>) -> Description {
 
 fn partition(groups: &[Vec<NodeId>], node_list: &NodeList<()>) -> Description {
     let list = |group: &Vec<NodeId>| words::and_list(&words::names(node_list, group));
-    let [a, b] = groups else {
+    // The nodes in no group form one more.
+    let rest = node_list.ids().filter(|id| !groups.iter().any(|group| group.contains(id)));
+    let rest = Some(rest.collect::<Vec<_>>()).filter(|rest| !rest.is_empty());
+    let groups: Vec<Vec<NodeId>> = groups.iter().cloned().chain(rest).collect();
+    let [a, b] = &groups[..] else {
         let parts: Vec<String> = groups.iter().map(list).collect();
         let n = words::number(groups.len());
         return Description::of(format!(
@@ -110,7 +114,7 @@ fn partition(groups: &[Vec<NodeId>], node_list: &NodeList<()>) -> Description {
 }
 
 /// The clause that the engine has declared for the begin or the end of a fault.
-fn declared(
+pub(crate) fn declared(
     trace: &Trace,
     event: &TraceEvent,
     view: &FaultView,
@@ -183,9 +187,10 @@ mod tests {
                 "n1 is isolated from all other nodes.",
                 "The partition heals.",
             ),
+            (split(&[&[0]]), "n1 is isolated from all other nodes.", "The partition heals."),
             (
                 split(&[&[0, 1], &[2, 3]]),
-                "The network is partitioned: n1 and n2 on one side, n3 and n4 on the other.",
+                "The network is partitioned into three groups: n1 and n2; n3 and n4; n5.",
                 "The partition heals.",
             ),
             (
