@@ -125,10 +125,14 @@ fn marks(frame: &Frame<'_>, layout: &Layout) -> Vec<(LegendMark, String)> {
     let copies = layout.plots().flat_map(|plot| &plot.tags).any(|tag| tag.text == DUPLICATE);
     let cells = || layout.snapshots.iter().flat_map(|s| &s.rows).flat_map(|row| &row.cells);
     // The tables of a slide are filled after its legend.
-    let has_entries = cells().any(|cell| matches!(cell, SnapshotCell::Entry { .. }))
-        || (layout.is_slide && !is_by_rows(frame.scene));
+    let has_later_logs = layout.is_slide && !is_by_rows(frame.scene);
+    let has_entries =
+        has_later_logs || cells().any(|cell| matches!(cell, SnapshotCell::Entry { .. }));
+    let has_open_entries = has_later_logs
+        || cells().any(|cell| matches!(cell, SnapshotCell::Entry { committed: false, .. }));
     let mut tables = layout.snapshots.iter().flat_map(|shot| &shot.table);
     let key_of_boxes = tables.find(|table| has_open_values(table)).map(|table| table.key);
+    let boxes = key_of_boxes.unwrap_or_default();
     let has_stored = |is_lost: bool| {
         layout.plots().flat_map(|plot| &plot.stored).any(|stored| stored.is_lost == is_lost)
     };
@@ -156,8 +160,10 @@ fn marks(frame: &Frame<'_>, layout: &Layout) -> Vec<(LegendMark, String)> {
         (is_paused(false), LegendMark::NodeFault, "node fault"),
         (layout.plot.ops.iter().any(|op| op.waits.is_some()), LegendMark::Waits, "waits"),
         (layout.plots().any(|p| !p.chain.is_empty()), LegendMark::Chain, "causes of the violation"),
-        (has_entries, LegendMark::Committed, "committed by some node, by none yet"),
-        (key_of_boxes.is_some(), LegendMark::Committed, key_of_boxes.unwrap_or_default()),
+        (has_entries, LegendMark::SolidCell, "committed"),
+        (has_open_entries, LegendMark::DashedCell, "committed by no node yet"),
+        (key_of_boxes.is_some(), LegendMark::SolidCell, boxes.solid),
+        (key_of_boxes.is_some(), LegendMark::DashedCell, boxes.dashed),
         (
             has_entries && frame.scene.is_declared(&Meaning::EntriesShowEpoch),
             LegendMark::Nothing,

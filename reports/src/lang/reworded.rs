@@ -13,7 +13,6 @@ pub(super) const REWORDED: &[[&str; 2]] = &[
          write",
     ],
     ["{#n} removed", "{#n} entries removed"],
-    ["committed, uncommitted", "committed by some node, by none yet"],
     ["waits for {name}’s {what}", "waits for {what} at {name}"],
     [
         "{node} finds {copies} in {replies} replies. It must write this to a majority before it \

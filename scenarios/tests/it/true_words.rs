@@ -169,7 +169,7 @@ fn two_primaries_are_marked_where_the_second_begins() {
 #[test]
 fn keys_explain_the_marks_that_are_drawn() {
     let slots = figure("rcl-failover-three-rooms");
-    assert!(slots.contains("serves, refuses commands") && !slots.contains("to be final"));
+    assert!(slots.contains(">refuses commands<") && !slots.contains("to be final"));
     assert!(figure("raft-etcd-restart-keeps-members").contains("unsynced write, lost"));
     assert!(figure("zab-broadcast-commit").contains("1.2: epoch 1, counter 2"));
     assert!(figure("quorum-primary-selection").contains(">n1 (down)<"));

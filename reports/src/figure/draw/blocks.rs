@@ -143,6 +143,8 @@ impl Pen<'_> {
                 self.cell_box(Rect::new(x, y - 80, 220, 160), 1, true);
                 self.cell_box(Rect::new(x + 240, y - 80, 220, 160), 1, false);
             }
+            LegendMark::SolidCell => self.cell_box(Rect::new(x, y - 80, 220, 160), 1, true),
+            LegendMark::DashedCell => self.cell_box(Rect::new(x, y - 80, 220, 160), 1, false),
             LegendMark::Removed => {
                 self.shape(&Shape::Entry(Rect::new(x, y - 80, 220, 160), 0, EntryState::Removed));
             }

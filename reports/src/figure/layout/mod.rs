@@ -36,8 +36,8 @@ pub(crate) use marks::{
 pub(crate) use obstacles::Obstacles;
 pub(crate) use pace::Pace;
 pub(crate) use page::{
-    CaptionBlock, Footer, Inset, Layout, LegendItem, LegendMark, Lens, RowCell, RowLine, RowTable,
-    Snapshot, SnapshotCell, SnapshotRow, Stage, mark_width,
+    BoxKey, CaptionBlock, Footer, Inset, Layout, LegendItem, LegendMark, Lens, RowCell, RowLine,
+    RowTable, Snapshot, SnapshotCell, SnapshotRow, Stage, mark_width,
 };
 pub(crate) use placer::place;
 pub(crate) use plot::{AxisLine, Mark, Plot};

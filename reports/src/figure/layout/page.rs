@@ -112,11 +112,17 @@ pub(crate) struct Snapshot {
 pub(crate) struct RowTable {
     /// The heading above the names of the lines.
     pub(crate) corner: &'static str,
-    /// What a solid and a dashed box stand for.
-    pub(crate) key: &'static str,
+    pub(crate) key: BoxKey,
     pub(crate) heads: Vec<String>,
     pub(crate) widths: Vec<Px>,
     pub(crate) lines: Vec<RowLine>,
+}
+
+/// What the boxes of a table stand for.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) struct BoxKey {
+    pub(crate) solid: &'static str,
+    pub(crate) dashed: &'static str,
 }
 
 /// The values of a node; `None` while it is down.
@@ -201,6 +207,8 @@ pub(crate) enum LegendMark {
     Majority,
     Ballot,
     Committed,
+    SolidCell,
+    DashedCell,
     Removed,
     /// A reply with its epoch, and whether that is the newest.
     Reply(u64, bool),
@@ -252,7 +260,7 @@ pub(crate) fn mark_width(mark: &LegendMark) -> Px {
         | LegendMark::Paused => 130,
         LegendMark::Nothing => 0,
         LegendMark::Committed => 460,
-        LegendMark::Removed => 220,
+        LegendMark::Removed | LegendMark::SolidCell | LegendMark::DashedCell => 220,
         LegendMark::Reply(..) | LegendMark::Ballot => 160,
         LegendMark::Compressed => 140,
     }

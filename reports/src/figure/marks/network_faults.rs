@@ -3,7 +3,7 @@
 use sim_engine::FaultView;
 
 use crate::figure::layout::{Bracket, Frame, Home, Label, Mark, Rank, Tag, along};
-use crate::story::{Condition, Scene, sides, words};
+use crate::story::{Condition, Scene, fault_words, sides, words};
 use crate::svg::{Font, Px, Rect, Token};
 
 /// The brackets, each with its description on it or beside it.
@@ -26,6 +26,7 @@ pub(super) fn brackets(frame: &Frame<'_>) -> Vec<(Bracket, String)> {
     for (i, condition) in shown.enumerate() {
         let Some(text) = words_of(frame.scene, condition) else { continue };
         let (x1, x2) = frame.across(condition.from, condition.to);
+        let text = with_links(frame.scene, condition, x2 - x1).unwrap_or(text);
         let rows = [260, 430, 600].map(|dy| Rect::new(x1, frame.top + dy, (x2 - x1).max(10), 80));
         let is_free =
             |row: &Rect| !brackets.iter().any(|it| it.0.rect.grown(10, 20).overlaps(*row));
@@ -40,6 +41,15 @@ pub(super) fn brackets(frame: &Frame<'_>) -> Vec<(Bracket, String)> {
 /// The height of the lowest bracket.
 pub(crate) fn last_bracket(frame: &Frame<'_>) -> Option<Px> {
     brackets(frame).iter().map(|(bracket, _)| bracket.rect.y).max()
+}
+
+/// The description of a fault that names its links, if it fits well on a bracket of this width.
+fn with_links(scene: &Scene<'_>, condition: &Condition<'_>, width: Px) -> Option<String> {
+    let FaultView::Network { .. } = condition.view else { return None };
+    let mut events = scene.events_between(condition.from, condition.from);
+    let event = events.find(|event| event.id == condition.event)?;
+    let text = fault_words::declared(scene.trace, event, condition.view, false)?.text;
+    Some(text).filter(|text| 2 * Font::SMALL.width(text) <= width)
 }
 
 /// The description of a fault that is not drawn between lanes.

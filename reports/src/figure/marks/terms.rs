@@ -18,6 +18,7 @@ use crate::svg::{Font, Px, Rect, Segment, Token};
 const ROWS_MAX: usize = 8;
 const TERMS_MAX: usize = 80;
 const PITCH: Px = 480;
+const NUMBERS_APART: Px = 250;
 const HALF: Px = 100;
 /// The distance of the labels of margins and overlaps from the last row.
 const BELOW: Px = 350;
@@ -60,6 +61,10 @@ pub(crate) fn inset(whole: &Frame<'_>, top: Px) -> Option<Inset> {
     let axis = Axis::linear(chosen.window(), whole.axis.edges());
     let mut story = whole.story.clone();
     story.steps.retain(|step| rows.iter().any(|row| Some(row.lane.node) == step.node));
+    // Beside another number, one would stand at a wrong time.
+    story.steps.dedup_by(|later, earlier| {
+        later.node == earlier.node && axis.x(later.at) - axis.x(earlier.at) < NUMBERS_APART
+    });
     let lanes = Lanes { list: Vec::new(), bottom: 0, without_lane: 0 };
     let mut frame =
         Frame { story: &story, chosen: &chosen, axis: &axis, top: top + 330, lanes, ..*whole };

@@ -6,7 +6,7 @@ use super::counts;
 use super::owners;
 use super::snapshots::{Shot, during, end_words, is_in_fault};
 use crate::figure::choose::Chosen;
-use crate::figure::layout::{RowCell, RowLine, RowTable, Snapshot};
+use crate::figure::layout::{BoxKey, RowCell, RowLine, RowTable, Snapshot};
 use crate::lang::{fragment, translate};
 use crate::story::{Scene, words};
 use crate::svg::{Font, Px, cut};
@@ -108,9 +108,9 @@ pub(super) fn fill(table: &mut Snapshot, scene: &Scene<'_>, (shots, which): (&[S
         ("node", values(scene, shots, which))
     };
     let key = if shots[which].of_owners {
-        "serves, refuses commands"
+        BoxKey { solid: "serves", dashed: "refuses commands" }
     } else {
-        "final, not known to be final"
+        BoxKey { solid: "final", dashed: "not known to be final" }
     };
     let widths = heads.iter().enumerate().map(|(i, head)| {
         let cells = lines.iter().filter_map(|line| line.cells.as_ref()?.get(i));
