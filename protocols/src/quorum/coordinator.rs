@@ -131,7 +131,10 @@ impl Router<Replica> for Coordinator {
         replies.sort_by_key(|(replica, _)| *replica);
         let versions = replies.iter().map(|(_, record)| record.version.to_string());
         let versions = versions.collect::<Vec<_>>().join(" ");
-        let tone = Tone::Settled(register.record.version.counter);
+        let version = register.record.version;
+        // A hue stands for one version.
+        let is_unanimous = replies.iter().all(|(_, record)| record.version == version);
+        let tone = Tone::Settled(if is_unanimous { version.counter } else { 0 });
         vec![Row::boxed("replies to the read", versions, tone)]
     }
 }

@@ -108,6 +108,11 @@ impl ShardingConfig {
         };
         let keys = (self.keys > 1).then(|| format!("{} keys", self.keys));
         let replicas = (self.replicas > 1).then(|| format!("{} copies", self.replicas));
-        [scheme].into_iter().chain(keys).chain(replicas).collect()
+        // This follows the number of nodes, which is not that of the servers.
+        ["one of them the coordinator".to_owned(), scheme]
+            .into_iter()
+            .chain(keys)
+            .chain(replicas)
+            .collect()
     }
 }

@@ -23,19 +23,7 @@ pub(super) fn subtitle(frame: &Frame<'_>, layout: &Layout) -> Vec<String> {
     if !text.is_empty() {
         sentences.push(format!("{}.", text.trim_end_matches('.')));
     }
-    let lexicon = frame.scene.trace.lexicon;
-    // Hues without an epoch sign are explained once a bar has one.
-    let has_hues = frame.scene.states.iter().any(|state| state.standing.epoch > 0);
-    sentences.push(if !frame.scene.contents.is_empty() {
-        "Bars show what a replica stores; equal contents have one hue.".to_owned()
-    } else if has_hues && !lexicon.epoch.is_empty() {
-        let which = if frame.scene.first_epochs.is_some() { "first or later " } else { "" };
-        // In a panel, hues stand for the owners of keys.
-        let of = if which.is_empty() && layout.sketch.height > 0 { " of lanes" } else { "" };
-        format!("Hue{of} = {which}{}, bar height = role.", lexicon.epoch)
-    } else {
-        "Bar height = role.".to_owned()
-    });
+    sentences.extend(how_to_read(frame, layout));
     sentences.extend(hidden(frame, layout));
     let end = frame.scene.trace.end;
     let rest = end.since(frame.chosen.to).as_nanos();
@@ -49,6 +37,34 @@ pub(super) fn subtitle(frame: &Frame<'_>, layout: &Layout) -> Vec<String> {
     }
     let text = sentences.join(" ");
     wrap(&text, Font::SUBTITLE, layout.width - 2 * MARGIN, subtitle_lines(report, layout.width))
+}
+
+/// What the hues and the heights of bars stand for.
+fn how_to_read(frame: &Frame<'_>, layout: &Layout) -> Option<String> {
+    let scene = frame.scene;
+    if !scene.contents.is_empty() {
+        return Some("Bars show what a replica stores; equal contents have one hue.".to_owned());
+    }
+    let lexicon = scene.trace.lexicon;
+    // Hues without an epoch sign are explained once a bar has one.
+    let has_hues =
+        !lexicon.epoch.is_empty() && scene.states.iter().any(|state| state.standing.epoch > 0);
+    let bars = &layout.plot.bars;
+    let has_heights = bars.iter().any(|bar| bar.style != bars[0].style);
+    // Without epoch signs, bars can show phases, which the legend names.
+    let has_roles = has_heights && !lexicon.epoch_sign.is_empty();
+    let epoch = lexicon.epoch;
+    match (has_hues, has_roles) {
+        (false, false) => None,
+        (false, true) => Some("Bar height = role.".to_owned()),
+        (true, _) if scene.first_epochs.is_some() => {
+            Some(format!("Hue = first or later {epoch}, bar height = role."))
+        }
+        // In a panel, hues stand for the owners of keys.
+        (true, _) if layout.sketch.height > 0 => Some(format!("Hue of lanes = {epoch}.")),
+        (true, false) => Some(format!("Hue = {epoch}.")),
+        (true, true) => Some(format!("Hue = {epoch}, bar height = role.")),
+    }
 }
 
 /// The number of lines that are reserved for the subtitle.

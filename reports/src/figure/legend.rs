@@ -130,8 +130,10 @@ fn marks(frame: &Frame<'_>, layout: &Layout) -> Vec<(LegendMark, String)> {
         has_later_logs || cells().any(|cell| matches!(cell, SnapshotCell::Entry { .. }));
     let has_open_entries = has_later_logs
         || cells().any(|cell| matches!(cell, SnapshotCell::Entry { committed: false, .. }));
-    let mut tables = layout.snapshots.iter().flat_map(|shot| &shot.table);
-    let key_of_boxes = tables.find(|table| has_open_values(table)).map(|table| table.key);
+    let tables = || layout.snapshots.iter().flat_map(|shot| &shot.table);
+    let has_dashed = |table: &&RowTable| tones(table).any(|tone| matches!(tone, Tone::Open(_)));
+    let key_of_boxes = tables().find(has_dashed).map(|table| table.key);
+    let has_solid_boxes = tables().flat_map(tones).any(|tone| matches!(tone, Tone::Settled(_)));
     let boxes = key_of_boxes.unwrap_or_default();
     let has_stored = |is_lost: bool| {
         layout.plots().flat_map(|plot| &plot.stored).any(|stored| stored.is_lost == is_lost)
@@ -162,7 +164,7 @@ fn marks(frame: &Frame<'_>, layout: &Layout) -> Vec<(LegendMark, String)> {
         (layout.plots().any(|p| !p.chain.is_empty()), LegendMark::Chain, "causes of the violation"),
         (has_entries, LegendMark::SolidCell, "committed"),
         (has_open_entries, LegendMark::DashedCell, "committed by no node yet"),
-        (key_of_boxes.is_some(), LegendMark::SolidCell, boxes.solid),
+        (key_of_boxes.is_some() && has_solid_boxes, LegendMark::SolidCell, boxes.solid),
         (key_of_boxes.is_some(), LegendMark::DashedCell, boxes.dashed),
         (
             has_entries && frame.scene.is_declared(&Meaning::EntriesShowEpoch),
@@ -184,9 +186,8 @@ fn marks(frame: &Frame<'_>, layout: &Layout) -> Vec<(LegendMark, String)> {
     marks
 }
 
-fn has_open_values(table: &RowTable) -> bool {
-    let mut values = table.lines.iter().flat_map(|line| line.cells.iter().flatten());
-    values.any(|cell| matches!(cell.tone, Tone::Open(_)))
+fn tones(table: &RowTable) -> impl Iterator<Item = Tone> {
+    table.lines.iter().flat_map(|line| line.cells.iter().flatten()).map(|cell| cell.tone)
 }
 
 /// The hues with their epochs. There are eight hues: the ninth epoch has that of the first.
