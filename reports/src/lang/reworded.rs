@@ -30,4 +30,5 @@ pub(super) const REWORDED: &[[&str; 2]] = &[
         "The network splits. {old} is on the side of the minority",
     ],
     ["{by} ends the script of {node}", "SCRIPT KILL from {by} ends the script on {node}"],
+    ["messages are delayed by {delay}", "messages take {delay}"],
 ];

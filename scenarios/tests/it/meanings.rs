@@ -185,14 +185,10 @@ fn derives_declare_and_forward_meanings() {
 #[test]
 fn faults_describe_their_begin_and_end() {
     let faults = [
-        (
-            r#"{"delay": {"takes": "45ms"}}"#,
-            "Messages are delayed by 45 ms.",
-            "The delay of 45 ms ends.",
-        ),
+        (r#"{"delay": {"takes": "45ms"}}"#, "Messages take 45 ms.", "The delay of 45 ms ends."),
         (
             r#"{"delay": {"from": "n1", "takes": "45ms"}}"#,
-            "On some links, messages are delayed by 45 ms.",
+            "On some links, messages take 45 ms.",
             "The delay of 45 ms ends.",
         ),
         (

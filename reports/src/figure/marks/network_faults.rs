@@ -26,7 +26,7 @@ pub(super) fn brackets(frame: &Frame<'_>) -> Vec<(Bracket, String)> {
     for (i, condition) in shown.enumerate() {
         let Some(text) = words_of(frame.scene, condition) else { continue };
         let (x1, x2) = frame.across(condition.from, condition.to);
-        let text = with_links(frame.scene, condition, x2 - x1).unwrap_or(text);
+        let text = in_full(frame.scene, condition, x2 - x1).unwrap_or(text);
         let rows = [260, 430, 600].map(|dy| Rect::new(x1, frame.top + dy, (x2 - x1).max(10), 80));
         let is_free =
             |row: &Rect| !brackets.iter().any(|it| it.0.rect.grown(10, 20).overlaps(*row));
@@ -43,8 +43,8 @@ pub(crate) fn last_bracket(frame: &Frame<'_>) -> Option<Px> {
     brackets(frame).iter().map(|(bracket, _)| bracket.rect.y).max()
 }
 
-/// The description of a fault that names its links, if it fits well on a bracket of this width.
-fn with_links(scene: &Scene<'_>, condition: &Condition<'_>, width: Px) -> Option<String> {
+/// The full description of a fault, if it fits well on a bracket of this width.
+fn in_full(scene: &Scene<'_>, condition: &Condition<'_>, width: Px) -> Option<String> {
     let FaultView::Network { .. } = condition.view else { return None };
     let mut events = scene.events_between(condition.from, condition.from);
     let event = events.find(|event| event.id == condition.event)?;

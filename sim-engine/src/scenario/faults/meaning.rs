@@ -37,7 +37,7 @@ impl Fault {
     pub(crate) fn meanings(&self) -> Vec<Meaning> {
         match self {
             Self::Delay(fault) => of_network(
-                on_links!(fault, "messages are delayed by {delay}"),
+                on_links!(fault, "messages take {delay}"),
                 "the delay of {delay} ends",
                 &[("delay", &fault.delay.words())],
             ),
