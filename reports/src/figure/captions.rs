@@ -6,7 +6,7 @@ use crate::figure::layout::{CaptionBlock, Footer, Frame, Layout};
 use crate::preset::Detail;
 use crate::report::Report;
 use crate::sort::Sort;
-use crate::story::words;
+use crate::story::{Op, words};
 use crate::svg::{Font, Px, Rect, count_px, mono_width, wrap};
 
 pub(super) const MARGIN: Px = 280;
@@ -89,8 +89,11 @@ fn hidden(frame: &Frame<'_>, layout: &Layout) -> Vec<String> {
         sentences.extend(crate::figure::marks::sentence(&layout.losses_hidden));
     }
     let streams = chosen.streams.iter().flat_map(|stream| &stream.ops);
-    let drawn = streams.chain(&chosen.ops).filter(|i| chosen.shows(scene.ops[**i].from)).count();
-    let ops = scene.ops.iter().filter(|op| chosen.shows(op.from)).count() - drawn;
+    let overlaps = |op: &Op<'_>| {
+        chosen.shows(op.from) || chosen.shows_span(op.from, op.end.map(|(at, ..)| at))
+    };
+    let drawn = streams.chain(&chosen.ops).filter(|i| overlaps(&scene.ops[**i])).count();
+    let ops = scene.ops.iter().filter(|op| overlaps(op)).count().saturating_sub(drawn);
     for (n, noun) in [(ops, "client operation"), (frame.lanes.without_lane, "node")] {
         sentences.extend((n > 0).then(|| hidden_count(n, noun)));
     }

@@ -182,3 +182,8 @@ fn a_busy_run_is_drawn_with_its_fault() {
     let report = partitura::run::recorded(&quorum, scenario.seed(), String::new());
     assert!(render(&report, &Options::default()).svg.contains("fault-partition-1"));
 }
+
+#[test]
+fn an_operation_that_ends_in_the_figure_counts_as_hidden() {
+    assert!(figure("rrep-master-restart-new-replid").contains("2 client operations are hidden"));
+}

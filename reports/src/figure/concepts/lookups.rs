@@ -69,7 +69,7 @@ pub(super) fn sketch(scene: &Scene<'_>, width: Px) -> Option<Sketch> {
     if has_fingers {
         let x = explain(&mut sketch, (x, y), [PATH; 2], "finger in use");
         sketch.put(dotted((x, y), (x + 300, y)));
-        sketch.write("other fingers of the first node", (x + 370, y), REMARK);
+        sketch.write("fingers of the first node", (x + 370, y), REMARK);
     }
     sketch.height = y + 80;
     Some(sketch.of_class("concept lookups"))
