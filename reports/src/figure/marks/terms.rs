@@ -62,8 +62,10 @@ pub(crate) fn inset(whole: &Frame<'_>, top: Px) -> Option<Inset> {
     let mut story = whole.story.clone();
     story.steps.retain(|step| rows.iter().any(|row| Some(row.lane.node) == step.node));
     // Beside another number, one would stand at a wrong time.
-    story.steps.dedup_by(|later, earlier| {
-        later.node == earlier.node && axis.x(later.at) - axis.x(earlier.at) < NUMBERS_APART
+    story.steps.retain(|step| {
+        let mut earlier = whole.story.steps.iter().take_while(|other| other.number < step.number);
+        let x = axis.x(step.at);
+        !earlier.any(|other| other.node == step.node && x - axis.x(other.at) < NUMBERS_APART)
     });
     let lanes = Lanes { list: Vec::new(), bottom: 0, without_lane: 0 };
     let mut frame =
