@@ -125,3 +125,21 @@ fn a_poster_without_a_change_is_refused() {
     let notes = String::from_utf8(output.stderr).unwrap();
     assert!(notes.contains("add a change"), "{notes}");
 }
+
+#[test]
+fn a_poster_needs_its_system_in_both_runs() {
+    for (name, lack) in [
+        (
+            "gossip-swim-detection",
+            "no variant of `gossip-swim-detection` has the system `nodes-16`",
+        ),
+        ("gossip-swim-detection@loss", "`gossip-swim-detection` has no system `k0`"),
+    ] {
+        let output = run(&format!("{name} --preset poster --no-files"));
+        assert_eq!(output.status.code(), Some(2));
+        let notes = String::from_utf8(output.stderr).unwrap();
+        assert!(notes.contains(lack) && notes.contains("add a change"), "{notes}");
+    }
+    let hinted = "gossip-swim-detection --preset poster --set config.indirect_probes=1 --no-files";
+    assert_eq!(run(hinted).status.code(), Some(0));
+}

@@ -10,7 +10,7 @@ use crate::cli::commands::run::report;
 use crate::scenario::Scenario;
 
 /// Runs the scenario to compare with: the unchanged scenario if this run has changes, otherwise the
-/// first variant.
+/// first variant that has the same system.
 pub(super) fn contrast(
     scenario: &Scenario,
     prepared: &Prepared,
@@ -24,18 +24,23 @@ pub(super) fn contrast(
     let plain = RunArguments { sets: Vec::new(), mutant: None, ..arguments.clone() };
     let argument = scenario.argument();
     let is_changed = !arguments.sets.is_empty() || arguments.mutant.is_some();
-    let (other, comes_first) = if is_changed {
-        (argument.to_owned(), true)
-    } else if let Some((base, _)) = argument.rsplit_once('@') {
-        (base.to_owned(), true)
-    } else if let Some(variant) = scenario.variants().first() {
-        (format!("{argument}@{variant}"), false)
-    } else {
-        let what = format!("a poster compares two runs, but `{argument}` has no variants");
-        return Err(Problem::new(what)
+    let base =
+        if is_changed { Some(argument) } else { argument.rsplit_once('@').map(|(base, _)| base) };
+    let comes_first = base.is_some();
+    let candidates: Vec<String> = match base {
+        Some(base) => vec![base.to_owned()],
+        None => scenario.variants().iter().map(|name| format!("{argument}@{name}")).collect(),
+    };
+    let Some(other) = first_with_system(&candidates, &prepared.system)? else {
+        let system = &prepared.system;
+        let lack = match base {
+            Some(base) => format!("`{base}` has no system `{system}`"),
+            None if candidates.is_empty() => format!("`{argument}` has no variants"),
+            None => format!("no variant of `{argument}` has the system `{system}`"),
+        };
+        return Err(Problem::new(format!("a poster compares two runs of one system, but {lack}"))
             .hint(Some("add a change: `--set PATH=VALUE` or `--mutant NAME`".to_owned())));
     };
-    let other = Scenario::load(&other)?;
     let other_prepared = prepare(&other, &prepared.system, None)?;
     let report = report(&other, &other_prepared, seed, &plain);
     let mut runs = [(scenario, prepared), (&other, &other_prepared)];
@@ -43,6 +48,17 @@ pub(super) fn contrast(
         runs.reverse();
     }
     Ok(Contrast { report: Box::new(report), comes_first, change: change(runs, &arguments.sets) })
+}
+
+/// A variant can replace the systems of its scenario.
+fn first_with_system(arguments: &[String], system: &str) -> Result<Option<Scenario>, Problem> {
+    for argument in arguments {
+        let scenario = Scenario::load(argument)?;
+        if scenario.systems().contains(&system) {
+            return Ok(Some(scenario));
+        }
+    }
+    Ok(None)
 }
 
 /// The mutant or the only value that differs, or else the name of all changes.
