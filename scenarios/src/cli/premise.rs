@@ -27,18 +27,25 @@ const NO_PREMISE: [&str; 11] = [
 /// True if the texts of `original` are still about `changed`, or were set, too.
 pub(super) fn holds(original: &Scenario, changed: &Scenario) -> bool {
     let is_any_size = original.file.tags.iter().any(|tag| tag == ANY_SIZE);
-    let [before, after] = [original, changed].map(|scenario| {
+    let resized = is_any_size.then(|| with_size_of(original, changed)).flatten();
+    let [before, after] = [resized.as_ref().unwrap_or(original), changed].map(|scenario| {
         let mut premise = scenario.value().clone();
         remove_fields(&mut premise, &NO_PREMISE);
         if is_any_size && let Some(nodes) = premise.get_mut("nodes") {
-            // In a smaller group, a client can get another contact.
-            remove_fields(nodes, &["count", "contact"]);
+            remove_fields(nodes, &["count"]);
         }
         // `--seed` keeps the texts, too.
         premise.as_object_mut().and_then(|fields| fields.remove("seed"));
         premise
     });
     original.title() != changed.title() || before == after
+}
+
+/// `original` with the number of nodes of `changed`, which can give a client another contact.
+fn with_size_of(original: &Scenario, changed: &Scenario) -> Option<Scenario> {
+    let groups = changed.value()["nodes"].as_array()?;
+    let size = groups.iter().find_map(|group| group.get("count"))?;
+    original.clone().with_sets(&[format!("nodes={size}")]).ok()
 }
 
 fn remove_fields(value: &mut Value, names: &[&str]) {
