@@ -237,7 +237,10 @@ pub(super) fn description(frame: &Frame<'_>) -> String {
         text.push(' ');
         text.push_str(&step.sentence);
     }
-    if scene.events().any(|event| matches!(event.what, EventKind::Violated { .. })) {
+    let is_told = |event| frame.story.steps.iter().any(|step| step.tells(event));
+    let mut violations =
+        scene.events().filter(|event| matches!(event.what, EventKind::Violated { .. }));
+    if violations.any(|event| !is_told(event)) {
         text.push_str(" An invariant is violated.");
     }
     text

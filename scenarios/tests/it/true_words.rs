@@ -159,6 +159,10 @@ fn texts_are_withdrawn_with_their_premise() {
     }
     assert_result(&folder, "quorum-nwr-basic --set duration=300ms", 0, "3 + 3 > 5");
     assert_result(&folder, "split-brain --set nodes=7", 0, "Raft split brain");
+    assert_result(&folder, "split-brain --set nodes=3", 0, "Raft split brain");
+    let other_contact = "split-brain --no-files --set nodes=7 --set nodes.2.role.client.contact=n3";
+    let (_, out, _) = folder.texts(other_contact);
+    assert!(out.starts_with("split-brain with "), "{out}");
 }
 
 #[test]
@@ -186,4 +190,10 @@ fn a_busy_run_is_drawn_with_its_fault() {
 #[test]
 fn an_operation_that_ends_in_the_figure_counts_as_hidden() {
     assert!(figure("rrep-master-restart-new-replid").contains("operations are hidden"));
+}
+
+#[test]
+fn odown_is_shown_from_the_election_that_it_starts() {
+    let svg = figure("sen-no-failover");
+    assert!(svg.contains(">ODOWN + election<") && !svg.contains(">election<"));
 }

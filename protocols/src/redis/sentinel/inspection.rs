@@ -65,6 +65,10 @@ impl Sentinel {
                 vec![Meaning::Suspects { peer: self.current_master() }, Meaning::ShownAs("SDOWN")]
             }
             Phase::None => vec![Meaning::ObservesLeader],
+            // The tick that finds ODOWN usually starts the election, too.
+            Phase::WaitStart if self.is_odown => {
+                vec![Meaning::Campaigns, Meaning::ShownAs("ODOWN + election")]
+            }
             Phase::WaitStart => vec![Meaning::Campaigns],
             _ => vec![Meaning::ReplacesLeader],
         }
