@@ -1,10 +1,10 @@
 //! The blocks around the plot: subtitle, captions, footer.
 
-use sim_engine::{EventKind, Instant, Status};
+use sim_engine::{Instant, Status};
 
 use crate::figure::layout::{CaptionBlock, Footer, Frame, Layout};
 use crate::preset::Detail;
-use crate::report::Report;
+use crate::report::{self, Report};
 use crate::sort::Sort;
 use crate::story::{Op, words};
 use crate::svg::{Font, Px, Rect, count_px, mono_width, wrap};
@@ -238,9 +238,8 @@ pub(super) fn description(frame: &Frame<'_>) -> String {
         text.push_str(&step.sentence);
     }
     let is_told = |event| frame.story.steps.iter().any(|step| step.tells(event));
-    let mut violations =
-        scene.events().filter(|event| matches!(event.what, EventKind::Violated { .. }));
-    if violations.any(|event| !is_told(event)) {
+    let violations: Vec<_> = report::violations(scene.trace).map(|(event, _)| event).collect();
+    if !violations.is_empty() && !violations.into_iter().any(is_told) {
         text.push_str(" An invariant is violated.");
     }
     text

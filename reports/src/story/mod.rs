@@ -230,7 +230,10 @@ fn merge_violations(scene: &Scene<'_>, drafts: &mut Vec<Draft>) {
                 && violation.is_shortly_before(draft)
         });
         let Some(caption) = same else {
-            others.push(violation);
+            // One wrong reply can violate two invariants. The footer names both.
+            let is_told =
+                others.iter().any(|draft| draft.is_merged && draft.event == violation.event);
+            others.extend((!is_told).then_some(violation));
             continue;
         };
         // The caption replaces the message, so only the rule is needed.

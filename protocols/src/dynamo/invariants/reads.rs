@@ -2,7 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use sim_engine::{Delivery, EventId, Invariant, InvariantInfo, Key, Look, Reads, Violation};
+use sim_engine::{
+    Delivery, EventId, Invariant, InvariantInfo, Key, Look, Meaning, NodeId, Reads, Violation,
+};
 
 use super::quorums::{CompletePut, ObservedQuorums};
 use crate::dynamo::DynamoNode;
@@ -55,8 +57,9 @@ impl FactInvariant<DynamoNode> for NoStaleReads {
                     return Ok(!due.is_empty());
                 };
                 let name = look.node_list().name(look.node);
-                let why =
-                    format!("{name} returned {key}={siblings} without an earlier complete put");
+                let why = format!(
+                    "{name} returned {key}={siblings}, which misses an earlier complete put"
+                );
                 Err(Violation { exemption, ..Violation::new(why, [put.completed, event]) })
             }
             Fact::Stored { .. }
@@ -74,6 +77,8 @@ impl FactInvariant<DynamoNode> for NoStaleReads {
 pub(super) struct StaleReadCauses {
     check: NoStaleReads,
     exercised: u64,
+    /// The client of the get that was found stale last.
+    stale_client: Option<NodeId>,
 }
 
 impl Invariant<DynamoNode> for StaleReadCauses {
@@ -92,6 +97,9 @@ impl Invariant<DynamoNode> for StaleReadCauses {
         for (event, fact) in look.facts() {
             let result = self.check.check(fact, event, look);
             self.exercised += u64::from(result != Ok(false));
+            if let (Err(_), Fact::GetCompleted { client, .. }) = (&result, fact) {
+                self.stale_client = Some(*client);
+            }
             violations.extend(result.err());
         }
         let worst = violations.into_iter().min_by_key(|violation| violation.exemption.is_some());
@@ -104,6 +112,10 @@ impl Invariant<DynamoNode> for StaleReadCauses {
 
     fn delivered(&mut self, delivery: &Delivery<'_, DynamoNode>) {
         self.check.quorums.note_delivery(delivery);
+    }
+
+    fn meanings(&self) -> Vec<Meaning> {
+        self.stale_client.map(Meaning::WrongReplyTo).into_iter().collect()
     }
 
     fn exercised(&self) -> u64 {

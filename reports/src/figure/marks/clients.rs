@@ -1,18 +1,20 @@
 //! Client operations: a box from invocation to completion, with the outcome.
 
-use sim_engine::{Ending, EventId, EventKind, Instant, NodeId, Operation, Reply, TraceEvent};
+use sim_engine::{
+    Ending, EventId, EventKind, Instant, Meaning, NodeId, Operation, Reply, TraceEvent,
+};
 
 use crate::figure::choose::streams::lost_writes;
 use crate::figure::layout::{Frame, Home, Label, Mark, OP_HALF, OpBox, OpEnd, Rank, Tag, along};
 use crate::report::{violations, wrong_reply};
-use crate::story::{Op, Scene};
+use crate::story::{Fate, Op, Scene};
 use crate::svg::{Font, Px, Rect, Token, cut};
 
 /// The boxes of the selected operations, with their text.
 pub(super) fn marks(frame: &Frame<'_>) -> Vec<Mark> {
     let (scene, mut marks) = (frame.scene, Vec::new());
-    let wrong = violations(scene.trace).filter_map(|(event, _)| wrong_reply(scene.trace, event));
-    let wrong: Vec<EventId> = wrong.map(|reply| reply.id).collect();
+    let wrong: Vec<EventId> =
+        violations(scene.trace).filter_map(|(event, _)| wrong_completion(scene, event)).collect();
     let lost = lost_writes(scene);
     for index in &frame.chosen.ops {
         let op = &scene.ops[*index];
@@ -44,6 +46,23 @@ pub(super) fn marks(frame: &Frame<'_>) -> Vec<Mark> {
         marks.extend(labels.into_iter().chain(reason).map(Mark::Label));
     }
     marks
+}
+
+/// The completion of the operation whose result is this violation.
+fn wrong_completion(scene: &Scene<'_>, violation: &TraceEvent) -> Option<EventId> {
+    let client = scene.trace.meanings(violation).iter().find_map(|meaning| match meaning {
+        Meaning::WrongReplyTo(client) => Some(*client),
+        _ => None,
+    });
+    let Some(client) = client else {
+        return wrong_reply(scene.trace, violation).map(|reply| reply.id);
+    };
+    let mut later = scene.messages.iter().filter(|message| message.sent_at >= violation.at);
+    let reply =
+        later.find(|message| Some(message.from) == violation.node && message.to == client)?;
+    let Fate::Arrived { at: arrival, .. } = reply.fate else { return None };
+    let mut ends = scene.ops.iter().filter(|op| op.client == client).filter_map(|op| op.end);
+    ends.find(|(at, ..)| *at == arrival).map(|(_, completion, _)| completion)
 }
 
 /// The outcome of an operation, with its long and its short text.

@@ -318,6 +318,8 @@ pub enum Meaning {
     LostWrites(u64),
     /// Violation: the write that this reply has acknowledged is among the lost ones. Repeatable.
     RevokesReply(EventId),
+    /// Violation: the reply that this step sends to this client is wrong.
+    WrongReplyTo(NodeId),
     /// Violation: it is found at the end of the run, but was complete with this event.
     ShowsAt(EventId),
     /// Step: without its fault, the run does not violate this invariant.
