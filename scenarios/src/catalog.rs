@@ -15,6 +15,9 @@ macro_rules! embed {
 
 /// All scenarios in the order of `partitura list`. A test compares the list with the directory.
 pub const ALL: &[CatalogEntry] = embed![
+    "cap" / "cap-two-node-choice",
+    "cap" / "cap-five-node-two-rooms",
+    "cap" / "base-soft-state-convergence",
     "primary-backup" / "pb-push-vs-pull-lag",
     "primary-backup" / "pb-async-loss",
     "primary-backup" / "pb-fullsync-blocks",

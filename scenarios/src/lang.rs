@@ -38,6 +38,7 @@ const CHINESE: &[(&str, &str)] = embed!["zh":
     "sharding",
     "gossip",
     "comparison",
+    "cap",
 ];
 
 /// The translation files of a language.

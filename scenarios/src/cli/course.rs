@@ -15,6 +15,7 @@ const fn chapter(name: &'static str, title: &'static str) -> Chapter {
 }
 
 pub(super) const CHAPTERS: &[Chapter] = &[
+    chapter("cap", "CAP and BASE"),
     chapter("primary-backup", "Primary-backup replication"),
     chapter("lease", "Leases"),
     chapter("quorum", "Quorums"),

@@ -57,7 +57,7 @@ pub(super) const TERMS: &[Term] = &[
         &["CAP"],
         "During a network partition, a system cannot both stay linearizable (consistent) and \
          answer at every running node (available).",
-        "one-partition-six-systems",
+        "cap-two-node-choice",
     ),
     term(
         &["PACELC"],
@@ -69,7 +69,7 @@ pub(super) const TERMS: &[Term] = &[
         &["BASE"],
         "Basically available, soft state, eventually consistent: a store keeps answering during \
          faults, and its replicas converge later.",
-        "dyn-sloppy-quorum-hinted-handoff@stale-read",
+        "base-soft-state-convergence",
     ),
     term(
         &["unknown", "info"],
