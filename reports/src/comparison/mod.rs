@@ -38,7 +38,9 @@ impl<'r> Comparison<'r> {
     /// Compares systems; `None` for fewer than two.
     pub fn new(systems: &'r [Compared<'r>]) -> Option<Self> {
         let mut systems: Vec<_> = systems.iter().collect();
-        systems.order_by(|system| system.measured.lost.unwrap_or(u64::MAX));
+        systems.order_by(|system| {
+            (system.measured.lost.unwrap_or(u64::MAX), system.measured.stale_reads > 0)
+        });
         (systems.len() > 1).then_some(Self { systems })
     }
 
@@ -65,6 +67,7 @@ impl<'r> Comparison<'r> {
 
     fn verdict(&self) -> String {
         match self.unmet().as_slice() {
+            [] if self.systems.len() == 2 => "Expectation met by both systems".to_owned(),
             [] => format!("Expectation met by all {} systems", self.systems.len()),
             unmet => format!("Expectation not met by {}", unmet.join(", ")),
         }

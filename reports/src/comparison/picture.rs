@@ -116,7 +116,7 @@ impl Comparison<'_> {
         self.finish(svg, (SMALL_WIDTH, y + 40))
     }
 
-    /// The systems without losses, those with losses, and those that were not checked.
+    /// The systems without losses, with stale reads, with losses, and those that were not checked.
     fn groups(&self) -> impl Iterator<Item = &[&Compared<'_>]> {
         self.systems.chunk_by(|one, next| result(&[one]) == result(&[next]))
     }
@@ -148,6 +148,7 @@ impl Comparison<'_> {
 fn result(group: &[&Compared<'_>]) -> &'static str {
     match group[0].measured.lost {
         None => "Losses not measured",
+        Some(0) if group[0].measured.stale_reads > 0 => "No write is lost, but reads are stale",
         Some(0) => "No acknowledged write is lost",
         Some(_) => "Acknowledged writes are lost",
     }
@@ -193,7 +194,8 @@ fn draw_system(svg: &mut Svg, axis: &Axis, system: &Compared<'_>, top: Px, expla
     let middle = y + Px::midpoint(STRIP, PITCH);
     axis.draw_overlaps(svg, measured, middle);
     draw_loss(svg, system, (COLUMNS[0].0, middle + 95), 270);
-    write(svg, &grouped(measured.stale_reads), (COLUMNS[2].0, middle + 45), number);
+    let stale = if measured.stale_reads > 0 { (BOLD, Token::Fault, "end") } else { number };
+    write(svg, &grouped(measured.stale_reads), (COLUMNS[2].0, middle + 45), stale);
     let messages = or_dash(each(measured, |cost| cost.messages));
     write(svg, &messages, (COLUMNS[3].0, middle + 45), number);
     height
