@@ -3,7 +3,7 @@
 use serde_json::{Map, Value};
 
 use crate::document::{
-    Complaint, Document, Editor, Path, Problem, quoted, split, suggest, value_of,
+    Complaint, Document, Editor, Path, Problem, nearest, quoted, split, suggest, value_of,
 };
 use crate::file::{Change, FIELDS};
 
@@ -96,7 +96,10 @@ fn full_paths(document: &Value, path: &str, value: &Value) -> Result<Vec<Vec<Str
                 &Path::root().key(first),
                 format!("a scenario has no field `{first}`"),
             );
-            Err(complaint.hint(suggest(first, FIELDS.into_iter().chain(SHORT))))
+            let known = FIELDS.into_iter().chain(SHORT);
+            let as_setting = format!("a setting of the protocol is `config.{path}`");
+            let is_typo = nearest(first, known.clone()).is_some();
+            Err(complaint.hint(if is_typo { suggest(first, known) } else { Some(as_setting) }))
         }
     }
 }
@@ -236,6 +239,11 @@ mod tests {
                 "node=9",
                 "--set node=9: `node`: a scenario has no field `node`\n\
                  hint: did you mean `nodes`?",
+            ),
+            (
+                "min.insync.replicas=2",
+                "--set min.insync.replicas=2: `min`: a scenario has no field `min`\n\
+                 hint: a setting of the protocol is `config.min.insync.replicas`",
             ),
             (
                 "steps.1.at=2s",
