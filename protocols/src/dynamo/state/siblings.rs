@@ -145,6 +145,9 @@ impl fmt::Display for Version {
 /// The distinct values: `3 | 4`.
 impl fmt::Display for Siblings {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        if self.0.is_empty() {
+            return f.write_str("nil");
+        }
         let mut values: Vec<Option<i64>> = self.0.iter().map(|version| version.value).collect();
         values.sort_unstable();
         values.dedup();
