@@ -31,24 +31,26 @@ function namedValue(name, [text, hue, tone], old) {
   return html("span", {}, name && html("small", {}, `${name} `), ...change, value, " ");
 }
 
-/** @param {string} index @param {NodeState} node @param {NodeState} before @param {string} sign */
-function logEntry(index, node, before, sign) {
+/** @param {string} index @param {NodeState} node @param {NodeState} before @param {RunData} data */
+function logEntry(index, node, before, { epochSign: sign, firstIndex }) {
+  const position = `${Number(index) - 1 + firstIndex}`;
   const [now, old] = [node.cells.get(index), before.cells.get(index)];
   const [text, epoch, tone] = now ?? old ?? [];
   if (!tone) return html("span");
   const change = !now ? "removed" : `${now}` !== `${old}` ? "changed" : "";
-  let title = fill(WORDS.entry, index, sign ? `${text} ${sign}${epoch}` : text);
+  let title = fill(WORDS.entry, position, sign ? `${text} ${sign}${epoch}` : text);
   if (tone === "open") title = fill(WORDS.uncommitted, title);
   if (change) title = fill(WORDS[change], title);
   const style = hueStyle(Number(epoch));
   const attributes = { class: `box ${tone} ${change}`, style, role: "img", title };
-  const parts = [html("small", {}, index), html("b", {}, text)];
+  const parts = [html("small", {}, position), html("b", {}, text)];
   return html("span", attributes, ...parts, html("small", {}, sign && sign + epoch));
 }
 
 /** @param {NodeState} node @param {NodeState} before @param {string[]} columns
  * @param {RunData} data */
-function nodeState(node, before, columns, { epoch, epochSign }) {
+function nodeState(node, before, columns, data) {
+  const { epoch, epochSign } = data;
   const role = (/** @type {NodeState} */ { process, role }) =>
     (process === "up" && role) || WORDS.processes[process];
   const values = [namedValue("", [role(node)], role(before))];
@@ -65,6 +67,6 @@ function nodeState(node, before, columns, { epoch, epochSign }) {
   const isBehind = !columns.some((index) => node.cells.has(index));
   const own = () => [...(node.cells.size ? node : before).cells.keys()].sort((a, b) => +a - +b);
   const indexes = isBehind ? own().slice(-COLUMNS) : columns;
-  const entries = indexes.map((index) => logEntry(index, node, before, epochSign));
+  const entries = indexes.map((index) => logEntry(index, node, before, data));
   return [...lines, html("div", { class: "log" }, ...entries)];
 }

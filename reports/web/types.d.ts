@@ -16,6 +16,8 @@ interface RunData {
   end: number;
   epoch: string;
   epochSign: string;
+  /** The number that the protocol gives to the first entry of a log. */
+  firstIndex: number;
   /** The number of records that a bounded recording has discarded. */
   forgotten: number;
   story: { event: number; text: string }[];

@@ -27,7 +27,7 @@ use crate::figure;
 use crate::lang::translate;
 use crate::preset::Preset;
 use crate::report::{Report, Source, violations};
-use crate::story::Story;
+use crate::story::{Positions, Story};
 use events::Events;
 
 /// Longer runs keep the events around their story and their violations.
@@ -165,6 +165,7 @@ fn run_data(report: &Report, story: &Story, figure: &str) -> RunData {
         "end": trace.end.nanos(),
         "epoch": translate(trace.lexicon.epoch),
         "epochSign": trace.lexicon.epoch_sign,
+        "firstIndex": Positions::of(trace).first,
         "forgotten": trace.forgotten,
         "story": story.collect::<Vec<_>>(),
         "chains": chains.collect::<Vec<_>>(),

@@ -15,6 +15,7 @@ mod joint;
 mod lesson;
 mod lookup;
 mod outcomes;
+mod positions;
 mod preferred;
 pub(crate) mod recovery;
 mod scene;
@@ -30,6 +31,7 @@ mod wipes;
 pub(crate) mod words;
 
 pub(crate) use lookup::EventMap;
+pub(crate) use positions::Positions;
 pub(crate) use scene::{Condition, Fate, Fired, Message, Op, Scene, StateSpan};
 pub(crate) use sides::{Sides, group_names, named, sides};
 pub(crate) use sign::Sign;
@@ -297,9 +299,9 @@ fn merge_simultaneous(scene: &Scene<'_>, drafts: &mut Vec<Draft>) {
 /// together, the more important one is enough.
 fn join_captions(scene: &Scene<'_>, first: &mut Draft, second: &Draft, are_facts: bool) {
     // After "The disk of n1 …", "It" would be the disk.
-    // The caption of a scenario can have any subject.
-    let has_other_subject =
-        first.is_side_fault() || (first.is_from_scenario() && first.predicate(scene).is_none());
+    // The caption of a scenario or of a fact can have any subject.
+    let has_other_subject = first.is_side_fault()
+        || ((first.is_from_scenario() || are_facts) && first.predicate(scene).is_none());
     let predicate = second.predicate(scene).filter(|_| !has_other_subject);
     let rest = predicate.map_or_else(|| second.sentence.clone(), |rest| format!("It {rest}"));
     let is_too_much = first.sentence.len() + rest.len() > MERGED_MAX

@@ -66,7 +66,7 @@ impl Pen<'_> {
             lefts.push(left + width + CELL_GAP);
         }
         if !shot.columns.is_empty() {
-            self.write("index", (names, shot.y + 310), (Font::KIND, Token::Muted), "end");
+            self.write(shot.position, (names, shot.y + 310), (Font::KIND, Token::Muted), "end");
         }
         for (row, n) in shot.rows.iter().zip(0..) {
             let top = shot.y + 380 + 250 * n;

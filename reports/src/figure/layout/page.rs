@@ -103,6 +103,8 @@ pub(crate) struct Snapshot {
     pub(crate) table: Option<RowTable>,
     pub(crate) sentence: Vec<String>,
     pub(crate) name_width: Px,
+    /// What the headings of the columns count: `index`.
+    pub(crate) position: &'static str,
     /// The heading and the width of each column of the logs.
     pub(crate) columns: Vec<(String, Px)>,
 }

@@ -4,13 +4,13 @@ use std::collections::BTreeSet;
 
 use sim_engine::{Cell, Meaning, NodeId};
 
-use super::replaced::{first_lost, replaced};
+use super::replaced::{count_lost, first_lost, replaced};
 use super::snapshots::{Entry, Shot, entry, is_tangled};
 use super::statement::name_of_removed;
 use crate::figure::layout::{Snapshot, SnapshotCell, SnapshotRow, epoch_sign};
 use crate::lang::{fragment, translate};
 use crate::sort::IntoSet;
-use crate::story::{Scene, words};
+use crate::story::{Positions, Scene, words};
 use crate::svg::{Font, Px, cut};
 
 pub(crate) const CELL_GAP: Px = 40;
@@ -76,7 +76,10 @@ pub(super) fn fill(
         let gone = replaced(shots, which, *id);
         let lost = first_lost(scene, &gone, committed);
         let note = match (lost, gone.as_slice()) {
-            (Some(lost), _) => format!("lost {}", lost.1),
+            (Some(lost), _) => match count_lost(scene, &gone, committed) {
+                0 | 1 => format!("lost {}", lost.1),
+                count => format!("lost {} and {} more", lost.1, count - 1),
+            },
             _ if scene.is_down(*id, shot.at) => scene.absence(*id, shot.at).to_owned(),
             // A lesson says in its heading what matters.
             (None, []) if scene.lesson.is_declared() => String::new(),
@@ -108,9 +111,11 @@ pub(super) fn fill(
     });
     table.rows = rows.collect();
     let names = table.rows.iter().map(|row| Font::OP.width(&row.name));
-    table.name_width = names.fold(Font::KIND.width("index"), Px::max);
+    let positions = Positions::of(scene.trace);
+    table.position = positions.name;
+    table.name_width = names.fold(Font::KIND.width(positions.name), Px::max);
     let column = |(column, index): (usize, &Option<u64>)| {
-        let head = index.map(|index| index.to_string()).unwrap_or_default();
+        let head = index.map(|index| positions.number(index).to_string()).unwrap_or_default();
         let cells = table.rows.iter().filter_map(|row| row.cells.get(column));
         let width = cells.map(cell_width).fold(Font::KIND.width(&head), Px::max);
         (head, width)

@@ -38,8 +38,14 @@ pub(super) fn first_lost<'e>(
     gone: &'e [Entry],
     committed: &BTreeSet<Entry>,
 ) -> Option<&'e Entry> {
-    let is_no_op = |(index, _, epoch): &&Entry| {
-        scene.is_declared(&Meaning::NoOp { index: *index, epoch: *epoch })
-    };
-    gone.iter().filter(|entry| committed.contains(entry)).min_by_key(is_no_op)
+    gone.iter().filter(|entry| committed.contains(entry)).min_by_key(|entry| is_no_op(scene, entry))
+}
+
+/// The number of committed entries among them, without no-ops.
+pub(super) fn count_lost(scene: &Scene<'_>, gone: &[Entry], committed: &BTreeSet<Entry>) -> usize {
+    gone.iter().filter(|entry| committed.contains(entry) && !is_no_op(scene, entry)).count()
+}
+
+fn is_no_op(scene: &Scene<'_>, (index, _, epoch): &Entry) -> bool {
+    scene.is_declared(&Meaning::NoOp { index: *index, epoch: *epoch })
 }

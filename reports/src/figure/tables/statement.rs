@@ -7,7 +7,7 @@ use super::snapshots::{Entry, Shot, entry, is_tangled};
 use super::{owners, rows};
 use crate::figure::layout::epoch_sign;
 use crate::sort::{IntoSet, Sort};
-use crate::story::{Scene, words};
+use crate::story::{Positions, Scene, words};
 use sim_engine::NodeId;
 
 /// Summarizes a snapshot in one sentence.
@@ -26,6 +26,7 @@ pub(super) fn sentence(
     }
     let logs = shot.logs();
     let word = scene.trace.lexicon.cells.to_lowercase();
+    let positions = Positions::of(scene.trace);
     let gone = replaced_before(shots, which);
     if let Some(lost) = first_lost(scene, &gone, committed) {
         let holders =
@@ -42,7 +43,7 @@ pub(super) fn sentence(
         // Only entries in snapshots can be missing here: those in logs would be a difference.
         let shortest = ends.clone().min().filter(|shortest| Some(*shortest) < ends.max());
         if let Some(index) = shortest.filter(|_| gone.is_empty()) {
-            return format!("The {word} agree up to index {index}.");
+            return format!("The {word} agree up to {}.", positions.words(index));
         }
         return match (gone.as_slice(), logs.len()) {
             ([], 1) => format!("Only one of the {word} is available."),
@@ -56,7 +57,7 @@ pub(super) fn sentence(
         };
     };
     if is_tangled(&logs) {
-        return format!("The {word} conflict from index {index} on.");
+        return format!("The {word} conflict from {} on.", positions.words(index));
     }
     let mut groups: Vec<(Option<Entry>, usize)> = Vec::new();
     for (node, log) in shot.nodes.iter().filter_map(|(node, log)| Some((*node, log.as_ref()?))) {
@@ -85,7 +86,7 @@ pub(super) fn sentence(
         None => format!("missing on {k} of {n}"),
     });
     let parts = parts.collect::<Vec<_>>().join(", ");
-    format!("Index {index} differs: {parts}.")
+    format!("{} differs: {parts}.", words::capital(&positions.words(index)))
 }
 
 /// The value of a removed entry, with its epoch if the logs have another entry with that value.

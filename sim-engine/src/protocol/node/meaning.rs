@@ -119,6 +119,13 @@ pub enum Meaning {
     },
     /// State: the values of log entries contain their epochs, so tables do not repeat these.
     EntriesShowEpoch,
+    /// State: how tables name the places in a log, if not as indexes from 1.
+    Positions {
+        /// The word for a place: `offset`.
+        name: &'static str,
+        /// The number of the cell with the index 1.
+        first: u64,
+    },
     /// State: the number of keys that the node stores. A loss is drawn as bars.
     Keys(u64),
     /// State: the slots of the node's shard. Tables show their owners around a failover.
