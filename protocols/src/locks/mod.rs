@@ -50,9 +50,13 @@ use sim_engine::{
 };
 
 use self::server::store;
+use crate::embedded::embedding;
 
 type Cx<'a> = StepContext<'a, LockNode>;
 type Out = Effects<LockNode>;
+
+embedding!(Redis, crate::redis::RedisNode, in LockNode);
+embedding!(Zookeeper, crate::zab::ZabNode, in LockNode);
 
 /// A node of a system with a lock.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]

@@ -3,7 +3,8 @@
 use sim_engine::{NodeList, Protocol, SetupError, SetupPart};
 
 use super::config::{Design, TIME_MIN};
-use super::roles::{LockRole, converted, of_kind};
+use super::roles::{LockRole, of_kind};
+use crate::embedded::converted;
 use crate::redis::RedisReplication;
 use crate::redis::state::Disk;
 

@@ -2,7 +2,7 @@
 
 use schemars::JsonSchema;
 use serde::Deserialize;
-use sim_engine::{Duration, Meaning, NodeId, NodeList, NodeSpec, TimerSlot};
+use sim_engine::{Duration, Meaning, NodeId, NodeList, TimerSlot};
 
 use crate::redis::{self, RedisRole, SentinelSettings, ServerSettings};
 use crate::zab::{self, ZabRole};
@@ -78,18 +78,6 @@ impl LockRole {
     pub(super) fn is_master(&self) -> bool {
         matches!(self, Self::Database {} | Self::Redis(ServerSettings { replica_of: None, .. }))
     }
-}
-
-/// Returns the nodes with their roles in an embedded protocol.
-pub(super) fn converted<R: sim_engine::Role>(
-    node_list: &NodeList<LockRole>,
-    convert: fn(&LockRole) -> R,
-) -> NodeList<R> {
-    let node_specs = node_list.iter().map(|(_, it)| {
-        let (name, place, role) = (it.name.clone(), it.place.clone(), convert(&it.role));
-        NodeSpec { name, place, kind: role.kind().to_owned(), is_client: role.is_client(), role }
-    });
-    NodeList::new(node_specs.collect())
 }
 
 pub(super) fn of_kind(node_list: &NodeList<LockRole>, kind: &str) -> impl Iterator<Item = NodeId> {

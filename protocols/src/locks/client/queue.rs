@@ -6,14 +6,15 @@
 use sim_engine::Event;
 
 use super::Progress;
+use crate::embedded::Embedded;
 use crate::kit::ServiceNode;
 use crate::locks::durable::Disk;
 use crate::locks::facts::Fact;
 use crate::locks::message::znode;
 use crate::locks::mutants::{EVENT_MEANS_HELD, WATCH_ALL};
-use crate::locks::server::Embedded;
+use crate::locks::server::boot_zookeeper;
 use crate::locks::state::key;
-use crate::locks::{Cx, LockNode, Out};
+use crate::locks::{Cx, LockNode, Out, Zookeeper};
 use crate::zab::{Call, Command, Connector, Message, Outcome, Path, WatchKind, ZabNode};
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -69,7 +70,7 @@ impl Phase {
 
 impl QueuedLock {
     pub(super) fn boot(cx: &Cx<'_>, disk: &Disk) -> Self {
-        let zookeeper = Embedded::<ZabNode>::boot(cx, disk);
+        let zookeeper = boot_zookeeper(cx, disk);
         Self { zookeeper, phase: Phase::Idle, is_calling: false }
     }
 
@@ -98,7 +99,8 @@ impl QueuedLock {
             && let Some(call) = self.phase.call()
         {
             self.is_calling = true;
-            self.zookeeper.step(cx, Event::Admin(Command::Call(call)), out);
+            let event = Event::Admin(Command::Call(call));
+            self.zookeeper.step(&Zookeeper, cx, &cx.config().zookeeper, event, out);
         }
     }
 
@@ -108,12 +110,12 @@ impl QueuedLock {
         event: Event<LockNode>,
         out: &mut Out,
     ) -> Option<Progress> {
-        let event = Embedded::<ZabNode>::event(event)?;
+        let event = Zookeeper::event(event)?;
         let held = matches!(self.phase, Phase::Hold(_));
         if let Event::Received { message, .. } = &event {
             self.on_message(cx, message, out);
         }
-        self.zookeeper.step(cx, event, out);
+        self.zookeeper.step(&Zookeeper, cx, &cx.config().zookeeper, event, out);
         let is_connected = self.connector().is_connected();
         if !is_connected
             && std::mem::take(&mut self.is_calling)

@@ -2,12 +2,13 @@
 
 use sim_engine::{Duration, Event, Instant, NodeId};
 
-use super::Embedded;
+use crate::embedded::Embedded;
 use crate::locks::durable::Disk;
 use crate::locks::facts::Fact;
 use crate::locks::message::Message;
+use crate::locks::roles::LockRole;
 use crate::locks::state::{LOCK, Owner, StoredKey, key};
-use crate::locks::{Cx, LockNode, Out};
+use crate::locks::{Cx, LockNode, Out, Redis};
 use crate::redis::state::{Item, Refusal, Reply};
 use crate::redis::{self, Instance, RedisNode};
 
@@ -27,7 +28,7 @@ fn expiry(item: Item) -> Option<Instant> {
 impl RedisHost {
     pub(super) fn boot(cx: &Cx<'_>, disk: &Disk) -> Self {
         let delay = if cx.incarnation() == 0 { Duration::ZERO } else { cx.config().restart_delay };
-        let redis = Embedded::<RedisNode>::boot(cx, disk);
+        let redis = Embedded::boot(cx, &cx.config().redis, LockRole::in_redis, &disk.redis);
         Self { redis, known: None, ready_at: cx.monotonic() + delay }
     }
 
@@ -53,8 +54,8 @@ impl RedisHost {
             }
             caller = Some(link.peer);
         }
-        if let Some(event) = Embedded::<RedisNode>::event(event) {
-            self.redis.step(cx, event, out);
+        if let Some(event) = Redis::event(event) {
+            self.redis.step(&Redis, cx, &cx.config().redis, event, out);
             self.report_change(cx, caller, out);
         }
     }

@@ -1,11 +1,8 @@
 //! The servers of the lock, and the store that it guards.
 
 mod database;
-mod embedded;
 mod keys;
 pub(super) mod store;
-
-pub(super) use embedded::Embedded;
 
 use sim_engine::{Duration, Event, Instant, Meaning, Node, NodeId, RoleClass, Row, Standing, Tone};
 
@@ -15,7 +12,8 @@ use super::message::znode;
 use super::mutants::SHORT_SESSION;
 use super::roles::{LockRole, hue};
 use super::state::StoredKey;
-use super::{Cx, LockNode, Out};
+use super::{Cx, LockNode, Out, Zookeeper};
+use crate::embedded::Embedded;
 use crate::redis::Instance;
 use crate::term::Term;
 use crate::zab::{self, Path, Tree, ZabNode};
@@ -41,7 +39,7 @@ impl Server {
     pub(super) fn boot(cx: &Cx<'_>, disk: &Disk) -> Self {
         let system = match cx.node_spec().role {
             LockRole::Database {} => System::Database(Box::new(disk.clone())),
-            LockRole::Zookeeper {} => System::Zookeeper(Embedded::<ZabNode>::boot(cx, disk)),
+            LockRole::Zookeeper {} => System::Zookeeper(boot_zookeeper(cx, disk)),
             _ => System::Redis(RedisHost::boot(cx, disk)),
         };
         Self { system, hue: 0, ttl: None }
@@ -52,11 +50,11 @@ impl Server {
             System::Database(disk) => database::step(disk, cx, &event, out),
             System::Redis(host) => host.step(cx, event, out),
             System::Zookeeper(server) => {
-                if let Some(mut event) = Embedded::<ZabNode>::event(event) {
+                if let Some(mut event) = Zookeeper::event(event) {
                     if cx.mutant(SHORT_SESSION) {
                         shorten_session(&mut event);
                     }
-                    server.step(cx, event, out);
+                    server.step(&Zookeeper, cx, &cx.config().zookeeper, event, out);
                 }
             }
         }
@@ -139,6 +137,11 @@ impl Server {
         };
         vec![Row { tone: Tone::Settled(self.hue), ..Row::of_node("owner", owner, "") }, detail]
     }
+}
+
+/// Starts a server or a client of ZooKeeper.
+pub(super) fn boot_zookeeper(cx: &Cx<'_>, disk: &Disk) -> Embedded<ZabNode> {
+    Embedded::boot(cx, &cx.config().zookeeper, LockRole::in_zookeeper, &disk.zookeeper)
 }
 
 fn shorten_session(event: &mut Event<ZabNode>) {

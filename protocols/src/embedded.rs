@@ -1,0 +1,108 @@
+//! A node of another protocol inside a node whose roles, messages and timers contain those of it.
+
+use std::sync::Arc;
+
+use sim_engine::embed::{self, Embedding};
+use sim_engine::{Effects, Event, Node, NodeList, NodeSpec, Role, StepContext};
+
+/// A node of another protocol, with the node list of that protocol.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub(crate) struct Embedded<N: Node> {
+    pub(crate) node: N,
+    node_list: Arc<NodeList<N::Role>>,
+}
+
+impl<N: Node> Embedded<N> {
+    /// `role` returns what a node of the host is in the embedded protocol.
+    pub(crate) fn boot<H: Node>(
+        cx: &StepContext<'_, H>,
+        config: &N::Config,
+        role: fn(&H::Role) -> N::Role,
+        durable: &N::Durable,
+    ) -> Self {
+        let node_list = Arc::new(converted(cx.node_list(), role));
+        Self { node: embed::boot(cx, (config, &*node_list), durable), node_list }
+    }
+
+    pub(crate) fn step<E: Embedding<Embedded = N>>(
+        &mut self,
+        embedding: &E,
+        cx: &mut StepContext<'_, E::Host>,
+        config: &N::Config,
+        event: Event<N>,
+        out: &mut Effects<E::Host>,
+    ) {
+        let mut inner = cx.nested(config, &*self.node_list);
+        embed::step(embedding, &mut self.node, &mut inner, event, out);
+    }
+}
+
+/// Returns the nodes with their roles in an embedded protocol.
+pub(crate) fn converted<H, R: Role>(node_list: &NodeList<H>, convert: fn(&H) -> R) -> NodeList<R> {
+    let node_specs = node_list.iter().map(|(_, host)| {
+        let (name, place, role) = (host.name.clone(), host.place.clone(), convert(&host.role));
+        NodeSpec { name, place, kind: role.kind().to_owned(), is_client: role.is_client(), role }
+    });
+    NodeList::new(node_specs.collect())
+}
+
+/// Defines the [`Embedding`] `$part`, which is also the variant of the embedded protocol in the
+/// enums `Message`, `Port`, `Timer`, `Delta` and `Fact` that are in scope.
+macro_rules! embedding {
+    ($part:ident, $node:ty, in $host:ty) => {
+        struct $part;
+
+        impl sim_engine::embed::Embedding for $part {
+            type Host = $host;
+            type Embedded = $node;
+
+            fn message(&self, message: <$node as sim_engine::Node>::Message) -> Message {
+                Message::$part(message)
+            }
+            fn port(&self, port: <$node as sim_engine::Node>::Port) -> Port {
+                Port::$part(port)
+            }
+            fn timer(&self, timer: <$node as sim_engine::Node>::Timer) -> Timer {
+                Timer::$part(timer)
+            }
+            fn delta(
+                &self,
+                delta: <<$node as sim_engine::Node>::Durable as sim_engine::Durable>::Delta,
+            ) -> Delta {
+                Delta::$part(delta)
+            }
+            fn fact(&self, fact: <$node as sim_engine::Node>::Fact) -> Fact {
+                Fact::$part(fact)
+            }
+        }
+
+        impl $part {
+            /// Returns the event if it is one of the embedded node.
+            #[allow(unreachable_code, reason = "a protocol without links has no port")]
+            fn event(event: sim_engine::Event<$host>) -> Option<sim_engine::Event<$node>> {
+                use sim_engine::{Event, LinkId};
+                let own = |LinkId { peer, port, dialer }| match port {
+                    Port::$part(port) => Some(LinkId { peer, port, dialer }),
+                    _ => None,
+                };
+                Some(match event {
+                    Event::Started => Event::Started,
+                    Event::Message { from, message: Message::$part(message) } => {
+                        Event::Message { from, message }
+                    }
+                    Event::Received { link, message: Message::$part(message) } => {
+                        Event::Received { link: own(link)?, message }
+                    }
+                    Event::LinkUp(link) => Event::LinkUp(own(link)?),
+                    Event::LinkDown { link, why } => Event::LinkDown { link: own(link)?, why },
+                    Event::Timer(Timer::$part(timer)) => Event::Timer(timer),
+                    Event::Synced(ticket) => Event::Synced(ticket),
+                    Event::DiskFailed => Event::DiskFailed,
+                    _ => return None,
+                })
+            }
+        }
+    };
+}
+
+pub(crate) use embedding;
