@@ -1,0 +1,207 @@
+//! A broker in a cluster with ZooKeeper: it registers with an ephemeral znode, competes for
+//! `/controller`, and obeys the latest controller epoch.
+
+use std::sync::Arc;
+
+use sim_engine::NodeId;
+
+use super::Host;
+use super::znodes::{News, Znodes};
+use crate::kafka::channel::{Caller, line_of};
+use crate::kafka::controller::ZookeeperController;
+use crate::kafka::disk::Disk;
+use crate::kafka::facts::Fact;
+use crate::kafka::message::{Api, Error};
+use crate::kafka::metadata::{Metadata, Subject};
+use crate::kafka::mutants::OBEY_OLD_CONTROLLER;
+use crate::kafka::roles::Line;
+use crate::kafka::topic::Topic;
+use crate::kafka::{Cx, Event, Out};
+use crate::zab::{Path, Znode};
+
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub(super) struct Session {
+    znodes: Znodes,
+    own_path: Path,
+    /// The value of its znode. It increases with each session, like the zxid that Kafka uses.
+    broker_epoch: u64,
+    /// The latest one in a request.
+    controller_epoch: u64,
+    stage: Stage,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+enum Stage {
+    /// The znode of an earlier session can still exist.
+    Registering,
+    Registered,
+    /// It holds `/controller`, and reads the controller epoch.
+    Elected,
+    RaisingEpoch(u64),
+    Controller(Box<ZookeeperController>),
+}
+
+fn controller_path() -> Path {
+    "/controller".parse().expect("it is a path")
+}
+
+/// Kafka's `/controller_epoch` is too long for a key.
+fn epoch_path() -> Path {
+    "/epoch".parse().expect("it is a path")
+}
+
+impl Session {
+    pub(super) fn boot(cx: &Cx<'_>, disk: &Disk) -> Self {
+        Self {
+            znodes: Znodes::boot(cx, disk),
+            own_path: Path::of(Subject::Broker(cx.id()).key()),
+            broker_epoch: 0,
+            controller_epoch: 0,
+            stage: Stage::Registering,
+        }
+    }
+
+    pub(super) const fn is_controller(&self) -> bool {
+        matches!(self.stage, Stage::Controller(_))
+    }
+
+    pub(super) fn step(&mut self, cx: &mut Cx<'_>, topic: &Topic, event: Event, out: &mut Out) {
+        if let Some(Line::Control(broker)) = line_of(&event) {
+            if let Stage::Controller(controller) = &mut self.stage {
+                controller.on_peer(cx, broker, event, out);
+            }
+            return;
+        }
+        if matches!(event, Event::Started) {
+            self.start_over(cx, out);
+        }
+        if let Some(news) = self.znodes.step(cx, event, out) {
+            self.on_news(cx, topic, news, out);
+            self.advance(cx, out);
+        }
+        self.znodes.flush(cx, out);
+    }
+
+    fn advance(&mut self, cx: &mut Cx<'_>, out: &mut Out) {
+        if let Stage::Controller(controller) = &mut self.stage {
+            controller.advance(cx, &mut self.znodes, out);
+        }
+    }
+
+    fn start_over(&mut self, cx: &mut Cx<'_>, out: &mut Out) {
+        if let Stage::Controller(controller) = std::mem::replace(&mut self.stage, Stage::Registering) {
+            controller.resign(out);
+        }
+        self.broker_epoch = cx.nonce();
+        self.znodes.create_ephemeral(self.own_path, self.broker_epoch.cast_signed());
+    }
+
+    fn on_news(&mut self, cx: &mut Cx<'_>, topic: &Topic, news: News, out: &mut Out) {
+        match (&mut self.stage, news) {
+            (_, News::SessionExpired) => self.start_over(cx, out),
+            (Stage::Registering | Stage::Registered, News::Written(path) | News::Changed(path)) => {
+                self.znodes.watch(path);
+            }
+            (Stage::Registering, News::Read(_, znode)) => self.on_own_znode(znode),
+            (Stage::Registered, News::Read(path, znode)) if path == controller_path() => {
+                self.on_controller_znode(cx.id(), znode);
+            }
+            (Stage::Elected, News::Read(path, znode)) if path == epoch_path() => {
+                let epoch = znode.map_or(1, |znode| znode.value + 1);
+                self.znodes.write(path, epoch, znode.map(|znode| znode.version));
+                self.stage = Stage::RaisingEpoch(epoch.cast_unsigned());
+            }
+            (&mut Stage::RaisingEpoch(epoch), News::Written(path)) if path == epoch_path() => {
+                out.emit_now(Fact::ControllerElected { controller_epoch: epoch });
+                let controller = ZookeeperController::new(epoch, topic, &mut self.znodes);
+                self.stage = Stage::Controller(Box::new(controller));
+            }
+            (Stage::Controller(controller), News::Read(path, znode)) => {
+                if let Some(subject) = Subject::with_key(path.key, topic) {
+                    controller.on_read(subject, znode);
+                }
+            }
+            (Stage::Controller(controller), News::Changed(_)) => {
+                controller.watch_brokers(&mut self.znodes);
+            }
+            _ => {}
+        }
+    }
+
+    fn on_own_znode(&mut self, znode: Option<Znode>) {
+        match znode {
+            None => self.znodes.create_ephemeral(self.own_path, self.broker_epoch.cast_signed()),
+            Some(znode) if self.znodes.owns(znode) => {
+                self.stage = Stage::Registered;
+                self.znodes.watch(controller_path());
+            }
+            // Kafka exits here, and its supervisor starts it until the znode is gone.
+            Some(_) => {}
+        }
+    }
+
+    fn on_controller_znode(&mut self, id: NodeId, znode: Option<Znode>) {
+        match znode {
+            None => self.znodes.create_ephemeral(controller_path(), id.number().into()),
+            Some(znode) if self.znodes.owns(znode) => {
+                self.stage = Stage::Elected;
+                self.znodes.read(epoch_path());
+            }
+            Some(_) => {}
+        }
+    }
+
+    pub(super) fn on_request(
+        &mut self,
+        cx: &mut Cx<'_>,
+        host: &mut Host,
+        caller: Caller,
+        request: Api,
+        out: &mut Out,
+    ) {
+        match request {
+            Api::AlterPartition(proposal) => {
+                let Stage::Controller(controller) = &mut self.stage else {
+                    return caller.refuse(Error::NotController(None), out);
+                };
+                controller.on_proposal(caller, &proposal, &mut self.znodes);
+                self.advance(cx, out);
+                self.znodes.flush(cx, out);
+            }
+            Api::LeaderAndIsr { broker_epoch, .. } if broker_epoch < self.broker_epoch => {
+                caller.refuse(Error::StaleBrokerEpoch, out);
+            }
+            Api::LeaderAndIsr { controller_epoch, .. } if self.is_stale(cx, controller_epoch) => {
+                let controller = caller.node();
+                let latest = self.controller_epoch;
+                out.emit_now(Fact::StaleControllerRefused { controller, controller_epoch, latest });
+                caller.refuse(Error::StaleControllerEpoch, out);
+            }
+            Api::LeaderAndIsr { controller_epoch, image, .. } => {
+                self.obey(host, caller, controller_epoch, image, out);
+            }
+            _ => {}
+        }
+    }
+
+    fn is_stale(&self, cx: &Cx<'_>, controller_epoch: u64) -> bool {
+        if cx.mutant(OBEY_OLD_CONTROLLER) {
+            return false;
+        }
+        controller_epoch < self.controller_epoch
+    }
+
+    fn obey(
+        &mut self,
+        host: &mut Host,
+        caller: Caller,
+        controller_epoch: u64,
+        image: Arc<Metadata>,
+        out: &mut Out,
+    ) {
+        self.controller_epoch = controller_epoch;
+        host.controller = Some(caller.node());
+        host.image = image;
+        caller.respond(Api::LeaderAndIsrResponse { controller_epoch }, out);
+    }
+}

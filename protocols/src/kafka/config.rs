@@ -1,0 +1,243 @@
+//! The settings, with the defaults of Kafka 3.9.
+
+use schemars::JsonSchema;
+use serde::Deserialize;
+use sim_engine::{Duration, Span};
+
+use crate::kit::check_count;
+use crate::raft::RaftConfig;
+use crate::zab::ZabConfig;
+
+const PARTITIONS_MAX: u16 = 16;
+/// The state of a partition must fit into one number of Raft or ZooKeeper.
+pub(super) const REPLICAS_MAX: u16 = 9;
+/// Timers run at fractions of the configured times.
+const TIME_MIN: Duration = Duration::millis(1);
+const TIME_MAX: Duration = Duration::secs(86_400);
+const ZOOKEEPER_SESSION_MIN: Duration = Duration::millis(18);
+
+/// The settings of the brokers, of their only topic, and of the clients.
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields, default)]
+#[non_exhaustive]
+pub struct KafkaConfig {
+    /// What the nodes with the role `quorum` are. Default: `kraft`.
+    pub(super) mode: Mode,
+    /// The number of partitions. The hash of a key selects one; figures show the first.
+    pub(super) partitions: u16,
+    /// The number of replicas of each partition. Default: 3, or all brokers if there are fewer.
+    pub(super) replication_factor: Option<u16>,
+    /// With a smaller ISR, `acks=all` is refused and the high watermark stands still. A value above
+    /// the replication factor counts as that.
+    pub(super) min_insync_replicas: u16,
+    /// Whether a replica outside the ISR leads if no other one can.
+    pub(super) unclean_leader_election: bool,
+    /// Whether replicas that leave an ISR below its minimum stay electable. Requires `kraft`.
+    pub(super) eligible_leader_replicas: bool,
+    /// The replicas that have a record when its producer reports success. Default: `all`.
+    pub(super) acks: Acks,
+    /// Whether the leader recognizes repeated records. Default: true, unless `acks` or `retries`
+    /// exclude it.
+    pub(super) idempotence: Option<bool>,
+    /// How often a producer repeats a record. Default: until `delivery_timeout`.
+    pub(super) retries: Option<u64>,
+    /// Time until a client closes a connection on which it has no response.
+    pub(super) request_timeout: Duration,
+    /// Time until a client gives up.
+    pub(super) delivery_timeout: Duration,
+    /// The pause of a client after an error.
+    pub(super) retry_backoff: Duration,
+    /// Time for which a follower may lag before its leader removes it from the ISR. The leader
+    /// checks twice in this time.
+    pub(super) replica_lag_time_max: Duration,
+    /// Time for which a leader holds a fetch while it has no new record.
+    pub(super) replica_fetch_wait_max: Duration,
+    /// The pause of a follower after an error.
+    pub(super) replica_fetch_backoff: Duration,
+    /// Time until a broker closes a connection to a leader or controller without a response.
+    pub(super) replica_socket_timeout: Duration,
+    /// Time between two checkpoints of the high watermarks. Each one syncs the disk.
+    pub(super) checkpoint_interval: Duration,
+    /// The number of records after which a replica syncs its log before it goes on. Default: never.
+    pub(super) flush_interval_messages: Option<u64>,
+    /// With `kraft`, the time between two heartbeats of a broker.
+    pub(super) broker_heartbeat_interval: Duration,
+    /// With `kraft`, the time without a heartbeat until the controller fences a broker.
+    pub(super) broker_session_timeout: Duration,
+    /// With `kraft`, the time without the active controller until a broker or another controller
+    /// looks for a new one.
+    pub(super) quorum_fetch_timeout: Duration,
+    /// With `kraft`, the longest random addition to that time before an election.
+    pub(super) quorum_election_timeout: Duration,
+    /// With `zookeeper`, the time without contact until the session of a broker expires. A tick of
+    /// ZooKeeper is a ninth of it.
+    pub(super) zookeeper_session_timeout: Duration,
+}
+
+/// Where the metadata is stored.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+#[schemars(rename = "KafkaMode")]
+pub(super) enum Mode {
+    /// Controllers with a Raft log, whose leader is the active one.
+    Kraft,
+    /// ZooKeeper servers. The controller is one of the brokers.
+    Zookeeper,
+}
+
+/// What a producer waits for.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
+#[schemars(rename = "KafkaAcks")]
+pub(super) enum Acks {
+    /// None: the record is sent.
+    #[serde(rename = "0")]
+    Zero,
+    /// The leader.
+    #[serde(rename = "1")]
+    One,
+    /// The whole ISR.
+    #[serde(rename = "all")]
+    All,
+}
+
+impl Default for KafkaConfig {
+    fn default() -> Self {
+        Self {
+            mode: Mode::Kraft,
+            partitions: 1,
+            replication_factor: None,
+            min_insync_replicas: 1,
+            unclean_leader_election: false,
+            eligible_leader_replicas: false,
+            acks: Acks::All,
+            idempotence: None,
+            retries: None,
+            request_timeout: Duration::secs(30),
+            delivery_timeout: Duration::secs(120),
+            retry_backoff: Duration::millis(100),
+            replica_lag_time_max: Duration::secs(30),
+            replica_fetch_wait_max: Duration::millis(500),
+            replica_fetch_backoff: Duration::secs(1),
+            replica_socket_timeout: Duration::secs(30),
+            checkpoint_interval: Duration::secs(5),
+            flush_interval_messages: None,
+            broker_heartbeat_interval: Duration::secs(2),
+            broker_session_timeout: Duration::secs(9),
+            quorum_fetch_timeout: Duration::secs(2),
+            quorum_election_timeout: Duration::secs(1),
+            zookeeper_session_timeout: Duration::secs(18),
+        }
+    }
+}
+
+pub(super) const fn share(time: Duration, parts: u64) -> Duration {
+    Duration::nanos(time.as_nanos() / parts)
+}
+
+impl KafkaConfig {
+    /// Other settings turn the default off, as in `ProducerConfig`.
+    pub(super) fn is_idempotent(&self) -> bool {
+        self.idempotence.unwrap_or(self.acks == Acks::All && self.retries != Some(0))
+    }
+
+    /// The time for which the active controller holds a fetch of metadata: 500 ms by default.
+    pub(super) const fn metadata_wait(&self) -> Duration {
+        share(self.quorum_fetch_timeout, 4)
+    }
+
+    /// The pause after a failed request between a broker and a controller: 100 ms by default.
+    pub(super) const fn controller_backoff(&self) -> Duration {
+        match self.mode {
+            Mode::Kraft => share(self.quorum_fetch_timeout, 20),
+            Mode::Zookeeper => share(self.zookeeper_session_timeout, 180),
+        }
+    }
+
+    pub(super) fn raft(&self) -> RaftConfig {
+        let min = self.quorum_fetch_timeout;
+        RaftConfig {
+            election_timeout: Span { min, max: min + self.quorum_election_timeout },
+            heartbeat_interval: self.metadata_wait(),
+            check_quorum: true,
+            ..RaftConfig::paper()
+        }
+    }
+
+    /// The times have the proportions of the defaults.
+    pub(super) fn zookeeper(&self) -> ZabConfig {
+        let session_timeout = self.zookeeper_session_timeout;
+        ZabConfig {
+            tick_time: share(session_timeout, 9),
+            session_timeout,
+            client_backoff: share(session_timeout, 18),
+            ..ZabConfig::default()
+        }
+    }
+
+    pub(super) fn check(&self) -> Result<(), String> {
+        check_count("partitions", self.partitions, PARTITIONS_MAX)?;
+        check_count("replication_factor", self.replication_factor.unwrap_or(1), REPLICAS_MAX)?;
+        if self.min_insync_replicas == 0 {
+            return Err("`min_insync_replicas` must be at least 1".to_owned());
+        }
+        if self.flush_interval_messages == Some(0) {
+            return Err("`flush_interval_messages` must be at least 1".to_owned());
+        }
+        if self.eligible_leader_replicas && self.mode == Mode::Zookeeper {
+            return Err("`eligible_leader_replicas` requires the `mode` `kraft`".to_owned());
+        }
+        if self.is_idempotent() && (self.acks != Acks::All || self.retries == Some(0)) {
+            return Err("`idempotence` requires `acks` `all` and at least one of `retries`; \
+                        remove it or set it to false"
+                .to_owned());
+        }
+        self.check_times()
+    }
+
+    fn check_times(&self) -> Result<(), String> {
+        for (name, time, min) in [
+            ("request_timeout", self.request_timeout, TIME_MIN),
+            ("delivery_timeout", self.delivery_timeout, TIME_MIN),
+            ("retry_backoff", self.retry_backoff, TIME_MIN),
+            ("replica_lag_time_max", self.replica_lag_time_max, TIME_MIN),
+            ("replica_fetch_wait_max", self.replica_fetch_wait_max, TIME_MIN),
+            ("replica_fetch_backoff", self.replica_fetch_backoff, TIME_MIN),
+            ("replica_socket_timeout", self.replica_socket_timeout, TIME_MIN),
+            ("checkpoint_interval", self.checkpoint_interval, TIME_MIN),
+            ("broker_heartbeat_interval", self.broker_heartbeat_interval, TIME_MIN),
+            ("broker_session_timeout", self.broker_session_timeout, TIME_MIN),
+            ("quorum_fetch_timeout", self.quorum_fetch_timeout, TIME_MIN),
+            ("quorum_election_timeout", self.quorum_election_timeout, TIME_MIN),
+            ("zookeeper_session_timeout", self.zookeeper_session_timeout, ZOOKEEPER_SESSION_MIN),
+        ] {
+            if !(min..=TIME_MAX).contains(&time) {
+                return Err(format!("`{name}` must be between {} and one day", min.exact()));
+            }
+        }
+        // `KafkaConfig.validateValues` and `KafkaProducer.configureDeliveryTimeout`.
+        let fetch_wait = ("replica_fetch_wait_max", self.replica_fetch_wait_max);
+        for ((name, time), (limit_name, limit)) in [
+            (fetch_wait, ("replica_lag_time_max", self.replica_lag_time_max)),
+            (fetch_wait, ("replica_socket_timeout", self.replica_socket_timeout)),
+            (("request_timeout", self.request_timeout), ("delivery_timeout", self.delivery_timeout)),
+        ] {
+            if time > limit {
+                return Err(format!("`{name}` ({time}) must be at most `{limit_name}` ({limit})"));
+            }
+        }
+        Ok(())
+    }
+
+    pub(super) fn subtitle(&self) -> Vec<String> {
+        let acks = match self.acks {
+            Acks::Zero => "acks=0",
+            Acks::One => "acks=1",
+            Acks::All => "acks=all",
+        };
+        let mut parts = vec![acks.to_owned(), format!("min ISR {}", self.min_insync_replicas)];
+        parts.extend(self.unclean_leader_election.then(|| "unclean election".to_owned()));
+        parts.extend(self.eligible_leader_replicas.then(|| "ELR".to_owned()));
+        parts.extend((self.mode == Mode::Zookeeper).then(|| "ZooKeeper".to_owned()));
+        parts
+    }
+}

@@ -1,0 +1,78 @@
+//! The controller: its decisions, and the two ways to store and publish them.
+
+mod decisions;
+mod kraft;
+mod zookeeper;
+
+pub(super) use kraft::QuorumController;
+pub(super) use zookeeper::ZookeeperController;
+
+use sim_engine::Meaning;
+
+use super::config::Mode;
+use super::facts::Fact;
+use super::metadata::{Claim, Metadata, PartitionState, Record};
+use super::topic::{Partition, Topic};
+use super::{Cx, Out};
+use crate::kit::to_u64;
+
+/// Emits the facts of a stored record. `before` is the metadata without it.
+fn announce(cx: &Cx<'_>, topic: &Topic, before: &Metadata, record: &Record, out: &mut Out) {
+    let (broker, registration) = match record {
+        Record::Broker(broker, registration) => (*broker, registration),
+        Record::Partition(partition, state) if state.partition_epoch == 1 => {
+            return announce_creation(cx, topic, *partition, state, out);
+        }
+        Record::Partition(partition, state) => {
+            return announce_change(*partition, before.partition(*partition), state, out);
+        }
+    };
+    let is_new = before.brokers.get(&broker).is_none_or(|old| old.epoch != registration.epoch);
+    let fact = match cx.config().mode {
+        _ if is_new => Fact::BrokerRegistered { broker },
+        Mode::Kraft if registration.is_fenced => Fact::BrokerFenced { broker },
+        Mode::Kraft => Fact::BrokerUnfenced { broker },
+        Mode::Zookeeper if registration.is_fenced => Fact::BrokerFailed { broker },
+        Mode::Zookeeper => return,
+    };
+    out.emit_now(fact);
+}
+
+fn announce_creation(
+    cx: &Cx<'_>,
+    topic: &Topic,
+    partition: Partition,
+    state: &PartitionState,
+    out: &mut Out,
+) {
+    out.emit_now(Fact::PartitionCreated { partition, leader: state.leader, isr: state.isr.clone() });
+    let configured = u64::from(cx.config().min_insync_replicas);
+    let replicas = to_u64(topic.min_isr());
+    if configured > replicas && partition == Partition::default() {
+        out.emit_now(Fact::MinIsrCapped { configured, replicas });
+    }
+}
+
+fn announce_change(partition: Partition, old: &PartitionState, new: &PartitionState, out: &mut Out) {
+    let leader_epoch = new.leader_epoch;
+    match new.leader {
+        leader if leader == old.leader => {}
+        Some(leader) => out.emit_now(match old.claim_of(leader) {
+            Claim::InSync => Fact::LeaderElected { partition, leader, leader_epoch, set: "ISR" },
+            Claim::Eligible => Fact::LeaderElected { partition, leader, leader_epoch, set: "ELR" },
+            Claim::LastLeader | Claim::None => {
+                Fact::UncleanElection { partition, leader, leader_epoch }
+            }
+        }),
+        None => {
+            out.emit_now(Fact::PartitionOffline { partition });
+            out.explain(|| Meaning::BlockedBy {
+                rule: "only a replica that has all committed records may lead".to_owned(),
+                setting: String::new(),
+            });
+        }
+    }
+    if old.isr != new.isr || old.elr != new.elr {
+        out.emit_now(Fact::IsrChanged { partition, isr: new.isr.clone(), elr: new.elr.clone() });
+    }
+}

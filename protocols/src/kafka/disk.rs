@@ -1,0 +1,170 @@
+//! The disk of a node. Each role uses one part of it.
+
+use std::fmt;
+
+use sim_engine::{Durable, Never, NodeId, Operation};
+
+use super::topic::Partition;
+use crate::kit::{self, Request, message_bytes};
+use crate::{raft, zab};
+
+/// A record with its leader epoch. The session and the number of the request stand for the id of
+/// its producer and its sequence number.
+pub(super) type Entry = kit::Entry<Request>;
+pub(super) type Log = kit::Log<Request>;
+
+/// The disk of a node.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
+pub struct Disk {
+    /// By partition.
+    pub(super) replicas: Vec<StoredReplica>,
+    pub(super) raft: raft::Durable,
+    pub(super) zookeeper: zab::Durable,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
+pub(super) struct StoredReplica {
+    pub(super) log: Log,
+    /// The high watermark of the last checkpoint.
+    pub(super) checkpoint: u64,
+}
+
+/// A change of a disk.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub enum Delta {
+    Append(Partition, Vec<Entry>),
+    /// Removes the records from this offset on.
+    Truncate(Partition, u64),
+    Checkpoint(Partition, u64),
+    Raft(raft::Delta),
+    Zookeeper(zab::Delta),
+}
+
+impl Disk {
+    /// Returns the files of a partition, which are created if necessary.
+    pub(super) fn open(&mut self, partition: Partition) -> &mut StoredReplica {
+        if self.replicas.len() <= partition.index() {
+            self.replicas.resize_with(partition.index() + 1, StoredReplica::default);
+        }
+        &mut self.replicas[partition.index()]
+    }
+}
+
+impl Durable for Disk {
+    type Delta = Delta;
+    type Initial = Never;
+
+    fn apply(&mut self, delta: &Delta) {
+        match delta {
+            Delta::Append(partition, entries) => self.open(*partition).log.append(entries),
+            Delta::Truncate(partition, offset) => {
+                let replica = self.open(*partition);
+                replica.log.truncate_after(*offset);
+                replica.checkpoint = replica.checkpoint.min(*offset);
+            }
+            Delta::Checkpoint(partition, offset) => self.open(*partition).checkpoint = *offset,
+            Delta::Raft(delta) => self.raft.apply(delta),
+            Delta::Zookeeper(delta) => self.zookeeper.apply(delta),
+        }
+    }
+
+    fn bytes(delta: &Delta) -> u32 {
+        match delta {
+            Delta::Append(_, entries) => message_bytes(0, entries.len(), 64),
+            Delta::Truncate(..) | Delta::Checkpoint(..) => 16,
+            Delta::Raft(delta) => raft::Durable::bytes(delta),
+            Delta::Zookeeper(delta) => zab::Durable::bytes(delta),
+        }
+    }
+
+    fn initial(initial: &Never, _: &dyn Fn(&str) -> Option<NodeId>) -> Result<Self, String> {
+        match *initial {}
+    }
+}
+
+impl fmt::Display for Delta {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Append(_, entries) => f.write_str(&labels(entries)),
+            Self::Truncate(_, offset) => write!(f, "truncate to {offset}"),
+            Self::Checkpoint(_, offset) => write!(f, "HW {offset}"),
+            Self::Raft(delta) => delta.fmt(f),
+            Self::Zookeeper(delta) => delta.fmt(f),
+        }
+    }
+}
+
+/// The short form of a record: `x=1`.
+pub(super) fn label(record: &Request) -> String {
+    match record.operation {
+        Operation::Write { key, value } => format!("{key}={value}"),
+        Operation::Append { key, value } => format!("{key}+{value}"),
+        other => other.to_string(),
+    }
+}
+
+/// The short form of consecutive records.
+pub(super) fn labels(entries: &[Entry]) -> String {
+    match entries {
+        [] => "no records".to_owned(),
+        [only] => label(only.payload()),
+        [first, second] => format!("{}, {}", label(first.payload()), label(second.payload())),
+        [first, .., last] => format!("{} … {}", label(first.payload()), label(last.payload())),
+    }
+}
+
+/// The end of the records up to a leader epoch, and the last epoch among them.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub struct EpochEnd {
+    pub(super) epoch: u64,
+    pub(super) offset: u64,
+}
+
+impl EpochEnd {
+    /// The end of the records before `offset`.
+    pub(super) fn at(log: &Log, offset: u64) -> Self {
+        Self { epoch: log.term_at(offset).unwrap_or(0), offset }
+    }
+
+    /// `LeaderEpochFileCache.endOffsetFor`. Its file is implied by the epochs of the records.
+    pub(super) fn of(log: &Log, epoch: u64) -> Self {
+        match log.last_at_most(log.last_index(), epoch) {
+            0 => Self { epoch, offset: 0 },
+            offset => Self::at(log, offset),
+        }
+    }
+
+    /// Returns the offset to which a follower truncates if this is the answer of its leader
+    /// (`AbstractFetcherThread.getOffsetTruncationState`). If it has no record of the epoch, it
+    /// removes only the later ones, and its next fetch names an earlier epoch.
+    pub(super) fn truncation(self, log: &Log) -> u64 {
+        let own = Self::of(log, self.epoch);
+        if own.epoch == self.epoch { own.offset.min(self.offset) } else { own.offset }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn log(epochs: &[u64]) -> Log {
+        let operation = Operation::Read { key: "x".parse().unwrap() };
+        let entry = |epoch: &u64| Entry::new(*epoch, Request { session: 1, seq: 1, operation });
+        let mut log = Log::default();
+        log.append(&epochs.iter().map(entry).collect::<Vec<_>>());
+        log
+    }
+
+    #[test]
+    fn follower_without_the_epoch_of_the_answer_truncates_twice() {
+        let leader = log(&[1, 3, 3, 3, 5, 5]);
+        assert_eq!(EpochEnd::of(&leader, 4), EpochEnd { epoch: 3, offset: 4 });
+        assert_eq!(EpochEnd::of(&leader, 4).truncation(&log(&[1, 2, 4])), 2);
+        assert_eq!(EpochEnd::of(&leader, 2).truncation(&log(&[1, 2])), 1);
+    }
+
+    #[test]
+    fn follower_truncates_everything_if_the_leader_has_only_later_epochs() {
+        assert_eq!(EpochEnd::of(&log(&[3]), 2).truncation(&log(&[1, 2])), 0);
+    }
+}

@@ -1,0 +1,274 @@
+//! What an observer knows about one partition: which records are committed, and which replicas may
+//! lack them for which reason. A reason covers only the replica and the records that it affects.
+
+use std::collections::BTreeMap;
+
+use sim_engine::{EventId, NodeId, Operation, Violation};
+
+use super::{Look, broker};
+use crate::kafka::broker::Replica;
+use crate::kafka::config::Acks;
+use crate::kafka::disk::{Entry, EpochEnd, Log, label};
+use crate::kafka::message::Receipt;
+use crate::kafka::metadata::{Claim, PartitionState};
+use crate::kafka::topic::Partition;
+use crate::vec_map::VecMap;
+
+/// Why a leader lacks a record of an earlier one.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Cause {
+    UncleanElection,
+    /// It had the record, but not on its disk.
+    LostTail,
+    /// The record was never below a high watermark.
+    Uncommitted,
+}
+
+#[derive(Debug, Default)]
+pub(super) struct Account {
+    partition: Partition,
+    /// The latest state that the controller has stored.
+    state: PartitionState,
+    /// The log of the latest leader.
+    pub(super) log: Log,
+    pub(super) leader: Option<NodeId>,
+    leader_epoch: u64,
+    /// The records before this offset were below a high watermark, acknowledged, or consumed.
+    committed: u64,
+    committed_in: EventId,
+    /// What leaders before this one still commit is lost for the same reason.
+    reset: Option<Reset>,
+    /// The epochs in which a leader went on without its last records.
+    resumed_epochs: Vec<u64>,
+    replicas: VecMap<NodeId, Observed>,
+    pub(super) dropped: BTreeMap<Operation, Cause>,
+    /// The last time that a leader began, or a follower truncated.
+    pub(super) settled: Option<EventId>,
+    pub(super) checks: u64,
+    pub(super) violation: Option<Violation>,
+}
+
+#[derive(Clone, Copy, Debug)]
+struct Reset {
+    leader_epoch: u64,
+    cause: Cause,
+}
+
+/// A replica after its last step.
+#[derive(Clone, Debug, Default)]
+struct Observed {
+    end: u64,
+    digest: u64,
+    /// At least `end`; more if it crashed in a step after it had sent a message.
+    reported_end: u64,
+    high_watermark: u64,
+    led_epoch: Option<u64>,
+    /// It has lost records up to this offset, and others may still count on them.
+    lost_until: Option<u64>,
+    /// It was elected although it may lack records.
+    elected_despite: Option<Cause>,
+}
+
+impl Account {
+    pub(super) fn new(partition: Partition) -> Self {
+        Self { partition, ..Self::default() }
+    }
+
+    pub(super) fn note_state(&mut self, look: &Look<'_>, state: &PartitionState) {
+        if state.partition_epoch <= self.state.partition_epoch {
+            return;
+        }
+        for (id, replica) in self.replicas.iter_mut() {
+            replica.elected_despite.take_if(|_| !state.members().any(|member| member == *id));
+        }
+        if let Some(leader) = state.leader.filter(|_| self.state.partition_epoch > 0) {
+            let cause = match self.state.claim_of(leader) {
+                Claim::LastLeader => Some(Cause::LostTail),
+                Claim::None if look.config().unclean_leader_election => Some(Cause::UncleanElection),
+                Claim::InSync | Claim::Eligible | Claim::None => None,
+            };
+            if let Some(cause) = cause {
+                self.replicas.entry(leader).or_default().elected_despite = Some(cause);
+                self.reset = Some(Reset { leader_epoch: state.leader_epoch, cause });
+            }
+        }
+        self.state.clone_from(state);
+        self.check_members(look);
+    }
+
+    /// KRaft has registered a new incarnation, so nothing that the old one has reported counts.
+    /// Only the last member of an ISR without ELR keeps its place.
+    pub(super) fn note_registration(&mut self, look: &Look<'_>, id: NodeId) {
+        if look.config().eligible_leader_replicas || !self.state.isr.contains(&id) {
+            self.replicas.entry(id).or_default().lost_until = None;
+            self.check_members(look);
+        }
+    }
+
+    /// The node has sent a message that needs a log with this end, and has crashed in that step.
+    pub(super) fn note_last_message(&mut self, id: NodeId, end: u64, receipt: Option<&Receipt>) {
+        let replica = self.replicas.entry(id).or_default();
+        replica.reported_end = replica.reported_end.max(end);
+        let Some(receipt) = receipt else { return };
+        let write = receipt.request.operation;
+        if let Some(cause) = self.obsolescence(receipt.leader_epoch) {
+            self.dropped.insert(write, cause);
+        } else if end == self.log.last_index() + 1 {
+            self.log.append(&[Entry::new(receipt.end.epoch, receipt.request)]);
+        }
+    }
+
+    /// Returns why what a leader of this epoch acknowledges need not be in the latest log.
+    fn obsolescence(&self, leader_epoch: u64) -> Option<Cause> {
+        let reset = self.reset.filter(|reset| leader_epoch < reset.leader_epoch);
+        let is_deposed = leader_epoch < self.leader_epoch;
+        reset.map(|reset| reset.cause).or(is_deposed.then_some(Cause::Uncommitted))
+    }
+
+    pub(super) fn note_boot(&mut self, id: NodeId, replica: &Replica, log: &Log) {
+        let observed = self.replicas.entry(id).or_default();
+        if log.last_index() < observed.reported_end || !log.covers(observed.end, observed.digest) {
+            observed.lost_until = observed.lost_until.max(Some(observed.reported_end));
+        }
+        observed.led_epoch = None;
+        observed.high_watermark = replica.high_watermark();
+        observed.end = 0;
+    }
+
+    /// Observes the replica of the node that took the step.
+    pub(super) fn note_step(&mut self, look: &Look<'_>, replica: &Replica, log: &Log) {
+        self.note_state(look, replica.state());
+        let led_epoch = replica.leads().then_some(replica.state().leader_epoch);
+        let end = log.last_index();
+        let high_watermark = replica.high_watermark();
+        let observed = self.replicas.entry(look.node).or_default();
+        if (observed.end, observed.high_watermark, observed.led_epoch) == (end, high_watermark, led_epoch)
+            && end > 0
+        {
+            return;
+        }
+        if end < observed.end {
+            self.settled = Some(look.event);
+        }
+        let has_begun = std::mem::replace(&mut observed.led_epoch, led_epoch) != led_epoch;
+        let has_risen = std::mem::replace(&mut observed.high_watermark, high_watermark) < high_watermark;
+        observed.end = end;
+        observed.reported_end = end;
+        observed.digest = log.digest_at(end).unwrap_or(0);
+        if let Some(epoch) = led_epoch {
+            if has_begun && epoch >= self.leader_epoch {
+                self.change_leader(look, epoch, log);
+            }
+            if self.leader == Some(look.node) && epoch == self.leader_epoch {
+                self.log.append(log.entries_after(self.log.last_index(), u32::MAX));
+            }
+            if has_risen {
+                self.commit(look, epoch, EpochEnd::at(log, high_watermark));
+            }
+        }
+        self.check_member(look, look.node, log);
+    }
+
+    fn change_leader(&mut self, look: &Look<'_>, leader_epoch: u64, log: &Log) {
+        let common = self.common_prefix(log);
+        let excuse = self.excuse(look.node, log);
+        if excuse.is_none() && common < self.committed {
+            self.report(look, look.node, common, "leads");
+        }
+        for (end, entry) in (common + 1..).zip(self.log.entries_after(common, u32::MAX)) {
+            let uncommitted = (end > self.committed).then_some(Cause::Uncommitted);
+            self.dropped.extend(excuse.or(uncommitted).map(|cause| (entry.payload().operation, cause)));
+        }
+        if let Some(cause) = excuse {
+            if self.reset.is_none_or(|reset| reset.leader_epoch < leader_epoch) {
+                self.reset = Some(Reset { leader_epoch, cause });
+            }
+            if leader_epoch == self.leader_epoch {
+                self.resumed_epochs.push(leader_epoch);
+            }
+        }
+        let observed = self.replicas.entry(look.node).or_default();
+        observed.lost_until = None;
+        observed.elected_despite.take_if(|_| self.reset.is_some_and(|reset| reset.leader_epoch <= leader_epoch));
+        self.log.truncate_after(common);
+        self.committed = self.committed.min(common);
+        self.leader = Some(look.node);
+        self.leader_epoch = leader_epoch;
+        self.settled = Some(look.event);
+    }
+
+    /// The leader has confirmed a record to its producer.
+    pub(super) fn note_acknowledgment(&mut self, look: &Look<'_>, receipt: &Receipt) {
+        if let Some(cause) = self.obsolescence(receipt.leader_epoch) {
+            self.dropped.insert(receipt.request.operation, cause);
+        }
+        if look.config().acks == Acks::All {
+            self.commit(look, receipt.leader_epoch, receipt.end);
+        }
+    }
+
+    /// The node that took the step treats the records up to `end` as committed.
+    pub(super) fn commit(&mut self, look: &Look<'_>, leader_epoch: u64, end: EpochEnd) {
+        if self.reset.is_some_and(|reset| leader_epoch < reset.leader_epoch) {
+            return;
+        }
+        if !self.log.matches(end.offset, end.epoch) {
+            let name = look.node_list().name(look.node);
+            let offset = end.offset - 1;
+            let why = format!("{name} committed offset {offset}, which a later leader lacks");
+            let witness = self.settled.into_iter().chain([look.event]);
+            self.violation.get_or_insert_with(|| Violation::new(why, witness));
+        } else if end.offset > self.committed {
+            self.committed = end.offset;
+            self.committed_in = look.event;
+            self.check_members(look);
+        }
+    }
+
+    /// A member that is down is checked when it restarts.
+    fn check_members(&mut self, look: &Look<'_>) {
+        for id in self.state.members().collect::<Vec<_>>() {
+            if let Some(member) = broker(look.memory(id)) {
+                self.check_member(look, id, member.log(self.partition));
+            }
+        }
+    }
+
+    fn check_member(&mut self, look: &Look<'_>, id: NodeId, log: &Log) {
+        let is_complete = log.digest_at(self.committed) == self.log.digest_at(self.committed);
+        let is_member = self.state.members().any(|member| member == id);
+        self.checks += u64::from(is_member && self.committed > 0);
+        if is_complete {
+            let observed = self.replicas.entry(id).or_default();
+            observed.lost_until.take_if(|until| *until <= self.committed);
+        } else if is_member && self.excuse(id, log).is_none() {
+            let place = if self.state.isr.contains(&id) { "is in the ISR" } else { "is in the ELR" };
+            self.report(look, id, self.common_prefix(log), place);
+        }
+    }
+
+    /// Returns why a replica may lack committed records.
+    fn excuse(&self, id: NodeId, log: &Log) -> Option<Cause> {
+        let observed = self.replicas.get(&id)?;
+        let has_lost_them = observed.lost_until.is_some_and(|until| self.committed <= until);
+        // No comparison of epochs reveals that a leader has used an offset twice.
+        let first_different = self.common_prefix(log) + 1;
+        let is_forked = log.term_at(first_different).is_some_and(|epoch| {
+            self.resumed_epochs.contains(&epoch) && self.log.matches(first_different, epoch)
+        });
+        observed.elected_despite.or((has_lost_them || is_forked).then_some(Cause::LostTail))
+    }
+
+    fn common_prefix(&self, log: &Log) -> u64 {
+        let most = log.last_index().min(self.log.last_index());
+        (1..=most).rev().find(|end| log.digest_at(*end) == self.log.digest_at(*end)).unwrap_or(0)
+    }
+
+    fn report(&mut self, look: &Look<'_>, id: NodeId, offset: u64, place: &str) {
+        let name = look.node_list().name(id);
+        let missing = self.log.entry(offset + 1).expect("the latest leader has what is committed");
+        let record = label(missing.payload());
+        let why = format!("{name} {place}, but lacks the committed {record} at offset {offset}");
+        self.violation.get_or_insert_with(|| Violation::new(why, [self.committed_in, look.event]));
+    }
+}

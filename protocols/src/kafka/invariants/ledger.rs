@@ -1,0 +1,145 @@
+//! Collects the evidence for the [`Account`] of each partition: from the stores of the quorum, the
+//! logs of the brokers, and their messages.
+
+use sim_engine::{Invariant, InvariantInfo, Moment, Violation};
+
+use super::Look;
+use super::account::Account;
+use crate::kafka::KafkaNode;
+use crate::kafka::broker::Broker;
+use crate::kafka::controller::QuorumController;
+use crate::kafka::message::Api;
+use crate::kafka::metadata::{Metadata, Record, Subject};
+use crate::kafka::topic::Topic;
+use crate::kit::{safety, to_u64};
+use crate::zab::{Path, Tree};
+
+#[derive(Debug, Default)]
+pub(super) struct Ledger {
+    topic: Topic,
+    pub(super) accounts: Vec<Account>,
+    /// What KRaft has committed.
+    metadata: Metadata,
+    /// The digest of the last tree of ZooKeeper.
+    tree: u64,
+}
+
+impl Ledger {
+    pub(super) fn note(&mut self, look: &Look<'_>) {
+        if self.accounts.is_empty() {
+            self.topic = Topic::new(look.config(), look.node_list());
+            self.accounts = self.topic.partitions().map(Account::new).collect();
+            self.metadata = Metadata::new(&self.topic);
+        }
+        let Some(node) = look.memory(look.node) else { return self.note_last_messages(look) };
+        let Some(server) = node.server() else { return };
+        if let Some(broker) = server.broker() {
+            self.note_broker(look, broker);
+        } else if let Some(controller) = server.controller() {
+            self.note_log(look, controller);
+        } else if let Some(tree) = server.tree() {
+            self.note_tree(look, tree);
+        }
+    }
+
+    fn note_broker(&mut self, look: &Look<'_>, broker: &Broker) {
+        for replica in broker.replicas() {
+            let account = &mut self.accounts[replica.partition().index()];
+            let log = broker.log(replica.partition());
+            if look.moment == Moment::Boot {
+                account.note_boot(look.node, replica, log);
+            }
+            account.note_step(look, replica, log);
+        }
+        for (_, _, message) in look.sent() {
+            match message.api() {
+                Some(Api::ProduceResponse(receipt)) => {
+                    self.accounts[receipt.partition.index()].note_acknowledgment(look, receipt);
+                }
+                Some(Api::ConsumeResponse { receipt, .. }) => {
+                    let account = &mut self.accounts[receipt.partition.index()];
+                    account.commit(look, receipt.leader_epoch, receipt.end);
+                }
+                _ => {}
+            }
+        }
+    }
+
+    /// A node that crashes in a step leaves no memory to observe.
+    fn note_last_messages(&mut self, look: &Look<'_>) {
+        for (_, _, message) in look.sent() {
+            let (partition, end, confirmed) = match message.api() {
+                Some(Api::Fetch(fetch)) => (fetch.partition, fetch.offset, None),
+                Some(Api::FetchResponse(batch)) => {
+                    (batch.partition, batch.offset + to_u64(batch.records.len()), None)
+                }
+                Some(Api::ProduceResponse(receipt)) => {
+                    (receipt.partition, receipt.end.offset, Some(receipt))
+                }
+                _ => continue,
+            };
+            let account = &mut self.accounts[partition.index()];
+            account.note_last_message(look.node, end, confirmed);
+        }
+    }
+
+    fn note_log(&mut self, look: &Look<'_>, controller: &QuorumController) {
+        while self.metadata.offset < controller.server().commit() {
+            self.metadata.offset += 1;
+            let Some(record) = controller.record_at(self.metadata.offset) else { continue };
+            match &record {
+                Record::Partition(partition, state) => {
+                    self.accounts[partition.index()].note_state(look, state);
+                }
+                Record::Broker(broker, new) => {
+                    if self.metadata.brokers.get(broker).is_some_and(|old| old.epoch != new.epoch) {
+                        for account in &mut self.accounts {
+                            account.note_registration(look, *broker);
+                        }
+                    }
+                }
+            }
+            self.metadata.apply(&record);
+        }
+    }
+
+    fn note_tree(&mut self, look: &Look<'_>, tree: &Tree) {
+        if std::mem::replace(&mut self.tree, tree.digest()) == tree.digest() {
+            return;
+        }
+        for partition in self.topic.partitions() {
+            let subject = Subject::Partition(partition);
+            if let Some((value, _)) = tree.get(Path::of(subject.key()))
+                && let Record::Partition(_, state) = subject.record(value, &self.topic)
+            {
+                self.accounts[partition.index()].note_state(look, &state);
+            }
+        }
+    }
+}
+
+pub(super) const COMPLETENESS: InvariantInfo = safety(
+    "isr-completeness",
+    "the ISR has all committed records",
+    "each leader and each member of the ISR and the ELR has every record that was below a high \
+     watermark, consumed, or acknowledged with acks=all, except what an unclean election or the \
+     loss of its own unsynced records has taken",
+);
+
+#[derive(Debug, Default)]
+pub(super) struct IsrCompleteness(Ledger);
+
+impl Invariant<KafkaNode> for IsrCompleteness {
+    fn name(&self) -> &'static str {
+        COMPLETENESS.name
+    }
+
+    fn look(&mut self, look: &Look<'_>) -> Result<(), Violation> {
+        self.0.note(look);
+        self.0.accounts.iter_mut().find_map(|account| account.violation.take()).map_or(Ok(()), Err)
+    }
+
+    fn exercised(&self) -> u64 {
+        self.0.accounts.iter().map(|account| account.checks).sum()
+    }
+}

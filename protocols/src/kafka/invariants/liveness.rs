@@ -1,0 +1,119 @@
+//! Progress after faults, which requires all brokers and the whole quorum.
+
+use sim_engine::{
+    DiskSpec, InvariantInfo, Link, NodeId, NodeList, Protocol, Violation,
+};
+
+use super::{Recovery, broker};
+use crate::embedded::converted;
+use crate::kafka::config::{Mode, share};
+use crate::kafka::topic::{Partition, Topic};
+use crate::kafka::{KafkaConfig, KafkaNode, KafkaRole, Server};
+use crate::kit::{
+    Recovers, RecoveringService, RecoveryInvariant, impairment, liveness, of_kind, servers, to_u64,
+};
+use crate::raft::{Raft, RaftConfig};
+use crate::time_bounds::{Delays, Replies, Timeout};
+use crate::zab::Zab;
+
+pub(super) const CATCH_UP: InvariantInfo = liveness(
+    "replicas-catch-up",
+    "the ISR is full after recovery",
+    "after faults end, each partition gets a leader whose ISR has all replicas",
+);
+
+/// Returns what progress needs, or why the quorum need not make any.
+pub(in crate::kafka) fn replies(
+    config: &KafkaConfig,
+    node_list: &NodeList<KafkaRole>,
+    link: &Link,
+    disk: DiskSpec,
+) -> Result<Replies, &'static str> {
+    if link.loss > 0 {
+        return Err("a lost segment can block a connection for any time");
+    }
+    let round = Delays::of(link, disk).round_trip();
+    // A connection, a request, and a decision that waits for the quorum.
+    let exchange = round.times(3);
+    let reason = "the delays do not fit the timeouts";
+    let timeout = |what, need, limit| Timeout { what, need, limit, reason };
+    let clients = || node_list.iter().filter_map(|(_, node_spec)| node_spec.role.client());
+    let request_timeouts = || clients().map(|own| own.retry.unwrap_or(config.request_timeout));
+    let patience = request_timeouts().chain(clients().filter_map(|own| own.give_up)).min();
+    let fetch = config.replica_fetch_wait_max + exchange;
+    let mut timeouts = vec![
+        timeout("a write", exchange, patience.unwrap_or(config.request_timeout)),
+        timeout("a fetch", fetch, config.replica_socket_timeout.min(config.replica_lag_time_max)),
+    ];
+    let membership = match config.mode {
+        Mode::Kraft => {
+            let session = config.broker_session_timeout;
+            let renewal = config.broker_heartbeat_interval + exchange;
+            timeouts.push(timeout("a heartbeat", exchange, share(session, 2)));
+            timeouts.push(timeout("the next heartbeat", renewal, session));
+            let metadata = config.metadata_wait() + exchange;
+            timeouts.push(timeout("a fetch of metadata", metadata, config.quorum_fetch_timeout));
+            // The controller is the only client of Raft, and never gives up.
+            let raft = RaftConfig { client_give_up: session.max(round).times(1_000), ..config.raft() };
+            let quorum = converted(node_list, KafkaRole::in_raft);
+            let voters = to_u64(of_kind(node_list, "quorum").count());
+            let search = (config.controller_backoff() + exchange).times(voters);
+            Raft::recovery_time(&raft, &quorum, link, disk)? + search + session + renewal.times(2)
+        }
+        Mode::Zookeeper => {
+            let ensemble = converted(node_list, KafkaRole::in_zookeeper);
+            let brokers = to_u64(of_kind(node_list, "broker").count());
+            let calls = round.times(4 * (brokers + u64::from(config.partitions)));
+            let sessions = config.zookeeper_session_timeout.times(2);
+            Zab::recovery_time(&config.zookeeper(), &ensemble, link, disk)? + sessions + calls
+        }
+    };
+    let rejoin = config.replica_socket_timeout + config.replica_fetch_backoff + fetch.times(2);
+    let request = request_timeouts().max().unwrap_or_default() + config.retry_backoff + exchange;
+    Ok(Replies { timeouts, wait: membership + rejoin + request.times(2) })
+}
+
+impl RecoveringService for Server {
+    fn suspension(recovery: &Recovery<'_>) -> Option<String> {
+        let node_list = recovery.node_list();
+        let all: Vec<NodeId> = servers(node_list).collect();
+        impairment(recovery, &all).or_else(|| {
+            match replies(recovery.config(), node_list, recovery.usual_link(), recovery.usual_disk()) {
+                Ok(replies) => replies.suspension(recovery),
+                Err(reason) => Some(reason.to_owned()),
+            }
+        })
+    }
+}
+
+#[derive(Debug, Default)]
+pub(super) struct CatchUp;
+
+impl RecoveryInvariant<KafkaNode> for CatchUp {
+    const NAME: &'static str = CATCH_UP.name;
+
+    fn suspension(recovery: &Recovery<'_>) -> Option<String> {
+        <KafkaNode as Recovers>::suspension(recovery)
+    }
+
+    fn check(&self, recovery: &Recovery<'_>) -> Result<u64, Violation> {
+        let topic = Topic::new(recovery.config(), recovery.node_list());
+        match topic.partitions().find_map(|partition| defect(recovery, &topic, partition)) {
+            Some(why) => Err(Violation::new(why, [recovery.event])),
+            None => Ok(recovery.config().partitions.into()),
+        }
+    }
+}
+
+fn defect(recovery: &Recovery<'_>, topic: &Topic, partition: Partition) -> Option<String> {
+    let replica = |id: &NodeId| broker(recovery.memory(*id))?.replica(partition);
+    let replicas = topic.replicas(partition);
+    let leaders = replicas.iter().filter_map(replica).filter(|own| own.leads());
+    let Some(state) = leaders.map(|own| own.state()).max_by_key(|state| state.leader_epoch) else {
+        return Some(format!("{partition} has no leader"));
+    };
+    let follows = |id| replica(id).is_some_and(|own| own.state().leader_epoch == state.leader_epoch);
+    let late = replicas.iter().find(|id| !state.isr.contains(id) || !follows(id))?;
+    let name = recovery.node_list().name(*late);
+    Some(format!("{name} is not in sync with the leader of {partition}"))
+}

@@ -1,0 +1,260 @@
+//! The content of logs, and the progress of the high watermark.
+
+use sim_engine::{EventId, Instant, Invariant, InvariantInfo, Moment, NodeId, Reads, Violation};
+
+use super::{Delivery, Look, broker};
+use crate::kafka::config::Mode;
+use crate::kafka::disk::label;
+use crate::kafka::facts::Fact;
+use crate::kafka::message::Api;
+use crate::kafka::topic::Partition;
+use crate::kafka::{KafkaConfig, KafkaNode};
+use crate::kit::{Checked, FactInvariant, safety};
+use crate::vec_map::VecMap;
+
+pub(super) const MATCHING: InvariantInfo = safety(
+    "log-matching",
+    "logs match up to a common record",
+    "two logs with a record of the same offset and leader epoch are equal up to it",
+);
+const RESUMED_EPOCH: &str = "a controller that ZooKeeper elects after the restart of a leader lets \
+    it go on in its leader epoch, although it may have lost records (KafkaController.onControllerFailover)";
+const NOT_IDEMPOTENT: &str =
+    "without idempotence a repeated record is appended again (enable.idempotence)";
+
+#[derive(Debug, Default)]
+pub(super) struct LogMatching {
+    /// What the leader of each epoch has appended.
+    epochs: VecMap<LeaderEpoch, Written>,
+    /// The first offset of each partition that a leader has used twice.
+    reused: VecMap<Partition, u64>,
+    exercised: u64,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+struct LeaderEpoch(Partition, u64);
+
+#[derive(Debug)]
+struct Written {
+    leader: NodeId,
+    /// The leader has restarted since it began the epoch.
+    has_restarted: bool,
+    /// The digests of its log, by their end.
+    digests: VecMap<u64, Appended>,
+}
+
+#[derive(Clone, Copy, Debug)]
+struct Appended {
+    digest: u64,
+    node: NodeId,
+    event: EventId,
+}
+
+impl LogMatching {
+    fn note_leader(&mut self, look: &Look<'_>, epoch: LeaderEpoch, offset: u64) {
+        let new = || Written { leader: look.node, has_restarted: false, digests: VecMap::new() };
+        let written = self.epochs.entry(epoch).or_insert_with(new);
+        if written.has_restarted && look.config().mode == Mode::Zookeeper {
+            let first = self.reused.entry(epoch.0).or_insert(offset);
+            *first = offset.min(*first);
+        }
+    }
+
+    fn compare(
+        &mut self,
+        look: &Look<'_>,
+        partition: Partition,
+        end: u64,
+        event: EventId,
+    ) -> Result<(), Violation> {
+        let Some(log) = broker(look.memory(look.node)).map(|own| own.log(partition)) else {
+            return Ok(());
+        };
+        let (Some(epoch), Some(digest)) = (log.term_at(end), log.digest_at(end)) else {
+            return Ok(());
+        };
+        let Some(written) = self.epochs.get_mut(&LeaderEpoch(partition, epoch)) else {
+            return Ok(());
+        };
+        let first = *written.digests.entry(end).or_insert(Appended { digest, node: look.node, event });
+        self.exercised += u64::from(first.event != event);
+        if first.digest == digest {
+            return Ok(());
+        }
+        let [one, two] = [first.node, look.node].map(|id| look.node_list().name(id));
+        let offset = end - 1;
+        let why = format!(
+            "{one} and {two} have offset {offset} in leader epoch {epoch}, but their logs differ"
+        );
+        let is_reused = self.reused.get(&partition).is_some_and(|first| *first <= offset);
+        Err(Violation::new(why, [first.event, event]).exempt_if(is_reused, RESUMED_EPOCH))
+    }
+}
+
+impl Invariant<KafkaNode> for LogMatching {
+    fn name(&self) -> &'static str {
+        MATCHING.name
+    }
+
+    fn reads(&self, _: &KafkaConfig) -> Reads {
+        Reads::FACTS.and(Reads::INCARNATIONS)
+    }
+
+    fn look(&mut self, look: &Look<'_>) -> Result<(), Violation> {
+        if look.moment == Moment::Boot {
+            for (_, written) in self.epochs.iter_mut() {
+                written.has_restarted |= written.leader == look.node;
+            }
+        }
+        for (event, fact) in look.facts() {
+            match *fact {
+                Fact::BecameLeader { partition, leader_epoch, offset } => {
+                    self.note_leader(look, LeaderEpoch(partition, leader_epoch), offset);
+                }
+                Fact::Appended { partition, end, .. } | Fact::Fetched { partition, end } => {
+                    self.compare(look, partition, end, event)?;
+                }
+                _ => {}
+            }
+        }
+        Ok(())
+    }
+
+    fn exercised(&self) -> u64 {
+        self.exercised
+    }
+}
+
+#[derive(Debug, Default)]
+pub(super) struct NoDuplicates;
+
+impl FactInvariant<KafkaNode> for NoDuplicates {
+    const INFO: InvariantInfo = safety(
+        "no-duplicates",
+        "each record once, in order",
+        "a log has the records of a producer at most once, in the order in which they were sent",
+    );
+
+    fn check(&mut self, fact: &Fact, event: EventId, look: &Look<'_>) -> Checked {
+        let Fact::Appended { partition, record, end } = *fact else { return Ok(false) };
+        let Some(leader) = broker(look.memory(look.node)) else { return Ok(false) };
+        let earlier = (1..end).rev().filter_map(|index| leader.log(partition).entry(index));
+        let previous = earlier.map(|entry| entry.payload()).find(|own| own.session == record.session);
+        let Some(previous) = previous.filter(|previous| previous.seq >= record.seq) else {
+            return Ok(true);
+        };
+        let name = look.node_list().name(look.node);
+        let why = if previous.seq == record.seq {
+            format!("{name} appended {} a second time", label(&record))
+        } else {
+            format!("{name} appended {} after the later {}", label(&record), label(previous))
+        };
+        Err(Violation::new(why, [event]).exempt_if(!look.config().is_idempotent(), NOT_IDEMPOTENT))
+    }
+}
+
+pub(super) const ADVANCES: InvariantInfo = safety(
+    "high-watermark-advances",
+    "the HW waits only for the ISR",
+    "when the ISR shrinks, the high watermark reaches what its members have acknowledged, unless \
+     the ISR is below its minimum or another follower has fetched within the lag limit",
+);
+
+#[derive(Debug, Default)]
+pub(super) struct HighWatermarkAdvances {
+    fetches: VecMap<Route, LastFetch>,
+    /// When each leader began its epoch, on its clock.
+    began: VecMap<(Partition, NodeId), Instant>,
+    exercised: u64,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+struct Route {
+    partition: Partition,
+    leader: NodeId,
+    follower: NodeId,
+}
+
+#[derive(Clone, Copy, Debug)]
+struct LastFetch {
+    /// On the clock of the leader.
+    at: Instant,
+    /// The offset of the last one that the leader has answered with records.
+    acknowledged: u64,
+}
+
+impl HighWatermarkAdvances {
+    /// The offset up to which nothing holds the high watermark back.
+    fn due(&self, look: &Look<'_>, partition: Partition, isr: &[NodeId]) -> Option<u64> {
+        let leader = broker(look.memory(look.node))?;
+        let now = look.machine(look.node).monotonic;
+        let is_recent = |at: Instant| now <= at + look.config().replica_lag_time_max;
+        if isr.len() < leader.topic().min_isr() || is_recent(*self.began.get(&(partition, look.node))?) {
+            return None;
+        }
+        let mut due = leader.log(partition).last_index();
+        for &follower in leader.topic().replicas(partition).iter().filter(|id| **id != look.node) {
+            let fetch = self.fetches.get(&Route { partition, leader: look.node, follower });
+            if isr.contains(&follower) {
+                due = due.min(fetch?.acknowledged);
+            } else if fetch.is_some_and(|fetch| is_recent(fetch.at)) {
+                return None;
+            }
+        }
+        Some(due)
+    }
+}
+
+impl Invariant<KafkaNode> for HighWatermarkAdvances {
+    fn name(&self) -> &'static str {
+        ADVANCES.name
+    }
+
+    fn reads(&self, _: &KafkaConfig) -> Reads {
+        Reads::FACTS.and(Reads::MESSAGES)
+    }
+
+    fn reads_deliveries(&self) -> bool {
+        true
+    }
+
+    fn delivered(&mut self, delivery: &Delivery<'_>) {
+        if let Some(Api::Fetch(fetch)) = delivery.message.api() {
+            let route = Route { partition: fetch.partition, leader: delivery.to, follower: delivery.from };
+            let at = delivery.machine(delivery.to).monotonic;
+            let last = self.fetches.entry(route).or_insert(LastFetch { at, acknowledged: 0 });
+            *last = LastFetch { at, acknowledged: last.acknowledged.min(fetch.offset) };
+        }
+    }
+
+    fn look(&mut self, look: &Look<'_>) -> Result<(), Violation> {
+        for (_, follower, message) in look.sent() {
+            if let Some(Api::FetchResponse(batch)) = message.api()
+                && let route = (Route { partition: batch.partition, leader: look.node, follower })
+                && let Some(last) = self.fetches.get_mut(&route)
+            {
+                last.acknowledged = batch.offset;
+            }
+        }
+        for (event, fact) in look.facts() {
+            if let Fact::BecameLeader { partition, .. } = *fact {
+                self.began.insert((partition, look.node), look.machine(look.node).monotonic);
+                self.fetches.retain(|route, _| (route.partition, route.leader) != (partition, look.node));
+            }
+            let Fact::IsrUpdated { partition, ref isr } = *fact else { continue };
+            let Some(due) = self.due(look, partition, isr) else { continue };
+            let replica = broker(look.memory(look.node)).and_then(|own| own.replica(partition));
+            self.exercised += 1;
+            if let Some(actual) = replica.map(|own| own.high_watermark()).filter(|hw| *hw < due) {
+                let name = look.node_list().name(look.node);
+                let why = format!("the ISR has offset {due}, but {name} keeps the HW at {actual}");
+                return Err(Violation::new(why, [event]));
+            }
+        }
+        Ok(())
+    }
+
+    fn exercised(&self) -> u64 {
+        self.exercised
+    }
+}

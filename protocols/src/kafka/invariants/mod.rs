@@ -1,0 +1,52 @@
+//! The invariants.
+
+mod account;
+mod epochs;
+mod ledger;
+mod liveness;
+mod logs;
+mod survival;
+
+pub(super) use liveness::replies;
+
+use sim_engine::{Invariant, InvariantInfo};
+
+use super::KafkaNode;
+use super::broker::Broker;
+use crate::kit::{
+    FactInvariant, REQUESTS_ANSWERED, RequestsAnswered, boxed, each_fact, each_recovery,
+};
+
+type Look<'a> = sim_engine::Look<'a, KafkaNode>;
+type Delivery<'a> = sim_engine::Delivery<'a, KafkaNode>;
+type Recovery<'a> = sim_engine::Recovery<'a, KafkaNode>;
+
+pub(super) const INFO: &[InvariantInfo] = &[
+    epochs::OneLeader::INFO,
+    epochs::FENCING,
+    logs::MATCHING,
+    ledger::COMPLETENESS,
+    survival::INFO,
+    logs::NoDuplicates::INFO,
+    logs::ADVANCES,
+    liveness::CATCH_UP,
+    REQUESTS_ANSWERED,
+];
+
+pub(super) fn all() -> Vec<Box<dyn Invariant<KafkaNode>>> {
+    vec![
+        each_fact::<_, epochs::OneLeader>(),
+        boxed::<_, epochs::ControllerFencing>(),
+        boxed::<_, logs::LogMatching>(),
+        boxed::<_, ledger::IsrCompleteness>(),
+        boxed::<_, survival::WritesSurvive>(),
+        each_fact::<_, logs::NoDuplicates>(),
+        boxed::<_, logs::HighWatermarkAdvances>(),
+        each_recovery::<_, liveness::CatchUp>(),
+        boxed::<_, RequestsAnswered<KafkaNode>>(),
+    ]
+}
+
+fn broker(memory: Option<&KafkaNode>) -> Option<&Broker> {
+    memory?.server()?.broker()
+}

@@ -1,0 +1,119 @@
+//! The writes that producers saw succeed, and why some of them are gone.
+
+use sim_engine::{
+    End, Invariant, InvariantInfo, Meaning, Moment, NodeId, Operation, OperationRecord, Violation,
+};
+
+use super::account::Cause;
+use super::ledger::Ledger;
+use super::{Delivery, Look};
+use crate::kafka::KafkaNode;
+use crate::kafka::config::Acks;
+use crate::kafka::message::Api;
+use crate::kafka::topic::Partition;
+use crate::kit::{LostWrites, safety};
+
+pub(super) const INFO: InvariantInfo = safety(
+    "acknowledged-writes-survive",
+    "acknowledged writes survive",
+    "a write that a producer saw succeed is in the log of the latest leader at the end",
+);
+const ACKS_ZERO: &str = "with acks=0 a record counts as written once it is sent (acks)";
+const ACKS_ONE: &str = "with acks=1 a record is acknowledged before followers have it (acks)";
+const UNCLEAN: &str =
+    "an unclean election discards what the new leader lacks (unclean.leader.election.enable)";
+const LOST_TAIL: &str =
+    "a broker that has lost unsynced records can lead again if no complete replica can (KIP-966)";
+
+#[derive(Debug, Default)]
+pub(super) struct WritesSurvive {
+    ledger: Ledger,
+    lost: LostWrites,
+    /// With `acks=0`, the records that are still on their way. They are not lost yet.
+    in_flight: Vec<Sent>,
+}
+
+#[derive(Clone, Copy, Debug)]
+struct Sent {
+    producer: NodeId,
+    broker: NodeId,
+    partition: Partition,
+    seq: u64,
+    write: Operation,
+}
+
+impl WritesSurvive {
+    fn note_unconfirmed(&mut self, look: &Look<'_>) {
+        if look.moment == Moment::Crash {
+            self.in_flight.retain(|sent| sent.broker != look.node);
+        }
+        for (_, broker, message) in look.sent() {
+            if let Some(&Api::Produce { partition, record }) = message.api()
+                && look.memory(broker).is_some()
+            {
+                let producer = look.node;
+                self.in_flight.push(Sent { producer, broker, partition, seq: record.seq, write: record.operation });
+            }
+        }
+    }
+}
+
+impl Invariant<KafkaNode> for WritesSurvive {
+    fn name(&self) -> &'static str {
+        INFO.name
+    }
+
+    fn reads_deliveries(&self) -> bool {
+        true
+    }
+
+    /// A link keeps the order, so earlier records have arrived or never will.
+    fn delivered(&mut self, delivery: &Delivery<'_>) {
+        if let Some(&Api::Produce { partition, record }) = delivery.message.api() {
+            let route = (delivery.from, delivery.to, partition);
+            self.in_flight.retain(|sent| {
+                (sent.producer, sent.broker, sent.partition) != route || sent.seq > record.seq
+            });
+        }
+    }
+
+    fn look(&mut self, look: &Look<'_>) -> Result<(), Violation> {
+        self.ledger.note(look);
+        if look.config().acks == Acks::Zero {
+            self.note_unconfirmed(look);
+        }
+        Ok(())
+    }
+
+    fn at_end(&mut self, end: &End<'_, KafkaNode>) -> Result<(), Violation> {
+        let accounts = &self.ledger.accounts;
+        let records = accounts.iter().flat_map(|account| account.log.entries());
+        let stored = records.map(|entry| entry.payload().operation);
+        let remaining = stored.chain(self.in_flight.iter().map(|sent| sent.write));
+        let limit = |write: &OperationRecord| {
+            let cause = accounts.iter().find_map(|account| account.dropped.get(&write.operation));
+            match (cause, end.config().acks) {
+                (Some(Cause::UncleanElection), _) => Some(UNCLEAN),
+                (Some(Cause::LostTail), _) => Some(LOST_TAIL),
+                (Some(Cause::Uncommitted), Acks::One) => Some(ACKS_ONE),
+                (_, Acks::Zero) => Some(ACKS_ZERO),
+                (Some(Cause::Uncommitted) | None, _) => None,
+            }
+        };
+        let only_leader = accounts.first().filter(|_| accounts.len() == 1).and_then(|own| own.leader);
+        let holder = only_leader.map_or("the topic", |leader| end.node_list().name(leader));
+        self.lost.judge(end.history, holder, remaining, limit)
+    }
+
+    fn meanings(&self) -> Vec<Meaning> {
+        self.lost.meanings(self.ledger.accounts.iter().filter_map(|account| account.settled).max())
+    }
+
+    fn measured(&self) -> Option<(&'static str, u64)> {
+        Some(self.lost.measured())
+    }
+
+    fn exercised(&self) -> u64 {
+        self.lost.acknowledged()
+    }
+}

@@ -1,0 +1,119 @@
+//! Kafka: partitions whose followers fetch from a leader, and a controller that keeps their in-sync
+//! replicas (ISR) and elects their leaders.
+//!
+//! ```text
+//! producer          leader               followers          controller
+//!    |-- Produce -->|  appends              |                   |
+//!    |              |<-- Fetch, offset -----|  acknowledges     |
+//!    |              |--- records, HW ------>|                   |
+//!    |<-- offset ---|  the ISR has it       |                   |
+//!    |              |--- AlterPartition: another ISR ---------->|  stores it, tells all brokers
+//! ```
+//!
+//! Follows the source of Kafka 3.9, whose classes the comments name. The high watermark (HW) and
+//! the log end are offsets after a record, so they equal its index in a [`kit::Log`](crate::kit::Log).
+//!
+//! `controller/` has the decisions as a state machine, and two ways to store them: in the log of
+//! embedded [`raft`] servers (KRaft), or in the tree of embedded [`zab`] servers.
+//!
+//! # What is left out
+//!
+//! Transactions, consumer groups, retention, compaction, reassignment, controlled shutdown,
+//! preferred leader election, and several batches in flight. `docs/course/kafka.md` lists the known
+//! differences.
+
+#![expect(unnameable_types, reason = "messages, facts and disks are no part of the API")]
+
+mod broker;
+mod channel;
+mod client;
+mod config;
+mod controller;
+mod disk;
+mod facts;
+mod invariants;
+mod message;
+mod metadata;
+mod mutants;
+mod roles;
+mod server;
+mod spellings;
+mod topic;
+
+pub use config::KafkaConfig;
+pub use roles::KafkaRole;
+pub use server::Server;
+
+use sim_engine::{
+    DiskSpec, Duration, Invariant, InvariantInfo, Lexicon, Link, MutantInfo, NodeList, Protocol,
+    Setting, SetupError,
+};
+
+use self::disk::{Delta, Disk};
+use self::facts::Fact;
+use self::message::Message;
+use self::roles::{Port, Timer};
+use crate::embedded::embedding;
+use crate::kit::{ServiceNode, check_clients};
+use crate::{raft, zab};
+
+/// A broker, a node of the quorum or a client.
+pub type KafkaNode = ServiceNode<Server>;
+
+type Cx<'a> = crate::kit::Cx<'a, Server>;
+type Out = crate::kit::Out<Server>;
+type Event = sim_engine::Event<KafkaNode>;
+
+embedding!(Raft, raft::RaftNode, in KafkaNode);
+embedding!(Zookeeper, zab::ZabNode, in KafkaNode);
+
+/// The protocol.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Kafka;
+
+impl Protocol for Kafka {
+    type Node = KafkaNode;
+
+    const NAME: &'static str = "kafka";
+    const ABOUT: &'static str = "partitions with in-sync replicas, whose leaders a controller elects";
+    const LEXICON: Lexicon = Lexicon { epoch: "leader epoch", epoch_sign: "E", cells: "Logs" };
+    const INVARIANTS: &'static [InvariantInfo] = invariants::INFO;
+    const MUTANTS: &'static [MutantInfo] = mutants::ALL;
+    const FACTS: &'static [&'static str] = Fact::NAMES;
+    const MESSAGES: &'static [&'static str] = Message::KINDS;
+    const TIMERS: &'static [&'static str] = Timer::NAMES;
+    const ROLES: &'static [&'static str] =
+        &["broker", "leader", "follower", "controller", "standby", "zookeeper", "client"];
+    const SETTINGS: &'static [Setting] = spellings::SETTINGS;
+    const SPELLINGS: sim_engine::Spellings = spellings::KAFKA;
+
+    fn invariants() -> Vec<Box<dyn Invariant<KafkaNode>>> {
+        invariants::all()
+    }
+
+    fn check(config: &KafkaConfig) -> Result<(), String> {
+        config.check()
+    }
+
+    fn check_together(
+        config: &KafkaConfig,
+        node_list: &NodeList<KafkaRole>,
+        _: &[Disk],
+    ) -> Result<(), SetupError> {
+        topic::check(config, node_list)?;
+        check_clients(node_list, KafkaRole::client)
+    }
+
+    fn recovery_time(
+        config: &KafkaConfig,
+        node_list: &NodeList<KafkaRole>,
+        link: &Link,
+        disk: DiskSpec,
+    ) -> Result<Duration, &'static str> {
+        invariants::replies(config, node_list, link, disk)?.recovery_time()
+    }
+
+    fn subtitle(config: &KafkaConfig) -> Vec<String> {
+        config.subtitle()
+    }
+}

@@ -1,0 +1,194 @@
+//! The roles of nodes, the ports of their links, and their timers.
+
+use schemars::JsonSchema;
+use serde::Deserialize;
+use sim_engine::{Never, NodeId, TimerSlot};
+
+use super::topic::Partition;
+use crate::kit::{self, ClientSettings, ClientTimers, count, joined};
+use crate::raft::{self, RaftRole};
+use crate::zab::{self, ZabRole};
+
+/// The role of a node.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Deserialize, JsonSchema)]
+#[serde(rename_all = "kebab-case", deny_unknown_fields)]
+#[non_exhaustive]
+pub enum KafkaRole {
+    /// A broker. The replicas of the first partition are on the first brokers, and the first one
+    /// leads it.
+    Broker {},
+    /// A node that stores the metadata: a KRaft controller or a ZooKeeper server, as `mode` says.
+    Quorum {},
+    /// A producer for writes and appends, and a consumer for reads. It asks `contact` for leaders;
+    /// `retry` and `give_up` replace `request_timeout` and `delivery_timeout`.
+    Client(ClientSettings),
+}
+
+impl KafkaRole {
+    pub(super) const fn client(&self) -> Option<&ClientSettings> {
+        if let Self::Client(settings) = self { Some(settings) } else { None }
+    }
+
+    pub(super) fn in_raft(&self) -> RaftRole {
+        match self {
+            Self::Quorum {} => RaftRole::Server {},
+            Self::Broker {} | Self::Client(_) => RaftRole::Client(raft::ClientSettings::default()),
+        }
+    }
+
+    pub(super) fn in_zookeeper(&self) -> ZabRole {
+        match self {
+            Self::Quorum {} => ZabRole::Server {},
+            Self::Broker {} | Self::Client(_) => ZabRole::Client(zab::ClientSettings::default()),
+        }
+    }
+}
+
+impl sim_engine::Role for KafkaRole {
+    fn kind(&self) -> &'static str {
+        match self {
+            Self::Broker {} => "broker",
+            Self::Quorum {} => "quorum",
+            Self::Client(_) => "client",
+        }
+    }
+
+    fn is_client(&self) -> bool {
+        self.client().is_some()
+    }
+}
+
+/// The purpose of a connection, which has one request at a time.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub enum Line {
+    /// A client asks a broker for metadata, or a broker the active controller.
+    #[default]
+    Metadata,
+    /// A broker registers and sends heartbeats.
+    Lifecycle,
+    /// A client or a follower reaches the leader.
+    Leader(Partition),
+    /// The leader proposes another ISR.
+    Proposal(Partition),
+    /// The controller that ZooKeeper has elected reaches this broker.
+    Control(NodeId),
+}
+
+impl From<Line> for u64 {
+    fn from(line: Line) -> Self {
+        match line {
+            Line::Metadata => 0,
+            Line::Lifecycle => 1,
+            Line::Leader(partition) => 2 << 16 | Self::from(partition),
+            Line::Proposal(partition) => 3 << 16 | Self::from(partition),
+            Line::Control(broker) => 4 << 16 | Self::from(broker.number()),
+        }
+    }
+}
+
+/// Distinguishes the links between two nodes.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub enum Port {
+    Kafka(Line),
+    Raft(Never),
+    Zookeeper(zab::Port),
+}
+
+impl sim_engine::Port for Port {
+    fn name(self) -> &'static str {
+        match self {
+            Self::Kafka(Line::Metadata) => "metadata",
+            Self::Kafka(Line::Leader(_)) => "data",
+            Self::Kafka(Line::Lifecycle | Line::Proposal(_) | Line::Control(_)) => "control",
+            Self::Raft(never) => match never {},
+            Self::Zookeeper(port) => port.name(),
+        }
+    }
+}
+
+/// The timers of Kafka itself.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, kit::Timer)]
+pub enum Alarm {
+    /// Is longer than `give-up`: a client repeats its requests with `request`.
+    Retry,
+    /// A client gives up.
+    GiveUp,
+    /// A request times out, or the pause before the next one ends.
+    Request(Line),
+    /// The leader answers a fetch without records.
+    FetchWait(HeldFetch),
+    /// A broker looks for followers that lag.
+    IsrExpiration,
+    /// A broker writes its high watermarks.
+    Checkpoint,
+    /// The active controller answers the fetches of metadata.
+    MetadataWait,
+    /// The session of a broker expires.
+    BrokerSession,
+}
+
+/// Identifies the fetch of one follower.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
+pub struct HeldFetch {
+    pub(super) partition: Partition,
+    /// The number of the node.
+    pub(super) follower: u16,
+}
+
+impl From<HeldFetch> for u64 {
+    fn from(fetch: HeldFetch) -> Self {
+        Self::from(fetch.partition) << 16 | Self::from(fetch.follower)
+    }
+}
+
+/// The timers.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub enum Timer {
+    Kafka(Alarm),
+    Raft(raft::Alarm),
+    Zookeeper(zab::Alarm),
+}
+
+/// A scenario can start an election among the controllers.
+const NAMED: &[&[&str]] = &[Alarm::NAMES, &["election"]];
+/// The kinds of keyed timers of embedded nodes begin here.
+const EMBEDDED_KINDS: u16 = 8;
+
+impl Timer {
+    pub(super) const NAMES: &[&str] = &joined::<{ count(NAMED) }>(NAMED);
+}
+
+impl sim_engine::Timer for Timer {
+    const PLAIN: u16 = Alarm::PLAIN + raft::Alarm::PLAIN + zab::Alarm::PLAIN;
+
+    /// No node embeds both protocols.
+    fn slot(self) -> TimerSlot {
+        let embedded = match self {
+            Self::Kafka(alarm) => return alarm.slot(),
+            Self::Raft(alarm) => alarm.slot(),
+            Self::Zookeeper(alarm) => alarm.slot(),
+        };
+        match embedded {
+            TimerSlot::Plain(number) => TimerSlot::Plain(Alarm::PLAIN + number),
+            TimerSlot::Keyed(kind, key) => TimerSlot::Keyed(EMBEDDED_KINDS + kind, key),
+        }
+    }
+
+    fn name(self) -> &'static str {
+        match self {
+            Self::Kafka(alarm) => alarm.name(),
+            Self::Raft(alarm) => alarm.name(),
+            Self::Zookeeper(alarm) => alarm.name(),
+        }
+    }
+
+    fn named(name: &str) -> Option<Self> {
+        let of_raft = || raft::Alarm::named(name).filter(|alarm| *alarm == raft::Alarm::Election);
+        Alarm::named(name).map(Self::Kafka).or_else(|| of_raft().map(Self::Raft))
+    }
+}
+
+impl ClientTimers for Timer {
+    const RETRY: Self = Self::Kafka(Alarm::Retry);
+    const GIVE_UP: Self = Self::Kafka(Alarm::GiveUp);
+}

@@ -1,0 +1,134 @@
+//! The nodes that are no clients.
+
+use sim_engine::{
+    Detail, Key, LedShards, Meaning, Never, Node, NodeView, RoleClass, Standing,
+};
+
+use super::broker::{Broker, cells};
+use super::client::Connector;
+use super::config::{KafkaConfig, Mode};
+use super::controller::QuorumController;
+use super::disk::Disk;
+use super::facts::Fact;
+use super::message::Message;
+use super::roles::{KafkaRole, Port, Timer};
+use super::{Cx, Event, Out, Zookeeper};
+use crate::embedded::Embedded;
+use crate::kit::{APPEND, ClientOptions, ClientTimes, Only, READ, Service, WRITE};
+use crate::zab::{Tree, ZabNode};
+
+/// A broker or a node of the quorum.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub struct Server(Process);
+
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+enum Process {
+    Broker(Box<Broker>),
+    Controller(Box<QuorumController>),
+    Zookeeper(Embedded<ZabNode>),
+}
+
+impl Server {
+    pub(super) fn broker(&self) -> Option<&Broker> {
+        if let Process::Broker(broker) = &self.0 { Some(broker) } else { None }
+    }
+
+    pub(super) fn controller(&self) -> Option<&QuorumController> {
+        if let Process::Controller(controller) = &self.0 { Some(controller) } else { None }
+    }
+
+    /// The tree of a ZooKeeper server that serves clients.
+    pub(super) fn tree(&self) -> Option<&Tree> {
+        let Process::Zookeeper(zookeeper) = &self.0 else { return None };
+        zookeeper.node.server()?.served_tree()
+    }
+}
+
+impl Service for Server {
+    type Config = KafkaConfig;
+    type Role = KafkaRole;
+    type Message = Message;
+    type Port = Port;
+    type Timer = Timer;
+    type Durable = Disk;
+    type Command = Only<{ READ | WRITE | APPEND }>;
+    type Admin = Never;
+    type Fact = Fact;
+    type Router = Connector;
+
+    fn client(cx: &Cx<'_>) -> ClientOptions {
+        let settings = cx.node_spec().role.client().cloned().unwrap_or_default();
+        let client_give_up = settings.give_up.unwrap_or(cx.config().delivery_timeout);
+        // The connector repeats requests by itself.
+        let times = ClientTimes { client_retry: client_give_up.times(2), client_give_up };
+        ClientOptions { times, ..settings.options(times, cx.node_list()) }
+    }
+
+    fn boot(cx: &Cx<'_>, disk: &Disk) -> Self {
+        Self(match (&cx.node_spec().role, cx.config().mode) {
+            (KafkaRole::Quorum {}, Mode::Kraft) => {
+                Process::Controller(Box::new(QuorumController::boot(cx, disk)))
+            }
+            (KafkaRole::Quorum {}, Mode::Zookeeper) => {
+                let config = cx.config().zookeeper();
+                let role = KafkaRole::in_zookeeper;
+                Process::Zookeeper(Embedded::boot(cx, &config, role, &disk.zookeeper))
+            }
+            _ => Process::Broker(Box::new(Broker::boot(cx, disk))),
+        })
+    }
+
+    fn step(&mut self, cx: &mut Cx<'_>, event: Event, out: &mut Out) {
+        match &mut self.0 {
+            Process::Broker(broker) => broker.step(cx, event, out),
+            Process::Controller(controller) => controller.step(cx, event, out),
+            Process::Zookeeper(zookeeper) => {
+                if let Some(event) = Zookeeper::event(event) {
+                    zookeeper.step(&Zookeeper, cx, &cx.config().zookeeper(), event, out);
+                }
+            }
+        }
+    }
+
+    fn reread(&mut self, disk: &Disk) {
+        if let Process::Zookeeper(zookeeper) = &mut self.0 {
+            zookeeper.node.reread(&disk.zookeeper);
+        }
+    }
+
+    /// Only a broker leads, so that `leader` selects the leader of the first partition.
+    fn standing(&self) -> Standing {
+        let role = match &self.0 {
+            Process::Broker(broker) => return broker.standing(),
+            Process::Controller(controller) if controller.is_active() => "controller",
+            Process::Controller(_) => "standby",
+            Process::Zookeeper(_) => "zookeeper",
+        };
+        Standing { role, class: RoleClass::Observer, leads: false, epoch: 0 }
+    }
+
+    fn view(&self) -> NodeView {
+        self.broker().map(Broker::view).unwrap_or_default()
+    }
+
+    fn details(&self) -> Vec<(&'static str, Detail)> {
+        self.broker().map(Broker::details).unwrap_or_default()
+    }
+
+    fn meanings(&self) -> Vec<Meaning> {
+        self.broker().map(Broker::meanings).unwrap_or_default()
+    }
+
+    fn shard_of(&self, _: &KafkaConfig, key: Key) -> Option<usize> {
+        Some(self.broker()?.topic().partition_of(key).index())
+    }
+
+    fn led_shards(&self) -> Option<impl Iterator<Item = LedShards>> {
+        self.broker()?.led_partitions()
+    }
+
+    fn disk_view(disk: &Disk) -> Option<NodeView> {
+        let first = disk.replicas.first()?;
+        Some(NodeView { cells: cells(&first.log, first.checkpoint), rows: Vec::new() })
+    }
+}
