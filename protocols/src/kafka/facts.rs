@@ -93,7 +93,7 @@ pub enum Fact {
     /// A leader proposes an ISR without some followers.
     #[fact(
         weight = 76,
-        caption = "{followers} did not catch up within {limit}: {node} proposes a smaller ISR."
+        caption = "{node} proposes an ISR without {followers}, not caught up for over {limit}."
     )]
     ShrinkingIsr { partition: Partition, followers: Vec<NodeId>, limit: Duration },
     /// A leader proposes an ISR with one more follower.

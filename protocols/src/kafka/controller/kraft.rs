@@ -3,7 +3,7 @@
 
 use std::sync::Arc;
 
-use sim_engine::{Instant, NodeId, Operation};
+use sim_engine::{Duration, Instant, NodeId, Operation};
 
 use super::announce;
 use super::decisions::{Decisions, Rules};
@@ -259,7 +259,8 @@ impl Active {
 
     fn await_sessions(&self, cx: &Cx<'_>, out: &mut Out) {
         if let Some(end) = self.sessions.values().min() {
-            let left = (*end).max(cx.monotonic()).since(cx.monotonic());
+            // On a drifting clock, a timer for the last nanoseconds would take no time.
+            let left = (*end).max(cx.monotonic() + Duration::micros(1)).since(cx.monotonic());
             out.set_timer(Timer::Kafka(Alarm::BrokerSession), left);
         }
     }

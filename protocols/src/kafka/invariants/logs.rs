@@ -1,12 +1,11 @@
-//! The content of logs, and the progress of the high watermark.
+//! The content of logs.
 
-use sim_engine::{EventId, Instant, Invariant, InvariantInfo, Moment, NodeId, Reads, Violation};
+use sim_engine::{EventId, Invariant, InvariantInfo, Moment, NodeId, Reads, Violation};
 
-use super::{Delivery, Look, broker};
+use super::{Look, broker};
 use crate::kafka::config::Mode;
 use crate::kafka::disk::label;
 use crate::kafka::facts::Fact;
-use crate::kafka::message::Api;
 use crate::kafka::topic::Partition;
 use crate::kafka::{KafkaConfig, KafkaNode};
 use crate::kit::{Checked, FactInvariant, safety};
@@ -84,7 +83,8 @@ impl LogMatching {
         let [one, two] = [first.node, look.node].map(|id| look.node_list().name(id));
         let offset = end - 1;
         let why = format!(
-            "{one} and {two} have offset {offset} in leader epoch {epoch}, but their logs differ"
+            "the log of {two} up to offset {offset} in leader epoch {epoch} differs from the one \
+             that {one} had there"
         );
         let is_reused = self.reused.get(&partition).is_some_and(|first| *first <= offset);
         Err(Violation::new(why, [first.event, event]).exempt_if(is_reused, RESUMED_EPOCH))
@@ -153,108 +153,3 @@ impl FactInvariant<KafkaNode> for NoDuplicates {
     }
 }
 
-pub(super) const ADVANCES: InvariantInfo = safety(
-    "high-watermark-advances",
-    "the HW waits only for the ISR",
-    "when the ISR shrinks, the high watermark reaches what its members have acknowledged, unless \
-     the ISR is below its minimum or another follower has fetched within the lag limit",
-);
-
-#[derive(Debug, Default)]
-pub(super) struct HighWatermarkAdvances {
-    fetches: VecMap<Route, LastFetch>,
-    /// When each leader began its epoch, on its clock.
-    began: VecMap<(Partition, NodeId), Instant>,
-    exercised: u64,
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-struct Route {
-    partition: Partition,
-    leader: NodeId,
-    follower: NodeId,
-}
-
-#[derive(Clone, Copy, Debug)]
-struct LastFetch {
-    /// On the clock of the leader.
-    at: Instant,
-    /// The offset of the last one that the leader has answered with records.
-    acknowledged: u64,
-}
-
-impl HighWatermarkAdvances {
-    /// The offset up to which nothing holds the high watermark back.
-    fn due(&self, look: &Look<'_>, partition: Partition, isr: &[NodeId]) -> Option<u64> {
-        let leader = broker(look.memory(look.node))?;
-        let now = look.machine(look.node).monotonic;
-        let is_recent = |at: Instant| now <= at + look.config().replica_lag_time_max;
-        if isr.len() < leader.topic().min_isr() || is_recent(*self.began.get(&(partition, look.node))?) {
-            return None;
-        }
-        let mut due = leader.log(partition).last_index();
-        for &follower in leader.topic().replicas(partition).iter().filter(|id| **id != look.node) {
-            let fetch = self.fetches.get(&Route { partition, leader: look.node, follower });
-            if isr.contains(&follower) {
-                due = due.min(fetch?.acknowledged);
-            } else if fetch.is_some_and(|fetch| is_recent(fetch.at)) {
-                return None;
-            }
-        }
-        Some(due)
-    }
-}
-
-impl Invariant<KafkaNode> for HighWatermarkAdvances {
-    fn name(&self) -> &'static str {
-        ADVANCES.name
-    }
-
-    fn reads(&self, _: &KafkaConfig) -> Reads {
-        Reads::FACTS.and(Reads::MESSAGES)
-    }
-
-    fn reads_deliveries(&self) -> bool {
-        true
-    }
-
-    fn delivered(&mut self, delivery: &Delivery<'_>) {
-        if let Some(Api::Fetch(fetch)) = delivery.message.api() {
-            let route = Route { partition: fetch.partition, leader: delivery.to, follower: delivery.from };
-            let at = delivery.machine(delivery.to).monotonic;
-            let last = self.fetches.entry(route).or_insert(LastFetch { at, acknowledged: 0 });
-            *last = LastFetch { at, acknowledged: last.acknowledged.min(fetch.offset) };
-        }
-    }
-
-    fn look(&mut self, look: &Look<'_>) -> Result<(), Violation> {
-        for (_, follower, message) in look.sent() {
-            if let Some(Api::FetchResponse(batch)) = message.api()
-                && let route = (Route { partition: batch.partition, leader: look.node, follower })
-                && let Some(last) = self.fetches.get_mut(&route)
-            {
-                last.acknowledged = batch.offset;
-            }
-        }
-        for (event, fact) in look.facts() {
-            if let Fact::BecameLeader { partition, .. } = *fact {
-                self.began.insert((partition, look.node), look.machine(look.node).monotonic);
-                self.fetches.retain(|route, _| (route.partition, route.leader) != (partition, look.node));
-            }
-            let Fact::IsrUpdated { partition, ref isr } = *fact else { continue };
-            let Some(due) = self.due(look, partition, isr) else { continue };
-            let replica = broker(look.memory(look.node)).and_then(|own| own.replica(partition));
-            self.exercised += 1;
-            if let Some(actual) = replica.map(|own| own.high_watermark()).filter(|hw| *hw < due) {
-                let name = look.node_list().name(look.node);
-                let why = format!("the ISR has offset {due}, but {name} keeps the HW at {actual}");
-                return Err(Violation::new(why, [event]));
-            }
-        }
-        Ok(())
-    }
-
-    fn exercised(&self) -> u64 {
-        self.exercised
-    }
-}

@@ -6,6 +6,7 @@ mod ledger;
 mod liveness;
 mod logs;
 mod survival;
+mod watermark;
 
 pub(super) use liveness::replies;
 
@@ -28,7 +29,7 @@ pub(super) const INFO: &[InvariantInfo] = &[
     ledger::COMPLETENESS,
     survival::INFO,
     logs::NoDuplicates::INFO,
-    logs::ADVANCES,
+    watermark::ADVANCES,
     liveness::CATCH_UP,
     REQUESTS_ANSWERED,
 ];
@@ -41,7 +42,7 @@ pub(super) fn all() -> Vec<Box<dyn Invariant<KafkaNode>>> {
         boxed::<_, ledger::IsrCompleteness>(),
         boxed::<_, survival::WritesSurvive>(),
         each_fact::<_, logs::NoDuplicates>(),
-        boxed::<_, logs::HighWatermarkAdvances>(),
+        boxed::<_, watermark::HighWatermarkAdvances>(),
         each_recovery::<_, liveness::CatchUp>(),
         boxed::<_, RequestsAnswered<KafkaNode>>(),
     ]
