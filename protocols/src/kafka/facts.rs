@@ -1,9 +1,10 @@
 //! The facts. Those of a controller are emitted once its decision is stored.
 
-use sim_engine::{Caption, Duration, NodeId};
+use sim_engine::{Caption, Detail, Duration, NodeId};
 
+use super::disk::label;
 use super::topic::Partition;
-use crate::kit::{self, Request, caption};
+use crate::kit::{self, Request, ToDetail, caption};
 use crate::{raft, zab};
 
 /// A fact.
@@ -51,17 +52,17 @@ pub enum Fact {
     )]
     MinIsrCapped { configured: u64, replicas: u64 },
     /// The controller has chosen a leader from the ISR or from the eligible leader replicas.
-    #[fact(weight = 82, caption = "{node} elects {leader} from the {set} of {partition}.")]
+    #[fact(weight = 82, caption = "The controller elects {leader} from the {set} of {partition}.")]
     LeaderElected { partition: Partition, leader: NodeId, leader_epoch: u64, set: &'static str },
     /// The controller has chosen a leader that may lack committed records.
     #[fact(
         weight = 92,
-        caption = "{node} elects {leader}, which is not in the ISR of {partition}: an unclean \
-                   election."
+        caption = "The controller elects {leader}, which is not in the ISR of {partition}: an \
+                   unclean election."
     )]
     UncleanElection { partition: Partition, leader: NodeId, leader_epoch: u64 },
     /// No replica can lead.
-    #[fact(weight = 88, caption = "{node} can elect no leader: {partition} is offline.")]
+    #[fact(weight = 88, caption = "The controller can elect no leader: {partition} is offline.")]
     PartitionOffline { partition: Partition },
     /// The controller has stored another ISR, or other eligible leader replicas.
     #[fact(weight = 70, caption = Some(isr_changed(*partition, isr, elr)))]
@@ -80,7 +81,7 @@ pub enum Fact {
     BecameFollower { partition: Partition, leader: NodeId, leader_epoch: u64 },
     /// The leader has added a record; its log now has this end.
     #[fact(weight = 24, caption = "{node} appends {record}.")]
-    Appended { partition: Partition, record: Request, end: u64 },
+    Appended { partition: Partition, record: Produced, end: u64 },
     /// A follower has added records; its log now has this end.
     #[fact(weight = 10)]
     Fetched { partition: Partition, end: u64 },
@@ -110,10 +111,10 @@ pub enum Fact {
         weight = 78,
         caption = "{node} refuses {record}: the ISR has {size} of the {min} required replicas."
     )]
-    NotEnoughReplicas { partition: Partition, record: Request, size: u64, min: u64 },
+    NotEnoughReplicas { partition: Partition, record: Produced, size: u64, min: u64 },
     /// A leader has received a record again.
     #[fact(weight = 74, caption = "{node} has {record} at offset {offset} and does not append it.")]
-    DuplicateRecognized { partition: Partition, record: Request, offset: u64 },
+    DuplicateRecognized { partition: Partition, record: Produced, offset: u64 },
     /// A follower has removed the records from this offset on.
     #[fact(weight = 86, caption = "{node} truncates to offset {offset} and discards {records}.")]
     Truncated { partition: Partition, offset: u64, records: String },
@@ -125,7 +126,17 @@ pub enum Fact {
     Zookeeper(zab::Fact),
 }
 
-fn embedded_details(fact: &impl sim_engine::Fact) -> Vec<(&'static str, sim_engine::Detail)> {
+/// A record, which captions show in its short form.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub struct Produced(pub(super) Request);
+
+impl ToDetail for Produced {
+    fn to_detail(&self) -> Detail {
+        Detail::Text(label(&self.0))
+    }
+}
+
+fn embedded_details(fact: &impl sim_engine::Fact) -> Vec<(&'static str, Detail)> {
     [kit::details![event = fact.name()], fact.details()].concat()
 }
 

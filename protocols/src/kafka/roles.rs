@@ -125,6 +125,8 @@ pub enum Alarm {
     MetadataWait,
     /// The session of a broker expires.
     BrokerSession,
+    /// A broker that could not register with ZooKeeper is started again.
+    Restart,
 }
 
 /// Identifies the fetch of one follower.

@@ -11,7 +11,7 @@ use super::replica::Local;
 use crate::kafka::channel::{Caller, Channel};
 use crate::kafka::config::Acks;
 use crate::kafka::disk::{Entry, EpochEnd};
-use crate::kafka::facts::Fact;
+use crate::kafka::facts::{Fact, Produced};
 use crate::kafka::message::{Api, Batch, Error, Fetch, Receipt};
 use crate::kafka::metadata::PartitionState;
 use crate::kafka::mutants::{FORGET_SEQUENCES, NO_HW_AFTER_SHRINK, READ_UNCOMMITTED};
@@ -90,9 +90,6 @@ impl Leader {
     pub(super) fn adopt(&mut self, turn: &mut Turn<'_, '_>, state: PartitionState) {
         let old = std::mem::replace(&mut self.local.state, state);
         self.pending = None;
-        if !self.controller.is_idle() {
-            self.controller.close(turn.out);
-        }
         let Local { partition, ref state, .. } = self.local;
         if state.leader_epoch != old.leader_epoch {
             self.begin_epoch(turn);
@@ -146,7 +143,7 @@ impl Leader {
         let partition = self.local.partition;
         let size = to_u64(self.local.state.isr.len());
         let min = to_u64(turn.host.topic.min_isr());
-        turn.out.emit_now(Fact::NotEnoughReplicas { partition, record, size, min });
+        turn.out.emit_now(Fact::NotEnoughReplicas { partition, record: Produced(record), size, min });
         let configured = turn.cx.config().min_insync_replicas;
         turn.out.explain(|| Meaning::BlockedBy {
             rule: "a leader with too small an ISR refuses records".to_owned(),
@@ -165,7 +162,7 @@ impl Leader {
             std::cmp::Ordering::Greater => Ok(None),
             std::cmp::Ordering::Less => Err(Error::OutOfOrderSequence),
             std::cmp::Ordering::Equal => {
-                turn.out.emit_now(Fact::DuplicateRecognized { partition, record, offset: end - 1 });
+                turn.out.emit_now(Fact::DuplicateRecognized { partition, record: Produced(record), offset: end - 1 });
                 Ok(Some(end))
             }
         }
@@ -176,7 +173,7 @@ impl Leader {
         turn.append(partition, vec![Entry::new(self.local.state.leader_epoch, record)]);
         let end = turn.host.log(partition).last_index();
         self.producers.insert(record.session, end);
-        turn.out.emit_now(Fact::Appended { partition, record, end });
+        turn.out.emit_now(Fact::Appended { partition, record: Produced(record), end });
         self.raise_high_watermark(turn);
         for held in self.held.values() {
             self.send_records(turn, *held);

@@ -8,16 +8,19 @@ use sim_engine::NodeId;
 use super::Host;
 use super::znodes::{News, Znodes};
 use crate::kafka::channel::{Caller, line_of};
+use crate::kafka::config::share;
 use crate::kafka::controller::ZookeeperController;
 use crate::kafka::disk::Disk;
 use crate::kafka::facts::Fact;
 use crate::kafka::message::{Api, Error};
 use crate::kafka::metadata::{Metadata, Subject};
 use crate::kafka::mutants::OBEY_OLD_CONTROLLER;
-use crate::kafka::roles::Line;
+use crate::kafka::roles::{Alarm, Line, Timer};
 use crate::kafka::topic::Topic;
 use crate::kafka::{Cx, Event, Out};
 use crate::zab::{Path, Znode};
+
+const RESTART: Timer = Timer::Kafka(Alarm::Restart);
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) struct Session {
@@ -32,8 +35,10 @@ pub(super) struct Session {
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 enum Stage {
-    /// The znode of an earlier session can still exist.
     Registering,
+    /// It has found the znode of its previous incarnation. Kafka exits then, so a start succeeds
+    /// only some time after that znode is gone.
+    Blocked,
     Registered,
     /// It holds `/controller`, and reads the controller epoch.
     Elected,
@@ -72,7 +77,9 @@ impl Session {
             }
             return;
         }
-        if matches!(event, Event::Started) {
+        if matches!(event, Event::Started)
+            || self.stage == Stage::Blocked && matches!(event, Event::Timer(RESTART))
+        {
             self.start_over(cx, out);
         }
         if let Some(news) = self.znodes.step(cx, event, out) {
@@ -99,10 +106,13 @@ impl Session {
     fn on_news(&mut self, cx: &mut Cx<'_>, topic: &Topic, news: News, out: &mut Out) {
         match (&mut self.stage, news) {
             (_, News::SessionExpired) => self.start_over(cx, out),
-            (Stage::Registering | Stage::Registered, News::Written(path) | News::Changed(path)) => {
+            (Stage::Registering | Stage::Blocked | Stage::Registered, News::Written(path) | News::Changed(path)) => {
                 self.znodes.watch(path);
             }
             (Stage::Registering, News::Read(_, znode)) => self.on_own_znode(znode),
+            (Stage::Blocked, News::Read(_, None)) => {
+                out.set_timer(RESTART, share(cx.config().zookeeper_session_timeout, 3));
+            }
             (Stage::Registered, News::Read(path, znode)) if path == controller_path() => {
                 self.on_controller_znode(cx.id(), znode);
             }
@@ -135,8 +145,7 @@ impl Session {
                 self.stage = Stage::Registered;
                 self.znodes.watch(controller_path());
             }
-            // Kafka exits here, and its supervisor starts it until the znode is gone.
-            Some(_) => {}
+            Some(_) => self.stage = Stage::Blocked,
         }
     }
 

@@ -50,9 +50,10 @@ impl Broker {
         if let Some(replica) = self.replica(SHOWN) {
             view.cells = cells(self.log(SHOWN), replica.high_watermark());
             view.rows.push(Row::plain("HW", replica.high_watermark().to_string()));
-            let names = replica.state().isr.iter().map(|id| self.names[id.index()].as_str());
-            let isr = replica.leads().then(|| names.collect::<Vec<_>>().join(" "));
-            view.rows.push(Row::plain("ISR", isr.as_deref().unwrap_or("–")));
+            if replica.leads() {
+                let names = replica.state().isr.iter().map(|id| self.names[id.index()].as_str());
+                view.rows.push(Row::plain("ISR", names.collect::<Vec<_>>().join(" ")));
+            }
         }
         if let Membership::Zookeeper(session) = &self.membership {
             view.rows.push(Row::plain("controller", if session.is_controller() { "yes" } else { "no" }));

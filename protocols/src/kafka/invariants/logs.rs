@@ -5,7 +5,7 @@ use sim_engine::{EventId, Invariant, InvariantInfo, Moment, NodeId, Reads, Viola
 use super::{Look, broker};
 use crate::kafka::config::Mode;
 use crate::kafka::disk::label;
-use crate::kafka::facts::Fact;
+use crate::kafka::facts::{Fact, Produced};
 use crate::kafka::topic::Partition;
 use crate::kafka::{KafkaConfig, KafkaNode};
 use crate::kit::{Checked, FactInvariant, safety};
@@ -136,7 +136,7 @@ impl FactInvariant<KafkaNode> for NoDuplicates {
     );
 
     fn check(&mut self, fact: &Fact, event: EventId, look: &Look<'_>) -> Checked {
-        let Fact::Appended { partition, record, end } = *fact else { return Ok(false) };
+        let Fact::Appended { partition, record: Produced(record), end } = *fact else { return Ok(false) };
         let Some(leader) = broker(look.memory(look.node)) else { return Ok(false) };
         let earlier = (1..end).rev().filter_map(|index| leader.log(partition).entry(index));
         let previous = earlier.map(|entry| entry.payload()).find(|own| own.session == record.session);
