@@ -3,7 +3,8 @@
 use sim_engine::{Duration, LinkId, NodeId};
 
 use super::message::{Api, Error, Message};
-use super::roles::{Alarm, Line, Port, Timer};
+use super::roles::{Line, Port};
+use super::timers::{Alarm, Timer};
 use super::{Cx, Event, Out};
 use crate::kit::Connection;
 
@@ -13,6 +14,8 @@ pub(super) struct Channel {
     line: Line,
     open: Option<Open>,
     exchange: Exchange,
+    /// Of the last request, from the time that it leaves.
+    timeout: Duration,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -35,7 +38,9 @@ enum Exchange {
 pub(super) enum Heard {
     Response(Api),
     /// The request has timed out or lost its connection.
-    Failure { was_sent: bool },
+    Failure {
+        was_sent: bool,
+    },
     /// A request that gets no response is on its way.
     Sent,
     /// The peer has closed an idle connection.
@@ -58,7 +63,7 @@ pub(super) fn line_of(event: &Event) -> Option<Line> {
 
 impl Channel {
     pub(super) const fn new(line: Line) -> Self {
-        Self { line, open: None, exchange: Exchange::Idle }
+        Self { line, open: None, exchange: Exchange::Idle, timeout: Duration::ZERO }
     }
 
     pub(super) fn is_idle(&self) -> bool {
@@ -97,9 +102,23 @@ impl Channel {
             Open { peer: to, connection }
         });
         let id = cx.nonce();
-        open.connection.send(Message::Kafka { id, body }, out);
+        let message = Message::Kafka { id, body };
+        if open.connection.is_up() && !matches!(self.line, Line::Leader(_)) {
+            // Heartbeats have a thread of their own, which does not wait for the log.
+            out.transmit_now(LinkId::dialed(to, port), message);
+        } else {
+            open.connection.send(message, out);
+        }
+        self.timeout = timeout;
         self.exchange = Exchange::Request(id);
         out.set_timer(self.timer(), timeout);
+    }
+
+    /// Gives up the last request earlier if its connection does not come up.
+    pub(super) fn limit_setup(&self, limit: Duration, out: &mut Out) {
+        if !self.is_up() {
+            out.set_timer(self.timer(), limit);
+        }
     }
 
     /// Declares that the last request gets no response.
@@ -139,8 +158,10 @@ impl Channel {
             }
             Event::LinkUp(link) => {
                 let is_own = self.open.as_mut()?.connection.came_up(link, out);
-                if is_own && self.exchange == Exchange::OneWay {
-                    self.expect_nothing(out);
+                match self.exchange {
+                    Exchange::OneWay if is_own => self.expect_nothing(out),
+                    Exchange::Request(_) if is_own => out.set_timer(self.timer(), self.timeout),
+                    _ => {}
                 }
                 None
             }
@@ -176,6 +197,11 @@ pub(super) struct Caller {
 impl Caller {
     pub(super) const fn node(self) -> NodeId {
         self.link.peer
+    }
+
+    /// A link has one request at a time, so its caller has given up an earlier one.
+    pub(super) fn supersedes(self, earlier: Self) -> bool {
+        self.link == earlier.link
     }
 
     pub(super) fn respond(self, body: Api, out: &mut Out) {

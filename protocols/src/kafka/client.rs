@@ -1,9 +1,11 @@
 //! A producer and a consumer: they find the leader of a partition and repeat failed requests.
 
+use std::collections::VecDeque;
+
 use sim_engine::{Duration, Ending, Instant, NodeId, Operation, Reply};
 
 use super::channel::{Channel, Heard, line_of};
-use super::config::Acks;
+use super::config::{Acks, share};
 use super::message::{Api, Error};
 use super::metadata::Metadata;
 use super::mutants::NO_REFRESH;
@@ -11,7 +13,7 @@ use super::roles::Line;
 use super::server::Server;
 use super::topic::{Partition, Topic};
 use super::{Cx, Event, Out};
-use crate::kit::{ClientOptions, Next, Pending, Router, Servers};
+use crate::kit::{ClientOptions, Next, Pending, Router};
 
 /// The connections of a client.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -19,8 +21,11 @@ pub struct Connector {
     topic: Topic,
     /// By partition.
     routes: Vec<Route>,
-    /// Any broker tells the leaders.
-    brokers: Servers,
+    /// Any broker tells the leaders. The first one is asked next, unless it is known as fenced.
+    brokers: VecDeque<NodeId>,
+    fenced: Vec<NodeId>,
+    /// When it last asked.
+    asked_at: Instant,
     metadata: Channel,
     request_timeout: Duration,
     delivery_timeout: Duration,
@@ -57,23 +62,30 @@ impl Connector {
             return self.ask_for_leaders(cx, out);
         };
         let request = pending.request;
-        if is_read(pending) {
-            let body = Api::Consume { partition, request };
-            return route.channel.request(cx, leader, body, self.request_timeout, out);
-        }
-        let body = Api::Produce { partition, record: request };
+        let body = if is_read(pending) {
+            Api::Consume { partition, request }
+        } else {
+            Api::Produce { partition, record: request }
+        };
         route.channel.request(cx, leader, body, self.request_timeout, out);
-        if cx.config().acks == Acks::Zero {
+        route.channel.limit_setup(setup_timeout(self.request_timeout), out);
+        if cx.config().acks == Acks::Zero && !is_read(pending) {
             route.channel.expect_nothing(out);
         }
     }
 
+    /// Asks the brokers in turn, because one may be cut off from the controller.
     fn ask_for_leaders(&mut self, cx: &mut Cx<'_>, out: &mut Out) {
-        if let Some(broker) = self.brokers.target().filter(|_| self.metadata.is_idle()) {
-            self.metadata.request(cx, broker, Api::Metadata, self.request_timeout, out);
-            // This one may be cut off from the controller.
-            self.brokers.advance();
+        if !self.metadata.is_idle() {
+            return;
         }
+        let next =
+            self.brokers.iter().position(|broker| !self.fenced.contains(broker)).unwrap_or(0);
+        let broker = self.brokers[next];
+        self.brokers.rotate_left(next + 1);
+        self.asked_at = cx.monotonic();
+        self.metadata.request(cx, broker, Api::Metadata, self.request_timeout, out);
+        self.metadata.limit_setup(setup_timeout(self.request_timeout), out);
     }
 
     /// The known leader may be wrong. It stays in use until a broker names another one.
@@ -91,6 +103,8 @@ impl Connector {
         pending: Option<&Pending>,
         out: &mut Out,
     ) {
+        let is_fenced = |broker: &NodeId| !image.is_active(*broker);
+        self.fenced = self.brokers.iter().copied().filter(is_fenced).collect();
         for partition in self.topic.partitions() {
             let state = image.partition(partition);
             let route = &mut self.routes[partition.index()];
@@ -131,7 +145,8 @@ impl Connector {
         self.delivery.failures += 1;
         let config = cx.config();
         let has_no_retry = config.retries.is_some_and(|most| self.delivery.failures > most);
-        let has_no_time = cx.monotonic() + config.retry_backoff >= self.delivery.deadline;
+        let has_no_time =
+            cx.monotonic() + config.backoff_after(self.delivery.failures) >= self.delivery.deadline;
         if is_read(own) || !(has_no_retry || has_no_time) {
             return self.back_off(cx, own, out);
         }
@@ -141,9 +156,15 @@ impl Connector {
     }
 
     fn back_off(&self, cx: &Cx<'_>, pending: &Pending, out: &mut Out) -> Next {
-        self.routes[self.partition(pending).index()].channel.pause(cx.config().retry_backoff, out);
+        let pause = cx.config().backoff_after(self.delivery.failures);
+        self.routes[self.partition(pending).index()].channel.pause(pause, out);
         Next::Wait
     }
+}
+
+/// `socket.connection.setup.timeout.ms` is a third of `request.timeout.ms` by default.
+const fn setup_timeout(request_timeout: Duration) -> Duration {
+    share(request_timeout, 3)
 }
 
 const fn is_read(pending: &Pending) -> bool {
@@ -159,13 +180,18 @@ impl Router<Server> for Connector {
             channel: Channel::new(Line::Leader(partition)),
         };
         let own_timeout = cx.node_spec().role.client().and_then(|settings| settings.retry);
-        let brokers = match options.contact.filter(|_| options.keeps_contact) {
-            Some(contact) => vec![contact],
-            None => topic.brokers.clone(),
-        };
+        let mut brokers = VecDeque::from(topic.brokers.clone());
+        if let Some(position) = brokers.iter().position(|broker| Some(*broker) == options.contact) {
+            brokers.rotate_left(position);
+            if options.keeps_contact {
+                brokers.truncate(1);
+            }
+        }
         Self {
             routes: topic.partitions().map(route).collect(),
-            brokers: Servers::new(brokers, options.contact, false),
+            brokers,
+            fenced: Vec::new(),
+            asked_at: cx.monotonic(),
             topic,
             metadata: Channel::new(Line::Metadata),
             request_timeout: own_timeout.unwrap_or(cx.config().request_timeout),
@@ -177,8 +203,8 @@ impl Router<Server> for Connector {
     fn send(&mut self, cx: &mut Cx<'_>, pending: &Pending, out: &mut Out) {
         let deadline = cx.monotonic() + self.delivery_timeout;
         self.delivery = Delivery { deadline, failures: 0, is_in_doubt: false };
-        if !self.routes[self.partition(pending).index()].channel.is_idle() {
-            // The previous operation has ended without a response.
+        let was_abandoned = !self.routes[self.partition(pending).index()].channel.is_idle();
+        if was_abandoned || cx.monotonic() >= self.asked_at + cx.config().metadata_max_age {
             self.doubt_leader(cx, out);
         }
         self.attempt(cx, pending, out);
@@ -193,10 +219,13 @@ impl Router<Server> for Connector {
     ) -> Next {
         let Some(line) = line_of(&event) else { return Next::Wait };
         let Line::Leader(partition) = line else {
-            if let Some(Heard::Response(Api::MetadataResponse(image))) =
-                self.metadata.step(event, out)
-            {
-                self.on_metadata(cx, &image, pending, out);
+            match self.metadata.step(event, out) {
+                Some(Heard::Response(Api::MetadataResponse(image))) => {
+                    self.on_metadata(cx, &image, pending, out);
+                }
+                // The brokers that were fenced may be back.
+                Some(Heard::Failure { .. }) => self.fenced.clear(),
+                _ => {}
             }
             return Next::Wait;
         };

@@ -45,8 +45,12 @@ pub struct KafkaConfig {
     pub(super) request_timeout: Duration,
     /// Time until a client gives up.
     pub(super) delivery_timeout: Duration,
-    /// The pause of a client after an error.
+    /// The pause of a client after an error. It doubles with each further one.
     pub(super) retry_backoff: Duration,
+    /// The longest such pause.
+    pub(super) retry_backoff_max: Duration,
+    /// Time after which a client asks for the leaders although there was no error.
+    pub(super) metadata_max_age: Duration,
     /// Time for which a follower may lag before its leader removes it from the ISR. The leader
     /// checks twice in this time.
     pub(super) replica_lag_time_max: Duration,
@@ -56,8 +60,11 @@ pub struct KafkaConfig {
     pub(super) replica_fetch_backoff: Duration,
     /// Time until a broker closes a connection to a leader or controller without a response.
     pub(super) replica_socket_timeout: Duration,
-    /// Time between two checkpoints of the high watermarks. Each one syncs the disk.
+    /// Time between two checkpoints of the high watermarks.
     pub(super) checkpoint_interval: Duration,
+    /// Time between two write-backs of the page cache by the kernel. A power failure loses the
+    /// records since the last one.
+    pub(super) write_back_interval: Duration,
     /// The number of records after which a replica syncs its log before it goes on. Default: never.
     pub(super) flush_interval_messages: Option<u64>,
     /// With `kraft`, the time between two heartbeats of a broker.
@@ -115,11 +122,14 @@ impl Default for KafkaConfig {
             request_timeout: Duration::secs(30),
             delivery_timeout: Duration::secs(120),
             retry_backoff: Duration::millis(100),
+            retry_backoff_max: Duration::secs(1),
+            metadata_max_age: Duration::secs(300),
             replica_lag_time_max: Duration::secs(30),
             replica_fetch_wait_max: Duration::millis(500),
             replica_fetch_backoff: Duration::secs(1),
             replica_socket_timeout: Duration::secs(30),
             checkpoint_interval: Duration::secs(5),
+            write_back_interval: Duration::secs(30),
             flush_interval_messages: None,
             broker_heartbeat_interval: Duration::secs(2),
             broker_session_timeout: Duration::secs(9),
@@ -138,6 +148,20 @@ impl KafkaConfig {
     /// Other settings turn the default off, as in `ProducerConfig`.
     pub(super) fn is_idempotent(&self) -> bool {
         self.idempotence.unwrap_or(self.acks == Acks::All && self.retries != Some(0))
+    }
+
+    /// The pause of a client after this number of failed attempts.
+    pub(super) fn backoff_after(&self, failures: u64) -> Duration {
+        let doublings = failures.saturating_sub(1).min(16);
+        self.retry_backoff.times(1 << doublings).min(self.retry_backoff_max)
+    }
+
+    /// The time for which a new controller waits for all replicas before it creates the topic.
+    pub(super) const fn session_timeout(&self) -> Duration {
+        match self.mode {
+            Mode::Kraft => self.broker_session_timeout,
+            Mode::Zookeeper => self.zookeeper_session_timeout,
+        }
     }
 
     /// The time for which the active controller holds a fetch of metadata: 500 ms by default.
@@ -203,6 +227,9 @@ impl KafkaConfig {
             ("replica_fetch_wait_max", self.replica_fetch_wait_max, TIME_MIN),
             ("replica_fetch_backoff", self.replica_fetch_backoff, TIME_MIN),
             ("replica_socket_timeout", self.replica_socket_timeout, TIME_MIN),
+            ("retry_backoff_max", self.retry_backoff_max, TIME_MIN),
+            ("metadata_max_age", self.metadata_max_age, TIME_MIN),
+            ("write_back_interval", self.write_back_interval, TIME_MIN),
             ("checkpoint_interval", self.checkpoint_interval, TIME_MIN),
             ("broker_heartbeat_interval", self.broker_heartbeat_interval, TIME_MIN),
             ("broker_session_timeout", self.broker_session_timeout, TIME_MIN),
@@ -219,7 +246,10 @@ impl KafkaConfig {
         for ((name, time), (limit_name, limit)) in [
             (fetch_wait, ("replica_lag_time_max", self.replica_lag_time_max)),
             (fetch_wait, ("replica_socket_timeout", self.replica_socket_timeout)),
-            (("request_timeout", self.request_timeout), ("delivery_timeout", self.delivery_timeout)),
+            (
+                ("request_timeout", self.request_timeout),
+                ("delivery_timeout", self.delivery_timeout),
+            ),
         ] {
             if time > limit {
                 return Err(format!("`{name}` ({time}) must be at most `{limit_name}` ({limit})"));

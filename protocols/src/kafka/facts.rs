@@ -41,8 +41,8 @@ pub enum Fact {
     /// The znode with which a broker had registered is gone.
     #[fact(weight = 72, caption = "{node} sees that the session of {broker} has ended.")]
     BrokerFailed { broker: NodeId },
-    /// All replicas of a new partition are available.
-    #[fact(weight = 25, caption = "{node} creates {partition} on {isr}.")]
+    /// The controller has created a partition.
+    #[fact(weight = 25, caption = "{node} creates {partition} with the ISR {isr}.")]
     PartitionCreated { partition: Partition, leader: Option<NodeId>, isr: Vec<NodeId> },
     /// `min_insync_replicas` is above the replication factor.
     #[fact(

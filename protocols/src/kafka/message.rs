@@ -4,7 +4,8 @@ use std::sync::Arc;
 
 use sim_engine::{Meaning, NodeId, Payload, Reply};
 
-use super::disk::{Entry, EpochEnd, label, labels};
+use super::disk::{Entry, label, labels};
+use super::epochs::EpochEnd;
 use super::metadata::{Metadata, PartitionState};
 use super::topic::Partition;
 use crate::kit::{self, Request, message_bytes};

@@ -46,7 +46,7 @@ pub struct PartitionState {
 
 /// A change of the metadata.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub(super) enum Record {
+pub(super) enum MetadataRecord {
     Broker(NodeId, Registration),
     Partition(Partition, PartitionState),
 }
@@ -87,12 +87,12 @@ impl Metadata {
         self.active_epoch(broker).is_some()
     }
 
-    pub(super) fn apply(&mut self, record: &Record) {
+    pub(super) fn apply(&mut self, record: &MetadataRecord) {
         match record {
-            Record::Broker(broker, registration) => {
+            MetadataRecord::Broker(broker, registration) => {
                 self.brokers.insert(*broker, *registration);
             }
-            Record::Partition(partition, state) => {
+            MetadataRecord::Partition(partition, state) => {
                 self.partitions[partition.index()].clone_from(state);
             }
         }
@@ -149,7 +149,7 @@ impl PartitionState {
     }
 }
 
-impl Record {
+impl MetadataRecord {
     pub(super) const fn subject(&self) -> Subject {
         match self {
             Self::Broker(broker, _) => Subject::Broker(*broker),
@@ -187,17 +187,21 @@ impl Subject {
         topic.partitions().map(Self::Partition).chain(brokers).find(|known| known.key() == key)
     }
 
-    /// The inverse of [`Record::value`].
-    pub(super) fn record(self, value: i64, topic: &Topic) -> Record {
+    /// The inverse of [`MetadataRecord::value`].
+    pub(super) fn record(self, value: i64, topic: &Topic) -> MetadataRecord {
         let mut bits = Bits(value.cast_unsigned());
         match self {
-            Self::Partition(partition) => {
-                Record::Partition(partition, PartitionState::unpack(bits, topic.replicas(partition)))
-            }
+            Self::Partition(partition) => MetadataRecord::Partition(
+                partition,
+                PartitionState::unpack(bits, topic.replicas(partition)),
+            ),
             Self::Broker(broker) => {
                 let is_fenced = bits.pop(1) == 1;
                 let incarnation = u32::try_from(bits.pop(u32::BITS)).expect("it has 32 bits");
-                Record::Broker(broker, Registration { epoch: bits.0, incarnation, is_fenced })
+                MetadataRecord::Broker(
+                    broker,
+                    Registration { epoch: bits.0, incarnation, is_fenced },
+                )
             }
         }
     }

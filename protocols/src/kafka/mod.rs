@@ -11,16 +11,11 @@
 //! ```
 //!
 //! Follows the source of Kafka 3.9, whose classes the comments name. The high watermark (HW) and
-//! the log end are offsets after a record, so they equal its index in a [`kit::Log`](crate::kit::Log).
+//! the log end are offsets after a record, so they equal its index in the log of the kit.
 //!
 //! `controller/` has the decisions as a state machine, and two ways to store them: in the log of
 //! embedded [`raft`] servers (KRaft), or in the tree of embedded [`zab`] servers.
-//!
-//! # What is left out
-//!
-//! Transactions, consumer groups, retention, compaction, reassignment, controlled shutdown,
-//! preferred leader election, and several batches in flight. `docs/course/kafka.md` lists the known
-//! differences.
+//! `docs/course/kafka.md` lists what is left out, and the known differences.
 
 #![expect(unnameable_types, reason = "messages, facts and disks are no part of the API")]
 
@@ -30,6 +25,7 @@ mod client;
 mod config;
 mod controller;
 mod disk;
+mod epochs;
 mod facts;
 mod invariants;
 mod message;
@@ -38,11 +34,12 @@ mod mutants;
 mod roles;
 mod server;
 mod spellings;
+mod timers;
 mod topic;
+mod znodes;
 
 pub use config::KafkaConfig;
 pub use roles::KafkaRole;
-pub use server::Server;
 
 use sim_engine::{
     DiskSpec, Duration, Invariant, InvariantInfo, Lexicon, Link, MutantInfo, NodeList, Protocol,
@@ -52,13 +49,14 @@ use sim_engine::{
 use self::disk::{Delta, Disk};
 use self::facts::Fact;
 use self::message::Message;
-use self::roles::{Port, Timer};
+use self::roles::Port;
+use self::server::Server;
+use self::timers::Timer;
 use crate::embedded::embedding;
 use crate::kit::{ServiceNode, check_clients};
 use crate::{raft, zab};
 
-/// A broker, a node of the quorum or a client.
-pub type KafkaNode = ServiceNode<Server>;
+type KafkaNode = ServiceNode<Server>;
 
 type Cx<'a> = crate::kit::Cx<'a, Server>;
 type Out = crate::kit::Out<Server>;
@@ -69,13 +67,15 @@ embedding!(Zookeeper, zab::ZabNode, in KafkaNode);
 
 /// The protocol.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
 pub struct Kafka;
 
 impl Protocol for Kafka {
     type Node = KafkaNode;
 
     const NAME: &'static str = "kafka";
-    const ABOUT: &'static str = "partitions with in-sync replicas, whose leaders a controller elects";
+    const ABOUT: &'static str =
+        "partitions with in-sync replicas, whose leaders a controller elects";
     const LEXICON: Lexicon = Lexicon { epoch: "leader epoch", epoch_sign: "E", cells: "Logs" };
     const INVARIANTS: &'static [InvariantInfo] = invariants::INFO;
     const MUTANTS: &'static [MutantInfo] = mutants::ALL;

@@ -1,8 +1,6 @@
 //! The nodes that are no clients.
 
-use sim_engine::{
-    Detail, Key, LedShards, Meaning, Never, Node, NodeView, RoleClass, Standing,
-};
+use sim_engine::{Detail, Key, LedShards, Meaning, Never, Node, NodeView, RoleClass, Standing};
 
 use super::broker::{Broker, cells};
 use super::client::Connector;
@@ -11,7 +9,8 @@ use super::controller::QuorumController;
 use super::disk::Disk;
 use super::facts::Fact;
 use super::message::Message;
-use super::roles::{KafkaRole, Port, Timer};
+use super::roles::{KafkaRole, Port};
+use super::timers::Timer;
 use super::{Cx, Event, Out, Zookeeper};
 use crate::embedded::Embedded;
 use crate::kit::{APPEND, ClientOptions, ClientTimes, Only, READ, Service, WRITE};

@@ -2,10 +2,11 @@
 //! (`ReplicaFetcherThread`).
 
 use super::Turn;
-use super::replica::Local;
+use super::replica::ReplicaState;
 use crate::kafka::Event;
 use crate::kafka::channel::{Channel, Heard};
-use crate::kafka::disk::{Delta, EpochEnd, labels};
+use crate::kafka::disk::{Delta, labels};
+use crate::kafka::epochs::EpochEnd;
 use crate::kafka::facts::Fact;
 use crate::kafka::message::{Api, Batch, Fetch};
 use crate::kafka::mutants::{REPLY_WITHOUT_EPOCH, TRUNCATE_TO_HW};
@@ -13,22 +14,26 @@ use crate::kafka::roles::Line;
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) struct Follower {
-    pub(super) local: Local,
+    pub(super) local: ReplicaState,
     channel: Channel,
     /// Its fetches name the epoch of its last record. Only mutants stop that.
     compares_epochs: bool,
 }
 
 impl Follower {
-    pub(super) const fn new(local: Local) -> Self {
+    pub(super) const fn new(local: ReplicaState) -> Self {
         Self { channel: Channel::new(Line::Leader(local.partition)), local, compares_epochs: true }
     }
 
-    pub(super) fn start(turn: &mut Turn<'_, '_>, local: Local) -> Self {
+    pub(super) fn start(turn: &mut Turn<'_, '_>, local: ReplicaState) -> Self {
         let mut follower = Self::new(local);
-        let Local { partition, ref state, high_watermark } = follower.local;
+        let ReplicaState { partition, ref state, high_watermark } = follower.local;
         let Some(leader) = state.leader else { return follower };
-        turn.out.emit_now(Fact::BecameFollower { partition, leader, leader_epoch: state.leader_epoch });
+        turn.out.emit_now(Fact::BecameFollower {
+            partition,
+            leader,
+            leader_epoch: state.leader_epoch,
+        });
         if turn.cx.mutant(TRUNCATE_TO_HW) {
             follower.truncate(turn, high_watermark);
             follower.compares_epochs = false;

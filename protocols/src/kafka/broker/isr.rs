@@ -39,7 +39,8 @@ impl Progress {
     /// An idle follower stays in sync however long it is silent.
     fn is_caught_up(&self, cx: &Cx<'_>, leader_end: u64) -> bool {
         let limit = cx.config().replica_lag_time_max;
-        self.end == Some(leader_end) || self.caught_up_at.is_some_and(|at| cx.monotonic() <= at + limit)
+        self.end == Some(leader_end)
+            || self.caught_up_at.is_some_and(|at| cx.monotonic() <= at + limit)
     }
 
     /// Under steady load a follower never reaches the end, so that of its previous fetch counts.
@@ -62,7 +63,8 @@ impl Leader {
         let replicas = turn.host.topic.replicas(self.local.partition);
         for &follower in replicas.iter().filter(|replica| **replica != turn.cx.id()) {
             let progress = self.followers.entry(follower).or_default();
-            progress.caught_up_at = self.local.state.isr.contains(&follower).then(|| turn.cx.monotonic());
+            progress.caught_up_at =
+                self.local.state.isr.contains(&follower).then(|| turn.cx.monotonic());
             progress.fetched_at = progress.caught_up_at;
             progress.leader_end_at_fetch = self.epoch_start;
         }
@@ -104,7 +106,8 @@ impl Leader {
     pub(super) fn shrink_isr(&mut self, turn: &mut Turn<'_, '_>) {
         let partition = self.local.partition;
         let end = turn.host.log(partition).last_index();
-        let lags = |id: &NodeId| self.followers.get(id).is_some_and(|own| !own.is_caught_up(turn.cx, end));
+        let lags =
+            |id: &NodeId| self.followers.get(id).is_some_and(|own| !own.is_caught_up(turn.cx, end));
         let followers: Vec<NodeId> = self.local.state.isr.iter().copied().filter(lags).collect();
         if followers.is_empty() || self.pending.is_some() {
             return;
@@ -124,10 +127,12 @@ impl Leader {
         }
         let partition = self.local.partition;
         let end = turn.host.log(partition).last_index();
+        assert!(self.local.high_watermark <= end, "a committed record is in the log");
         let mut high_watermark = end;
         for (&follower, progress) in self.followers.iter() {
-            // Without this, a follower that is about to join could chase the high watermark forever.
-            let may_join = progress.is_caught_up(turn.cx, end) && is_eligible(turn, follower, progress);
+            // Otherwise a follower that is about to join could chase the high watermark forever.
+            let may_join =
+                progress.is_caught_up(turn.cx, end) && is_eligible(turn, follower, progress);
             if self.may_be_in_isr(turn.cx, follower) || may_join {
                 high_watermark = high_watermark.min(progress.end.unwrap_or(0));
             }
@@ -166,7 +171,10 @@ impl Leader {
         let state = &self.local.state;
         let member = |broker: NodeId| {
             let progress = self.followers.get(&broker);
-            Member { broker, broker_epoch: progress.map_or(turn.host.broker_epoch, |own| own.broker_epoch) }
+            Member {
+                broker,
+                broker_epoch: progress.map_or(turn.host.broker_epoch, |own| own.broker_epoch),
+            }
         };
         let replicas = turn.host.topic.replicas(partition).iter().copied();
         let proposal = Proposal {
@@ -208,7 +216,10 @@ impl Leader {
 
     /// `handleAlterPartitionError`: after the other errors, an earlier attempt may have succeeded.
     fn on_refusal(&mut self, turn: &mut Turn<'_, '_>, error: Error) {
-        turn.out.emit_now(Fact::ProposalRefused { partition: self.local.partition, error: error.code() });
+        turn.out.emit_now(Fact::ProposalRefused {
+            partition: self.local.partition,
+            error: error.code(),
+        });
         if error == Error::IneligibleReplica {
             self.pending = None;
         } else if let Some(pending) = &mut self.pending {

@@ -7,15 +7,17 @@ use sim_engine::{Key, Meaning, NodeId, Operation, Reply};
 
 use super::Turn;
 use super::isr::{Pending, Progress};
-use super::replica::Local;
+use super::replica::ReplicaState;
 use crate::kafka::channel::{Caller, Channel};
 use crate::kafka::config::Acks;
-use crate::kafka::disk::{Entry, EpochEnd};
+use crate::kafka::disk::Entry;
+use crate::kafka::epochs::EpochEnd;
 use crate::kafka::facts::{Fact, Produced};
 use crate::kafka::message::{Api, Batch, Error, Fetch, Receipt};
 use crate::kafka::metadata::PartitionState;
 use crate::kafka::mutants::{FORGET_SEQUENCES, NO_HW_AFTER_SHRINK, READ_UNCOMMITTED};
-use crate::kafka::roles::{Alarm, HeldFetch, Line, Timer};
+use crate::kafka::roles::Line;
+use crate::kafka::timers::{Alarm, HeldFetch, Timer};
 use crate::kit::{Request, to_u64};
 use crate::vec_map::VecMap;
 
@@ -24,7 +26,7 @@ const RECORDS_PER_FETCH: u32 = 1_000;
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) struct Leader {
-    pub(super) local: Local,
+    pub(super) local: ReplicaState,
     /// The end of the log when its leader epoch began.
     pub(super) epoch_start: u64,
     pub(super) followers: VecMap<NodeId, Progress>,
@@ -53,7 +55,7 @@ struct Waiting {
 
 impl Leader {
     /// A new leader keeps its whole log. Its high watermark can be below that of its predecessor.
-    pub(super) fn start(turn: &mut Turn<'_, '_>, local: Local) -> Self {
+    pub(super) fn start(turn: &mut Turn<'_, '_>, local: ReplicaState) -> Self {
         let records = (1..).zip(turn.host.log(local.partition).entries());
         let mut producers = BTreeMap::new();
         for (end, entry) in records {
@@ -90,7 +92,7 @@ impl Leader {
     pub(super) fn adopt(&mut self, turn: &mut Turn<'_, '_>, state: PartitionState) {
         let old = std::mem::replace(&mut self.local.state, state);
         self.pending = None;
-        let Local { partition, ref state, .. } = self.local;
+        let ReplicaState { partition, ref state, .. } = self.local;
         if state.leader_epoch != old.leader_epoch {
             self.begin_epoch(turn);
         } else if state.isr != old.isr {
@@ -130,9 +132,11 @@ impl Leader {
         };
         match acks {
             Acks::Zero => {}
-            Acks::One => caller.respond(Api::ProduceResponse(self.receipt(turn, record, end)), turn.out),
+            Acks::One => {
+                caller.respond(Api::ProduceResponse(self.receipt(turn, record, end)), turn.out)
+            }
             Acks::All => {
-                self.waiting.retain(|earlier| earlier.caller.link != caller.link);
+                self.waiting.retain(|earlier| !caller.supersedes(earlier.caller));
                 self.waiting.push(Waiting { caller, record, end });
                 self.answer_producers(turn);
             }
@@ -143,7 +147,12 @@ impl Leader {
         let partition = self.local.partition;
         let size = to_u64(self.local.state.isr.len());
         let min = to_u64(turn.host.topic.min_isr());
-        turn.out.emit_now(Fact::NotEnoughReplicas { partition, record: Produced(record), size, min });
+        turn.out.emit_now(Fact::NotEnoughReplicas {
+            partition,
+            record: Produced(record),
+            size,
+            min,
+        });
         let configured = turn.cx.config().min_insync_replicas;
         turn.out.explain(|| Meaning::BlockedBy {
             rule: "a leader with too small an ISR refuses records".to_owned(),
@@ -162,7 +171,11 @@ impl Leader {
             std::cmp::Ordering::Greater => Ok(None),
             std::cmp::Ordering::Less => Err(Error::OutOfOrderSequence),
             std::cmp::Ordering::Equal => {
-                turn.out.emit_now(Fact::DuplicateRecognized { partition, record: Produced(record), offset: end - 1 });
+                turn.out.emit_now(Fact::DuplicateRecognized {
+                    partition,
+                    record: Produced(record),
+                    offset: end - 1,
+                });
                 Ok(Some(end))
             }
         }
@@ -198,10 +211,10 @@ impl Leader {
         Receipt { partition, leader_epoch: self.local.state.leader_epoch, request, end }
     }
 
-    /// A read asks for the end offset and consumes up to it. That offset must not go back after an
-    /// election (KIP-207).
+    /// A read consumes up to the high watermark. It waits while that is about to catch up after an
+    /// election, as a request for the end offset does (KIP-207).
     pub(super) fn consume(&self, turn: &mut Turn<'_, '_>, caller: Caller, request: Request) {
-        if self.local.high_watermark < self.epoch_start {
+        if self.local.high_watermark < self.epoch_start && !self.is_under_min_isr(turn) {
             return caller.refuse(Error::OffsetNotAvailable, turn.out);
         }
         let log = turn.host.log(self.local.partition);
@@ -241,7 +254,7 @@ impl Leader {
             std::cmp::Ordering::Equal => {}
         }
         let known_epoch = turn.host.image.active_epoch(follower);
-        if fetch.broker_epoch.is_some() && fetch.broker_epoch < known_epoch {
+        if fetch.broker_epoch.zip(known_epoch).is_some_and(|(named, known)| named < known) {
             return Some(Api::Error(Error::NotLeader));
         }
         let log = turn.host.log(fetch.partition);
@@ -250,7 +263,7 @@ impl Leader {
             Some(epoch) => EpochEnd::of(log, epoch),
             None => EpochEnd::at(log, log.last_index()),
         };
-        let diverges = Some(end.epoch) < last_epoch || end.offset < fetch.offset;
+        let diverges = last_epoch.is_some_and(|last| end.epoch < last) || end.offset < fetch.offset;
         diverges.then_some(Api::DivergingEpoch(end))
     }
 
@@ -262,9 +275,10 @@ impl Leader {
     }
 
     fn send_records(&self, turn: &mut Turn<'_, '_>, Held { caller, offset }: Held) {
-        let Local { partition, ref state, high_watermark } = self.local;
+        let ReplicaState { partition, ref state, high_watermark } = self.local;
         let records = turn.host.log(partition).entries_after(offset, RECORDS_PER_FETCH).to_vec();
-        let batch = Batch { partition, leader_epoch: state.leader_epoch, offset, records, high_watermark };
+        let batch =
+            Batch { partition, leader_epoch: state.leader_epoch, offset, records, high_watermark };
         caller.respond(Api::FetchResponse(batch), turn.out);
     }
 }

@@ -57,7 +57,8 @@ impl Lifecycle {
 
     fn fetch(&mut self, cx: &mut Cx<'_>, out: &mut Out) {
         let Some(controller) = self.quorum.target() else { return };
-        let request = Api::MetadataFetch { controller_epoch: self.controller_epoch, offset: self.offset() };
+        let request =
+            Api::MetadataFetch { controller_epoch: self.controller_epoch, offset: self.offset() };
         self.fetches.request(cx, controller, request, cx.config().quorum_fetch_timeout, out);
     }
 

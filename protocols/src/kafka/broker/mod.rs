@@ -4,14 +4,12 @@ mod follower;
 mod isr;
 mod leader;
 mod lifecycle;
+mod member;
 mod replica;
-mod session;
 mod view;
-mod znodes;
 
 pub(super) use replica::Replica;
 pub(super) use view::cells;
-pub(super) use znodes::Znodes;
 
 use std::sync::Arc;
 
@@ -19,14 +17,15 @@ use sim_engine::NodeId;
 
 use self::leader::Leader;
 use self::lifecycle::Lifecycle;
-use self::session::Session;
+use self::member::ZookeeperMember;
 use super::channel::{Caller, line_of};
 use super::config::{Acks, Mode, share};
 use super::disk::{Delta, Disk, Entry, Log};
 use super::facts::Fact;
 use super::message::{Api, Error, Message};
 use super::metadata::Metadata;
-use super::roles::{Alarm, Line, Timer};
+use super::roles::Line;
+use super::timers::{Alarm, Timer};
 use super::topic::{Partition, Topic};
 use super::{Cx, Event, Out};
 use crate::kit::to_u64;
@@ -43,7 +42,7 @@ pub(super) struct Broker {
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 enum Membership {
     Kraft(Box<Lifecycle>),
-    Zookeeper(Box<Session>),
+    Zookeeper(Box<ZookeeperMember>),
 }
 
 /// What the parts of a broker share.
@@ -96,12 +95,13 @@ impl Broker {
         for partition in topic.partitions() {
             let stored = disk.open(partition);
             if topic.replicas(partition).contains(&cx.id()) {
-                replicas.push(Replica::new(partition, stored.checkpoint.min(stored.log.last_index())));
+                replicas
+                    .push(Replica::new(partition, stored.checkpoint.min(stored.log.last_index())));
             }
         }
         let membership = match cx.config().mode {
             Mode::Kraft => Membership::Kraft(Box::new(Lifecycle::boot(cx))),
-            Mode::Zookeeper => Membership::Zookeeper(Box::new(Session::boot(cx, &disk))),
+            Mode::Zookeeper => Membership::Zookeeper(Box::new(ZookeeperMember::boot(cx, &disk))),
         };
         let host = Host {
             unflushed: vec![0; disk.replicas.len()],
@@ -155,6 +155,7 @@ impl Broker {
                 await_isr_expiration(cx, out);
             }
             (_, Event::Timer(Timer::Kafka(Alarm::Checkpoint))) => self.checkpoint(cx, out),
+            (_, Event::Timer(Timer::Kafka(Alarm::WriteBack))) => self.write_back(cx, out),
             // A broker exits when its last log directory fails.
             (_, Event::DiskFailed) => out.halt(),
             (_, Event::Synced(_)) => {}
@@ -162,42 +163,52 @@ impl Broker {
                 if matches!(event, Event::Started) {
                     self.start(cx, out);
                 }
-                self.with_membership(cx, out, |membership, cx, host, out| match membership {
-                    Membership::Kraft(lifecycle) => lifecycle.step(cx, host, event, out),
-                    Membership::Zookeeper(session) => session.step(cx, &host.topic, event, out),
-                });
+                let controller = self.host.controller;
+                match &mut self.membership {
+                    Membership::Kraft(lifecycle) => lifecycle.step(cx, &mut self.host, event, out),
+                    Membership::Zookeeper(member) => member.step(cx, &self.host.topic, event, out),
+                }
+                self.show_metadata(cx, controller, out);
             }
         }
     }
 
     fn start(&self, cx: &Cx<'_>, out: &mut Out) {
         await_isr_expiration(cx, out);
+        out.set_timer(Timer::Kafka(Alarm::WriteBack), cx.config().write_back_interval);
         out.set_timer(Timer::Kafka(Alarm::Checkpoint), cx.config().checkpoint_interval);
         for replica in self.replicas.iter().filter(|_| cx.incarnation() > 0) {
             let partition = replica.partition();
             let end = self.log(partition).last_index();
-            out.emit_now(Fact::LogLoaded { partition, end, high_watermark: replica.high_watermark() });
+            out.emit_now(Fact::LogLoaded {
+                partition,
+                end,
+                high_watermark: replica.high_watermark(),
+            });
         }
     }
 
-    /// Another thread syncs the file, so nothing waits for it.
+    /// Kafka syncs this file but not the logs. A simulated sync covers the whole disk, so it is left
+    /// to [`write_back`](Self::write_back).
     fn checkpoint(&mut self, cx: &Cx<'_>, out: &mut Out) {
         for replica in &self.replicas {
             let delta = Delta::Checkpoint(replica.partition(), replica.high_watermark());
-            out.persist_in_background(&mut self.host.disk, delta);
+            out.persist_lazily(&mut self.host.disk, delta);
         }
         out.set_timer(Timer::Kafka(Alarm::Checkpoint), cx.config().checkpoint_interval);
     }
 
-    /// Lets the membership act, and then shows the replicas what it has changed.
-    fn with_membership(
-        &mut self,
-        cx: &mut Cx<'_>,
-        out: &mut Out,
-        act: impl FnOnce(&mut Membership, &mut Cx<'_>, &mut Host, &mut Out),
-    ) {
-        let old_controller = self.host.controller;
-        act(&mut self.membership, cx, &mut self.host, out);
+    /// Includes a checkpoint, so that a power failure keeps the high watermark as far as the log.
+    fn write_back(&mut self, cx: &Cx<'_>, out: &mut Out) {
+        for replica in &self.replicas {
+            let delta = Delta::Checkpoint(replica.partition(), replica.high_watermark());
+            out.persist_in_background(&mut self.host.disk, delta);
+        }
+        out.set_timer(Timer::Kafka(Alarm::WriteBack), cx.config().write_back_interval);
+    }
+
+    /// Shows the replicas what the membership has learned.
+    fn show_metadata(&mut self, cx: &mut Cx<'_>, old_controller: Option<NodeId>, out: &mut Out) {
         let image = Arc::clone(&self.host.image);
         let has_new_controller = self.host.controller != old_controller;
         let mut turn = Turn { cx, host: &mut self.host, out };
@@ -217,17 +228,21 @@ impl Broker {
             Api::Produce { partition, .. } | Api::Consume { partition, .. } => *partition,
             Api::Fetch(fetch) => fetch.partition,
             _ => {
-                return self.with_membership(cx, out, |membership, cx, host, out| {
-                    if let Membership::Zookeeper(session) = membership {
-                        session.on_request(cx, host, caller, request, out);
-                    }
-                });
+                let controller = self.host.controller;
+                if let Membership::Zookeeper(member) = &mut self.membership {
+                    member.on_request(cx, &mut self.host, caller, request, out);
+                }
+                return self.show_metadata(cx, controller, out);
             }
         };
         let mut turn = Turn { cx, host: &mut self.host, out };
         match (leader_of(&mut self.replicas, partition), request) {
-            (Some(leader), Api::Produce { record, .. }) => leader.produce(&mut turn, caller, record),
-            (Some(leader), Api::Consume { request, .. }) => leader.consume(&mut turn, caller, request),
+            (Some(leader), Api::Produce { record, .. }) => {
+                leader.produce(&mut turn, caller, record)
+            }
+            (Some(leader), Api::Consume { request, .. }) => {
+                leader.consume(&mut turn, caller, request)
+            }
             (Some(leader), Api::Fetch(fetch)) => leader.on_fetch(&mut turn, caller, fetch),
             // Only a closed connection tells a producer that expects no response.
             (None, Api::Produce { .. }) if cx.config().acks == Acks::Zero => out.close(caller.link),

@@ -20,20 +20,21 @@ enum Role {
 
 /// What a replica has in both roles, besides its log.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub(super) struct Local {
+pub(super) struct ReplicaState {
     pub(super) partition: Partition,
     /// The latest state that the controller has confirmed to this broker.
     pub(super) state: PartitionState,
+    /// At most the end of the log.
     pub(super) high_watermark: u64,
 }
 
 impl Replica {
     pub(super) fn new(partition: Partition, high_watermark: u64) -> Self {
-        let local = Local { partition, state: PartitionState::default(), high_watermark };
+        let local = ReplicaState { partition, state: PartitionState::default(), high_watermark };
         Self(Role::Follower(Box::new(Follower::new(local))))
     }
 
-    fn local(&self) -> &Local {
+    fn local(&self) -> &ReplicaState {
         match &self.0 {
             Role::Leader(leader) => &leader.local,
             Role::Follower(follower) => &follower.local,
@@ -70,11 +71,13 @@ impl Replica {
         let will_lead = state.leader == Some(turn.cx.id());
         match &mut self.0 {
             Role::Leader(leader) if will_lead => return leader.adopt(turn, state.clone()),
-            Role::Follower(follower) if is_same_epoch => return follower.local.state.clone_from(state),
+            Role::Follower(follower) if is_same_epoch => {
+                return follower.local.state.clone_from(state);
+            }
             Role::Leader(leader) => leader.stop(turn),
             Role::Follower(follower) => follower.stop(turn),
         }
-        let local = Local { state: state.clone(), ..*self.local() };
+        let local = ReplicaState { state: state.clone(), ..*self.local() };
         self.0 = if will_lead {
             Role::Leader(Box::new(Leader::start(turn, local)))
         } else {

@@ -55,8 +55,9 @@ impl Broker {
                 view.rows.push(Row::plain("ISR", names.collect::<Vec<_>>().join(" ")));
             }
         }
-        if let Membership::Zookeeper(session) = &self.membership {
-            view.rows.push(Row::plain("controller", if session.is_controller() { "yes" } else { "no" }));
+        if let Membership::Zookeeper(member) = &self.membership {
+            view.rows
+                .push(Row::plain("controller", if member.is_controller() { "yes" } else { "no" }));
         }
         view
     }

@@ -6,7 +6,7 @@ use sim_engine::{Mutant, NodeId};
 use crate::kafka::Cx;
 use crate::kafka::config::{KafkaConfig, Mode};
 use crate::kafka::message::{Error, Member, Proposal};
-use crate::kafka::metadata::{EPOCH_MAX, Metadata, PartitionState, Record, Registration};
+use crate::kafka::metadata::{EPOCH_MAX, Metadata, MetadataRecord, PartitionState, Registration};
 use crate::kafka::mutants::{
     ELECT_LONGEST, ELR_KEEPS_RESTARTED, KEEP_LEADER_EPOCH, OLD_BROKER_EPOCH,
 };
@@ -21,7 +21,9 @@ pub(super) struct Decisions {
     pub(super) metadata: Metadata,
     /// The decisions that the back end has not taken yet. Each prefix of them is a safe state, and
     /// [`elect_leaders`](Self::elect_leaders) completes it.
-    records: Vec<Record>,
+    records: Vec<MetadataRecord>,
+    /// It creates a partition only with all replicas, so that a run begins with a full ISR.
+    awaits_replicas: bool,
     /// What brokers have reported for a mutant.
     pub(super) log_ends: VecMap<NodeId, Vec<u64>>,
 }
@@ -53,10 +55,17 @@ impl Rules {
 
 impl Decisions {
     pub(super) fn new(topic: Topic, rules: Rules, metadata: Metadata) -> Self {
-        Self { topic, rules, metadata, records: Vec::new(), log_ends: VecMap::new() }
+        Self {
+            topic,
+            rules,
+            metadata,
+            records: Vec::new(),
+            awaits_replicas: true,
+            log_ends: VecMap::new(),
+        }
     }
 
-    pub(super) fn take_records(&mut self) -> Vec<Record> {
+    pub(super) fn take_records(&mut self) -> Vec<MetadataRecord> {
         std::mem::take(&mut self.records)
     }
 
@@ -64,7 +73,10 @@ impl Decisions {
     pub(super) fn register(&mut self, broker: NodeId, epoch: u64, incarnation: u32) {
         assert!(!self.metadata.is_active(broker), "a broker has one session at a time");
         self.end_eligibility(broker);
-        self.decide(Record::Broker(broker, Registration { epoch, incarnation, is_fenced: true }));
+        self.decide(MetadataRecord::Broker(
+            broker,
+            Registration { epoch, incarnation, is_fenced: true },
+        ));
     }
 
     /// Every stop is unclean here, so the broker may have lost records.
@@ -84,8 +96,14 @@ impl Decisions {
         if let Some(&old) = self.metadata.brokers.get(&broker)
             && old.is_fenced != is_fenced
         {
-            self.decide(Record::Broker(broker, Registration { is_fenced, ..old }));
+            self.decide(MetadataRecord::Broker(broker, Registration { is_fenced, ..old }));
         }
+    }
+
+    /// Creates the partitions from now on with the replicas that are available.
+    pub(super) fn stop_waiting(&mut self) {
+        self.awaits_replicas = false;
+        self.elect_leaders();
     }
 
     /// Creates the partitions, removes fenced brokers from each ISR, and replaces missing leaders.
@@ -103,10 +121,15 @@ impl Decisions {
                     state.leader_epoch = self.epoch_after(old);
                 }
                 self.change(partition, state);
-            } else if replicas.iter().all(is_active) {
-                let leader = replicas.first().copied();
-                let isr = replicas.to_vec();
-                self.change(partition, PartitionState { leader, leader_epoch: 1, isr, ..old.clone() });
+            } else if !self.awaits_replicas || replicas.iter().all(is_active) {
+                let isr: Vec<NodeId> = replicas.iter().copied().filter(is_active).collect();
+                let leader = isr.first().copied();
+                if leader.is_some() {
+                    self.change(
+                        partition,
+                        PartitionState { leader, leader_epoch: 1, isr, ..old.clone() },
+                    );
+                }
             }
         }
     }
@@ -198,13 +221,15 @@ impl Decisions {
     }
 
     fn change(&mut self, partition: Partition, mut state: PartitionState) {
+        assert!(state.leader.is_none_or(|leader| state.isr.contains(&leader)), "{state:?}");
+        assert!(state.elr.iter().all(|replica| !state.isr.contains(replica)), "{state:?}");
         if state != *self.metadata.partition(partition) && state.partition_epoch < EPOCH_MAX {
             state.partition_epoch += 1;
-            self.decide(Record::Partition(partition, state));
+            self.decide(MetadataRecord::Partition(partition, state));
         }
     }
 
-    fn decide(&mut self, record: Record) {
+    fn decide(&mut self, record: MetadataRecord) {
         self.metadata.apply(&record);
         self.records.push(record);
     }

@@ -12,8 +12,9 @@ use crate::kafka::channel::Caller;
 use crate::kafka::disk::Disk;
 use crate::kafka::facts::Fact;
 use crate::kafka::message::{Api, Error, Heartbeat, Message};
-use crate::kafka::metadata::{Metadata, Record, Subject};
-use crate::kafka::roles::{Alarm, KafkaRole, Timer};
+use crate::kafka::metadata::{Metadata, MetadataRecord, Subject};
+use crate::kafka::roles::KafkaRole;
+use crate::kafka::timers::{Alarm, Timer};
 use crate::kafka::topic::Topic;
 use crate::kafka::{Cx, Event, Out, Raft};
 use crate::kit::ReplicatedService;
@@ -68,7 +69,7 @@ impl QuorumController {
     }
 
     /// The record in an entry; `None` for the first entry of a term.
-    pub(in crate::kafka) fn record_at(&self, index: u64) -> Option<Record> {
+    pub(in crate::kafka) fn record_at(&self, index: u64) -> Option<MetadataRecord> {
         let Operation::Write { key, value } = self.server().command_at(index)? else { return None };
         Some(Subject::with_key(key, &self.topic)?.record(value, &self.topic))
     }
@@ -82,6 +83,12 @@ impl QuorumController {
                 if let Some(active) = &mut self.active {
                     active.expire_sessions(cx);
                     active.await_sessions(cx, out);
+                }
+                self.append_decisions(cx, out);
+            }
+            Event::Timer(Timer::Kafka(Alarm::CreateTopic)) => {
+                if let Some(active) = &mut self.active {
+                    active.decisions.stop_waiting();
                 }
                 self.append_decisions(cx, out);
             }
@@ -125,8 +132,12 @@ impl QuorumController {
         self.append_decisions(cx, out);
         let index = self.log().last_index();
         if let Some(active) = &mut self.active {
-            active.responses.retain(|earlier| earlier.caller.link != caller.link);
-            active.responses.push(Deferred { index, caller, response: result.unwrap_or_else(Api::Error) });
+            active.responses.retain(|earlier| !caller.supersedes(earlier.caller));
+            active.responses.push(Deferred {
+                index,
+                caller,
+                response: result.unwrap_or_else(Api::Error),
+            });
         }
     }
 
@@ -201,9 +212,11 @@ impl Active {
         for broker in topic.brokers.iter().filter(|broker| committed.is_active(**broker)) {
             sessions.insert(*broker, cx.monotonic() + cx.config().broker_session_timeout);
         }
-        let active = Self { epoch, decisions, sessions, responses: Vec::new(), fetches: VecMap::new() };
+        let active =
+            Self { epoch, decisions, sessions, responses: Vec::new(), fetches: VecMap::new() };
         active.await_sessions(cx, out);
         out.set_timer(Timer::Kafka(Alarm::MetadataWait), cx.config().metadata_wait());
+        out.set_timer(Timer::Kafka(Alarm::CreateTopic), cx.config().session_timeout());
         out.emit_now(Fact::ControllerElected { controller_epoch: epoch });
         active
     }

@@ -11,20 +11,20 @@ use sim_engine::Meaning;
 
 use super::config::Mode;
 use super::facts::Fact;
-use super::metadata::{Claim, Metadata, PartitionState, Record};
+use super::metadata::{Claim, Metadata, MetadataRecord, PartitionState};
 use super::topic::{Partition, Topic};
 use super::{Cx, Out};
 use crate::kit::to_u64;
 
 /// Emits the facts of a stored record. `before` is the metadata without it.
-fn announce(cx: &Cx<'_>, topic: &Topic, before: &Metadata, record: &Record, out: &mut Out) {
+fn announce(cx: &Cx<'_>, topic: &Topic, before: &Metadata, record: &MetadataRecord, out: &mut Out) {
     let (broker, registration) = match record {
-        Record::Broker(broker, registration) => (*broker, registration),
-        Record::Partition(partition, state) if state.partition_epoch == 1 => {
+        MetadataRecord::Broker(broker, registration) => (*broker, registration),
+        MetadataRecord::Partition(partition, state) if state.partition_epoch == 1 => {
             return announce_creation(cx, topic, *partition, state, out);
         }
-        Record::Partition(partition, state) => {
-            return announce_change(*partition, before.partition(*partition), state, out);
+        MetadataRecord::Partition(partition, state) => {
+            return announce_change(cx, *partition, before.partition(*partition), state, out);
         }
     };
     let is_new = before.brokers.get(&broker).is_none_or(|old| old.epoch != registration.epoch);
@@ -45,7 +45,11 @@ fn announce_creation(
     state: &PartitionState,
     out: &mut Out,
 ) {
-    out.emit_now(Fact::PartitionCreated { partition, leader: state.leader, isr: state.isr.clone() });
+    out.emit_now(Fact::PartitionCreated {
+        partition,
+        leader: state.leader,
+        isr: state.isr.clone(),
+    });
     let configured = u64::from(cx.config().min_insync_replicas);
     let replicas = to_u64(topic.min_isr());
     if configured > replicas && partition == Partition::default() {
@@ -53,7 +57,13 @@ fn announce_creation(
     }
 }
 
-fn announce_change(partition: Partition, old: &PartitionState, new: &PartitionState, out: &mut Out) {
+fn announce_change(
+    cx: &Cx<'_>,
+    partition: Partition,
+    old: &PartitionState,
+    new: &PartitionState,
+    out: &mut Out,
+) {
     let leader_epoch = new.leader_epoch;
     match new.leader {
         leader if leader == old.leader => {}
@@ -66,10 +76,12 @@ fn announce_change(partition: Partition, old: &PartitionState, new: &PartitionSt
         }),
         None => {
             out.emit_now(Fact::PartitionOffline { partition });
-            out.explain(|| Meaning::BlockedBy {
-                rule: "only a replica that has all committed records may lead".to_owned(),
-                setting: String::new(),
-            });
+            if !cx.config().unclean_leader_election {
+                out.explain(|| Meaning::BlockedBy {
+                    rule: "no replica that may lead is available".to_owned(),
+                    setting: "unclean.leader.election.enable false".to_owned(),
+                });
+            }
         }
     }
     if old.isr != new.isr || old.elr != new.elr {

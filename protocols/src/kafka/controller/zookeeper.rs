@@ -10,13 +10,14 @@ use sim_engine::NodeId;
 
 use super::announce;
 use super::decisions::{Decisions, Rules};
-use crate::kafka::broker::Znodes;
 use crate::kafka::channel::{Caller, Channel, Heard};
 use crate::kafka::facts::Fact;
 use crate::kafka::message::{Api, Error, Proposal};
-use crate::kafka::metadata::{Metadata, Record, Subject};
+use crate::kafka::metadata::{Metadata, MetadataRecord, Subject};
 use crate::kafka::roles::Line;
+use crate::kafka::timers::{Alarm, Timer};
 use crate::kafka::topic::Topic;
+use crate::kafka::znodes::Znodes;
 use crate::kafka::{Cx, Event, Out};
 use crate::vec_map::VecMap;
 use crate::zab::{Path, Znode};
@@ -32,9 +33,15 @@ pub(in crate::kafka) struct ZookeeperController {
     /// The broker epochs in the znodes that exist.
     live: VecMap<NodeId, u64>,
     /// The decisions and the responses that wait for ZooKeeper.
-    unconfirmed: Vec<Record>,
-    responses: Vec<(Caller, Api)>,
+    unconfirmed: Vec<MetadataRecord>,
+    responses: Vec<Response>,
     peers: VecMap<NodeId, Peer>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+struct Response {
+    caller: Caller,
+    body: Api,
 }
 
 /// A live broker.
@@ -97,16 +104,26 @@ impl ZookeeperController {
             Some(decisions) => decisions.alter(proposal),
             None => Err(Error::NotController(None)),
         };
-        let response = result.map_or_else(Api::Error, |state| {
-            Api::AlterPartitionResponse(Box::new(state))
-        });
-        self.responses.retain(|(earlier, _)| earlier.link != caller.link);
-        self.responses.push((caller, response));
+        let body = result.map(Box::new).map_or_else(Api::Error, Api::AlterPartitionResponse);
+        self.responses.retain(|earlier| !caller.supersedes(earlier.caller));
+        self.responses.push(Response { caller, body });
         self.write_decisions(znodes);
     }
 
+    pub(in crate::kafka) fn stop_waiting(&mut self, znodes: &mut Znodes) {
+        if let Some(decisions) = &mut self.decisions {
+            decisions.stop_waiting();
+            self.write_decisions(znodes);
+        }
+    }
+
     /// Goes on once ZooKeeper has answered all calls.
-    pub(in crate::kafka) fn advance(&mut self, cx: &mut Cx<'_>, znodes: &mut Znodes, out: &mut Out) {
+    pub(in crate::kafka) fn advance(
+        &mut self,
+        cx: &mut Cx<'_>,
+        znodes: &mut Znodes,
+        out: &mut Out,
+    ) {
         if !znodes.is_idle() {
             return;
         }
@@ -125,7 +142,8 @@ impl ZookeeperController {
         let is_known = |broker: &NodeId| {
             decisions.metadata.active_epoch(*broker) == self.live.get(broker).copied()
         };
-        let changed: Vec<NodeId> = self.topic.brokers.iter().copied().filter(|id| !is_known(id)).collect();
+        let changed: Vec<NodeId> =
+            self.topic.brokers.iter().copied().filter(|id| !is_known(id)).collect();
         if changed.is_empty() {
             return;
         }
@@ -143,7 +161,8 @@ impl ZookeeperController {
 
     /// ZooKeeper does not tell which brokers have restarted while there was no controller.
     fn take_over(&mut self, cx: &Cx<'_>, out: &mut Out) {
-        let mut decisions = Decisions::new(self.topic.clone(), Rules::of(cx), (*self.stored).clone());
+        let mut decisions =
+            Decisions::new(self.topic.clone(), Rules::of(cx), (*self.stored).clone());
         for (broker, epoch) in self.live.iter() {
             decisions.register(*broker, *epoch, 0);
             decisions.set_fenced(*broker, false);
@@ -154,12 +173,13 @@ impl ZookeeperController {
         decisions.elect_leaders();
         self.decisions = Some(decisions);
         out.emit_now(Fact::MetadataLoaded);
+        out.set_timer(Timer::Kafka(Alarm::CreateTopic), cx.config().session_timeout());
     }
 
     fn write_decisions(&mut self, znodes: &mut Znodes) {
         let Some(decisions) = &mut self.decisions else { return };
         for record in decisions.take_records() {
-            if let Record::Partition(_, state) = &record {
+            if let MetadataRecord::Partition(_, state) = &record {
                 // The first partition epoch has version 0.
                 let version = state.partition_epoch.checked_sub(2);
                 znodes.write(Path::of(record.subject().key()), record.value(&self.topic), version);
@@ -175,8 +195,8 @@ impl ZookeeperController {
             stored.apply(&record);
             stored.offset += 1;
         }
-        for (caller, response) in self.responses.drain(..) {
-            caller.respond(response, out);
+        for Response { caller, body } in self.responses.drain(..) {
+            caller.respond(body, out);
         }
         self.peers.retain(|broker, peer| {
             let is_live = self.stored.active_epoch(*broker) == Some(peer.broker_epoch);
@@ -188,7 +208,8 @@ impl ZookeeperController {
         for &broker in &self.topic.brokers {
             let Some(broker_epoch) = self.stored.active_epoch(broker) else { continue };
             let channel = Channel::new(Line::Control(broker));
-            let peer = self.peers.entry(broker).or_insert(Peer { broker_epoch, channel, sent: None });
+            let peer =
+                self.peers.entry(broker).or_insert(Peer { broker_epoch, channel, sent: None });
             peer.update(cx, broker, self.epoch, &self.stored, out);
         }
     }
@@ -217,7 +238,7 @@ impl ZookeeperController {
 
     pub(in crate::kafka) fn resign(mut self, out: &mut Out) {
         out.emit_now(Fact::ControllerResigned);
-        for (caller, _) in self.responses {
+        for Response { caller, .. } in self.responses {
             caller.refuse(Error::NotController(None), out);
         }
         for (_, peer) in self.peers.iter_mut() {
@@ -240,7 +261,8 @@ impl Peer {
         }
         self.sent = Some(image.offset);
         let broker_epoch = self.broker_epoch;
-        let request = Api::LeaderAndIsr { controller_epoch, broker_epoch, image: Arc::clone(image) };
+        let request =
+            Api::LeaderAndIsr { controller_epoch, broker_epoch, image: Arc::clone(image) };
         self.channel.request(cx, broker, request, cx.config().replica_socket_timeout, out);
     }
 }

@@ -3,12 +3,14 @@
 
 use std::collections::BTreeMap;
 
-use sim_engine::{EventId, NodeId, Operation, Violation};
+use sim_engine::{End, EventId, NodeId, Operation, Violation};
 
 use super::{Look, broker};
+use crate::kafka::KafkaNode;
 use crate::kafka::broker::Replica;
 use crate::kafka::config::Acks;
-use crate::kafka::disk::{Entry, EpochEnd, Log, label};
+use crate::kafka::disk::{Entry, Log, label};
+use crate::kafka::epochs::EpochEnd;
 use crate::kafka::message::Receipt;
 use crate::kafka::metadata::{Claim, PartitionState};
 use crate::kafka::topic::Partition;
@@ -18,7 +20,7 @@ use crate::vec_map::VecMap;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Cause {
     UncleanElection,
-    /// It had the record, but not on its disk.
+    /// It had the record, and has lost it in a crash.
     LostTail,
     /// The record was never below a high watermark.
     Uncommitted,
@@ -36,7 +38,8 @@ pub(super) struct Account {
     /// The records before this offset were below a high watermark, acknowledged, or consumed.
     committed: u64,
     committed_in: EventId,
-    /// What leaders before this one still commit is lost for the same reason.
+    /// The last leader that was excused for lacking records. Its predecessor may not have heard of
+    /// it, and go on committing: those records are lost for the same reason.
     reset: Option<Reset>,
     /// The epochs in which a leader went on without its last records.
     resumed_epochs: Vec<u64>,
@@ -61,6 +64,8 @@ struct Observed {
     digest: u64,
     /// At least `end`; more if it crashed in a step after it had sent a message.
     reported_end: u64,
+    /// Its log may have changed without a change of its end.
+    has_booted: bool,
     high_watermark: u64,
     led_epoch: Option<u64>,
     /// It has lost records up to this offset, and others may still count on them.
@@ -74,17 +79,21 @@ impl Account {
         Self { partition, ..Self::default() }
     }
 
-    pub(super) fn note_state(&mut self, look: &Look<'_>, state: &PartitionState) {
+    /// `had_member` tells that a member of the previous state is known to be unfenced.
+    pub(super) fn note_state(&mut self, look: &Look<'_>, state: &PartitionState, had_member: bool) {
         if state.partition_epoch <= self.state.partition_epoch {
             return;
         }
         for (id, replica) in self.replicas.iter_mut() {
             replica.elected_despite.take_if(|_| !state.members().any(|member| member == *id));
         }
-        if let Some(leader) = state.leader.filter(|_| self.state.partition_epoch > 0) {
+        if let Some(leader) = state.leader.filter(|_| self.state.partition_epoch > 0 && !had_member)
+        {
             let cause = match self.state.claim_of(leader) {
                 Claim::LastLeader => Some(Cause::LostTail),
-                Claim::None if look.config().unclean_leader_election => Some(Cause::UncleanElection),
+                Claim::None if look.config().unclean_leader_election => {
+                    Some(Cause::UncleanElection)
+                }
                 Claim::InSync | Claim::Eligible | Claim::None => None,
             };
             if let Some(cause) = cause {
@@ -106,10 +115,15 @@ impl Account {
     }
 
     /// The node has sent a message that needs a log with this end, and has crashed in that step.
-    pub(super) fn note_last_message(&mut self, id: NodeId, end: u64, receipt: Option<&Receipt>) {
+    pub(super) fn note_last_message(&mut self, id: NodeId, end: u64) {
         let replica = self.replicas.entry(id).or_default();
         replica.reported_end = replica.reported_end.max(end);
-        let Some(receipt) = receipt else { return };
+    }
+
+    /// That message has confirmed a record, which may have been appended in the same step.
+    pub(super) fn note_last_receipt(&mut self, id: NodeId, receipt: &Receipt) {
+        let end = receipt.end.offset;
+        self.note_last_message(id, end);
         let write = receipt.request.operation;
         if let Some(cause) = self.obsolescence(receipt.leader_epoch) {
             self.dropped.insert(write, cause);
@@ -132,18 +146,21 @@ impl Account {
         }
         observed.led_epoch = None;
         observed.high_watermark = replica.high_watermark();
-        observed.end = 0;
+        observed.has_booted = true;
     }
 
     /// Observes the replica of the node that took the step.
     pub(super) fn note_step(&mut self, look: &Look<'_>, replica: &Replica, log: &Log) {
-        self.note_state(look, replica.state());
+        self.note_state(look, replica.state(), false);
         let led_epoch = replica.leads().then_some(replica.state().leader_epoch);
         let end = log.last_index();
         let high_watermark = replica.high_watermark();
         let observed = self.replicas.entry(look.node).or_default();
-        if (observed.end, observed.high_watermark, observed.led_epoch) == (end, high_watermark, led_epoch)
-            && end > 0
+        let has_booted = std::mem::take(&mut observed.has_booted);
+        if !has_booted
+            && observed.end == end
+            && observed.high_watermark == high_watermark
+            && observed.led_epoch == led_epoch
         {
             return;
         }
@@ -151,7 +168,8 @@ impl Account {
             self.settled = Some(look.event);
         }
         let has_begun = std::mem::replace(&mut observed.led_epoch, led_epoch) != led_epoch;
-        let has_risen = std::mem::replace(&mut observed.high_watermark, high_watermark) < high_watermark;
+        let has_risen =
+            std::mem::replace(&mut observed.high_watermark, high_watermark) < high_watermark;
         observed.end = end;
         observed.reported_end = end;
         observed.digest = log.digest_at(end).unwrap_or(0);
@@ -173,11 +191,12 @@ impl Account {
         let common = self.common_prefix(log);
         let excuse = self.excuse(look.node, log);
         if excuse.is_none() && common < self.committed {
-            self.report(look, look.node, common, "leads");
+            self.report(look, look.node, common);
         }
         for (end, entry) in (common + 1..).zip(self.log.entries_after(common, u32::MAX)) {
             let uncommitted = (end > self.committed).then_some(Cause::Uncommitted);
-            self.dropped.extend(excuse.or(uncommitted).map(|cause| (entry.payload().operation, cause)));
+            self.dropped
+                .extend(excuse.or(uncommitted).map(|cause| (entry.payload().operation, cause)));
         }
         if let Some(cause) = excuse {
             if self.reset.is_none_or(|reset| reset.leader_epoch < leader_epoch) {
@@ -189,7 +208,9 @@ impl Account {
         }
         let observed = self.replicas.entry(look.node).or_default();
         observed.lost_until = None;
-        observed.elected_despite.take_if(|_| self.reset.is_some_and(|reset| reset.leader_epoch <= leader_epoch));
+        observed
+            .elected_despite
+            .take_if(|_| self.reset.is_some_and(|reset| reset.leader_epoch <= leader_epoch));
         self.log.truncate_after(common);
         self.committed = self.committed.min(common);
         self.leader = Some(look.node);
@@ -201,6 +222,9 @@ impl Account {
     pub(super) fn note_acknowledgment(&mut self, look: &Look<'_>, receipt: &Receipt) {
         if let Some(cause) = self.obsolescence(receipt.leader_epoch) {
             self.dropped.insert(receipt.request.operation, cause);
+        } else {
+            // The loss of an earlier attempt does not excuse that of this one.
+            self.dropped.remove(&receipt.request.operation);
         }
         if look.config().acks == Acks::All {
             self.commit(look, receipt.leader_epoch, receipt.end);
@@ -225,6 +249,16 @@ impl Account {
         }
     }
 
+    /// The number of records of the latest leader that a replica may still have. One that is down
+    /// can have what it had last.
+    pub(super) fn surviving(&self, end: &End<'_, KafkaNode>) -> u64 {
+        let kept = self.replicas.iter().map(|(id, observed)| match broker(end.memory(*id)) {
+            Some(running) => self.common_prefix(running.log(self.partition)),
+            None => observed.reported_end,
+        });
+        kept.max().unwrap_or(0)
+    }
+
     /// A member that is down is checked when it restarts.
     fn check_members(&mut self, look: &Look<'_>) {
         for id in self.state.members().collect::<Vec<_>>() {
@@ -242,8 +276,7 @@ impl Account {
             let observed = self.replicas.entry(id).or_default();
             observed.lost_until.take_if(|until| *until <= self.committed);
         } else if is_member && self.excuse(id, log).is_none() {
-            let place = if self.state.isr.contains(&id) { "is in the ISR" } else { "is in the ELR" };
-            self.report(look, id, self.common_prefix(log), place);
+            self.report(look, id, self.common_prefix(log));
         }
     }
 
@@ -264,11 +297,17 @@ impl Account {
         (1..=most).rev().find(|end| log.digest_at(*end) == self.log.digest_at(*end)).unwrap_or(0)
     }
 
-    fn report(&mut self, look: &Look<'_>, id: NodeId, offset: u64, place: &str) {
+    fn report(&mut self, look: &Look<'_>, id: NodeId, offset: u64) {
         let name = look.node_list().name(id);
         let missing = self.log.entry(offset + 1).expect("the latest leader has what is committed");
         let record = label(missing.payload());
-        let why = format!("{name} {place}, but lacks the committed {record} at offset {offset}");
+        let why = if self.state.isr.contains(&id) {
+            format!("{name} is in the ISR, but lacks the committed {record} at offset {offset}")
+        } else if self.state.elr.contains(&id) {
+            format!("{name} is in the ELR, but lacks the committed {record} at offset {offset}")
+        } else {
+            format!("{name} leads, but lacks the committed {record} at offset {offset}")
+        };
         self.violation.get_or_insert_with(|| Violation::new(why, [self.committed_in, look.event]));
     }
 }

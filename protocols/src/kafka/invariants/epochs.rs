@@ -73,7 +73,8 @@ impl Invariant<KafkaNode> for ControllerFencing {
             {
                 let name = look.node_list().name(look.node);
                 let latest = earlier.controller_epoch;
-                let why = format!("{name} obeyed controller epoch {controller_epoch} after {latest}");
+                let why =
+                    format!("{name} obeyed controller epoch {controller_epoch} after {latest}");
                 return Err(Violation::new(why, [earlier.event, event]));
             }
         }

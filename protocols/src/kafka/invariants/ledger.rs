@@ -9,11 +9,12 @@ use crate::kafka::KafkaNode;
 use crate::kafka::broker::Broker;
 use crate::kafka::controller::QuorumController;
 use crate::kafka::message::Api;
-use crate::kafka::metadata::{Metadata, Record, Subject};
+use crate::kafka::metadata::{Metadata, MetadataRecord, Subject};
 use crate::kafka::topic::Topic;
 use crate::kit::{safety, to_u64};
 use crate::zab::{Path, Tree};
 
+/// Invariants share no state, so each one that needs a ledger keeps its own.
 #[derive(Debug, Default)]
 pub(super) struct Ledger {
     topic: Topic,
@@ -68,18 +69,20 @@ impl Ledger {
     /// A node that crashes in a step leaves no memory to observe.
     fn note_last_messages(&mut self, look: &Look<'_>) {
         for (_, _, message) in look.sent() {
-            let (partition, end, confirmed) = match message.api() {
-                Some(Api::Fetch(fetch)) => (fetch.partition, fetch.offset, None),
+            match message.api() {
+                Some(Api::Fetch(fetch)) => {
+                    self.accounts[fetch.partition.index()]
+                        .note_last_message(look.node, fetch.offset);
+                }
                 Some(Api::FetchResponse(batch)) => {
-                    (batch.partition, batch.offset + to_u64(batch.records.len()), None)
+                    let end = batch.offset + to_u64(batch.records.len());
+                    self.accounts[batch.partition.index()].note_last_message(look.node, end);
                 }
                 Some(Api::ProduceResponse(receipt)) => {
-                    (receipt.partition, receipt.end.offset, Some(receipt))
+                    self.accounts[receipt.partition.index()].note_last_receipt(look.node, receipt);
                 }
-                _ => continue,
-            };
-            let account = &mut self.accounts[partition.index()];
-            account.note_last_message(look.node, end, confirmed);
+                _ => {}
+            }
         }
     }
 
@@ -88,10 +91,12 @@ impl Ledger {
             self.metadata.offset += 1;
             let Some(record) = controller.record_at(self.metadata.offset) else { continue };
             match &record {
-                Record::Partition(partition, state) => {
-                    self.accounts[partition.index()].note_state(look, state);
+                MetadataRecord::Partition(partition, state) => {
+                    let old = self.metadata.partition(*partition);
+                    let had_member = old.members().any(|member| self.metadata.is_active(member));
+                    self.accounts[partition.index()].note_state(look, state, had_member);
                 }
-                Record::Broker(broker, new) => {
+                MetadataRecord::Broker(broker, new) => {
                     if self.metadata.brokers.get(broker).is_some_and(|old| old.epoch != new.epoch) {
                         for account in &mut self.accounts {
                             account.note_registration(look, *broker);
@@ -110,9 +115,9 @@ impl Ledger {
         for partition in self.topic.partitions() {
             let subject = Subject::Partition(partition);
             if let Some((value, _)) = tree.get(Path::of(subject.key()))
-                && let Record::Partition(_, state) = subject.record(value, &self.topic)
+                && let MetadataRecord::Partition(_, state) = subject.record(value, &self.topic)
             {
-                self.accounts[partition.index()].note_state(look, &state);
+                self.accounts[partition.index()].note_state(look, &state, false);
             }
         }
     }
@@ -123,7 +128,7 @@ pub(super) const COMPLETENESS: InvariantInfo = safety(
     "the ISR has all committed records",
     "each leader and each member of the ISR and the ELR has every record that was below a high \
      watermark, consumed, or acknowledged with acks=all, except what an unclean election or the \
-     loss of its own unsynced records has taken",
+     loss of its own records in a crash has taken",
 );
 
 #[derive(Debug, Default)]

@@ -1,8 +1,6 @@
 //! Progress after faults, which requires all brokers and the whole quorum.
 
-use sim_engine::{
-    DiskSpec, InvariantInfo, Link, NodeId, NodeList, Protocol, Violation,
-};
+use sim_engine::{DiskSpec, InvariantInfo, Link, NodeId, NodeList, Protocol, Violation};
 
 use super::{Recovery, broker};
 use crate::embedded::converted;
@@ -10,7 +8,7 @@ use crate::kafka::config::{Mode, share};
 use crate::kafka::topic::{Partition, Topic};
 use crate::kafka::{KafkaConfig, KafkaNode, KafkaRole, Server};
 use crate::kit::{
-    Recovers, RecoveringService, RecoveryInvariant, impairment, liveness, of_kind, servers, to_u64,
+    RecoveringService, Recovers, RecoveryInvariant, impairment, liveness, of_kind, servers, to_u64,
 };
 use crate::raft::{Raft, RaftConfig};
 use crate::time_bounds::{Delays, Replies, Timeout};
@@ -19,7 +17,7 @@ use crate::zab::Zab;
 pub(super) const CATCH_UP: InvariantInfo = liveness(
     "replicas-catch-up",
     "the ISR is full after recovery",
-    "after faults end, each partition gets a leader whose ISR has all replicas",
+    "after faults end, each partition gets a leader, and all replicas join its ISR with its log",
 );
 
 /// Returns what progress needs, or why the quorum need not make any.
@@ -54,11 +52,13 @@ pub(in crate::kafka) fn replies(
             let metadata = config.metadata_wait() + exchange;
             timeouts.push(timeout("a fetch of metadata", metadata, config.quorum_fetch_timeout));
             // The controller is the only client of Raft, and never gives up.
-            let raft = RaftConfig { client_give_up: session.max(round).times(1_000), ..config.raft() };
+            let raft =
+                RaftConfig { client_give_up: session.max(round).times(1_000), ..config.raft() };
             let quorum = converted(node_list, KafkaRole::in_raft);
             let voters = to_u64(of_kind(node_list, "quorum").count());
             let search = (config.controller_backoff() + exchange).times(voters);
-            Raft::recovery_time(&raft, &quorum, link, disk)? + search + session + renewal.times(2)
+            let election = Raft::recovery_time(&raft, &quorum, link, disk).or(Err(reason))?;
+            election + search + session + renewal.times(2)
         }
         Mode::Zookeeper => {
             let ensemble = converted(node_list, KafkaRole::in_zookeeper);
@@ -69,7 +69,9 @@ pub(in crate::kafka) fn replies(
         }
     };
     let rejoin = config.replica_socket_timeout + config.replica_fetch_backoff + fetch.times(2);
-    let request = request_timeouts().max().unwrap_or_default() + config.retry_backoff + exchange;
+    let request = request_timeouts().max().unwrap_or_default()
+        + config.retry_backoff.max(config.retry_backoff_max)
+        + exchange;
     Ok(Replies { timeouts, wait: membership + rejoin + request.times(2) })
 }
 
@@ -78,7 +80,12 @@ impl RecoveringService for Server {
         let node_list = recovery.node_list();
         let all: Vec<NodeId> = servers(node_list).collect();
         impairment(recovery, &all).or_else(|| {
-            match replies(recovery.config(), node_list, recovery.usual_link(), recovery.usual_disk()) {
+            match replies(
+                recovery.config(),
+                node_list,
+                recovery.usual_link(),
+                recovery.usual_disk(),
+            ) {
                 Ok(replies) => replies.suspension(recovery),
                 Err(reason) => Some(reason.to_owned()),
             }
@@ -109,10 +116,16 @@ fn defect(recovery: &Recovery<'_>, topic: &Topic, partition: Partition) -> Optio
     let replica = |id: &NodeId| broker(recovery.memory(*id))?.replica(partition);
     let replicas = topic.replicas(partition);
     let leaders = replicas.iter().filter_map(replica).filter(|own| own.leads());
-    let Some(state) = leaders.map(|own| own.state()).max_by_key(|state| state.leader_epoch) else {
+    let Some(leader) = leaders.max_by_key(|own| own.state().leader_epoch) else {
         return Some(format!("{partition} has no leader"));
     };
-    let follows = |id| replica(id).is_some_and(|own| own.state().leader_epoch == state.leader_epoch);
+    let state = leader.state();
+    let last_committed =
+        |id: NodeId| broker(recovery.memory(id))?.log(partition).term_at(leader.high_watermark());
+    let follows = |id: &NodeId| {
+        replica(id).is_some_and(|own| own.state().leader_epoch == state.leader_epoch)
+            && last_committed(*id) == state.leader.and_then(last_committed)
+    };
     let late = replicas.iter().find(|id| !state.isr.contains(id) || !follows(id))?;
     let name = recovery.node_list().name(*late);
     Some(format!("{name} is not in sync with the leader of {partition}"))

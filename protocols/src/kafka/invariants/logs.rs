@@ -17,7 +17,7 @@ pub(super) const MATCHING: InvariantInfo = safety(
     "two logs with a record of the same offset and leader epoch are equal up to it",
 );
 const RESUMED_EPOCH: &str = "a controller that ZooKeeper elects after the restart of a leader lets \
-    it go on in its leader epoch, although it may have lost records (KafkaController.onControllerFailover)";
+    it go on in its leader epoch, although it may have lost records (KafkaController)";
 const NOT_IDEMPOTENT: &str =
     "without idempotence a repeated record is appended again (enable.idempotence)";
 
@@ -25,7 +25,8 @@ const NOT_IDEMPOTENT: &str =
 pub(super) struct LogMatching {
     /// What the leader of each epoch has appended.
     epochs: VecMap<LeaderEpoch, Written>,
-    /// The first offset of each partition that a leader has used twice.
+    /// The first offset of each partition that a leader may have used twice. Followers do not
+    /// notice that, so their logs can differ from there on for the rest of the run.
     reused: VecMap<Partition, u64>,
     exercised: u64,
 }
@@ -75,7 +76,8 @@ impl LogMatching {
         let Some(written) = self.epochs.get_mut(&LeaderEpoch(partition, epoch)) else {
             return Ok(());
         };
-        let first = *written.digests.entry(end).or_insert(Appended { digest, node: look.node, event });
+        let first =
+            *written.digests.entry(end).or_insert(Appended { digest, node: look.node, event });
         self.exercised += u64::from(first.event != event);
         if first.digest == digest {
             return Ok(());
@@ -136,10 +138,13 @@ impl FactInvariant<KafkaNode> for NoDuplicates {
     );
 
     fn check(&mut self, fact: &Fact, event: EventId, look: &Look<'_>) -> Checked {
-        let Fact::Appended { partition, record: Produced(record), end } = *fact else { return Ok(false) };
+        let Fact::Appended { partition, record: Produced(record), end } = *fact else {
+            return Ok(false);
+        };
         let Some(leader) = broker(look.memory(look.node)) else { return Ok(false) };
         let earlier = (1..end).rev().filter_map(|index| leader.log(partition).entry(index));
-        let previous = earlier.map(|entry| entry.payload()).find(|own| own.session == record.session);
+        let previous =
+            earlier.map(|entry| entry.payload()).find(|own| own.session == record.session);
         let Some(previous) = previous.filter(|previous| previous.seq >= record.seq) else {
             return Ok(true);
         };
@@ -152,4 +157,3 @@ impl FactInvariant<KafkaNode> for NoDuplicates {
         Err(Violation::new(why, [event]).exempt_if(!look.config().is_idempotent(), NOT_IDEMPOTENT))
     }
 }
-

@@ -1,7 +1,10 @@
 //! The writes that producers saw succeed, and why some of them are gone.
 
+use std::collections::BTreeSet;
+
 use sim_engine::{
-    End, Invariant, InvariantInfo, Meaning, Moment, NodeId, Operation, OperationRecord, Violation,
+    End, Instant, Invariant, InvariantInfo, Meaning, Moment, NodeId, Operation, OperationRecord,
+    Violation,
 };
 
 use super::account::Cause;
@@ -16,20 +19,22 @@ use crate::kit::{LostWrites, safety};
 pub(super) const INFO: InvariantInfo = safety(
     "acknowledged-writes-survive",
     "acknowledged writes survive",
-    "a write that a producer saw succeed is in the log of the latest leader at the end",
+    "a write that a producer saw succeed is in the log of the latest leader at the end, or of a replica \
+     that can replace it if it has crashed",
 );
 const ACKS_ZERO: &str = "with acks=0 a record counts as written once it is sent (acks)";
 const ACKS_ONE: &str = "with acks=1 a record is acknowledged before followers have it (acks)";
 const UNCLEAN: &str =
     "an unclean election discards what the new leader lacks (unclean.leader.election.enable)";
-const LOST_TAIL: &str =
-    "a broker that has lost unsynced records can lead again if no complete replica can (KIP-966)";
+const LOST_TAIL: &str = "a broker that has lost records in a crash can lead again, as a member of \
+    the ISR or as the last leader (KIP-966)";
 
 #[derive(Debug, Default)]
 pub(super) struct WritesSurvive {
     ledger: Ledger,
     lost: LostWrites,
-    /// With `acks=0`, the records that are still on their way. They are not lost yet.
+    /// With `acks=0`, the records that have not arrived. Within the timeout of a request, they
+    /// are not lost yet.
     in_flight: Vec<Sent>,
 }
 
@@ -38,6 +43,7 @@ struct Sent {
     producer: NodeId,
     broker: NodeId,
     partition: Partition,
+    at: Instant,
     seq: u64,
     write: Operation,
 }
@@ -52,7 +58,14 @@ impl WritesSurvive {
                 && look.memory(broker).is_some()
             {
                 let producer = look.node;
-                self.in_flight.push(Sent { producer, broker, partition, seq: record.seq, write: record.operation });
+                self.in_flight.push(Sent {
+                    producer,
+                    broker,
+                    partition,
+                    at: look.at,
+                    seq: record.seq,
+                    write: record.operation,
+                });
             }
         }
     }
@@ -87,11 +100,24 @@ impl Invariant<KafkaNode> for WritesSurvive {
 
     fn at_end(&mut self, end: &End<'_, KafkaNode>) -> Result<(), Violation> {
         let accounts = &self.ledger.accounts;
-        let records = accounts.iter().flat_map(|account| account.log.entries());
-        let stored = records.map(|entry| entry.payload().operation);
-        let remaining = stored.chain(self.in_flight.iter().map(|sent| sent.write));
+        let mut remaining = Vec::new();
+        // What the latest leader has lost in a crash, and no other replica has.
+        let mut vanished = BTreeSet::new();
+        for account in accounts {
+            let surviving = account.surviving(end);
+            for (index, entry) in (1..).zip(account.log.entries()) {
+                if index <= surviving {
+                    remaining.push(entry.payload().operation);
+                } else {
+                    vanished.insert(entry.payload().operation);
+                }
+            }
+        }
+        let is_recent = |sent: &&Sent| end.at <= sent.at + end.config().request_timeout;
+        remaining.extend(self.in_flight.iter().filter(is_recent).map(|sent| sent.write));
         let limit = |write: &OperationRecord| {
-            let cause = accounts.iter().find_map(|account| account.dropped.get(&write.operation));
+            let dropped = accounts.iter().find_map(|account| account.dropped.get(&write.operation));
+            let cause = vanished.contains(&write.operation).then_some(&Cause::LostTail).or(dropped);
             match (cause, end.config().acks) {
                 (Some(Cause::UncleanElection), _) => Some(UNCLEAN),
                 (Some(Cause::LostTail), _) => Some(LOST_TAIL),
@@ -100,7 +126,8 @@ impl Invariant<KafkaNode> for WritesSurvive {
                 (Some(Cause::Uncommitted) | None, _) => None,
             }
         };
-        let only_leader = accounts.first().filter(|_| accounts.len() == 1).and_then(|own| own.leader);
+        let only_leader =
+            accounts.first().filter(|_| accounts.len() == 1).and_then(|own| own.leader);
         let holder = only_leader.map_or("the topic", |leader| end.node_list().name(leader));
         self.lost.judge(end.history, holder, remaining, limit)
     }

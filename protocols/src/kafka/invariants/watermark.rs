@@ -20,9 +20,12 @@ pub(super) const ADVANCES: InvariantInfo = safety(
 
 #[derive(Debug, Default)]
 pub(super) struct HighWatermarkAdvances {
-    leaders: VecMap<(Partition, NodeId), Leadership>,
+    leaders: VecMap<Leader, Leadership>,
     exercised: u64,
 }
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+struct Leader(Partition, NodeId);
 
 /// What has happened in the leader epoch of a broker. Times are on its clock.
 #[derive(Debug)]
@@ -45,7 +48,7 @@ impl HighWatermarkAdvances {
     /// The offset up to which nothing holds the high watermark back.
     fn due(&self, look: &Look<'_>, partition: Partition) -> Option<u64> {
         let leader = broker(look.memory(look.node))?;
-        let leadership = self.leaders.get(&(partition, look.node))?;
+        let leadership = self.leaders.get(&Leader(partition, look.node))?;
         let isr = &leader.replica(partition)?.state().isr;
         if isr.len() < leader.topic().min_isr() || leadership.is_expanding {
             return None;
@@ -64,9 +67,16 @@ impl HighWatermarkAdvances {
         Some(due)
     }
 
-    fn check(&mut self, look: &Look<'_>, partition: Partition, event: EventId) -> Result<(), Violation> {
+    fn check(
+        &mut self,
+        look: &Look<'_>,
+        partition: Partition,
+        event: EventId,
+    ) -> Result<(), Violation> {
         let replica = broker(look.memory(look.node)).and_then(|own| own.replica(partition));
-        let (Some(due), Some(replica)) = (self.due(look, partition), replica) else { return Ok(()) };
+        let (Some(due), Some(replica)) = (self.due(look, partition), replica) else {
+            return Ok(());
+        };
         self.exercised += 1;
         let actual = replica.high_watermark();
         if actual >= due {
@@ -78,7 +88,7 @@ impl HighWatermarkAdvances {
     }
 
     fn set_expanding(&mut self, partition: Partition, leader: NodeId, is_expanding: bool) {
-        if let Some(leadership) = self.leaders.get_mut(&(partition, leader)) {
+        if let Some(leadership) = self.leaders.get_mut(&Leader(partition, leader)) {
             leadership.is_expanding = is_expanding;
         }
     }
@@ -99,7 +109,7 @@ impl Invariant<KafkaNode> for HighWatermarkAdvances {
 
     fn delivered(&mut self, delivery: &Delivery<'_>) {
         if let Some(Api::Fetch(fetch)) = delivery.message.api()
-            && let Some(leadership) = self.leaders.get_mut(&(fetch.partition, delivery.to))
+            && let Some(leadership) = self.leaders.get_mut(&Leader(fetch.partition, delivery.to))
         {
             let at = delivery.machine(delivery.to).monotonic;
             let offset = fetch.offset;
@@ -112,7 +122,7 @@ impl Invariant<KafkaNode> for HighWatermarkAdvances {
     fn look(&mut self, look: &Look<'_>) -> Result<(), Violation> {
         for (_, follower, message) in look.sent() {
             if let Some(Api::FetchResponse(batch)) = message.api()
-                && let Some(leadership) = self.leaders.get_mut(&(batch.partition, look.node))
+                && let Some(leadership) = self.leaders.get_mut(&Leader(batch.partition, look.node))
                 && let Some(last) = leadership.fetches.get_mut(&follower)
             {
                 last.acknowledged = batch.offset.min(last.offset);
@@ -123,9 +133,11 @@ impl Invariant<KafkaNode> for HighWatermarkAdvances {
                 Fact::BecameLeader { partition, .. } => {
                     let began_at = look.machine(look.node).monotonic;
                     let new = Leadership { began_at, is_expanding: false, fetches: VecMap::new() };
-                    self.leaders.insert((partition, look.node), new);
+                    self.leaders.insert(Leader(partition, look.node), new);
                 }
-                Fact::ExpandingIsr { partition, .. } => self.set_expanding(partition, look.node, true),
+                Fact::ExpandingIsr { partition, .. } => {
+                    self.set_expanding(partition, look.node, true)
+                }
                 Fact::IsrUpdated { partition, .. } => {
                     self.set_expanding(partition, look.node, false);
                     self.check(look, partition, event)?;

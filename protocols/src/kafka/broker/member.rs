@@ -6,7 +6,6 @@ use std::sync::Arc;
 use sim_engine::NodeId;
 
 use super::Host;
-use super::znodes::{News, Znodes};
 use crate::kafka::channel::{Caller, line_of};
 use crate::kafka::config::share;
 use crate::kafka::controller::ZookeeperController;
@@ -15,15 +14,17 @@ use crate::kafka::facts::Fact;
 use crate::kafka::message::{Api, Error};
 use crate::kafka::metadata::{Metadata, Subject};
 use crate::kafka::mutants::OBEY_OLD_CONTROLLER;
-use crate::kafka::roles::{Alarm, Line, Timer};
+use crate::kafka::roles::Line;
+use crate::kafka::timers::{Alarm, Timer};
 use crate::kafka::topic::Topic;
+use crate::kafka::znodes::{News, Znodes};
 use crate::kafka::{Cx, Event, Out};
 use crate::zab::{Path, Znode};
 
 const RESTART: Timer = Timer::Kafka(Alarm::Restart);
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub(super) struct Session {
+pub(super) struct ZookeeperMember {
     znodes: Znodes,
     own_path: Path,
     /// The value of its znode. It increases with each session, like the zxid that Kafka uses.
@@ -55,7 +56,7 @@ fn epoch_path() -> Path {
     "/epoch".parse().expect("it is a path")
 }
 
-impl Session {
+impl ZookeeperMember {
     pub(super) fn boot(cx: &Cx<'_>, disk: &Disk) -> Self {
         Self {
             znodes: Znodes::boot(cx, disk),
@@ -77,6 +78,12 @@ impl Session {
             }
             return;
         }
+        if let Event::Timer(Timer::Kafka(Alarm::CreateTopic)) = event
+            && let Stage::Controller(controller) = &mut self.stage
+        {
+            controller.stop_waiting(&mut self.znodes);
+            self.advance(cx, out);
+        }
         if matches!(event, Event::Started)
             || self.stage == Stage::Blocked && matches!(event, Event::Timer(RESTART))
         {
@@ -96,7 +103,9 @@ impl Session {
     }
 
     fn start_over(&mut self, cx: &mut Cx<'_>, out: &mut Out) {
-        if let Stage::Controller(controller) = std::mem::replace(&mut self.stage, Stage::Registering) {
+        if let Stage::Controller(controller) =
+            std::mem::replace(&mut self.stage, Stage::Registering)
+        {
             controller.resign(out);
         }
         self.broker_epoch = cx.nonce();
@@ -106,7 +115,10 @@ impl Session {
     fn on_news(&mut self, cx: &mut Cx<'_>, topic: &Topic, news: News, out: &mut Out) {
         match (&mut self.stage, news) {
             (_, News::SessionExpired) => self.start_over(cx, out),
-            (Stage::Registering | Stage::Blocked | Stage::Registered, News::Written(path) | News::Changed(path)) => {
+            (
+                Stage::Registering | Stage::Blocked | Stage::Registered,
+                News::Written(path) | News::Changed(path),
+            ) => {
                 self.znodes.watch(path);
             }
             (Stage::Registering, News::Read(_, znode)) => self.on_own_znode(znode),

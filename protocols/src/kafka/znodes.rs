@@ -5,17 +5,17 @@ use std::collections::VecDeque;
 
 use sim_engine::Protocol;
 
+use super::disk::Disk;
+use super::roles::KafkaRole;
+use super::{Cx, Event, Out, Zookeeper};
 use crate::embedded::Embedded;
-use crate::kafka::disk::Disk;
-use crate::kafka::roles::KafkaRole;
-use crate::kafka::{Cx, Event, Out, Zookeeper};
 use crate::kit::{Answer, ServiceNode};
 use crate::zab::{
     Call, Command, Connector, Message, Outcome, Path, WatchKind, Zab, ZabNode, Znode,
 };
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub(in crate::kafka) struct Znodes {
+pub(super) struct Znodes {
     client: Embedded<ZabNode>,
     calls: VecDeque<Call>,
     /// The first call waits for its reply.
@@ -39,7 +39,7 @@ impl Znodes {
         Self { client, calls: VecDeque::new(), is_calling: false }
     }
 
-    pub(in crate::kafka) fn is_idle(&self) -> bool {
+    pub(super) fn is_idle(&self) -> bool {
         self.calls.is_empty()
     }
 
@@ -47,11 +47,11 @@ impl Znodes {
         znode.owner.is_some() && znode.owner == self.connector().session()
     }
 
-    pub(in crate::kafka) fn read(&mut self, path: Path) {
+    pub(super) fn read(&mut self, path: Path) {
         self.calls.push_back(Call::Read { path, kind: WatchKind::Exists, watch: false });
     }
 
-    pub(in crate::kafka) fn watch(&mut self, path: Path) {
+    pub(super) fn watch(&mut self, path: Path) {
         let call = Call::Read { path, kind: WatchKind::Exists, watch: true };
         if !self.calls.iter().skip(1).any(|waiting| *waiting == call) {
             self.calls.push_back(call);
@@ -60,7 +60,7 @@ impl Znodes {
 
     /// Replaces this version of a znode, or creates it. Only the controller writes these znodes, so
     /// a conflict in its session is with its own first attempt.
-    pub(in crate::kafka) fn write(&mut self, path: Path, value: i64, version: Option<u64>) {
+    pub(super) fn write(&mut self, path: Path, value: i64, version: Option<u64>) {
         self.calls.push_back(match version {
             Some(_) => Call::Set { path, value, version },
             None => Call::Create { path, value, is_ephemeral: false, is_sequential: false },
@@ -68,7 +68,12 @@ impl Znodes {
     }
 
     pub(super) fn create_ephemeral(&mut self, path: Path, value: i64) {
-        self.calls.push_back(Call::Create { path, value, is_ephemeral: true, is_sequential: false });
+        self.calls.push_back(Call::Create {
+            path,
+            value,
+            is_ephemeral: true,
+            is_sequential: false,
+        });
     }
 
     fn connector(&self) -> &Connector {
@@ -112,8 +117,12 @@ impl Znodes {
             Message::ClientReply { answer, .. } if self.is_calling => {
                 self.is_calling = false;
                 match (self.calls.pop_front()?, answer) {
-                    (Call::Read { path, .. }, Outcome::Stat(znode)) => Some(News::Read(path, *znode)),
-                    (Call::Create { path, .. } | Call::Set { path, .. }, _) => Some(News::Written(path)),
+                    (Call::Read { path, .. }, Outcome::Stat(znode)) => {
+                        Some(News::Read(path, *znode))
+                    }
+                    (Call::Create { path, .. } | Call::Set { path, .. }, _) => {
+                        Some(News::Written(path))
+                    }
                     _ => None,
                 }
             }
