@@ -42,4 +42,5 @@ compile![
     crate::redis::RedisSentinel,
     crate::redis::RedisCluster,
     crate::locks::Locks,
+    crate::kafka::Kafka,
 ];

@@ -16,6 +16,7 @@ pub mod dynamo;
 pub mod echo;
 mod embedded;
 pub mod gossip;
+pub mod kafka;
 pub mod kit;
 pub mod lease;
 pub mod locks;

@@ -37,6 +37,7 @@ const CHINESE: &[(&str, &str)] = embed!["zh":
     "locks",
     "sharding",
     "gossip",
+    "kafka",
     "comparison",
 ];
 

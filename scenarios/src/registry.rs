@@ -51,6 +51,7 @@ const PROTOCOLS: &[Entry] = &[
     entry::<protocols::redis::RedisSentinel>(),
     entry::<protocols::redis::RedisCluster>(),
     entry::<protocols::locks::Locks>(),
+    entry::<protocols::kafka::Kafka>(),
     #[cfg(all(feature = "cli", unix))]
     Entry { build: crate::external::build, ..Entry::described::<crate::external::External>() },
 ];

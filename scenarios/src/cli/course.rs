@@ -29,6 +29,7 @@ pub(super) const CHAPTERS: &[Chapter] = &[
     chapter("redis-sentinel", "Redis Sentinel"),
     chapter("redis-cluster", "Redis Cluster"),
     chapter("locks", "Distributed locks"),
+    chapter("kafka", "Kafka"),
     chapter(COMPARISON, "Comparisons"),
 ];
 

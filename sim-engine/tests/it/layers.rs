@@ -17,9 +17,10 @@ const LAYERS: [(&str, &str); 6] = [
     ),
     (
         "protocols/src",
-        "kit vec_map time_bounds command_text term \
+        "kit vec_map time_bounds command_text term embedded \
          echo raft atomic_commit multi_raft paxos quorum quorum_primary \
-         dynamo zab redis primary_backup lease locks sharding chord gossip compiled",
+         dynamo zab redis primary_backup lease locks sharding chord gossip \
+         kafka elasticsearch compiled",
     ),
     (
         "reports/src",
@@ -40,9 +41,10 @@ const LAYERS: [(&str, &str); 6] = [
 ];
 
 /// The same within a protocol; where it has a part, this is its place.
-const PARTS: &str = "map config spellings random mutants state operation admin roles own_config \
-                     obstacles directory topics message durable events process facts \
-                     resolution group \
+const PARTS: &str = "map config spellings random mutants state operation admin roles topic routing \
+                     metadata timers own_config obstacles directory topics message durable disk \
+                     epochs events process facts channel io znodes requests shard search \
+                     controller broker resolution group \
                      standing node server sentinel participant coordinator client sentinel/client \
                      router invariants sentinel/invariants view details recorded nodes script \
                      sentinel/recorded sentinel/protocol cluster deprecated";

@@ -69,11 +69,11 @@ impl Connector {
         self.watches.iter().filter(|(kind, _)| *kind == WatchKind::Data).map(|(_, path)| *path)
     }
 
-    pub fn is_connected(&self) -> bool {
+    pub(crate) fn is_connected(&self) -> bool {
         self.state == State::Connected
     }
 
-    pub fn session(&self) -> Option<Session> {
+    pub(crate) fn session(&self) -> Option<Session> {
         self.session
     }
 

@@ -240,7 +240,7 @@ impl Server {
     }
 
     /// The tree, while the server serves clients.
-    pub fn served_tree(&self) -> Option<&Tree> {
+    pub(crate) fn served_tree(&self) -> Option<&Tree> {
         self.is_serving().then_some(&self.tree)
     }
 

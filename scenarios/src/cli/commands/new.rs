@@ -38,6 +38,7 @@ const TEMPLATES: &[(&str, &str)] = embed![
     "redis-sentinel",
     "redis-cluster",
     "distributed-lock",
+    "kafka",
 ];
 
 #[derive(Debug, Args)]

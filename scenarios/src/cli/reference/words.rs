@@ -32,7 +32,8 @@ const MEASUREMENTS: [(&str, &str); 12] = [
     ),
     (
         "acknowledged_writes_lost",
-        "Counted by an invariant in Redis and primary-backup; in any protocol by a workload that \
+        "Counted by an invariant in Redis, primary-backup and Kafka; in any protocol by a \
+         workload that \
          writes each key once (`insert`) and reads all of them at the end (`read-back`).",
     ),
     (

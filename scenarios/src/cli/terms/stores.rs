@@ -79,6 +79,17 @@ pub(super) const TERMS: &[Term] = &[
         "pb-async-loss@semi-sync",
     ),
     term(
+        &["in-sync replicas", "ISR"],
+        "The replicas of a Kafka partition that have all committed records. The leader waits for \
+         all of them, and the controller elects one of them.",
+        "kafka-isr-shrink-and-commit",
+    ),
+    term(
+        &["high watermark", "高水位"],
+        "The offset up to which all in-sync replicas have the log. Consumers read only below it.",
+        "kafka-isr-shrink-and-commit",
+    ),
+    term(
         &["consistent hashing", "一致性哈希"],
         "Keys and servers have positions on a ring, and a key belongs to the next server. A server \
          that joins or leaves moves only its own keys.",
