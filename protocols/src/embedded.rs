@@ -78,7 +78,6 @@ macro_rules! embedding {
 
         impl $part {
             /// Returns the event if it is one of the embedded node.
-            #[allow(unreachable_code, reason = "a protocol without links has no port")]
             fn event(event: sim_engine::Event<$host>) -> Option<sim_engine::Event<$node>> {
                 use sim_engine::{Event, LinkId};
                 let own = |LinkId { peer, port, dialer }| match port {

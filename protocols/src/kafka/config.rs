@@ -199,19 +199,23 @@ impl KafkaConfig {
     }
 
     pub(super) fn check(&self) -> Result<(), String> {
-        check_count("partitions", self.partitions, PARTITIONS_MAX)?;
-        check_count("replication_factor", self.replication_factor.unwrap_or(1), REPLICAS_MAX)?;
+        check_count("num.partitions", self.partitions, PARTITIONS_MAX)?;
+        check_count(
+            "default.replication.factor",
+            self.replication_factor.unwrap_or(1),
+            REPLICAS_MAX,
+        )?;
         if self.min_insync_replicas == 0 {
-            return Err("`min_insync_replicas` must be at least 1".to_owned());
+            return Err("`min.insync.replicas` must be at least 1".to_owned());
         }
         if self.flush_interval_messages == Some(0) {
-            return Err("`flush_interval_messages` must be at least 1".to_owned());
+            return Err("`log.flush.interval.messages` must be at least 1".to_owned());
         }
         if self.eligible_leader_replicas && self.mode == Mode::Zookeeper {
             return Err("`eligible_leader_replicas` requires the `mode` `kraft`".to_owned());
         }
         if self.is_idempotent() && (self.acks != Acks::All || self.retries == Some(0)) {
-            return Err("`idempotence` requires `acks` `all` and at least one of `retries`; \
+            return Err("`enable.idempotence` requires `acks` `all` and `retries` above 0; \
                         remove it or set it to false"
                 .to_owned());
         }
@@ -220,35 +224,35 @@ impl KafkaConfig {
 
     fn check_times(&self) -> Result<(), String> {
         for (name, time, min) in [
-            ("request_timeout", self.request_timeout, TIME_MIN),
-            ("delivery_timeout", self.delivery_timeout, TIME_MIN),
-            ("retry_backoff", self.retry_backoff, TIME_MIN),
-            ("replica_lag_time_max", self.replica_lag_time_max, TIME_MIN),
-            ("replica_fetch_wait_max", self.replica_fetch_wait_max, TIME_MIN),
-            ("replica_fetch_backoff", self.replica_fetch_backoff, TIME_MIN),
-            ("replica_socket_timeout", self.replica_socket_timeout, TIME_MIN),
-            ("retry_backoff_max", self.retry_backoff_max, TIME_MIN),
-            ("metadata_max_age", self.metadata_max_age, TIME_MIN),
+            ("request.timeout.ms", self.request_timeout, TIME_MIN),
+            ("delivery.timeout.ms", self.delivery_timeout, TIME_MIN),
+            ("retry.backoff.ms", self.retry_backoff, TIME_MIN),
+            ("replica.lag.time.max.ms", self.replica_lag_time_max, TIME_MIN),
+            ("replica.fetch.wait.max.ms", self.replica_fetch_wait_max, TIME_MIN),
+            ("replica.fetch.backoff.ms", self.replica_fetch_backoff, TIME_MIN),
+            ("replica.socket.timeout.ms", self.replica_socket_timeout, TIME_MIN),
+            ("retry.backoff.max.ms", self.retry_backoff_max, TIME_MIN),
+            ("metadata.max.age.ms", self.metadata_max_age, TIME_MIN),
             ("write_back_interval", self.write_back_interval, TIME_MIN),
-            ("checkpoint_interval", self.checkpoint_interval, TIME_MIN),
-            ("broker_heartbeat_interval", self.broker_heartbeat_interval, TIME_MIN),
-            ("broker_session_timeout", self.broker_session_timeout, TIME_MIN),
-            ("quorum_fetch_timeout", self.quorum_fetch_timeout, TIME_MIN),
-            ("quorum_election_timeout", self.quorum_election_timeout, TIME_MIN),
-            ("zookeeper_session_timeout", self.zookeeper_session_timeout, ZOOKEEPER_SESSION_MIN),
+            ("replica.high.watermark.checkpoint.interval.ms", self.checkpoint_interval, TIME_MIN),
+            ("broker.heartbeat.interval.ms", self.broker_heartbeat_interval, TIME_MIN),
+            ("broker.session.timeout.ms", self.broker_session_timeout, TIME_MIN),
+            ("controller.quorum.fetch.timeout.ms", self.quorum_fetch_timeout, TIME_MIN),
+            ("controller.quorum.election.timeout.ms", self.quorum_election_timeout, TIME_MIN),
+            ("zookeeper.session.timeout.ms", self.zookeeper_session_timeout, ZOOKEEPER_SESSION_MIN),
         ] {
             if !(min..=TIME_MAX).contains(&time) {
                 return Err(format!("`{name}` must be between {} and one day", min.exact()));
             }
         }
         // `KafkaConfig.validateValues` and `KafkaProducer.configureDeliveryTimeout`.
-        let fetch_wait = ("replica_fetch_wait_max", self.replica_fetch_wait_max);
+        let fetch_wait = ("replica.fetch.wait.max.ms", self.replica_fetch_wait_max);
         for ((name, time), (limit_name, limit)) in [
-            (fetch_wait, ("replica_lag_time_max", self.replica_lag_time_max)),
-            (fetch_wait, ("replica_socket_timeout", self.replica_socket_timeout)),
+            (fetch_wait, ("replica.lag.time.max.ms", self.replica_lag_time_max)),
+            (fetch_wait, ("replica.socket.timeout.ms", self.replica_socket_timeout)),
             (
-                ("request_timeout", self.request_timeout),
-                ("delivery_timeout", self.delivery_timeout),
+                ("request.timeout.ms", self.request_timeout),
+                ("delivery.timeout.ms", self.delivery_timeout),
             ),
         ] {
             if time > limit {
@@ -268,6 +272,7 @@ impl KafkaConfig {
         parts.extend(self.unclean_leader_election.then(|| "unclean election".to_owned()));
         parts.extend(self.eligible_leader_replicas.then(|| "ELR".to_owned()));
         parts.extend((self.mode == Mode::Zookeeper).then(|| "ZooKeeper".to_owned()));
+        parts.extend((self.partitions > 1).then(|| "bars and logs: p0".to_owned()));
         parts
     }
 }

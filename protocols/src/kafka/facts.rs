@@ -36,10 +36,10 @@ pub enum Fact {
     #[fact(weight = 32, caption = "{node} unfences {broker}.")]
     BrokerUnfenced { broker: NodeId },
     /// A broker can no longer lead or be in an ISR.
-    #[fact(weight = 72, caption = "{node} fences {broker}.")]
+    #[fact(weight = 72, caption = "The controller fences {broker}.")]
     BrokerFenced { broker: NodeId },
     /// The znode with which a broker had registered is gone.
-    #[fact(weight = 72, caption = "{node} sees that the session of {broker} has ended.")]
+    #[fact(weight = 72, caption = "The controller sees that the session of {broker} has ended.")]
     BrokerFailed { broker: NodeId },
     /// The controller has created a partition.
     #[fact(weight = 25, caption = "{node} creates {partition} with the ISR {isr}.")]
@@ -94,7 +94,7 @@ pub enum Fact {
     /// A leader proposes an ISR without some followers.
     #[fact(
         weight = 76,
-        caption = "{node} proposes an ISR without {followers}, not caught up for over {limit}."
+        caption = "{node} proposes an ISR without {followers}, last caught up over {limit} ago."
     )]
     ShrinkingIsr { partition: Partition, followers: Vec<NodeId>, limit: Duration },
     /// A leader proposes an ISR with one more follower.
@@ -113,7 +113,10 @@ pub enum Fact {
     )]
     NotEnoughReplicas { partition: Partition, record: Produced, size: u64, min: u64 },
     /// A leader has received a record again.
-    #[fact(weight = 74, caption = "{node} has {record} at offset {offset} and does not append it.")]
+    #[fact(
+        weight = 74,
+        caption = "{node} knows the sequence number of {record}: it does not append the retry."
+    )]
     DuplicateRecognized { partition: Partition, record: Produced, offset: u64 },
     /// A follower has removed the records from this offset on.
     #[fact(weight = 86, caption = "{node} truncates to offset {offset} and discards {records}.")]
@@ -146,7 +149,12 @@ fn isr_changed(partition: Partition, isr: &[NodeId], elr: &[NodeId]) -> Caption 
     match (isr.is_empty(), elr.is_empty()) {
         (false, true) => caption!("The ISR of {partition} is now {isr}.", partition, isr),
         (false, false) => {
-            caption!("The ISR of {partition} is now {isr}, and its ELR {elr}.", partition, isr, elr)
+            caption!(
+                "The ISR of {partition} is now {isr}, and the ELR is {elr}.",
+                partition,
+                isr,
+                elr
+            )
         }
         (true, false) => {
             caption!("The ISR of {partition} is now empty, and its ELR is {elr}.", partition, elr)

@@ -94,7 +94,7 @@ pub enum Api {
     #[message(bytes = if image.is_some() { 128 } else { 32 })]
     MetadataFetchResponse { controller_epoch: u64, image: Option<Arc<Metadata>> },
     /// The controller that ZooKeeper has elected sends the state; also stands for `UpdateMetadata`.
-    #[message(label = "controller {controller_epoch}", bytes = 128)]
+    #[message(label = "epoch {controller_epoch}", bytes = 128)]
     LeaderAndIsr { controller_epoch: u64, broker_epoch: u64, image: Arc<Metadata> },
     /// The broker has applied the state from this controller epoch.
     #[message(label = "ok")]

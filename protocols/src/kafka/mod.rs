@@ -17,6 +17,7 @@
 //! embedded [`raft`] servers (KRaft), or in the tree of embedded [`zab`] servers.
 //! `docs/course/kafka.md` lists what is left out, and the known differences.
 
+#![expect(clippy::doc_markdown, reason = "KRaft is a name")]
 #![expect(unnameable_types, reason = "messages, facts and disks are no part of the API")]
 
 mod broker;

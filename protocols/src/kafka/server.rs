@@ -97,13 +97,13 @@ impl Service for Server {
 
     /// Only a broker leads, so that `leader` selects the leader of the first partition.
     fn standing(&self) -> Standing {
-        let role = match &self.0 {
-            Process::Broker(broker) => return broker.standing(),
-            Process::Controller(controller) if controller.is_active() => "controller",
-            Process::Controller(_) => "standby",
-            Process::Zookeeper(_) => "zookeeper",
-        };
-        Standing { role, class: RoleClass::Observer, leads: false, epoch: 0 }
+        let idle = |role, class| Standing { role, class, leads: false, epoch: 0 };
+        match &self.0 {
+            Process::Broker(broker) => broker.standing(),
+            Process::Controller(own) if own.is_active() => idle("controller", RoleClass::Follower),
+            Process::Controller(_) => idle("standby", RoleClass::Observer),
+            Process::Zookeeper(_) => idle("zookeeper", RoleClass::Observer),
+        }
     }
 
     fn view(&self) -> NodeView {

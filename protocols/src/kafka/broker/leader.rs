@@ -133,7 +133,7 @@ impl Leader {
         match acks {
             Acks::Zero => {}
             Acks::One => {
-                caller.respond(Api::ProduceResponse(self.receipt(turn, record, end)), turn.out)
+                caller.respond(Api::ProduceResponse(self.receipt(turn, record, end)), turn.out);
             }
             Acks::All => {
                 self.waiting.retain(|earlier| !caller.supersedes(earlier.caller));

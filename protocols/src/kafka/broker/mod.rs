@@ -188,12 +188,14 @@ impl Broker {
         }
     }
 
-    /// Kafka syncs this file but not the logs. A simulated sync covers the whole disk, so it is left
-    /// to [`write_back`](Self::write_back).
+    /// Kafka syncs this file but not the logs. A simulated sync covers the whole disk, so it is
+    /// left to [`write_back`](Self::write_back).
     fn checkpoint(&mut self, cx: &Cx<'_>, out: &mut Out) {
         for replica in &self.replicas {
-            let delta = Delta::Checkpoint(replica.partition(), replica.high_watermark());
-            out.persist_lazily(&mut self.host.disk, delta);
+            if self.host.disk.open(replica.partition()).checkpoint != replica.high_watermark() {
+                let delta = Delta::Checkpoint(replica.partition(), replica.high_watermark());
+                out.persist_lazily(&mut self.host.disk, delta);
+            }
         }
         out.set_timer(Timer::Kafka(Alarm::Checkpoint), cx.config().checkpoint_interval);
     }
@@ -238,10 +240,10 @@ impl Broker {
         let mut turn = Turn { cx, host: &mut self.host, out };
         match (leader_of(&mut self.replicas, partition), request) {
             (Some(leader), Api::Produce { record, .. }) => {
-                leader.produce(&mut turn, caller, record)
+                leader.produce(&mut turn, caller, record);
             }
             (Some(leader), Api::Consume { request, .. }) => {
-                leader.consume(&mut turn, caller, request)
+                leader.consume(&mut turn, caller, request);
             }
             (Some(leader), Api::Fetch(fetch)) => leader.on_fetch(&mut turn, caller, fetch),
             // Only a closed connection tells a producer that expects no response.

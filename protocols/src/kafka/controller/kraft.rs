@@ -3,7 +3,7 @@
 
 use std::sync::Arc;
 
-use sim_engine::{Duration, Instant, NodeId, Operation};
+use sim_engine::{Duration, Instant, Meaning, NodeId, Operation};
 
 use super::announce;
 use super::decisions::{Decisions, Rules};
@@ -121,7 +121,7 @@ impl QuorumController {
                 return;
             }
             Api::BrokerRegistration { incarnation } => {
-                active.register(cx, caller.node(), incarnation)
+                active.register(cx, caller.node(), incarnation, out)
             }
             Api::BrokerHeartbeat(heartbeat) => active.renew(cx, caller.node(), heartbeat, out),
             Api::AlterPartition(proposal) => {
@@ -221,11 +221,25 @@ impl Active {
         active
     }
 
-    fn register(&mut self, cx: &Cx<'_>, broker: NodeId, incarnation: u32) -> Result<Api, Error> {
+    fn register(
+        &mut self,
+        cx: &Cx<'_>,
+        broker: NodeId,
+        incarnation: u32,
+        out: &mut Out,
+    ) -> Result<Api, Error> {
         self.expire_sessions(cx);
         let broker_epoch = match self.decisions.metadata.brokers.get(&broker).copied() {
             Some(known) if known.incarnation == incarnation => known.epoch,
-            Some(known) if !known.is_fenced => return Err(Error::DuplicateRegistration),
+            Some(known) if !known.is_fenced => {
+                let timeout = cx.config().broker_session_timeout.as_millis();
+                out.explain(|| Meaning::BlockedBy {
+                    rule: "a restarted broker registers only when its old session has expired"
+                        .to_owned(),
+                    setting: format!("broker.session.timeout.ms {timeout}"),
+                });
+                return Err(Error::DuplicateRegistration);
+            }
             known => {
                 let epoch = known.map_or(1, |known| known.epoch + 1);
                 self.decisions.register(broker, epoch, incarnation);

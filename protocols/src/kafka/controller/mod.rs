@@ -24,7 +24,14 @@ fn announce(cx: &Cx<'_>, topic: &Topic, before: &Metadata, record: &MetadataReco
             return announce_creation(cx, topic, *partition, state, out);
         }
         MetadataRecord::Partition(partition, state) => {
-            return announce_change(cx, *partition, before.partition(*partition), state, out);
+            let has_outsider = topic.replicas(*partition).iter().any(|id| before.is_active(*id));
+            if state.leader.is_none() && has_outsider {
+                out.explain(|| Meaning::BlockedBy {
+                    rule: "no replica that may lead is available".to_owned(),
+                    setting: "unclean.leader.election.enable false".to_owned(),
+                });
+            }
+            return announce_change(*partition, before.partition(*partition), state, out);
         }
     };
     let is_new = before.brokers.get(&broker).is_none_or(|old| old.epoch != registration.epoch);
@@ -58,7 +65,6 @@ fn announce_creation(
 }
 
 fn announce_change(
-    cx: &Cx<'_>,
     partition: Partition,
     old: &PartitionState,
     new: &PartitionState,
@@ -74,15 +80,7 @@ fn announce_change(
                 Fact::UncleanElection { partition, leader, leader_epoch }
             }
         }),
-        None => {
-            out.emit_now(Fact::PartitionOffline { partition });
-            if !cx.config().unclean_leader_election {
-                out.explain(|| Meaning::BlockedBy {
-                    rule: "no replica that may lead is available".to_owned(),
-                    setting: "unclean.leader.election.enable false".to_owned(),
-                });
-            }
-        }
+        None => out.emit_now(Fact::PartitionOffline { partition }),
     }
     if old.isr != new.isr || old.elr != new.elr {
         out.emit_now(Fact::IsrChanged { partition, isr: new.isr.clone(), elr: new.elr.clone() });

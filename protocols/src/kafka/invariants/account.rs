@@ -238,8 +238,8 @@ impl Account {
         }
         if !self.log.matches(end.offset, end.epoch) {
             let name = look.node_list().name(look.node);
-            let offset = end.offset - 1;
-            let why = format!("{name} committed offset {offset}, which a later leader lacks");
+            let offset = end.offset;
+            let why = format!("{name} committed up to offset {offset}, which a later leader lacks");
             let witness = self.settled.into_iter().chain([look.event]);
             self.violation.get_or_insert_with(|| Violation::new(why, witness));
         } else if end.offset > self.committed {
@@ -302,11 +302,11 @@ impl Account {
         let missing = self.log.entry(offset + 1).expect("the latest leader has what is committed");
         let record = label(missing.payload());
         let why = if self.state.isr.contains(&id) {
-            format!("{name} is in the ISR, but lacks the committed {record} at offset {offset}")
+            format!("{name} is in the ISR, but lacks the committed {record}")
         } else if self.state.elr.contains(&id) {
-            format!("{name} is in the ELR, but lacks the committed {record} at offset {offset}")
+            format!("{name} is in the ELR, but lacks the committed {record}")
         } else {
-            format!("{name} leads, but lacks the committed {record} at offset {offset}")
+            format!("{name} leads, but lacks the committed {record}")
         };
         self.violation.get_or_insert_with(|| Violation::new(why, [self.committed_in, look.event]));
     }

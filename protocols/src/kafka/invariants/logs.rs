@@ -4,7 +4,7 @@ use sim_engine::{EventId, Invariant, InvariantInfo, Moment, NodeId, Reads, Viola
 
 use super::{Look, broker};
 use crate::kafka::config::Mode;
-use crate::kafka::disk::label;
+use crate::kafka::disk::{Entry, label};
 use crate::kafka::facts::{Fact, Produced};
 use crate::kafka::topic::Partition;
 use crate::kafka::{KafkaConfig, KafkaNode};
@@ -83,12 +83,11 @@ impl LogMatching {
             return Ok(());
         }
         let [one, two] = [first.node, look.node].map(|id| look.node_list().name(id));
-        let offset = end - 1;
         let why = format!(
-            "the log of {two} up to offset {offset} in leader epoch {epoch} differs from the one \
+            "the log of {two} up to offset {end} in leader epoch {epoch} differs from the one \
              that {one} had there"
         );
-        let is_reused = self.reused.get(&partition).is_some_and(|first| *first <= offset);
+        let is_reused = self.reused.get(&partition).is_some_and(|first| *first < end);
         Err(Violation::new(why, [first.event, event]).exempt_if(is_reused, RESUMED_EPOCH))
     }
 }
@@ -143,8 +142,7 @@ impl FactInvariant<KafkaNode> for NoDuplicates {
         };
         let Some(leader) = broker(look.memory(look.node)) else { return Ok(false) };
         let earlier = (1..end).rev().filter_map(|index| leader.log(partition).entry(index));
-        let previous =
-            earlier.map(|entry| entry.payload()).find(|own| own.session == record.session);
+        let previous = earlier.map(Entry::payload).find(|own| own.session == record.session);
         let Some(previous) = previous.filter(|previous| previous.seq >= record.seq) else {
             return Ok(true);
         };

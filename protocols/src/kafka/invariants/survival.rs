@@ -19,8 +19,8 @@ use crate::kit::{LostWrites, safety};
 pub(super) const INFO: InvariantInfo = safety(
     "acknowledged-writes-survive",
     "acknowledged writes survive",
-    "a write that a producer saw succeed is in the log of the latest leader at the end, or of a replica \
-     that can replace it if it has crashed",
+    "a write that a producer saw succeed is in the log of the latest leader at the end, or of a \
+     replica that can replace it if it has crashed",
 );
 const ACKS_ZERO: &str = "with acks=0 a record counts as written once it is sent (acks)";
 const ACKS_ONE: &str = "with acks=1 a record is acknowledged before followers have it (acks)";

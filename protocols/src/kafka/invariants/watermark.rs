@@ -136,7 +136,7 @@ impl Invariant<KafkaNode> for HighWatermarkAdvances {
                     self.leaders.insert(Leader(partition, look.node), new);
                 }
                 Fact::ExpandingIsr { partition, .. } => {
-                    self.set_expanding(partition, look.node, true)
+                    self.set_expanding(partition, look.node, true);
                 }
                 Fact::IsrUpdated { partition, .. } => {
                     self.set_expanding(partition, look.node, false);

@@ -33,8 +33,8 @@ const MEASUREMENTS: [(&str, &str); 12] = [
     (
         "acknowledged_writes_lost",
         "Counted by an invariant in Redis, primary-backup and Kafka; in any protocol by a \
-         workload that \
-         writes each key once (`insert`) and reads all of them at the end (`read-back`).",
+         workload that writes each key once (`insert`) and reads all of them at the end \
+         (`read-back`).",
     ),
     (
         "stale_reads",
