@@ -1,0 +1,88 @@
+//! The controller: its decisions, and the two ways to store and publish them.
+
+mod decisions;
+mod kraft;
+mod zookeeper;
+
+pub(super) use kraft::QuorumController;
+pub(super) use zookeeper::ZookeeperController;
+
+use sim_engine::Meaning;
+
+use super::config::Mode;
+use super::facts::Fact;
+use super::metadata::{Claim, Metadata, MetadataRecord, PartitionState};
+use super::topic::{Partition, Topic};
+use super::{Cx, Out};
+use crate::kit::to_u64;
+
+/// Emits the facts of a stored record. `before` is the metadata without it.
+fn announce(cx: &Cx<'_>, topic: &Topic, before: &Metadata, record: &MetadataRecord, out: &mut Out) {
+    let (broker, registration) = match record {
+        MetadataRecord::Broker(broker, registration) => (*broker, registration),
+        MetadataRecord::Partition(partition, state) if state.partition_epoch == 1 => {
+            return announce_creation(cx, topic, *partition, state, out);
+        }
+        MetadataRecord::Partition(partition, state) => {
+            let has_outsider = topic.replicas(*partition).iter().any(|id| before.is_active(*id));
+            if state.leader.is_none() && has_outsider {
+                out.explain(|| Meaning::BlockedBy {
+                    rule: "no replica that may lead is available".to_owned(),
+                    setting: "unclean.leader.election.enable false".to_owned(),
+                });
+            }
+            return announce_change(*partition, before.partition(*partition), state, out);
+        }
+    };
+    let is_new = before.brokers.get(&broker).is_none_or(|old| old.epoch != registration.epoch);
+    let fact = match cx.config().mode {
+        _ if is_new => Fact::BrokerRegistered { broker },
+        Mode::Kraft if registration.is_fenced => Fact::BrokerFenced { broker },
+        Mode::Kraft => Fact::BrokerUnfenced { broker },
+        Mode::Zookeeper if registration.is_fenced => Fact::BrokerFailed { broker },
+        Mode::Zookeeper => return,
+    };
+    out.emit_now(fact);
+}
+
+fn announce_creation(
+    cx: &Cx<'_>,
+    topic: &Topic,
+    partition: Partition,
+    state: &PartitionState,
+    out: &mut Out,
+) {
+    out.emit_now(Fact::PartitionCreated {
+        partition,
+        leader: state.leader,
+        isr: state.isr.clone(),
+    });
+    let configured = u64::from(cx.config().min_insync_replicas);
+    let replicas = to_u64(topic.min_isr());
+    if configured > replicas && partition == Partition::default() {
+        out.emit_now(Fact::MinIsrCapped { configured, replicas });
+    }
+}
+
+fn announce_change(
+    partition: Partition,
+    old: &PartitionState,
+    new: &PartitionState,
+    out: &mut Out,
+) {
+    let leader_epoch = new.leader_epoch;
+    match new.leader {
+        leader if leader == old.leader => {}
+        Some(leader) => out.emit_now(match old.claim_of(leader) {
+            Claim::InSync => Fact::LeaderElected { partition, leader, leader_epoch, set: "ISR" },
+            Claim::Eligible => Fact::LeaderElected { partition, leader, leader_epoch, set: "ELR" },
+            Claim::LastLeader | Claim::None => {
+                Fact::UncleanElection { partition, leader, leader_epoch }
+            }
+        }),
+        None => out.emit_now(Fact::PartitionOffline { partition }),
+    }
+    if old.isr != new.isr || old.elr != new.elr {
+        out.emit_now(Fact::IsrChanged { partition, isr: new.isr.clone(), elr: new.elr.clone() });
+    }
+}

@@ -1,0 +1,157 @@
+//! The content of logs.
+
+use sim_engine::{EventId, Invariant, InvariantInfo, Moment, NodeId, Reads, Violation};
+
+use super::{Look, broker};
+use crate::kafka::config::Mode;
+use crate::kafka::disk::{Entry, label};
+use crate::kafka::facts::{Fact, Produced};
+use crate::kafka::topic::Partition;
+use crate::kafka::{KafkaConfig, KafkaNode};
+use crate::kit::{Checked, FactInvariant, safety};
+use crate::vec_map::VecMap;
+
+pub(super) const MATCHING: InvariantInfo = safety(
+    "log-matching",
+    "logs match up to a common record",
+    "two logs with a record of the same offset and leader epoch are equal up to it",
+);
+const RESUMED_EPOCH: &str = "a controller that ZooKeeper elects after the restart of a leader lets \
+    it go on in its leader epoch, although it may have lost records (KafkaController)";
+const NOT_IDEMPOTENT: &str =
+    "without idempotence a repeated record is appended again (enable.idempotence)";
+
+#[derive(Debug, Default)]
+pub(super) struct LogMatching {
+    /// What the leader of each epoch has appended.
+    epochs: VecMap<LeaderEpoch, Written>,
+    /// The first offset of each partition that a leader may have used twice. Followers do not
+    /// notice that, so their logs can differ from there on for the rest of the run.
+    reused: VecMap<Partition, u64>,
+    exercised: u64,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+struct LeaderEpoch(Partition, u64);
+
+#[derive(Debug)]
+struct Written {
+    leader: NodeId,
+    /// The leader has restarted since it began the epoch.
+    has_restarted: bool,
+    /// The digests of its log, by their end.
+    digests: VecMap<u64, Appended>,
+}
+
+#[derive(Clone, Copy, Debug)]
+struct Appended {
+    digest: u64,
+    node: NodeId,
+    event: EventId,
+}
+
+impl LogMatching {
+    fn note_leader(&mut self, look: &Look<'_>, epoch: LeaderEpoch, offset: u64) {
+        let new = || Written { leader: look.node, has_restarted: false, digests: VecMap::new() };
+        let written = self.epochs.entry(epoch).or_insert_with(new);
+        if written.has_restarted && look.config().mode == Mode::Zookeeper {
+            let first = self.reused.entry(epoch.0).or_insert(offset);
+            *first = offset.min(*first);
+        }
+    }
+
+    fn compare(
+        &mut self,
+        look: &Look<'_>,
+        partition: Partition,
+        end: u64,
+        event: EventId,
+    ) -> Result<(), Violation> {
+        let Some(log) = broker(look.memory(look.node)).map(|own| own.log(partition)) else {
+            return Ok(());
+        };
+        let (Some(epoch), Some(digest)) = (log.term_at(end), log.digest_at(end)) else {
+            return Ok(());
+        };
+        let Some(written) = self.epochs.get_mut(&LeaderEpoch(partition, epoch)) else {
+            return Ok(());
+        };
+        let first =
+            *written.digests.entry(end).or_insert(Appended { digest, node: look.node, event });
+        self.exercised += u64::from(first.event != event);
+        if first.digest == digest {
+            return Ok(());
+        }
+        let [one, two] = [first.node, look.node].map(|id| look.node_list().name(id));
+        let why = format!(
+            "the log of {two} up to offset {end} in leader epoch {epoch} differs from the one \
+             that {one} had there"
+        );
+        let is_reused = self.reused.get(&partition).is_some_and(|first| *first < end);
+        Err(Violation::new(why, [first.event, event]).exempt_if(is_reused, RESUMED_EPOCH))
+    }
+}
+
+impl Invariant<KafkaNode> for LogMatching {
+    fn name(&self) -> &'static str {
+        MATCHING.name
+    }
+
+    fn reads(&self, _: &KafkaConfig) -> Reads {
+        Reads::FACTS.and(Reads::INCARNATIONS)
+    }
+
+    fn look(&mut self, look: &Look<'_>) -> Result<(), Violation> {
+        if look.moment == Moment::Boot {
+            for (_, written) in self.epochs.iter_mut() {
+                written.has_restarted |= written.leader == look.node;
+            }
+        }
+        for (event, fact) in look.facts() {
+            match *fact {
+                Fact::BecameLeader { partition, leader_epoch, offset } => {
+                    self.note_leader(look, LeaderEpoch(partition, leader_epoch), offset);
+                }
+                Fact::Appended { partition, end, .. } | Fact::Fetched { partition, end } => {
+                    self.compare(look, partition, end, event)?;
+                }
+                _ => {}
+            }
+        }
+        Ok(())
+    }
+
+    fn exercised(&self) -> u64 {
+        self.exercised
+    }
+}
+
+#[derive(Debug, Default)]
+pub(super) struct NoDuplicates;
+
+impl FactInvariant<KafkaNode> for NoDuplicates {
+    const INFO: InvariantInfo = safety(
+        "no-duplicates",
+        "each record once, in order",
+        "a log has the records of a producer at most once, in the order in which they were sent",
+    );
+
+    fn check(&mut self, fact: &Fact, event: EventId, look: &Look<'_>) -> Checked {
+        let Fact::Appended { partition, record: Produced(record), end } = *fact else {
+            return Ok(false);
+        };
+        let Some(leader) = broker(look.memory(look.node)) else { return Ok(false) };
+        let earlier = (1..end).rev().filter_map(|index| leader.log(partition).entry(index));
+        let previous = earlier.map(Entry::payload).find(|own| own.session == record.session);
+        let Some(previous) = previous.filter(|previous| previous.seq >= record.seq) else {
+            return Ok(true);
+        };
+        let name = look.node_list().name(look.node);
+        let why = if previous.seq == record.seq {
+            format!("{name} appended {} a second time", label(&record))
+        } else {
+            format!("{name} appended {} after the later {}", label(&record), label(previous))
+        };
+        Err(Violation::new(why, [event]).exempt_if(!look.config().is_idempotent(), NOT_IDEMPOTENT))
+    }
+}
