@@ -8,6 +8,7 @@ mod chain;
 pub(crate) mod clients;
 mod crashes;
 mod detection;
+mod health;
 mod joint;
 pub(crate) mod losses;
 mod majorities;
@@ -40,6 +41,7 @@ const KINDS: &[Kind] = &[
     bars::marks,
     clients::marks,
     crashes::marks,
+    health::marks,
     joint::marks,
     majorities::marks,
     messages::marks,

@@ -54,6 +54,9 @@ pub enum Meaning {
     },
     /// Message: announces that a node has failed.
     FailureNotice,
+    /// Fact: the node reports the health of the whole system. A colored strip above its lane shows
+    /// it until its next report, or until its role or epoch changes.
+    ReportsHealth(Health),
 
     // Elections.
     /// Fact or state: the node requests votes to become leader.
@@ -335,4 +338,27 @@ pub enum Meaning {
         /// At its end; `None` if the part of the node says enough.
         ends: Option<Caption>,
     },
+}
+
+/// The health of a system, from the best to the worst.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[non_exhaustive]
+pub enum Health {
+    /// All data has all its copies.
+    Green,
+    /// All data is available, but copies are missing.
+    Yellow,
+    /// Some data is unavailable.
+    Red,
+}
+
+impl Health {
+    /// Returns the name of the color.
+    pub const fn word(self) -> &'static str {
+        match self {
+            Self::Green => "green",
+            Self::Yellow => "yellow",
+            Self::Red => "red",
+        }
+    }
 }

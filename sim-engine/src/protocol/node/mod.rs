@@ -31,7 +31,7 @@ pub use internals::TimerSetting;
 pub use led_shards::LedShards;
 pub(crate) use led_shards::ShardClaim;
 pub use links::{Dialer, Disconnection, LinkId, LinkView, Port};
-pub use meaning::Meaning;
+pub use meaning::{Health, Meaning};
 pub use never::Never;
 pub use node_list::{NodeList, NodeSpec};
 pub(crate) use node_list::{RunNotes, TimerLimit};

@@ -1,0 +1,38 @@
+//! The facts that describe a committed cluster state.
+
+use sim_engine::Health;
+
+use crate::elasticsearch::facts::{Fact, HealthColor};
+use crate::elasticsearch::io::Io;
+use crate::elasticsearch::state::ClusterState;
+
+pub(super) fn announce_health(io: &mut Io<'_, '_>, health: Health) {
+    io.emit(Fact::ClusterHealth { health: HealthColor(health) });
+}
+
+/// Emits a fact for each difference between a state and its parent.
+pub(super) fn announce(io: &mut Io<'_, '_>, parent: &ClusterState, state: &ClusterState) {
+    for (&member, &incarnation) in state.nodes.iter() {
+        if !parent.has_member(member, incarnation) {
+            io.emit(Fact::NodeJoin { member });
+        }
+    }
+    if state.voters != parent.voters {
+        let voters = state.voters.iter().map(|voter| voter.node).collect();
+        io.emit(Fact::VotingConfiguration { voters });
+    }
+    for ((shard, now), before) in state.numbered_shards().zip(&parent.shards) {
+        let shard = shard.into();
+        for copy in &now.copies {
+            let node = copy.id.node;
+            if copy.is_primary && now.primary_term != before.primary_term {
+                io.emit(Fact::PrimaryAssigned { shard, primary: node, term: now.primary_term });
+            } else if !before.is_assigned(copy.id) {
+                io.emit(Fact::ReplicaAssigned { shard, replica: node });
+            }
+        }
+        if now.in_sync != before.in_sync {
+            io.emit(Fact::InSyncChanged { shard, copies: now.in_sync_nodes() });
+        }
+    }
+}

@@ -1,0 +1,282 @@
+//! The master collects tasks, and publishes one cluster state at a time (`Publication`).
+
+use sim_engine::{Duration, Health, NodeId};
+
+use super::allocation::{Findings, Task, next_state};
+use super::changes::{announce, announce_health};
+use super::voting::{is_quorum, reconfigured};
+use crate::elasticsearch::facts::Fact;
+use crate::elasticsearch::io::Io;
+use crate::elasticsearch::message::{Alarm, CopyReport, Message};
+use crate::elasticsearch::mutants::{APPLY_EARLY, PROMOTE_STALE};
+use crate::elasticsearch::roles::{data_nodes, is_eligible};
+use crate::elasticsearch::routing::ShardId;
+use crate::elasticsearch::state::{AllocationId, ClusterState, Voter};
+use crate::vec_map::VecMap;
+
+/// Time until a copy is allocated again to the node on which it has failed.
+pub(in crate::elasticsearch) const REROUTE_DELAY: Duration = Duration::secs(1);
+
+/// What only the master has.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
+pub(in crate::elasticsearch) struct Master {
+    tasks: Vec<Task>,
+    /// The nodes of the last published state that have not failed since.
+    members: VecMap<NodeId, u32>,
+    publication: Option<Publication>,
+    /// The id of the last state that this master has committed.
+    committed: Option<u64>,
+    health: Option<Health>,
+    findings: Findings,
+    /// The nodes whose timer for delayed allocation runs. A new master starts them again.
+    awaited: Vec<NodeId>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+struct Publication {
+    parent: ClusterState,
+    state: ClusterState,
+    accepted: Vec<NodeId>,
+    /// The nodes that have neither applied the state nor failed.
+    open: Vec<NodeId>,
+    is_late: bool,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Progress {
+    Continues,
+    /// The state is committed, and all nodes have applied it or the time is over.
+    Completed,
+    /// The same, but a master-eligible member has not voted for this master.
+    LacksVote,
+    Failed,
+}
+
+fn has_quorum<'n>(
+    io: &Io<'_, '_>,
+    state: &ClusterState,
+    nodes: impl Iterator<Item = &'n NodeId>,
+) -> bool {
+    let eligible = nodes.filter(|node| is_eligible(io.nodes(), **node));
+    let mut votes: Vec<Voter> = eligible.map(|node| Voter::of(io.nodes(), *node)).collect();
+    votes.sort_unstable();
+    votes.dedup();
+    if io.config().is_zen() {
+        votes.len() >= io.config().zen_minimum()
+    } else {
+        is_quorum(io, state, &votes)
+    }
+}
+
+impl Master {
+    pub(super) fn founding(io: &mut Io<'_, '_>) -> Self {
+        let state = &io.disk.accepted;
+        let health = state.health(io.config());
+        let members = state.nodes.clone();
+        let committed = Some(state.id);
+        announce_health(io, health);
+        Self { members, committed, health: Some(health), ..Self::default() }
+    }
+
+    pub(super) fn elected(joins: VecMap<NodeId, u32>) -> Self {
+        let join = |(node, incarnation)| Task::Join { node, incarnation };
+        Self { tasks: joins.into_iter().map(join).collect(), ..Self::default() }
+    }
+
+    pub(super) const fn members(&self) -> &VecMap<NodeId, u32> {
+        &self.members
+    }
+
+    pub(super) fn add(&mut self, node: NodeId, incarnation: u32) {
+        self.findings.forget(node);
+        self.tasks.push(Task::Join { node, incarnation });
+    }
+
+    pub(super) fn remove(&mut self, io: &mut Io<'_, '_>, node: NodeId, reason: &'static str) {
+        io.emit(Fact::NodeLeft { member: node, reason });
+        self.members.remove(&node);
+        self.findings.forget(node);
+        self.tasks.push(Task::Leave(node));
+        if let Some(publication) = &mut self.publication {
+            publication.open.retain(|open| *open != node);
+        }
+    }
+
+    pub(super) fn on_timer(&mut self, alarm: Alarm) {
+        match (alarm, &mut self.publication) {
+            (Alarm::Publish, Some(publication)) => publication.is_late = true,
+            (Alarm::DelayedAllocation(node), _) if self.awaited.contains(&NodeId::new(node)) => {
+                self.tasks.push(Task::EndDelay(NodeId::new(node)));
+            }
+            (Alarm::Reroute, _) => {
+                self.findings.failures.clear();
+                self.tasks.push(Task::Reroute);
+            }
+            _ => {}
+        }
+    }
+
+    pub(super) fn on_message(&mut self, io: &mut Io<'_, '_>, from: NodeId, message: &Message) {
+        let current = |id| move |publication: &&mut Publication| publication.state.id == id;
+        match *message {
+            Message::Accepted { state, .. } => {
+                if let Some(publication) = self.publication.as_mut().filter(current(state)) {
+                    publication.accepted.push(from);
+                }
+                if self.committed == Some(state) {
+                    io.send(from, Message::ApplyCommit { state, term: io.disk.term });
+                }
+            }
+            Message::PublishDone { state, .. } => {
+                if let Some(publication) = self.publication.as_mut().filter(current(state)) {
+                    publication.open.retain(|open| *open != from);
+                }
+            }
+            Message::ShardStarted(report) => self.tasks.push(Task::Started(report)),
+            Message::ShardFailed(report) => self.on_shard_failed(io, from, report),
+            Message::Store { shard, id } => {
+                if let Some(found) = self.findings.stores.get_mut(&(shard, from)) {
+                    *found = id;
+                    self.tasks.push(Task::Reroute);
+                }
+            }
+            Message::AllocateStalePrimary { shard, id } => self.force_primary(io, shard, id),
+            _ => {}
+        }
+    }
+
+    fn on_shard_failed(&mut self, io: &mut Io<'_, '_>, from: NodeId, report: CopyReport) {
+        let Some(shard) = io.disk.accepted.shards.get(usize::from(report.shard)) else { return };
+        if report.term < shard.primary_term && self.committed == Some(io.disk.accepted.id) {
+            return io.reply(from, Message::NoLongerPrimary(report));
+        }
+        if shard.is_assigned(report.id) {
+            if self.findings.failures.is_empty() {
+                io.out.set_timer(Alarm::Reroute, REROUTE_DELAY);
+            }
+            self.findings.failures.push((report.shard, report.id.node));
+        }
+        self.tasks.push(Task::Failed(report));
+    }
+
+    fn force_primary(&mut self, io: &mut Io<'_, '_>, shard: ShardId, id: AllocationId) {
+        let routing = io.disk.accepted.shards.get(usize::from(shard));
+        let reply = if routing.is_some_and(|routing| routing.primary().is_none()) {
+            self.tasks.push(Task::ForcePrimary { shard, id });
+            "acknowledged"
+        } else {
+            "the primary is already assigned"
+        };
+        io.emit(Fact::StalePrimaryRequested { shard: shard.into(), reply });
+    }
+
+    /// `votes` are those for this master in its term.
+    pub(super) fn advance(&mut self, io: &mut Io<'_, '_>, votes: &[Voter]) -> Progress {
+        if self.publication.is_none() && !self.tasks.is_empty() {
+            self.publish(io, votes);
+        }
+        let Some(publication) = &self.publication else { return Progress::Continues };
+        if self.committed != Some(publication.state.id) {
+            let possible = publication.accepted.iter().chain(&publication.open);
+            if io.mutant(APPLY_EARLY) {
+                self.commit(io);
+            } else if has_quorum(io, &publication.state, publication.accepted.iter()) {
+                self.commit(io);
+            } else if publication.is_late || !has_quorum(io, &publication.state, possible) {
+                return Progress::Failed;
+            }
+            return Progress::Continues;
+        }
+        let is_stored = !publication.open.contains(&io.me());
+        if !(publication.open.is_empty() || is_stored && publication.is_late) {
+            return Progress::Continues;
+        }
+        let lacks_vote = |node: &NodeId| {
+            is_eligible(io.nodes(), *node) && !votes.contains(&Voter::of(io.nodes(), *node))
+        };
+        if !io.config().is_zen() && publication.accepted.iter().any(lacks_vote) {
+            return Progress::LacksVote;
+        }
+        self.publication = None;
+        io.out.cancel_timer(Alarm::Publish);
+        self.follow_up(io);
+        Progress::Completed
+    }
+
+    /// Executes the tasks, and publishes the result if it is news to a node.
+    fn publish(&mut self, io: &mut Io<'_, '_>, votes: &[Voter]) {
+        let tasks = std::mem::take(&mut self.tasks);
+        let parent = io.disk.accepted.clone();
+        let id = io.cx.nonce();
+        self.findings.accepts_stale_copies = io.mutant(PROMOTE_STALE);
+        let mut state = next_state(io.config(), io.nodes(), &parent, &tasks, &self.findings, id);
+        // Only one change of the configuration can be open.
+        if self.committed.is_some() && !io.config().is_zen() {
+            let is_member = |voter: &Voter| parent.nodes.contains_key(&voter.node);
+            let live: Vec<Voter> = votes.iter().copied().filter(is_member).collect();
+            let shrinks = io.config().auto_shrink_voting_configuration;
+            assert_eq!(parent.voters, parent.committed_voters, "the parent is committed");
+            state.voters = reconfigured(&parent.voters, &live, io.me(), shrinks);
+        }
+        if state == parent && !tasks.iter().any(|task| matches!(task, Task::Join { .. })) {
+            return self.find_stores(io);
+        }
+        state.id = id;
+        state.term = io.disk.term;
+        state.version += 1;
+        state.master = Some(io.me());
+        io.emit(Fact::Published { term: state.term, version: state.version, id, parent: parent.id });
+        for node in state.nodes.keys() {
+            io.send(*node, Message::Publish(Box::new(state.clone())));
+        }
+        io.out.set_timer(Alarm::Publish, io.config().publish_timeout);
+        self.members = state.nodes.clone();
+        let open = state.nodes.keys().copied().collect();
+        self.publication =
+            Some(Publication { parent, state, accepted: Vec::new(), open, is_late: false });
+    }
+
+    fn commit(&mut self, io: &mut Io<'_, '_>) {
+        let Some(Publication { parent, state, accepted, .. }) = &self.publication else { return };
+        self.committed = Some(state.id);
+        io.emit(Fact::Committed { version: state.version, state: Box::new(state.clone()) });
+        announce(io, parent, state);
+        let health = state.health(io.config());
+        if self.health.replace(health) != Some(health) {
+            announce_health(io, health);
+        }
+        for node in accepted {
+            io.send(*node, Message::ApplyCommit { state: state.id, term: state.term });
+        }
+    }
+
+    /// Starts what a committed state calls for: timers, a search for copies, a reconfiguration.
+    fn follow_up(&mut self, io: &mut Io<'_, '_>) {
+        let shards = io.disk.accepted.shards.iter();
+        let mut awaited: Vec<NodeId> = shards.flat_map(|shard| &shard.delayed).copied().collect();
+        awaited.sort_unstable();
+        awaited.dedup();
+        for node in awaited.iter().filter(|node| !self.awaited.contains(node)) {
+            io.out.set_timer(Alarm::DelayedAllocation(node.number()), io.config().delayed_timeout);
+        }
+        self.awaited = awaited;
+        self.find_stores(io);
+        self.tasks.push(Task::Reroute);
+    }
+
+    /// Asks each data node once for its copy of a shard without a primary (`AsyncShardFetch`).
+    fn find_stores(&mut self, io: &mut Io<'_, '_>) {
+        let state = &io.disk.accepted;
+        let orphans = state.numbered_shards().filter(|(_, shard)| shard.primary().is_none());
+        let orphans: Vec<ShardId> = orphans.map(|(shard, _)| shard).collect();
+        self.findings.stores.retain(|(shard, _), _| orphans.contains(shard));
+        for shard in orphans {
+            for node in data_nodes(io.nodes()).filter(|node| self.members.contains_key(node)) {
+                if !self.findings.stores.contains_key(&(shard, node)) {
+                    self.findings.stores.insert((shard, node), None);
+                    io.send(node, Message::ListStore { shard });
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,100 @@
+//! Compares the disks of the in-sync copies whenever a global checkpoint advances.
+
+use sim_engine::{End, EventId, Invariant, Look, Reads, Violation};
+
+use super::GLOBAL_CHECKPOINT;
+use super::lineage::Lineage;
+use crate::elasticsearch::Node;
+use crate::elasticsearch::config::ElasticsearchConfig;
+use crate::elasticsearch::facts::{CHECKPOINTS, Fact, STATES};
+use crate::elasticsearch::routing::ShardId;
+use crate::vec_map::VecMap;
+
+#[derive(Debug, Default)]
+pub(super) struct Agreement {
+    lineage: Lineage,
+    checked: VecMap<ShardId, Checked>,
+    /// The first violation that a known limit explains. It is reported last, to hide no other one.
+    excused: Option<Violation>,
+    checks: u64,
+}
+
+/// How far the copies of a shard were compared in a primary term.
+#[derive(Clone, Copy, Debug, Default)]
+struct Checked {
+    term: u64,
+    seq_no: u64,
+}
+
+impl Agreement {
+    fn check(&mut self, look: &Look<'_, Node>, shard: ShardId, checkpoint: u64) -> Option<String> {
+        let head = self.lineage.head(look.config(), look.node_list()).shard(shard);
+        // A forced primary begins another history, which the old one need not fit.
+        let own = look.durable(look.node).stores.get(&shard);
+        if own.is_some_and(|store| store.history != head.history) {
+            return None;
+        }
+        let checked = self.checked.entry(shard).or_default();
+        if checked.term != head.primary_term {
+            *checked = Checked { term: head.primary_term, seq_no: 0 };
+        }
+        let unchecked = checked.seq_no + 1..=checkpoint;
+        checked.seq_no = checked.seq_no.max(checkpoint);
+        self.checks += 1;
+        for id in &head.in_sync {
+            let Some(store) = look.durable(id.node).copy(shard, *id) else { continue };
+            let differs = |seq_no: &u64| {
+                let entry = store.entry(*seq_no);
+                entry.is_none() || entry != own.and_then(|own| own.entry(*seq_no))
+            };
+            if let Some(seq_no) = unchecked.clone().find(differs) {
+                let [primary, copy] = [look.node, id.node].map(|node| look.node_list().name(node));
+                return Some(format!(
+                    "{primary} sets the global checkpoint of shard {shard} to {checkpoint}, but \
+                     {copy} does not have its operation {seq_no} on disk"
+                ));
+            }
+        }
+        None
+    }
+
+    fn judge(&mut self, why: String, shard: ShardId, event: EventId) -> Result<(), Violation> {
+        let exemption = self.lineage.split_of(shard);
+        let violation = Violation { exemption, ..Violation::new(why, [event]) };
+        if exemption.is_none() {
+            return Err(violation);
+        }
+        self.excused.get_or_insert(violation);
+        Ok(())
+    }
+}
+
+impl Invariant<Node> for Agreement {
+    fn name(&self) -> &'static str {
+        GLOBAL_CHECKPOINT.name
+    }
+
+    fn reads(&self, _: &ElasticsearchConfig) -> Reads {
+        Reads::facts(STATES.and(CHECKPOINTS))
+    }
+
+    fn look(&mut self, look: &Look<'_, Node>) -> Result<(), Violation> {
+        for (event, fact) in look.facts() {
+            self.lineage.note(fact, event, look);
+            let Fact::GlobalCheckpoint { shard, seq_no } = *fact else { continue };
+            let Ok(shard) = ShardId::try_from(shard) else { continue };
+            if let Some(why) = self.check(look, shard, seq_no) {
+                self.judge(why, shard, event)?;
+            }
+        }
+        Ok(())
+    }
+
+    fn at_end(&mut self, _: &End<'_, Node>) -> Result<(), Violation> {
+        self.excused.take().map_or(Ok(()), Err)
+    }
+
+    fn exercised(&self) -> u64 {
+        self.checks
+    }
+}

@@ -1,0 +1,190 @@
+//! Follows the committed cluster states, to know the in-sync copies and what puts them in doubt.
+
+use std::collections::VecDeque;
+
+use sim_engine::{EventId, Look, NodeId};
+
+use crate::elasticsearch::Node;
+use crate::elasticsearch::config::ElasticsearchConfig;
+use crate::elasticsearch::facts::Fact;
+use crate::elasticsearch::roles::Nodes;
+use crate::elasticsearch::routing::ShardId;
+use crate::elasticsearch::state::{ClusterState, Shard};
+
+/// The number of publications whose descent is remembered.
+const PUBLICATIONS_MAX: usize = 1024;
+
+const SPLIT_BRAIN: &str = "with Zen, each side of a partition can elect a master unless \
+                           `minimum_master_nodes` is a majority (Elasticsearch reference, Zen \
+                           discovery)";
+const LOST_STATE: &str = "with Zen, a new master can lack a committed cluster state \
+                          (Elasticsearch resiliency status)";
+const FORCED: &str = "`allocate_stale_primary` accepts the loss of data (Elasticsearch reference, \
+                      cluster reroute)";
+
+/// The last committed state, and a bounded memory of those before it.
+#[derive(Debug, Default)]
+pub(super) struct Lineage {
+    /// Absent while it is the first state.
+    head: Option<ClusterState>,
+    head_event: Option<EventId>,
+    publications: VecDeque<Publication>,
+    /// The times in which nodes acted on contradicting decisions about a shard.
+    doubts: Vec<Doubt>,
+    /// The begin of a split that lasts: the branches can still contradict each other.
+    split_since: Option<EventId>,
+}
+
+#[derive(Clone, Copy, Debug)]
+struct Publication {
+    id: u64,
+    parent: u64,
+    /// When another committed state followed it.
+    superseded: Option<EventId>,
+}
+
+#[derive(Clone, Copy, Debug)]
+struct Doubt {
+    shard: ShardId,
+    since: EventId,
+    /// When all running nodes had the same state again.
+    until: Option<EventId>,
+    reason: &'static str,
+}
+
+/// A committed state that does not descend from the one before it.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Fork {
+    pub(super) master: NodeId,
+    pub(super) version: u64,
+    pub(super) other_master: Option<NodeId>,
+    pub(super) other_version: u64,
+    pub(super) events: [EventId; 2],
+}
+
+/// Returns the known limit that lets the cluster state fork with these settings.
+pub(super) fn fork_limit(config: &ElasticsearchConfig, nodes: &Nodes) -> Option<&'static str> {
+    let eligible = crate::elasticsearch::roles::eligible_nodes(nodes).count();
+    let has_majority = 2 * config.zen_minimum() > eligible;
+    config.is_zen().then_some(if has_majority { LOST_STATE } else { SPLIT_BRAIN })
+}
+
+impl Lineage {
+    pub(super) fn head(&mut self, config: &ElasticsearchConfig, nodes: &Nodes) -> &ClusterState {
+        self.head.get_or_insert_with(|| {
+            self.publications.push_back(Publication { id: 0, parent: 0, superseded: None });
+            ClusterState::founding(config, nodes)
+        })
+    }
+
+    /// Returns why operations on a shard between two events can be lost, if they can.
+    pub(super) fn excuse(&self, shard: ShardId, from: EventId, to: EventId) -> Option<&'static str> {
+        let overlaps = |doubt: &&Doubt| doubt.since <= to && doubt.until.is_none_or(|end| from <= end);
+        self.doubts.iter().filter(overlaps).find(|doubt| doubt.shard == shard).map(|doubt| doubt.reason)
+    }
+
+    /// Returns why the copies of a shard can have diverged for good, if they can.
+    pub(super) fn split_of(&self, shard: ShardId) -> Option<&'static str> {
+        let mut reasons = self.doubts.iter().filter(|doubt| doubt.shard == shard);
+        reasons.find(|doubt| doubt.reason != FORCED).map(|doubt| doubt.reason)
+    }
+
+    pub(super) fn note(&mut self, fact: &Fact, event: EventId, look: &Look<'_, Node>) -> Option<Fork> {
+        match fact {
+            Fact::Published { id, parent, .. } => {
+                self.head(look.config(), look.node_list());
+                if self.publications.len() == PUBLICATIONS_MAX {
+                    self.publications.pop_front();
+                }
+                self.publications.push_back(Publication { id: *id, parent: *parent, superseded: None });
+            }
+            Fact::Committed { state, .. } => return self.commit(state, event, look),
+            Fact::Applied { .. } => self.settle(event, look),
+            _ => {}
+        }
+        None
+    }
+
+    /// The remembered ancestors of a state, beginning with itself.
+    fn ancestors(&self, mut id: u64) -> impl Iterator<Item = &Publication> {
+        self.publications.iter().rev().filter(move |publication| {
+            let is_next = publication.id == id;
+            if is_next {
+                id = publication.parent;
+            }
+            is_next
+        })
+    }
+
+    fn commit(&mut self, state: &ClusterState, event: EventId, look: &Look<'_, Node>) -> Option<Fork> {
+        let head = self.head.take()?;
+        let descends = |id, ancestor| self.ancestors(id).any(|known| known.parent == ancestor);
+        // A deposed master can learn late that its last state had a quorum.
+        if descends(head.id, state.id) {
+            self.head = Some(head);
+            return None;
+        }
+        let fork = (!descends(state.id, head.id)).then(|| Fork {
+            master: look.node,
+            version: state.version,
+            other_master: head.master,
+            other_version: head.version,
+            events: [self.head_event.unwrap_or(event), event],
+        });
+        if let Some(known) = self.publications.iter_mut().rev().find(|known| known.id == head.id) {
+            known.superseded.get_or_insert(event);
+        }
+        if fork.is_some() {
+            // The branches part at their last common ancestor.
+            let is_common = |one: &&Publication| self.ancestors(head.id).any(|other| other.id == one.id);
+            let parted = self.ancestors(state.id).find(is_common).and_then(|common| common.superseded);
+            let parted = parted.unwrap_or_default();
+            self.split_since = Some(self.split_since.map_or(parted, |since| since.min(parted)));
+        }
+        let limit = fork_limit(look.config(), look.node_list());
+        for ((shard, now), before) in state.numbered_shards().zip(&head.shards) {
+            if now.history > before.history {
+                self.doubt(Doubt { shard, since: EventId(0), until: None, reason: FORCED });
+            }
+            if let (Some(since), Some(reason)) = (self.split_since, limit)
+                && contradict(now, before)
+            {
+                self.doubt(Doubt { shard, since, until: None, reason });
+            }
+        }
+        self.head = Some(state.clone());
+        self.head_event = Some(event);
+        fork
+    }
+
+    /// Adds a doubt in place of those that it overlaps.
+    fn doubt(&mut self, mut doubt: Doubt) {
+        self.doubts.retain(|known| {
+            let is_same = known.shard == doubt.shard && known.reason == doubt.reason;
+            let overlaps = is_same && known.until.is_none_or(|until| doubt.since <= until);
+            if overlaps {
+                doubt.since = doubt.since.min(known.since);
+            }
+            !overlaps
+        });
+        self.doubts.push(doubt);
+    }
+
+    /// Ends all doubts when every running node acts on the last committed state.
+    fn settle(&mut self, event: EventId, look: &Look<'_, Node>) {
+        let Some(head) = &self.head else { return };
+        let mut servers = look.node_list().ids().filter_map(|node| look.memory(node)?.server());
+        if servers.all(|server| server.parts.applied.state.id == head.id) {
+            self.split_since = None;
+            for doubt in &mut self.doubts {
+                doubt.until.get_or_insert(event);
+            }
+        }
+    }
+}
+
+fn contradict(one: &Shard, other: &Shard) -> bool {
+    one.primary_term != other.primary_term
+        || one.primary().map(|copy| copy.id) != other.primary().map(|copy| copy.id)
+        || one.in_sync != other.in_sync
+}

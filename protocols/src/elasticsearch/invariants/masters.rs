@@ -1,0 +1,84 @@
+//! The invariants of elections and publications.
+
+use std::collections::BTreeMap;
+
+use sim_engine::{EventId, Invariant, InvariantInfo, Look, NodeId, Reads, Violation};
+
+use super::lineage::{Lineage, fork_limit};
+use super::{LINEAGE, ONE_MASTER};
+use crate::elasticsearch::Node;
+use crate::elasticsearch::config::ElasticsearchConfig;
+use crate::elasticsearch::facts::{Fact, STATES};
+use crate::kit::{Checked, FactInvariant};
+
+/// Zen has no terms, so this does not apply to it.
+#[derive(Debug, Default)]
+pub(super) struct OneMaster {
+    claims: BTreeMap<u64, Claim>,
+}
+
+#[derive(Clone, Copy, Debug)]
+struct Claim {
+    master: NodeId,
+    event: EventId,
+}
+
+impl FactInvariant<Node> for OneMaster {
+    const INFO: InvariantInfo = ONE_MASTER;
+
+    fn reads(_: &ElasticsearchConfig) -> Reads {
+        Reads::facts(STATES)
+    }
+
+    fn check(&mut self, fact: &Fact, event: EventId, look: &Look<'_, Node>) -> Checked {
+        let (Fact::ElectedAsMaster { term: term @ 1.., .. } | Fact::Published { term: term @ 1.., .. }) = fact
+        else {
+            return Ok(false);
+        };
+        let first = *self.claims.entry(*term).or_insert(Claim { master: look.node, event });
+        if first.master == look.node {
+            return Ok(true);
+        }
+        let [one, other] = [first.master, look.node].map(|node| look.node_list().name(node));
+        let why = format!("{one} and {other} are both master of term {term}");
+        Err(Violation::new(why, [first.event, event]))
+    }
+}
+
+#[derive(Debug, Default)]
+pub(super) struct OneChain {
+    lineage: Lineage,
+    commits: u64,
+}
+
+impl Invariant<Node> for OneChain {
+    fn name(&self) -> &'static str {
+        LINEAGE.name
+    }
+
+    fn reads(&self, _: &ElasticsearchConfig) -> Reads {
+        Reads::facts(STATES)
+    }
+
+    fn look(&mut self, look: &Look<'_, Node>) -> Result<(), Violation> {
+        for (event, fact) in look.facts() {
+            self.commits += u64::from(matches!(fact, Fact::Committed { .. }));
+            let Some(fork) = self.lineage.note(fact, event, look) else { continue };
+            let nodes = look.node_list();
+            let why = format!(
+                "{} commits cluster state {} without state {} of {}",
+                nodes.name(fork.master),
+                fork.version,
+                fork.other_version,
+                nodes.name(fork.other_master.unwrap_or(fork.master))
+            );
+            let exemption = fork_limit(look.config(), nodes);
+            return Err(Violation { exemption, ..Violation::new(why, fork.events) });
+        }
+        Ok(())
+    }
+
+    fn exercised(&self) -> u64 {
+        self.commits
+    }
+}

@@ -1,0 +1,73 @@
+//! The invariants. Reads are not linearizable, so none of them checks the history of reads.
+
+mod checkpoints;
+mod convergence;
+mod lineage;
+mod masters;
+mod pages;
+mod progress;
+mod writes;
+
+pub(super) use progress::recovery_time;
+
+use sim_engine::{Invariant, InvariantInfo};
+
+use super::Node;
+use crate::kit::{
+    REQUESTS_ANSWERED, RequestsAnswered, boxed, each_fact, each_recovery, liveness, safety,
+};
+
+const ONE_MASTER: InvariantInfo = safety(
+    "one-master-per-term",
+    "at most one master per term",
+    "no two nodes win the election of a term, or publish cluster states in it",
+);
+const LINEAGE: InvariantInfo = safety(
+    "cluster-state-lineage",
+    "cluster states form one chain",
+    "of two committed cluster states, one is derived from the other",
+);
+const WRITES_SURVIVE: InvariantInfo = safety(
+    "acknowledged-writes-survive",
+    "acknowledged writes survive",
+    "a write that a client saw succeed is in the translog of every in-sync copy at the end",
+);
+const GLOBAL_CHECKPOINT: InvariantInfo = safety(
+    "global-checkpoint",
+    "copies agree up to the checkpoint",
+    "all in-sync copies have the same operations on disk up to the global checkpoint",
+);
+const SEARCH_PAGE: InvariantInfo = safety(
+    "search-page",
+    "a search returns the right page",
+    "a search without failed shards returns its page of the sorted documents that the copies had \
+     refreshed",
+);
+const CONVERGENCE: InvariantInfo = liveness(
+    "copies-converge",
+    "copies converge after recovery",
+    "after faults end, all copies that have room are started, have the documents of the primary, \
+     and the global checkpoint advances",
+);
+
+pub(super) const INFO: &[InvariantInfo] = &[
+    ONE_MASTER,
+    LINEAGE,
+    WRITES_SURVIVE,
+    GLOBAL_CHECKPOINT,
+    SEARCH_PAGE,
+    CONVERGENCE,
+    REQUESTS_ANSWERED,
+];
+
+pub(super) fn all() -> Vec<Box<dyn Invariant<Node>>> {
+    vec![
+        each_fact::<_, masters::OneMaster>(),
+        boxed::<_, masters::OneChain>(),
+        boxed::<_, writes::WritesSurvive>(),
+        boxed::<_, checkpoints::Agreement>(),
+        each_fact::<_, pages::RightPage>(),
+        each_recovery::<_, convergence::Convergence>(),
+        boxed::<_, RequestsAnswered<Node>>(),
+    ]
+}

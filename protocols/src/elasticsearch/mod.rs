@@ -1,0 +1,137 @@
+//! Elasticsearch: an elected master, shards with in-sync copies, and searches in two phases.
+//!
+//! # Protocol
+//!
+//! ```text
+//! coordinating node     primary                     replicas        master
+//!   Index ------------> 1. number and apply it
+//!                       2. Replicate -------------> sync translog
+//!                       3. for each failed copy: ShardFailed -----> 4. publish a state without
+//!   IndexReply <------- 5. all in-sync copies have it <------------    it in the in-sync set
+//! ```
+//!
+//! `cluster` elects the master and publishes its states, `shard` has the copies of a node,
+//! `requests` and `search` serve clients. The rules follow the source of version 7, and those of
+//! Zen the source of version 6; comments name its classes.
+//!
+//! # What is left out
+//!
+//! See `docs/course/elasticsearch.md`.
+
+#![expect(unnameable_types, reason = "messages, facts and disks are no part of the API")]
+
+mod cluster;
+mod commands;
+mod config;
+mod disk;
+mod facts;
+mod invariants;
+mod io;
+mod message;
+mod mutants;
+mod options;
+mod requests;
+mod roles;
+mod routing;
+mod search;
+mod server;
+mod shard;
+mod state;
+mod view;
+
+pub use config::ElasticsearchConfig;
+pub use roles::ElasticsearchRole;
+
+use sim_engine::{
+    DiskSpec, Duration, Invariant, InvariantInfo, Lexicon, Link, MutantInfo, NodeList, Protocol,
+    Setting, SetupError, SetupPart, Spellings,
+};
+
+use crate::kit::{ServiceNode, check_clients, servers};
+use crate::time_bounds::Delays;
+
+/// The nodes of a cluster are all connected with each other.
+const NODES_MAX: usize = 64;
+
+/// A node of the cluster, or a client.
+type Node = ServiceNode<server::Server>;
+
+/// The protocol.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Elasticsearch;
+
+impl Protocol for Elasticsearch {
+    type Node = Node;
+
+    const NAME: &'static str = "elasticsearch";
+    const ABOUT: &'static str = "an elected master assigns shards, which have in-sync copies";
+    const LEXICON: Lexicon = Lexicon { epoch: "term", epoch_sign: "T", cells: "Translogs" };
+    const INVARIANTS: &'static [InvariantInfo] = invariants::INFO;
+    const MUTANTS: &'static [MutantInfo] = mutants::ALL;
+    const FACTS: &'static [&'static str] = facts::Fact::NAMES;
+    const MESSAGES: &'static [&'static str] = message::Message::KINDS;
+    const TIMERS: &'static [&'static str] = message::Alarm::NAMES;
+    const ROLES: &'static [&'static str] =
+        &["master", "follower", "candidate", "primary", "replica", "initializing", "node", "client"];
+    const SETTINGS: &'static [Setting] = options::SETTINGS;
+    const COMMANDS: &'static [&'static str] = &[r#"{"allocate_stale_primary": {"shard": 0}}"#];
+    const SPELLINGS: Spellings = options::SPELLINGS;
+
+    fn invariants() -> Vec<Box<dyn Invariant<Node>>> {
+        invariants::all()
+    }
+
+    fn check(config: &ElasticsearchConfig) -> Result<(), String> {
+        config.check()
+    }
+
+    fn check_together(
+        config: &ElasticsearchConfig,
+        nodes: &NodeList<ElasticsearchRole>,
+        _: &[disk::Disk],
+    ) -> Result<(), SetupError> {
+        let eligible = roles::eligible_nodes(nodes).count();
+        if eligible == 0 || roles::data_nodes(nodes).next().is_none() {
+            let what = "the cluster needs a `server`, or a `master-only` and a `data` node";
+            return Err(SetupError::new(SetupPart::NodeList, what));
+        }
+        let size = servers(nodes).count();
+        if size > NODES_MAX {
+            let what = format!("the cluster can have at most {NODES_MAX} nodes; found {size}");
+            return Err(SetupError::new(SetupPart::NodeList, what));
+        }
+        if config.zen_minimum() > eligible {
+            let what = format!(
+                "`minimum_master_nodes` must be at most {eligible}, the number of master-eligible \
+                 nodes; found {}",
+                config.zen_minimum()
+            );
+            return Err(SetupError::new(SetupPart::Config, what));
+        }
+        check_clients(nodes, ElasticsearchRole::client)
+    }
+
+    fn recovery_time(
+        config: &ElasticsearchConfig,
+        nodes: &NodeList<ElasticsearchRole>,
+        link: &Link,
+        disk: DiskSpec,
+    ) -> Result<Duration, &'static str> {
+        invariants::recovery_time(config, nodes, Delays::of(link, disk))
+    }
+
+    fn subtitle(config: &ElasticsearchConfig) -> Vec<String> {
+        let mut parts = vec![
+            format!("number_of_shards {}", config.number_of_shards),
+            format!("number_of_replicas {}", config.number_of_replicas),
+        ];
+        if config.is_zen() {
+            parts.push(format!("Zen, minimum_master_nodes {}", config.zen_minimum()));
+        }
+        if config.is_async() {
+            parts.push("translog.durability async".to_owned());
+        }
+        parts
+    }
+}

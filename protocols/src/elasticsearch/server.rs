@@ -1,0 +1,295 @@
+//! A node of the cluster: it passes each event to the part that is responsible for it.
+
+use std::collections::VecDeque;
+
+use sim_engine::{Detail, Event, Instant, Key, NodeId, NodeView, Operation, Standing};
+
+use super::cluster::Cluster;
+use super::commands::{ElasticsearchCommand, Page};
+use super::config::ElasticsearchConfig;
+use super::disk::{Change, Disk};
+use super::facts::Fact;
+use super::io::{Io, Notice, Transport};
+use super::message::{Alarm, Message};
+use super::requests::Requests;
+use super::roles::ElasticsearchRole;
+use super::routing::{ShardId, shard_of};
+use super::search::{Searcher, Searches};
+use super::shard::Shards;
+use super::state::{Applied, ClusterState};
+use super::view;
+use crate::kit::{ClientOptions, Cx, EventOf, Only, Out, READ, Request, Servers, Service, WRITE};
+
+/// A node that is not a client.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub struct Server {
+    pub(super) role: ElasticsearchRole,
+    pub(super) disk: Disk,
+    transport: Transport,
+    pub(super) parts: Parts,
+    /// What the disk has lost in the failure that is reported next.
+    damage: Damage,
+}
+
+/// The parts of a node, and the cluster state that they act on.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub(super) struct Parts {
+    pub(super) applied: Applied,
+    pub(super) cluster: Cluster,
+    pub(super) shards: Shards,
+    requests: Requests,
+    searches: Searches,
+    searcher: Searcher,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
+struct Damage {
+    has_lost_cluster_state: bool,
+    shards: Vec<ShardId>,
+}
+
+impl Service for Server {
+    type Config = ElasticsearchConfig;
+    type Role = ElasticsearchRole;
+    type Message = Message;
+    type Port = ();
+    type Timer = Alarm;
+    type Durable = Disk;
+    type Command = Only<{ READ | WRITE }>;
+    type Admin = ElasticsearchCommand;
+    type Fact = Fact;
+    type Router = Servers;
+
+    fn command_for(operation: &Operation) -> Option<Self::Command> {
+        match operation {
+            Operation::Custom(words) => Page::of(operation).map(|_| Only::custom(*words)),
+            _ => sim_engine::ClientCommand::from_operation(operation),
+        }
+    }
+
+    fn client(cx: &Cx<'_, Self>) -> ClientOptions {
+        let times = cx.config().client_times();
+        let settings = cx.node_spec().role.client();
+        settings.map_or(times.into(), |settings| settings.options(times, cx.node_list()))
+    }
+
+    fn boot(cx: &Cx<'_, Self>, disk: &Disk) -> Self {
+        let parts = Parts {
+            applied: Applied { state: ClusterState::blank(cx.config()), master: None },
+            cluster: Cluster::new(cx.config()),
+            shards: Shards::default(),
+            requests: Requests::default(),
+            searches: Searches::default(),
+            searcher: Searcher::default(),
+        };
+        Self {
+            role: cx.node_spec().role.clone(),
+            disk: disk.clone(),
+            transport: Transport::default(),
+            parts,
+            damage: Damage::default(),
+        }
+    }
+
+    fn step(&mut self, cx: &mut Cx<'_, Self>, event: EventOf<Self>, out: &mut Out<Self>) {
+        let Self { disk, transport, parts, damage, .. } = self;
+        let io = &mut Io { cx, out, disk, transport, notices: VecDeque::new() };
+        match event {
+            Event::Started => parts.start(io),
+            Event::Message { from, message } => parts.on_message(io, from, message),
+            Event::Received { link, message } => parts.on_message(io, link.peer, message),
+            Event::LinkUp(link) if link.is_dialed() => io.on_link_up(link.peer),
+            Event::LinkDown { link, .. } if link.is_dialed() => fail_link(io, link.peer),
+            Event::LinkUp(_) | Event::LinkDown { .. } | Event::Command { .. } => {}
+            Event::Timer(alarm) => parts.on_timer(io, alarm),
+            Event::Synced(ticket) => parts.shards.on_synced(io, &parts.applied, ticket),
+            Event::Admin(ElasticsearchCommand::AllocateStalePrimary { shard }) => {
+                parts.offer_stale_copy(io, shard);
+            }
+            // A failed commit of the cluster state is fatal (`PersistedClusterStateService`).
+            Event::DiskFailed if damage.has_lost_cluster_state => io.out.halt(),
+            Event::DiskFailed => parts.shards.on_disk_error(io, &parts.applied, &damage.shards),
+        }
+        while let Some(notice) = io.notices.pop_front() {
+            parts.on_notice(io, notice);
+        }
+    }
+
+    fn reread(&mut self, durable: &Disk) {
+        let memory = &self.disk;
+        let has_lost_state = memory.term != durable.term || memory.accepted != durable.accepted;
+        let has_lost_cluster_state =
+            memory.is_founded != durable.is_founded || self.role.is_eligible() && has_lost_state;
+        let differs = |shard: &ShardId| memory.stores.get(shard) != durable.stores.get(shard);
+        let shards = memory.stores.keys().copied().filter(differs).collect();
+        self.damage = Damage { has_lost_cluster_state, shards };
+        self.disk.stores = durable.stores.clone();
+    }
+
+    fn standing(&self) -> Standing {
+        view::standing(self)
+    }
+
+    fn view(&self) -> NodeView {
+        view::of_memory(self)
+    }
+
+    fn details(&self) -> Vec<(&'static str, Detail)> {
+        view::details(self)
+    }
+
+    fn shard_of(&self, config: &ElasticsearchConfig, key: Key) -> Option<usize> {
+        Some(usize::from(shard_of(key, config.number_of_shards)))
+    }
+
+    fn disk_view(disk: &Disk) -> Option<NodeView> {
+        Some(view::of_disk(disk))
+    }
+}
+
+fn fail_link(io: &mut Io<'_, '_>, peer: NodeId) {
+    if io.disconnect(peer) {
+        io.notices.push_back(Notice::Disconnected(peer));
+    }
+}
+
+impl Parts {
+    /// A run begins with a formed cluster. A node that starts later, or again, must join it.
+    fn start(&mut self, io: &mut Io<'_, '_>) {
+        let is_new = !io.disk.is_founded && io.nodes().wipes(io.me()) == 0;
+        if is_new {
+            let state = ClusterState::founding(io.config(), io.nodes());
+            let change = Change::Found(io.me(), Box::new(state));
+            io.out.persist(io.disk, change);
+        }
+        if is_new && io.cx.incarnation() == 0 && io.cx.monotonic() == Instant::ZERO {
+            self.cluster.found(io);
+            self.shards.found(io);
+            self.apply(io);
+        } else {
+            self.cluster.look_for_master(io);
+        }
+        if io.cx.node_spec().role.holds_data() {
+            io.out.set_timer(Alarm::TranslogSync, io.config().translog_sync_interval);
+            schedule_refresh(io);
+        }
+    }
+
+    fn on_notice(&mut self, io: &mut Io<'_, '_>, notice: Notice) {
+        match notice {
+            Notice::Local(message) => self.on_message(io, io.me(), message),
+            Notice::Disconnected(peer) => {
+                self.cluster.on_disconnected(io, peer);
+                self.fail_requests(io, peer);
+            }
+            Notice::Apply => self.apply(io),
+            Notice::MasterLost => self.applied.master = None,
+        }
+    }
+
+    fn fail_requests(&mut self, io: &mut Io<'_, '_>, peer: NodeId) {
+        self.shards.on_disconnected(io, &self.applied, peer);
+        self.requests.on_disconnected(io, &self.applied, peer);
+        self.searches.on_disconnected(io, peer);
+    }
+
+    /// Acts on a committed state. Closing the links to the nodes that it removes is what ends the
+    /// requests to a node behind a silent cut (`NodeConnectionsService`).
+    fn apply(&mut self, io: &mut Io<'_, '_>) {
+        let state = io.disk.accepted.clone();
+        io.emit(Fact::Applied { version: state.version });
+        let next = Applied { master: state.master, state };
+        let earlier = std::mem::replace(&mut self.applied, next);
+        for (node, incarnation) in earlier.state.nodes {
+            if !self.applied.state.has_member(node, incarnation) && io.disconnect(node) {
+                self.cluster.on_link_replaced(io, node);
+                self.fail_requests(io, node);
+            }
+        }
+        for node in self.applied.state.nodes.keys() {
+            io.connect(*node);
+        }
+        self.shards.apply(io, &self.applied);
+        self.requests.on_state(io, &self.applied);
+        self.cluster.advance(io);
+    }
+
+    fn on_timer(&mut self, io: &mut Io<'_, '_>, alarm: Alarm) {
+        match alarm {
+            Alarm::Connect(peer) => fail_link(io, NodeId::new(peer)),
+            Alarm::WriteTimeout => self.requests.on_timeout(io),
+            Alarm::Refresh => {
+                self.shards.refresh(io);
+                self.searcher.on_refreshed(io, &mut self.shards);
+                schedule_refresh(io);
+            }
+            Alarm::TranslogSync => {
+                self.shards.sync_in_background(io, &self.applied);
+                io.out.set_timer(Alarm::TranslogSync, io.config().translog_sync_interval);
+            }
+            _ => self.cluster.on_timer(io, alarm),
+        }
+    }
+
+    fn on_message(&mut self, io: &mut Io<'_, '_>, from: NodeId, message: Message) {
+        let applied = &self.applied;
+        match message {
+            Message::Request(request) => self.on_request(io, from, request),
+            Message::Index(index) => self.shards.on_index(io, applied, from, index),
+            Message::IndexReply { request, is_done } => {
+                self.requests.on_index_reply(io, applied, from, request, is_done);
+            }
+            Message::Replicate(batch)
+            | Message::Resync(batch)
+            | Message::Recover(batch)
+            | Message::CheckpointSync(batch) => self.shards.on_batch(io, from, &batch),
+            Message::ReplicateReply(receipt) => self.shards.on_receipt(io, applied, receipt),
+            Message::StartRecovery(start) => self.shards.on_recovery_start(io, applied, start),
+            Message::FinalizeRecovery { shard, id } => {
+                self.shards.on_recovered(io, applied, shard, id);
+            }
+            Message::NoLongerPrimary(report) => self.shards.on_demoted(io, report),
+            Message::ListStore { shard } => {
+                let id = io.disk.stores.get(&shard).map(|store| store.id);
+                io.reply(from, Message::Store { shard, id });
+            }
+            Message::Get { request, key } => {
+                let found = self.shards.get(io, key);
+                io.reply(from, Message::GetReply { request, found });
+            }
+            Message::GetReply { request, found } => {
+                self.requests.on_get_reply(io, from, request, found);
+            }
+            Message::Query(query) => self.searcher.on_query(io, &mut self.shards, from, query),
+            Message::Fetch(fetch) => self.searcher.on_fetch(io, &self.shards, from, &fetch),
+            Message::QueryReply(hits) | Message::FetchReply(hits) => {
+                self.searches.on_hits(io, from, hits);
+            }
+            message => self.cluster.on_message(io, from, message),
+        }
+    }
+
+    fn on_request(&mut self, io: &mut Io<'_, '_>, client: NodeId, request: Request) {
+        match Page::of(&request.operation) {
+            Some(page) => self.searches.begin(io, &self.applied, request.id(client), page),
+            None => self.requests.begin(io, &self.applied, client, request),
+        }
+    }
+
+    fn offer_stale_copy(&self, io: &mut Io<'_, '_>, shard: ShardId) {
+        let reply = match (self.applied.master, io.disk.stores.get(&shard)) {
+            (None, _) => "master not discovered",
+            (_, None) => "no data for the shard on this node",
+            (Some(master), Some(store)) => {
+                return io.send(master, Message::AllocateStalePrimary { shard, id: store.id });
+            }
+        };
+        io.emit(Fact::StalePrimaryRequested { shard: shard.into(), reply });
+    }
+}
+
+fn schedule_refresh(io: &mut Io<'_, '_>) {
+    if let Some(period) = io.config().refresh_period() {
+        io.out.set_timer(Alarm::Refresh, period);
+    }
+}

@@ -1,0 +1,179 @@
+//! The cluster state, which the master publishes.
+
+use sim_engine::{Health, NodeId};
+
+use super::config::ElasticsearchConfig;
+use super::roles::{Nodes, data_nodes, eligible_nodes};
+use super::routing::ShardId;
+use crate::kit::servers;
+use crate::vec_map::VecMap;
+
+/// What the master has decided.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
+pub struct ClusterState {
+    /// Unique in a run.
+    pub(super) id: u64,
+    /// The term of the master; 0 with Zen.
+    pub(super) term: u64,
+    pub(super) version: u64,
+    pub(super) master: Option<NodeId>,
+    /// The members. A node that restarts is another member: the value is its incarnation.
+    pub(super) nodes: VecMap<NodeId, u32>,
+    /// The newest voting configuration.
+    pub(super) voters: Vec<Voter>,
+    /// The last voting configuration that is known to be committed.
+    pub(super) committed_voters: Vec<Voter>,
+    pub(super) shards: Vec<Shard>,
+}
+
+/// The id of a node. It is stored on its disk, so a node with a new disk is another voter.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub(super) struct Voter {
+    pub(super) node: NodeId,
+    pub(super) disk: u32,
+}
+
+/// Identifies one copy of a shard on a disk.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub struct AllocationId {
+    pub(super) node: NodeId,
+    pub(super) number: u64,
+}
+
+/// A copy that is assigned to a node.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub(super) struct Assignment {
+    pub(super) id: AllocationId,
+    pub(super) is_primary: bool,
+    /// Otherwise it is initializing.
+    pub(super) is_started: bool,
+}
+
+/// The metadata and the routing table of a shard.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
+pub(super) struct Shard {
+    pub(super) primary_term: u64,
+    /// The primary term in which a stale copy was last forced to be the primary. Copies with
+    /// another history have nothing in common with it.
+    pub(super) history: u64,
+    /// The copies that have every acknowledged write, also those whose nodes have left.
+    pub(super) in_sync: Vec<AllocationId>,
+    /// The primary is the first one.
+    pub(super) copies: Vec<Assignment>,
+    /// The nodes that have left with a copy, which is not replaced yet.
+    pub(super) delayed: Vec<NodeId>,
+}
+
+impl Voter {
+    pub(super) fn of(nodes: &Nodes, node: NodeId) -> Self {
+        Self { node, disk: nodes.wipes(node) }
+    }
+}
+
+impl Shard {
+    pub(super) fn primary(&self) -> Option<&Assignment> {
+        self.copies.first().filter(|copy| copy.is_primary)
+    }
+
+    pub(super) fn started_primary(&self) -> Option<NodeId> {
+        self.primary().filter(|copy| copy.is_started).map(|copy| copy.id.node)
+    }
+
+    pub(super) fn copy_on(&self, node: NodeId) -> Option<&Assignment> {
+        self.copies.iter().find(|copy| copy.id.node == node)
+    }
+
+    pub(super) fn is_assigned(&self, id: AllocationId) -> bool {
+        self.copies.iter().any(|copy| copy.id == id)
+    }
+
+    /// The nodes with started copies.
+    pub(super) fn started(&self) -> impl Iterator<Item = NodeId> {
+        self.copies.iter().filter(|copy| copy.is_started).map(|copy| copy.id.node)
+    }
+
+    /// The nodes with started copies, beginning with the one whose turn it is.
+    pub(super) fn started_in_turn(&self, turn: u64) -> Vec<NodeId> {
+        let mut nodes: Vec<NodeId> = self.started().collect();
+        if !nodes.is_empty() {
+            let first = crate::kit::wrapped(turn, nodes.len());
+            nodes.rotate_left(first);
+        }
+        nodes
+    }
+
+    pub(super) fn in_sync_nodes(&self) -> Vec<NodeId> {
+        self.in_sync.iter().map(|id| id.node).collect()
+    }
+}
+
+impl ClusterState {
+    /// The state of a node that has not joined a cluster.
+    pub(super) fn blank(config: &ElasticsearchConfig) -> Self {
+        let shards = vec![Shard::default(); usize::from(config.number_of_shards)];
+        Self { shards, ..Self::default() }
+    }
+
+    /// The state at the start of a run. The first master-eligible node is the master, and the
+    /// shards begin on consecutive data nodes.
+    pub(super) fn founding(config: &ElasticsearchConfig, nodes: &Nodes) -> Self {
+        let data: Vec<NodeId> = data_nodes(nodes).collect();
+        let shard = |first: usize| {
+            let holders = data.iter().cycle().skip(first).take(config.copies().min(data.len()));
+            let in_sync: Vec<_> = holders.map(|&node| AllocationId { node, number: 0 }).collect();
+            let started = |(rank, &id)| Assignment { id, is_primary: rank == 0, is_started: true };
+            let copies = in_sync.iter().enumerate().map(started).collect();
+            Shard { primary_term: 1, in_sync, copies, ..Shard::default() }
+        };
+        let mut voters: Vec<_> = eligible_nodes(nodes).map(|node| Voter { node, disk: 0 }).collect();
+        if config.is_zen() {
+            voters.clear();
+        } else if voters.len().is_multiple_of(2) {
+            voters.pop();
+        }
+        Self {
+            id: 0,
+            term: u64::from(!config.is_zen()),
+            version: 1,
+            master: eligible_nodes(nodes).next(),
+            nodes: servers(nodes).map(|node| (node, 0)).collect(),
+            committed_voters: voters.clone(),
+            voters,
+            shards: (0..usize::from(config.number_of_shards)).map(shard).collect(),
+        }
+    }
+
+    pub(super) fn shard(&self, shard: ShardId) -> &Shard {
+        &self.shards[usize::from(shard)]
+    }
+
+    pub(super) fn shard_mut(&mut self, shard: ShardId) -> &mut Shard {
+        &mut self.shards[usize::from(shard)]
+    }
+
+    pub(super) fn numbered_shards(&self) -> impl Iterator<Item = (ShardId, &Shard)> {
+        (0..).zip(&self.shards)
+    }
+
+    pub(super) fn has_member(&self, node: NodeId, incarnation: u32) -> bool {
+        self.nodes.get(&node) == Some(&incarnation)
+    }
+
+    /// The health of the worst shard.
+    pub(super) fn health(&self, config: &ElasticsearchConfig) -> Health {
+        let of_shard = |shard: &Shard| match shard.started_primary() {
+            None => Health::Red,
+            Some(_) if shard.started().count() < config.copies() => Health::Yellow,
+            Some(_) => Health::Green,
+        };
+        self.shards.iter().map(of_shard).max().unwrap_or(Health::Red)
+    }
+}
+
+/// The cluster state that a node acts on.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub(super) struct Applied {
+    pub(super) state: ClusterState,
+    /// Absent from the loss of the master until the next state.
+    pub(super) master: Option<NodeId>,
+}

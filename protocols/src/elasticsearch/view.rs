@@ -1,0 +1,75 @@
+//! A node in figures and tables.
+
+use sim_engine::{Detail, NodeView, RoleClass, Row, Standing};
+
+use super::cluster::Mode;
+use super::disk::{Disk, Store};
+use super::roles::ElasticsearchRole;
+use super::server::Server;
+use super::shard::{LocalShard, Part};
+use crate::kit::to_u64;
+
+/// The bar of a data node with one copy shows that copy and its primary term. Other bars show the
+/// place of the node in the cluster, and the term of its master.
+pub(super) fn standing(server: &Server) -> Standing {
+    let is_data = server.role == ElasticsearchRole::Data {};
+    if let Some(local) = server.parts.shards.only().filter(|_| is_data) {
+        let (role, class) = match local.part {
+            Part::Primary(_) => ("primary", RoleClass::Leader),
+            Part::Replica => ("replica", RoleClass::Follower),
+            _ => ("initializing", RoleClass::Candidate),
+        };
+        return Standing { role, class, leads: false, epoch: local.copy.term };
+    }
+    let epoch = server.disk.term;
+    let (role, class) = match server.parts.cluster.mode {
+        Mode::Master(_) => ("master", RoleClass::Leader),
+        _ if !server.role.is_eligible() => {
+            return Standing { role: "node", class: RoleClass::Observer, leads: false, epoch: 0 };
+        }
+        Mode::Follower(_) => ("follower", RoleClass::Follower),
+        Mode::Candidate => ("candidate", RoleClass::Candidate),
+    };
+    Standing { role, class, leads: class == RoleClass::Leader, epoch }
+}
+
+pub(super) fn of_memory(server: &Server) -> NodeView {
+    let shards = &server.parts.shards;
+    let name = |local: &LocalShard| {
+        let letter = if matches!(local.part, Part::Primary(_)) { 'P' } else { 'R' };
+        format!("{letter}{}", local.copy.shard)
+    };
+    let copies: Vec<String> = shards.all().map(name).collect();
+    let mut rows = vec![
+        match server.parts.applied.master {
+            Some(master) => Row::of_node("master", master, ""),
+            None => Row::plain("master", "none"),
+        },
+        Row::plain("copies", if copies.is_empty() { "–".to_owned() } else { copies.join(" ") }),
+    ];
+    let Some(local) = shards.only() else {
+        return NodeView { rows, ..of_disk(&server.disk) };
+    };
+    let checkpoints = local.copy.checkpoints;
+    rows.push(Row::plain("local checkpoint", checkpoints.local.to_string()));
+    rows.push(Row::plain("global checkpoint", checkpoints.global.to_string()));
+    let store = server.disk.stores.get(&local.copy.shard);
+    NodeView { cells: store.map(|store| store.cells(checkpoints.global)).unwrap_or_default(), rows }
+}
+
+/// The translog is shown if there is only one.
+pub(super) fn of_disk(disk: &Disk) -> NodeView {
+    let cells = |store: &Store| store.cells(store.global_checkpoint);
+    let store = disk.stores.values().next().filter(|_| disk.stores.len() == 1);
+    NodeView { cells: store.map(cells).unwrap_or_default(), rows: Vec::new() }
+}
+
+pub(super) fn details(server: &Server) -> Vec<(&'static str, Detail)> {
+    let documents = server.parts.shards.all().map(|local| local.copy.documents.len()).sum();
+    let voters = server.disk.accepted.voters.iter().map(|voter| voter.node).collect();
+    vec![
+        ("documents", Detail::Number(to_u64(documents))),
+        ("voters", Detail::Nodes(voters)),
+        ("version", Detail::Number(server.parts.applied.state.version)),
+    ]
+}
