@@ -315,7 +315,9 @@ impl ElasticsearchConfig {
         check_count("number_of_shards", self.number_of_shards, SHARDS_MAX)?;
         if self.number_of_replicas > REPLICAS_MAX {
             let found = self.number_of_replicas;
-            return Err(format!("`number_of_replicas` must be at most {REPLICAS_MAX}; found {found}"));
+            return Err(format!(
+                "`number_of_replicas` must be at most {REPLICAS_MAX}; found {found}"
+            ));
         }
         if self.active_copies() > self.copies() {
             return Err(format!(

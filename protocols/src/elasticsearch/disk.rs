@@ -65,11 +65,18 @@ pub enum Change {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum StoreChange {
     /// The copy gets another identity, and keeps its operations up to `keep`.
-    Open { id: AllocationId, history: u64, keep: u64 },
+    Open {
+        id: AllocationId,
+        history: u64,
+        keep: u64,
+    },
     /// Replaces an operation with the same sequence number.
     Append(Entry),
     /// Removes the operations of earlier terms above a sequence number.
-    Trim { above: u64, term: u64 },
+    Trim {
+        above: u64,
+        term: u64,
+    },
     Checkpoint(u64),
 }
 

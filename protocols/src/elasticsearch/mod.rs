@@ -72,8 +72,16 @@ impl Protocol for Elasticsearch {
     const FACTS: &'static [&'static str] = facts::Fact::NAMES;
     const MESSAGES: &'static [&'static str] = message::Message::KINDS;
     const TIMERS: &'static [&'static str] = message::Alarm::NAMES;
-    const ROLES: &'static [&'static str] =
-        &["master", "follower", "candidate", "primary", "replica", "initializing", "node", "client"];
+    const ROLES: &'static [&'static str] = &[
+        "master",
+        "follower",
+        "candidate",
+        "primary",
+        "replica",
+        "initializing",
+        "node",
+        "client",
+    ];
     const SETTINGS: &'static [Setting] = options::SETTINGS;
     const COMMANDS: &'static [&'static str] = &[r#"{"allocate_stale_primary": {"shard": 0}}"#];
     const SPELLINGS: Spellings = options::SPELLINGS;

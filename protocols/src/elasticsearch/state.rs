@@ -125,7 +125,8 @@ impl ClusterState {
             let copies = in_sync.iter().enumerate().map(started).collect();
             Shard { primary_term: 1, in_sync, copies, ..Shard::default() }
         };
-        let mut voters: Vec<_> = eligible_nodes(nodes).map(|node| Voter { node, disk: 0 }).collect();
+        let mut voters: Vec<_> =
+            eligible_nodes(nodes).map(|node| Voter { node, disk: 0 }).collect();
         if config.is_zen() {
             voters.clear();
         } else if voters.len().is_multiple_of(2) {

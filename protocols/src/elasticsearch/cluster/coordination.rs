@@ -152,7 +152,11 @@ impl Coordination {
         let limit = config.election_initial_timeout + config.election_back_off_time.times(attempts);
         let grace = if attempts == 0 { Duration::ZERO } else { config.election_duration };
         self.attempts = Some(attempts);
-        io.out.set_timer_between(Alarm::Election, grace, grace + limit.min(config.election_max_timeout));
+        io.out.set_timer_between(
+            Alarm::Election,
+            grace,
+            grace + limit.min(config.election_max_timeout),
+        );
     }
 
     pub(super) fn start_pre_vote(&mut self, io: &mut Io<'_, '_>) {

@@ -205,6 +205,7 @@ impl Master {
 
     /// Executes the tasks, and publishes the result if it is news to a node.
     fn publish(&mut self, io: &mut Io<'_, '_>, votes: &[Voter]) {
+        self.find_stores(io);
         let tasks = std::mem::take(&mut self.tasks);
         let parent = io.disk.accepted.clone();
         let id = io.cx.nonce();
@@ -219,13 +220,18 @@ impl Master {
             state.voters = reconfigured(&parent.voters, &live, io.me(), shrinks);
         }
         if state == parent && !tasks.iter().any(|task| matches!(task, Task::Join { .. })) {
-            return self.find_stores(io);
+            return;
         }
         state.id = id;
         state.term = io.disk.term;
         state.version += 1;
         state.master = Some(io.me());
-        io.emit(Fact::Published { term: state.term, version: state.version, id, parent: parent.id });
+        io.emit(Fact::Published {
+            term: state.term,
+            version: state.version,
+            id,
+            parent: parent.id,
+        });
         for node in state.nodes.keys() {
             io.send(*node, Message::Publish(Box::new(state.clone())));
         }
@@ -250,7 +256,7 @@ impl Master {
         }
     }
 
-    /// Starts what a committed state calls for: timers, a search for copies, a reconfiguration.
+    /// Starts what a committed state calls for: timers, and a round of allocation.
     fn follow_up(&mut self, io: &mut Io<'_, '_>) {
         let shards = io.disk.accepted.shards.iter();
         let mut awaited: Vec<NodeId> = shards.flat_map(|shard| &shard.delayed).copied().collect();
@@ -260,7 +266,6 @@ impl Master {
             io.out.set_timer(Alarm::DelayedAllocation(node.number()), io.config().delayed_timeout);
         }
         self.awaited = awaited;
-        self.find_stores(io);
         self.tasks.push(Task::Reroute);
     }
 

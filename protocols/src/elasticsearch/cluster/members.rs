@@ -71,7 +71,8 @@ impl Cluster {
 
     pub(super) fn on_join(&mut self, io: &mut Io<'_, '_>, from: NodeId, join: Join) {
         self.note_term(io, join.term);
-        if let (Election::Coordination(coordination), Some(vote)) = (&mut self.election, join.vote) {
+        if let (Election::Coordination(coordination), Some(vote)) = (&mut self.election, join.vote)
+        {
             coordination.count(io, from, vote);
         }
         match (&mut self.mode, &mut self.election) {
@@ -118,7 +119,12 @@ impl Cluster {
         }
     }
 
-    pub(super) fn on_publish(&mut self, io: &mut Io<'_, '_>, from: NodeId, state: Box<ClusterState>) {
+    pub(super) fn on_publish(
+        &mut self,
+        io: &mut Io<'_, '_>,
+        from: NodeId,
+        state: Box<ClusterState>,
+    ) {
         let id = state.id;
         if io.config().is_zen() {
             self.meet_master(io, from, state.version);

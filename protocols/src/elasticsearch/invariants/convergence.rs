@@ -41,7 +41,11 @@ impl RecoveryInvariant<Node> for Convergence {
     }
 }
 
-fn check_shard(recovery: &Recovery<'_, Node>, shard: ShardId, routing: &Shard) -> Result<(), String> {
+fn check_shard(
+    recovery: &Recovery<'_, Node>,
+    shard: ShardId,
+    routing: &Shard,
+) -> Result<(), String> {
     let nodes = recovery.node_list();
     let wanted = recovery.config().copies().min(data_nodes(nodes).count());
     let server = |node: NodeId| recovery.memory(node).and_then(Node::server);

@@ -78,9 +78,19 @@ impl Lineage {
     }
 
     /// Returns why operations on a shard between two events can be lost, if they can.
-    pub(super) fn excuse(&self, shard: ShardId, from: EventId, to: EventId) -> Option<&'static str> {
-        let overlaps = |doubt: &&Doubt| doubt.since <= to && doubt.until.is_none_or(|end| from <= end);
-        self.doubts.iter().filter(overlaps).find(|doubt| doubt.shard == shard).map(|doubt| doubt.reason)
+    pub(super) fn excuse(
+        &self,
+        shard: ShardId,
+        from: EventId,
+        to: EventId,
+    ) -> Option<&'static str> {
+        let overlaps =
+            |doubt: &&Doubt| doubt.since <= to && doubt.until.is_none_or(|end| from <= end);
+        self.doubts
+            .iter()
+            .filter(overlaps)
+            .find(|doubt| doubt.shard == shard)
+            .map(|doubt| doubt.reason)
     }
 
     /// Returns why the copies of a shard can have diverged for good, if they can.
@@ -89,14 +99,23 @@ impl Lineage {
         reasons.find(|doubt| doubt.reason != FORCED).map(|doubt| doubt.reason)
     }
 
-    pub(super) fn note(&mut self, fact: &Fact, event: EventId, look: &Look<'_, Node>) -> Option<Fork> {
+    pub(super) fn note(
+        &mut self,
+        fact: &Fact,
+        event: EventId,
+        look: &Look<'_, Node>,
+    ) -> Option<Fork> {
         match fact {
             Fact::Published { id, parent, .. } => {
                 self.head(look.config(), look.node_list());
                 if self.publications.len() == PUBLICATIONS_MAX {
                     self.publications.pop_front();
                 }
-                self.publications.push_back(Publication { id: *id, parent: *parent, superseded: None });
+                self.publications.push_back(Publication {
+                    id: *id,
+                    parent: *parent,
+                    superseded: None,
+                });
             }
             Fact::Committed { state, .. } => return self.commit(state, event, look),
             Fact::Applied { .. } => self.settle(event, look),
@@ -116,7 +135,12 @@ impl Lineage {
         })
     }
 
-    fn commit(&mut self, state: &ClusterState, event: EventId, look: &Look<'_, Node>) -> Option<Fork> {
+    fn commit(
+        &mut self,
+        state: &ClusterState,
+        event: EventId,
+        look: &Look<'_, Node>,
+    ) -> Option<Fork> {
         let head = self.head.take()?;
         let descends = |id, ancestor| self.ancestors(id).any(|known| known.parent == ancestor);
         // A deposed master can learn late that its last state had a quorum.
@@ -136,8 +160,10 @@ impl Lineage {
         }
         if fork.is_some() {
             // The branches part at their last common ancestor.
-            let is_common = |one: &&Publication| self.ancestors(head.id).any(|other| other.id == one.id);
-            let parted = self.ancestors(state.id).find(is_common).and_then(|common| common.superseded);
+            let is_common =
+                |one: &&Publication| self.ancestors(head.id).any(|other| other.id == one.id);
+            let parted =
+                self.ancestors(state.id).find(is_common).and_then(|common| common.superseded);
             let parted = parted.unwrap_or_default();
             self.split_since = Some(self.split_since.map_or(parted, |since| since.min(parted)));
         }

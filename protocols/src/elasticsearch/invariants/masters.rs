@@ -31,7 +31,8 @@ impl FactInvariant<Node> for OneMaster {
     }
 
     fn check(&mut self, fact: &Fact, event: EventId, look: &Look<'_, Node>) -> Checked {
-        let (Fact::ElectedAsMaster { term: term @ 1.., .. } | Fact::Published { term: term @ 1.., .. }) = fact
+        let (Fact::ElectedAsMaster { term: term @ 1.., .. }
+        | Fact::Published { term: term @ 1.., .. }) = fact
         else {
             return Ok(false);
         };

@@ -32,7 +32,13 @@ struct View {
 }
 
 impl RightPage {
-    fn note_view(&mut self, look: &Look<'_, Node>, search: u64, shard: u32, page: Page) -> Option<()> {
+    fn note_view(
+        &mut self,
+        look: &Look<'_, Node>,
+        search: u64,
+        shard: u32,
+        page: Page,
+    ) -> Option<()> {
         let shard = ShardId::try_from(shard).ok()?;
         let copy = look.memory(look.node)?.server()?.parts.shards.readable(shard)?;
         let best = Page { from: 0, size: page.end() }.cut(copy.documents.searchable());
@@ -44,7 +50,11 @@ impl RightPage {
     }
 
     /// Returns the right result; `None` if a shard has failed.
-    fn expected(&self, config: &ElasticsearchConfig, result: &SearchResult) -> Option<Vec<Document>> {
+    fn expected(
+        &self,
+        config: &ElasticsearchConfig,
+        result: &SearchResult,
+    ) -> Option<Vec<Document>> {
         let has_own_pages = config.search_type == SearchType::QueryAndFetch;
         let mut all = Vec::new();
         for (shard, source) in (0..).zip(&result.sources) {
@@ -79,6 +89,9 @@ impl FactInvariant<Node> for RightPage {
         let [found, expected] = [&result.documents, &expected]
             .map(|hits| hits.iter().map(|hit| hit.value).collect::<Vec<_>>());
         let node = look.node_list().name(look.node);
-        Err(Violation::new(format!("{node} returns the hits {found:?} instead of {expected:?}"), [event]))
+        Err(Violation::new(
+            format!("{node} returns the hits {found:?} instead of {expected:?}"),
+            [event],
+        ))
     }
 }

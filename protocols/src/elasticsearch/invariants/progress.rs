@@ -29,7 +29,8 @@ fn replies(config: &ElasticsearchConfig, nodes: &Nodes, delays: Delays) -> Repli
         timeout("a publication", 4, config.publish_timeout),
         Timeout::of_operation(round.times(4), config.client_times()),
     ];
-    let detection = checks.map(|times| (times.interval + times.timeout).times(times.retries.into()));
+    let detection =
+        checks.map(|times| (times.interval + times.timeout).times(times.retries.into()));
     let election = if config.is_zen() {
         timeouts.push(timeout("a round of pings", 3, config.zen_ping_timeout));
         // A join can time out before the next rounds of pings.

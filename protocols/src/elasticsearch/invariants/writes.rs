@@ -11,7 +11,7 @@ use super::lineage::Lineage;
 use crate::elasticsearch::Node;
 use crate::elasticsearch::config::ElasticsearchConfig;
 use crate::elasticsearch::disk::Document;
-use crate::elasticsearch::facts::{Fact, FAILURES, STATES};
+use crate::elasticsearch::facts::{FAILURES, Fact, STATES};
 use crate::elasticsearch::routing::{ShardId, shard_of};
 use crate::elasticsearch::state::{AllocationId, Shard};
 use crate::kit::to_u64;
@@ -156,7 +156,8 @@ impl Invariant<Node> for WritesSurvive {
         let holder = first.node.map_or("the cluster", |node| end.node_list().name(node));
         let more = if count > 1 { format!(" and {} more", count - 1) } else { String::new() };
         let all = self.acknowledged;
-        let why = format!("{holder} lacks {count} of {all} acknowledged writes: {}{more}", first.write);
+        let why =
+            format!("{holder} lacks {count} of {all} acknowledged writes: {}{more}", first.write);
         Err(Violation { exemption: first.limit, ..Violation::new(why, [first.reply]) })
     }
 

@@ -75,7 +75,12 @@ impl Searches {
     }
 
     /// Processes a reply of either phase.
-    pub(in crate::elasticsearch) fn on_hits(&mut self, io: &mut Io<'_, '_>, from: NodeId, hits: Hits) {
+    pub(in crate::elasticsearch) fn on_hits(
+        &mut self,
+        io: &mut Io<'_, '_>,
+        from: NodeId,
+        hits: Hits,
+    ) {
         let Some(search) = self.open.get_mut(&hits.search) else { return };
         search.on_result(io, from, hits.shard, hits.rows);
         if search.advance(io) {
@@ -153,9 +158,15 @@ impl Search {
         let shards = io.config().number_of_shards;
         let winners = self.page.cut(self.hits());
         self.is_merged = true;
-        io.emit(Fact::Merged { rows: self.rows, kept: to_u64(winners.len()), shards: shards.into() });
+        io.emit(Fact::Merged {
+            rows: self.rows,
+            kept: to_u64(winners.len()),
+            shards: shards.into(),
+        });
         for (shard, part) in (0..).zip(&mut self.shards) {
-            let Some(&copy) = part.copies.first().filter(|_| !part.hits.is_empty()) else { continue };
+            let Some(&copy) = part.copies.first().filter(|_| !part.hits.is_empty()) else {
+                continue;
+            };
             let keys = winners.iter().map(|hit| hit.key);
             let keys: Vec<_> = keys.filter(|key| shard_of(*key, shards) == shard).collect();
             part.hits.clear();
@@ -178,7 +189,8 @@ impl Search {
             Answer::Applied(Reply::List(documents.iter().map(|hit| hit.value).collect()))
         };
         let hits = to_u64(documents.len());
-        let result = Box::new(SearchResult { search: self.id, page: self.page, sources, documents });
+        let result =
+            Box::new(SearchResult { search: self.id, page: self.page, sources, documents });
         io.emit(Fact::SearchCompleted { hits, failed, shards, rows: self.rows, result });
         respond(io, self.request, answer);
     }

@@ -74,7 +74,11 @@ impl Searcher {
         io.reply(from, Message::QueryReply(Hits { search, shard, rows: Some(hits), has_sources }));
     }
 
-    pub(in crate::elasticsearch) fn on_refreshed(&mut self, io: &mut Io<'_, '_>, shards: &mut Shards) {
+    pub(in crate::elasticsearch) fn on_refreshed(
+        &mut self,
+        io: &mut Io<'_, '_>,
+        shards: &mut Shards,
+    ) {
         for (from, query) in std::mem::take(&mut self.waiting) {
             self.on_query(io, shards, from, query);
         }

@@ -88,7 +88,8 @@ mod tests {
     #[test]
     fn late_operation_loses_and_search_sees_only_the_last_refresh() {
         let key: Key = "x".parse().unwrap();
-        let write = |seq_no, value| Entry { seq_no, term: 1, document: Some(Document { key, value }) };
+        let write =
+            |seq_no, value| Entry { seq_no, term: 1, document: Some(Document { key, value }) };
         let mut documents = Documents::default();
         documents.apply(&write(2, 20));
         documents.apply(&write(1, 10));

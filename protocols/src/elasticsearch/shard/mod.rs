@@ -115,8 +115,11 @@ impl Shards {
         for (shard, routing) in io.disk.accepted.numbered_shards() {
             let Some(assignment) = routing.copy_on(io.me()) else { continue };
             let copy = ShardCopy::open(io, shard, routing.primary_term);
-            let part =
-                if assignment.is_primary { Part::Primary(Primary::default()) } else { Part::Replica };
+            let part = if assignment.is_primary {
+                Part::Primary(Primary::default())
+            } else {
+                Part::Replica
+            };
             self.open.insert(shard, LocalShard { copy, part });
         }
     }
@@ -213,7 +216,12 @@ impl Shards {
     }
 
     /// Fails the copies that have lost writes. The node and its other copies go on.
-    pub(super) fn on_disk_error(&mut self, io: &mut Io<'_, '_>, applied: &Applied, lost: &[ShardId]) {
+    pub(super) fn on_disk_error(
+        &mut self,
+        io: &mut Io<'_, '_>,
+        applied: &Applied,
+        lost: &[ShardId],
+    ) {
         for shard in 0..io.config().number_of_shards {
             let is_syncing = self.open.get(&shard).is_some_and(|local| local.copy.is_syncing());
             if is_syncing || lost.contains(&shard) {
@@ -244,7 +252,13 @@ impl Shards {
         }
     }
 
-    pub(super) fn on_index(&mut self, io: &mut Io<'_, '_>, applied: &Applied, from: NodeId, index: Index) {
+    pub(super) fn on_index(
+        &mut self,
+        io: &mut Io<'_, '_>,
+        applied: &Applied,
+        from: NodeId,
+        index: Index,
+    ) {
         let writable = writable_primary(io.config(), applied, index.shard);
         if let Some(mut primary) = self.primary(applied, index.shard).filter(|_| writable.is_ok()) {
             primary.index(io, from, index);
@@ -273,7 +287,12 @@ impl Shards {
     }
 
     /// A recovery waits until the primary knows of the copy, so that it tracks it.
-    pub(super) fn on_recovery_start(&mut self, io: &mut Io<'_, '_>, applied: &Applied, start: RecoveryStart) {
+    pub(super) fn on_recovery_start(
+        &mut self,
+        io: &mut Io<'_, '_>,
+        applied: &Applied,
+        start: RecoveryStart,
+    ) {
         let is_known = applied.state.shard(start.shard).is_assigned(start.id);
         if let Some(mut primary) = self.primary(applied, start.shard).filter(|_| is_known) {
             primary.recover(io, start);
@@ -282,7 +301,13 @@ impl Shards {
         }
     }
 
-    pub(super) fn on_recovered(&mut self, io: &mut Io<'_, '_>, applied: &Applied, shard: ShardId, id: AllocationId) {
+    pub(super) fn on_recovered(
+        &mut self,
+        io: &mut Io<'_, '_>,
+        applied: &Applied,
+        shard: ShardId,
+        id: AllocationId,
+    ) {
         let Some(local) = self.open.get_mut(&shard) else { return };
         if local.copy.id == id && matches!(local.part, Part::Recovering(_)) {
             local.finish_recovery(io, applied);
@@ -293,7 +318,9 @@ impl Shards {
         for (_, local) in self.open.iter_mut() {
             while let Some(then) = local.copy.complete_sync(ticket) {
                 match then {
-                    AfterSync::Confirm { primary, receipt } => local.copy.confirm(io, primary, receipt),
+                    AfterSync::Confirm { primary, receipt } => {
+                        local.copy.confirm(io, primary, receipt)
+                    }
                     AfterSync::Opened => local.finish_recovery(io, applied),
                     AfterSync::Nothing | AfterSync::OwnWrite { .. } => {}
                 }

@@ -69,7 +69,13 @@ impl Replica {
         Self { id, stage, checkpoints: None, sent_checkpoint: 0, unconfirmed: 0, has_failed: false }
     }
 
-    fn send(&mut self, io: &mut Io<'_, '_>, copy: &ShardCopy, purpose: Purpose, entries: Vec<Entry>) {
+    fn send(
+        &mut self,
+        io: &mut Io<'_, '_>,
+        copy: &ShardCopy,
+        purpose: Purpose,
+        entries: Vec<Entry>,
+    ) {
         let message = match purpose {
             Purpose::Write { .. } => Message::Replicate,
             Purpose::Trim { .. } | Purpose::Resync => Message::Resync,
@@ -282,7 +288,8 @@ impl Acting<'_> {
         }
         if least > global {
             self.copy.checkpoints.global = least;
-            io.out.emit_now(Fact::GlobalCheckpoint { shard: self.copy.shard.into(), seq_no: least });
+            io.out
+                .emit_now(Fact::GlobalCheckpoint { shard: self.copy.shard.into(), seq_no: least });
         }
         // Otherwise the next write carries the checkpoint.
         if self.copy.checkpoints.global == self.copy.processed {
