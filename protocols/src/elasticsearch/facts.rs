@@ -106,7 +106,12 @@ pub enum Fact {
     /// The primary advances the global checkpoint.
     #[fact(weight = 14, topics = CHECKPOINTS)]
     #[fact(caption = "The global checkpoint of shard {shard} is {seq_no}.")]
-    GlobalCheckpoint { shard: u32, seq_no: u64 },
+    GlobalCheckpoint {
+        shard: u32,
+        seq_no: u64,
+        #[fact(hidden)]
+        history: u64,
+    },
     /// A replica sees a later primary term.
     #[fact(weight = 66, caption = "{node} sees primary term {term} of shard {shard}.")]
     DetectedNewPrimary { shard: u32, term: u64 },

@@ -2,7 +2,7 @@
 
 use std::collections::VecDeque;
 
-use sim_engine::{Durable, LinkId, Mutant, NodeId};
+use sim_engine::{Durable, LinkId, Mutant, NodeId, Ticket};
 
 use super::config::ElasticsearchConfig;
 use super::disk::{Change, Disk};
@@ -18,12 +18,14 @@ use crate::vec_map::VecMap;
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(super) struct Transport {
     links: VecMap<NodeId, Link>,
+    /// The write for which all effects wait. A dial would, too, and then replace a link that has
+    /// come up meanwhile.
+    barrier: Option<Ticket>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 enum Link {
-    /// With the messages that wait for it.
-    Dialing(Vec<Message>),
+    Opening { is_dialed: bool, waiting: Vec<Message> },
     Up,
 }
 
@@ -70,10 +72,21 @@ impl<'c> Io<'_, 'c> {
         self.out.emit(fact);
     }
 
+    /// Writes a change, for which all later messages wait.
+    pub(super) fn persist(&mut self, change: Change) {
+        self.transport.barrier = Some(self.out.persist_with_ticket(self.disk, change));
+    }
+
+    pub(super) fn on_synced(&mut self, ticket: Ticket) {
+        if self.transport.barrier.take_if(|barrier| *barrier <= ticket).is_some() {
+            self.dial();
+        }
+    }
+
     /// Changes the term or the accepted state. Only master-eligible nodes need them on disk.
     pub(super) fn store(&mut self, change: Change) {
         if is_eligible(self.nodes(), self.me()) {
-            self.out.persist(self.disk, change);
+            self.persist(change);
         } else {
             self.disk.apply(&change);
         }
@@ -86,7 +99,7 @@ impl<'c> Io<'_, 'c> {
         }
         self.connect(to);
         match self.transport.links.get_mut(&to) {
-            Some(Link::Dialing(waiting)) => waiting.push(message),
+            Some(Link::Opening { waiting, .. }) => waiting.push(message),
             _ => self.out.transmit(LinkId::dialed(to, ()), message),
         }
     }
@@ -101,23 +114,32 @@ impl<'c> Io<'_, 'c> {
 
     pub(super) fn connect(&mut self, to: NodeId) {
         if to != self.me() && !self.transport.links.contains_key(&to) {
-            self.transport.links.insert(to, Link::Dialing(Vec::new()));
-            self.out.dial(to, ());
-            self.out.set_timer(Alarm::Connect(to.number()), self.config().connect_timeout);
+            self.transport
+                .links
+                .insert(to, Link::Opening { is_dialed: false, waiting: Vec::new() });
+            if self.transport.barrier.is_none() {
+                self.dial();
+            }
+        }
+    }
+
+    fn dial(&mut self) {
+        let timeout = self.config().connect_timeout;
+        for (peer, link) in self.transport.links.iter_mut() {
+            if let Link::Opening { is_dialed: is_dialed @ false, .. } = link {
+                *is_dialed = true;
+                self.out.dial(*peer, ());
+                self.out.set_timer(Alarm::Connect(peer.number()), timeout);
+            }
         }
     }
 
     pub(super) fn on_link_up(&mut self, peer: NodeId) {
         self.out.cancel_timer(Alarm::Connect(peer.number()));
-        match self.transport.links.insert(peer, Link::Up) {
-            Some(Link::Dialing(waiting)) => {
-                for message in waiting {
-                    self.out.transmit(LinkId::dialed(peer, ()), message);
-                }
+        if let Some(Link::Opening { waiting, .. }) = self.transport.links.insert(peer, Link::Up) {
+            for message in waiting {
+                self.out.transmit(LinkId::dialed(peer, ()), message);
             }
-            // A dial that waited for the disk has replaced the link in use.
-            Some(Link::Up) => self.notices.push_back(Notice::Disconnected(peer)),
-            None => {}
         }
     }
 

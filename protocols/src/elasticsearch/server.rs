@@ -102,7 +102,10 @@ impl Service for Server {
             Event::LinkDown { link, .. } if link.is_dialed() => fail_link(io, link.peer),
             Event::LinkUp(_) | Event::LinkDown { .. } | Event::Command { .. } => {}
             Event::Timer(alarm) => parts.on_timer(io, alarm),
-            Event::Synced(ticket) => parts.shards.on_synced(io, &parts.applied, ticket),
+            Event::Synced(ticket) => {
+                io.on_synced(ticket);
+                parts.shards.on_synced(io, &parts.applied, ticket);
+            }
             Event::Admin(ElasticsearchCommand::AllocateStalePrimary { shard }) => {
                 parts.offer_stale_copy(io, shard);
             }
@@ -159,8 +162,7 @@ impl Parts {
         let is_new = !io.disk.is_founded && io.nodes().wipes(io.me()) == 0;
         if is_new {
             let state = ClusterState::founding(io.config(), io.nodes());
-            let change = Change::Found(io.me(), Box::new(state));
-            io.out.persist(io.disk, change);
+            io.persist(Change::Found(io.me(), Box::new(state)));
         }
         if is_new && io.cx.incarnation() == 0 && io.cx.monotonic() == Instant::ZERO {
             self.cluster.found(io);

@@ -226,7 +226,8 @@ impl Master {
         state.term = io.disk.term;
         state.version += 1;
         state.master = Some(io.me());
-        io.emit(Fact::Published {
+        // The state can reach the disk although a crash discards the effects that wait for it.
+        io.out.emit_now(Fact::Published {
             term: state.term,
             version: state.version,
             id,

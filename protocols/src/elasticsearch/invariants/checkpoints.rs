@@ -29,11 +29,7 @@ struct Checked {
 impl Agreement {
     fn check(&mut self, look: &Look<'_, Node>, shard: ShardId, checkpoint: u64) -> Option<String> {
         let head = self.lineage.head(look.config(), look.node_list()).shard(shard);
-        // A forced primary begins another history, which the old one need not fit.
-        let own = look.durable(look.node).stores.get(&shard);
-        if own.is_some_and(|store| store.history != head.history) {
-            return None;
-        }
+
         let checked = self.checked.entry(shard).or_default();
         if checked.term != head.primary_term {
             *checked = Checked { term: head.primary_term, seq_no: 0 };
@@ -41,17 +37,19 @@ impl Agreement {
         let unchecked = checked.seq_no + 1..=checkpoint;
         checked.seq_no = checked.seq_no.max(checkpoint);
         self.checks += 1;
+        let mut first = None;
         for id in &head.in_sync {
             let Some(store) = look.durable(id.node).copy(shard, *id) else { continue };
+            let first = *first.get_or_insert(store);
             let differs = |seq_no: &u64| {
                 let entry = store.entry(*seq_no);
-                entry.is_none() || entry != own.and_then(|own| own.entry(*seq_no))
+                entry.is_none() || entry != first.entry(*seq_no)
             };
             if let Some(seq_no) = unchecked.clone().find(differs) {
                 let [primary, copy] = [look.node, id.node].map(|node| look.node_list().name(node));
                 return Some(format!(
                     "{primary} sets the global checkpoint of shard {shard} to {checkpoint}, but \
-                     {copy} does not have its operation {seq_no} on disk"
+                     {copy} lacks operation {seq_no} on disk or has another one"
                 ));
             }
         }
@@ -81,9 +79,13 @@ impl Invariant<Node> for Agreement {
     fn look(&mut self, look: &Look<'_, Node>) -> Result<(), Violation> {
         for (event, fact) in look.facts() {
             self.lineage.note(fact, event, look);
-            let Fact::GlobalCheckpoint { shard, seq_no } = *fact else { continue };
+            let Fact::GlobalCheckpoint { shard, seq_no, history } = *fact else { continue };
             let Ok(shard) = ShardId::try_from(shard) else { continue };
-            if let Some(why) = self.check(look, shard, seq_no) {
+            // A forced primary begins another history, which the old one need not fit.
+            let head = self.lineage.head(look.config(), look.node_list());
+            if head.shard(shard).history == history
+                && let Some(why) = self.check(look, shard, seq_no)
+            {
                 self.judge(why, shard, event)?;
             }
         }

@@ -31,10 +31,10 @@ impl FactInvariant<Node> for OneMaster {
     }
 
     fn check(&mut self, fact: &Fact, event: EventId, look: &Look<'_, Node>) -> Checked {
-        let (Fact::ElectedAsMaster { term: term @ 1.., .. }
-        | Fact::Published { term: term @ 1.., .. }) = fact
-        else {
-            return Ok(false);
+        let term = match fact {
+            Fact::ElectedAsMaster { term, .. } => term,
+            Fact::Committed { state, .. } if state.term > 0 => &state.term,
+            _ => return Ok(false),
         };
         let first = *self.claims.entry(*term).or_insert(Claim { master: look.node, event });
         if first.master == look.node {

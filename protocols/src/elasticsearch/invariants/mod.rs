@@ -20,7 +20,7 @@ use crate::kit::{
 const ONE_MASTER: InvariantInfo = safety(
     "one-master-per-term",
     "at most one master per term",
-    "no two nodes win the election of a term, or publish cluster states in it",
+    "no two nodes win the election of a term, or commit cluster states in it",
 );
 const LINEAGE: InvariantInfo = safety(
     "cluster-state-lineage",

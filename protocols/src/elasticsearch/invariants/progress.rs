@@ -6,7 +6,9 @@ use crate::elasticsearch::Node;
 use crate::elasticsearch::cluster::REROUTE_DELAY;
 use crate::elasticsearch::config::ElasticsearchConfig;
 use crate::elasticsearch::roles::{Nodes, data_nodes};
+use crate::elasticsearch::routing::ShardId;
 use crate::elasticsearch::server::Server;
+use crate::elasticsearch::state::Shard;
 use crate::kit::{RecoveringService, impairment, reply_limit, servers, to_u64, too_slow};
 use crate::time_bounds::{Delays, Replies, Timeout};
 
@@ -70,7 +72,8 @@ pub(super) fn masters<'r>(recovery: &Recovery<'r, Node>) -> Vec<(NodeId, &'r Ser
     servers.filter(|(_, server)| server.parts.cluster.is_master()).collect()
 }
 
-/// With Zen, masters that have removed each other never meet again.
+/// With Zen, masters that have removed each other never meet again, and the copies that one of
+/// them counts on can have received other allocation ids from the other.
 fn lasting_split(recovery: &Recovery<'_, Node>) -> Option<String> {
     let masters = masters(recovery);
     let is_alone = |(node, _): &(NodeId, &Server)| {
@@ -79,7 +82,15 @@ fn lasting_split(recovery: &Recovery<'_, Node>) -> Option<String> {
         })
     };
     let is_split = recovery.config().is_zen() && masters.len() > 1 && masters.iter().all(is_alone);
-    is_split.then(|| "Zen does not merge the clusters of a split brain".to_owned())
+    if is_split {
+        return Some("Zen does not merge the clusters of a split brain".to_owned());
+    }
+    let (_, master) = masters.first().filter(|_| recovery.config().is_zen())?;
+    let is_overwritten = |(shard, routing): &(ShardId, &Shard)| {
+        routing.in_sync.iter().all(|id| recovery.durable(id.node).copy(*shard, *id).is_none())
+    };
+    let (shard, _) = master.parts.applied.state.numbered_shards().find(is_overwritten)?;
+    Some(format!("another master has replaced all in-sync copies of shard {shard}"))
 }
 
 /// Progress requires all nodes, with the disks that they had.

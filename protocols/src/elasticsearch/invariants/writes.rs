@@ -145,6 +145,8 @@ impl Invariant<Node> for WritesSurvive {
             }
             let limit = self.exposed.contains(&write).then_some(UNSYNCED);
             let limit = self.lineage.excuse(shard, record.invoked, reply.event).or(limit);
+            // Each side of a split can overwrite the copies that the other side has in its set.
+            let limit = limit.or(self.lineage.split_of(shard).filter(|_| holders.is_empty()));
             let node = lacking.map(|position| holders[position].node);
             missing.push(Missing { write, node, reply: reply.event, limit });
         }

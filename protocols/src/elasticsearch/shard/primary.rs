@@ -288,8 +288,12 @@ impl Acting<'_> {
         }
         if least > global {
             self.copy.checkpoints.global = least;
-            io.out
-                .emit_now(Fact::GlobalCheckpoint { shard: self.copy.shard.into(), seq_no: least });
+            let history = store(io, self.copy.shard).history;
+            io.emit(Fact::GlobalCheckpoint {
+                history,
+                shard: self.copy.shard.into(),
+                seq_no: least,
+            });
         }
         // Otherwise the next write carries the checkpoint.
         if self.copy.checkpoints.global == self.copy.processed {
