@@ -80,6 +80,9 @@ pub enum Message {
     /// An administrator accepts this copy as the primary.
     #[message(label = "force primary")]
     AllocateStalePrimary { shard: ShardId, id: AllocationId },
+    /// The master rejects that for a shard with a primary.
+    #[message(label = if *is_accepted { "ok" } else { "rejected" })]
+    AllocateReply { shard: ShardId, is_accepted: bool },
 
     /// The coordinating node forwards a write to the primary.
     #[message(label = it.document.to_string(), bytes = 128)]

@@ -251,6 +251,11 @@ impl Parts {
                 self.shards.on_recovered(io, applied, shard, id);
             }
             Message::NoLongerPrimary(report) => self.shards.on_demoted(io, report),
+            Message::AllocateReply { shard, is_accepted } => {
+                let reply =
+                    if is_accepted { "acknowledged" } else { "primary is already assigned" };
+                io.emit(Fact::StalePrimaryRequested { shard: shard.into(), reply });
+            }
             Message::ListStore { shard } => {
                 let id = io.disk.stores.get(&shard).map(|store| store.id);
                 io.reply(from, Message::Store { shard, id });

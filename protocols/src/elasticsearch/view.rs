@@ -9,11 +9,12 @@ use super::server::Server;
 use super::shard::{LocalShard, Part};
 use crate::kit::to_u64;
 
-/// The bar of a data node with one copy shows that copy and its primary term. Other bars show the
-/// place of the node in the cluster, and the term of its master.
+/// If the index has one shard, the bar of a data node shows its copy and its primary term. Other
+/// bars show the place of the node in the cluster, and the term of its master.
 pub(super) fn standing(server: &Server) -> Standing {
     let is_data = server.role == ElasticsearchRole::Data {};
-    if let Some(local) = server.parts.shards.only().filter(|_| is_data) {
+    let has_one_shard = server.parts.applied.state.shards.len() == 1;
+    if let Some(local) = server.parts.shards.only().filter(|_| is_data && has_one_shard) {
         let (role, class) = match local.part {
             Part::Primary(_) => ("primary", RoleClass::Leader),
             Part::Replica => ("replica", RoleClass::Follower),

@@ -161,13 +161,11 @@ impl Master {
 
     fn force_primary(&mut self, io: &mut Io<'_, '_>, shard: ShardId, id: AllocationId) {
         let routing = io.disk.accepted.shards.get(usize::from(shard));
-        let reply = if routing.is_some_and(|routing| routing.primary().is_none()) {
+        let is_accepted = routing.is_some_and(|routing| routing.primary().is_none());
+        if is_accepted {
             self.tasks.push(Task::ForcePrimary { shard, id });
-            "acknowledged"
-        } else {
-            "the primary is already assigned"
-        };
-        io.emit(Fact::StalePrimaryRequested { shard: shard.into(), reply });
+        }
+        io.reply(id.node, Message::AllocateReply { shard, is_accepted });
     }
 
     /// `votes` are those for this master in its term.
