@@ -13,6 +13,7 @@
 //!   clients observed, and [`RegularHistory`] a weaker consistency. [`RequestsAnswered`] is a
 //!   liveness property. [`Replicated`] says what the facts of a protocol mean, for the invariants
 //!   of every replicated log. [`each_recovery`] checks a condition when a recovery ends.
+//!   [`LostWrites`] counts the acknowledged writes that are gone.
 
 mod client;
 mod connection;
@@ -39,7 +40,7 @@ pub use detail::{ListToDetail, ToDetail, count, joined, without};
 pub use durable::{InitialStore, Saved};
 pub use invariants::{
     Checked, DISKLESS_FAULTS, Durability, ElectionSafety, FactInvariant, LINEARIZABILITY,
-    LeaderCompleteness, LinearizableHistory, Milestone, REGULARITY, REQUESTS_ANSWERED,
+    LeaderCompleteness, LinearizableHistory, LostWrites, Milestone, REGULARITY, REQUESTS_ANSWERED,
     RecoveringService, Recovers, RecoveryInvariant, RecoveryWatch, RegularHistory, Replicated,
     ReplicatedService, RequestsAnswered, StateMachineSafety, boxed, bug, client_history,
     connection_fault, each_fact, each_recovery, impairment, liveness, node_fault, reply_limit,

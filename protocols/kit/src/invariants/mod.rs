@@ -3,6 +3,7 @@
 mod facts;
 mod info;
 mod linearizable;
+mod lost;
 mod progress;
 mod recovery;
 mod regular;
@@ -12,6 +13,7 @@ mod survivors;
 pub use facts::{Checked, FactInvariant, each_fact};
 pub use info::{boxed, bug, liveness, safety};
 pub use linearizable::{LINEARIZABILITY, LinearizableHistory, client_history};
+pub use lost::LostWrites;
 pub use progress::{RecoveryInvariant, each_recovery, round_trip, slow_operations, too_slow};
 pub use recovery::{
     REQUESTS_ANSWERED, RecoveringService, Recovers, RecoveryWatch, RequestsAnswered,

@@ -134,10 +134,24 @@ impl<N: Replicated> FactInvariant<N> for ElectionSafety {
 
     fn check(&mut self, fact: &N::Fact, event: EventId, look: &Look<'_, N>) -> Checked {
         let Some(Milestone::Elected { epoch }) = N::milestone(fact) else { return Ok(false) };
+        self.elected(N::EPOCH, epoch, event, look)
+    }
+}
+
+impl ElectionSafety {
+    /// Checks that the node which took the step is the only leader of this epoch, for protocols
+    /// with several logs. `term` is their word for an epoch.
+    pub fn elected<N: Node>(
+        &mut self,
+        term: &str,
+        epoch: u64,
+        event: EventId,
+        look: &Look<'_, N>,
+    ) -> Checked {
         let (first, earlier) = *self.leaders.entry(epoch).or_insert((look.node, event));
         if first != look.node {
             let (one, two) = (look.node_list().name(first), look.node_list().name(look.node));
-            let why = format!("{one} and {two} both became leader in {} {epoch}", N::EPOCH);
+            let why = format!("{one} and {two} both became leader in {term} {epoch}");
             return Err(Violation::new(why, [earlier, event]));
         }
         Ok(true)

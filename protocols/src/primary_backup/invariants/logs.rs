@@ -3,13 +3,12 @@
 use std::collections::BTreeMap;
 
 use sim_engine::{
-    Delivery, End, Ending, EventId, Invariant, Key, Look, Meaning, NodeId, Operation, Reads,
-    Recovery, Violation,
+    Delivery, End, EventId, Invariant, Look, Meaning, NodeId, Reads, Recovery, Violation,
 };
 
 use super::failovers::Failovers;
 use super::{CATCH_UP, WRITES_SURVIVE};
-use crate::kit::{Recovers, RecoveryInvariant, of_kind};
+use crate::kit::{LostWrites, Recovers, RecoveryInvariant, of_kind};
 use crate::primary_backup::BackupNode;
 use crate::primary_backup::config::BackupConfig;
 use crate::primary_backup::state::number;
@@ -18,25 +17,13 @@ use crate::primary_backup::state::number;
 #[derive(Debug, Default)]
 pub(super) struct WritesSurvive {
     failovers: Failovers,
-    acknowledged: u64,
-    lost: u64,
-    /// The replies to the lost writes.
-    revoked: Vec<EventId>,
+    lost: LostWrites,
     /// The greatest epoch that a node has led.
     led: u64,
     /// The last index of each log, and the digest up to it.
     ends: BTreeMap<NodeId, (u64, Option<u64>)>,
     /// The last promotion, or the last time that a node replaced entries.
     settled: Option<EventId>,
-}
-
-/// An acknowledged write that the latest primary lacks.
-#[derive(Clone, Copy, Debug)]
-struct Lost {
-    key: Key,
-    value: i64,
-    reply: EventId,
-    limit: Option<&'static str>,
 }
 
 impl Invariant<BackupNode> for WritesSurvive {
@@ -74,51 +61,22 @@ impl Invariant<BackupNode> for WritesSurvive {
     fn at_end(&mut self, end: &End<'_, BackupNode>) -> Result<(), Violation> {
         let latest = end.node_list().ids().max_by_key(|id| end.durable(*id).led);
         let Some(primary) = latest else { return Ok(()) };
-        let mut stored = BTreeMap::<_, u64>::new();
-        for request in end.durable(primary).log.entries().iter().filter_map(|it| *it.payload()) {
-            if let Operation::Write { key, value } = request.operation {
-                *stored.entry((key, value)).or_default() += 1;
-            }
-        }
-        let mut lost = Vec::new();
-        for record in &end.history.operations {
-            let reply = record.ended.as_ref().filter(|it| matches!(it.ending, Ending::Ok(_)));
-            if let (Operation::Write { key, value }, Some(reply)) = (record.operation, reply) {
-                self.acknowledged += 1;
-                if let Some(copies @ 1..) = stored.get_mut(&(key, value)) {
-                    *copies -= 1;
-                } else {
-                    let exposed = self.failovers.exposed(record, end.config()).next();
-                    let limit = exposed.map(|write| write.limit);
-                    lost.push(Lost { key, value, reply: reply.event, limit });
-                }
-            }
-        }
-        self.lost = number(&lost);
-        self.revoked = lost.iter().map(|write| write.reply).collect();
-        // A known limit must not hide another cause.
-        let first = lost.iter().min_by_key(|write| write.limit.is_some());
-        let Some(&Lost { key, value, reply, limit }) = first else { return Ok(()) };
-        let (name, n, all) = (end.node_list().name(primary), self.lost, self.acknowledged);
-        let more = if n > 1 { format!(" and {} more", n - 1) } else { String::new() };
-        let why = format!("{name} lacks {n} of {all} acknowledged writes: {key}={value}{more}");
-        Err(Violation { exemption: limit, ..Violation::new(why, [reply]) })
+        let requests = end.durable(primary).log.entries().iter().filter_map(|it| *it.payload());
+        let remaining = requests.map(|request| request.operation);
+        let limit = |record: &_| Some(self.failovers.exposed(record, end.config()).next()?.limit);
+        self.lost.judge(end.history, end.node_list().name(primary), remaining, limit)
     }
 
     fn meanings(&self) -> Vec<Meaning> {
-        let mut meanings = vec![Meaning::LostWrites(self.lost)];
-        meanings.extend(self.revoked.iter().copied().map(Meaning::RevokesReply));
-        let complete = self.revoked.iter().copied().chain(self.settled).max();
-        meanings.extend(complete.map(Meaning::ShowsAt));
-        meanings
+        self.lost.meanings(self.settled)
     }
 
     fn measured(&self) -> Option<(&'static str, u64)> {
-        Some(("acknowledged_writes_lost", self.lost))
+        Some(self.lost.measured())
     }
 
     fn exercised(&self) -> u64 {
-        self.acknowledged
+        self.lost.acknowledged()
     }
 }
 
