@@ -3,7 +3,7 @@
 use serde_json::{Map, Value, json};
 use sim_engine::{Duration, Spelling, Spellings, Unit};
 
-use crate::document::{Complaint, Document, Path, Problem};
+use crate::document::{Complaint, Document, Path, Problem, suggest};
 use crate::run::registry::Registry;
 
 type Object = Map<String, Value>;
@@ -106,6 +106,7 @@ impl Speller<'_> {
                 config.remove(&prefix);
             }
         }
+        written.extend(self.take_split(config, &[], path)?);
         written.extend(self.take(config, path, &stays)?);
         for (name, group) in config.iter_mut() {
             let is_member = |spelling: &Spelling| {
@@ -125,6 +126,68 @@ impl Speller<'_> {
         written.iter().try_for_each(|option| self.assign(option, config))
     }
 
+    /// Removes the options whose names `--set` has split at their dots: `min.insync.replicas`.
+    /// `object` is what follows the `parts` of such names.
+    fn take_split(
+        &self,
+        object: &mut Object,
+        parts: &[&str],
+        path: &Path,
+    ) -> Result<Vec<Written>, Complaint> {
+        let mut written = Vec::new();
+        for key in object.keys().cloned().collect::<Vec<_>>() {
+            let parts = [parts, &[&key]].concat();
+            let name = parts.join(".");
+            let path = path.key(&key);
+            if let Value::Object(group) = &mut object[&key] {
+                let taken = self.take_split(group, &parts, &path)?;
+                if group.is_empty() && !taken.is_empty() {
+                    object.remove(&key);
+                }
+                written.extend(taken);
+            } else if parts.len() > 1
+                && let Some(spelling) = self.split_option(&name, parts[0], &path)?
+                && let Some(value) = object.remove(&key)
+            {
+                written.push(Written { spelling, has_our_name: false, value, path });
+            }
+        }
+        Ok(written)
+    }
+
+    /// Returns the option with this dotted name; `None` if the name can be the path of a setting.
+    fn split_option(
+        &self,
+        name: &str,
+        first_part: &str,
+        path: &Path,
+    ) -> Result<Option<&'static Spelling>, Complaint> {
+        let options = self.table.options;
+        let is_below = |dotted: &str| dotted.split_once('.').is_some_and(|(a, _)| a == first_part);
+        if options.iter().any(|known| known.setting == name) {
+            return Ok(None);
+        }
+        if self.table.leaves_out(name) {
+            return Err(self.not_modeled(name, path));
+        }
+        let found = self.table.find(name);
+        if found.is_none()
+            && options.iter().any(|known| is_below(known.option))
+            && !options.iter().any(|known| is_below(known.setting))
+        {
+            let what = format!("unknown option `{name}` of {}", self.table.system);
+            let hint = suggest(name, options.iter().map(|known| known.option));
+            return Err(Complaint::new(path, what).hint(hint));
+        }
+        Ok(found)
+    }
+
+    fn not_modeled(&self, option: &str, path: &Path) -> Complaint {
+        let what = format!("`{option}` is an option of {} that is not modeled", self.table.system);
+        let hint = "remove it; the results will not show its effects".to_owned();
+        Complaint::new(path, what).hint(hint)
+    }
+
     /// Removes the options from an object.
     fn take(
         &self,
@@ -133,9 +196,7 @@ impl Speller<'_> {
         stays: &dyn Fn(&str, &Spelling, &Value) -> bool,
     ) -> Result<Vec<Written>, Complaint> {
         if let Some(key) = object.keys().find(|key| self.table.leaves_out(key)) {
-            let what = format!("`{key}` is an option of {} that is not modeled", self.table.system);
-            let hint = "remove it; the results will not show its effects".to_owned();
-            return Err(Complaint::new(&path.key(key), what).hint(hint));
+            return Err(self.not_modeled(key, &path.key(key)));
         }
         let mut written = Vec::new();
         object.retain(|key, value| {
