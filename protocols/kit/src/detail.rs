@@ -1,6 +1,6 @@
 //! Fields of facts as typed values for captions and details, and the tables of their names.
 
-use sim_engine::{Detail, Duration, Key, NodeId, Operation};
+use sim_engine::{Detail, Duration, Health, Key, NodeId, Operation};
 
 use super::request::Request;
 
@@ -19,6 +19,18 @@ impl ToDetail for u64 {
 impl ToDetail for u32 {
     fn to_detail(&self) -> Detail {
         Detail::Number(u64::from(*self))
+    }
+}
+
+impl ToDetail for u16 {
+    fn to_detail(&self) -> Detail {
+        Detail::Number(u64::from(*self))
+    }
+}
+
+impl ToDetail for Health {
+    fn to_detail(&self) -> Detail {
+        Detail::Text(self.word().to_owned())
     }
 }
 

@@ -13,6 +13,8 @@ use crate::kit::{ClientTimes, check_count, check_interval};
 const SHARDS_MAX: u16 = 64;
 const REPLICAS_MAX: u16 = 16;
 const RETRIES_MAX: u16 = 100;
+/// The default of `discovery.zen.join_timeout`, in ping timeouts. The winner waits half as long.
+pub(super) const JOIN_TIMEOUTS: u64 = 20;
 
 /// The settings of a cluster with one index.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
@@ -20,84 +22,85 @@ const RETRIES_MAX: u16 = 100;
 #[non_exhaustive]
 pub struct ElasticsearchConfig {
     /// How the master is elected. Default: `coordination`.
-    pub discovery: Discovery,
+    pub(super) master_election: Discovery,
     /// Time between two checks of the master by a node.
-    pub leader_check_interval: Duration,
+    pub(super) leader_check_interval: Duration,
     /// Time until a check of the master has failed.
-    pub leader_check_timeout: Duration,
+    pub(super) leader_check_timeout: Duration,
     /// The number of consecutive failed checks after which a node looks for another master.
-    pub leader_check_retry_count: u16,
+    pub(super) leader_check_retry_count: u16,
     /// Time between two checks of a node by the master.
-    pub follower_check_interval: Duration,
+    pub(super) follower_check_interval: Duration,
     /// Time until a check of a node has failed.
-    pub follower_check_timeout: Duration,
+    pub(super) follower_check_timeout: Duration,
     /// The number of consecutive failed checks after which the master removes a node.
-    pub follower_check_retry_count: u16,
+    pub(super) follower_check_retry_count: u16,
     /// Time between two rounds in which a node without a master contacts the others.
-    pub find_peers_interval: Duration,
+    pub(super) find_peers_interval: Duration,
     /// Time until an attempt to connect to a node has failed.
-    pub connect_timeout: Duration,
+    pub(super) connect_timeout: Duration,
     /// The longest random wait before the first election.
-    pub election_initial_timeout: Duration,
+    pub(super) election_initial_timeout: Duration,
     /// The increase of that limit with each failed election.
-    pub election_back_off_time: Duration,
+    pub(super) election_back_off_time: Duration,
     /// The greatest value of that limit.
-    pub election_max_timeout: Duration,
+    pub(super) election_max_timeout: Duration,
     /// Time for an election, before the wait for the next one begins.
-    pub election_duration: Duration,
+    pub(super) election_duration: Duration,
     /// Time for the publication of a cluster state. Without a commit the master then resigns.
-    pub publish_timeout: Duration,
+    pub(super) publish_timeout: Duration,
     /// Whether nodes that have left are removed from the voting configuration, down to three.
-    pub auto_shrink_voting_configuration: bool,
+    pub(super) auto_shrink_voting_configuration: bool,
     /// What a node without a master blocks. Default: `write`.
-    pub no_master_block: NoMasterBlock,
+    pub(super) no_master_block: NoMasterBlock,
     /// With `zen`, the number of master-eligible nodes that an election and a commit need. If
     /// absent, one is enough.
-    pub minimum_master_nodes: Option<u16>,
+    pub(super) minimum_master_nodes: Option<u16>,
     /// With `zen`, the time for which a node pings before it elects a master.
-    pub zen_ping_timeout: Duration,
+    pub(super) zen_ping_timeout: Duration,
     /// With `zen`, the time between two checks of the master or of a node.
-    pub fd_ping_interval: Duration,
+    pub(super) fd_ping_interval: Duration,
     /// With `zen`, the time until a check has failed.
-    pub fd_ping_timeout: Duration,
+    pub(super) fd_ping_timeout: Duration,
     /// With `zen`, the number of consecutive failed checks after which a node has failed.
-    pub fd_ping_retries: u16,
+    pub(super) fd_ping_retries: u16,
     /// The number of shards of the index.
-    pub number_of_shards: u16,
+    pub(super) number_of_shards: u16,
     /// The number of copies of each shard besides the primary.
-    pub number_of_replicas: u16,
+    pub(super) number_of_replicas: u16,
     /// The number of started copies that a write needs before it begins, or `all`. Default: 1.
-    pub wait_for_active_shards: ActiveShards,
+    pub(super) wait_for_active_shards: ActiveShards,
     /// Time for which a write waits for a master, a primary and enough started copies.
-    pub write_timeout: Duration,
+    pub(super) write_timeout: Duration,
     /// When a copy syncs its translog. Default: `request`.
-    pub translog_durability: Durability,
+    pub(super) translog_durability: Durability,
     /// Time between two syncs of the translog and of the checkpoints in the background.
-    pub translog_sync_interval: Duration,
+    pub(super) translog_sync_interval: Duration,
     /// Time between two refreshes, or -1 for none. If absent, it is 1 s and idle shards skip it.
-    pub refresh_interval: Option<RefreshInterval>,
+    pub(super) refresh_interval: Option<RefreshInterval>,
     /// Time without a search after which a shard is idle.
-    pub search_idle_after: Duration,
+    pub(super) search_idle_after: Duration,
     /// Time until the replicas of a node that has left are replaced.
-    pub delayed_timeout: Duration,
+    pub(super) delayed_timeout: Duration,
+    /// The number of failed recoveries of a shard on a node after which it is not assigned there.
+    pub(super) allocation_max_retries: u16,
     /// The greatest sum of `from` and `size` of a search.
-    pub max_result_window: u32,
+    pub(super) max_result_window: u32,
     /// Whether a search succeeds although some shards have failed.
-    pub allow_partial_search_results: bool,
+    pub(super) allow_partial_search_results: bool,
     /// The phases of a search. Default: `query-then-fetch`.
-    pub search_type: SearchType,
+    pub(super) search_type: SearchType,
     /// Time until a client repeats its request at another node.
-    pub client_retry: Duration,
+    pub(super) client_retry: Duration,
     /// Time until a client gives up; the outcome of its operation is then unknown.
-    pub client_give_up: Duration,
+    pub(super) client_give_up: Duration,
 }
 
 /// How the master is elected.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 #[schemars(rename = "ElasticsearchDiscovery")]
-#[non_exhaustive]
-pub enum Discovery {
+pub(super) enum Discovery {
     /// With terms and voting configurations, as from version 7.0.
     Coordination,
     /// With pings and `minimum_master_nodes`, as in versions 5 and 6.
@@ -107,8 +110,7 @@ pub enum Discovery {
 /// What a node without a master blocks.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
-#[non_exhaustive]
-pub enum NoMasterBlock {
+pub(super) enum NoMasterBlock {
     /// Writes.
     Write,
     /// Writes, reads and searches.
@@ -119,8 +121,7 @@ pub enum NoMasterBlock {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 #[schemars(rename = "TranslogDurability")]
-#[non_exhaustive]
-pub enum Durability {
+pub(super) enum Durability {
     /// Before it confirms a write.
     Request,
     /// At an interval.
@@ -130,8 +131,7 @@ pub enum Durability {
 /// The phases of a search.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
-#[non_exhaustive]
-pub enum SearchType {
+pub(super) enum SearchType {
     /// The shards return sort values, and then the documents of the merged page.
     QueryThenFetch,
     /// Each shard returns the documents of its own page, as early versions allowed.
@@ -140,11 +140,11 @@ pub enum SearchType {
 
 /// A number of copies; `None` stands for all.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct ActiveShards(Option<u16>);
+pub(super) struct ActiveShards(Option<u16>);
 
 /// The time between two refreshes; `None` turns them off.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct RefreshInterval(Option<Duration>);
+pub(super) struct RefreshInterval(Option<Duration>);
 
 /// Reads a value that can be a number or a text.
 fn text<'de, D: Deserializer<'de>>(deserializer: D) -> Result<String, D::Error> {
@@ -197,7 +197,7 @@ impl JsonSchema for RefreshInterval {
 impl Default for ElasticsearchConfig {
     fn default() -> Self {
         Self {
-            discovery: Discovery::Coordination,
+            master_election: Discovery::Coordination,
             leader_check_interval: Duration::secs(1),
             leader_check_timeout: Duration::secs(10),
             leader_check_retry_count: 3,
@@ -227,6 +227,7 @@ impl Default for ElasticsearchConfig {
             refresh_interval: None,
             search_idle_after: Duration::secs(30),
             delayed_timeout: Duration::secs(60),
+            allocation_max_retries: 5,
             max_result_window: 10_000,
             allow_partial_search_results: true,
             search_type: SearchType::QueryThenFetch,
@@ -242,6 +243,8 @@ pub(super) struct CheckTimes {
     pub(super) interval: Duration,
     pub(super) timeout: Duration,
     pub(super) retries: u16,
+    /// A late check is repeated at once, and a rejected one not at all.
+    pub(super) is_strict: bool,
 }
 
 impl ElasticsearchConfig {
@@ -250,7 +253,7 @@ impl ElasticsearchConfig {
     }
 
     pub(super) fn is_zen(&self) -> bool {
-        self.discovery == Discovery::Zen
+        self.master_election == Discovery::Zen
     }
 
     pub(super) fn is_async(&self) -> bool {
@@ -259,7 +262,9 @@ impl ElasticsearchConfig {
 
     /// Returns the checks that the master sends, or those that it receives.
     pub(super) fn check_times(&self, is_master: bool) -> CheckTimes {
-        let times = |interval, timeout, retries| CheckTimes { interval, timeout, retries };
+        let is_strict = self.is_zen();
+        let times =
+            |interval, timeout, retries| CheckTimes { interval, timeout, retries, is_strict };
         if self.is_zen() {
             times(self.fd_ping_interval, self.fd_ping_timeout, self.fd_ping_retries)
         } else if is_master {
@@ -312,6 +317,7 @@ impl ElasticsearchConfig {
         check_count("leader_check_retry_count", self.leader_check_retry_count, RETRIES_MAX)?;
         check_count("follower_check_retry_count", self.follower_check_retry_count, RETRIES_MAX)?;
         check_count("fd_ping_retries", self.fd_ping_retries, RETRIES_MAX)?;
+        check_count("allocation_max_retries", self.allocation_max_retries, RETRIES_MAX)?;
         check_count("number_of_shards", self.number_of_shards, SHARDS_MAX)?;
         if self.number_of_replicas > REPLICAS_MAX {
             let found = self.number_of_replicas;
@@ -327,9 +333,11 @@ impl ElasticsearchConfig {
             ));
         }
         if self.minimum_master_nodes.is_some() && !self.is_zen() {
-            return Err("`minimum_master_nodes` needs `discovery` `zen`; `coordination` computes \
+            return Err(
+                "`minimum_master_nodes` needs `master_election` `zen`; `coordination` computes \
                         its quorum"
-                .to_owned());
+                    .to_owned(),
+            );
         }
         self.client_times().check()
     }

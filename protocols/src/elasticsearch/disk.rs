@@ -39,7 +39,7 @@ pub(super) struct Store {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Disk {
     /// Whether the disk has received the state with which the run begins.
-    pub(super) is_founded: bool,
+    pub(super) is_bootstrapped: bool,
     pub(super) term: u64,
     /// The last accepted state; with Zen, the last committed one.
     pub(super) accepted: ClusterState,
@@ -50,7 +50,7 @@ pub struct Disk {
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Change {
     /// The first cluster state, with the empty copies of this node.
-    Found(NodeId, Box<ClusterState>),
+    Bootstrap(NodeId, Box<ClusterState>),
     /// The current term.
     Term(u64),
     /// The last accepted state.
@@ -152,12 +152,12 @@ impl Durable for Disk {
 
     fn apply(&mut self, change: &Change) {
         match change {
-            Change::Found(node, state) => {
+            Change::Bootstrap(node, state) => {
                 let store = |(shard, routing): (ShardId, &super::state::Shard)| {
                     Some((shard, Store::new(routing.copy_on(*node)?.id)))
                 };
                 self.stores = state.numbered_shards().filter_map(store).collect();
-                self.is_founded = true;
+                self.is_bootstrapped = true;
                 self.term = state.term;
                 self.accepted.clone_from(state);
             }
@@ -176,7 +176,7 @@ impl Durable for Disk {
     }
 
     fn bytes(change: &Change) -> u32 {
-        if matches!(change, Change::Found(..) | Change::Accept(_)) { 512 } else { 64 }
+        if matches!(change, Change::Bootstrap(..) | Change::Accept(_)) { 512 } else { 64 }
     }
 
     /// No effect waits for a write of a copy: its failure concerns only that copy.
@@ -207,7 +207,7 @@ impl fmt::Display for Entry {
 impl fmt::Display for Change {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::Found(_, state) | Self::Accept(state) => write!(f, "state {}", state.version),
+            Self::Bootstrap(_, state) | Self::Accept(state) => write!(f, "state {}", state.version),
             Self::Term(term) => write!(f, "term {term}"),
             Self::CommitVoters => f.write_str("voters"),
             Self::Shard(shard, StoreChange::Open { .. }) => write!(f, "shard {shard}"),

@@ -1,11 +1,12 @@
 //! The facts.
 
-use sim_engine::{Detail, Duration, Health, Mark, Meaning, NodeId, Topics};
+use sim_engine::{Duration, Health, Mark, Meaning, NodeId, Topics};
 
-use super::commands::Page;
+use super::admin::Page;
 use super::disk::Document;
+use super::routing::ShardId;
 use super::state::ClusterState;
-use crate::kit::{self, ToDetail};
+use crate::kit;
 
 pub(super) const STATES: Topics = Topics::one(0);
 pub(super) const FAILURES: Topics = Topics::one(1);
@@ -20,6 +21,9 @@ pub enum Fact {
     #[fact(weight = if *term > 1 { 86 } else { 30 }, topics = STATES)]
     #[fact(caption = "{node} is the master of term {term}, with the votes of {votes}.")]
     ElectedAsMaster { term: u64, votes: Vec<NodeId> },
+    /// With Zen, a node selects a candidate from those that have answered its pings.
+    #[fact(weight = 44, topics = STATES, caption = "{node} selects {candidate} as master.")]
+    ZenSelected { candidate: NodeId, version: u64, highest_version: u64 },
     /// With Zen, a node has enough joins to be the master.
     #[fact(weight = 86, caption = "{node} becomes master with the joins of {joins}.")]
     ZenElected { joins: Vec<NodeId> },
@@ -53,6 +57,7 @@ pub enum Fact {
     #[fact(caption = "{node} commits cluster state {version}.")]
     Committed {
         version: u64,
+        accepted_by: Vec<NodeId>,
         #[fact(hidden)]
         state: Box<ClusterState>,
     },
@@ -64,41 +69,41 @@ pub enum Fact {
     VotingConfiguration { voters: Vec<NodeId> },
     /// The first state of a master is committed, or a state with another health.
     #[fact(weight = 50, caption = "{node} reports the health {health}.")]
-    #[fact(means = Meaning::ReportsHealth(health.0))]
-    ClusterHealth { health: HealthColor },
+    #[fact(means = Meaning::ReportsHealth(*health))]
+    ClusterHealth { health: Health },
     /// A committed state names another primary.
     #[fact(weight = 84, caption = "{node} makes {primary} primary of shard {shard}, term {term}.")]
-    PrimaryAssigned { shard: u32, primary: NodeId, term: u64 },
+    PrimaryAssigned { shard: ShardId, primary: NodeId, term: u64 },
     /// A committed state has a new copy that must recover.
     #[fact(weight = 56, caption = "{node} assigns a replica of shard {shard} to {replica}.")]
-    ReplicaAssigned { shard: u32, replica: NodeId },
+    ReplicaAssigned { shard: ShardId, replica: NodeId },
     /// A committed state has another in-sync set.
     #[fact(weight = 78, caption = "The in-sync copies of shard {shard} are now on {copies}.")]
-    InSyncChanged { shard: u32, copies: Vec<NodeId> },
+    InSyncChanged { shard: ShardId, copies: Vec<NodeId> },
     /// A node replies to `allocate_stale_primary`.
     #[fact(weight = 82, caption = "allocate_stale_primary for shard {shard}: {reply}.")]
     #[fact(means = Meaning::Replies {
         command: format!("allocate_stale_primary {shard}"),
         reply: (*reply).to_owned(),
     })]
-    StalePrimaryRequested { shard: u32, reply: &'static str },
+    StalePrimaryRequested { shard: ShardId, reply: &'static str },
 
     /// A copy begins to act as primary.
-    #[fact(weight = 68, caption = "{node} acts as primary of shard {shard} in term {term}.")]
-    BecamePrimary { shard: u32, term: u64, no_ops: u64 },
+    #[fact(weight = 68, topics = STATES, caption = "{node} acts as primary of shard {shard} in term {term}.")]
+    BecamePrimary { shard: ShardId, term: u64, no_ops: u64 },
     /// The master has rejected a report of a primary with an earlier term.
     #[fact(weight = 83, caption = "{node} learns that it is no longer primary of shard {shard}.")]
-    Demoted { shard: u32 },
+    Demoted { shard: ShardId },
     /// A primary asks the master to remove a copy.
     #[fact(weight = 70, caption = "{node} asks to remove the copy of shard {shard} on {replica}.")]
-    ReplicaFailed { shard: u32, replica: NodeId },
+    ReplicaFailed { shard: ShardId, replica: NodeId },
     /// A disk error has closed a copy.
     #[fact(weight = 80, topics = FAILURES)]
     #[fact(caption = "A disk error fails the copy of shard {shard} on {node}.")]
-    TranslogFailed { shard: u32 },
+    TranslogFailed { shard: ShardId },
     /// The primary acknowledges a write.
     #[fact(weight = 40, caption = "{node} acknowledges {write}.")]
-    Acknowledged { write: Document, shard: u32, seq_no: u64, copies: u32 },
+    Acknowledged { write: Document, shard: ShardId, seq_no: u64, copies: u32 },
     /// A replica has confirmed a write this long after the primary began it.
     #[fact(weight = 12, caption = "{replica} confirms operation {seq_no} after {lag}.")]
     #[fact(means = Meaning::Replicated { lag: *lag })]
@@ -107,34 +112,34 @@ pub enum Fact {
     #[fact(weight = 14, topics = CHECKPOINTS)]
     #[fact(caption = "The global checkpoint of shard {shard} is {seq_no}.")]
     GlobalCheckpoint {
-        shard: u32,
+        shard: ShardId,
         seq_no: u64,
         #[fact(hidden)]
         history: u64,
     },
     /// A replica sees a later primary term.
     #[fact(weight = 66, caption = "{node} sees primary term {term} of shard {shard}.")]
-    DetectedNewPrimary { shard: u32, term: u64 },
+    DetectedNewPrimary { shard: ShardId, term: u64 },
     /// A replica undoes the operations above the global checkpoint.
     #[fact(weight = 73, caption = "{node} resets shard {shard} to operation {seq_no}.")]
-    RolledBack { shard: u32, seq_no: u64, undone: u64 },
+    RolledBack { shard: ShardId, seq_no: u64, undone: u64 },
     /// A replica has confirmed the operations that a new primary has resent.
     #[fact(weight = 54, caption = "{node} has resynchronized shard {shard} on {replica}.")]
-    ResyncCompleted { shard: u32, replica: NodeId },
+    ResyncCompleted { shard: ShardId, replica: NodeId },
     /// The primary sends a recovering copy what it lacks.
-    #[fact(weight = 62, caption = "{node} recovers {replica}; operations sent: {operations}.")]
-    RecoveryStarted { shard: u32, replica: NodeId, above: u64, operations: u64 },
+    #[fact(weight = 62, topics = STATES, caption = "{node} recovers {replica}; operations sent: {operations}.")]
+    RecoveryStarted { shard: ShardId, replica: NodeId, above: u64, operations: u64 },
     /// A copy makes writes searchable.
     #[fact(weight = 28, caption = "{node} refreshes shard {shard}; new documents: {documents}.")]
-    Refreshed { shard: u32, documents: u64 },
+    Refreshed { shard: ShardId, documents: u64 },
 
     /// A search waits for the refresh of an idle shard.
     #[fact(weight = 60, caption = "Shard {shard} on {node} was idle: the search awaits a refresh.")]
-    SearchAwaitsRefresh { shard: u32 },
+    SearchAwaitsRefresh { shard: ShardId },
     /// A copy has executed the query phase.
     #[fact(weight = 22, topics = SEARCHES, caption = "{node} searches shard {shard}; hits: {rows}.")]
     Queried {
-        shard: u32,
+        shard: ShardId,
         rows: u64,
         #[fact(hidden)]
         search: u64,
@@ -146,7 +151,7 @@ pub enum Fact {
     Merged { rows: u64, kept: u64, shards: u32 },
     /// A search has no result from a shard.
     #[fact(weight = 75, caption = "Shard {shard} fails in the {phase} phase of a search.")]
-    SearchShardFailed { shard: u32, phase: &'static str },
+    SearchShardFailed { shard: ShardId, phase: &'static str },
     /// The coordinating node has the result of a search.
     #[fact(weight = 48, topics = SEARCHES)]
     #[fact(caption = "{node} ends a search; hits: {hits}, failed shards: {failed} of {shards}.")]
@@ -170,18 +175,4 @@ pub struct SearchResult {
     pub(super) documents: Vec<Document>,
 }
 
-/// The health as a detail of a fact.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub struct HealthColor(pub(super) Health);
-
-impl ToDetail for HealthColor {
-    fn to_detail(&self) -> Detail {
-        Detail::Text(self.0.word().to_owned())
-    }
-}
-
-impl ToDetail for Document {
-    fn to_detail(&self) -> Detail {
-        Detail::Text(self.to_string())
-    }
-}
+kit::text_details!(Document);

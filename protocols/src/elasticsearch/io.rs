@@ -10,6 +10,7 @@ use super::facts::Fact;
 use super::message::{Alarm, Message};
 use super::roles::{Nodes, is_eligible};
 use super::server::Server;
+use super::state::Applied;
 use crate::kit::{Cx, Out};
 use crate::vec_map::VecMap;
 
@@ -18,14 +19,23 @@ use crate::vec_map::VecMap;
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(super) struct Transport {
     links: VecMap<NodeId, Link>,
-    /// The write for which all effects wait. A dial would, too, and then replace a link that has
-    /// come up meanwhile.
-    barrier: Option<Ticket>,
+    /// The last write of the term or of the cluster state, until it is synced.
+    unsynced: Option<Ticket>,
+    /// The messages that promise such a write. All others do not wait for it.
+    held: Vec<Held>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+struct Held {
+    ticket: Ticket,
+    link: LinkId<()>,
+    message: Message,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 enum Link {
-    Opening { is_dialed: bool, waiting: Vec<Message> },
+    /// With the messages that wait for it.
+    Dialing(Vec<Message>),
     Up,
 }
 
@@ -72,19 +82,37 @@ impl<'c> Io<'_, 'c> {
         self.out.emit(fact);
     }
 
-    /// Writes a change, for which all later messages wait.
     pub(super) fn persist(&mut self, change: Change) {
-        self.transport.barrier = Some(self.out.persist_with_ticket(self.disk, change));
+        self.transport.unsynced = Some(self.out.persist_in_background(self.disk, change));
+    }
+
+    /// Sends a request on a dialed link, or a reply on an accepted one, when the term and the
+    /// cluster state are on disk.
+    pub(super) fn promise(&mut self, link: LinkId<()>, message: Message) {
+        match self.transport.unsynced {
+            Some(ticket) => self.transport.held.push(Held { ticket, link, message }),
+            None => self.release(link, message),
+        }
+    }
+
+    fn release(&mut self, link: LinkId<()>, message: Message) {
+        if link.is_dialed() {
+            self.send(link.peer, message)
+        } else {
+            self.reply(link.peer, message)
+        }
     }
 
     pub(super) fn on_synced(&mut self, ticket: Ticket) {
-        if self.transport.barrier.take_if(|barrier| *barrier <= ticket).is_some() {
-            self.dial();
+        self.transport.unsynced.take_if(|unsynced| *unsynced <= ticket);
+        let count = self.transport.held.partition_point(|held| held.ticket <= ticket);
+        for held in self.transport.held.drain(..count).collect::<Vec<_>>() {
+            self.release(held.link, held.message);
         }
     }
 
     /// Changes the term or the accepted state. Only master-eligible nodes need them on disk.
-    pub(super) fn store(&mut self, change: Change) {
+    pub(super) fn persist_if_eligible(&mut self, change: Change) {
         if is_eligible(self.nodes(), self.me()) {
             self.persist(change);
         } else {
@@ -99,8 +127,15 @@ impl<'c> Io<'_, 'c> {
         }
         self.connect(to);
         match self.transport.links.get_mut(&to) {
-            Some(Link::Opening { waiting, .. }) => waiting.push(message),
+            Some(Link::Dialing(waiting)) => waiting.push(message),
             _ => self.out.transmit(LinkId::dialed(to, ()), message),
+        }
+    }
+
+    /// Without a master the message is dropped. Reports are repeated with the next cluster state.
+    pub(super) fn send_to_master(&mut self, applied: &Applied, message: Message) {
+        if let Some(master) = applied.master {
+            self.send(master, message);
         }
     }
 
@@ -114,29 +149,15 @@ impl<'c> Io<'_, 'c> {
 
     pub(super) fn connect(&mut self, to: NodeId) {
         if to != self.me() && !self.transport.links.contains_key(&to) {
-            self.transport
-                .links
-                .insert(to, Link::Opening { is_dialed: false, waiting: Vec::new() });
-            if self.transport.barrier.is_none() {
-                self.dial();
-            }
-        }
-    }
-
-    fn dial(&mut self) {
-        let timeout = self.config().connect_timeout;
-        for (peer, link) in self.transport.links.iter_mut() {
-            if let Link::Opening { is_dialed: is_dialed @ false, .. } = link {
-                *is_dialed = true;
-                self.out.dial(*peer, ());
-                self.out.set_timer(Alarm::Connect(peer.number()), timeout);
-            }
+            self.transport.links.insert(to, Link::Dialing(Vec::new()));
+            self.out.dial(to, ());
+            self.out.set_timer(Alarm::Connect(to.number()), self.config().connect_timeout);
         }
     }
 
     pub(super) fn on_link_up(&mut self, peer: NodeId) {
         self.out.cancel_timer(Alarm::Connect(peer.number()));
-        if let Some(Link::Opening { waiting, .. }) = self.transport.links.insert(peer, Link::Up) {
+        if let Some(Link::Dialing(waiting)) = self.transport.links.insert(peer, Link::Up) {
             for message in waiting {
                 self.out.transmit(LinkId::dialed(peer, ()), message);
             }

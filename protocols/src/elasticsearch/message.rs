@@ -1,8 +1,8 @@
 //! The messages and the timers.
 
-use sim_engine::{Key, Meaning, NodeId, Topics};
+use sim_engine::{Duration, Key, Meaning, NodeId, Topics};
 
-use super::commands::Page;
+use super::admin::Page;
 use super::disk::{Document, Entry};
 use super::routing::ShardId;
 use super::state::{AllocationId, ClusterState};
@@ -80,7 +80,10 @@ pub enum Message {
     /// An administrator accepts this copy as the primary.
     #[message(label = "force primary")]
     AllocateStalePrimary { shard: ShardId, id: AllocationId },
-    /// The master rejects that for a shard with a primary.
+    /// An administrator lets the master assign copies that have failed too often.
+    #[message(label = "retry failed")]
+    RetryFailed,
+    /// The master forces a primary only for a shard without one.
     #[message(label = if *is_accepted { "ok" } else { "rejected" })]
     AllocateReply { shard: ShardId, is_accepted: bool },
 
@@ -126,9 +129,12 @@ pub enum Message {
     /// The sort values of the best hits, or their documents.
     #[message(label = it.label(), bytes = it.bytes())]
     QueryReply(Hits),
-    /// The second phase: the documents of these hits. Without hits it only frees the view.
-    #[message(label = format!("fetch {}", it.keys.len()), routine = it.keys.is_empty())]
+    /// The second phase: the documents of these hits.
+    #[message(label = format!("fetch {}", it.keys.len()))]
     Fetch(Fetch),
+    /// A copy has none of the hits of the page, and can drop its view.
+    #[message(label = "free", routine)]
+    FreeContext(ContextId),
     /// The documents.
     #[message(label = it.label(), bytes = it.bytes())]
     FetchReply(Hits),
@@ -180,6 +186,8 @@ pub struct Index {
     pub(super) document: Document,
     /// The version of the cluster state by which it was routed.
     pub(super) version: u64,
+    /// How long it may still wait.
+    pub(super) timeout: Duration,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -242,10 +250,15 @@ pub struct Query {
     pub(super) page: Page,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub struct Fetch {
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub struct ContextId {
     pub(super) search: u64,
     pub(super) shard: ShardId,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub struct Fetch {
+    pub(super) context: ContextId,
     pub(super) keys: Vec<Key>,
 }
 
@@ -257,6 +270,12 @@ pub struct Hits {
     pub(super) rows: Option<Vec<Document>>,
     /// Otherwise the rows stand for ids and sort values.
     pub(super) has_sources: bool,
+}
+
+impl Index {
+    pub(super) const fn reply(&self, is_done: bool) -> Message {
+        Message::IndexReply { request: self.request, is_done }
+    }
 }
 
 impl Batch {
@@ -310,10 +329,10 @@ pub enum Alarm {
     Publish,
     /// The master replaces the replicas of a node that has left.
     DelayedAllocation(u16),
-    /// The master allocates copies again where they have failed.
-    Reroute,
     /// A write stops waiting for a cluster state.
     WriteTimeout,
+    /// The node of a primary returns the writes that have waited too long.
+    EarlyWrites,
     /// The copies make their writes searchable.
     Refresh,
     /// The copies sync their translogs and checkpoints.

@@ -20,8 +20,8 @@
 
 #![expect(unnameable_types, reason = "messages, facts and disks are no part of the API")]
 
+mod admin;
 mod cluster;
-mod commands;
 mod config;
 mod disk;
 mod facts;
@@ -29,13 +29,13 @@ mod invariants;
 mod io;
 mod message;
 mod mutants;
-mod options;
 mod requests;
 mod roles;
 mod routing;
 mod search;
 mod server;
 mod shard;
+mod spellings;
 mod state;
 mod view;
 
@@ -82,9 +82,10 @@ impl Protocol for Elasticsearch {
         "node",
         "client",
     ];
-    const SETTINGS: &'static [Setting] = options::SETTINGS;
-    const COMMANDS: &'static [&'static str] = &[r#"{"allocate_stale_primary": {"shard": 0}}"#];
-    const SPELLINGS: Spellings = options::SPELLINGS;
+    const SETTINGS: &'static [Setting] = spellings::SETTINGS;
+    const COMMANDS: &'static [&'static str] =
+        &[r#"{"allocate_stale_primary": {"shard": 0}}"#, r#"{"retry_failed": {}}"#];
+    const SPELLINGS: Spellings = spellings::SPELLINGS;
 
     fn invariants() -> Vec<Box<dyn Invariant<Node>>> {
         invariants::all()

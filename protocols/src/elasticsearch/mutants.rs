@@ -15,7 +15,7 @@ pub(super) const NO_ROLLBACK: Mutant = Mutant("no-rollback");
 pub(super) const NO_RESTORE: Mutant = Mutant("promote-without-restore");
 pub(super) const CHECKPOINT_EARLY: Mutant = Mutant("checkpoint-before-sync");
 pub(super) const SIZE_ONLY: Mutant = Mutant("query-size-only");
-pub(super) const NO_REROUTE: Mutant = Mutant("requests-wait-for-lost-node");
+pub(super) const IGNORE_DISCONNECT: Mutant = Mutant("ignore-disconnected-replica");
 
 const LOSS: &[&str] = &["acknowledged-writes-survive", "global-checkpoint", "copies-converge"];
 const FORK: &[&str] = &[
@@ -23,8 +23,6 @@ const FORK: &[&str] = &[
     "one-master-per-term",
     "acknowledged-writes-survive",
     "global-checkpoint",
-    "copies-converge",
-    "requests-answered",
 ];
 const DIVERGENCE: &[&str] = &["copies-converge", "global-checkpoint", "requests-answered"];
 
@@ -41,7 +39,7 @@ pub(super) const ALL: &[MutantInfo] = &[
     bug(CHECKPOINT_EARLY, "the local checkpoint includes operations that are not synced", LOSS),
     bug(SIZE_ONLY, "a shard returns `size` hits instead of `from` + `size`", &["search-page"]),
     bug(
-        NO_REROUTE,
+        IGNORE_DISCONNECT,
         "a write waits for a replica although the connection to it has failed",
         &["requests-answered", "copies-converge"],
     ),

@@ -15,8 +15,11 @@ use crate::kit::{Answer, Request, RequestId, Response};
 pub(super) const NO_MASTER: &str = "no master";
 pub(super) const NO_COPY: &str = "no shard available";
 
-/// Identifies a request by its session and its number.
-type RequestKey = [u64; 2];
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+struct RequestKey {
+    session: u64,
+    seq: u64,
+}
 
 /// The open reads and writes of clients.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
@@ -35,6 +38,8 @@ struct Write {
     /// Absent while the write waits for another cluster state.
     primary: Option<NodeId>,
     deadline: Instant,
+    was_sent: bool,
+    block: Block,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -46,7 +51,7 @@ struct Read {
 }
 
 /// What keeps a write from beginning.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(super) enum Block {
     NoMaster,
     NoPrimary,
@@ -77,7 +82,19 @@ pub(super) fn respond(io: &mut Io<'_, '_>, request: RequestId, answer: Answer) {
 }
 
 const fn key_of(request: RequestId) -> RequestKey {
-    [request.session, request.seq]
+    RequestKey { session: request.session, seq: request.seq }
+}
+
+impl Write {
+    /// The failure is certain unless a primary, or another node, may have received the write.
+    fn failure(&self, io: &Io<'_, '_>) -> Answer {
+        let why = if self.block == Block::NoMaster { NO_MASTER } else { "unavailable shards" };
+        let client = io.nodes().node_spec(self.index.request.client).role.client();
+        let times =
+            client.map(|client| client.options(io.config().client_times(), io.nodes()).times);
+        let is_repeated = times.is_none_or(|times| times.client_retry < times.client_give_up);
+        if self.was_sent || is_repeated { Answer::Unknown(why) } else { Answer::Refused(why) }
+    }
 }
 
 impl Block {
@@ -107,9 +124,12 @@ impl Requests {
         let operation = request.operation;
         let request = request.id(client);
         if let Operation::Write { value, .. } = operation {
-            let index = Index { request, shard, document: Document { key, value }, version: 0 };
-            let deadline = io.cx.monotonic() + io.config().write_timeout;
-            let write = Write { index, primary: None, deadline };
+            let timeout = io.config().write_timeout;
+            let document = Document { key, value };
+            let index = Index { request, shard, document, version: 0, timeout };
+            let deadline = io.cx.monotonic() + timeout;
+            let write =
+                Write { index, primary: None, deadline, was_sent: false, block: Block::NoPrimary };
             if self.writes.entry(key_of(request)).or_insert(write).primary.is_none() {
                 self.route(io, applied, key_of(request));
             }
@@ -126,12 +146,15 @@ impl Requests {
         let Some(write) = self.writes.get_mut(&key) else { return };
         let config = io.config();
         write.index.version = applied.state.version;
+        write.index.timeout = write.deadline.since(io.cx.monotonic());
         match writable_primary(config, applied, write.index.shard) {
             Ok(primary) => {
+                write.was_sent = true;
                 write.primary = Some(primary);
                 io.send(primary, Message::Index(write.index));
             }
             Err(block) => {
+                write.block = block;
                 io.out.explain(|| block.meaning(config));
                 self.wait(io, key);
             }
@@ -151,7 +174,10 @@ impl Requests {
 
     /// Repeats a write with the next cluster state. It may have taken effect already.
     fn retry(&mut self, io: &mut Io<'_, '_>, applied: &Applied, key: RequestKey) {
-        if self.writes.get(&key).is_some_and(|write| write.index.version < applied.state.version) {
+        let now = io.cx.monotonic();
+        let is_due =
+            |write: &Write| write.index.version < applied.state.version && now < write.deadline;
+        if self.writes.get(&key).is_some_and(is_due) {
             self.route(io, applied, key);
         } else {
             self.wait(io, key);
@@ -175,7 +201,7 @@ impl Requests {
         self.writes.retain(|_, write| {
             let is_over = write.primary.is_none() && write.deadline <= now;
             if is_over {
-                respond(io, write.index.request, Answer::Unknown("unavailable shards"));
+                respond(io, write.index.request, write.failure(io));
             }
             !is_over
         });

@@ -4,8 +4,8 @@ use std::collections::VecDeque;
 
 use sim_engine::{Detail, Event, Instant, Key, NodeId, NodeView, Operation, Standing};
 
+use super::admin::{ElasticsearchCommand, Page};
 use super::cluster::Cluster;
-use super::commands::{ElasticsearchCommand, Page};
 use super::config::ElasticsearchConfig;
 use super::disk::{Change, Disk};
 use super::facts::Fact;
@@ -15,7 +15,7 @@ use super::requests::Requests;
 use super::roles::ElasticsearchRole;
 use super::routing::{ShardId, shard_of};
 use super::search::{Searcher, Searches};
-use super::shard::Shards;
+use super::shard::{ShardCopy, Shards};
 use super::state::{Applied, ClusterState};
 use super::view;
 use crate::kit::{ClientOptions, Cx, EventOf, Only, Out, READ, Request, Servers, Service, WRITE};
@@ -109,6 +109,9 @@ impl Service for Server {
             Event::Admin(ElasticsearchCommand::AllocateStalePrimary { shard }) => {
                 parts.offer_stale_copy(io, shard);
             }
+            Event::Admin(ElasticsearchCommand::RetryFailed {}) => {
+                io.send_to_master(&parts.applied, Message::RetryFailed)
+            }
             // A failed commit of the cluster state is fatal (`PersistedClusterStateService`).
             Event::DiskFailed if damage.has_lost_cluster_state => io.out.halt(),
             Event::DiskFailed => parts.shards.on_disk_error(io, &parts.applied, &damage.shards),
@@ -120,13 +123,22 @@ impl Service for Server {
 
     fn reread(&mut self, durable: &Disk) {
         let memory = &self.disk;
-        let has_lost_state = memory.term != durable.term || memory.accepted != durable.accepted;
-        let has_lost_cluster_state =
-            memory.is_founded != durable.is_founded || self.role.is_eligible() && has_lost_state;
-        let differs = |shard: &ShardId| memory.stores.get(shard) != durable.stores.get(shard);
-        let shards = memory.stores.keys().copied().filter(differs).collect();
+        let has_lost_state = memory.term != durable.term
+            || memory.accepted.id != durable.accepted.id
+            || memory.accepted.committed_voters != durable.accepted.committed_voters;
+        let has_lost_cluster_state = memory.is_bootstrapped != durable.is_bootstrapped
+            || self.role.is_eligible() && has_lost_state;
+        let shards = &self.parts.shards;
+        let is_lost = |shard: &ShardId| {
+            let differs = || memory.stores.get(shard) != durable.stores.get(shard);
+            shards.open_copy(*shard).map_or_else(differs, ShardCopy::is_syncing)
+        };
+        let shards: Vec<ShardId> = memory.stores.keys().copied().filter(is_lost).collect();
+        for shard in &shards {
+            self.disk.stores.remove(shard);
+            self.disk.stores.extend(durable.stores.get(shard).map(|store| (*shard, store.clone())));
+        }
         self.damage = Damage { has_lost_cluster_state, shards };
-        self.disk.stores = durable.stores.clone();
     }
 
     fn standing(&self) -> Standing {
@@ -159,16 +171,17 @@ fn fail_link(io: &mut Io<'_, '_>, peer: NodeId) {
 impl Parts {
     /// A run begins with a formed cluster. A node that starts later, or again, must join it.
     fn start(&mut self, io: &mut Io<'_, '_>) {
-        let is_new = !io.disk.is_founded && io.nodes().wipes(io.me()) == 0;
+        let is_new = !io.disk.is_bootstrapped && io.nodes().wipes(io.me()) == 0;
         if is_new {
-            let state = ClusterState::founding(io.config(), io.nodes());
-            io.persist(Change::Found(io.me(), Box::new(state)));
+            let state = ClusterState::initial(io.config(), io.nodes());
+            io.persist(Change::Bootstrap(io.me(), Box::new(state)));
         }
         if is_new && io.cx.incarnation() == 0 && io.cx.monotonic() == Instant::ZERO {
-            self.cluster.found(io);
-            self.shards.found(io);
+            self.cluster.bootstrap(io);
+            self.shards.bootstrap(io);
             self.apply(io);
         } else {
+            io.disk.accepted.forget_routing();
             self.cluster.look_for_master(io);
         }
         if io.cx.node_spec().role.holds_data() {
@@ -220,6 +233,7 @@ impl Parts {
         match alarm {
             Alarm::Connect(peer) => fail_link(io, NodeId::new(peer)),
             Alarm::WriteTimeout => self.requests.on_timeout(io),
+            Alarm::EarlyWrites => self.shards.expire_writes(io),
             Alarm::Refresh => {
                 self.shards.refresh(io);
                 self.searcher.on_refreshed(io, &mut self.shards);
@@ -254,7 +268,7 @@ impl Parts {
             Message::AllocateReply { shard, is_accepted } => {
                 let reply =
                     if is_accepted { "acknowledged" } else { "primary is already assigned" };
-                io.emit(Fact::StalePrimaryRequested { shard: shard.into(), reply });
+                io.emit(Fact::StalePrimaryRequested { shard, reply });
             }
             Message::ListStore { shard } => {
                 let id = io.disk.stores.get(&shard).map(|store| store.id);
@@ -268,6 +282,7 @@ impl Parts {
                 self.requests.on_get_reply(io, from, request, found);
             }
             Message::Query(query) => self.searcher.on_query(io, &mut self.shards, from, query),
+            Message::FreeContext(context) => self.searcher.free(context),
             Message::Fetch(fetch) => self.searcher.on_fetch(io, &self.shards, from, &fetch),
             Message::QueryReply(hits) | Message::FetchReply(hits) => {
                 self.searches.on_hits(io, from, hits);
@@ -291,7 +306,7 @@ impl Parts {
                 return io.send(master, Message::AllocateStalePrimary { shard, id: store.id });
             }
         };
-        io.emit(Fact::StalePrimaryRequested { shard: shard.into(), reply });
+        io.emit(Fact::StalePrimaryRequested { shard, reply });
     }
 }
 

@@ -62,6 +62,8 @@ pub(super) struct Shard {
     pub(super) copies: Vec<Assignment>,
     /// The nodes that have left with a copy, which is not replaced yet.
     pub(super) delayed: Vec<NodeId>,
+    /// How often in a row a copy has failed on a node before it was started.
+    pub(super) failures: VecMap<NodeId, u16>,
 }
 
 impl Voter {
@@ -102,12 +104,19 @@ impl Shard {
         nodes
     }
 
+    pub(super) fn has_failed_too_often(&self, config: &ElasticsearchConfig, node: NodeId) -> bool {
+        self.failures.get(&node).is_some_and(|count| *count >= config.allocation_max_retries)
+    }
+
     pub(super) fn in_sync_nodes(&self) -> Vec<NodeId> {
         self.in_sync.iter().map(|id| id.node).collect()
     }
 }
 
 impl ClusterState {
+    /// The id of the first state; that of a blank one is 0.
+    pub(super) const INITIAL_ID: u64 = u64::MAX;
+
     /// The state of a node that has not joined a cluster.
     pub(super) fn blank(config: &ElasticsearchConfig) -> Self {
         let shards = vec![Shard::default(); usize::from(config.number_of_shards)];
@@ -116,7 +125,7 @@ impl ClusterState {
 
     /// The state at the start of a run. The first master-eligible node is the master, and the
     /// shards begin on consecutive data nodes.
-    pub(super) fn founding(config: &ElasticsearchConfig, nodes: &Nodes) -> Self {
+    pub(super) fn initial(config: &ElasticsearchConfig, nodes: &Nodes) -> Self {
         let data: Vec<NodeId> = data_nodes(nodes).collect();
         let shard = |first: usize| {
             let holders = data.iter().cycle().skip(first).take(config.copies().min(data.len()));
@@ -133,7 +142,7 @@ impl ClusterState {
             voters.pop();
         }
         Self {
-            id: 0,
+            id: Self::INITIAL_ID,
             term: u64::from(!config.is_zen()),
             version: 1,
             master: eligible_nodes(nodes).next(),
@@ -141,6 +150,18 @@ impl ClusterState {
             committed_voters: voters.clone(),
             voters,
             shards: (0..usize::from(config.number_of_shards)).map(shard).collect(),
+        }
+    }
+
+    /// Only the metadata survives a restart (`GatewayMetaState`). A restarted node that is elected
+    /// must find its members and the copies anew.
+    pub(super) fn forget_routing(&mut self) {
+        self.master = None;
+        self.nodes.clear();
+        for shard in &mut self.shards {
+            shard.copies.clear();
+            shard.delayed.clear();
+            shard.failures.clear();
         }
     }
 

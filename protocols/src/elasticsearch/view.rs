@@ -6,7 +6,7 @@ use super::cluster::Mode;
 use super::disk::{Disk, Store};
 use super::roles::ElasticsearchRole;
 use super::server::Server;
-use super::shard::{LocalShard, Part};
+use super::shard::{CopyRole, LocalShard};
 use crate::kit::to_u64;
 
 /// If the index has one shard, the bar of a data node shows its copy and its primary term. Other
@@ -15,9 +15,9 @@ pub(super) fn standing(server: &Server) -> Standing {
     let is_data = server.role == ElasticsearchRole::Data {};
     let has_one_shard = server.parts.applied.state.shards.len() == 1;
     if let Some(local) = server.parts.shards.only().filter(|_| is_data && has_one_shard) {
-        let (role, class) = match local.part {
-            Part::Primary(_) => ("primary", RoleClass::Leader),
-            Part::Replica => ("replica", RoleClass::Follower),
+        let (role, class) = match local.role {
+            CopyRole::Primary(_) => ("primary", RoleClass::Leader),
+            CopyRole::Replica => ("replica", RoleClass::Follower),
             _ => ("initializing", RoleClass::Candidate),
         };
         return Standing { role, class, leads: false, epoch: local.copy.term };
@@ -37,7 +37,7 @@ pub(super) fn standing(server: &Server) -> Standing {
 pub(super) fn of_memory(server: &Server) -> NodeView {
     let shards = &server.parts.shards;
     let name = |local: &LocalShard| {
-        let letter = if matches!(local.part, Part::Primary(_)) { 'P' } else { 'R' };
+        let letter = if matches!(local.role, CopyRole::Primary(_)) { 'P' } else { 'R' };
         format!("{letter}{}", local.copy.shard)
     };
     let copies: Vec<String> = shards.all().map(name).collect();
@@ -48,7 +48,7 @@ pub(super) fn of_memory(server: &Server) -> NodeView {
         },
         Row::plain("copies", if copies.is_empty() { "–".to_owned() } else { copies.join(" ") }),
     ];
-    let Some(local) = shards.only() else {
+    let Some(local) = shards.only().filter(|_| server.disk.accepted.shards.len() == 1) else {
         return NodeView { rows, ..of_disk(&server.disk) };
     };
     let checkpoints = local.copy.checkpoints;
@@ -58,10 +58,10 @@ pub(super) fn of_memory(server: &Server) -> NodeView {
     NodeView { cells: store.map(|store| store.cells(checkpoints.global)).unwrap_or_default(), rows }
 }
 
-/// The translog is shown if there is only one.
+/// The translog is shown if the index has one shard.
 pub(super) fn of_disk(disk: &Disk) -> NodeView {
     let cells = |store: &Store| store.cells(store.global_checkpoint);
-    let store = disk.stores.values().next().filter(|_| disk.stores.len() == 1);
+    let store = disk.stores.values().next().filter(|_| disk.accepted.shards.len() == 1);
     NodeView { cells: store.map(cells).unwrap_or_default(), rows: Vec::new() }
 }
 

@@ -8,7 +8,6 @@ use crate::elasticsearch::message::CopyReport;
 use crate::elasticsearch::roles::{Nodes, data_nodes};
 use crate::elasticsearch::routing::ShardId;
 use crate::elasticsearch::state::{AllocationId, Assignment, ClusterState, Shard};
-use crate::vec_map::VecMap;
 
 /// A reason for another cluster state.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -19,23 +18,33 @@ pub(super) enum Task {
     Failed(CopyReport),
     EndDelay(NodeId),
     ForcePrimary { shard: ShardId, id: AllocationId },
+    RetryFailed,
     Reroute,
 }
 
-/// What the master has learned besides the cluster state.
+/// The copies on the disks of the nodes, for the shards without a primary.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(super) struct Findings {
-    /// For the shards without a primary: the nodes that were asked, with the copies they reported.
-    pub(super) stores: VecMap<(ShardId, NodeId), Option<AllocationId>>,
-    /// Where copies have just failed.
-    pub(super) failures: Vec<(ShardId, NodeId)>,
+    pub(super) inquiries: Vec<Inquiry>,
     /// Set by a mutant.
     pub(super) accepts_stale_copies: bool,
 }
 
+/// A node that was asked for its copy of a shard.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub(super) struct Inquiry {
+    pub(super) shard: ShardId,
+    pub(super) node: NodeId,
+    pub(super) copy: Option<AllocationId>,
+}
+
 impl Findings {
     pub(super) fn forget(&mut self, node: NodeId) {
-        self.stores.retain(|(_, asked), _| *asked != node);
+        self.inquiries.retain(|inquiry| inquiry.node != node);
+    }
+
+    pub(super) fn position(&self, shard: ShardId, node: NodeId) -> Option<usize> {
+        self.inquiries.iter().position(|inquiry| inquiry.shard == shard && inquiry.node == node)
     }
 }
 
@@ -57,13 +66,14 @@ pub(super) fn next_state(
     let holders: Vec<NodeId> =
         data_nodes(nodes).filter(|node| state.nodes.contains_key(node)).collect();
     for shard in 0..config.number_of_shards {
-        let may_hold = |node: &NodeId| !findings.failures.contains(&(shard, *node));
+        let may_hold = |node: &NodeId| !state.shard(shard).has_failed_too_often(config, *node);
         let mut holders: Vec<NodeId> = holders.iter().copied().filter(may_hold).collect();
         let load = |node| state.shards.iter().filter_map(|shard| shard.copy_on(node)).count();
         holders.sort_unstable_by_key(|node| (load(*node), *node));
         let routing = state.shard_mut(shard);
         if routing.primary().is_none() {
-            let stores = holders.iter().filter_map(|node| *findings.stores.get(&(shard, *node))?);
+            let copy_on = |node: &NodeId| findings.inquiries[findings.position(shard, *node)?].copy;
+            let stores = holders.iter().filter_map(copy_on);
             reopen_primary(routing, stores, findings.accepts_stale_copies);
         }
         if routing.started_primary().is_some() {
@@ -107,6 +117,7 @@ fn execute(config: &ElasticsearchConfig, state: &mut ClusterState, task: Task) {
                 shard.history = shard.primary_term;
             }
         }
+        Task::RetryFailed => state.shards.iter_mut().for_each(|shard| shard.failures.clear()),
         Task::Reroute => {}
     }
 }
@@ -131,6 +142,9 @@ fn fail(shard: &mut Shard, report: CopyReport) {
     if report.term != shard.primary_term {
         return;
     }
+    if shard.copies.iter().any(|copy| copy.id == report.id && !copy.is_started) {
+        *shard.failures.entry(report.id.node).or_default() += 1;
+    }
     unassign(shard, report.id);
     // Without a primary, the failed copy can be the only one with all writes.
     if shard.primary().is_some() {
@@ -143,6 +157,7 @@ fn start(shard: &mut Shard, report: CopyReport, copies: usize) {
     let copy = shard.copies.iter_mut().find(is_reported);
     let Some(copy) = copy.filter(|_| report.term == shard.primary_term) else { return };
     copy.is_started = true;
+    shard.failures.remove(&report.id.node);
     if !shard.in_sync.contains(&report.id) {
         shard.in_sync.push(report.id);
     }

@@ -1,14 +1,8 @@
 //! The facts that describe a committed cluster state.
 
-use sim_engine::Health;
-
-use crate::elasticsearch::facts::{Fact, HealthColor};
+use crate::elasticsearch::facts::Fact;
 use crate::elasticsearch::io::Io;
 use crate::elasticsearch::state::ClusterState;
-
-pub(super) fn announce_health(io: &mut Io<'_, '_>, health: Health) {
-    io.emit(Fact::ClusterHealth { health: HealthColor(health) });
-}
 
 /// Emits a fact for each difference between a state and its parent.
 pub(super) fn announce(io: &mut Io<'_, '_>, parent: &ClusterState, state: &ClusterState) {
@@ -22,7 +16,6 @@ pub(super) fn announce(io: &mut Io<'_, '_>, parent: &ClusterState, state: &Clust
         io.emit(Fact::VotingConfiguration { voters });
     }
     for ((shard, now), before) in state.numbered_shards().zip(&parent.shards) {
-        let shard = shard.into();
         for copy in &now.copies {
             let node = copy.id.node;
             if copy.is_primary && now.primary_term != before.primary_term {

@@ -71,16 +71,19 @@ impl Checks {
     /// Returns `true` if the peer has failed.
     pub(super) fn on_timer(&mut self, io: &mut Io<'_, '_>, peer: NodeId) -> bool {
         let Some(watch) = self.watches.get(&peer) else { return false };
-        let is_late = watch.open.is_some();
-        let has_failed = is_late && self.conclude(io, peer, false);
-        // Zen repeats a failed check at once.
-        if !is_late || io.config().is_zen() && !has_failed {
-            self.restart(io, peer);
+        if watch.open.is_some() {
+            if self.conclude(io, peer, false) {
+                return true;
+            }
+            if !io.config().check_times(self.is_master).is_strict {
+                return false;
+            }
         }
-        has_failed
+        self.restart(io, peer);
+        false
     }
 
-    /// Returns `true` if the peer has failed. Zen does not repeat a rejected check.
+    /// Returns `true` if the peer has failed.
     pub(super) fn on_reply(
         &mut self,
         io: &mut Io<'_, '_>,
@@ -88,8 +91,11 @@ impl Checks {
         number: u64,
         is_ok: bool,
     ) -> bool {
-        let is_open = self.watches.get(&peer).is_some_and(|watch| watch.open == Some(number));
-        is_open && (self.conclude(io, peer, is_ok) || !is_ok && io.config().is_zen())
+        if self.watches.get(&peer).is_none_or(|watch| watch.open != Some(number)) {
+            return false;
+        }
+        let is_final = !is_ok && io.config().check_times(self.is_master).is_strict;
+        self.conclude(io, peer, is_ok) || is_final
     }
 
     fn conclude(&mut self, io: &mut Io<'_, '_>, peer: NodeId, is_ok: bool) -> bool {

@@ -60,16 +60,16 @@ pub(super) fn commit(io: &mut Io<'_, '_>, id: u64) -> bool {
     let accepted = &io.disk.accepted;
     let is_current = accepted.id == id && accepted.term == io.disk.term;
     if is_current && accepted.committed_voters != accepted.voters {
-        io.store(Change::CommitVoters);
+        io.persist_if_eligible(Change::CommitVoters);
     }
     is_current
 }
 
 impl Coordination {
     /// Gives the first master the votes of all nodes.
-    pub(super) fn found(&mut self, io: &mut Io<'_, '_>) {
+    pub(super) fn bootstrap(&mut self, io: &mut Io<'_, '_>) {
         self.given = Some(GivenVote { candidate: io.me(), vote: own_vote(io) });
-        self.votes = eligible_nodes(io.nodes()).map(|node| Voter { node, disk: 0 }).collect();
+        self.votes = eligible_nodes(io.nodes()).map(|node| Voter::of(io.nodes(), node)).collect();
         assert!(self.wins(io), "all master-eligible nodes are a quorum");
     }
 
@@ -83,7 +83,7 @@ impl Coordination {
 
     pub(super) fn vote_for(&mut self, io: &mut Io<'_, '_>, candidate: NodeId, term: u64) {
         assert!(term > io.disk.term, "a node votes once in a term");
-        io.store(Change::Term(term));
+        io.persist_if_eligible(Change::Term(term));
         self.given = Some(GivenVote { candidate, vote: own_vote(io) });
         self.votes.clear();
         self.has_won = false;
@@ -104,7 +104,9 @@ impl Coordination {
 
     /// Returns `true` once in a term, when the votes have become a quorum.
     pub(super) fn wins(&mut self, io: &mut Io<'_, '_>) -> bool {
-        if self.has_won || !is_quorum(io, &io.disk.accepted, &self.votes) {
+        // Its own vote shows that the term is on its disk.
+        let has_own_vote = self.votes.contains(&Voter::of(io.nodes(), io.me()));
+        if self.has_won || !has_own_vote || !is_quorum(io, &io.disk.accepted, &self.votes) {
             return false;
         }
         self.has_won = true;

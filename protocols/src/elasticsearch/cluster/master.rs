@@ -1,9 +1,9 @@
 //! The master collects tasks, and publishes one cluster state at a time (`Publication`).
 
-use sim_engine::{Duration, Health, NodeId};
+use sim_engine::{Health, NodeId};
 
-use super::allocation::{Findings, Task, next_state};
-use super::changes::{announce, announce_health};
+use super::allocation::{Findings, Inquiry, Task, next_state};
+use super::changes::announce;
 use super::voting::{is_quorum, reconfigured};
 use crate::elasticsearch::facts::Fact;
 use crate::elasticsearch::io::Io;
@@ -13,9 +13,6 @@ use crate::elasticsearch::roles::{data_nodes, is_eligible};
 use crate::elasticsearch::routing::ShardId;
 use crate::elasticsearch::state::{AllocationId, ClusterState, Voter};
 use crate::vec_map::VecMap;
-
-/// Time until a copy is allocated again to the node on which it has failed.
-pub(in crate::elasticsearch) const REROUTE_DELAY: Duration = Duration::secs(1);
 
 /// What only the master has.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
@@ -68,13 +65,22 @@ fn has_quorum<'n>(
     }
 }
 
+impl Publication {
+    fn may_commit(&self, io: &Io<'_, '_>) -> bool {
+        if io.mutant(APPLY_EARLY) {
+            return true;
+        }
+        has_quorum(io, &self.state, self.accepted.iter())
+    }
+}
+
 impl Master {
-    pub(super) fn founding(io: &mut Io<'_, '_>) -> Self {
+    pub(super) fn initial(io: &mut Io<'_, '_>) -> Self {
         let state = &io.disk.accepted;
         let health = state.health(io.config());
         let members = state.nodes.clone();
         let committed = Some(state.id);
-        announce_health(io, health);
+        io.emit(Fact::ClusterHealth { health });
         Self { members, committed, health: Some(health), ..Self::default() }
     }
 
@@ -97,6 +103,10 @@ impl Master {
         self.members.remove(&node);
         self.findings.forget(node);
         self.tasks.push(Task::Leave(node));
+    }
+
+    /// Only the end of its link, not a failed check, ends the wait for a node.
+    pub(super) fn on_disconnected(&mut self, node: NodeId) {
         if let Some(publication) = &mut self.publication {
             publication.open.retain(|open| *open != node);
         }
@@ -107,10 +117,6 @@ impl Master {
             (Alarm::Publish, Some(publication)) => publication.is_late = true,
             (Alarm::DelayedAllocation(node), _) if self.awaited.contains(&NodeId::new(node)) => {
                 self.tasks.push(Task::EndDelay(NodeId::new(node)));
-            }
-            (Alarm::Reroute, _) => {
-                self.findings.failures.clear();
-                self.tasks.push(Task::Reroute);
             }
             _ => {}
         }
@@ -135,11 +141,12 @@ impl Master {
             Message::ShardStarted(report) => self.tasks.push(Task::Started(report)),
             Message::ShardFailed(report) => self.on_shard_failed(io, from, report),
             Message::Store { shard, id } => {
-                if let Some(found) = self.findings.stores.get_mut(&(shard, from)) {
-                    *found = id;
+                if let Some(position) = self.findings.position(shard, from) {
+                    self.findings.inquiries[position].copy = id;
                     self.tasks.push(Task::Reroute);
                 }
             }
+            Message::RetryFailed => self.tasks.push(Task::RetryFailed),
             Message::AllocateStalePrimary { shard, id } => self.force_primary(io, shard, id),
             _ => {}
         }
@@ -149,12 +156,6 @@ impl Master {
         let Some(shard) = io.disk.accepted.shards.get(usize::from(report.shard)) else { return };
         if report.term < shard.primary_term && self.committed == Some(io.disk.accepted.id) {
             return io.reply(from, Message::NoLongerPrimary(report));
-        }
-        if shard.is_assigned(report.id) {
-            if self.findings.failures.is_empty() {
-                io.out.set_timer(Alarm::Reroute, REROUTE_DELAY);
-            }
-            self.findings.failures.push((report.shard, report.id.node));
         }
         self.tasks.push(Task::Failed(report));
     }
@@ -176,9 +177,7 @@ impl Master {
         let Some(publication) = &self.publication else { return Progress::Continues };
         if self.committed != Some(publication.state.id) {
             let possible = publication.accepted.iter().chain(&publication.open);
-            if io.mutant(APPLY_EARLY) {
-                self.commit(io);
-            } else if has_quorum(io, &publication.state, publication.accepted.iter()) {
+            if publication.may_commit(io) {
                 self.commit(io);
             } else if publication.is_late || !has_quorum(io, &publication.state, possible) {
                 return Progress::Failed;
@@ -224,7 +223,6 @@ impl Master {
         state.term = io.disk.term;
         state.version += 1;
         state.master = Some(io.me());
-        // The state can reach the disk although a crash discards the effects that wait for it.
         io.out.emit_now(Fact::Published {
             term: state.term,
             version: state.version,
@@ -244,11 +242,17 @@ impl Master {
     fn commit(&mut self, io: &mut Io<'_, '_>) {
         let Some(Publication { parent, state, accepted, .. }) = &self.publication else { return };
         self.committed = Some(state.id);
-        io.emit(Fact::Committed { version: state.version, state: Box::new(state.clone()) });
+        let accepted_by =
+            accepted.iter().copied().filter(|node| is_eligible(io.nodes(), *node)).collect();
+        io.emit(Fact::Committed {
+            version: state.version,
+            accepted_by,
+            state: Box::new(state.clone()),
+        });
         announce(io, parent, state);
         let health = state.health(io.config());
         if self.health.replace(health) != Some(health) {
-            announce_health(io, health);
+            io.emit(Fact::ClusterHealth { health });
         }
         for node in accepted {
             io.send(*node, Message::ApplyCommit { state: state.id, term: state.term });
@@ -273,11 +277,11 @@ impl Master {
         let state = &io.disk.accepted;
         let orphans = state.numbered_shards().filter(|(_, shard)| shard.primary().is_none());
         let orphans: Vec<ShardId> = orphans.map(|(shard, _)| shard).collect();
-        self.findings.stores.retain(|(shard, _), _| orphans.contains(shard));
+        self.findings.inquiries.retain(|inquiry| orphans.contains(&inquiry.shard));
         for shard in orphans {
             for node in data_nodes(io.nodes()).filter(|node| self.members.contains_key(node)) {
-                if !self.findings.stores.contains_key(&(shard, node)) {
-                    self.findings.stores.insert((shard, node), None);
+                if self.findings.position(shard, node).is_none() {
+                    self.findings.inquiries.push(Inquiry { shard, node, copy: None });
                     io.send(node, Message::ListStore { shard });
                 }
             }

@@ -1,6 +1,6 @@
 //! The messages that can change the mode of a node: votes, joins, publications and checks.
 
-use sim_engine::NodeId;
+use sim_engine::{LinkId, NodeId};
 
 use super::{Cluster, Election, Mode, has_me};
 use crate::elasticsearch::disk::Change;
@@ -33,7 +33,7 @@ impl Cluster {
         let Election::Coordination(coordination) = &self.election else { return };
         let vote = coordination.vote_given_to(to);
         let join = Join { term: io.disk.term, incarnation: io.cx.incarnation(), vote };
-        io.send(to, Message::Join(join));
+        io.promise(LinkId::dialed(to, ()), Message::Join(join));
     }
 
     pub(super) fn on_pong(&mut self, io: &mut Io<'_, '_>, from: NodeId, pong: Pong) {
@@ -140,7 +140,7 @@ impl Cluster {
                 if has_me(io, &state) && super::coordination::accepts(io, &state) =>
             {
                 let vote = coordination.vote_given_to(from);
-                io.store(Change::Accept(state));
+                io.persist_if_eligible(Change::Accept(state));
                 if from != io.me() {
                     self.follow(io, from);
                 }
@@ -148,7 +148,7 @@ impl Cluster {
             }
             _ => Message::PublishDone { state: id, term: io.disk.term },
         };
-        io.reply(from, reply);
+        io.promise(LinkId::accepted(from, ()), reply);
     }
 
     pub(super) fn on_commit(&mut self, io: &mut Io<'_, '_>, from: NodeId, id: u64) {
@@ -166,7 +166,8 @@ impl Cluster {
                 io.notices.push_front(Notice::Apply);
             }
         }
-        io.reply(from, Message::PublishDone { state: id, term: io.disk.term });
+        let done = Message::PublishDone { state: id, term: io.disk.term };
+        io.promise(LinkId::accepted(from, ()), done);
     }
 
     pub(super) fn on_follower_check(&mut self, io: &mut Io<'_, '_>, from: NodeId, check: Check) {

@@ -1,7 +1,7 @@
 //! The place of a node in the cluster: candidate, follower or master.
 //!
-//! `coordination` or `zen` decides who is elected and which states are accepted. Fault detection
-//! (`checks`) and the work of the `master` are the same for both.
+//! `coordination` or `zen` decides who is elected and which states are accepted. Both share fault
+//! detection (`checks`) and the work of the `master`, with other timeouts and quorums.
 
 mod allocation;
 mod changes;
@@ -11,8 +11,6 @@ mod master;
 mod members;
 mod voting;
 mod zen;
-
-pub(super) use master::REROUTE_DELAY;
 
 use sim_engine::NodeId;
 
@@ -61,14 +59,14 @@ impl Cluster {
     }
 
     /// Takes the place that the first cluster state gives this node.
-    pub(super) fn found(&mut self, io: &mut Io<'_, '_>) {
+    pub(super) fn bootstrap(&mut self, io: &mut Io<'_, '_>) {
         match io.disk.accepted.master {
             Some(master) if master != io.me() => self.follow(io, master),
             _ => {
                 if let Election::Coordination(coordination) = &mut self.election {
-                    coordination.found(io);
+                    coordination.bootstrap(io);
                 }
-                self.mode = Mode::Master(Box::new(Master::founding(io)));
+                self.mode = Mode::Master(Box::new(Master::initial(io)));
             }
         }
     }
@@ -163,6 +161,9 @@ impl Cluster {
             Election::Coordination(coordination) => coordination.on_disconnected(peer),
             Election::Zen(zen) if is_candidate => zen.on_refused(io, peer),
             Election::Zen(_) => {}
+        }
+        if let Mode::Master(master) = &mut self.mode {
+            master.on_disconnected(peer);
         }
         if self.checks.is_watching(peer) {
             self.on_failed(io, peer, "disconnected");

@@ -4,6 +4,7 @@ use std::cmp::Reverse;
 
 use sim_engine::{Duration, Meaning, NodeId};
 
+use crate::elasticsearch::config::JOIN_TIMEOUTS;
 use crate::elasticsearch::disk::Change;
 use crate::elasticsearch::facts::Fact;
 use crate::elasticsearch::io::Io;
@@ -16,8 +17,6 @@ use crate::vec_map::VecMap;
 
 /// The number of pings to each node within `zen_ping_timeout`.
 const PINGS: u64 = 3;
-/// The default of `discovery.zen.join_timeout`, in ping timeouts. The winner waits half as long.
-const JOIN_TIMEOUTS: u64 = 20;
 
 /// The search of a node for a master.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
@@ -100,11 +99,12 @@ impl Zen {
             });
             return None;
         }
-        if io.mutant(IGNORE_VERSION) {
-            return self.pongs.keys().copied().min();
-        }
         let best = self.pongs.iter().min_by_key(|(node, pong)| (Reverse(pong.version), **node));
-        best.map(|(node, _)| *node)
+        let highest_version = best?.1.version;
+        let (&candidate, pong) =
+            if io.mutant(IGNORE_VERSION) { self.pongs.iter().next()? } else { best? };
+        io.emit(Fact::ZenSelected { candidate, version: pong.version, highest_version });
+        Some(candidate)
     }
 
     pub(super) const fn collects_joins(&self) -> bool {
@@ -135,7 +135,7 @@ impl Zen {
     /// Stores the held state, if it has this id.
     pub(super) fn commit(&mut self, io: &mut Io<'_, '_>, id: u64) -> bool {
         let Some(state) = self.held.take_if(|state| state.id == id) else { return false };
-        io.store(Change::Accept(state));
+        io.persist_if_eligible(Change::Accept(state));
         true
     }
 }

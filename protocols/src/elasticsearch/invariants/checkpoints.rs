@@ -1,6 +1,6 @@
 //! Compares the disks of the in-sync copies whenever a global checkpoint advances.
 
-use sim_engine::{End, EventId, Invariant, Look, Reads, Violation};
+use sim_engine::{Invariant, Look, Reads, Violation};
 
 use super::GLOBAL_CHECKPOINT;
 use super::lineage::Lineage;
@@ -14,8 +14,6 @@ use crate::vec_map::VecMap;
 pub(super) struct Agreement {
     lineage: Lineage,
     checked: VecMap<ShardId, Checked>,
-    /// The first violation that a known limit explains. It is reported last, to hide no other one.
-    excused: Option<Violation>,
     checks: u64,
 }
 
@@ -55,16 +53,6 @@ impl Agreement {
         }
         None
     }
-
-    fn judge(&mut self, why: String, shard: ShardId, event: EventId) -> Result<(), Violation> {
-        let exemption = self.lineage.split_of(shard);
-        let violation = Violation { exemption, ..Violation::new(why, [event]) };
-        if exemption.is_none() {
-            return Err(violation);
-        }
-        self.excused.get_or_insert(violation);
-        Ok(())
-    }
 }
 
 impl Invariant<Node> for Agreement {
@@ -77,23 +65,23 @@ impl Invariant<Node> for Agreement {
     }
 
     fn look(&mut self, look: &Look<'_, Node>) -> Result<(), Violation> {
+        let mut result = Ok(());
         for (event, fact) in look.facts() {
             self.lineage.note(fact, event, look);
             let Fact::GlobalCheckpoint { shard, seq_no, history } = *fact else { continue };
-            let Ok(shard) = ShardId::try_from(shard) else { continue };
             // A forced primary begins another history, which the old one need not fit.
             let head = self.lineage.head(look.config(), look.node_list());
             if head.shard(shard).history == history
                 && let Some(why) = self.check(look, shard, seq_no)
             {
-                self.judge(why, shard, event)?;
+                let exemption = self.lineage.split_of(shard);
+                result = Err(Violation { exemption, ..Violation::new(why, [event]) });
+                if exemption.is_none() {
+                    break;
+                }
             }
         }
-        Ok(())
-    }
-
-    fn at_end(&mut self, _: &End<'_, Node>) -> Result<(), Violation> {
-        self.excused.take().map_or(Ok(()), Err)
+        result
     }
 
     fn exercised(&self) -> u64 {

@@ -1,5 +1,7 @@
 //! At the end of a recovery the cluster is whole, and its copies are equal.
 
+use std::collections::BTreeSet;
+
 use sim_engine::{NodeId, Operation, Recovery, Violation};
 
 use super::CONVERGENCE;
@@ -59,6 +61,9 @@ fn check_shard(
         let node = nodes.name(copy.id.node);
         return Err(format!("the documents of shard {shard} on {node} differ from the primary's"));
     }
+    if let Some(copy) = copies.iter().find(|copy| lacks_refresh(recovery, copy)) {
+        return Err(format!("{} has not refreshed shard {shard}", nodes.name(copy.id.node)));
+    }
     // A departed copy holds the checkpoint back until a write removes it from the in-sync set.
     let checkpoint = copies[0].checkpoints.global;
     let is_stuck = store.above(checkpoint).any(|entry| !is_recent(recovery, entry.document));
@@ -76,6 +81,19 @@ fn has_documents_of(copy: &ShardCopy, primary: &Store) -> bool {
     }
     let mut keys = copy.documents.keys().chain(expected.keys());
     !copy.has_gaps() && keys.all(|key| copy.documents.get(key) == expected.get(key))
+}
+
+fn lacks_refresh(recovery: &Recovery<'_, Node>, copy: &ShardCopy) -> bool {
+    let config = recovery.config();
+    let is_idle = config.refresh_interval.is_none() && copy.owes_refresh();
+    if is_idle || config.refresh_period().is_none() {
+        return false;
+    }
+    let searchable: BTreeSet<Document> = copy.documents.searchable().into_iter().collect();
+    let document = |key| Some(Document { key, value: copy.documents.get(key)? });
+    let mut documents = copy.documents.keys().filter_map(document);
+    documents
+        .any(|document| !searchable.contains(&document) && !is_recent(recovery, Some(document)))
 }
 
 /// Returns `true` if a client has worked on this write too recently for all copies to have it.

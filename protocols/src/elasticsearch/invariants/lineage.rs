@@ -7,20 +7,39 @@ use sim_engine::{EventId, Look, NodeId};
 use crate::elasticsearch::Node;
 use crate::elasticsearch::config::ElasticsearchConfig;
 use crate::elasticsearch::facts::Fact;
-use crate::elasticsearch::roles::Nodes;
+use crate::elasticsearch::roles::{Nodes, eligible_nodes};
 use crate::elasticsearch::routing::ShardId;
 use crate::elasticsearch::state::{ClusterState, Shard};
 
 /// The number of publications whose descent is remembered.
 const PUBLICATIONS_MAX: usize = 1024;
 
-const SPLIT_BRAIN: &str = "with Zen, each side of a partition can elect a master unless \
-                           `minimum_master_nodes` is a majority (Elasticsearch reference, Zen \
-                           discovery)";
-const LOST_STATE: &str = "with Zen, a new master can lack a committed cluster state \
-                          (Elasticsearch resiliency status)";
-const FORCED: &str = "`allocate_stale_primary` accepts the loss of data (Elasticsearch reference, \
-                      cluster reroute)";
+/// A known limit that lets decisions about a shard contradict each other.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Limit {
+    SplitBrain,
+    LostState,
+    Forced,
+}
+
+impl Limit {
+    pub(super) const fn text(self) -> &'static str {
+        match self {
+            Self::SplitBrain => {
+                "with Zen, each side of a partition can elect a master unless \
+                 `minimum_master_nodes` is a majority (Elasticsearch reference, Zen discovery)"
+            }
+            Self::LostState => {
+                "with Zen, a new master can lack a committed cluster state (Elasticsearch \
+                 resiliency status)"
+            }
+            Self::Forced => {
+                "`allocate_stale_primary` accepts the loss of data (Elasticsearch reference, \
+                 cluster reroute)"
+            }
+        }
+    }
+}
 
 /// The last committed state, and a bounded memory of those before it.
 #[derive(Debug, Default)]
@@ -33,6 +52,7 @@ pub(super) struct Lineage {
     doubts: Vec<Doubt>,
     /// The begin of a split that lasts: the branches can still contradict each other.
     split_since: Option<EventId>,
+    has_broken_zen: bool,
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -49,7 +69,7 @@ struct Doubt {
     since: EventId,
     /// When all running nodes had the same state again.
     until: Option<EventId>,
-    reason: &'static str,
+    limit: Limit,
 }
 
 /// A committed state that does not descend from the one before it.
@@ -62,18 +82,21 @@ pub(super) struct Fork {
     pub(super) events: [EventId; 2],
 }
 
-/// Returns the known limit that lets the cluster state fork with these settings.
-pub(super) fn fork_limit(config: &ElasticsearchConfig, nodes: &Nodes) -> Option<&'static str> {
-    let eligible = crate::elasticsearch::roles::eligible_nodes(nodes).count();
-    let has_majority = 2 * config.zen_minimum() > eligible;
-    config.is_zen().then_some(if has_majority { LOST_STATE } else { SPLIT_BRAIN })
-}
-
 impl Lineage {
+    /// Returns the known limit that explains a fork. It is a limit of Zen only while all masters
+    /// were selected by their versions, and have committed with the configured minimum.
+    pub(super) fn fork_limit(&self, look: &Look<'_, Node>) -> Option<Limit> {
+        let config = look.config();
+        let has_majority = 2 * config.zen_minimum() > eligible_nodes(look.node_list()).count();
+        let limit = if has_majority { Limit::LostState } else { Limit::SplitBrain };
+        (config.is_zen() && !self.has_broken_zen).then_some(limit)
+    }
+
     pub(super) fn head(&mut self, config: &ElasticsearchConfig, nodes: &Nodes) -> &ClusterState {
         self.head.get_or_insert_with(|| {
-            self.publications.push_back(Publication { id: 0, parent: 0, superseded: None });
-            ClusterState::founding(config, nodes)
+            let id = ClusterState::INITIAL_ID;
+            self.publications.push_back(Publication { id, parent: id, superseded: None });
+            ClusterState::initial(config, nodes)
         })
     }
 
@@ -90,13 +113,13 @@ impl Lineage {
             .iter()
             .filter(overlaps)
             .find(|doubt| doubt.shard == shard)
-            .map(|doubt| doubt.reason)
+            .map(|doubt| doubt.limit.text())
     }
 
     /// Returns why the copies of a shard can have diverged for good, if they can.
     pub(super) fn split_of(&self, shard: ShardId) -> Option<&'static str> {
-        let mut reasons = self.doubts.iter().filter(|doubt| doubt.shard == shard);
-        reasons.find(|doubt| doubt.reason != FORCED).map(|doubt| doubt.reason)
+        let mut doubts = self.doubts.iter().filter(|doubt| doubt.shard == shard);
+        doubts.find(|doubt| doubt.limit != Limit::Forced).map(|doubt| doubt.limit.text())
     }
 
     pub(super) fn note(
@@ -117,7 +140,13 @@ impl Lineage {
                     superseded: None,
                 });
             }
-            Fact::Committed { state, .. } => return self.commit(state, event, look),
+            Fact::Committed { state, accepted_by, .. } => {
+                self.has_broken_zen |= accepted_by.len() < look.config().zen_minimum();
+                return self.commit(state, event, look);
+            }
+            Fact::ZenSelected { version, highest_version, .. } => {
+                self.has_broken_zen |= version < highest_version;
+            }
             Fact::Applied { .. } => self.settle(event, look),
             _ => {}
         }
@@ -167,15 +196,15 @@ impl Lineage {
             let parted = parted.unwrap_or_default();
             self.split_since = Some(self.split_since.map_or(parted, |since| since.min(parted)));
         }
-        let limit = fork_limit(look.config(), look.node_list());
+        let limit = self.fork_limit(look);
         for ((shard, now), before) in state.numbered_shards().zip(&head.shards) {
             if now.history > before.history {
-                self.doubt(Doubt { shard, since: EventId(0), until: None, reason: FORCED });
+                self.doubt(Doubt { shard, since: EventId(0), until: None, limit: Limit::Forced });
             }
-            if let (Some(since), Some(reason)) = (self.split_since, limit)
+            if let (Some(since), Some(limit)) = (self.split_since, limit)
                 && contradict(now, before)
             {
-                self.doubt(Doubt { shard, since, until: None, reason });
+                self.doubt(Doubt { shard, since, until: None, limit });
             }
         }
         self.head = Some(state.clone());
@@ -186,7 +215,7 @@ impl Lineage {
     /// Adds a doubt in place of those that it overlaps.
     fn doubt(&mut self, mut doubt: Doubt) {
         self.doubts.retain(|known| {
-            let is_same = known.shard == doubt.shard && known.reason == doubt.reason;
+            let is_same = known.shard == doubt.shard && known.limit == doubt.limit;
             let overlaps = is_same && known.until.is_none_or(|until| doubt.since <= until);
             if overlaps {
                 doubt.since = doubt.since.min(known.since);

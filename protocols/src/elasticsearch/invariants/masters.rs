@@ -1,27 +1,17 @@
 //! The invariants of elections and publications.
 
-use std::collections::BTreeMap;
+use sim_engine::{EventId, Invariant, InvariantInfo, Look, Reads, Violation};
 
-use sim_engine::{EventId, Invariant, InvariantInfo, Look, NodeId, Reads, Violation};
-
-use super::lineage::{Lineage, fork_limit};
+use super::lineage::{Limit, Lineage};
 use super::{LINEAGE, ONE_MASTER};
 use crate::elasticsearch::Node;
 use crate::elasticsearch::config::ElasticsearchConfig;
 use crate::elasticsearch::facts::{Fact, STATES};
-use crate::kit::{Checked, FactInvariant};
+use crate::kit::{Checked, ElectionSafety, FactInvariant};
 
 /// Zen has no terms, so this does not apply to it.
 #[derive(Debug, Default)]
-pub(super) struct OneMaster {
-    claims: BTreeMap<u64, Claim>,
-}
-
-#[derive(Clone, Copy, Debug)]
-struct Claim {
-    master: NodeId,
-    event: EventId,
-}
+pub(super) struct OneMaster(ElectionSafety);
 
 impl FactInvariant<Node> for OneMaster {
     const INFO: InvariantInfo = ONE_MASTER;
@@ -36,13 +26,7 @@ impl FactInvariant<Node> for OneMaster {
             Fact::Committed { state, .. } if state.term > 0 => &state.term,
             _ => return Ok(false),
         };
-        let first = *self.claims.entry(*term).or_insert(Claim { master: look.node, event });
-        if first.master == look.node {
-            return Ok(true);
-        }
-        let [one, other] = [first.master, look.node].map(|node| look.node_list().name(node));
-        let why = format!("{one} and {other} are both master of term {term}");
-        Err(Violation::new(why, [first.event, event]))
+        self.0.elected("term", *term, event, look)
     }
 }
 
@@ -62,6 +46,7 @@ impl Invariant<Node> for OneChain {
     }
 
     fn look(&mut self, look: &Look<'_, Node>) -> Result<(), Violation> {
+        let mut result = Ok(());
         for (event, fact) in look.facts() {
             self.commits += u64::from(matches!(fact, Fact::Committed { .. }));
             let Some(fork) = self.lineage.note(fact, event, look) else { continue };
@@ -73,10 +58,10 @@ impl Invariant<Node> for OneChain {
                 fork.other_version,
                 nodes.name(fork.other_master.unwrap_or(fork.master))
             );
-            let exemption = fork_limit(look.config(), nodes);
-            return Err(Violation { exemption, ..Violation::new(why, fork.events) });
+            let exemption = self.lineage.fork_limit(look).map(Limit::text);
+            result = Err(Violation { exemption, ..Violation::new(why, fork.events) });
         }
-        Ok(())
+        result
     }
 
     fn exercised(&self) -> u64 {

@@ -30,7 +30,8 @@ const LINEAGE: InvariantInfo = safety(
 const WRITES_SURVIVE: InvariantInfo = safety(
     "acknowledged-writes-survive",
     "acknowledged writes survive",
-    "a write that a client saw succeed is in the translog of every in-sync copy at the end",
+    "a write that a client saw succeed is in the translog of every in-sync copy at the end; a \
+     repeated earlier write can have overwritten it",
 );
 const GLOBAL_CHECKPOINT: InvariantInfo = safety(
     "global-checkpoint",
@@ -46,8 +47,8 @@ const SEARCH_PAGE: InvariantInfo = safety(
 const CONVERGENCE: InvariantInfo = liveness(
     "copies-converge",
     "copies converge after recovery",
-    "after faults end, all copies that have room are started, have the documents of the primary, \
-     and the global checkpoint advances",
+    "after faults end, all copies that have room are started, have and refresh the documents of the \
+     primary, and the global checkpoint advances",
 );
 
 pub(super) const INFO: &[InvariantInfo] = &[

@@ -1,21 +1,24 @@
 //! Computes the result of each search from the documents that the copies had when they were asked.
 
+use std::cmp::Reverse;
 use std::collections::VecDeque;
 
 use sim_engine::{EventId, InvariantInfo, Look, NodeId, Reads, Violation};
 
 use super::SEARCH_PAGE;
 use crate::elasticsearch::Node;
-use crate::elasticsearch::commands::Page;
+use crate::elasticsearch::admin::Page;
 use crate::elasticsearch::config::{ElasticsearchConfig, SearchType};
 use crate::elasticsearch::disk::Document;
 use crate::elasticsearch::facts::{Fact, SEARCHES, SearchResult};
 use crate::elasticsearch::routing::ShardId;
-use crate::elasticsearch::shard::ranked;
 use crate::kit::{Checked, FactInvariant};
 
 /// The number of views that are remembered for searches that have not ended.
 const VIEWS_MAX: usize = 1024;
+
+const OWN_PAGES: &str =
+    "`query-and-fetch` returns a page of each shard (Elasticsearch reference, search type)";
 
 #[derive(Debug, Default)]
 pub(super) struct RightPage {
@@ -36,12 +39,11 @@ impl RightPage {
         &mut self,
         look: &Look<'_, Node>,
         search: u64,
-        shard: u32,
+        shard: ShardId,
         page: Page,
     ) -> Option<()> {
-        let shard = ShardId::try_from(shard).ok()?;
         let copy = look.memory(look.node)?.server()?.parts.shards.readable(shard)?;
-        let best = Page { from: 0, size: page.end() }.cut(copy.documents.searchable());
+        let best = Page { from: 0, size: page.end() }.cut(sorted(copy.documents.searchable()));
         if self.views.len() == VIEWS_MAX {
             self.views.pop_front();
         }
@@ -49,23 +51,21 @@ impl RightPage {
         Some(())
     }
 
-    /// Returns the right result; `None` if a shard has failed.
-    fn expected(
-        &self,
-        config: &ElasticsearchConfig,
-        result: &SearchResult,
-    ) -> Option<Vec<Document>> {
-        let has_own_pages = config.search_type == SearchType::QueryAndFetch;
-        let mut all = Vec::new();
-        for (shard, source) in (0..).zip(&result.sources) {
+    /// Returns the views of a search; `None` if a shard has failed.
+    fn views_of(&self, result: &SearchResult) -> Option<Vec<Vec<Document>>> {
+        let view = |(shard, source): (ShardId, &Option<NodeId>)| {
             let is_used = |view: &&View| {
                 view.search == result.search && view.shard == shard && Some(view.node) == *source
             };
-            let best = self.views.iter().find(is_used)?.best.clone();
-            all.extend(if has_own_pages { result.page.cut(best) } else { best });
-        }
-        Some(if has_own_pages { ranked(all) } else { result.page.cut(ranked(all)) })
+            Some(self.views.iter().find(is_used)?.best.clone())
+        };
+        (0..).zip(&result.sources).map(view).collect()
     }
+}
+
+fn sorted(mut hits: Vec<Document>) -> Vec<Document> {
+    hits.sort_unstable_by_key(|hit| (Reverse(hit.value), hit.key));
+    hits
 }
 
 impl FactInvariant<Node> for RightPage {
@@ -80,18 +80,24 @@ impl FactInvariant<Node> for RightPage {
             self.note_view(look, search, shard, page);
         }
         let Fact::SearchCompleted { result, .. } = fact else { return Ok(false) };
-        let expected = self.expected(look.config(), result);
+        let views = self.views_of(result);
         self.views.retain(|view| view.search != result.search);
-        let Some(expected) = expected else { return Ok(false) };
+        let Some(views) = views else { return Ok(false) };
+        let expected = result.page.cut(sorted(views.concat()));
         if expected == result.documents {
             return Ok(true);
         }
         let [found, expected] = [&result.documents, &expected]
             .map(|hits| hits.iter().map(|hit| hit.value).collect::<Vec<_>>());
         let node = look.node_list().name(look.node);
-        Err(Violation::new(
-            format!("{node} returns the hits {found:?} instead of {expected:?}"),
-            [event],
-        ))
+        let own_pages = sorted(views.into_iter().flat_map(|view| result.page.cut(view)).collect());
+        let is_by_design =
+            look.config().search_type == SearchType::QueryAndFetch && result.documents == own_pages;
+        let why = if found.len() == expected.len() {
+            format!("{node} returns the hits {found:?} instead of {expected:?}")
+        } else {
+            format!("{node} returns {} hits instead of {}", found.len(), expected.len())
+        };
+        Err(Violation::new(why, [event]).exempt_if(is_by_design, OWN_PAGES))
     }
 }

@@ -3,12 +3,10 @@
 use sim_engine::{Duration, NodeId, Phase, Recovery};
 
 use crate::elasticsearch::Node;
-use crate::elasticsearch::cluster::REROUTE_DELAY;
-use crate::elasticsearch::config::ElasticsearchConfig;
-use crate::elasticsearch::roles::{Nodes, data_nodes};
-use crate::elasticsearch::routing::ShardId;
+use crate::elasticsearch::config::{CheckTimes, ElasticsearchConfig, JOIN_TIMEOUTS};
+use crate::elasticsearch::roles::{Nodes, data_nodes, eligible_nodes};
 use crate::elasticsearch::server::Server;
-use crate::elasticsearch::state::Shard;
+use crate::elasticsearch::state::{AllocationId, Voter};
 use crate::kit::{RecoveringService, impairment, reply_limit, servers, to_u64, too_slow};
 use crate::time_bounds::{Delays, Replies, Timeout};
 
@@ -17,35 +15,39 @@ const BACKOFF: Duration = Duration::secs(4);
 
 /// The time until a started copy has what the primary has, and both know it.
 pub(super) fn settling_time(config: &ElasticsearchConfig, delays: Delays) -> Duration {
-    config.translog_sync_interval.times(3) + delays.round_trip().times(4)
+    let refresh = config.refresh_period().unwrap_or(Duration::ZERO);
+    config.translog_sync_interval.times(3) + refresh + delays.round_trip().times(4)
 }
 
 fn replies(config: &ElasticsearchConfig, nodes: &Nodes, delays: Delays) -> Replies {
     let round = delays.round_trip();
     let reason = "the delays do not fit the timeouts of the cluster";
     let timeout = |what, rounds, limit| Timeout { what, need: round.times(rounds), limit, reason };
-    let checks = [true, false].map(|is_master| config.check_times(is_master));
+    let of_followers = config.check_times(true);
+    let of_master = config.check_times(false);
     let mut timeouts = vec![
-        timeout("a check", 3, checks[0].timeout.min(checks[1].timeout)),
+        timeout("a check", 3, of_followers.timeout.min(of_master.timeout)),
         timeout("a connection", 2, config.connect_timeout),
         timeout("a publication", 4, config.publish_timeout),
         Timeout::of_operation(round.times(4), config.client_times()),
     ];
     let detection =
-        checks.map(|times| (times.interval + times.timeout).times(times.retries.into()));
+        |times: CheckTimes| (times.interval + times.timeout).times(times.retries.into());
     let election = if config.is_zen() {
         timeouts.push(timeout("a round of pings", 3, config.zen_ping_timeout));
         // A join can time out before the next rounds of pings.
-        config.zen_ping_timeout.times(24)
+        config.zen_ping_timeout.times(JOIN_TIMEOUTS + 4)
     } else {
         timeouts.push(timeout("an election", 3, config.election_duration));
         let wait = config.election_max_timeout.min(config.election_back_off_time.times(10));
         let attempt = config.election_duration + config.election_initial_timeout + wait;
         config.find_peers_interval.times(2) + attempt.times(3)
     };
+    // A state takes three round trips. Each node can need one to join, and a shard six to be green.
     let publications = round.times(3 * (6 + to_u64(servers(nodes).count())));
-    let cluster = detection[0].max(detection[1]) + config.connect_timeout + election;
-    let shards = config.publish_timeout + publications + REROUTE_DELAY;
+    let cluster =
+        detection(of_followers).max(detection(of_master)) + config.connect_timeout + election;
+    let shards = config.publish_timeout + publications;
     let wait = cluster + shards + settling_time(config, delays) + config.client_retry.times(2);
     Replies { timeouts, wait }
 }
@@ -72,8 +74,7 @@ pub(super) fn masters<'r>(recovery: &Recovery<'r, Node>) -> Vec<(NodeId, &'r Ser
     servers.filter(|(_, server)| server.parts.cluster.is_master()).collect()
 }
 
-/// With Zen, masters that have removed each other never meet again, and the copies that one of
-/// them counts on can have received other allocation ids from the other.
+/// With Zen, masters that have removed each other never meet again.
 fn lasting_split(recovery: &Recovery<'_, Node>) -> Option<String> {
     let masters = masters(recovery);
     let is_alone = |(node, _): &(NodeId, &Server)| {
@@ -82,18 +83,41 @@ fn lasting_split(recovery: &Recovery<'_, Node>) -> Option<String> {
         })
     };
     let is_split = recovery.config().is_zen() && masters.len() > 1 && masters.iter().all(is_alone);
-    if is_split {
-        return Some("Zen does not merge the clusters of a split brain".to_owned());
-    }
-    let (_, master) = masters.first().filter(|_| recovery.config().is_zen())?;
-    let is_overwritten = |(shard, routing): &(ShardId, &Shard)| {
-        routing.in_sync.iter().all(|id| recovery.durable(id.node).copy(*shard, *id).is_none())
-    };
-    let (shard, _) = master.parts.applied.state.numbered_shards().find(is_overwritten)?;
-    Some(format!("another master has replaced all in-sync copies of shard {shard}"))
+    is_split.then(|| "Zen does not merge the clusters of a split brain".to_owned())
 }
 
-/// Progress requires all nodes, with the disks that they had.
+/// A node with a new disk is another voter. Zen does not notice that, and can elect it.
+fn lost_voters(recovery: &Recovery<'_, Node>) -> Option<String> {
+    let nodes = recovery.node_list();
+    let wiped = eligible_nodes(nodes).find(|node| nodes.wipes(*node) > 0)?;
+    let has_majority = |voters: &[Voter]| {
+        let left = voters.iter().filter(|voter| **voter == Voter::of(nodes, voter.node));
+        2 * left.count() > voters.len()
+    };
+    let states = eligible_nodes(nodes).map(|node| &recovery.durable(node).accepted);
+    let last = states.max_by_key(|state| (state.term, state.version))?;
+    let can_elect = has_majority(&last.voters) && has_majority(&last.committed_voters);
+    (!can_elect).then(|| format!("{} has lost its disk", nodes.name(wiped)))
+}
+
+/// Returns why a shard needs an administrator.
+fn stuck_shard(recovery: &Recovery<'_, Node>) -> Option<String> {
+    let config = recovery.config();
+    let nodes = recovery.node_list();
+    let (_, master) = *masters(recovery).first()?;
+    // The other master of a split can have given the copies other allocation ids.
+    let can_lose_copies = config.is_zen() || data_nodes(nodes).any(|node| nodes.wipes(node) > 0);
+    master.parts.applied.state.numbered_shards().find_map(|(shard, routing)| {
+        let is_gone = |id: &AllocationId| recovery.durable(id.node).copy(shard, *id).is_none();
+        if can_lose_copies && routing.in_sync.iter().all(is_gone) {
+            return Some(format!("no in-sync copy of shard {shard} is left"));
+        }
+        let is_refused = data_nodes(nodes).any(|node| routing.has_failed_too_often(config, node));
+        is_refused.then(|| format!("shard {shard} has reached `allocation_max_retries`"))
+    })
+}
+
+/// Progress requires all nodes.
 impl RecoveringService for Server {
     fn suspension(recovery: &Recovery<'_, Node>) -> Option<String> {
         let nodes = recovery.node_list();
@@ -102,12 +126,14 @@ impl RecoveringService for Server {
         let links = all.iter().flat_map(|from| all.iter().map(move |to| [*from, *to]));
         let blocked_until = links.filter_map(|[from, to]| recovery.blocked_until(from, to)).max();
         let backoff = blocked_until.map(|until| until.since(recovery.window.since) + replies.wait);
-        let wiped = all.iter().find(|node| nodes.wipes(**node) > 0);
         impairment(recovery, &all)
-            .or_else(|| wiped.map(|node| format!("{} has lost its disk", nodes.name(*node))))
             .or_else(|| lacks_nodes(recovery.config(), nodes).map(str::to_owned))
             .or_else(|| replies.suspension(recovery))
             .or_else(|| too_slow("a reply on a blocked link", backoff?, reply_limit(recovery)))
-            .or_else(|| lasting_split(recovery).filter(|_| recovery.phase == Phase::Ends))
+            .or_else(|| lost_voters(recovery))
+            .or_else(|| {
+                let ends = recovery.phase == Phase::Ends;
+                lasting_split(recovery).or_else(|| stuck_shard(recovery)).filter(|_| ends)
+            })
     }
 }

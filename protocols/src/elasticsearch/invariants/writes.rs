@@ -3,7 +3,8 @@
 use std::collections::BTreeSet;
 
 use sim_engine::{
-    End, Ending, EventId, Invariant, Look, Meaning, Moment, NodeId, Operation, Reads, Violation,
+    End, EventId, Invariant, Look, Meaning, Moment, NodeId, Operation, OperationRecord, Reads,
+    Violation,
 };
 
 use super::WRITES_SURVIVE;
@@ -14,7 +15,7 @@ use crate::elasticsearch::disk::Document;
 use crate::elasticsearch::facts::{FAILURES, Fact, STATES};
 use crate::elasticsearch::routing::{ShardId, shard_of};
 use crate::elasticsearch::state::{AllocationId, Shard};
-use crate::kit::to_u64;
+use crate::kit::LostWrites;
 
 const UNSYNCED: &str = "with `index.translog.durability` `async`, a failure loses the writes since \
                         the last sync (Elasticsearch reference, translog)";
@@ -27,10 +28,11 @@ pub(super) struct WritesSurvive {
     unsynced: Vec<Unsynced>,
     /// Those that were still not synced when that copy failed.
     exposed: BTreeSet<Document>,
-    last_commit: Option<EventId>,
-    acknowledged: u64,
-    /// The replies to the writes that the primary lacks.
-    revoked: Vec<EventId>,
+    /// The last time that a copy became primary or began to recover.
+    last_change: Option<EventId>,
+    lost: LostWrites,
+    /// A replica lacks a write that its primary has.
+    is_incomplete: bool,
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -43,17 +45,7 @@ struct Unsynced {
 #[derive(Debug)]
 struct Holder {
     node: NodeId,
-    documents: BTreeSet<Document>,
-}
-
-/// An acknowledged write that an in-sync copy lacks.
-#[derive(Clone, Copy, Debug)]
-struct Missing {
-    write: Document,
-    /// Absent if no in-sync copy is left.
-    node: Option<NodeId>,
-    reply: EventId,
-    limit: Option<&'static str>,
+    writes: Vec<Operation>,
 }
 
 /// The in-sync copies that are still on their disks; the primary is the first one.
@@ -63,8 +55,9 @@ fn holders(end: &End<'_, Node>, shard: ShardId, routing: &Shard) -> Vec<Holder> 
     let holder = |id: AllocationId| {
         let running = end.memory(id.node).and_then(Node::server);
         let disk = running.map_or(end.durable(id.node), |server| &server.disk);
-        let documents = disk.copy(shard, id)?.above(0).filter_map(|entry| entry.document).collect();
-        Some(Holder { node: id.node, documents })
+        let documents = disk.copy(shard, id)?.above(0).filter_map(|entry| entry.document);
+        let writes = documents.map(|Document { key, value }| Operation::Write { key, value });
+        Some(Holder { node: id.node, writes: writes.collect() })
     };
     ids.into_iter().filter_map(holder).collect()
 }
@@ -99,7 +92,7 @@ impl Invariant<Node> for WritesSurvive {
 
     fn reads(&self, config: &ElasticsearchConfig) -> Reads {
         if config.is_async() {
-            Reads::facts(STATES.and(FAILURES)).and(Reads::DISKS).and(Reads::WRITES)
+            Reads::facts(STATES.and(FAILURES)).and(Reads::DISKS).and(Reads::MESSAGES)
         } else {
             Reads::facts(STATES)
         }
@@ -110,14 +103,16 @@ impl Invariant<Node> for WritesSurvive {
         for (event, fact) in look.facts() {
             self.lineage.note(fact, event, look);
             match *fact {
-                Fact::Committed { .. } => self.last_commit = Some(event),
+                Fact::BecamePrimary { .. } | Fact::RecoveryStarted { .. } => {
+                    self.last_change = Some(event)
+                }
                 Fact::TranslogFailed { .. } if is_async => self.note_failure(look.node),
                 _ => {}
             }
         }
         if look.moment == Moment::Crash && is_async {
             self.note_failure(look.node);
-        } else if look.has(Reads::DISKS.and(Reads::WRITES)) && is_async {
+        } else if look.has(Reads::DISKS.and(Reads::MESSAGES)) && is_async {
             self.note_unsynced(look);
         }
         Ok(())
@@ -127,55 +122,47 @@ impl Invariant<Node> for WritesSurvive {
         let head = self.lineage.head(end.config(), end.node_list());
         let copies: Vec<_> =
             head.numbered_shards().map(|(shard, routing)| holders(end, shard, routing)).collect();
-        let mut missing = Vec::new();
-        for record in &end.history.operations {
-            let reply = record.ended.as_ref().filter(|ended| matches!(ended.ending, Ending::Ok(_)));
-            let (Operation::Write { key, value }, Some(reply)) = (record.operation, reply) else {
-                continue;
-            };
-            self.acknowledged += 1;
-            let write = Document { key, value };
+        let limit = |record: &OperationRecord| {
+            let Operation::Write { key, value } = record.operation else { return None };
             let shard = shard_of(key, end.config().number_of_shards);
-            let holders = &copies[usize::from(shard)];
-            let lacking = holders.iter().position(|holder| !holder.documents.contains(&write));
-            if holders.is_empty() || lacking == Some(0) {
-                self.revoked.push(reply.event);
-            } else if lacking.is_none() {
-                continue;
-            }
-            let limit = self.exposed.contains(&write).then_some(UNSYNCED);
-            let limit = self.lineage.excuse(shard, record.invoked, reply.event).or(limit);
             // Each side of a split can overwrite the copies that the other side has in its set.
-            let limit = limit.or(self.lineage.split_of(shard).filter(|_| holders.is_empty()));
-            let node = lacking.map(|position| holders[position].node);
-            missing.push(Missing { write, node, reply: reply.event, limit });
-        }
-        // A known limit must not hide another cause.
-        let Some(first) = missing.iter().min_by_key(|write| write.limit.is_some()) else {
-            return Ok(());
+            let is_gone = copies[usize::from(shard)].is_empty();
+            self.lineage
+                .excuse(shard, record.invoked, record.ended.as_ref()?.event)
+                .or(self.exposed.contains(&Document { key, value }).then_some(UNSYNCED))
+                .or(self.lineage.split_of(shard).filter(|_| is_gone))
         };
-        let count = missing.iter().filter(|write| write.node == first.node).count();
-        let holder = first.node.map_or("the cluster", |node| end.node_list().name(node));
-        let more = if count > 1 { format!(" and {} more", count - 1) } else { String::new() };
-        let all = self.acknowledged;
-        let why =
-            format!("{holder} lacks {count} of {all} acknowledged writes: {}{more}", first.write);
-        Err(Violation { exemption: first.limit, ..Violation::new(why, [first.reply]) })
+        // The primaries come first, then one more replica of each shard at a time.
+        let judge = |lost: &mut LostWrites, rank: usize| {
+            let holders = || copies.iter().filter_map(|all| all.get(rank).or(all.first()));
+            let name = match holders().next() {
+                Some(holder) if copies.len() == 1 => end.node_list().name(holder.node),
+                _ if rank == 0 => "the index",
+                _ => "an in-sync replica",
+            };
+            let writes = holders().flat_map(|holder| &holder.writes).copied();
+            lost.judge(end.history, name, writes, limit).err()
+        };
+        let loss = judge(&mut self.lost, 0);
+        self.is_incomplete = loss.is_none();
+        let ranks = 1..copies.iter().map(Vec::len).max().unwrap_or(0);
+        let gaps = ranks.filter_map(|rank| judge(&mut LostWrites::default(), rank));
+        // A known limit must not hide another cause.
+        loss.into_iter()
+            .chain(gaps)
+            .min_by_key(|found| found.exemption.is_some())
+            .map_or(Ok(()), Err)
     }
 
     fn meanings(&self) -> Vec<Meaning> {
-        let Some(&last_reply) = self.revoked.iter().max() else { return Vec::new() };
-        let mut meanings = vec![Meaning::LostWrites(to_u64(self.revoked.len()))];
-        meanings.extend(self.revoked.iter().copied().map(Meaning::RevokesReply));
-        meanings.push(Meaning::ShowsAt(last_reply.max(self.last_commit.unwrap_or(last_reply))));
-        meanings
+        if self.is_incomplete { Vec::new() } else { self.lost.meanings(self.last_change) }
     }
 
     fn measured(&self) -> Option<(&'static str, u64)> {
-        Some(("acknowledged_writes_lost", to_u64(self.revoked.len())))
+        Some(self.lost.measured())
     }
 
     fn exercised(&self) -> u64 {
-        self.acknowledged
+        self.lost.acknowledged()
     }
 }

@@ -5,11 +5,11 @@ use std::collections::BTreeMap;
 use sim_engine::{NodeId, Reply};
 
 use super::has_one_phase;
-use crate::elasticsearch::commands::Page;
+use crate::elasticsearch::admin::Page;
 use crate::elasticsearch::disk::Document;
 use crate::elasticsearch::facts::{Fact, SearchResult};
 use crate::elasticsearch::io::Io;
-use crate::elasticsearch::message::{Fetch, Hits, Message, Query};
+use crate::elasticsearch::message::{ContextId, Fetch, Hits, Message, Query};
 use crate::elasticsearch::requests::{NO_MASTER, blocks_reads, respond};
 use crate::elasticsearch::routing::{ShardId, shard_of};
 use crate::elasticsearch::shard::ranked;
@@ -105,7 +105,7 @@ impl Search {
             part.is_waiting = true;
             io.send(copy, Message::Query(Query { search: self.id, shard, page: self.page }));
         } else {
-            io.emit(Fact::SearchShardFailed { shard: shard.into(), phase: "query" });
+            io.emit(Fact::SearchShardFailed { shard, phase: "query" });
         }
     }
 
@@ -127,7 +127,7 @@ impl Search {
         } else if self.is_merged {
             // Only this copy has the view in which the hits were found.
             part.copies.clear();
-            io.emit(Fact::SearchShardFailed { shard: shard.into(), phase: "fetch" });
+            io.emit(Fact::SearchShardFailed { shard, phase: "fetch" });
         } else {
             part.copies.remove(0);
             self.query(io, shard);
@@ -171,7 +171,12 @@ impl Search {
             let keys: Vec<_> = keys.filter(|key| shard_of(*key, shards) == shard).collect();
             part.hits.clear();
             part.is_waiting = !keys.is_empty();
-            io.send(copy, Message::Fetch(Fetch { search: self.id, shard, keys }));
+            let context = ContextId { search: self.id, shard };
+            if keys.is_empty() {
+                io.send(copy, Message::FreeContext(context));
+            } else {
+                io.send(copy, Message::Fetch(Fetch { context, keys }));
+            }
         }
     }
 

@@ -5,13 +5,12 @@ use std::collections::BTreeMap;
 use sim_engine::{Duration, Instant, NodeId};
 
 use super::has_one_phase;
-use crate::elasticsearch::commands::Page;
+use crate::elasticsearch::admin::Page;
 use crate::elasticsearch::disk::Document;
 use crate::elasticsearch::facts::Fact;
 use crate::elasticsearch::io::Io;
-use crate::elasticsearch::message::{Fetch, Hits, Message, Query};
+use crate::elasticsearch::message::{ContextId, Fetch, Hits, Message, Query};
 use crate::elasticsearch::mutants::SIZE_ONLY;
-use crate::elasticsearch::routing::ShardId;
 use crate::elasticsearch::shard::Shards;
 use crate::elasticsearch::state::AllocationId;
 use crate::kit::to_u64;
@@ -22,8 +21,7 @@ const KEEP_ALIVE: Duration = Duration::secs(300);
 /// The searches that are between their phases, or wait for a refresh.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(in crate::elasticsearch) struct Searcher {
-    /// By search and shard.
-    contexts: BTreeMap<(u64, ShardId), Context>,
+    contexts: BTreeMap<ContextId, Context>,
     /// With their coordinating nodes.
     waiting: Vec<(NodeId, Query)>,
 }
@@ -52,7 +50,7 @@ impl Searcher {
         };
         let now = io.cx.monotonic();
         if copy.note_search(now) {
-            io.emit(Fact::SearchAwaitsRefresh { shard: shard.into() });
+            io.emit(Fact::SearchAwaitsRefresh { shard });
             return self.waiting.push((from, query));
         }
         let wanted = if has_sources {
@@ -65,11 +63,11 @@ impl Searcher {
         };
         let hits = wanted.cut(copy.documents.searchable());
         let rows = to_u64(hits.len());
-        io.out.emit_now(Fact::Queried { shard: shard.into(), rows, search, page });
+        io.out.emit_now(Fact::Queried { shard, rows, search, page });
         if !has_sources && !hits.is_empty() {
             self.contexts.retain(|_, context| now.since(context.opened) < KEEP_ALIVE);
             let context = Context { copy: copy.id, hits: hits.clone(), opened: now };
-            self.contexts.insert((search, shard), context);
+            self.contexts.insert(ContextId { search, shard }, context);
         }
         io.reply(from, Message::QueryReply(Hits { search, shard, rows: Some(hits), has_sources }));
     }
@@ -84,6 +82,10 @@ impl Searcher {
         }
     }
 
+    pub(in crate::elasticsearch) fn free(&mut self, context: ContextId) {
+        self.contexts.remove(&context);
+    }
+
     pub(in crate::elasticsearch) fn on_fetch(
         &mut self,
         io: &mut Io<'_, '_>,
@@ -91,11 +93,8 @@ impl Searcher {
         from: NodeId,
         fetch: &Fetch,
     ) {
-        let Fetch { search, shard, .. } = *fetch;
-        let context = self.contexts.remove(&(search, shard));
-        if fetch.keys.is_empty() {
-            return;
-        }
+        let ContextId { search, shard } = fetch.context;
+        let context = self.contexts.remove(&fetch.context);
         let is_open =
             |context: &Context| shards.readable(shard).is_some_and(|copy| copy.id == context.copy);
         let mut rows = context.filter(is_open).map(|context| context.hits);

@@ -2,10 +2,10 @@
 
 use std::collections::{BTreeSet, VecDeque};
 
-use sim_engine::{Instant, NodeId, Ticket};
+use sim_engine::{Durable, Instant, NodeId, Ticket};
 
 use super::documents::Documents;
-use crate::elasticsearch::disk::{Change, Entry, Store, StoreChange};
+use crate::elasticsearch::disk::{Change, Disk, Entry, Store, StoreChange};
 use crate::elasticsearch::facts::Fact;
 use crate::elasticsearch::io::Io;
 use crate::elasticsearch::message::{Batch, Checkpoints, Message, Purpose, Receipt};
@@ -27,6 +27,9 @@ pub(in crate::elasticsearch) struct ShardCopy {
     pub(in crate::elasticsearch) processed: u64,
     /// The processed operations behind a gap.
     ahead: BTreeSet<u64>,
+    /// The changes since the last sync began. They die with the process: a translog is read only
+    /// up to its last synced checkpoint (`TranslogWriter`).
+    buffer: Vec<StoreChange>,
     syncs: VecDeque<Sync>,
     last_search: Instant,
     /// A refresh was skipped because the copy was idle.
@@ -64,6 +67,7 @@ impl ShardCopy {
             checkpoints: Checkpoints { local: 0, global: store.global_checkpoint },
             processed: 0,
             ahead: BTreeSet::new(),
+            buffer: Vec::new(),
             syncs: VecDeque::new(),
             last_search: io.cx.monotonic(),
             owes_refresh: false,
@@ -97,12 +101,17 @@ impl ShardCopy {
         }
     }
 
+    pub(in crate::elasticsearch) const fn owes_refresh(&self) -> bool {
+        self.owes_refresh
+    }
+
     pub(in crate::elasticsearch) fn has_gaps(&self) -> bool {
         !self.ahead.is_empty()
     }
 
-    pub(super) fn write(&self, io: &mut Io<'_, '_>, change: StoreChange) {
-        io.out.persist_lazily(io.disk, Change::Shard(self.shard, change));
+    fn write(&mut self, io: &mut Io<'_, '_>, change: StoreChange) {
+        io.disk.apply(&Change::Shard(self.shard, change));
+        self.buffer.push(change);
     }
 
     pub(super) fn append(&mut self, io: &mut Io<'_, '_>, entry: Entry) {
@@ -115,17 +124,23 @@ impl ShardCopy {
 
     /// Syncs the translog together with the global checkpoint. Other work goes on meanwhile.
     pub(super) fn sync(&mut self, io: &mut Io<'_, '_>, then: AfterSync) {
+        // The memory has these changes already.
+        let mut unused = Disk::default();
+        for change in self.buffer.drain(..) {
+            io.out.persist_lazily(&mut unused, Change::Shard(self.shard, change));
+        }
         let change = Change::Shard(self.shard, StoreChange::Checkpoint(self.checkpoints.global));
         let ticket = io.out.persist_in_background(io.disk, change);
         self.syncs.push_back(Sync { ticket, checkpoint: self.processed, then });
     }
 
-    pub(super) fn is_syncing(&self) -> bool {
+    pub(in crate::elasticsearch) fn is_syncing(&self) -> bool {
         !self.syncs.is_empty()
     }
 
     pub(super) fn needs_sync(&self, io: &Io<'_, '_>) -> bool {
-        self.checkpoints.local < self.processed
+        !self.buffer.is_empty()
+            || self.checkpoints.local < self.processed
             || store(io, self.shard).global_checkpoint < self.checkpoints.global
     }
 
@@ -134,6 +149,7 @@ impl ShardCopy {
         self.syncs.front().filter(|sync| sync.ticket <= ticket)?;
         let sync = self.syncs.pop_front()?;
         self.checkpoints.local = self.checkpoints.local.max(sync.checkpoint);
+        assert!(self.checkpoints.local <= self.processed, "only processed operations are synced");
         Some(sync.then)
     }
 
@@ -142,8 +158,16 @@ impl ShardCopy {
         io.reply(primary, Message::ReplicateReply(receipt));
     }
 
-    /// Rejects the batches that wait for a sync.
-    pub(super) fn close(self, io: &mut Io<'_, '_>) {
+    /// Drops the buffer after a disk error, which has lost what came before it.
+    pub(super) fn discard_buffer(&mut self) {
+        self.buffer.clear();
+    }
+
+    /// Syncs the buffer, and rejects the batches that wait for a sync.
+    pub(super) fn close(mut self, io: &mut Io<'_, '_>) {
+        if !self.buffer.is_empty() {
+            self.sync(io, AfterSync::Nothing);
+        }
         for sync in self.syncs {
             if let AfterSync::Confirm { primary, receipt } = sync.then {
                 io.reply(primary, Message::ReplicateReply(receipt));
@@ -176,7 +200,7 @@ impl ShardCopy {
     /// Undoes what the new primary may not have. The translog keeps it: acknowledged writes can be
     /// among it, and this copy can be promoted before they are resent.
     fn roll_back(&mut self, io: &mut Io<'_, '_>, batch: &Batch) {
-        let shard = self.shard.into();
+        let shard = self.shard;
         self.term = batch.term;
         io.emit(Fact::DetectedNewPrimary { shard, term: batch.term });
         if io.mutant(NO_ROLLBACK) {
@@ -230,7 +254,7 @@ impl ShardCopy {
             self.owes_refresh = true;
         } else {
             let documents = to_u64(self.documents.refresh());
-            io.emit(Fact::Refreshed { shard: self.shard.into(), documents });
+            io.emit(Fact::Refreshed { shard: self.shard, documents });
         }
     }
 

@@ -3,17 +3,21 @@
 
 mod copy;
 mod documents;
+mod local;
 mod primary;
 
 pub(super) use copy::ShardCopy;
 pub(super) use documents::{Documents, ranked};
+pub(super) use local::{CopyRole, LocalShard};
 
-use sim_engine::{Key, NodeId, Ticket};
+use sim_engine::{Duration, Instant, Key, NodeId, Ticket};
 
 use super::disk::{Change, StoreChange};
 use super::facts::Fact;
 use super::io::Io;
-use super::message::{Batch, CopyReport, Index, Lookup, Message, Receipt, RecoveryStart};
+use super::message::{
+    Alarm, Batch, CopyReport, Index, Lookup, Message, Purpose, Receipt, RecoveryStart,
+};
 use super::requests::{Block, writable_primary};
 use super::routing::{ShardId, shard_of};
 use super::state::{AllocationId, Applied, Assignment, Shard};
@@ -21,106 +25,48 @@ use crate::vec_map::VecMap;
 use copy::AfterSync;
 use primary::{Acting, Primary};
 
+/// The precision of the timeout of writes that wait at the node of their primary.
+const EXPIRY_INTERVAL: Duration = Duration::millis(250);
+
 /// The copies of a node, and the requests that are ahead of its cluster state.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(super) struct Shards {
     open: VecMap<ShardId, LocalShard>,
     /// The copies that have failed here and may still be assigned.
     failed: VecMap<ShardId, CopyReport>,
-    /// With their coordinating nodes.
-    early_writes: Vec<(NodeId, Index)>,
-    early_recoveries: VecMap<(ShardId, NodeId), RecoveryStart>,
+    requested: VecMap<ShardId, Requested>,
+    early_writes: Vec<EarlyWrite>,
+    early_recoveries: Vec<RecoveryStart>,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub(super) struct LocalShard {
-    pub(super) copy: ShardCopy,
-    pub(super) part: Part,
+/// A write that waits for a cluster state at the node of its primary.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+struct EarlyWrite {
+    coordinator: NodeId,
+    index: Index,
+    deadline: Instant,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub(super) enum Part {
-    /// It will be the primary, and syncs what it has found on the disk.
-    Opening,
-    /// It receives the history from this node.
-    Recovering(NodeId),
-    /// It waits until the master has started it.
-    Recovered,
-    Replica,
-    Primary(Primary),
-}
-
-fn report(io: &mut Io<'_, '_>, applied: &Applied, message: Message) {
-    if let Some(master) = applied.master {
-        io.send(master, message);
-    }
-}
-
-impl LocalShard {
-    const fn report(&self) -> CopyReport {
-        CopyReport { shard: self.copy.shard, id: self.copy.id, term: self.copy.term }
-    }
-
-    fn acting<'p>(&'p mut self, applied: &'p Applied) -> Option<Acting<'p>> {
-        let Part::Primary(primary) = &mut self.part else { return None };
-        Some(Acting { primary, copy: &mut self.copy, applied })
-    }
-
-    /// Returns `true` if this open copy can become what the cluster state says.
-    fn fits(&self, assignment: &Assignment, term: u64) -> bool {
-        let is_same_term = self.copy.term == term;
-        self.copy.id == assignment.id
-            && match self.part {
-                Part::Primary(_) => assignment.is_primary && assignment.is_started && is_same_term,
-                Part::Opening | Part::Recovering(_) => !assignment.is_started && is_same_term,
-                Part::Recovered => assignment.is_started || is_same_term,
-                Part::Replica => assignment.is_started,
-            }
-    }
-
-    fn finish_recovery(&mut self, io: &mut Io<'_, '_>, applied: &Applied) {
-        self.part = Part::Recovered;
-        self.copy.documents.refresh();
-        report(io, applied, Message::ShardStarted(self.report()));
-    }
-
-    fn update(&mut self, io: &mut Io<'_, '_>, applied: &Applied, assignment: Assignment) {
-        let term = applied.state.shard(self.copy.shard).primary_term;
-        let is_promoted = assignment.is_primary && !matches!(self.part, Part::Primary(_));
-        if !assignment.is_started {
-            if self.part == Part::Recovered {
-                report(io, applied, Message::ShardStarted(self.report()));
-            }
-            return;
-        }
-        if is_promoted {
-            let no_ops = self.copy.promote(io, term);
-            io.emit(Fact::BecamePrimary { shard: self.copy.shard.into(), term, no_ops });
-            self.part = Part::Primary(Primary::default());
-        }
-        let Some(mut primary) = self.acting(applied) else {
-            self.part = Part::Replica;
-            return;
-        };
-        primary.apply(io);
-        if is_promoted {
-            primary.resync(io);
-        }
-    }
+/// A recovery that has received nothing yet. The old copy stays on the disk until then.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+struct Requested {
+    primary: NodeId,
+    copy: CopyReport,
+    open: StoreChange,
 }
 
 impl Shards {
     /// Opens the empty copies of the first cluster state.
-    pub(super) fn found(&mut self, io: &Io<'_, '_>) {
+    pub(super) fn bootstrap(&mut self, io: &Io<'_, '_>) {
         for (shard, routing) in io.disk.accepted.numbered_shards() {
             let Some(assignment) = routing.copy_on(io.me()) else { continue };
             let copy = ShardCopy::open(io, shard, routing.primary_term);
-            let part = if assignment.is_primary {
-                Part::Primary(Primary::default())
+            let role = if assignment.is_primary {
+                CopyRole::Primary(Primary::default())
             } else {
-                Part::Replica
+                CopyRole::Replica
             };
-            self.open.insert(shard, LocalShard { copy, part });
+            self.open.insert(shard, LocalShard { copy, role });
         }
     }
 
@@ -133,10 +79,14 @@ impl Shards {
         self.all().next().filter(|_| self.open.len() == 1)
     }
 
+    pub(super) fn open_copy(&self, shard: ShardId) -> Option<&ShardCopy> {
+        self.open.get(&shard).map(|local| &local.copy)
+    }
+
     /// The copy of a shard, if it has recovered.
     pub(super) fn readable(&self, shard: ShardId) -> Option<&ShardCopy> {
         let local = self.open.get(&shard)?;
-        (!matches!(local.part, Part::Opening | Part::Recovering(_))).then_some(&local.copy)
+        (!matches!(local.role, CopyRole::Opening | CopyRole::Recovering(_))).then_some(&local.copy)
     }
 
     pub(super) fn readable_mut(&mut self, shard: ShardId) -> Option<&mut ShardCopy> {
@@ -156,18 +106,22 @@ impl Shards {
             if !self.open.get(&shard).is_none_or(fits) {
                 self.close(io, shard);
             }
+            let requested = self.requested.remove(&shard);
             let Some(assignment) = assignment else { continue };
             let copy = CopyReport { shard, id: assignment.id, term };
             if let Some(local) = self.open.get_mut(&shard) {
                 local.update(io, applied, assignment);
+            } else if let Some(requested) = requested.filter(|requested| requested.copy == copy) {
+                self.requested.insert(shard, requested);
             } else if self.failed.get(&shard) == Some(&copy) || !self.create(io, shard, routing) {
-                report(io, applied, Message::ShardFailed(copy));
+                io.send_to_master(applied, Message::ShardFailed(copy));
             }
         }
-        for (coordinator, index) in std::mem::take(&mut self.early_writes) {
-            self.on_index(io, applied, coordinator, index);
+        self.expire_writes(io);
+        for write in std::mem::take(&mut self.early_writes) {
+            self.execute(io, applied, write);
         }
-        for (_, start) in std::mem::take(&mut self.early_recoveries) {
+        for start in std::mem::take(&mut self.early_recoveries) {
             self.on_recovery_start(io, applied, start);
         }
     }
@@ -176,43 +130,55 @@ impl Shards {
     fn create(&mut self, io: &mut Io<'_, '_>, shard: ShardId, routing: &Shard) -> bool {
         let assignment = routing.copy_on(io.me()).filter(|copy| !copy.is_started);
         let Some(&Assignment { id, is_primary, .. }) = assignment else { return false };
-        let store = io.disk.stores.get(&shard);
-        let (part, keep) = match routing.started_primary() {
-            // Zen stands for the versions that copied the files instead of replaying operations.
-            Some(primary) => {
-                let store = store.filter(|store| store.history == routing.history);
-                let store = store.filter(|_| !io.config().is_zen());
-                (Part::Recovering(primary), store.map_or(0, |store| store.global_checkpoint))
-            }
-            None if is_primary && io.disk.copy(shard, id).is_some() => (Part::Opening, u64::MAX),
-            None => return false,
-        };
-        let change = StoreChange::Open { id, history: routing.history, keep };
-        io.out.persist_lazily(io.disk, Change::Shard(shard, change));
-        let mut copy = ShardCopy::open(io, shard, routing.primary_term);
-        if let Part::Recovering(primary) = part {
+        let copy = CopyReport { shard, id, term: routing.primary_term };
+        let history = routing.history;
+        if let Some(primary) = routing.started_primary() {
+            let store = io.disk.stores.get(&shard).filter(|store| store.history == history);
+            // With Zen the whole shard is copied, as it was before version 6.0.
+            let store = store.filter(|_| !io.config().is_zen());
+            let keep = store.map_or(0, |store| store.global_checkpoint);
+            let open = StoreChange::Open { id, history, keep };
+            self.requested.insert(shard, Requested { primary, copy, open });
             io.send(primary, Message::StartRecovery(RecoveryStart { shard, id, above: keep }));
-        } else {
-            copy.sync(io, AfterSync::Opened);
+            return true;
         }
-        self.open.insert(shard, LocalShard { copy, part });
-        true
+        let is_on_disk = is_primary && io.disk.copy(shard, id).is_some();
+        if is_on_disk {
+            let open = StoreChange::Open { id, history, keep: u64::MAX };
+            self.open(io, copy, open, CopyRole::Opening).sync(io, AfterSync::Opened);
+        }
+        is_on_disk
+    }
+
+    fn open(
+        &mut self,
+        io: &mut Io<'_, '_>,
+        copy: CopyReport,
+        open: StoreChange,
+        role: CopyRole,
+    ) -> &mut ShardCopy {
+        io.out.persist_lazily(io.disk, Change::Shard(copy.shard, open));
+        let local = LocalShard { copy: ShardCopy::open(io, copy.shard, copy.term), role };
+        &mut self.open.entry(copy.shard).or_insert(local).copy
     }
 
     fn close(&mut self, io: &mut Io<'_, '_>, shard: ShardId) {
         let Some(local) = self.open.remove(&shard) else { return };
         local.copy.close(io);
-        if let Part::Primary(primary) = local.part {
+        if let CopyRole::Primary(primary) = local.role {
             primary.close(io);
         }
     }
 
     fn fail(&mut self, io: &mut Io<'_, '_>, applied: &Applied, shard: ShardId) {
-        let Some(local) = self.open.get(&shard) else { return };
-        let copy = CopyReport { term: applied.state.shard(shard).primary_term, ..local.report() };
+        let requested = self.requested.remove(&shard).map(|requested| requested.copy);
+        let Some(copy) = self.open.get(&shard).map(LocalShard::report).or(requested) else {
+            return;
+        };
+        let copy = CopyReport { term: applied.state.shard(shard).primary_term, ..copy };
         self.close(io, shard);
         self.failed.insert(shard, copy);
-        report(io, applied, Message::ShardFailed(copy));
+        io.send_to_master(applied, Message::ShardFailed(copy));
     }
 
     /// Fails the copies that have lost writes. The node and its other copies go on.
@@ -222,31 +188,34 @@ impl Shards {
         applied: &Applied,
         lost: &[ShardId],
     ) {
-        for shard in 0..io.config().number_of_shards {
-            let is_syncing = self.open.get(&shard).is_some_and(|local| local.copy.is_syncing());
-            if is_syncing || lost.contains(&shard) {
-                io.out.emit_now(Fact::TranslogFailed { shard: shard.into() });
-                self.fail(io, applied, shard);
+        for &shard in lost {
+            if let Some(local) = self.open.get_mut(&shard) {
+                local.copy.discard_buffer();
             }
+            io.out.emit_now(Fact::TranslogFailed { shard });
+            self.fail(io, applied, shard);
         }
     }
 
     pub(super) fn on_demoted(&mut self, io: &mut Io<'_, '_>, rejected: CopyReport) {
         let is_demoted = |local: &LocalShard| {
-            matches!(local.part, Part::Primary(_)) && local.copy.term == rejected.term
+            matches!(local.role, CopyRole::Primary(_)) && local.copy.term == rejected.term
         };
         if self.open.get(&rejected.shard).is_some_and(is_demoted) {
-            io.emit(Fact::Demoted { shard: rejected.shard.into() });
+            io.emit(Fact::Demoted { shard: rejected.shard });
             self.close(io, rejected.shard);
         }
     }
 
     pub(super) fn on_disconnected(&mut self, io: &mut Io<'_, '_>, applied: &Applied, peer: NodeId) {
         for shard in 0..io.config().number_of_shards {
+            if self.requested.get(&shard).is_some_and(|requested| requested.primary == peer) {
+                self.fail(io, applied, shard);
+            }
             let Some(local) = self.open.get_mut(&shard) else { continue };
             if let Some(mut primary) = local.acting(applied) {
                 primary.on_disconnected(io, peer);
-            } else if local.part == Part::Recovering(peer) {
+            } else if local.role == CopyRole::Recovering(peer) {
                 self.fail(io, applied, shard);
             }
         }
@@ -259,19 +228,48 @@ impl Shards {
         from: NodeId,
         index: Index,
     ) {
+        let deadline = io.cx.monotonic() + index.timeout;
+        self.early_writes
+            .retain(|early| early.coordinator != from || early.index.request != index.request);
+        self.execute(io, applied, EarlyWrite { coordinator: from, index, deadline });
+    }
+
+    fn execute(&mut self, io: &mut Io<'_, '_>, applied: &Applied, write: EarlyWrite) {
+        let EarlyWrite { coordinator, index, .. } = write;
         let writable = writable_primary(io.config(), applied, index.shard);
         if let Some(mut primary) = self.primary(applied, index.shard).filter(|_| writable.is_ok()) {
-            primary.index(io, from, index);
+            primary.index(io, coordinator, index);
         } else if applied.state.version < index.version || writable == Err(Block::NoMaster) {
-            self.early_writes.push((from, index));
+            if self.early_writes.is_empty() {
+                io.out.set_timer(Alarm::EarlyWrites, EXPIRY_INTERVAL);
+            }
+            self.early_writes.push(write);
         } else {
-            io.reply(from, Message::IndexReply { request: index.request, is_done: false });
+            io.reply(coordinator, index.reply(false));
+        }
+    }
+
+    pub(super) fn expire_writes(&mut self, io: &mut Io<'_, '_>) {
+        let now = io.cx.monotonic();
+        for write in self.early_writes.extract_if(.., |write| write.deadline <= now) {
+            io.reply(write.coordinator, write.index.reply(false));
+        }
+        if !self.early_writes.is_empty() {
+            io.out.set_timer(Alarm::EarlyWrites, EXPIRY_INTERVAL);
         }
     }
 
     pub(super) fn on_batch(&mut self, io: &mut Io<'_, '_>, from: NodeId, batch: &Batch) {
+        if let Some(&Requested { primary, copy, open }) = self.requested.get(&batch.shard)
+            && copy.id == batch.target
+            && copy.term == batch.term
+            && batch.purpose == Purpose::Recovery
+        {
+            self.requested.remove(&batch.shard);
+            self.open(io, copy, open, CopyRole::Recovering(primary));
+        }
         let accepts = |local: &&mut LocalShard| {
-            let is_replica = !matches!(local.part, Part::Primary(_) | Part::Opening);
+            let is_replica = !matches!(local.role, CopyRole::Primary(_) | CopyRole::Opening);
             is_replica && local.copy.id == batch.target && local.copy.term <= batch.term
         };
         match self.open.get_mut(&batch.shard).filter(accepts) {
@@ -297,7 +295,11 @@ impl Shards {
         if let Some(mut primary) = self.primary(applied, start.shard).filter(|_| is_known) {
             primary.recover(io, start);
         } else {
-            self.early_recoveries.insert((start.shard, start.id.node), start);
+            let is_other = |early: &RecoveryStart| {
+                early.shard != start.shard || early.id.node != start.id.node
+            };
+            self.early_recoveries.retain(is_other);
+            self.early_recoveries.push(start);
         }
     }
 
@@ -309,7 +311,7 @@ impl Shards {
         id: AllocationId,
     ) {
         let Some(local) = self.open.get_mut(&shard) else { return };
-        if local.copy.id == id && matches!(local.part, Part::Recovering(_)) {
+        if local.copy.id == id && matches!(local.role, CopyRole::Recovering(_)) {
             local.finish_recovery(io, applied);
         }
     }

@@ -12,7 +12,7 @@ use crate::elasticsearch::io::Io;
 use crate::elasticsearch::message::{
     Batch, Checkpoints, CopyReport, Index, Message, Purpose, Receipt, RecoveryStart,
 };
-use crate::elasticsearch::mutants::{ACK_EARLY, NO_REROUTE, NO_RESYNC};
+use crate::elasticsearch::mutants::{ACK_EARLY, IGNORE_DISCONNECT, NO_RESYNC};
 use crate::elasticsearch::state::{AllocationId, Applied};
 use crate::kit::to_u64;
 
@@ -100,7 +100,7 @@ impl Primary {
     /// Lets the coordinating nodes repeat the open writes at the next primary.
     pub(super) fn close(self, io: &mut Io<'_, '_>) {
         for Write { coordinator, index, .. } in self.writes.into_values() {
-            io.reply(coordinator, Message::IndexReply { request: index.request, is_done: false });
+            io.reply(coordinator, index.reply(false));
         }
     }
 }
@@ -200,7 +200,7 @@ impl Acting<'_> {
     fn fail(&mut self, io: &mut Io<'_, '_>, id: AllocationId) {
         let replica = self.primary.replicas.iter_mut().find(|replica| replica.id == id);
         if replica.is_some_and(|replica| !std::mem::replace(&mut replica.has_failed, true)) {
-            io.emit(Fact::ReplicaFailed { shard: self.copy.shard.into(), replica: id.node });
+            io.emit(Fact::ReplicaFailed { shard: self.copy.shard, replica: id.node });
             self.report_failure(io, id);
         }
         if io.mutant(ACK_EARLY) {
@@ -210,13 +210,11 @@ impl Acting<'_> {
 
     fn report_failure(&self, io: &mut Io<'_, '_>, id: AllocationId) {
         let report = CopyReport { shard: self.copy.shard, id, term: self.copy.term };
-        if let Some(master) = self.applied.master {
-            io.send(master, Message::ShardFailed(report));
-        }
+        io.send_to_master(self.applied, Message::ShardFailed(report));
     }
 
     pub(super) fn on_disconnected(&mut self, io: &mut Io<'_, '_>, peer: NodeId) {
-        if io.mutant(NO_REROUTE) {
+        if io.mutant(IGNORE_DISCONNECT) {
             return;
         }
         let shard = self.applied.state.shard(self.copy.shard);
@@ -248,7 +246,7 @@ impl Acting<'_> {
             Purpose::Write { seq_no } => self.confirm(io, receipt.id, seq_no),
             Purpose::Recovery => replica.stage = Stage::Pending,
             Purpose::Resync => {
-                let shard = self.copy.shard.into();
+                let shard = self.copy.shard;
                 io.emit(Fact::ResyncCompleted { shard, replica: receipt.id.node });
             }
             Purpose::Trim { .. } | Purpose::Checkpoint => {}
@@ -260,7 +258,7 @@ impl Acting<'_> {
     pub(super) fn recover(&mut self, io: &mut Io<'_, '_>, start: RecoveryStart) {
         let entries: Vec<Entry> = store(io, start.shard).above(start.above).copied().collect();
         io.emit(Fact::RecoveryStarted {
-            shard: start.shard.into(),
+            shard: start.shard,
             replica: start.id.node,
             above: start.above,
             operations: to_u64(entries.len()),
@@ -289,11 +287,7 @@ impl Acting<'_> {
         if least > global {
             self.copy.checkpoints.global = least;
             let history = store(io, self.copy.shard).history;
-            io.emit(Fact::GlobalCheckpoint {
-                history,
-                shard: self.copy.shard.into(),
-                seq_no: least,
-            });
+            io.emit(Fact::GlobalCheckpoint { history, shard: self.copy.shard, seq_no: least });
         }
         // Otherwise the next write carries the checkpoint.
         if self.copy.checkpoints.global == self.copy.processed {
@@ -319,8 +313,8 @@ impl Acting<'_> {
 }
 
 fn acknowledge(io: &mut Io<'_, '_>, seq_no: u64, write: &Write) {
-    let Index { request, shard, document, .. } = write.index;
+    let Index { shard, document, .. } = write.index;
     let copies = write.confirmed;
-    io.emit(Fact::Acknowledged { write: document, shard: shard.into(), seq_no, copies });
-    io.reply(write.coordinator, Message::IndexReply { request, is_done: true });
+    io.emit(Fact::Acknowledged { write: document, shard, seq_no, copies });
+    io.reply(write.coordinator, write.index.reply(true));
 }

@@ -14,10 +14,10 @@ impl Pen<'_> {
         }
     }
 
-    /// Draws the guides, or all other shapes.
+    /// Draws the guides and strips, or all other shapes.
     pub(super) fn shapes(&mut self, guides: bool) {
         for shape in &self.plot.shapes {
-            if matches!(shape, Shape::Guide(_)) == guides {
+            if matches!(shape, Shape::Guide(_) | Shape::Strip(..)) == guides {
                 self.shape(shape);
             }
         }
@@ -36,7 +36,7 @@ impl Pen<'_> {
                 self.line((line.x1, line.y1), line.near_end(60, 0), (Token::Muted, 15), "");
                 self.tip(line, 90, Token::Muted);
             }
-            Shape::Frame(rect, ground, edge) => {
+            Shape::Frame(rect, ground, edge) | Shape::Strip(rect, ground, edge) => {
                 self.svg.put(&rect_element(rect).attr("rx", "3").fill(ground).stroke(edge, 14));
             }
             Shape::Reply { at: (x, y), epoch, is_newest } => {

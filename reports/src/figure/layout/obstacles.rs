@@ -33,8 +33,10 @@ impl Obstacles {
         let violations = plot.violations.iter().filter(|it| it.has_line);
         lines.extend(violations.map(|it| Segment::new((it.x, it.top), (it.x, it.bottom))));
         for shape in &plot.shapes {
-            if let Shape::Line(line, ..) = shape {
-                lines.push(*line);
+            match shape {
+                Shape::Line(line, ..) => lines.push(*line),
+                Shape::Strip(rect, ..) => boxes.push((*rect, Home::Strip)),
+                _ => {}
             }
         }
         Self { bounds, boxes, lines }

@@ -160,7 +160,7 @@ impl Placer {
             Home::Rule | Home::Wall | Home::Band => Some(Token::Bg),
             Home::Free => is_crossed.then_some(Token::Bg),
             Home::Op => is_crossed.then_some(Token::Neutral),
-            Home::Bar => None,
+            Home::Bar | Home::Strip => None,
         });
         let is_shaded = self.plot.walls.iter().any(|wall| wall.span.holds(tag.rect));
         if is_shaded && tag.edge.is_none() && tag.ground == Some(Token::Bg) {

@@ -13,6 +13,8 @@ pub(crate) enum Shape {
     Frame(Rect, Token, Token),
     /// The same behind all other marks.
     Backdrop(Rect, Token, Token),
+    /// The same in front of the grid, for a state over time. Only its own label covers it.
+    Strip(Rect, Token, Token),
     /// An arrow that is no message.
     Pointer(Segment),
     /// A reply at this center, in the hue of its epoch: filled if it is the newest.

@@ -20,6 +20,7 @@ pub(crate) enum Home {
     Op,
     Band,
     Wall,
+    Strip,
     /// The line of a timer or of a network fault.
     Rule,
 }

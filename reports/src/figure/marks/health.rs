@@ -2,13 +2,18 @@
 
 use sim_engine::{Health, Instant, Meaning, NodeId};
 
-use crate::figure::layout::{Frame, Label, Mark, Rank, Shape, Tag};
+use crate::figure::layout::{Frame, Home, Label, Mark, Rank, Shape, Tag};
 use crate::story::facts::{self, Fact};
 use crate::svg::{Font, Px, Rect, Token};
 
 /// The distance of the top of the strip from the center of the lane.
 const ABOVE: Px = 270;
 const HEIGHT: Px = 155;
+/// The distance of a label from the begin of its part, and of its further places from each other.
+const INDENT: Px = 20;
+const STEP: usize = 60;
+/// The highest cost of the lines that may cross a label.
+const COST_MAX: i64 = 1_000;
 
 /// What a node reports from a time on.
 #[derive(Clone, Copy, Debug)]
@@ -67,10 +72,10 @@ fn part(rect: Rect, health: Health) -> [Mark; 2] {
     };
     let mut label = Label::new(Rank::Interval);
     for text in [format!("health {}", health.word()), health.word().to_owned()] {
-        let tag = Tag::new(text, Font::SMALL, ink);
-        let lefts = (rect.x + 20..rect.right() - tag.rect.w).step_by(60);
+        let tag = Tag::new(text, Font::SMALL, ink).on(Home::Strip);
+        let lefts = (rect.x + INDENT..rect.right() - tag.rect.w).step_by(STEP);
         let spots: Vec<_> = lefts.map(|left| (left, rect.mid_y(), 0)).collect();
-        label = label.form(tag, spots, 1_000);
+        label = label.form(tag, spots, COST_MAX);
     }
-    [Mark::Shape(Shape::Backdrop(rect, ground, edge)), label.into()]
+    [Mark::Shape(Shape::Strip(rect, ground, edge)), label.into()]
 }

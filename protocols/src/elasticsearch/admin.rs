@@ -52,13 +52,17 @@ pub enum ElasticsearchCommand {
         /// The number of the shard, from 0.
         shard: u16,
     },
+    /// Assigns the copies again that have failed `allocation_max_retries` times.
+    RetryFailed {},
 }
 
 impl sim_engine::Admin for ElasticsearchCommand {}
 
 impl fmt::Display for ElasticsearchCommand {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Self::AllocateStalePrimary { shard } = self;
-        write!(f, "allocate_stale_primary {shard}")
+        match self {
+            Self::AllocateStalePrimary { shard } => write!(f, "allocate_stale_primary {shard}"),
+            Self::RetryFailed {} => f.write_str("retry_failed"),
+        }
     }
 }

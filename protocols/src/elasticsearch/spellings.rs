@@ -54,6 +54,7 @@ const OPTIONS: &[Spelling] = &[
     word("index.refresh_interval", "refresh_interval"),
     time("index.search.idle.after", "search_idle_after"),
     time("index.unassigned.node_left.delayed_timeout", "delayed_timeout"),
+    number("index.allocation.max_retries", "allocation_max_retries"),
     number("index.max_result_window", "max_result_window"),
     switch("search.default_allow_partial_results", "allow_partial_search_results"),
 ];
@@ -65,7 +66,6 @@ const LEFT_OUT: &[&str] = &[
     "cluster.routing.rebalance.enable",
     "cluster.routing.use_adaptive_replica_selection",
     "discovery.seed_hosts",
-    "index.allocation.max_retries",
     "index.soft_deletes.retention_lease.period",
     "index.translog.flush_threshold_size",
 ];
@@ -82,7 +82,7 @@ fn minimum_master_nodes(text: &str) -> Result<Vec<(&'static str, Value)>, &'stat
 }
 
 pub(super) const SETTINGS: &[Setting] = &[
-    Setting::one_of("discovery", &["coordination", "zen"]),
+    Setting::one_of("master_election", &["coordination", "zen"]),
     Setting::one_of("leader_check_interval", &["30ms", "400ms"]),
     Setting::one_of("leader_check_timeout", &["60ms", "1s"]),
     Setting::one_of("leader_check_retry_count", &["1", "3"]),
@@ -112,6 +112,7 @@ pub(super) const SETTINGS: &[Setting] = &[
     Setting::one_of("refresh_interval", &["-1", "50ms", "2s"]),
     Setting::one_of("search_idle_after", &["0s", "200ms"]),
     Setting::one_of("delayed_timeout", &["0s", "100ms", "1min"]),
+    Setting::one_of("allocation_max_retries", &["2", "20"]),
     Setting::one_of("max_result_window", &["3", "100"]),
     Setting::one_of("allow_partial_search_results", &["true", "false"]),
     Setting::one_of("search_type", &["query-then-fetch", "query-and-fetch"]),
