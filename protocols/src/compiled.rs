@@ -41,5 +41,6 @@ compile![
     crate::redis::RedisReplication,
     crate::redis::RedisSentinel,
     crate::redis::RedisCluster,
+    crate::elasticsearch::Elasticsearch,
     crate::locks::Locks,
 ];

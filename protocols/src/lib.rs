@@ -14,6 +14,7 @@ mod command_text;
 pub mod compiled;
 pub mod dynamo;
 pub mod echo;
+pub mod elasticsearch;
 pub mod gossip;
 pub mod kit;
 pub mod lease;

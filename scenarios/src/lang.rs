@@ -34,6 +34,7 @@ const CHINESE: &[(&str, &str)] = embed!["zh":
     "paxos",
     "lease",
     "primary-backup",
+    "elasticsearch",
     "locks",
     "sharding",
     "gossip",

@@ -50,6 +50,7 @@ const PROTOCOLS: &[Entry] = &[
     entry::<protocols::redis::RedisReplication>(),
     entry::<protocols::redis::RedisSentinel>(),
     entry::<protocols::redis::RedisCluster>(),
+    entry::<protocols::elasticsearch::Elasticsearch>(),
     entry::<protocols::locks::Locks>(),
     #[cfg(all(feature = "cli", unix))]
     Entry { build: crate::external::build, ..Entry::described::<crate::external::External>() },

@@ -97,9 +97,9 @@ impl<'c> Io<'_, 'c> {
 
     fn release(&mut self, link: LinkId<()>, message: Message) {
         if link.is_dialed() {
-            self.send(link.peer, message)
+            self.send(link.peer, message);
         } else {
-            self.reply(link.peer, message)
+            self.reply(link.peer, message);
         }
     }
 

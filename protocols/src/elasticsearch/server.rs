@@ -110,7 +110,7 @@ impl Service for Server {
                 parts.offer_stale_copy(io, shard);
             }
             Event::Admin(ElasticsearchCommand::RetryFailed {}) => {
-                io.send_to_master(&parts.applied, Message::RetryFailed)
+                io.send_to_master(&parts.applied, Message::RetryFailed);
             }
             // A failed commit of the cluster state is fatal (`PersistedClusterStateService`).
             Event::DiskFailed if damage.has_lost_cluster_state => io.out.halt(),

@@ -28,6 +28,7 @@ pub(super) const CHAPTERS: &[Chapter] = &[
     chapter("redis-replication", "Redis replication"),
     chapter("redis-sentinel", "Redis Sentinel"),
     chapter("redis-cluster", "Redis Cluster"),
+    chapter("elasticsearch", "Elasticsearch"),
     chapter("locks", "Distributed locks"),
     chapter(COMPARISON, "Comparisons"),
 ];

@@ -104,7 +104,7 @@ impl Invariant<Node> for WritesSurvive {
             self.lineage.note(fact, event, look);
             match *fact {
                 Fact::BecamePrimary { .. } | Fact::RecoveryStarted { .. } => {
-                    self.last_change = Some(event)
+                    self.last_change = Some(event);
                 }
                 Fact::TranslogFailed { .. } if is_async => self.note_failure(look.node),
                 _ => {}

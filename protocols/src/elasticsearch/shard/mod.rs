@@ -321,7 +321,7 @@ impl Shards {
             while let Some(then) = local.copy.complete_sync(ticket) {
                 match then {
                     AfterSync::Confirm { primary, receipt } => {
-                        local.copy.confirm(io, primary, receipt)
+                        local.copy.confirm(io, primary, receipt);
                     }
                     AfterSync::Opened => local.finish_recovery(io, applied),
                     AfterSync::Nothing | AfterSync::OwnWrite { .. } => {}

@@ -37,6 +37,7 @@ const TEMPLATES: &[(&str, &str)] = embed![
     "redis-replication",
     "redis-sentinel",
     "redis-cluster",
+    "elasticsearch",
     "distributed-lock",
 ];
 
