@@ -319,6 +319,9 @@ impl ElasticsearchConfig {
         check_count("fd_ping_retries", self.fd_ping_retries, RETRIES_MAX)?;
         check_count("allocation_max_retries", self.allocation_max_retries, RETRIES_MAX)?;
         check_count("number_of_shards", self.number_of_shards, SHARDS_MAX)?;
+        if self.max_result_window == 0 {
+            return Err("`max_result_window` must be at least 1".to_owned());
+        }
         if self.number_of_replicas > REPLICAS_MAX {
             let found = self.number_of_replicas;
             return Err(format!(

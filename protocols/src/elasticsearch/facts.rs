@@ -18,7 +18,7 @@ pub(super) const SEARCHES: Topics = Topics::one(3);
 #[fact(topics = Topics::OTHER)]
 pub enum Fact {
     /// A candidate has won an election, or is the master at the start.
-    #[fact(weight = if *term > 1 { 86 } else { 30 }, topics = STATES)]
+    #[fact(weight = if *term > 1 { 86 } else { 0 }, topics = STATES)]
     #[fact(caption = "{node} is the master of term {term}, with the votes of {votes}.")]
     ElectedAsMaster { term: u64, votes: Vec<NodeId> },
     /// With Zen, a node selects a candidate from those that have answered its pings.
@@ -31,7 +31,7 @@ pub enum Fact {
     #[fact(weight = 64, caption = "{node} finds {found} of {needed} nodes for an election.")]
     NotEnoughMasterNodes { found: u64, needed: u64 },
     /// A node gives up its master.
-    #[fact(weight = 74, caption = "{node} gives up its master {master}: {reason}.")]
+    #[fact(weight = 74, caption = "{node} loses its master {master}: {reason}.")]
     MasterLeft { master: NodeId, reason: &'static str },
     /// The master becomes a candidate.
     #[fact(weight = 80, caption = "{node} stops being master: {reason}.")]
@@ -53,7 +53,8 @@ pub enum Fact {
         parent: u64,
     },
     /// The master commits a cluster state.
-    #[fact(weight = 35, topics = STATES, mark = Mark::Majority)]
+    #[fact(weight = 35, topics = STATES)]
+    #[fact(mark = if accepted_by.len() > 1 { Mark::Majority } else { Mark::None })]
     #[fact(caption = "{node} commits cluster state {version}.")]
     Committed {
         version: u64,
@@ -61,6 +62,9 @@ pub enum Fact {
         #[fact(hidden)]
         state: Box<ClusterState>,
     },
+    /// The master stops waiting for the nodes that have not applied a committed state.
+    #[fact(weight = 71, caption = "{node} stops waiting for {silent} to apply state {version}.")]
+    PublicationTimedOut { version: u64, silent: Vec<NodeId> },
     /// A node acts on a cluster state.
     #[fact(weight = 10, topics = STATES, caption = "{node} applies cluster state {version}.")]
     Applied { version: u64 },
@@ -68,11 +72,17 @@ pub enum Fact {
     #[fact(weight = 72, caption = "The voting configuration is now {voters}.")]
     VotingConfiguration { voters: Vec<NodeId> },
     /// The first state of a master is committed, or a state with another health.
-    #[fact(weight = 50, caption = "{node} reports the health {health}.")]
+    #[fact(weight = if *is_initial { 0 } else { 50 })]
+    #[fact(caption = "{node} reports that the cluster health is {health}.")]
     #[fact(means = Meaning::ReportsHealth(*health))]
-    ClusterHealth { health: Health },
+    ClusterHealth {
+        health: Health,
+        #[fact(hidden)]
+        is_initial: bool,
+    },
     /// A committed state names another primary.
-    #[fact(weight = 84, caption = "{node} makes {primary} primary of shard {shard}, term {term}.")]
+    #[fact(weight = 84)]
+    #[fact(caption = "{node} makes {primary} primary of shard {shard}, in primary term {term}.")]
     PrimaryAssigned { shard: ShardId, primary: NodeId, term: u64 },
     /// A committed state has a new copy that must recover.
     #[fact(weight = 56, caption = "{node} assigns a replica of shard {shard} to {replica}.")]
@@ -89,7 +99,8 @@ pub enum Fact {
     StalePrimaryRequested { shard: ShardId, reply: &'static str },
 
     /// A copy begins to act as primary.
-    #[fact(weight = 68, topics = STATES, caption = "{node} acts as primary of shard {shard} in term {term}.")]
+    #[fact(weight = 68, topics = STATES)]
+    #[fact(caption = "{node} acts as primary of shard {shard}, in primary term {term}.")]
     BecamePrimary { shard: ShardId, term: u64, no_ops: u64 },
     /// The master has rejected a report of a primary with an earlier term.
     #[fact(weight = 83, caption = "{node} learns that it is no longer primary of shard {shard}.")]
@@ -121,7 +132,7 @@ pub enum Fact {
     #[fact(weight = 66, caption = "{node} sees primary term {term} of shard {shard}.")]
     DetectedNewPrimary { shard: ShardId, term: u64 },
     /// A replica undoes the operations above the global checkpoint.
-    #[fact(weight = 73, caption = "{node} resets shard {shard} to operation {seq_no}.")]
+    #[fact(weight = 73, caption = "{node} rolls shard {shard} back to operation {seq_no}.")]
     RolledBack { shard: ShardId, seq_no: u64, undone: u64 },
     /// A replica has confirmed the operations that a new primary has resent.
     #[fact(weight = 54, caption = "{node} has resynchronized shard {shard} on {replica}.")]
@@ -130,7 +141,7 @@ pub enum Fact {
     #[fact(weight = 62, topics = STATES, caption = "{node} recovers {replica}; operations sent: {operations}.")]
     RecoveryStarted { shard: ShardId, replica: NodeId, above: u64, operations: u64 },
     /// A copy makes writes searchable.
-    #[fact(weight = 28, caption = "{node} refreshes shard {shard}; new documents: {documents}.")]
+    #[fact(weight = 45, caption = "{node} refreshes shard {shard}; new documents: {documents}.")]
     Refreshed { shard: ShardId, documents: u64 },
 
     /// A search waits for the refresh of an idle shard.

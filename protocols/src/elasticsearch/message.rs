@@ -281,7 +281,7 @@ impl Index {
 impl Batch {
     fn label(&self) -> String {
         match (self.purpose, self.entries.as_slice()) {
-            (Purpose::Trim { above }, _) => format!("trim {above}"),
+            (Purpose::Trim { above }, _) => format!("trim above {above}"),
             (_, [entry]) => entry.to_string(),
             (_, entries) => format!("{} ops", entries.len()),
         }

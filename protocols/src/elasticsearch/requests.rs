@@ -100,7 +100,9 @@ impl Write {
 impl Block {
     fn meaning(self, config: &ElasticsearchConfig) -> Meaning {
         let (rule, setting) = match self {
-            Self::NoMaster => ("a node without a master blocks writes", String::new()),
+            Self::NoMaster => {
+                ("a node blocks writes until it applies a state of a master", String::new())
+            }
             Self::NoPrimary => ("a write waits for a started primary", String::new()),
             Self::TooFewCopies => (
                 "a write waits for enough started copies",

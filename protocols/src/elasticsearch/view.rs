@@ -43,8 +43,8 @@ pub(super) fn of_memory(server: &Server) -> NodeView {
     let copies: Vec<String> = shards.all().map(name).collect();
     let mut rows = vec![
         match server.parts.applied.master {
-            Some(master) => Row::of_node("master", master, ""),
-            None => Row::plain("master", "none"),
+            Some(master) => Row::of_node("applied master", master, ""),
+            None => Row::plain("applied master", "none"),
         },
         Row::plain("copies", if copies.is_empty() { "–".to_owned() } else { copies.join(" ") }),
     ];

@@ -80,7 +80,7 @@ impl Master {
         let health = state.health(io.config());
         let members = state.nodes.clone();
         let committed = Some(state.id);
-        io.emit(Fact::ClusterHealth { health });
+        io.emit(Fact::ClusterHealth { health, is_initial: true });
         Self { members, committed, health: Some(health), ..Self::default() }
     }
 
@@ -188,6 +188,10 @@ impl Master {
         if !(publication.open.is_empty() || is_stored && publication.is_late) {
             return Progress::Continues;
         }
+        if !publication.open.is_empty() {
+            let silent = publication.open.clone();
+            io.emit(Fact::PublicationTimedOut { version: publication.state.version, silent });
+        }
         let lacks_vote = |node: &NodeId| {
             is_eligible(io.nodes(), *node) && !votes.contains(&Voter::of(io.nodes(), *node))
         };
@@ -252,7 +256,7 @@ impl Master {
         announce(io, parent, state);
         let health = state.health(io.config());
         if self.health.replace(health) != Some(health) {
-            io.emit(Fact::ClusterHealth { health });
+            io.emit(Fact::ClusterHealth { health, is_initial: false });
         }
         for node in accepted {
             io.send(*node, Message::ApplyCommit { state: state.id, term: state.term });
