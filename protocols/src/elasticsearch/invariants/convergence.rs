@@ -2,30 +2,64 @@
 
 use std::collections::BTreeSet;
 
-use sim_engine::{NodeId, Operation, Recovery, Violation};
+use sim_engine::{Invariant, Look, Operation, Reads, Recovery, Violation};
 
 use super::CONVERGENCE;
+use super::lineage::Lineage;
 use super::progress::{masters, settling_time};
 use crate::elasticsearch::Node;
+use crate::elasticsearch::config::ElasticsearchConfig;
 use crate::elasticsearch::disk::{Document, Store};
+use crate::elasticsearch::facts::STATES;
 use crate::elasticsearch::roles::data_nodes;
 use crate::elasticsearch::routing::ShardId;
 use crate::elasticsearch::shard::{Documents, ShardCopy};
 use crate::elasticsearch::state::Shard;
-use crate::kit::{Recovers, RecoveryInvariant, servers, to_u64};
+use crate::kit::{RecoveryWatch, servers};
 use crate::time_bounds::Delays;
 
 #[derive(Debug, Default)]
-pub(super) struct Convergence;
+pub(super) struct Convergence {
+    lineage: Lineage,
+    watch: RecoveryWatch,
+    recoveries: u64,
+}
 
-impl RecoveryInvariant<Node> for Convergence {
-    const NAME: &'static str = CONVERGENCE.name;
-
-    fn suspension(recovery: &Recovery<'_, Node>) -> Option<String> {
-        Node::suspension(recovery)
+impl Invariant<Node> for Convergence {
+    fn name(&self) -> &'static str {
+        CONVERGENCE.name
     }
 
-    fn check(&self, recovery: &Recovery<'_, Node>) -> Result<u64, Violation> {
+    fn reads(&self, _: &ElasticsearchConfig) -> Reads {
+        Reads::facts(STATES)
+    }
+
+    fn look(&mut self, look: &Look<'_, Node>) -> Result<(), Violation> {
+        for (event, fact) in look.facts() {
+            self.lineage.note(fact, event, look);
+        }
+        Ok(())
+    }
+
+    fn recovery(&mut self, recovery: &Recovery<'_, Node>) -> Result<(), Violation> {
+        if !self.watch.is_due(recovery) {
+            return Ok(());
+        }
+        self.recoveries += 1;
+        self.check(recovery)
+    }
+
+    fn suspension_reason(&self) -> Option<&str> {
+        self.watch.suspension_reason()
+    }
+
+    fn exercised(&self) -> u64 {
+        self.recoveries
+    }
+}
+
+impl Convergence {
+    fn check(&self, recovery: &Recovery<'_, Node>) -> Result<(), Violation> {
         let violation = |why| Violation::new(why, [recovery.event]);
         let masters = masters(recovery);
         let [(_, master)] = masters[..] else {
@@ -36,26 +70,46 @@ impl RecoveryInvariant<Node> for Convergence {
         if let Some(outsider) = servers(nodes).find(|node| !state.nodes.contains_key(node)) {
             return Err(violation(format!("{} has not joined the cluster", nodes.name(outsider))));
         }
+        let mut result = Ok(());
         for (shard, routing) in state.numbered_shards() {
-            check_shard(recovery, shard, routing).map_err(violation)?;
+            let copies = started_copies(recovery, shard, routing).map_err(violation)?;
+            if let Err(why) = compare(recovery, routing, &copies) {
+                let exemption = self.lineage.split_of(shard);
+                result = Err(Violation { exemption, ..violation(why) });
+                if exemption.is_none() {
+                    break;
+                }
+            }
         }
-        Ok(to_u64(state.shards.len()))
+        result
     }
 }
 
-fn check_shard(
-    recovery: &Recovery<'_, Node>,
+/// Returns the copies of a shard, beginning with the primary, if all that have room are started.
+fn started_copies<'r>(
+    recovery: &Recovery<'r, Node>,
     shard: ShardId,
     routing: &Shard,
+) -> Result<Vec<&'r ShardCopy>, String> {
+    let wanted = recovery.config().copies().min(data_nodes(recovery.node_list()).count());
+    let open = |node| recovery.memory(node)?.server()?.parts.shards.readable(shard);
+    let copies: Vec<&ShardCopy> = routing.started().filter_map(open).collect();
+    if copies.len() < wanted {
+        return Err(format!("shard {shard} has {} of {wanted} started copies", copies.len()));
+    }
+    Ok(copies)
+}
+
+fn compare(
+    recovery: &Recovery<'_, Node>,
+    routing: &Shard,
+    copies: &[&ShardCopy],
 ) -> Result<(), String> {
     let nodes = recovery.node_list();
-    let wanted = recovery.config().copies().min(data_nodes(nodes).count());
-    let server = |node: NodeId| recovery.memory(node).and_then(Node::server);
-    let open = |node| server(node)?.parts.shards.readable(shard);
-    let copies: Vec<&ShardCopy> = routing.started().filter_map(open).collect();
-    let store = routing.started_primary().and_then(|node| server(node)?.disk.stores.get(&shard));
-    let Some(store) = store.filter(|_| copies.len() == wanted) else {
-        return Err(format!("shard {shard} has {} of {wanted} started copies", copies.len()));
+    let shard = copies[0].shard;
+    let primary = recovery.memory(copies[0].id.node).and_then(Node::server);
+    let Some(store) = primary.and_then(|primary| primary.disk.stores.get(&shard)) else {
+        unreachable!("an open copy is on the disk of a running node");
     };
     if let Some(copy) = copies.iter().find(|copy| !has_documents_of(copy, store)) {
         let node = nodes.name(copy.id.node);
@@ -67,7 +121,7 @@ fn check_shard(
     // A departed copy holds the checkpoint back until a write removes it from the in-sync set.
     let checkpoint = copies[0].checkpoints.global;
     let is_stuck = store.above(checkpoint).any(|entry| !is_recent(recovery, entry.document));
-    if is_stuck && routing.in_sync.len() == wanted {
+    if is_stuck && routing.in_sync.len() == copies.len() {
         return Err(format!("the global checkpoint of shard {shard} stays at {checkpoint}"));
     }
     Ok(())

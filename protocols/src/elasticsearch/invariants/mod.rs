@@ -13,9 +13,7 @@ pub(super) use progress::recovery_time;
 use sim_engine::{Invariant, InvariantInfo};
 
 use super::Node;
-use crate::kit::{
-    REQUESTS_ANSWERED, RequestsAnswered, boxed, each_fact, each_recovery, liveness, safety,
-};
+use crate::kit::{REQUESTS_ANSWERED, RequestsAnswered, boxed, each_fact, liveness, safety};
 
 const ONE_MASTER: InvariantInfo = safety(
     "one-master-per-term",
@@ -68,7 +66,7 @@ pub(super) fn all() -> Vec<Box<dyn Invariant<Node>>> {
         boxed::<_, writes::WritesSurvive>(),
         boxed::<_, checkpoints::Agreement>(),
         each_fact::<_, pages::RightPage>(),
-        each_recovery::<_, convergence::Convergence>(),
+        boxed::<_, convergence::Convergence>(),
         boxed::<_, RequestsAnswered<Node>>(),
     ]
 }

@@ -3,8 +3,8 @@
 use std::collections::BTreeSet;
 
 use sim_engine::{
-    End, EventId, Invariant, Look, Meaning, Moment, NodeId, Operation, OperationRecord, Reads,
-    Violation,
+    Delivery, End, EventId, Invariant, Look, Meaning, Moment, NodeId, Operation, OperationRecord,
+    Reads, Violation,
 };
 
 use super::WRITES_SURVIVE;
@@ -13,6 +13,7 @@ use crate::elasticsearch::Node;
 use crate::elasticsearch::config::ElasticsearchConfig;
 use crate::elasticsearch::disk::Document;
 use crate::elasticsearch::facts::{FAILURES, Fact, STATES};
+use crate::elasticsearch::message::Message;
 use crate::elasticsearch::routing::{ShardId, shard_of};
 use crate::elasticsearch::state::{AllocationId, Shard};
 use crate::kit::LostWrites;
@@ -98,6 +99,20 @@ impl Invariant<Node> for WritesSurvive {
         }
     }
 
+    fn reads_deliveries(&self) -> bool {
+        true
+    }
+
+    /// A node that crashes within a step leaves no memory in which its last write could be seen.
+    fn delivered(&mut self, delivery: &Delivery<'_, Node>) {
+        if let Message::Replicate(batch) = delivery.message
+            && delivery.config().is_async()
+        {
+            let writes = batch.entries.iter().filter_map(|entry| entry.document);
+            self.unsynced.extend(writes.map(|write| Unsynced { node: delivery.to, write }));
+        }
+    }
+
     fn look(&mut self, look: &Look<'_, Node>) -> Result<(), Violation> {
         let is_async = look.config().is_async();
         for (event, fact) in look.facts() {
@@ -105,6 +120,9 @@ impl Invariant<Node> for WritesSurvive {
             match *fact {
                 Fact::BecamePrimary { .. } | Fact::RecoveryStarted { .. } => {
                     self.last_change = Some(event);
+                }
+                Fact::Acknowledged { write, .. } if is_async => {
+                    self.unsynced.push(Unsynced { node: look.node, write })
                 }
                 Fact::TranslogFailed { .. } if is_async => self.note_failure(look.node),
                 _ => {}
