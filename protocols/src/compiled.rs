@@ -41,6 +41,7 @@ compile![
     crate::redis::RedisReplication,
     crate::redis::RedisSentinel,
     crate::redis::RedisCluster,
+    crate::elasticsearch::Elasticsearch,
     crate::locks::Locks,
     crate::kafka::Kafka,
 ];

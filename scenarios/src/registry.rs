@@ -50,6 +50,7 @@ const PROTOCOLS: &[Entry] = &[
     entry::<protocols::redis::RedisReplication>(),
     entry::<protocols::redis::RedisSentinel>(),
     entry::<protocols::redis::RedisCluster>(),
+    entry::<protocols::elasticsearch::Elasticsearch>(),
     entry::<protocols::locks::Locks>(),
     entry::<protocols::kafka::Kafka>(),
     #[cfg(all(feature = "cli", unix))]
