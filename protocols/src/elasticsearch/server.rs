@@ -2,7 +2,7 @@
 
 use std::collections::VecDeque;
 
-use sim_engine::{Detail, Event, Instant, Key, NodeId, NodeView, Operation, Standing};
+use sim_engine::{Detail, Event, Instant, Key, Meaning, NodeId, NodeView, Operation, Standing};
 
 use super::admin::{ElasticsearchCommand, Page};
 use super::cluster::Cluster;
@@ -151,6 +151,10 @@ impl Service for Server {
 
     fn details(&self) -> Vec<(&'static str, Detail)> {
         view::details(self)
+    }
+
+    fn meanings(&self) -> Vec<Meaning> {
+        vec![Meaning::Positions { name: "seq_no", first: 1 }]
     }
 
     fn shard_of(&self, config: &ElasticsearchConfig, key: Key) -> Option<usize> {

@@ -203,3 +203,10 @@ fn a_stale_read_that_a_server_returns_has_no_tick() {
     let svg = figure("dyn-sloppy-quorum-hinted-handoff@stale-read");
     assert_eq!(svg.matches(", ! wrong").count(), 1);
 }
+
+#[test]
+fn tables_count_as_the_protocol_does() {
+    let kafka = figure("kafka-idempotent-producer");
+    assert!(kafka.contains(">offset<") && kafka.contains(">0<") && !kafka.contains(">index<"));
+    assert!(figure("kafka-isolated-leader").contains("lost x=2 and "));
+}

@@ -73,6 +73,7 @@ impl Broker {
 
     pub(in crate::kafka) fn meanings(&self) -> Vec<Meaning> {
         let committed = self.replica(SHOWN).map(Replica::high_watermark);
-        committed.map(Meaning::CommittedUpTo).into_iter().collect()
+        let offsets = Meaning::Positions { name: "offset", first: 0 };
+        committed.map(Meaning::CommittedUpTo).into_iter().chain([offsets]).collect()
     }
 }
