@@ -93,6 +93,22 @@ fn a_lease_limits_the_loss_of_an_asynchronous_primary() {
     }
 }
 
+#[test]
+fn an_isolated_leader_of_an_in_sync_set_loses_writes_only_with_acks_1() {
+    for name in ["elasticsearch", "kafka"] {
+        let scenario = Scenario::load(&format!("{PARTITION}@{name}")).unwrap();
+        for run in runs(&scenario, name, 0..2) {
+            let [old, _] = sides(&run, WriteState::Unavailable);
+            assert!(run.lost == Some(0) && old >= 8_950, "{name} {}: {old} ms", run.seed);
+        }
+    }
+    let scenario = Scenario::load(&format!("{PARTITION}@kafka")).unwrap();
+    for run in runs(&scenario, "kafka+acks-1", 0..2) {
+        let [old, majority] = sides(&run, WriteState::Lost);
+        assert!(old >= 8_950 && majority == 0, "{}: {old} ms", run.seed);
+    }
+}
+
 /// A read is stale only while a write is on one replica, so delays must vary widely.
 #[test]
 #[cfg_attr(unoptimized, ignore = "many seeds: cargo test --release")]
