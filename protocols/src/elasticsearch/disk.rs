@@ -184,6 +184,11 @@ impl Durable for Disk {
         matches!(change, Change::Shard(..))
     }
 
+    /// Replies and votes wait for the sync, although the node goes on.
+    fn is_awaited(_: &Change) -> bool {
+        true
+    }
+
     fn initial(initial: &Never, _: &dyn Fn(&str) -> Option<NodeId>) -> Result<Self, String> {
         match *initial {}
     }

@@ -25,13 +25,13 @@ impl<N: Node> Simulation<N> {
         self.has_written = true;
         self.digest.word(code::PERSIST);
         delta.hash(&mut self.digest);
-        if force == Force::Sync {
+        let forced = force == Force::Sync || (ticket.is_some() && N::Durable::is_awaited(&delta));
+        if forced {
             self.meter.forced_write();
         }
         let event = self.next_id();
         if self.sink.is_on() {
             let label = if self.sink.is_full() { delta.to_string() } else { String::new() };
-            let forced = force == Force::Sync;
             self.record(event, id, Some(cause), |_| EventKind::Written { label, forced });
         }
         let is_refusing = self.hosts[id.index()].disk.is_refusing();

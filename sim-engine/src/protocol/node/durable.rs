@@ -32,6 +32,12 @@ pub trait Durable: Data + Default {
         false
     }
 
+    /// Returns `true` if the node withholds a reply until this write is synced in the background.
+    /// Such a write is measured as a forced one.
+    fn is_awaited(_delta: &Self::Delta) -> bool {
+        false
+    }
+
     /// Returns the part of a write that remains after a power failure during the write. `None` if
     /// nothing remains, or if the protocol does not model torn writes.
     fn tear(_delta: &Self::Delta, _rng: &mut Rng) -> Option<Self::Delta> {
