@@ -49,6 +49,8 @@ pub struct ElasticsearchConfig {
     pub(super) election_duration: Duration,
     /// Time for the publication of a cluster state. Without a commit the master then resigns.
     pub(super) publish_timeout: Duration,
+    /// Further time after which a node that has not applied the state is removed. Not with Zen.
+    pub(super) follower_lag_timeout: Duration,
     /// Whether nodes that have left are removed from the voting configuration, down to three.
     pub(super) auto_shrink_voting_configuration: bool,
     /// What a node without a master blocks. Default: `write`.
@@ -211,6 +213,7 @@ impl Default for ElasticsearchConfig {
             election_max_timeout: Duration::secs(10),
             election_duration: Duration::millis(500),
             publish_timeout: Duration::secs(30),
+            follower_lag_timeout: Duration::secs(90),
             auto_shrink_voting_configuration: true,
             no_master_block: NoMasterBlock::Write,
             minimum_master_nodes: None,
@@ -307,6 +310,7 @@ impl ElasticsearchConfig {
             ("election_max_timeout", self.election_max_timeout),
             ("election_duration", self.election_duration),
             ("publish_timeout", self.publish_timeout),
+            ("follower_lag_timeout", self.follower_lag_timeout),
             ("zen_ping_timeout", self.zen_ping_timeout),
             ("fd_ping_interval", self.fd_ping_interval),
             ("fd_ping_timeout", self.fd_ping_timeout),

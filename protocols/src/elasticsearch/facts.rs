@@ -138,7 +138,8 @@ pub enum Fact {
     #[fact(weight = 54, caption = "{node} has resynchronized shard {shard} on {replica}.")]
     ResyncCompleted { shard: ShardId, replica: NodeId },
     /// The primary sends a recovering copy what it lacks.
-    #[fact(weight = 62, topics = STATES, caption = "{node} recovers {replica}; operations sent: {operations}.")]
+    #[fact(weight = 62, topics = STATES)]
+    #[fact(caption = "{node} recovers {replica}; operations sent: {operations}.")]
     RecoveryStarted { shard: ShardId, replica: NodeId, above: u64, operations: u64 },
     /// A copy makes writes searchable.
     #[fact(weight = 45, caption = "{node} refreshes shard {shard}; new documents: {documents}.")]
@@ -148,7 +149,8 @@ pub enum Fact {
     #[fact(weight = 60, caption = "Shard {shard} on {node} was idle: the search awaits a refresh.")]
     SearchAwaitsRefresh { shard: ShardId },
     /// A copy has executed the query phase.
-    #[fact(weight = 22, topics = SEARCHES, caption = "{node} searches shard {shard}; hits: {rows}.")]
+    #[fact(weight = 22, topics = SEARCHES)]
+    #[fact(caption = "{node} searches shard {shard}; hits: {rows}.")]
     Queried {
         shard: ShardId,
         rows: u64,

@@ -327,6 +327,8 @@ pub enum Alarm {
     Election,
     /// A publication ends.
     Publish,
+    /// The master removes a node that has not applied a published state.
+    Lag(u16),
     /// The master replaces the replicas of a node that has left.
     DelayedAllocation(u16),
     /// A write stops waiting for a cluster state.

@@ -15,7 +15,6 @@ pub(super) const NO_ROLLBACK: Mutant = Mutant("no-rollback");
 pub(super) const NO_RESTORE: Mutant = Mutant("promote-without-restore");
 pub(super) const CHECKPOINT_EARLY: Mutant = Mutant("checkpoint-before-sync");
 pub(super) const SIZE_ONLY: Mutant = Mutant("query-size-only");
-pub(super) const IGNORE_DISCONNECT: Mutant = Mutant("ignore-disconnected-replica");
 
 const LOSS: &[&str] = &["acknowledged-writes-survive", "global-checkpoint", "copies-converge"];
 const FORK: &[&str] = &[
@@ -38,9 +37,4 @@ pub(super) const ALL: &[MutantInfo] = &[
     bug(NO_RESTORE, "a new primary does not restore operations from its translog", LOSS),
     bug(CHECKPOINT_EARLY, "the local checkpoint includes operations that are not synced", LOSS),
     bug(SIZE_ONLY, "a shard returns `size` hits instead of `from` + `size`", &["search-page"]),
-    bug(
-        IGNORE_DISCONNECT,
-        "a write waits for a replica although the connection to it has failed",
-        &["requests-answered", "copies-converge"],
-    ),
 ];

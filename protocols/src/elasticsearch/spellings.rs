@@ -33,6 +33,7 @@ const OPTIONS: &[Spelling] = &[
     time("cluster.election.max_timeout", "election_max_timeout"),
     time("cluster.election.duration", "election_duration"),
     time("cluster.publish.timeout", "publish_timeout"),
+    time("cluster.follower_lag.timeout", "follower_lag_timeout"),
     time("discovery.zen.commit_timeout", "publish_timeout"),
     switch("cluster.auto_shrink_voting_configuration", "auto_shrink_voting_configuration"),
     word("cluster.no_master_block", "no_master_block"),
@@ -60,7 +61,6 @@ const OPTIONS: &[Spelling] = &[
 ];
 
 const LEFT_OUT: &[&str] = &[
-    "cluster.follower_lag.timeout",
     "cluster.initial_master_nodes",
     "cluster.routing.allocation.enable",
     "cluster.routing.rebalance.enable",
@@ -96,6 +96,7 @@ pub(super) const SETTINGS: &[Setting] = &[
     Setting::one_of("election_max_timeout", &["500ms", "2s"]),
     Setting::one_of("election_duration", &["100ms", "1s"]),
     Setting::one_of("publish_timeout", &["200ms", "3s"]),
+    Setting::one_of("follower_lag_timeout", &["200ms", "3s"]),
     Setting::one_of("auto_shrink_voting_configuration", &["true", "false"]),
     Setting::one_of("no_master_block", &["write", "all"]),
     Setting::one_of("minimum_master_nodes", &["2", "3", "4"]),

@@ -4,6 +4,7 @@ use sim_engine::{Health, NodeId};
 
 use super::allocation::{Findings, Inquiry, Task, next_state};
 use super::changes::announce;
+use super::lag::LagDetector;
 use super::voting::{is_quorum, reconfigured};
 use crate::elasticsearch::facts::Fact;
 use crate::elasticsearch::io::Io;
@@ -25,6 +26,7 @@ pub(in crate::elasticsearch) struct Master {
     committed: Option<u64>,
     health: Option<Health>,
     findings: Findings,
+    lag: LagDetector,
     /// The nodes whose timer for delayed allocation runs. A new master starts them again.
     awaited: Vec<NodeId>,
 }
@@ -95,6 +97,7 @@ impl Master {
 
     pub(super) fn add(&mut self, node: NodeId, incarnation: u32) {
         self.findings.forget(node);
+        self.lag.forget(node);
         self.tasks.push(Task::Join { node, incarnation });
     }
 
@@ -102,7 +105,12 @@ impl Master {
         io.emit(Fact::NodeLeft { member: node, reason });
         self.members.remove(&node);
         self.findings.forget(node);
+        self.lag.forget(node);
         self.tasks.push(Task::Leave(node));
+    }
+
+    pub(super) fn is_lagging(&self, node: NodeId) -> bool {
+        self.lag.awaits(node) && self.members.contains_key(&node)
     }
 
     /// Only the end of its link, not a failed check, ends the wait for a node.
@@ -134,7 +142,9 @@ impl Master {
                 }
             }
             Message::PublishDone { state, .. } => {
-                if let Some(publication) = self.publication.as_mut().filter(current(state)) {
+                let latest = self.publication.as_mut().filter(current(state));
+                self.lag.on_applied(io, from, state, latest.is_some());
+                if let Some(publication) = latest {
                     publication.open.retain(|open| *open != from);
                 }
             }
@@ -190,6 +200,11 @@ impl Master {
         }
         if !publication.open.is_empty() {
             let silent = publication.open.clone();
+            for node in silent.iter().filter(|node| self.members.contains_key(node)) {
+                if !io.config().is_zen() {
+                    self.lag.start(io, *node, publication.state.id);
+                }
+            }
             io.emit(Fact::PublicationTimedOut { version: publication.state.version, silent });
         }
         let lacks_vote = |node: &NodeId| {

@@ -7,6 +7,7 @@ mod allocation;
 mod changes;
 mod checks;
 mod coordination;
+mod lag;
 mod master;
 mod members;
 mod voting;
@@ -189,6 +190,12 @@ impl Cluster {
                 let peer = NodeId::new(peer);
                 if self.checks.on_timer(io, peer) {
                     self.on_failed(io, peer, checks::RETRIES_EXCEEDED);
+                }
+            }
+            (Alarm::Lag(peer), Mode::Master(master), _) => {
+                let peer = NodeId::new(peer);
+                if master.is_lagging(peer) {
+                    master.remove(io, peer, lag::LAGGING);
                 }
             }
             (_, Mode::Master(master), _) => master.on_timer(alarm),

@@ -45,8 +45,8 @@ const SEARCH_PAGE: InvariantInfo = safety(
 const CONVERGENCE: InvariantInfo = liveness(
     "copies-converge",
     "copies converge after recovery",
-    "after faults end, all copies that have room are started, have and refresh the documents of the \
-     primary, and the global checkpoint advances",
+    "after faults end, all copies that have room are started, have and refresh the documents of \
+     the primary, and the global checkpoint advances",
 );
 
 pub(super) const INFO: &[InvariantInfo] = &[

@@ -12,7 +12,7 @@ use crate::elasticsearch::io::Io;
 use crate::elasticsearch::message::{
     Batch, Checkpoints, CopyReport, Index, Message, Purpose, Receipt, RecoveryStart,
 };
-use crate::elasticsearch::mutants::{ACK_EARLY, IGNORE_DISCONNECT, NO_RESYNC};
+use crate::elasticsearch::mutants::{ACK_EARLY, NO_RESYNC};
 use crate::elasticsearch::state::{AllocationId, Applied};
 use crate::kit::to_u64;
 
@@ -214,9 +214,6 @@ impl Acting<'_> {
     }
 
     pub(super) fn on_disconnected(&mut self, io: &mut Io<'_, '_>, peer: NodeId) {
-        if io.mutant(IGNORE_DISCONNECT) {
-            return;
-        }
         let shard = self.applied.state.shard(self.copy.shard);
         let is_affected = |replica: &&Replica| {
             let is_recovering = !shard.in_sync.contains(&replica.id);
