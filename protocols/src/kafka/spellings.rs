@@ -83,7 +83,7 @@ pub(super) const SETTINGS: &[Setting] = &[
     Setting::one_of("min_insync_replicas", &["1", "2", "3"]),
     Setting::one_of("unclean_leader_election", &["true", "false"]),
     Setting::one_of("eligible_leader_replicas", &["true", "false"]),
-    Setting::one_of("acks", &["0", "1", "all", "-1"]),
+    Setting::one_of("acks", &[r#""0""#, r#""1""#, "all"]),
     Setting::one_of("idempotence", &["true", "false"]),
     Setting::one_of("retries", &["0", "2", "100"]),
     Setting::one_of("request_timeout", &["200ms", "600ms"]),

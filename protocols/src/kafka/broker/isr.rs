@@ -14,7 +14,7 @@ use crate::kafka::mutants::{
 };
 use crate::kafka::{Cx, Event};
 
-/// What a leader knows about a follower.
+/// What a leader knows about a follower. Kafka reads the time of day for this, which can jump.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub(super) struct Progress {
     /// The offset of its last fetch.
@@ -40,13 +40,13 @@ impl Progress {
     fn is_caught_up(&self, cx: &Cx<'_>, leader_end: u64) -> bool {
         let limit = cx.config().replica_lag_time_max;
         self.end == Some(leader_end)
-            || self.caught_up_at.is_some_and(|at| cx.monotonic() <= at + limit)
+            || self.caught_up_at.is_some_and(|at| cx.local_now() <= at + limit)
     }
 
     /// Under steady load a follower never reaches the end, so that of its previous fetch counts.
     fn note(&mut self, fetch: Fetch, now: Instant, leader_end: u64) {
         if fetch.offset >= leader_end {
-            self.caught_up_at = Some(now);
+            self.caught_up_at = self.caught_up_at.max(Some(now));
         } else if fetch.offset >= self.leader_end_at_fetch {
             self.caught_up_at = self.caught_up_at.max(self.fetched_at);
         }
@@ -64,7 +64,7 @@ impl Leader {
         for &follower in replicas.iter().filter(|replica| **replica != turn.cx.id()) {
             let progress = self.followers.entry(follower).or_default();
             progress.caught_up_at =
-                self.local.state.isr.contains(&follower).then(|| turn.cx.monotonic());
+                self.local.state.isr.contains(&follower).then(|| turn.cx.local_now());
             progress.fetched_at = progress.caught_up_at;
             progress.leader_end_at_fetch = self.epoch_start;
         }
@@ -79,7 +79,7 @@ impl Leader {
         let leader_end = turn.host.log(fetch.partition).last_index();
         let Some(progress) = self.followers.get_mut(&follower) else { return };
         let has_moved = progress.end != Some(fetch.offset);
-        progress.note(fetch, turn.cx.monotonic(), leader_end);
+        progress.note(fetch, turn.cx.local_now(), leader_end);
         let progress = *progress;
         if self.pending.is_none()
             && !self.local.state.isr.contains(&follower)

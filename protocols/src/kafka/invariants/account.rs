@@ -31,6 +31,8 @@ pub(super) struct Account {
     partition: Partition,
     /// The latest state that the controller has stored.
     state: PartitionState,
+    /// What the controller has decided in each partition epoch that was seen, in their order.
+    decisions: Vec<Decision>,
     /// The log of the latest leader.
     pub(super) log: Log,
     pub(super) leader: Option<NodeId>,
@@ -49,6 +51,13 @@ pub(super) struct Account {
     pub(super) settled: Option<EventId>,
     pub(super) checks: u64,
     pub(super) violation: Option<Violation>,
+}
+
+#[derive(Debug)]
+struct Decision {
+    partition_epoch: u64,
+    leader: Option<NodeId>,
+    isr: Vec<NodeId>,
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -82,8 +91,10 @@ impl Account {
     /// `had_member` tells that a member of the previous state is known to be unfenced.
     pub(super) fn note_state(&mut self, look: &Look<'_>, state: &PartitionState, had_member: bool) {
         if state.partition_epoch <= self.state.partition_epoch {
-            return;
+            return self.check_decision(look, state);
         }
+        let PartitionState { partition_epoch, leader, ref isr, .. } = *state;
+        self.decisions.push(Decision { partition_epoch, leader, isr: isr.clone() });
         for (id, replica) in self.replicas.iter_mut() {
             replica.elected_despite.take_if(|_| !state.members().any(|member| member == *id));
         }
@@ -103,6 +114,18 @@ impl Account {
         }
         self.state.clone_from(state);
         self.check_members(look);
+    }
+
+    /// A quorum that has lost its disks decides again, and its ISR need not have any record.
+    fn check_decision(&mut self, look: &Look<'_>, state: &PartitionState) {
+        let mut latest_first = self.decisions.iter().rev();
+        let known = latest_first.find(|known| known.partition_epoch <= state.partition_epoch);
+        let known = known.filter(|known| known.partition_epoch == state.partition_epoch);
+        if known.is_some_and(|known| known.leader != state.leader || known.isr != state.isr) {
+            let partition = self.partition;
+            let why = format!("the controller has forgotten a leader or an ISR of {partition}");
+            self.violation.get_or_insert_with(|| Violation::new(why, [look.event]));
+        }
     }
 
     /// KRaft has registered a new incarnation, so nothing that the old one has reported counts.
@@ -174,7 +197,10 @@ impl Account {
         observed.reported_end = end;
         observed.digest = log.digest_at(end).unwrap_or(0);
         if let Some(epoch) = led_epoch {
-            if has_begun && epoch >= self.leader_epoch {
+            // It can learn of its election after the next unclean one has replaced it.
+            let is_replaced = self.reset.is_some_and(|reset| epoch < reset.leader_epoch)
+                && !self.state.members().any(|member| member == look.node);
+            if has_begun && epoch >= self.leader_epoch && !is_replaced {
                 self.change_leader(look, epoch, log);
             }
             if self.leader == Some(look.node) && epoch == self.leader_epoch {

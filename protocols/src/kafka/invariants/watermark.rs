@@ -27,7 +27,7 @@ pub(super) struct HighWatermarkAdvances {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 struct Leader(Partition, NodeId);
 
-/// What has happened in the leader epoch of a broker. Times are on its clock.
+/// What has happened in the leader epoch of a broker. Times are its time of day.
 #[derive(Debug)]
 struct Leadership {
     began_at: Instant,
@@ -38,6 +38,7 @@ struct Leadership {
 
 #[derive(Clone, Copy, Debug)]
 struct LastFetch {
+    /// The latest time that the clock has shown at any fetch.
     at: Instant,
     offset: u64,
     /// The offset of the last fetch that the leader has answered without an error.
@@ -53,7 +54,7 @@ impl HighWatermarkAdvances {
         if isr.len() < leader.topic().min_isr() || leadership.is_expanding {
             return None;
         }
-        let now = look.machine(look.node).monotonic;
+        let now = look.machine(look.node).time_of_day;
         let mut due = leader.log(partition).last_index();
         for follower in leader.topic().replicas(partition).iter().filter(|id| **id != look.node) {
             let fetch = leadership.fetches.get(follower);
@@ -111,9 +112,10 @@ impl Invariant<KafkaNode> for HighWatermarkAdvances {
         if let Some(Api::Fetch(fetch)) = delivery.message.api()
             && let Some(leadership) = self.leaders.get_mut(&Leader(fetch.partition, delivery.to))
         {
-            let at = delivery.machine(delivery.to).monotonic;
             let offset = fetch.offset;
             let earlier = leadership.fetches.get(&delivery.from);
+            let latest = earlier.map_or(leadership.began_at, |earlier| earlier.at);
+            let at = delivery.machine(delivery.to).time_of_day.max(latest);
             let acknowledged = earlier.map_or(0, |earlier| earlier.acknowledged.min(offset));
             leadership.fetches.insert(delivery.from, LastFetch { at, offset, acknowledged });
         }
@@ -131,7 +133,7 @@ impl Invariant<KafkaNode> for HighWatermarkAdvances {
         for (event, fact) in look.facts() {
             match *fact {
                 Fact::BecameLeader { partition, .. } => {
-                    let began_at = look.machine(look.node).monotonic;
+                    let began_at = look.machine(look.node).time_of_day;
                     let new = Leadership { began_at, is_expanding: false, fetches: VecMap::new() };
                     self.leaders.insert(Leader(partition, look.node), new);
                 }
