@@ -89,9 +89,11 @@ const NO_FIELDS: [&str; 9] = [
 
 /// True if the parser and the protocols accept the file.
 fn is_accepted(file: &Value) -> bool {
-    Scenario::parse("f.json", &file.to_string()).is_ok_and(|scenario| {
-        scenario.systems().iter().all(|system| prepare(&scenario, system, None).is_ok())
-    })
+    let is_prepared = |scenario: &Scenario| {
+        scenario.systems().iter().all(|system| prepare(scenario, system, None).is_ok())
+    };
+    let all = Scenario::parse("f.json", &file.to_string()).and_then(Scenario::with_variants);
+    all.is_ok_and(|all| all.iter().all(is_prepared))
 }
 
 #[test]

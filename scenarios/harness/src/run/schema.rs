@@ -4,7 +4,7 @@ use schemars::generate::SchemaSettings;
 use schemars::{Schema, SchemaGenerator, json_schema};
 use serde_json::{Value, json};
 
-use super::protocol::{Describe, Words};
+use super::protocol::{Describe, Entry, Words};
 use super::registry::Registry;
 use crate::file::ScenarioFile;
 
@@ -25,6 +25,9 @@ fn schema(registry: &Registry) -> String {
             })
         })
         .collect();
+    for entry in registry.protocols() {
+        allow_real_names(entry, &mut generator);
+    }
     let names: Vec<&str> = registry.protocols().iter().map(|entry| entry.name).collect();
     let types = [
         ("ProtocolName", json_schema!({ "enum": names })),
@@ -46,6 +49,23 @@ fn schema(registry: &Registry) -> String {
     // All maps have string keys, so this cannot fail.
     let text = serde_json::to_string_pretty(&schema).unwrap_or_default();
     format!("{text}\n")
+}
+
+/// A file can name a setting as the real system does. The reader checks such a value.
+fn allow_real_names(entry: &Entry, generator: &mut SchemaGenerator) {
+    let Some(words) = entry.words else { return };
+    let config = (words.config)(generator);
+    let name = config.get("$ref").and_then(Value::as_str).and_then(|path| path.rsplit('/').next());
+    let definition = name.and_then(|name| generator.definitions_mut().get_mut(name));
+    let Some(Value::Object(fields)) = definition.and_then(|own| own.get_mut("properties")) else {
+        return;
+    };
+    for spelling in entry.spellings.options {
+        let about = format!("The real name of `{}`.", spelling.setting);
+        fields
+            .entry(spelling.option)
+            .or_insert_with(|| json!({ "description": about, "x-setting": spelling.setting }));
+    }
 }
 
 /// The protocols that describe their types.

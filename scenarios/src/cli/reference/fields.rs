@@ -75,7 +75,9 @@ impl Schema {
 
     fn add_fields(&self, object: &Value, path: &str, depth: usize, rows: &mut Vec<Row>) {
         let required = object["required"].as_array().map_or(&[][..], Vec::as_slice);
-        for (name, field) in object["properties"].as_object().into_iter().flatten() {
+        let fields = object["properties"].as_object().into_iter().flatten();
+        // The real name of a setting stands in the row of that setting.
+        for (name, field) in fields.filter(|(_, field)| field.get("x-setting").is_none()) {
             let is_required = required.iter().any(|other| other == name);
             let name = format!("{path}{name}");
             rows.push(Row {
