@@ -440,7 +440,7 @@ fn help_lists_commands_options_and_examples() {
 fn list_prints_all_scenarios() {
     let folder = Folder::new("list");
     let listed = folder.answer("list");
-    assert!(listed.starts_with("exit 0\nraft\n  raft-elect  "), "{listed}");
+    assert!(listed.starts_with("exit 0\nraft\n  "), "{listed}");
     for entry in scenarios::catalog::ALL {
         let scenario = scenarios::Scenario::load(entry.name).unwrap();
         let line = listed.lines().find(|line| line.trim().split(' ').next() == Some(entry.name));

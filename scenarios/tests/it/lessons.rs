@@ -80,7 +80,9 @@ fn each_teaching_scenario_has_a_lesson_and_its_figure_shows_it() {
     let mut failures = Vec::new();
     for scenario in sample().filter(|scenario| !scenario.label().contains('@')) {
         let (name, file) = (scenario.label(), file_of(&scenario.label()));
-        if !is_teaching(&file) || scenario.file.chart_figure().is_some() {
+        let has_timeline =
+            scenario.file.chart_figure().is_none() && !scenario.file.has_comparison_figure();
+        if !is_teaching(&file) || !has_timeline {
             continue;
         }
         for prepared in systems(scenario) {

@@ -201,7 +201,7 @@ fn odown_is_shown_from_the_election_that_it_starts() {
 #[test]
 fn a_stale_read_that_a_server_returns_has_no_tick() {
     let svg = figure("dyn-sloppy-quorum-hinted-handoff@stale-read");
-    assert_eq!(svg.matches(", ! wrong").count(), 1);
+    assert!(svg.contains("c1: read x, ! wrong: 1"));
 }
 
 #[test]

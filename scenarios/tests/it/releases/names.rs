@@ -27,13 +27,13 @@ fn scenarios_and_variants_load_with_their_systems() {
     }
 }
 
-/// The first scenario of the catalog whose first system has this protocol.
+/// The first scenario of the catalog that has only this protocol.
 fn scenario_of(protocol: &str) -> Scenario {
     let mention = json!(protocol).to_string();
     let mut entries = catalog::ALL.iter().filter(|entry| entry.text.contains(&mention));
     let entry = entries.find(|entry| {
         let file: Value = serde_json::from_str(entry.text).unwrap();
-        file["systems"][0]["protocol"] == protocol
+        file["systems"].as_array().unwrap().iter().all(|system| system["protocol"] == protocol)
     });
     Scenario::load(entry.unwrap().name).unwrap()
 }
