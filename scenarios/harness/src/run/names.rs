@@ -109,8 +109,12 @@ impl<'n> Names<'n> {
         if (self.serves)(operation) {
             return Ok(());
         }
-        let what =
-            format!("`{}` does not support `{}`", self.entry.name, operation_name(operation));
+        // A protocol can support other custom operations.
+        let is_custom =
+            matches!(operation, Operation::Custom(_)) && operation.deleted_key().is_none();
+        let name =
+            if is_custom { operation.to_string() } else { operation_name(operation).to_string() };
+        let what = format!("`{}` does not support `{name}`", self.entry.name);
         Err(Complaint::new(path, what))
     }
 
