@@ -171,7 +171,8 @@ fn each_setting_is_drawn_or_fixed_for_a_reason() {
         let config = &system["then"]["properties"]["config"];
         let defined = config["$ref"].as_str().and_then(|path| schema.pointer(&path[1..]));
         let fields = defined.unwrap_or(config)["properties"].as_object().unwrap();
-        let mut expected: Vec<&str> = fields.keys().map(String::as_str).collect();
+        let own = fields.iter().filter(|(_, field)| field.get("x-setting").is_none());
+        let mut expected: Vec<&str> = own.map(|(name, _)| name.as_str()).collect();
         let mut settings: Vec<&str> = protocol.settings.iter().map(|one| one.name).collect();
         expected.sort_unstable();
         settings.sort_unstable();

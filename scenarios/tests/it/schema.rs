@@ -105,7 +105,9 @@ fn unknown_field_is_rejected_everywhere() {
         let mut pointers = Vec::new();
         objects(&file, "", &mut pointers);
         for place in pointers {
-            if NO_FIELDS.iter().any(|end| place.ends_with(end)) {
+            // The expected state of a node has the names of its values.
+            let is_state = place.contains("/expect/nodes/");
+            if is_state || NO_FIELDS.iter().any(|end| place.ends_with(end)) {
                 continue;
             }
             let mut file = file.clone();
