@@ -122,7 +122,7 @@ impl Invariant<Node> for WritesSurvive {
                     self.last_change = Some(event);
                 }
                 Fact::Acknowledged { write, .. } if is_async => {
-                    self.unsynced.push(Unsynced { node: look.node, write })
+                    self.unsynced.push(Unsynced { node: look.node, write });
                 }
                 Fact::TranslogFailed { .. } if is_async => self.note_failure(look.node),
                 _ => {}

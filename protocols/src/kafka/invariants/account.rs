@@ -164,7 +164,14 @@ impl Account {
 
     pub(super) fn note_boot(&mut self, id: NodeId, replica: &Replica, log: &Log) {
         let observed = self.replicas.entry(id).or_default();
-        if log.last_index() < observed.reported_end || !log.covers(observed.end, observed.digest) {
+        let reported_end = observed.reported_end;
+        // A lost truncation brings older records back, in place of those of its last step.
+        let has_other_tail = reported_end > observed.end
+            && log.digest_at(reported_end) != self.log.digest_at(reported_end);
+        if log.last_index() < reported_end
+            || has_other_tail
+            || !log.covers(observed.end, observed.digest)
+        {
             observed.lost_until = observed.lost_until.max(Some(observed.reported_end));
         }
         observed.led_epoch = None;
@@ -265,7 +272,9 @@ impl Account {
         if !self.log.matches(end.offset, end.epoch) {
             let name = look.node_list().name(look.node);
             let offset = end.offset;
-            let why = format!("{name} committed up to offset {offset}, which a later leader lacks");
+            let why = format!(
+                "{name} committed records before offset {offset} that a later leader lacks"
+            );
             let witness = self.settled.into_iter().chain([look.event]);
             self.violation.get_or_insert_with(|| Violation::new(why, witness));
         } else if end.offset > self.committed {

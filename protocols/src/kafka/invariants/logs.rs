@@ -84,7 +84,7 @@ impl LogMatching {
         }
         let [one, two] = [first.node, look.node].map(|id| look.node_list().name(id));
         let why = format!(
-            "the log of {two} up to offset {end} in leader epoch {epoch} differs from the one \
+            "the log of {two} before offset {end} in leader epoch {epoch} differs from the one \
              that {one} had there"
         );
         let is_reused = self.reused.get(&partition).is_some_and(|first| *first < end);
