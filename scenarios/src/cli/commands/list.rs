@@ -53,7 +53,6 @@ fn is_overview(arguments: &ListArguments) -> bool {
 
 /// The chapters of the course with their first lessons.
 fn overview(all: &[Indexed]) -> String {
-    const LESSONS: usize = 2;
     const COLUMNS: usize = 100;
     let mut out = String::new();
     for (position, chapter) in CHAPTERS.iter().enumerate() {
@@ -63,7 +62,7 @@ fn overview(all: &[Indexed]) -> String {
         let count = format!("{} lessons", lessons.len());
         let (title, count) = (translate(chapter.title), translate(&count));
         let _infallible = writeln!(out, "{title} (--family {}): {count}", chapter.name);
-        for lesson in lessons.iter().take(LESSONS) {
+        if let Some(lesson) = lessons.first() {
             let line = format!("  {:32}  {}", lesson.name, translate(&lesson.title));
             let _infallible = writeln!(out, "{}", shortened(line, COLUMNS));
         }
