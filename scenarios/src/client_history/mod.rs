@@ -9,6 +9,7 @@ mod consumers;
 mod drains;
 mod edn;
 mod events;
+mod gaps;
 mod infer;
 mod json;
 mod keys;
@@ -30,10 +31,11 @@ mod workload;
 
 use std::borrow::Cow;
 
-use history_checkers::{Answer, ClientHistory, Completion, Model, Value};
+use history_checkers::{ClientHistory, Model, Value};
 use partitura::document::{Position, Problem, plain_json};
 use reports::history::Remarks;
 
+pub(crate) use gaps::Gap;
 use node::Fault;
 pub(crate) use origins::Origins;
 use origins::Places;
@@ -191,14 +193,6 @@ impl Reading {
             requests: Requests::default(),
         }
     }
-
-    /// True if an operation that counts has succeeded. Otherwise every model allows the history.
-    pub(crate) fn has_success(&self) -> bool {
-        let is_ok = |completion| matches!(completion, Completion::Ok(_));
-        self.recorded.history.operations.iter().any(|it| matches!(it.answer, Answer::Ok(_)))
-            || self.transactions.history.iter().any(|it| is_ok(it.completion))
-            || self.requests.history.iter().any(|it| is_ok(it.completion))
-    }
 }
 
 /// Reads a history of a `model`. Detects the format if none is given.
@@ -212,8 +206,13 @@ pub fn read(text: &str, format: Option<InputFormat>, model: Model) -> Result<Rec
 pub fn read_with(text: &str, options: &Options) -> Result<Reading, Problem> {
     let (mut reading, origins) = read_with_origins(text.to_owned(), options)?;
     reading.recorded.events = origins.events().collect();
-    if !reading.has_success() {
-        reading.remarks.warn_of_no_success();
+    match reading.gap() {
+        Some(Gap::NoSuccess) => reading.remarks.warn_of_no_success(),
+        Some(Gap::NoUpdate) => {
+            let warning = "no update succeeded, so the history shows nothing";
+            reading.remarks.warnings.push(warning.to_owned());
+        }
+        None => {}
     }
     Ok(reading)
 }

@@ -27,7 +27,7 @@ pub(crate) enum Passed {
     WithoutFinalReads,
     /// No update is known to have taken effect.
     WithoutUpdates,
-    /// Nobody has read a log.
+    /// No client has read a log.
     WithoutPolls,
 }
 

@@ -63,7 +63,7 @@ fn convergence_finds_a_loss_or_says_what_it_leaves_open() {
     for (writes, value, model, code, part) in [
         ("0 append 1 => ok\n0 append 1 => ok", "[1]", "log", 1, "have lost"),
         ("0 append \"1\" => ok\n0 append \"11\" => ok", "\"11\"", "kv", 1, "too short"),
-        ("0 add 1 => ok", "[1 9]", "set", 1, "9, which nobody has added"),
+        ("0 add 1 => ok", "[1 9]", "set", 1, "9, which no operation has added"),
         ("0 write 1 => ok\n0 write 2 => ok", "1", "register", 0, "lets any write or removal win"),
     ] {
         let lines = format!("{writes}\n0 read nil => ok {value}\n1 read nil => ok {value}");
@@ -81,11 +81,45 @@ fn a_history_without_a_success_is_undecided() {
         ("0 write 1 => fail\n1 read nil => ok nil", "--ignore-nil-reads"),
         ("0 acquire nil => fail", "--consistency exclusion"),
         ("0 txn [[:append :x 1]] => info", ""),
+        ("0 txn [[:append :x 1]] => info\n1 txn [] => ok", ""),
         ("0 broadcast 1 => info", ""),
         ("0 generate nil => fail", ""),
     ] {
         assert_verdict(lines, flags, 3, "No operation succeeded");
     }
+}
+
+#[test]
+fn a_history_in_which_no_update_took_effect_is_undecided() {
+    let transfer = "0 transfer {:from 0 :to 1 :amount 2} => info";
+    let balances = "1 read nil => ok {0 5, 1 5}";
+    for (lines, flags) in [
+        ("0 write 1 => info\n1 read nil => ok nil", ""),
+        ("0 write 1 => fail\n1 read nil => ok 7", "--initial 7"),
+        ("0 write 1 => fail\n1 read nil => ok nil", "--consistency sequential"),
+        ("0 cas [1 2] => fail\n1 read nil => ok nil", ""),
+        ("0 add 1 => info\n1 read nil => ok []", "--model set"),
+        ("0 add 1 => info\n1 read nil => ok 0", "--model counter"),
+        ("0 enqueue 1 => info\n1 dequeue nil => ok nil", ""),
+        (&format!("{transfer}\n{balances}\n{balances}"), ""),
+        ("0 txn [[:append :x 1]] => info\n1 txn [[:r :x nil]] => ok [[:r :x []]]", ""),
+        ("0 txn [[:w :x 1]] => fail\n1 txn [[:r :x nil]] => ok", ""),
+    ] {
+        assert_verdict(lines, flags, 3, "No update succeeded");
+    }
+}
+
+#[test]
+fn a_read_can_show_an_update_without_an_answer() {
+    for lines in [
+        "0 write 1 => info\n1 read nil => ok 1",
+        "0 write 0 => info\n1 read nil => ok nil\n1 read nil => ok 0",
+        "0 enqueue 1 => info\n1 dequeue nil => ok 1",
+        "0 txn [[:append :x 1]] => info\n1 txn [[:r :x nil]] => ok [[:r :x [1]]]",
+    ] {
+        assert_verdict(lines, "", 0, "✓");
+    }
+    assert_verdict("0 write 1 => fail\n1 read nil => ok 0", "", 1, "illegal");
 }
 
 #[test]

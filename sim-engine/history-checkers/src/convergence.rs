@@ -240,7 +240,7 @@ impl KeyHistory {
         Some(finding(vec![lost, read], &why))
     }
 
-    /// Finds an element of the agreed value that nobody has added.
+    /// Finds an element of the agreed value that no operation has added.
     fn find_invention(&self, model: Model, history: &ClientHistory) -> Option<Finding> {
         if !matches!(model, Model::Set | Model::Log) {
             return None;
@@ -250,7 +250,7 @@ impl KeyHistory {
         let initial = elements(history.value_of(history.initial()));
         let known: BTreeSet<&Value> = added.chain(&self.uncertain).chain(initial).collect();
         let invented = elements(history.value_of(result)).iter().find(|it| !known.contains(it))?;
-        Some(finding(vec![read], &format!("all read {invented}, which nobody has added")))
+        Some(finding(vec![read], &format!("all read {invented}, which no operation has added")))
     }
 }
 

@@ -18,7 +18,7 @@ use crate::mvcc::operation::Statement;
 /// A version in the terms of the checker; `None` is the initial state.
 type VersionId = Option<i64>;
 
-/// A version that nobody has written.
+/// A version that no transaction has written.
 const GARBAGE: VersionId = Some(-1);
 
 #[derive(Debug, Default)]

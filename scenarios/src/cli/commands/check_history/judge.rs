@@ -11,7 +11,7 @@ use reports::history::{HistoryReport, IsolationReport, Remarks};
 use super::output::Report;
 use super::{CheckHistoryArguments, Clock, hints};
 use crate::cli::command::quoted;
-use crate::client_history::{Origins, Passed, Reading, Workload};
+use crate::client_history::{Gap, Origins, Passed, Reading, Workload};
 
 /// The steps between two checks of the time limit: about a millisecond.
 const STEPS: u64 = 250;
@@ -129,7 +129,7 @@ impl Case<'_> {
         model: Model,
         level: Consistency,
     ) -> Result<Report, Problem> {
-        let has_success = reading.has_success();
+        let gap = reading.gap();
         let Reading { workload, recorded, mut remarks, .. } = reading;
         let mut check =
             Check::new(level, model, &recorded.history).map_err(|unserved| Problem {
@@ -142,9 +142,9 @@ impl Case<'_> {
         while verdict == Verdict::Undecided && check.is_search() && goes_on() {
             verdict = check.advance(STEPS);
         }
-        if verdict != Verdict::Illegal && !has_success {
+        if verdict != Verdict::Illegal && gap.is_some() {
             verdict = Verdict::Undecided;
-            remarks.obstacle = Some(NO_SUCCESS);
+            remarks.obstacle = gap.map(gap_words);
         } else if verdict == Verdict::Undecided && !check.is_search() {
             remarks.obstacle = Some(obstacle(level));
         }
@@ -160,7 +160,7 @@ impl Case<'_> {
             others.push(origins.others(&origin));
         }
         let partitions = check.partitions();
-        let order = if has_success { check.order() } else { Vec::new() };
+        let order = if gap.is_none() { check.order() } else { Vec::new() };
         drop(check);
         let report = HistoryReport {
             verdict,
@@ -186,7 +186,7 @@ impl Case<'_> {
         reading: Reading,
         (name, level): (&'static str, Isolation),
     ) -> IsolationReport {
-        let has_success = reading.has_success();
+        let gap = reading.gap();
         let Reading { workload, transactions, mut remarks, .. } = reading;
         let transactions = Arc::new(transactions);
         let shared = Arc::clone(&transactions);
@@ -205,14 +205,15 @@ impl Case<'_> {
             )
         };
         let mut report = IsolationReport::default();
-        if !has_success {
-            remarks.obstacle = Some(NO_SUCCESS);
+        let has_anomaly = matches!(result, Some(Err(_)));
+        if gap.is_some() && !has_anomaly {
+            remarks.obstacle = gap.map(gap_words);
         } else if result == Some(Ok(())) && level != Isolation::StrictSerializable {
             remarks.hints.push(format!(
                 "`{name}` does not judge whether all have lost a write; `strict-serializable` does"
             ));
         }
-        report.is_undecided = result.is_none() || !has_success;
+        report.is_undecided = result.is_none() || remarks.obstacle.is_some();
         report.anomaly = result.and_then(Result::err);
         report.witnesses =
             report.anomaly.iter().flat_map(|anomaly| &anomaly.witnesses).map(describe).collect();
@@ -228,7 +229,7 @@ impl Case<'_> {
 
     /// Judges a workload of Maelstrom.
     fn judge_requests(&self, reading: Reading, origins: &Origins) -> IsolationReport {
-        let has_success = reading.has_success();
+        let gap = reading.gap();
         let Reading { workload, requests, mut remarks, .. } = reading;
         let mut report = IsolationReport::default();
         report.has_operations = true;
@@ -236,7 +237,7 @@ impl Case<'_> {
         report.processes = requests.clients();
         let time_left = self.arguments.budget.saturating_sub(self.start.elapsed());
         match super::within(time_left, move || requests.check(workload)) {
-            _ if !has_success => remarks.obstacle = Some(NO_SUCCESS),
+            _ if gap.is_some() => remarks.obstacle = gap.map(gap_words),
             None => report.is_undecided = true,
             Some(Ok(Passed::Completely)) => {}
             // The offsets of a log are judged without them.
@@ -288,6 +289,13 @@ impl Case<'_> {
         words.extend(arguments.ignored.iter().map(|f| format!("--ignore {}", quoted(f))));
         words.extend(arguments.renamed.iter().map(|it| format!("--operation {}", quoted(it))));
         words.join(" ")
+    }
+}
+
+const fn gap_words(gap: Gap) -> &'static str {
+    match gap {
+        Gap::NoSuccess => NO_SUCCESS,
+        Gap::NoUpdate => NO_UPDATE,
     }
 }
 
