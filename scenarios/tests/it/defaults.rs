@@ -40,6 +40,40 @@ fn random_faults_need_only_their_kinds() {
     }
 }
 
+/// A scenario with random crashes from 1 s on, and these steps.
+fn with_steps(steps: &Value) -> Value {
+    let mut scenario = with_chaos(&json!({"kinds": ["crash"]}));
+    scenario["steps"] = steps.clone();
+    scenario
+}
+
+#[test]
+fn a_random_fault_may_forestall_a_step() {
+    let folder = Folder::new("forestalled");
+    assert!(folder.run("new kafka").status.success());
+    let text = std::fs::read_to_string(folder.0.join("my-kafka.json")).unwrap();
+    let mut scenario: Value = serde_json::from_str(&text).unwrap();
+    scenario["chaos"] = json!({"kinds": ["crash"]});
+    folder.file("random.json", &scenario.to_string());
+    assert_result(&folder, "random.json", 0, "crash: 3 injected, 2 effective");
+    let parsed = Scenario::parse("random.json", &scenario.to_string()).unwrap();
+    let listed = concrete(&parsed, &prepare(&parsed, "kafka", None).unwrap(), 42).unwrap();
+    folder.file("listed.json", &listed.to_string());
+    assert_result(&folder, "listed.json", 0, "crash: 3 injected, 2 effective");
+}
+
+#[test]
+fn a_step_that_random_faults_cannot_excuse_must_have_an_effect() {
+    let folder = Folder::new("idle-step");
+    let resume = json!({"resume": {"node": "n1"}});
+    let early = with_steps(&json!([{"at": "500ms"}, {"after": "400ms", "do": resume}]));
+    let late = with_steps(&json!([{"at": "500ms"}, {"after": "500ms", "do": resume}]));
+    folder.file("early.json", &early.to_string()).file("late.json", &late.to_string());
+    assert_result(&folder, "early.json", 1, "`steps[1]` (`resume`) had no effect");
+    assert_result(&folder, "late.json", 0, "held");
+    assert_result(&folder, "sweep late.json --seeds 20", 1, "steps[1]");
+}
+
 #[test]
 fn a_single_duration_is_a_range() {
     let single = parsed(&json!({"kinds": ["crash"], "every": "500ms"}));

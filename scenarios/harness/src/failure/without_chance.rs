@@ -6,7 +6,7 @@ use serde_json::{Map, Value, json};
 
 use crate::check::{NodeFile, Scenario, nodes_of};
 use crate::document::Problem;
-use crate::file::StepFile;
+use crate::file::{OwnStep, StepFile};
 use crate::run::{Drawn, Prepared, without};
 
 /// The run of `seed` as a scenario of its own, with the same events and the same digest. It expects
@@ -24,11 +24,13 @@ pub fn concrete(scenario: &Scenario, system: &Prepared, seed: u64) -> Result<Val
 
 /// The steps of the file that this system executes.
 fn own_steps<'s>(scenario: &'s Scenario, system: &'s str) -> impl Iterator<Item = StepFile> + 's {
-    let is_ours = move |step: &&StepFile| {
-        step.only.as_ref().is_none_or(|only| only.iter().any(|name| name == system))
-    };
-    let steps = scenario.file.steps.iter().filter(is_ours).cloned();
-    steps.map(|step| StepFile { only: None, ..step })
+    scenario.file.steps_of(system).into_iter().map(
+        |OwnStep { step, may_be_forestalled, .. }| {
+            // The random faults become steps, and still come first.
+            let may_miss = step.may_miss || may_be_forestalled;
+            StepFile { only: None, may_miss, ..step.clone() }
+        },
+    )
 }
 
 /// The nodes of a system, one by one.

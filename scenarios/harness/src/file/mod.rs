@@ -41,7 +41,7 @@ pub use renamed::{
     Named, OLD_PROTOCOLS, RENAMED, Renamed, current_command, current_key, current_name,
     current_variant,
 };
-pub(crate) use scenario::FIELDS;
+pub(crate) use scenario::{FIELDS, OwnStep};
 pub use scenario::{
     NetworkFile, NodeListFile, OperationAtFile, READ_BACK, ScenarioFile, SystemFile, VariantFile,
     WorkloadFile,

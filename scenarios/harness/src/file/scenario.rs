@@ -104,11 +104,40 @@ pub struct ScenarioFile {
 /// The operation of a workload that reads each inserted key once.
 pub const READ_BACK: &str = "read-back";
 
+/// A step that a system executes.
+pub(crate) struct OwnStep<'f> {
+    /// Its position in the file.
+    pub(crate) index: usize,
+    pub(crate) step: &'f StepFile,
+    /// True if a random fault can come first, and for example crash its node.
+    pub(crate) may_be_forestalled: bool,
+}
+
 impl ScenarioFile {
     /// The time from which the clients read all keys back.
     pub fn read_back(&self) -> Option<Instant> {
         let loads = self.workload.iter().filter(|load| load.mix.contains_key(READ_BACK));
         loads.map(|load| Instant::ZERO + load.from).min()
+    }
+
+    /// The steps that a system executes, in the order of the file.
+    pub(crate) fn steps_of(&self, system: &str) -> Vec<OwnStep<'_>> {
+        let first_fault = self.chaos.as_ref().map(|chaos| chaos.times(self.duration).from);
+        let mut own = Vec::new();
+        // `None` once the time depends on the run.
+        let mut previous = Some(Duration::ZERO);
+        for (index, step) in self.steps.iter().enumerate() {
+            if !step.only.as_ref().is_none_or(|only| only.iter().any(|name| name == system)) {
+                continue;
+            }
+            let trigger = step.at.or_else(|| previous.filter(|_| step.when.is_none()));
+            let time = trigger.map(|trigger| trigger + step.after.unwrap_or(Duration::ZERO));
+            previous = time.filter(|_| step.repeat.is_none());
+            let may_be_forestalled =
+                first_fault.is_some_and(|first| previous.is_none_or(|last| first <= last));
+            own.push(OwnStep { index, step, may_be_forestalled });
+        }
+        own
     }
 }
 

@@ -34,6 +34,15 @@ pub(crate) struct Line {
     pub(crate) kind: &'static str,
     /// True if it may have no effect.
     pub(crate) may_miss: bool,
+    /// True if a random fault can come first. A sweep still demands an effect in some seed.
+    pub(crate) may_be_forestalled: bool,
+}
+
+impl Line {
+    /// True if it must have an effect in every run.
+    const fn is_required(&self) -> bool {
+        !self.may_miss && !self.may_be_forestalled
+    }
 }
 
 impl Expectation {
@@ -219,7 +228,7 @@ fn judge_steps(expectation: &Expectation, outcome: &Outcome, unmet: &mut Vec<Str
     // Random faults follow the steps of the file and may always have no effect.
     let own = |steps: &[u32]| -> Vec<Line> {
         let line = |step: &u32| expectation.lines.get(usize::try_from(*step).ok()?).copied();
-        steps.iter().filter_map(line).filter(|line| !line.may_miss).collect()
+        steps.iter().filter_map(line).filter(Line::is_required).collect()
     };
     for Line { index, kind, .. } in own(&outcome.steps_not_executed) {
         unmet.push(format!("`steps[{index}]` (`{kind}`) was not executed"));
@@ -245,7 +254,7 @@ fn judge_steps(expectation: &Expectation, outcome: &Outcome, unmet: &mut Vec<Str
         let steps: Vec<String> = expectation
             .lines
             .iter()
-            .filter(|line| line.kind == fault.kind && !line.may_miss && !is_end)
+            .filter(|line| line.kind == fault.kind && line.is_required() && !is_end)
             .map(|line| format!("steps[{}]", line.index))
             .collect();
         if !steps.is_empty() {

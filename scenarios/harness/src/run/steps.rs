@@ -12,7 +12,7 @@ use super::protocol::Draft;
 use super::subjects;
 use super::targets::Targets;
 use crate::document::{Complaint, Path};
-use crate::file::{ActionFile, KnobsFile, RepeatFile, ScenarioFile, SpanFile, StepFile};
+use crate::file::{ActionFile, KnobsFile, OwnStep, RepeatFile, ScenarioFile, SpanFile, StepFile};
 
 /// An administrator's command before it is typed.
 #[derive(Clone, Debug)]
@@ -36,16 +36,12 @@ pub(crate) type Found<T> = Result<T, Complaint>;
 pub(crate) fn plan_steps(file: &ScenarioFile, system: &str, names: &Names<'_>) -> Found<Planned> {
     let mut planned = Planned { steps: Vec::new(), lines: Vec::new(), subjects: Vec::new() };
     let mut bound = Bound::new();
-    for (index, step) in file.steps.iter().enumerate() {
-        let is_ours = |only: &Vec<String>| only.iter().any(|name| name == system);
-        if !step.only.as_ref().is_none_or(is_ours) {
-            continue;
-        }
+    for OwnStep { index, step, may_be_forestalled } in file.steps_of(system) {
         let path = Path::root().key("steps").index(index);
         planned.steps.push(plan_step(step, names, &mut bound, &path)?);
         planned.subjects.push(subjects::of_step(step, names, &path)?);
         let kind = step.action.kind();
-        planned.lines.push(Line { index, kind, may_miss: step.may_miss });
+        planned.lines.push(Line { index, kind, may_miss: step.may_miss, may_be_forestalled });
     }
     Ok(planned)
 }
