@@ -17,6 +17,9 @@ pub mod echo;
 pub mod elasticsearch;
 mod embedded;
 pub mod gossip;
+// Not in the registry yet, and no part of the API.
+#[doc(hidden)]
+pub mod hdfs;
 pub mod kafka;
 pub mod kit;
 pub mod lease;
@@ -34,3 +37,4 @@ mod term;
 mod vec_map;
 pub mod vrrp;
 pub mod zab;
+mod znodes;

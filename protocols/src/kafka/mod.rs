@@ -37,7 +37,6 @@ mod server;
 mod spellings;
 mod timers;
 mod topic;
-mod znodes;
 
 pub use config::KafkaConfig;
 pub use roles::KafkaRole;

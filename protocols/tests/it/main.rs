@@ -11,6 +11,7 @@ mod setup;
 mod commit_costs;
 mod connection;
 mod derive;
+mod hdfs;
 mod multi_raft;
 mod quorum_formulas;
 mod raft_disks;

@@ -14,12 +14,12 @@ use crate::kafka::facts::Fact;
 use crate::kafka::message::{Api, Error};
 use crate::kafka::metadata::{Metadata, Subject};
 use crate::kafka::mutants::OBEY_OLD_CONTROLLER;
-use crate::kafka::roles::Line;
+use crate::kafka::roles::{KafkaRole, Line};
 use crate::kafka::timers::{Alarm, Timer};
 use crate::kafka::topic::Topic;
-use crate::kafka::znodes::{News, Znodes};
-use crate::kafka::{Cx, Event, Out};
+use crate::kafka::{Cx, Event, Out, Zookeeper};
 use crate::zab::{Path, Znode};
+use crate::znodes::{News, Znodes};
 
 const RESTART: Timer = Timer::Kafka(Alarm::Restart);
 
@@ -58,8 +58,9 @@ fn epoch_path() -> Path {
 
 impl ZookeeperMember {
     pub(super) fn boot(cx: &Cx<'_>, disk: &Disk) -> Self {
+        let config = cx.config().zookeeper();
         Self {
-            znodes: Znodes::boot(cx, disk),
+            znodes: Znodes::boot(cx, &config, KafkaRole::in_zookeeper, &disk.zookeeper),
             own_path: Path::of(Subject::Broker(cx.id()).key()),
             broker_epoch: 0,
             controller_epoch: 0,
@@ -89,11 +90,14 @@ impl ZookeeperMember {
         {
             self.start_over(cx, out);
         }
-        if let Some(news) = self.znodes.step(cx, event, out) {
+        let config = cx.config().zookeeper();
+        if let Some(event) = Zookeeper::event(event)
+            && let Some(news) = self.znodes.step(&Zookeeper, cx, &config, event, out)
+        {
             self.on_news(cx, topic, news, out);
             self.advance(cx, out);
         }
-        self.znodes.flush(cx, out);
+        self.znodes.flush(&Zookeeper, cx, &config, out);
     }
 
     fn advance(&mut self, cx: &mut Cx<'_>, out: &mut Out) {
@@ -187,7 +191,7 @@ impl ZookeeperMember {
                 };
                 controller.on_proposal(caller, &proposal, &mut self.znodes);
                 self.advance(cx, out);
-                self.znodes.flush(cx, out);
+                self.znodes.flush(&Zookeeper, cx, &cx.config().zookeeper(), out);
             }
             Api::LeaderAndIsr { broker_epoch, .. } if broker_epoch < self.broker_epoch => {
                 caller.refuse(Error::StaleBrokerEpoch, out);

@@ -17,10 +17,10 @@ use crate::kafka::metadata::{Metadata, MetadataRecord, Subject};
 use crate::kafka::roles::Line;
 use crate::kafka::timers::{Alarm, Timer};
 use crate::kafka::topic::Topic;
-use crate::kafka::znodes::Znodes;
 use crate::kafka::{Cx, Event, Out};
 use crate::vec_map::VecMap;
 use crate::zab::{Path, Znode};
+use crate::znodes::Znodes;
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(in crate::kafka) struct ZookeeperController {

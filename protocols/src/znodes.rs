@@ -1,73 +1,77 @@
-//! The embedded ZooKeeper client of a broker. It makes one call at a time and repeats it after a
-//! lost connection, as `KafkaZkClient.retryRequestsUntilConnected` does.
+//! The embedded ZooKeeper client of a server of another protocol. It makes one call at a time and
+//! repeats it after a lost connection, as `KafkaZkClient` and Hadoop's `ActiveStandbyElector` do.
 
 use std::collections::VecDeque;
 
-use sim_engine::Protocol;
+use sim_engine::embed::Embedding;
+use sim_engine::{Effects, Event, Node, Protocol, StepContext};
 
-use super::disk::Disk;
-use super::roles::KafkaRole;
-use super::{Cx, Event, Out, Zookeeper};
 use crate::embedded::Embedded;
 use crate::kit::{Answer, ServiceNode};
 use crate::zab::{
-    Call, Command, Connector, Message, Outcome, Path, WatchKind, Zab, ZabNode, Znode,
+    Call, Command, Connector, Durable, Message, Outcome, Path, WatchKind, Zab, ZabConfig, ZabNode,
+    ZabRole, Znode,
 };
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub(super) struct Znodes {
+pub(crate) struct Znodes {
     client: Embedded<ZabNode>,
     calls: VecDeque<Call>,
     /// The first call waits for its reply.
     is_calling: bool,
 }
 
-/// What ZooKeeper has told the broker.
+/// What ZooKeeper has told the server.
 #[derive(Clone, Copy, Debug)]
-pub(super) enum News {
+pub(crate) enum News {
     Read(Path, Option<Znode>),
     /// A write has taken effect, or has found another version or an existing znode.
     Written(Path),
     Changed(Path),
+    /// The session has expired or is closed. The calls in the queue are dropped.
     SessionExpired,
 }
 
 impl Znodes {
-    pub(super) fn boot(cx: &Cx<'_>, disk: &Disk) -> Self {
-        let config = cx.config().zookeeper();
-        let client = Embedded::boot(cx, &config, KafkaRole::in_zookeeper, &disk.zookeeper);
+    pub(crate) fn boot<H: Node>(
+        cx: &StepContext<'_, H>,
+        config: &ZabConfig,
+        role: fn(&H::Role) -> ZabRole,
+        durable: &Durable,
+    ) -> Self {
+        let client = Embedded::boot(cx, config, role, durable);
         Self { client, calls: VecDeque::new(), is_calling: false }
     }
 
-    pub(super) fn is_idle(&self) -> bool {
+    pub(crate) fn is_idle(&self) -> bool {
         self.calls.is_empty()
     }
 
-    pub(super) fn owns(&self, znode: Znode) -> bool {
+    pub(crate) fn owns(&self, znode: Znode) -> bool {
         znode.owner.is_some() && znode.owner == self.connector().session()
     }
 
-    pub(super) fn read(&mut self, path: Path) {
+    pub(crate) fn read(&mut self, path: Path) {
         self.calls.push_back(Call::Read { path, kind: WatchKind::Exists, watch: false });
     }
 
-    pub(super) fn watch(&mut self, path: Path) {
+    pub(crate) fn watch(&mut self, path: Path) {
         let call = Call::Read { path, kind: WatchKind::Exists, watch: true };
         if !self.calls.iter().skip(1).any(|waiting| *waiting == call) {
             self.calls.push_back(call);
         }
     }
 
-    /// Replaces this version of a znode, or creates it. Only the controller writes these znodes, so
+    /// Replaces this version of a znode, or creates it. Only the holder of a lock writes it, so
     /// a conflict in its session is with its own first attempt.
-    pub(super) fn write(&mut self, path: Path, value: i64, version: Option<u64>) {
+    pub(crate) fn write(&mut self, path: Path, value: i64, version: Option<u64>) {
         self.calls.push_back(match version {
             Some(_) => Call::Set { path, value, version },
             None => Call::Create { path, value, is_ephemeral: false, is_sequential: false },
         });
     }
 
-    pub(super) fn create_ephemeral(&mut self, path: Path, value: i64) {
+    pub(crate) fn create_ephemeral(&mut self, path: Path, value: i64) {
         self.calls.push_back(Call::Create {
             path,
             value,
@@ -76,32 +80,58 @@ impl Znodes {
         });
     }
 
+    /// Ends the session, and with it the ephemeral znodes. A new one follows.
+    pub(crate) fn close_session(&mut self) {
+        self.calls.push_back(Call::Close);
+    }
+
     fn connector(&self) -> &Connector {
         match &self.client.node {
             ServiceNode::Client(client) => client.router(),
-            ServiceNode::Server(_) => unreachable!("a broker is a client of ZooKeeper"),
+            ServiceNode::Server(_) => unreachable!("its host is a client of ZooKeeper"),
         }
     }
 
     /// Sends the next call if that is possible.
-    pub(super) fn flush(&mut self, cx: &mut Cx<'_>, out: &mut Out) {
+    pub(crate) fn flush<E: Embedding<Embedded = ZabNode>>(
+        &mut self,
+        embedding: &E,
+        cx: &mut StepContext<'_, E::Host>,
+        config: &ZabConfig,
+        out: &mut Effects<E::Host>,
+    ) {
         if let Some(&call) = self.calls.front()
             && !self.is_calling
             && self.connector().is_connected()
         {
             self.is_calling = true;
-            let event = sim_engine::Event::Admin(Command::Call(call));
-            self.client.step(&Zookeeper, cx, &cx.config().zookeeper(), event, out);
+            let event = Event::Admin(Command::Call(call));
+            self.client.step(embedding, cx, config, event, out);
         }
     }
 
-    pub(super) fn step(&mut self, cx: &mut Cx<'_>, event: Event, out: &mut Out) -> Option<News> {
-        let event = Zookeeper::event(event)?;
+    pub(crate) fn step<E: Embedding<Embedded = ZabNode>>(
+        &mut self,
+        embedding: &E,
+        cx: &mut StepContext<'_, E::Host>,
+        config: &ZabConfig,
+        event: Event<ZabNode>,
+        out: &mut Effects<E::Host>,
+    ) -> Option<News> {
+        let is_reply =
+            matches!(event, Event::Received { message: Message::ClientReply { .. }, .. });
+        if is_reply && self.is_calling && self.calls.front() == Some(&Call::Close) {
+            self.calls.clear();
+            self.is_calling = false;
+            self.client.step(embedding, cx, config, event, out);
+            self.client.step(embedding, cx, config, Event::Started, out);
+            return Some(News::SessionExpired);
+        }
         let news = match &event {
-            sim_engine::Event::Received { message, .. } => self.on_message(message),
+            Event::Received { message, .. } => self.on_message(message),
             _ => None,
         };
-        self.client.step(&Zookeeper, cx, &cx.config().zookeeper(), event, out);
+        self.client.step(embedding, cx, config, event, out);
         self.is_calling &= self.connector().is_connected();
         news
     }

@@ -1,0 +1,45 @@
+//! An epoch belongs to one NameNode.
+
+use std::collections::BTreeMap;
+
+use sim_engine::{EventId, Invariant, Look, NodeId, Reads, Violation};
+
+use super::ONE_WRITER_PER_EPOCH;
+use crate::hdfs::HdfsNode;
+use crate::hdfs::config::HdfsConfig;
+use crate::hdfs::message::{Invocation, Message};
+use crate::kit::to_u64;
+
+#[derive(Debug, Default)]
+pub(super) struct OneWriterPerEpoch {
+    /// The first call of each epoch.
+    writers: BTreeMap<u64, (NodeId, EventId)>,
+}
+
+impl Invariant<HdfsNode> for OneWriterPerEpoch {
+    fn name(&self) -> &'static str {
+        ONE_WRITER_PER_EPOCH.name
+    }
+
+    fn reads(&self, _: &HdfsConfig) -> Reads {
+        Reads::MESSAGES
+    }
+
+    fn look(&mut self, look: &Look<'_, HdfsNode>) -> Result<(), Violation> {
+        for (event, _, message) in look.sent() {
+            let Message::Call(Invocation { epoch: epoch @ 1.., .. }) = message else { continue };
+            let (writer, first_call) = *self.writers.entry(*epoch).or_insert((look.node, event));
+            if writer != look.node {
+                let one = look.node_list().name(writer);
+                let other = look.node_list().name(look.node);
+                let why = format!("{one} and {other} both write in epoch {epoch}");
+                return Err(Violation::new(why, [first_call, event]));
+            }
+        }
+        Ok(())
+    }
+
+    fn exercised(&self) -> u64 {
+        to_u64(self.writers.len())
+    }
+}

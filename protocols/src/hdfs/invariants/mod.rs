@@ -1,0 +1,117 @@
+//! The invariants. They read messages and disks, and of a NameNode only its namespace.
+
+mod edits;
+mod epochs;
+mod segments;
+
+use sim_engine::{
+    DiskSpec, Duration, Invariant, InvariantInfo, Link, NodeList, Protocol, Recovery,
+};
+
+use super::HdfsNode;
+use super::config::HdfsConfig;
+use super::roles::HdfsRole;
+use super::server::Server;
+use crate::embedded::converted;
+use crate::kit::time_bounds::{Delays, Replies, Timeout};
+use crate::kit::{
+    REQUESTS_ANSWERED, RecoveringService, RequestsAnswered, boxed, impairment, safety, servers,
+};
+use crate::zab::Zab;
+
+const ONE_WRITER_PER_EPOCH: InvariantInfo = safety(
+    "one-writer-per-epoch",
+    "one writer per epoch",
+    "at most one NameNode makes calls in an epoch",
+);
+const SEGMENTS_AGREE: InvariantInfo = safety(
+    "segments-agree",
+    "finalized segments agree",
+    "finalized copies of a segment are equal, finalized segments do not overlap, and an edit is \
+     stored in the segment that its writer meant",
+);
+const ACKNOWLEDGED_EDITS_SURVIVE: InvariantInfo = safety(
+    "acknowledged-edits-survive",
+    "acknowledged edits survive",
+    "an active NameNode has every edit that was acknowledged in an earlier epoch",
+);
+const RECOVERY_MATCHES_SEGMENT: InvariantInfo = safety(
+    "recovery-matches-segment",
+    "an accepted recovery matches its segment",
+    "a JournalNode that reports an accepted recovery has a segment with that end",
+);
+
+pub(super) const INFO: &[InvariantInfo] = &[
+    ONE_WRITER_PER_EPOCH,
+    SEGMENTS_AGREE,
+    ACKNOWLEDGED_EDITS_SURVIVE,
+    RECOVERY_MATCHES_SEGMENT,
+    REQUESTS_ANSWERED,
+];
+
+pub(super) fn all() -> Vec<Box<dyn Invariant<HdfsNode>>> {
+    vec![
+        boxed::<_, epochs::OneWriterPerEpoch>(),
+        boxed::<_, segments::SegmentsAgree>(),
+        boxed::<_, edits::AcknowledgedEditsSurvive>(),
+        boxed::<_, segments::RecoveryMatchesSegment>(),
+        boxed::<_, RequestsAnswered<HdfsNode>>(),
+    ]
+}
+
+/// The round trips of a takeover: five with ZooKeeper, one to fence, one to connect, eight calls.
+const TAKEOVER_ROUND_TRIPS: u64 = 15;
+
+/// At worst ZooKeeper recovers, a session from the time of faults expires, a check, a fencing and a
+/// call from that time fail, their NameNode restarts, and only then a takeover succeeds.
+pub(super) fn replies(
+    config: &HdfsConfig,
+    node_list: &NodeList<HdfsRole>,
+    link: &Link,
+    disk: DiskSpec,
+) -> Result<Replies, &'static str> {
+    if link.loss > 0 {
+        return Err("a lost segment can block a connection for any time");
+    }
+    let ensemble = converted(node_list, HdfsRole::in_zookeeper);
+    let zookeeper = Zab::recovery_time(&config.zookeeper(), &ensemble, link, disk)?;
+    let delays = Delays::of(link, disk);
+    // A JournalNode can write three files for a call.
+    let call = delays.round_trip().times(3);
+    let fencing = config.graceful_fence_timeout + config.ssh_connect_timeout;
+    let failed_call = config.write_timeout.max(config.recovery_timeout);
+    let restart = config.restart_delay + config.health_check_interval.times(2);
+    let hang = config.health_rpc_timeout;
+    let takeover = delays.round_trip().times(TAKEOVER_ROUND_TRIPS) + call;
+    let session = config.zookeeper_session_timeout.times(2);
+    let clients = config.client_give_up.times(2);
+    let timeout = |what: &'static str, need: Duration, limit: Duration| {
+        Timeout::new(what, need, limit, "a timeout is shorter than the call that it limits")
+    };
+    let timeouts = vec![
+        timeout("a connection", delays.message.times(2), config.redial_interval()),
+        timeout("a write", call.times(2), config.write_timeout),
+        timeout("a call of a recovery", call.times(2), config.recovery_timeout),
+        timeout("a graceful fencing", delays.message.times(2), config.graceful_fence_timeout),
+        timeout("an update", call.times(2) + config.client_retry.times(2), config.client_give_up),
+    ];
+    let wait = zookeeper + session + hang + fencing + failed_call + restart + takeover + clients;
+    Ok(Replies::new(timeouts, wait))
+}
+
+impl RecoveringService for Server {
+    fn suspension(recovery: &Recovery<'_, HdfsNode>) -> Option<String> {
+        let all: Vec<_> = servers(recovery.node_list()).collect();
+        let running = all.iter().filter_map(|id| recovery.memory(*id)?.server());
+        if running.filter(|server| server.needs_administrator()).count() > 1 {
+            return Some("both NameNodes hang or were killed".to_owned());
+        }
+        impairment(recovery, &all).or_else(|| {
+            let link = recovery.usual_link();
+            match replies(recovery.config(), recovery.node_list(), link, recovery.usual_disk()) {
+                Ok(replies) => replies.suspension(recovery),
+                Err(reason) => Some(reason.to_owned()),
+            }
+        })
+    }
+}

@@ -1,0 +1,125 @@
+//! The segments on the disks of the JournalNodes.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use sim_engine::{EventId, Invariant, Look, NodeId, Reads, Violation};
+
+use super::{RECOVERY_MATCHES_SEGMENT, SEGMENTS_AGREE};
+use crate::hdfs::HdfsNode;
+use crate::hdfs::config::HdfsConfig;
+use crate::hdfs::disk::{Change, Delta, Segment};
+use crate::hdfs::message::{Call, Invocation, Message, Offer, Return};
+
+#[derive(Debug, Default)]
+pub(super) struct SegmentsAgree {
+    /// The first finalized copy of each segment.
+    finalized: BTreeMap<u64, Finalized>,
+    /// The txids that any writer has sent for each segment, as pairs of segment and txid.
+    meant: BTreeSet<(u64, u64)>,
+    exercised: u64,
+}
+
+#[derive(Debug)]
+struct Finalized {
+    segment: Segment,
+    journal: NodeId,
+    event: EventId,
+}
+
+impl SegmentsAgree {
+    fn check_copy(&mut self, look: &Look<'_, HdfsNode>, own: &Segment) -> Result<(), Violation> {
+        self.exercised += 1;
+        // The known segments do not overlap, so only this one can reach into the new one.
+        let closest = self.finalized.range(..=own.last()).next_back();
+        let Some((_, known)) = closest.filter(|(_, known)| known.segment.last() >= own.first)
+        else {
+            let copy = Finalized { segment: own.clone(), journal: look.node, event: look.event };
+            self.finalized.insert(own.first, copy);
+            return Ok(());
+        };
+        if known.segment == *own {
+            return Ok(());
+        }
+        let one = look.node_list().name(known.journal);
+        let other = look.node_list().name(look.node);
+        let why = format!("{one} has finalized {}, and {other} a different {own}", known.segment);
+        Err(Violation::new(why, [known.event, look.event]))
+    }
+}
+
+impl Invariant<HdfsNode> for SegmentsAgree {
+    fn name(&self) -> &'static str {
+        SEGMENTS_AGREE.name
+    }
+
+    fn reads(&self, _: &HdfsConfig) -> Reads {
+        Reads::DISKS.and(Reads::MESSAGES)
+    }
+
+    fn look(&mut self, look: &Look<'_, HdfsNode>) -> Result<(), Violation> {
+        for (_, _, message) in look.sent() {
+            if let Message::Call(Invocation { call: Call::Journal { segment, txid, .. }, .. }) =
+                message
+            {
+                self.meant.insert((*segment, *txid));
+            }
+        }
+        for delta in look.synced {
+            match *delta {
+                Delta::Journal(Change::Finalize { first }) => {
+                    if let Some(own) = look.durable(look.node).journal.segment(first) {
+                        self.check_copy(look, own)?;
+                    }
+                }
+                Delta::Journal(Change::Append { segment, txid, .. })
+                    if !self.meant.contains(&(segment, txid)) =>
+                {
+                    let journal = look.node_list().name(look.node);
+                    let why = format!("{journal} appends txid {txid} to the old segment {segment}");
+                    return Err(Violation::new(why, [look.event]));
+                }
+                Delta::Journal(_) | Delta::Zookeeper(_) => {}
+            }
+        }
+        Ok(())
+    }
+
+    fn exercised(&self) -> u64 {
+        self.exercised
+    }
+}
+
+#[derive(Debug, Default)]
+pub(super) struct RecoveryMatchesSegment {
+    exercised: u64,
+}
+
+impl Invariant<HdfsNode> for RecoveryMatchesSegment {
+    fn name(&self) -> &'static str {
+        RECOVERY_MATCHES_SEGMENT.name
+    }
+
+    fn reads(&self, _: &HdfsConfig) -> Reads {
+        Reads::MESSAGES
+    }
+
+    fn look(&mut self, look: &Look<'_, HdfsNode>) -> Result<(), Violation> {
+        for (event, _, message) in look.sent() {
+            let Message::Return { result: Return::Prepared(offer), .. } = message else { continue };
+            let Offer { segment, accepted: Some(decision), .. } = offer else { continue };
+            self.exercised += 1;
+            if segment.as_ref().map(Segment::last) != Some(decision.last) {
+                let journal = look.node_list().name(look.node);
+                let own = segment.as_ref().map_or("no segment".to_owned(), Segment::to_string);
+                let why =
+                    format!("{journal} has accepted the end {}, but has {own}", decision.last);
+                return Err(Violation::new(why, [event]));
+            }
+        }
+        Ok(())
+    }
+
+    fn exercised(&self) -> u64 {
+        self.exercised
+    }
+}

@@ -1,0 +1,121 @@
+//! HDFS with high availability: two NameNodes share an edit log on a quorum of JournalNodes, and
+//! ZooKeeper decides which of them is active.
+//!
+//! ```text
+//! failover controller      NameNode                JournalNodes
+//!    |  gets the lock         |                        |
+//!    |  fences the other one  |                        |
+//!    |---- activate --------->|--- new epoch --------->|  promise to refuse lower epochs
+//!    |                        |--- recover segment --->|  agree on its end, and finalize it
+//!    |                        |<-- finalized edits ----|
+//!    |                        |--- start segment ----->|
+//!    |                        |--- edits ------------->|  a majority acknowledges them
+//! ```
+//!
+//! Follows the source of Hadoop, whose classes the comments name, and was not compared with a
+//! running server. A NameNode and its failover controller (ZKFC) are two processes of one node. A
+//! fault affects both; the commands `kill` and `hang` affect the NameNode alone.
+//!
+//! # What is left out
+//!
+//! DataNodes, checkpoints, observers, the tailing of open segments, synchronization between
+//! JournalNodes, and the committed txid of calls. The namespace is a map of keys, and shows an edit
+//! only once it is committed. A recovered segment travels through the NameNode, where a real
+//! JournalNode downloads it. There is no graceful failover (`haadmin -failover`), and a NameNode
+//! that becomes standby leaves its segment to the recovery.
+
+#![expect(clippy::doc_markdown, reason = "NameNode and JournalNode are names")]
+#![expect(unnameable_types, reason = "messages, facts and disks are no part of the API")]
+
+mod admin;
+mod client;
+mod config;
+mod disk;
+mod facts;
+mod invariants;
+mod message;
+mod mutants;
+mod roles;
+mod server;
+mod timers;
+
+pub use admin::Admin;
+pub use config::{FencingMethod, HdfsConfig};
+pub use roles::HdfsRole;
+
+use sim_engine::{
+    DiskSpec, Duration, Invariant, InvariantInfo, Lexicon, Link, MutantInfo, NodeList, Protocol,
+    SetupError,
+};
+
+use self::client::FailoverProxy;
+use self::disk::{Delta, Disk};
+use self::facts::Fact;
+use self::message::Message;
+use self::roles::Port;
+use self::server::Server;
+use self::timers::{Alarm, Timer};
+use crate::embedded::embedding;
+use crate::kit::{ServiceNode, check_clients};
+use crate::zab;
+
+type HdfsNode = ServiceNode<Server>;
+
+type Cx<'a> = crate::kit::Cx<'a, Server>;
+type Out = crate::kit::Out<Server>;
+type Event = sim_engine::Event<HdfsNode>;
+
+embedding!(Zookeeper, zab::ZabNode, in HdfsNode);
+
+/// The protocol.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Hdfs;
+
+crate::compiled::compile!(Hdfs);
+
+impl Protocol for Hdfs {
+    type Node = HdfsNode;
+
+    const NAME: &'static str = "hdfs";
+    const ABOUT: &'static str = "two NameNodes share an edit log on a quorum of JournalNodes";
+    const LEXICON: Lexicon = Lexicon { epoch: "epoch", epoch_sign: "E", cells: "Edit logs" };
+    const INVARIANTS: &'static [InvariantInfo] = invariants::INFO;
+    const MUTANTS: &'static [MutantInfo] = mutants::ALL;
+    const FACTS: &'static [&'static str] = Fact::NAMES;
+    const MESSAGES: &'static [&'static str] = Message::KINDS;
+    const TIMERS: &'static [&'static str] = Alarm::NAMES;
+    const ROLES: &'static [&'static str] =
+        &["active", "activating", "standby", "stopped", "journal", "zookeeper", "client"];
+    const COMMANDS: &'static [&'static str] = &[r#""kill""#, r#""hang""#, r#""start""#];
+
+    fn invariants() -> Vec<Box<dyn Invariant<HdfsNode>>> {
+        invariants::all()
+    }
+
+    fn check(config: &HdfsConfig) -> Result<(), String> {
+        config.check()
+    }
+
+    fn check_nodes(node_list: &NodeList<HdfsRole>, _: &[Disk]) -> Result<(), SetupError> {
+        roles::check(node_list)?;
+        check_clients(node_list, HdfsRole::client)
+    }
+
+    fn recovery_time(
+        config: &HdfsConfig,
+        node_list: &NodeList<HdfsRole>,
+        link: &Link,
+        disk: DiskSpec,
+    ) -> Result<Duration, &'static str> {
+        invariants::replies(config, node_list, link, disk)?.recovery_time()
+    }
+
+    fn subtitle(config: &HdfsConfig) -> Vec<String> {
+        let fencing = match config.fencing_method {
+            FencingMethod::Sshfence => "sshfence",
+            FencingMethod::ShellTrue => "shell(/bin/true)",
+        };
+        vec![fencing.to_owned(), format!("session timeout {}", config.zookeeper_session_timeout)]
+    }
+}

@@ -1,0 +1,213 @@
+//! The failover controller (`ZKFailoverController`, `ActiveStandbyElector`). While its NameNode is
+//! healthy, it competes for an ephemeral lock. A persistent breadcrumb names the last winner, which
+//! the next one must fence.
+
+use sim_engine::{Instant, NodeId};
+
+use crate::hdfs::config::FencingMethod;
+use crate::hdfs::disk::Disk;
+use crate::hdfs::facts::Fact;
+use crate::hdfs::message::Message;
+use crate::hdfs::mutants::NO_RETRY_AFTER_FENCING;
+use crate::hdfs::roles::{HdfsRole, other_name_node};
+use crate::hdfs::timers::{Alarm, Timer};
+use crate::hdfs::{Cx, Event, Out, Zookeeper};
+use crate::zab::{Path, Znode};
+use crate::znodes::{News, Znodes};
+
+pub(super) const HEALTH: Timer = Timer::Hdfs(Alarm::Health);
+pub(super) const FENCE: Timer = Timer::Hdfs(Alarm::Fence);
+
+/// What the NameNode answers to a health check.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Health {
+    Standby,
+    Active,
+    NotRunning,
+    Silent,
+}
+
+/// What the controller tells its NameNode.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Transition {
+    ToActive,
+    ToStandby,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub(super) struct FailoverController {
+    znodes: Znodes,
+    stage: Stage,
+    /// The start of a health check that has no answer yet.
+    silent_since: Option<Instant>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+enum Stage {
+    /// It joins the election after the next successful health check.
+    Outside,
+    Competing,
+    ReadingBreadcrumb,
+    Fencing(Fencing),
+    WritingBreadcrumb,
+    Elected,
+    /// It closes its session, which deletes the lock.
+    Quitting,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+struct Fencing {
+    /// Identifies the answer.
+    attempt: u64,
+    /// The NameNode is asked to step down; the fencing method comes next.
+    is_graceful: bool,
+    breadcrumb_version: u64,
+}
+
+/// `ActiveStandbyElectorLock` and `ActiveBreadCrumb` are too long for keys.
+fn lock() -> Path {
+    "/lock".parse().expect("it is a path")
+}
+
+fn breadcrumb() -> Path {
+    "/breadcrumb".parse().expect("it is a path")
+}
+
+/// The content of both znodes.
+fn address(node: NodeId) -> i64 {
+    i64::from(node.number())
+}
+
+impl FailoverController {
+    pub(super) fn boot(cx: &Cx<'_>, disk: &Disk) -> Self {
+        let config = cx.config().zookeeper();
+        let znodes = Znodes::boot(cx, &config, HdfsRole::in_zookeeper, &disk.zookeeper);
+        Self { znodes, stage: Stage::Outside, silent_since: None }
+    }
+
+    /// A lost connection to ZooKeeper causes no transition: `enterNeutralMode` does nothing.
+    pub(super) fn step(
+        &mut self,
+        cx: &mut Cx<'_>,
+        event: Event,
+        health: Health,
+        out: &mut Out,
+    ) -> Option<Transition> {
+        let config = cx.config().zookeeper();
+        if matches!(event, Event::Started | Event::Timer(HEALTH)) {
+            self.check_health(cx, health, out);
+        }
+        if let Stage::Fencing(fencing) = self.stage {
+            self.fence(cx, fencing, &event, out);
+        }
+        let event = Zookeeper::event(event);
+        let news = event.and_then(|event| self.znodes.step(&Zookeeper, cx, &config, event, out));
+        let transition = news.and_then(|news| self.on_news(cx, news, out));
+        self.znodes.flush(&Zookeeper, cx, &config, out);
+        transition
+    }
+
+    fn check_health(&mut self, cx: &Cx<'_>, health: Health, out: &mut Out) {
+        out.set_timer(HEALTH, cx.config().health_check_interval);
+        let now = cx.monotonic();
+        self.silent_since = (health == Health::Silent).then(|| self.silent_since.unwrap_or(now));
+        let has_timed_out = |since: Instant| now.since(since) >= cx.config().health_rpc_timeout;
+        let has_failed =
+            health == Health::NotRunning || self.silent_since.is_some_and(has_timed_out);
+        match (self.stage, health) {
+            (Stage::Outside, Health::Standby | Health::Active) => self.compete(cx),
+            (Stage::Outside | Stage::Quitting, _) => {}
+            _ if has_failed => {
+                out.emit_now(Fact::Unhealthy);
+                self.quit();
+            }
+            // It has restarted between two checks, or another controller has demoted it.
+            (Stage::Elected, Health::Standby) => self.quit(),
+            _ => {}
+        }
+    }
+
+    fn compete(&mut self, cx: &Cx<'_>) {
+        self.stage = Stage::Competing;
+        self.znodes.create_ephemeral(lock(), address(cx.id()));
+    }
+
+    fn quit(&mut self) {
+        self.stage = Stage::Quitting;
+        self.znodes.close_session();
+    }
+
+    fn on_news(&mut self, cx: &mut Cx<'_>, news: News, out: &mut Out) -> Option<Transition> {
+        match (self.stage, news) {
+            (Stage::Outside | Stage::Quitting, News::SessionExpired) => self.stage = Stage::Outside,
+            (_, News::SessionExpired) | (Stage::Competing, News::Read(_, None)) => self.compete(cx),
+            (Stage::Competing, News::Written(_) | News::Changed(_)) => self.znodes.watch(lock()),
+            (Stage::Competing, News::Read(_, Some(znode))) if self.znodes.owns(znode) => {
+                out.emit_now(Fact::LockAcquired);
+                self.stage = Stage::ReadingBreadcrumb;
+                self.znodes.read(breadcrumb());
+            }
+            (Stage::Competing, News::Read(..)) => return Some(Transition::ToStandby),
+            (Stage::ReadingBreadcrumb, News::Read(path, znode)) if path == breadcrumb() => {
+                self.on_breadcrumb(cx, znode, out);
+            }
+            (Stage::WritingBreadcrumb, News::Written(path)) if path == breadcrumb() => {
+                self.stage = Stage::Elected;
+                return Some(Transition::ToActive);
+            }
+            _ => {}
+        }
+        None
+    }
+
+    fn on_breadcrumb(&mut self, cx: &mut Cx<'_>, znode: Option<Znode>, out: &mut Out) {
+        let Some(foreign) = znode.filter(|znode| znode.value != address(cx.id())) else {
+            return self.write_breadcrumb(cx, znode.map(|znode| znode.version));
+        };
+        let former = other_name_node(cx.node_list(), cx.id());
+        let attempt = cx.nonce();
+        out.emit_now(Fact::FencingBegan { former });
+        out.send(former, Message::TransitionToStandby { attempt });
+        out.set_timer(FENCE, cx.config().graceful_fence_timeout);
+        let breadcrumb_version = foreign.version;
+        self.stage = Stage::Fencing(Fencing { attempt, is_graceful: true, breadcrumb_version });
+    }
+
+    fn fence(&mut self, cx: &mut Cx<'_>, fencing: Fencing, event: &Event, out: &mut Out) {
+        let has_succeeded = match *event {
+            Event::Message { message: Message::Fenced { attempt }, .. }
+                if attempt == fencing.attempt =>
+            {
+                true
+            }
+            Event::Message { message: Message::NotRunning { attempt }, .. }
+                if attempt == fencing.attempt =>
+            {
+                false
+            }
+            Event::Timer(FENCE) => false,
+            _ => return,
+        };
+        out.cancel_timer(FENCE);
+        let former = other_name_node(cx.node_list(), cx.id());
+        if has_succeeded || cx.config().fencing_method == FencingMethod::ShellTrue {
+            self.write_breadcrumb(cx, Some(fencing.breadcrumb_version));
+        } else if fencing.is_graceful {
+            let attempt = cx.nonce();
+            out.send(former, Message::Kill { attempt });
+            out.set_timer(FENCE, cx.config().ssh_connect_timeout);
+            self.stage = Stage::Fencing(Fencing { attempt, is_graceful: false, ..fencing });
+        } else {
+            out.emit_now(Fact::FencingFailed { former });
+            if cx.mutant(NO_RETRY_AFTER_FENCING) {
+                return;
+            }
+            self.quit();
+        }
+    }
+
+    fn write_breadcrumb(&mut self, cx: &Cx<'_>, version: Option<u64>) {
+        self.stage = Stage::WritingBreadcrumb;
+        self.znodes.write(breadcrumb(), address(cx.id()), version);
+    }
+}
