@@ -94,7 +94,9 @@ fn transactions_on_registers_follow_real_time() {
     check(stale, "", 1, "G-single-realtime");
     check(stale, "--consistency serializable", 0, "legal");
     check("0 txn [[:r 1 nil]]", "--initial 0", 1, "garbage-read");
-    check("0 txn [[:r 1 nil]]", "--initial 0 --ignore-nil-reads", 0, "legal");
+    let ignoring = "--initial 0 --ignore-nil-reads";
+    check("0 txn [[:r 1 nil] [:w 2 1]]", ignoring, 0, "legal");
+    check("0 txn [[:r 1 nil]]", ignoring, 3, "shows nothing");
 }
 
 #[test]
