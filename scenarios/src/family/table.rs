@@ -4,8 +4,8 @@
 //! Long because it is one table, with a line for each scenario.
 
 use protocols::{
-    atomic_commit, chord, dynamo, elasticsearch, gossip, kafka, lease, locks, multi_raft, mvcc,
-    paxos, primary_backup, quorum, quorum_primary, raft, redis, sharding, vrrp, zab,
+    atomic_commit, chord, dynamo, elasticsearch, gossip, hdfs, kafka, lease, locks, multi_raft,
+    mvcc, paxos, primary_backup, quorum, quorum_primary, raft, redis, sharding, vrrp, zab,
 };
 
 families! {
@@ -432,6 +432,19 @@ families! {
             "lock-zk-sequential",
             "lock-same-faults",
             "lock-chaos",
+        ]
+    }
+    "hdfs" {
+        chapters: [
+            "hdfs": "HDFS journal nodes",
+                "an edit log on a quorum, which refuses its former writer";
+        ]
+        protocols: [
+            "hdfs": hdfs::Hdfs,
+                judged("qjm-chaos", "acknowledged-edits-survive", "requests-answered");
+        ]
+        scenarios: [
+            "qjm-chaos",
         ]
     }
     "elasticsearch" {

@@ -2,7 +2,7 @@
 //! healthy, it competes for an ephemeral lock. A persistent breadcrumb names the last winner, which
 //! the next one must fence.
 
-use sim_engine::{Instant, NodeId};
+use sim_engine::{Instant, Meaning, NodeId};
 
 use crate::hdfs::config::FencingMethod;
 use crate::hdfs::disk::Disk;
@@ -199,6 +199,10 @@ impl FailoverController {
             self.stage = Stage::Fencing(Fencing { attempt, is_graceful: false, ..fencing });
         } else {
             out.emit_now(Fact::FencingFailed { former });
+            out.explain(|| Meaning::BlockedBy {
+                rule: "a standby becomes active only after the other NameNode is fenced".to_owned(),
+                setting: "dfs.ha.fencing.methods sshfence".to_owned(),
+            });
             if cx.mutant(NO_RETRY_AFTER_FENCING) {
                 return;
             }

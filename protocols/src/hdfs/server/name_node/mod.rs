@@ -10,7 +10,7 @@ use self::quorum::{Answers, Conclusion, Quorum};
 use crate::hdfs::disk::{Edit, Segment};
 use crate::hdfs::facts::Fact;
 use crate::hdfs::message::{Call, Message, Return};
-use crate::hdfs::mutants::ACTIVE_WITHOUT_CATCH_UP;
+use crate::hdfs::mutants::{ACTIVE_WITHOUT_CATCH_UP, STANDBY_SERVES_READS};
 use crate::hdfs::roles::other_name_node;
 use crate::hdfs::timers::{Alarm, Timer};
 use crate::hdfs::{Cx, Event, Out};
@@ -161,6 +161,9 @@ impl NameNode {
                     return;
                 };
                 cached.clone()
+            }
+            (None, Operation::Read { key }) if cx.mutant(STANDBY_SERVES_READS) => {
+                Answer::Applied(self.namespace.store.read(key))
             }
             _ => Answer::Redirect(Some(other_name_node(cx.node_list(), cx.id()))),
         };
