@@ -444,6 +444,11 @@ families! {
                 judged("qjm-chaos", "acknowledged-edits-survive", "requests-answered");
         ]
         scenarios: [
+            "qjm-quorum-edit-log",
+            "qjm-epoch-fencing-split-brain",
+            "qjm-deposed-stale-read",
+            "qjm-segment-recovery",
+            "qjm-standby-catch-up",
             "qjm-chaos",
         ]
     }
