@@ -36,7 +36,8 @@ const SEGMENTS_AGREE: InvariantInfo = safety(
 const ACKNOWLEDGED_EDITS_SURVIVE: InvariantInfo = safety(
     "acknowledged-edits-survive",
     "acknowledged edits survive",
-    "an active NameNode has every edit that was acknowledged in an earlier epoch",
+    "an acknowledged edit is on a majority of the JournalNodes, and each NameNode that is active \
+     in a later epoch has it",
 );
 const RECOVERY_MATCHES_SEGMENT: InvariantInfo = safety(
     "recovery-matches-segment",

@@ -4,13 +4,13 @@ mod logger;
 mod quorum;
 pub(super) mod recovery;
 
-use sim_engine::{Instant, NodeId, Operation, RoleClass, Row, Standing};
+use sim_engine::{Instant, NodeId, Operation, Reply, RoleClass, Row, Standing};
 
 use self::quorum::{Answers, Conclusion, Quorum};
 use crate::hdfs::disk::{Edit, Segment};
 use crate::hdfs::facts::Fact;
 use crate::hdfs::message::{Call, Message, Return};
-use crate::hdfs::mutants::{ACTIVE_WITHOUT_CATCH_UP, STANDBY_SERVES_READS};
+use crate::hdfs::mutants::{ACTIVE_WITHOUT_CATCH_UP, REPLY_BEFORE_JOURNAL, STANDBY_SERVES_READS};
 use crate::hdfs::roles::other_name_node;
 use crate::hdfs::timers::{Alarm, Timer};
 use crate::hdfs::{Cx, Event, Out};
@@ -157,6 +157,10 @@ impl NameNode {
                 let Some(cached) = self.namespace.answered(&request) else {
                     if !updates.contains(&(client, request)) {
                         updates.push((client, request));
+                    }
+                    if cx.mutant(REPLY_BEFORE_JOURNAL) {
+                        let response = request.respond(Answer::Applied(Reply::Done));
+                        out.send(client, Message::Response(response));
                     }
                     return;
                 };
