@@ -17,6 +17,7 @@ pub mod echo;
 pub mod elasticsearch;
 mod embedded;
 pub mod gossip;
+pub mod hbase;
 pub mod hdfs;
 mod hosted;
 pub mod kafka;
