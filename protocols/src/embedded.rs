@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use sim_engine::embed::{self, Embedding};
-use sim_engine::{Effects, Event, Node, NodeList, NodeSpec, Role, StepContext};
+use sim_engine::{Detail, Effects, Event, Fact, Node, NodeList, NodeSpec, Role, StepContext};
 
 /// A node of another protocol, with the node list of that protocol.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -44,6 +44,11 @@ pub(crate) fn converted<H, R: Role>(node_list: &NodeList<H>, convert: fn(&H) -> 
         NodeSpec { name, place, kind: role.kind().to_owned(), is_client: role.is_client(), role }
     });
     NodeList::new(node_specs.collect())
+}
+
+/// The details of a fact that wraps all facts of an embedded node under one name.
+pub(crate) fn log_details(fact: &impl Fact) -> Vec<(&'static str, Detail)> {
+    [crate::kit::details![event = fact.name()], fact.details()].concat()
 }
 
 /// Defines the [`Embedding`] `$part`, which is also the variant of the embedded protocol in the
@@ -104,4 +109,53 @@ macro_rules! embedding {
     };
 }
 
-pub(crate) use embedding;
+/// Defines the enum `Timer`: the variant `$own` has the `Alarm` that is in scope, and each `$part`
+/// the timers of an embedded protocol. A node embeds at most one of them.
+macro_rules! timers {
+    ($own:ident, $($part:ident($alarm:ty)),+) => {
+        /// The timers.
+        #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+        pub enum Timer {
+            $own(Alarm),
+            $($part($alarm),)+
+        }
+
+        impl sim_engine::Timer for Timer {
+            const PLAIN: u16 = Alarm::PLAIN $(+ <$alarm>::PLAIN)+;
+
+            fn slot(self) -> sim_engine::TimerSlot {
+                use sim_engine::TimerSlot::{Keyed, Plain};
+                /// The kinds of keyed timers of embedded nodes begin here.
+                const EMBEDDED_KINDS: u16 = 8;
+                let embedded = match self {
+                    Self::$own(alarm) => return alarm.slot(),
+                    $(Self::$part(alarm) => alarm.slot(),)+
+                };
+                match embedded {
+                    Plain(number) => Plain(Alarm::PLAIN + number),
+                    Keyed(kind, key) => Keyed(EMBEDDED_KINDS + kind, key),
+                }
+            }
+
+            fn name(self) -> &'static str {
+                match self {
+                    Self::$own(alarm) => alarm.name(),
+                    $(Self::$part(alarm) => alarm.name(),)+
+                }
+            }
+
+            /// Of the embedded timers, a scenario can fire only that of an election.
+            fn named(name: &str) -> Option<Self> {
+                let embedded = None$(.or(<$alarm>::named(name).map(Self::$part)))+;
+                Alarm::named(name).map(Self::$own).or(embedded.filter(|_| name == "election"))
+            }
+        }
+
+        impl $crate::kit::ClientTimers for Timer {
+            const RETRY: Self = Self::$own(Alarm::Retry);
+            const GIVE_UP: Self = Self::$own(Alarm::GiveUp);
+        }
+    };
+}
+
+pub(crate) use {embedding, timers};

@@ -17,9 +17,9 @@ pub mod echo;
 pub mod elasticsearch;
 mod embedded;
 pub mod gossip;
-// Not in the registry yet, and no part of the API.
-#[doc(hidden)]
+pub mod hbase;
 pub mod hdfs;
+mod hosted;
 pub mod kafka;
 pub mod kit;
 pub mod lease;

@@ -4,7 +4,7 @@
 use std::collections::VecDeque;
 
 use sim_engine::embed::Embedding;
-use sim_engine::{Effects, Event, Node, Protocol, StepContext};
+use sim_engine::{Effects, Event, Node, NodeId, Protocol, StepContext};
 
 use crate::embedded::Embedded;
 use crate::kit::{Answer, ServiceNode};
@@ -22,14 +22,25 @@ pub(crate) struct Znodes {
 }
 
 /// What ZooKeeper has told the server.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Debug)]
 pub(crate) enum News {
     Read(Path, Option<Znode>),
     /// A write has taken effect, or has found another version or an existing znode.
     Written(Path),
+    Children(Vec<Path>),
     Changed(Path),
     /// The session has expired or is closed. The calls in the queue are dropped.
     SessionExpired,
+}
+
+/// The content of a znode that names a node.
+pub(crate) fn address(node: NodeId) -> i64 {
+    i64::from(node.number())
+}
+
+/// The node that a znode names.
+pub(crate) fn addressee(znode: Znode) -> Option<NodeId> {
+    u16::try_from(znode.value).ok().map(NodeId::new)
 }
 
 impl Znodes {
@@ -56,7 +67,14 @@ impl Znodes {
     }
 
     pub(crate) fn watch(&mut self, path: Path) {
-        let call = Call::Read { path, kind: WatchKind::Exists, watch: true };
+        self.call_once(Call::Read { path, kind: WatchKind::Exists, watch: true });
+    }
+
+    pub(crate) fn watch_children(&mut self, path: Path) {
+        self.call_once(Call::Read { path, kind: WatchKind::Children, watch: true });
+    }
+
+    fn call_once(&mut self, call: Call) {
         if !self.calls.iter().skip(1).any(|waiting| *waiting == call) {
             self.calls.push_back(call);
         }
@@ -69,6 +87,12 @@ impl Znodes {
             Some(_) => Call::Set { path, value, version },
             None => Call::Create { path, value, is_ephemeral: false, is_sequential: false },
         });
+    }
+
+    /// Creates a znode, or replaces any version of it.
+    pub(crate) fn put(&mut self, path: Path, value: i64) {
+        self.write(path, value, None);
+        self.calls.push_back(Call::Set { path, value, version: None });
     }
 
     pub(crate) fn create_ephemeral(&mut self, path: Path, value: i64) {
@@ -150,6 +174,7 @@ impl Znodes {
                     (Call::Read { path, .. }, Outcome::Stat(znode)) => {
                         Some(News::Read(path, *znode))
                     }
+                    (_, Outcome::Children(paths)) => Some(News::Children(paths.clone())),
                     (Call::Create { path, .. } | Call::Set { path, .. }, _) => {
                         Some(News::Written(path))
                     }

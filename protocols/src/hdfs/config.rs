@@ -4,11 +4,9 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 use sim_engine::Duration;
 
+use crate::hosted::{self, check_times, share};
 use crate::kit::ClientTimes;
 use crate::zab::ZabConfig;
-
-/// Shorter times would fill a run with timers.
-const TIME_MIN: Duration = Duration::millis(10);
 
 /// The settings of a run.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
@@ -75,11 +73,6 @@ impl Default for HdfsConfig {
     }
 }
 
-/// One of `parts` equal parts of a time.
-pub(super) const fn share(time: Duration, parts: u64) -> Duration {
-    Duration::nanos(time.as_nanos() / parts)
-}
-
 impl HdfsConfig {
     pub(super) const fn client_times(&self) -> ClientTimes {
         ClientTimes { client_retry: self.client_retry, client_give_up: self.client_give_up }
@@ -90,19 +83,12 @@ impl HdfsConfig {
         share(self.write_timeout, 20)
     }
 
-    /// The times have the proportions of the defaults.
     pub(super) fn zookeeper(&self) -> ZabConfig {
-        let session_timeout = self.zookeeper_session_timeout;
-        ZabConfig {
-            tick_time: share(session_timeout, 5),
-            session_timeout,
-            client_backoff: share(session_timeout, 10),
-            ..ZabConfig::default()
-        }
+        hosted::zookeeper(self.zookeeper_session_timeout)
     }
 
     pub(super) fn check(&self) -> Result<(), String> {
-        let times = [
+        check_times(&[
             ("write_timeout", self.write_timeout),
             ("recovery_timeout", self.recovery_timeout),
             ("tail_edits_period", self.tail_edits_period),
@@ -113,10 +99,7 @@ impl HdfsConfig {
             ("health_check_interval", self.health_check_interval),
             ("health_rpc_timeout", self.health_rpc_timeout),
             ("restart_delay", self.restart_delay),
-        ];
-        if let Some((name, _)) = times.into_iter().find(|(_, time)| *time < TIME_MIN) {
-            return Err(format!("`{name}` must be at least {TIME_MIN}"));
-        }
+        ])?;
         self.client_times().check()
     }
 }

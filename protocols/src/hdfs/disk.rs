@@ -3,10 +3,13 @@
 use std::collections::BTreeMap;
 use std::fmt;
 
-use sim_engine::{Durable, Never, NodeId};
+use sim_engine::{Cell, Durable, Never, NodeId, NodeView, Operation, Row};
 
 use crate::kit::{Request, message_bytes, to_u64};
 use crate::zab;
+
+/// A view has the last transactions.
+const CELLS_MAX: usize = 16;
 
 /// A transaction of the edit log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -24,6 +27,8 @@ pub struct Segment {
     pub(super) first: u64,
     pub(super) edits: Vec<Edit>,
     pub(super) is_finalized: bool,
+    /// The epoch of the NameNode that started it. Only figures use it.
+    pub(super) epoch: u64,
 }
 
 impl Segment {
@@ -65,13 +70,47 @@ impl Files {
         self.segments.get(&first).filter(|segment| !segment.edits.is_empty())
     }
 
+    /// A JournalNode has no other evidence of a commit than a finalized segment.
+    pub(super) fn view(&self) -> NodeView {
+        let mut cells: Vec<Cell> = Vec::new();
+        let recent = self.segments.values().rev().flat_map(|segment| {
+            let edits = segment.edits.iter().enumerate().rev();
+            edits.map(move |(offset, edit)| (segment, segment.first + to_u64(offset), edit))
+        });
+        for (segment, index, edit) in recent.take(CELLS_MAX) {
+            // An abandoned segment can reach into its successor.
+            if cells.last().is_some_and(|later| later.index <= index) {
+                continue;
+            }
+            let value = match edit {
+                Edit::Marker => "start".to_owned(),
+                Edit::Update(Request { operation: Operation::Write { key, value }, .. }) => {
+                    format!("{key}={value}")
+                }
+                Edit::Update(request) => request.to_string(),
+            };
+            cells.push(Cell {
+                index,
+                value,
+                epoch: segment.epoch,
+                committed: segment.is_finalized,
+            });
+        }
+        cells.reverse();
+        let rows = vec![
+            Row::plain("promised epoch", self.promised_epoch.to_string()),
+            Row::plain("writer epoch", self.writer_epoch.to_string()),
+        ];
+        NodeView { cells, rows }
+    }
+
     pub(super) fn apply(&mut self, change: &Change) {
         match *change {
             Change::Promise { epoch } => self.promised_epoch = epoch,
             Change::Start { first, epoch } => {
                 self.writer_epoch = epoch;
                 self.decisions.remove(&first);
-                let segment = Segment { first, edits: Vec::new(), is_finalized: false };
+                let segment = Segment { first, edits: Vec::new(), is_finalized: false, epoch };
                 self.segments.insert(first, segment);
             }
             Change::Append { segment, ref edits, .. } => {

@@ -1,7 +1,8 @@
 //! The facts.
 
-use sim_engine::{Detail, NodeId};
+use sim_engine::{Mark, NodeId};
 
+use crate::embedded::log_details;
 use crate::{kit, zab};
 
 /// A fact.
@@ -9,6 +10,7 @@ use crate::{kit, zab};
 pub enum Fact {
     /// A majority has promised the epoch of a NameNode.
     #[fact(weight = 80, caption = "A majority promises epoch {epoch} to {node}.")]
+    #[fact(mark = Mark::Majority)]
     EpochStarted { epoch: u64 },
     /// A NameNode has chosen the copy of the last segment.
     #[fact(weight = 76, caption = "{node} recovers txids {first} to {last}, as {source} has them.")]
@@ -21,6 +23,7 @@ pub enum Fact {
     SegmentFinalized { first: u64, last: u64 },
     /// A majority has the edits up to this txid.
     #[fact(weight = 45, caption = "A majority has txid {txid}: {node} commits it.")]
+    #[fact(mark = Mark::Majority)]
     EditsCommitted { txid: u64 },
     /// A NameNode has read finalized segments.
     #[fact(weight = 60, caption = "{node} reads the edits up to txid {txid}.")]
@@ -59,10 +62,6 @@ pub enum Fact {
     #[fact(weight = 86, caption = "{node} cannot fence {former}, and stays standby.")]
     FencingFailed { former: NodeId },
     /// A fact of ZooKeeper.
-    #[fact(name = "zookeeper-log", details = zookeeper_details(it))]
+    #[fact(name = "zookeeper-log", details = log_details(it))]
     Zookeeper(zab::Fact),
-}
-
-fn zookeeper_details(fact: &impl sim_engine::Fact) -> Vec<(&'static str, Detail)> {
-    [kit::details![event = fact.name()], fact.details()].concat()
 }

@@ -19,7 +19,7 @@ pub enum Message {
     /// A NameNode calls a JournalNode.
     #[message(
         kind = it.call.kind(), kinds = Call::KINDS, label = it.call.to_string(),
-        bytes = it.call.bytes()
+        bytes = it.call.bytes(), epoch = (it.epoch > 0).then_some(it.epoch)
     )]
     Call(Invocation),
     /// A JournalNode answers the call with this serial number.

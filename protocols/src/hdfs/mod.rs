@@ -24,7 +24,6 @@
 //! JournalNode downloads it. There is no graceful failover (`haadmin -failover`), and a NameNode
 //! that becomes standby leaves its segment to the recovery.
 
-#![expect(clippy::doc_markdown, reason = "NameNode and JournalNode are names")]
 #![expect(unnameable_types, reason = "messages, facts and disks are no part of the API")]
 
 mod admin;
@@ -37,6 +36,7 @@ mod message;
 mod mutants;
 mod roles;
 mod server;
+mod spellings;
 mod timers;
 
 pub use admin::Admin;
@@ -45,7 +45,7 @@ pub use roles::HdfsRole;
 
 use sim_engine::{
     DiskSpec, Duration, Invariant, InvariantInfo, Lexicon, Link, MutantInfo, NodeList, Protocol,
-    SetupError,
+    Setting, SetupError, Spellings,
 };
 
 use self::client::FailoverProxy;
@@ -78,7 +78,7 @@ impl Protocol for Hdfs {
     type Node = HdfsNode;
 
     const NAME: &'static str = "hdfs";
-    const ABOUT: &'static str = "two NameNodes share an edit log on a quorum of JournalNodes";
+    const ABOUT: &'static str = "HDFS: two NameNodes share an edit log on a quorum of JournalNodes";
     const LEXICON: Lexicon = Lexicon { epoch: "epoch", epoch_sign: "E", cells: "Edit logs" };
     const INVARIANTS: &'static [InvariantInfo] = invariants::INFO;
     const MUTANTS: &'static [MutantInfo] = mutants::ALL;
@@ -87,6 +87,8 @@ impl Protocol for Hdfs {
     const TIMERS: &'static [&'static str] = Alarm::NAMES;
     const ROLES: &'static [&'static str] =
         &["active", "activating", "standby", "stopped", "journal", "zookeeper", "client"];
+    const SPELLINGS: Spellings = spellings::SPELLINGS;
+    const SETTINGS: &'static [Setting] = spellings::SETTINGS;
     const COMMANDS: &'static [&'static str] = &[r#""kill""#, r#""hang""#, r#""start""#];
 
     fn invariants() -> Vec<Box<dyn Invariant<HdfsNode>>> {

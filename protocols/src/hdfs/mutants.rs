@@ -10,6 +10,8 @@ pub(super) const ACCEPT_NOT_ATOMIC: Mutant = Mutant("accept-not-atomic");
 pub(super) const LONGEST_WINS: Mutant = Mutant("longest-wins");
 pub(super) const EQUAL_EPOCH_ACCEPTED: Mutant = Mutant("equal-epoch-accepted");
 pub(super) const ACTIVE_WITHOUT_CATCH_UP: Mutant = Mutant("active-without-catch-up");
+pub(super) const STANDBY_SERVES_READS: Mutant = Mutant("standby-serves-reads");
+pub(super) const REPLY_BEFORE_JOURNAL: Mutant = Mutant("reply-before-journal");
 pub(super) const NO_RETRY_AFTER_FENCING: Mutant = Mutant("no-retry-after-failed-fencing");
 
 pub(super) const ALL: &[MutantInfo] = &[
@@ -37,6 +39,16 @@ pub(super) const ALL: &[MutantInfo] = &[
     bug(
         ACTIVE_WITHOUT_CATCH_UP,
         "a standby becomes active without the edits that it has not tailed",
+        &["acknowledged-edits-survive"],
+    ),
+    bug(
+        STANDBY_SERVES_READS,
+        "a standby answers reads from what it has tailed",
+        &["linearizability"],
+    ),
+    bug(
+        REPLY_BEFORE_JOURNAL,
+        "a NameNode acknowledges an edit before it is in the log",
         &["acknowledged-edits-survive"],
     ),
     bug(

@@ -4,12 +4,13 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 use sim_engine::{NodeId, NodeList, SetupError, SetupPart};
 
+use crate::hosted::require_roles;
 use crate::kit::{ClientSettings, of_kind};
 use crate::zab::{self, ZabRole};
 
 pub(super) const NAME_NODE: &str = "name-node";
 pub(super) const JOURNAL_NODE: &str = "journal-node";
-const ZOOKEEPER: &str = "zookeeper";
+pub(super) const ZOOKEEPER: &str = "zookeeper";
 
 /// The role of a node.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Deserialize, JsonSchema)]
@@ -62,18 +63,13 @@ pub(super) fn other_name_node(node_list: &NodeList<HdfsRole>, own: NodeId) -> No
 }
 
 pub(super) fn check(node_list: &NodeList<HdfsRole>) -> Result<(), SetupError> {
-    let count = |kind: &str| of_kind(node_list, kind).count();
-    let name_nodes = count(NAME_NODE);
+    let name_nodes = of_kind(node_list, NAME_NODE).count();
     if name_nodes != 2 {
         let what =
             format!("there must be two nodes with the role `{NAME_NODE}`; found {name_nodes}");
         return Err(SetupError::new(SetupPart::NodeList, what));
     }
-    if let Some(kind) = [JOURNAL_NODE, ZOOKEEPER].into_iter().find(|kind| count(kind) == 0) {
-        let what = format!("there must be a node with the role `{kind}`");
-        return Err(SetupError::new(SetupPart::NodeList, what));
-    }
-    Ok(())
+    require_roles(node_list, &[JOURNAL_NODE, ZOOKEEPER])
 }
 
 /// Distinguishes the links between two nodes.

@@ -4,6 +4,7 @@ use sim_engine::{Caption, Detail, Duration, NodeId};
 
 use super::disk::label;
 use super::topic::Partition;
+use crate::embedded::log_details;
 use crate::kit::{self, Request, ToDetail, caption};
 use crate::{raft, zab};
 
@@ -122,10 +123,10 @@ pub enum Fact {
     #[fact(weight = 86, caption = "{node} truncates to offset {offset} and discards {records}.")]
     Truncated { partition: Partition, offset: u64, records: String },
     /// A fact of the Raft server in a KRaft controller.
-    #[fact(name = "raft-log", details = embedded_details(it))]
+    #[fact(name = "raft-log", details = log_details(it))]
     Raft(raft::Fact),
     /// A fact of ZooKeeper.
-    #[fact(name = "zookeeper-log", details = embedded_details(it))]
+    #[fact(name = "zookeeper-log", details = log_details(it))]
     Zookeeper(zab::Fact),
 }
 
@@ -137,10 +138,6 @@ impl ToDetail for Produced {
     fn to_detail(&self) -> Detail {
         Detail::Text(label(&self.0))
     }
-}
-
-fn embedded_details(fact: &impl sim_engine::Fact) -> Vec<(&'static str, Detail)> {
-    [kit::details![event = fact.name()], fact.details()].concat()
 }
 
 fn isr_changed(partition: Partition, isr: &[NodeId], elr: &[NodeId]) -> Caption {

@@ -1,10 +1,9 @@
 //! The timers.
 
-use sim_engine::TimerSlot;
-
 use super::roles::Line;
 use super::topic::Partition;
-use crate::kit::{self, ClientTimers, count, joined};
+use crate::embedded::timers;
+use crate::kit::{self, count, joined};
 use crate::{raft, zab};
 
 /// The timers of Kafka itself.
@@ -48,54 +47,11 @@ impl From<HeldFetch> for u64 {
     }
 }
 
-/// The timers.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub enum Timer {
-    Kafka(Alarm),
-    Raft(raft::Alarm),
-    Zookeeper(zab::Alarm),
-}
+timers!(Kafka, Raft(raft::Alarm), Zookeeper(zab::Alarm));
 
 /// A scenario can start an election among the controllers.
 const NAMED: &[&[&str]] = &[Alarm::NAMES, &["election"]];
-/// The kinds of keyed timers of embedded nodes begin here.
-const EMBEDDED_KINDS: u16 = 8;
 
 impl Timer {
     pub(super) const NAMES: &[&str] = &joined::<{ count(NAMED) }>(NAMED);
-}
-
-impl sim_engine::Timer for Timer {
-    const PLAIN: u16 = Alarm::PLAIN + raft::Alarm::PLAIN + zab::Alarm::PLAIN;
-
-    /// No node embeds both protocols.
-    fn slot(self) -> TimerSlot {
-        let embedded = match self {
-            Self::Kafka(alarm) => return alarm.slot(),
-            Self::Raft(alarm) => alarm.slot(),
-            Self::Zookeeper(alarm) => alarm.slot(),
-        };
-        match embedded {
-            TimerSlot::Plain(number) => TimerSlot::Plain(Alarm::PLAIN + number),
-            TimerSlot::Keyed(kind, key) => TimerSlot::Keyed(EMBEDDED_KINDS + kind, key),
-        }
-    }
-
-    fn name(self) -> &'static str {
-        match self {
-            Self::Kafka(alarm) => alarm.name(),
-            Self::Raft(alarm) => alarm.name(),
-            Self::Zookeeper(alarm) => alarm.name(),
-        }
-    }
-
-    fn named(name: &str) -> Option<Self> {
-        let of_raft = || raft::Alarm::named(name).filter(|alarm| *alarm == raft::Alarm::Election);
-        Alarm::named(name).map(Self::Kafka).or_else(|| of_raft().map(Self::Raft))
-    }
-}
-
-impl ClientTimers for Timer {
-    const RETRY: Self = Self::Kafka(Alarm::Retry);
-    const GIVE_UP: Self = Self::Kafka(Alarm::GiveUp);
 }

@@ -4,8 +4,9 @@
 //! Long because it is one table, with a line for each scenario.
 
 use protocols::{
-    atomic_commit, chord, dynamo, elasticsearch, gossip, kafka, lease, locks, multi_raft, mvcc,
-    paxos, primary_backup, quorum, quorum_primary, raft, redis, sharding, vrrp, zab,
+    atomic_commit, chord, dynamo, elasticsearch, gossip, hbase, hdfs, kafka, lease, locks,
+    multi_raft, mvcc, paxos, primary_backup, quorum, quorum_primary, raft, redis, sharding, vrrp,
+    zab,
 };
 
 families! {
@@ -432,6 +433,37 @@ families! {
             "lock-zk-sequential",
             "lock-same-faults",
             "lock-chaos",
+        ]
+    }
+    "hdfs" {
+        chapters: [
+            "hdfs": "HDFS journal nodes",
+                "an edit log on a quorum, which refuses its former writer";
+        ]
+        protocols: [
+            "hdfs": hdfs::Hdfs,
+                judged("qjm-chaos", "acknowledged-edits-survive", "requests-answered");
+        ]
+        scenarios: [
+            "qjm-quorum-edit-log",
+            "qjm-epoch-fencing-split-brain",
+            "qjm-deposed-stale-read",
+            "qjm-segment-recovery",
+            "qjm-standby-catch-up",
+            "qjm-chaos",
+        ]
+    }
+    "hbase" {
+        chapters: [
+            "hbase": "HBase",
+                "one server for each region, and two fences around its log";
+        ]
+        protocols: [
+            "hbase": hbase::Hbase,
+                judged("hbase-chaos", "acknowledged-puts-survive", "regions-open");
+        ]
+        scenarios: [
+            "hbase-chaos",
         ]
     }
     "elasticsearch" {

@@ -35,7 +35,7 @@ const LAYERS: [(&str, &str); 5] = [
 
 /// The files that protocols share, and the protocols that others import.
 const SHARED: &str =
-    "kit compiled vec_map command_text term embedded raft zab znodes redis primary_backup";
+    "kit compiled vec_map command_text term embedded raft zab hosted znodes redis primary_backup";
 
 /// The layers of `protocols`. A folder that no other one imports needs no entry: it comes last.
 fn layers_of_protocols() -> String {

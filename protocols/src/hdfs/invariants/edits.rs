@@ -1,25 +1,35 @@
-//! What a client was told is in the namespace of every later active NameNode.
+//! What a client was told is on a majority of the JournalNodes, and in the namespace of every
+//! later active NameNode.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use sim_engine::{EventId, Invariant, Look, NodeId, Operation, Reads, Violation};
 
 use super::ACKNOWLEDGED_EDITS_SURVIVE;
 use crate::hdfs::HdfsNode;
 use crate::hdfs::config::HdfsConfig;
+use crate::hdfs::disk::{Change, Delta, Edit, Segment};
 use crate::hdfs::facts::Fact;
 use crate::hdfs::message::Message;
-use crate::hdfs::roles::NAME_NODE;
+use crate::hdfs::roles::{JOURNAL_NODE, NAME_NODE};
+use crate::kit::quorum::majority;
 use crate::kit::{Answer, Request, Response, of_kind};
 
 #[derive(Debug, Default)]
 pub(super) struct AcknowledgedEditsSurvive {
-    /// The updates without an acknowledgement, by client and number.
-    requested: BTreeMap<(NodeId, u64), Request>,
+    /// The last update of each client.
+    requested: BTreeMap<NodeId, Requested>,
     /// The highest epoch in the calls of each NameNode.
     epochs: BTreeMap<NodeId, u64>,
     acknowledged: Vec<Acknowledged>,
     exercised: u64,
+}
+
+#[derive(Debug)]
+struct Requested {
+    request: Request,
+    /// The JournalNodes that have synced it.
+    copies: BTreeSet<NodeId>,
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -30,7 +40,24 @@ struct Acknowledged {
 }
 
 impl AcknowledgedEditsSurvive {
-    /// Checks the acknowledgements from the position `from` on. A NameNode can become active after
+    fn count_copies(&mut self, look: &Look<'_, HdfsNode>) {
+        for delta in look.synced {
+            let Delta::Journal(
+                Change::Append { edits, .. }
+                | Change::Download { segment: Segment { edits, .. }, .. },
+            ) = delta
+            else {
+                continue;
+            };
+            for update in self.requested.values_mut() {
+                if edits.contains(&Edit::Update(update.request)) {
+                    update.copies.insert(look.node);
+                }
+            }
+        }
+    }
+
+    /// Checks the acknowledgments from the position `from` on. A NameNode can become active after
     /// its successor, so the epochs order them, and not the time.
     fn check(&mut self, look: &Look<'_, HdfsNode>, from: usize) -> Result<(), Violation> {
         for id in of_kind(look.node_list(), NAME_NODE) {
@@ -60,17 +87,22 @@ impl Invariant<HdfsNode> for AcknowledgedEditsSurvive {
     }
 
     fn reads(&self, _: &HdfsConfig) -> Reads {
-        Reads::MESSAGES.and(Reads::FACTS)
+        Reads::MESSAGES.and(Reads::FACTS).and(Reads::DISKS)
     }
 
     fn look(&mut self, look: &Look<'_, HdfsNode>) -> Result<(), Violation> {
+        self.count_copies(look);
         let known = self.acknowledged.len();
         for (event, to, message) in look.sent() {
             match message {
                 Message::Request(request)
                     if !matches!(request.operation, Operation::Read { .. }) =>
                 {
-                    self.requested.insert((look.node, request.seq), *request);
+                    let last = self.requested.get(&look.node);
+                    if last.is_none_or(|last| last.request != *request) {
+                        let update = Requested { request: *request, copies: BTreeSet::new() };
+                        self.requested.insert(look.node, update);
+                    }
                 }
                 Message::Call(invocation) => {
                     // A slow JournalNode gets the first calls of a takeover late.
@@ -78,7 +110,13 @@ impl Invariant<HdfsNode> for AcknowledgedEditsSurvive {
                     *epoch = invocation.epoch.max(*epoch);
                 }
                 Message::Response(Response { seq, answer: Answer::Applied(_) }) => {
-                    let Some(request) = self.requested.remove(&(to, *seq)) else { continue };
+                    let update = self.requested.get(&to).filter(|last| last.request.seq == *seq);
+                    let Some(&Requested { request, ref copies }) = update else { continue };
+                    self.exercised += 1;
+                    if copies.len() < majority(of_kind(look.node_list(), JOURNAL_NODE).count()) {
+                        let why = format!("`{request}` is acknowledged before a majority has it");
+                        return Err(Violation::new(why, [event]));
+                    }
                     let epoch = self.epochs.get(&look.node).copied().unwrap_or(0);
                     self.acknowledged.push(Acknowledged { request, epoch, event });
                 }

@@ -2,6 +2,7 @@
 
 mod edits;
 mod epochs;
+mod reads;
 mod segments;
 
 use sim_engine::{
@@ -9,13 +10,15 @@ use sim_engine::{
 };
 
 use super::HdfsNode;
-use super::config::HdfsConfig;
-use super::roles::HdfsRole;
+use super::config::{FencingMethod, HdfsConfig};
+use super::roles::{HdfsRole, JOURNAL_NODE, NAME_NODE, ZOOKEEPER};
 use super::server::Server;
 use crate::embedded::converted;
+use crate::hosted::lost_majority;
 use crate::kit::time_bounds::{Delays, Replies, Timeout};
 use crate::kit::{
-    REQUESTS_ANSWERED, RecoveringService, RequestsAnswered, boxed, impairment, safety, servers,
+    LINEARIZABILITY, REQUESTS_ANSWERED, RecoveringService, RequestsAnswered, boxed, node_fault,
+    of_kind, safety, unsettled,
 };
 use crate::zab::Zab;
 
@@ -33,11 +36,12 @@ const SEGMENTS_AGREE: InvariantInfo = safety(
 const ACKNOWLEDGED_EDITS_SURVIVE: InvariantInfo = safety(
     "acknowledged-edits-survive",
     "acknowledged edits survive",
-    "an active NameNode has every edit that was acknowledged in an earlier epoch",
+    "an acknowledged edit is on a majority of the JournalNodes, and each NameNode that is active \
+     in a later epoch has it",
 );
 const RECOVERY_MATCHES_SEGMENT: InvariantInfo = safety(
     "recovery-matches-segment",
-    "an accepted recovery matches its segment",
+    "a recovery matches its segment",
     "a JournalNode that reports an accepted recovery has a segment with that end",
 );
 
@@ -46,6 +50,7 @@ pub(super) const INFO: &[InvariantInfo] = &[
     SEGMENTS_AGREE,
     ACKNOWLEDGED_EDITS_SURVIVE,
     RECOVERY_MATCHES_SEGMENT,
+    LINEARIZABILITY,
     REQUESTS_ANSWERED,
 ];
 
@@ -55,6 +60,7 @@ pub(super) fn all() -> Vec<Box<dyn Invariant<HdfsNode>>> {
         boxed::<_, segments::SegmentsAgree>(),
         boxed::<_, edits::AcknowledgedEditsSurvive>(),
         boxed::<_, segments::RecoveryMatchesSegment>(),
+        boxed::<_, reads::Linearizability>(),
         boxed::<_, RequestsAnswered<HdfsNode>>(),
     ]
 }
@@ -101,17 +107,23 @@ pub(super) fn replies(
 
 impl RecoveringService for Server {
     fn suspension(recovery: &Recovery<'_, HdfsNode>) -> Option<String> {
-        let all: Vec<_> = servers(recovery.node_list()).collect();
-        let running = all.iter().filter_map(|id| recovery.memory(*id)?.server());
-        if running.filter(|server| server.needs_administrator()).count() > 1 {
-            return Some("both NameNodes hang or were killed".to_owned());
+        let config = recovery.config();
+        let name_nodes: Vec<_> = of_kind(recovery.node_list(), NAME_NODE).collect();
+        let mut running = name_nodes.iter().filter_map(|id| recovery.memory(*id)?.server());
+        if running.all(Self::needs_administrator) {
+            return Some("both NameNodes hang or are down".to_owned());
         }
-        impairment(recovery, &all).or_else(|| {
-            let link = recovery.usual_link();
-            match replies(recovery.config(), recovery.node_list(), link, recovery.usual_disk()) {
-                Ok(replies) => replies.suspension(recovery),
-                Err(reason) => Some(reason.to_owned()),
-            }
-        })
+        if config.fencing_method == FencingMethod::Sshfence
+            && let Some(fault) = node_fault(recovery, &name_nodes)
+        {
+            return Some(fault);
+        }
+        match replies(config, recovery.node_list(), recovery.usual_link(), recovery.usual_disk()) {
+            Ok(replies) => lost_majority(recovery, JOURNAL_NODE)
+                .or_else(|| lost_majority(recovery, ZOOKEEPER))
+                .or_else(|| replies.suspension(recovery))
+                .or_else(|| unsettled(recovery, "a reply", replies.wait)),
+            Err(reason) => Some(reason.to_owned()),
+        }
     }
 }

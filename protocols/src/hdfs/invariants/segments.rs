@@ -37,7 +37,7 @@ impl SegmentsAgree {
             self.finalized.insert(own.first, copy);
             return Ok(());
         };
-        if known.segment == *own {
+        if known.segment.first == own.first && known.segment.edits == own.edits {
             return Ok(());
         }
         let one = look.node_list().name(known.journal);

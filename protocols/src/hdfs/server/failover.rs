@@ -2,7 +2,7 @@
 //! healthy, it competes for an ephemeral lock. A persistent breadcrumb names the last winner, which
 //! the next one must fence.
 
-use sim_engine::{Instant, NodeId};
+use sim_engine::{Instant, Meaning};
 
 use crate::hdfs::config::FencingMethod;
 use crate::hdfs::disk::Disk;
@@ -13,7 +13,7 @@ use crate::hdfs::roles::{HdfsRole, other_name_node};
 use crate::hdfs::timers::{Alarm, Timer};
 use crate::hdfs::{Cx, Event, Out, Zookeeper};
 use crate::zab::{Path, Znode};
-use crate::znodes::{News, Znodes};
+use crate::znodes::{News, Znodes, address};
 
 pub(super) const HEALTH: Timer = Timer::Hdfs(Alarm::Health);
 pub(super) const FENCE: Timer = Timer::Hdfs(Alarm::Fence);
@@ -71,11 +71,6 @@ fn lock() -> Path {
 
 fn breadcrumb() -> Path {
     "/breadcrumb".parse().expect("it is a path")
-}
-
-/// The content of both znodes.
-fn address(node: NodeId) -> i64 {
-    i64::from(node.number())
 }
 
 impl FailoverController {
@@ -199,6 +194,10 @@ impl FailoverController {
             self.stage = Stage::Fencing(Fencing { attempt, is_graceful: false, ..fencing });
         } else {
             out.emit_now(Fact::FencingFailed { former });
+            out.explain(|| Meaning::BlockedBy {
+                rule: "a standby becomes active only after the other NameNode is fenced".to_owned(),
+                setting: "dfs.ha.fencing.methods sshfence".to_owned(),
+            });
             if cx.mutant(NO_RETRY_AFTER_FENCING) {
                 return;
             }

@@ -1,6 +1,6 @@
 //! A JournalNode (`Journal`). It only answers calls.
 
-use sim_engine::{Mutant, Row};
+use sim_engine::{Mutant, NodeView};
 
 use crate::hdfs::disk::{Change, Decision, Delta, Disk, Edit, Files, Segment};
 use crate::hdfs::facts::Fact;
@@ -240,13 +240,7 @@ impl JournalNode {
         out.transmit(link, Message::Return { serial, result });
     }
 
-    pub(super) fn rows(&self) -> Vec<Row> {
-        let files = &self.disk.journal;
-        let last = files.segments.values().rfind(|segment| !segment.edits.is_empty());
-        vec![
-            Row::plain("promised epoch", files.promised_epoch.to_string()),
-            Row::plain("writer epoch", files.writer_epoch.to_string()),
-            Row::plain("last segment", last.map_or("–".to_owned(), Segment::to_string)),
-        ]
+    pub(super) fn view(&self) -> NodeView {
+        self.disk.journal.view()
     }
 }

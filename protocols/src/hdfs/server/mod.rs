@@ -7,7 +7,7 @@ mod name_node;
 #[cfg(test)]
 mod tests;
 
-use sim_engine::{Node, NodeView, RoleClass, Standing};
+use sim_engine::{Meaning, Node, NodeView, RoleClass, Standing};
 
 use self::journal::JournalNode;
 use self::machine::Machine;
@@ -119,9 +119,20 @@ impl Service for Server {
     fn view(&self) -> NodeView {
         let rows = match &self.0 {
             Kind::Machine(machine) => machine.name_node().map(NameNode::rows).unwrap_or_default(),
-            Kind::Journal(journal) => journal.rows(),
+            Kind::Journal(journal) => return journal.view(),
             Kind::Zookeeper(_) => Vec::new(),
         };
         NodeView { cells: Vec::new(), rows }
+    }
+
+    fn meanings(&self) -> Vec<Meaning> {
+        match self.0 {
+            Kind::Journal(_) => vec![Meaning::Positions { name: "txid", first: 1 }],
+            Kind::Machine(_) | Kind::Zookeeper(_) => Vec::new(),
+        }
+    }
+
+    fn disk_view(disk: &Disk) -> Option<NodeView> {
+        (disk.journal.promised_epoch > 0).then(|| disk.journal.view())
     }
 }

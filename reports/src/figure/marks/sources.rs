@@ -1,4 +1,4 @@
-//! Where a client reads: a strip below its lane with its server or its snapshot.
+//! A strip below a lane: the server or the snapshot of a client, or the shards of a server.
 
 use sim_engine::{Instant, Meaning, NodeId};
 
@@ -10,10 +10,10 @@ use crate::svg::{Px, Rect, Token};
 /// The distance of the top of the strip from the center of the lane.
 const BELOW: Px = 125;
 
-/// What a client uses from a time on.
+/// What a node uses from a time on.
 #[derive(Clone, Debug)]
 struct Source {
-    client: NodeId,
+    lane: NodeId,
     /// The node whose crash ends it.
     kept_by: NodeId,
     at: Instant,
@@ -27,7 +27,7 @@ pub(super) fn marks(frame: &Frame<'_>) -> Vec<Mark> {
     let sources: Vec<Source> = facts::all(frame.scene).filter_map(|it| source(frame, it)).collect();
     let mut marks = Vec::new();
     for (index, source) in sources.iter().enumerate() {
-        let (Some(y), Some(texts)) = (frame.lanes.y(source.client), &source.texts) else {
+        let (Some(y), Some(texts)) = (frame.lanes.y(source.lane), &source.texts) else {
             continue;
         };
         let until = end(frame, source, &sources[index + 1..]);
@@ -47,7 +47,7 @@ pub(super) fn marks(frame: &Frame<'_>) -> Vec<Mark> {
 }
 
 fn source(frame: &Frame<'_>, fact: Fact<'_>) -> Option<Source> {
-    let (client, texts, color) = fact.meanings.iter().find_map(|meaning| match meaning {
+    let (lane, texts, color) = fact.meanings.iter().find_map(|meaning| match meaning {
         Meaning::RoutesTo { server, color } => {
             let name = server.map(|server| frame.scene.trace.node_list.name(server));
             Some((fact.of, name.map(|name| [format!("sends to {name}"), name.to_owned()]), color))
@@ -55,14 +55,18 @@ fn source(frame: &Frame<'_>, fact: Fact<'_>) -> Option<Source> {
         Meaning::Snapshot { client, sees, color } => {
             Some((*client, sees.clone().map(|sees| [format!("snapshot: {sees}"), sees]), color))
         }
+        Meaning::Serves { shards, color } => {
+            let texts = [format!("serves {shards}"), shards.clone()];
+            Some((fact.of, (!shards.is_empty()).then_some(texts), color))
+        }
         _ => None,
     })?;
-    Some(Source { client, kept_by: fact.of, at: fact.at, texts, color: *color })
+    Some(Source { lane, kept_by: fact.of, at: fact.at, texts, color: *color })
 }
 
-/// The time of the next source of the client, or of a crash.
+/// The time of the next source of the lane, or of a crash.
 fn end(frame: &Frame<'_>, source: &Source, later: &[Source]) -> Option<Instant> {
-    let next = later.iter().find(|next| next.client == source.client);
+    let next = later.iter().find(|next| next.lane == source.lane);
     let mut downs = frame.scene.downs.iter();
     let crash = downs.find(|down| down.node == source.kept_by && down.from >= source.at);
     next.map(|next| next.at).into_iter().chain(crash.map(|down| down.from)).min()

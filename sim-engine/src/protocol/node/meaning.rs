@@ -196,6 +196,13 @@ pub enum Meaning {
         /// True if the node takes that one for the owner.
         is_last: bool,
     },
+    /// Fact: the node serves these shards from now on. A strip below its lane shows them.
+    Serves {
+        /// Their names, such as `R1, R2`; empty if there are none.
+        shards: String,
+        /// The color of the strip, as an epoch.
+        color: u64,
+    },
 
     // Dissemination.
     /// Fact: the node has an update from now on. A grid shows these nodes for each round.

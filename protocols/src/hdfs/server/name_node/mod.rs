@@ -4,13 +4,13 @@ mod logger;
 mod quorum;
 pub(super) mod recovery;
 
-use sim_engine::{Instant, NodeId, Operation, RoleClass, Row, Standing};
+use sim_engine::{Instant, NodeId, Operation, Reply, RoleClass, Row, Standing};
 
 use self::quorum::{Answers, Conclusion, Quorum};
 use crate::hdfs::disk::{Edit, Segment};
 use crate::hdfs::facts::Fact;
 use crate::hdfs::message::{Call, Message, Return};
-use crate::hdfs::mutants::ACTIVE_WITHOUT_CATCH_UP;
+use crate::hdfs::mutants::{ACTIVE_WITHOUT_CATCH_UP, REPLY_BEFORE_JOURNAL, STANDBY_SERVES_READS};
 use crate::hdfs::roles::other_name_node;
 use crate::hdfs::timers::{Alarm, Timer};
 use crate::hdfs::{Cx, Event, Out};
@@ -158,9 +158,16 @@ impl NameNode {
                     if !updates.contains(&(client, request)) {
                         updates.push((client, request));
                     }
+                    if cx.mutant(REPLY_BEFORE_JOURNAL) {
+                        let response = request.respond(Answer::Applied(Reply::Done));
+                        out.send(client, Message::Response(response));
+                    }
                     return;
                 };
                 cached.clone()
+            }
+            (None, Operation::Read { key }) if cx.mutant(STANDBY_SERVES_READS) => {
+                Answer::Applied(self.namespace.store.read(key))
             }
             _ => Answer::Redirect(Some(other_name_node(cx.node_list(), cx.id()))),
         };

@@ -1,0 +1,52 @@
+//! The invariants. They read messages and the disk of HDFS, and of a RegionServer only the rows
+//! that it serves.
+
+mod liveness;
+mod puts;
+mod writers;
+
+use sim_engine::{Invariant, InvariantInfo};
+
+pub(super) use self::liveness::replies;
+use super::HbaseNode;
+use crate::kit::{REQUESTS_ANSWERED, RequestsAnswered, boxed, each_recovery, liveness, safety};
+
+const ONE_WRITER_PER_REGION: InvariantInfo = safety(
+    "one-writer-per-region",
+    "one writer per region",
+    "once a server has opened a region, HDFS takes no edit of it from a former server",
+);
+const ACKNOWLEDGED_PUTS_SURVIVE: InvariantInfo = safety(
+    "acknowledged-puts-survive",
+    "acknowledged puts survive",
+    "an acknowledged put is in a WAL, and each later server of its region has it or a later put \
+     of its row",
+);
+const READS_ARE_CURRENT: InvariantInfo = safety(
+    "reads-are-current",
+    "gets see acknowledged puts",
+    "a get returns the last acknowledged put of its row, or a later one",
+);
+const REGIONS_OPEN: InvariantInfo = liveness(
+    "regions-open",
+    "all regions open after recovery",
+    "after faults end, each region is open on one server, which `hbase:meta` names",
+);
+
+pub(super) const INFO: &[InvariantInfo] = &[
+    ONE_WRITER_PER_REGION,
+    ACKNOWLEDGED_PUTS_SURVIVE,
+    READS_ARE_CURRENT,
+    REGIONS_OPEN,
+    REQUESTS_ANSWERED,
+];
+
+pub(super) fn all() -> Vec<Box<dyn Invariant<HbaseNode>>> {
+    vec![
+        boxed::<_, writers::OneWriterPerRegion>(),
+        boxed::<_, puts::AcknowledgedPutsSurvive>(),
+        boxed::<_, puts::ReadsAreCurrent>(),
+        each_recovery::<_, liveness::RegionsOpen>(),
+        boxed::<_, RequestsAnswered<HbaseNode>>(),
+    ]
+}

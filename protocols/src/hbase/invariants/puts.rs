@@ -1,0 +1,275 @@
+//! What becomes of acknowledged puts. A repeated put takes effect again, so histories need not be
+//! linearizable; the WALs give the order of puts instead.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use sim_engine::{
+    Delivery, End, EventId, Invariant, Key, Look, Meaning, NodeId, Reads, Reply, Violation,
+};
+
+use super::writers::logged;
+use super::{ACKNOWLEDGED_PUTS_SURVIVE, READS_ARE_CURRENT};
+use crate::hbase::HbaseNode;
+use crate::hbase::config::HbaseConfig;
+use crate::hbase::disk::Delta;
+use crate::hbase::facts::Fact;
+use crate::hbase::message::{Call, Invocation, Message};
+use crate::hbase::state::{Cell, Change, Region, ServerName};
+use crate::kit::{Answer, Response};
+use crate::vec_map::VecMap;
+
+const DECLARED_DEAD: &str = "a RegionServer that is declared dead serves gets until it notices, \
+                             because a get does not use the WAL";
+
+/// A put in a WAL. Puts of one row are ordered by the fields.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+struct Logged {
+    row: Key,
+    /// That of the assignment under which its server opened the region.
+    version: u64,
+    cell: Cell,
+}
+
+/// The puts as HDFS and the clients have seen them.
+#[derive(Debug, Default)]
+struct Ledger {
+    /// That of the last open marker of each server and region.
+    versions: VecMap<(ServerName, Region), u64>,
+    /// The process that has called HDFS last, by node.
+    processes: VecMap<NodeId, ServerName>,
+    /// By server, client and number of the request.
+    logged: BTreeMap<(NodeId, NodeId, u64), Logged>,
+    /// The latest acknowledged put of each row, with its reply.
+    acknowledged: BTreeMap<Key, (Logged, EventId)>,
+}
+
+impl Ledger {
+    fn note_appends(&mut self, look: &Look<'_, HbaseNode>, mut on_put: impl FnMut(Logged)) {
+        for (server, edit) in logged(look) {
+            let process = self.processes.entry(server.node()).or_insert(server);
+            *process = server.max(*process);
+            let version = self.versions.entry((server, edit.region)).or_default();
+            match edit.change {
+                Change::OpenMarker { version: opened } => *version = opened,
+                Change::Put(put) => {
+                    let cell = Cell { sequence: edit.sequence, value: put.value };
+                    let logged = Logged { row: put.row, version: *version, cell };
+                    self.logged.insert((server.node(), put.client, put.request), logged);
+                    on_put(logged);
+                }
+                Change::Assign { .. } | Change::CloseMarker => {}
+            }
+        }
+    }
+
+    /// Returns the put that a reply acknowledges; `None` if it is in no WAL.
+    fn acknowledge(&mut self, reply: &Answered<'_>) -> Option<Logged> {
+        let put = *self.logged.get(&(reply.server, reply.client, reply.seq))?;
+        let latest = self.acknowledged.entry(put.row).or_insert((put, reply.event));
+        *latest = (put, reply.event).max(*latest);
+        Some(put)
+    }
+}
+
+struct Answered<'a> {
+    event: EventId,
+    server: NodeId,
+    client: NodeId,
+    seq: u64,
+    result: &'a Reply,
+}
+
+fn replies<'a>(look: &Look<'a, HbaseNode>) -> impl Iterator<Item = Answered<'a>> {
+    look.sent().filter_map(|(event, client, message)| match message {
+        Message::Response(Response { seq, answer: Answer::Applied(result) }) => {
+            Some(Answered { event, server: look.node, client, seq: *seq, result })
+        }
+        _ => None,
+    })
+}
+
+#[derive(Debug, Default)]
+pub(super) struct AcknowledgedPutsSurvive {
+    ledger: Ledger,
+    /// The latest one of each region: a former server can acknowledge a put after it.
+    openings: VecMap<Region, Opening>,
+    exercised: u64,
+}
+
+#[derive(Debug)]
+struct Opening {
+    region: Region,
+    server: NodeId,
+    version: u64,
+    rows: BTreeMap<Key, Cell>,
+    event: EventId,
+}
+
+impl Opening {
+    fn check(
+        &self,
+        look: &Look<'_, HbaseNode>,
+        put: Logged,
+        reply: EventId,
+    ) -> Result<(), Violation> {
+        let Logged { row, version, cell } = put;
+        let is_due = version < self.version && Region::of_row(look.config(), row) == self.region;
+        let covers = |own: &Cell| *own == cell || own.sequence > cell.sequence;
+        if !is_due || self.rows.get(&row).is_some_and(covers) {
+            return Ok(());
+        }
+        let server = look.node_list().name(self.server);
+        let region = self.region;
+        let why = format!("{server} has opened {region} without the put {row}={}", cell.value);
+        Err(Violation::new(why, [reply, self.event]))
+    }
+}
+
+impl AcknowledgedPutsSurvive {
+    fn opening(
+        &self,
+        look: &Look<'_, HbaseNode>,
+        region: Region,
+        event: EventId,
+    ) -> Option<Opening> {
+        let server = look.node;
+        let rows = look.memory(server)?.server()?.region_server()?.contents(region)?.rows.clone();
+        let version = *self.ledger.versions.get(&(*self.ledger.processes.get(&server)?, region))?;
+        Some(Opening { region, server, version, rows, event })
+    }
+}
+
+impl Invariant<HbaseNode> for AcknowledgedPutsSurvive {
+    fn name(&self) -> &'static str {
+        ACKNOWLEDGED_PUTS_SURVIVE.name
+    }
+
+    fn reads(&self, _: &HbaseConfig) -> Reads {
+        Reads::DISKS.and(Reads::MESSAGES).and(Reads::FACTS)
+    }
+
+    fn look(&mut self, look: &Look<'_, HbaseNode>) -> Result<(), Violation> {
+        self.ledger.note_appends(look, |_| {});
+        for reply in replies(look).filter(|reply| *reply.result == Reply::Done) {
+            self.exercised += 1;
+            let Some(put) = self.ledger.acknowledge(&reply) else {
+                let server = look.node_list().name(look.node);
+                let why = format!("{server} acknowledges a put that is in no WAL");
+                return Err(Violation::new(why, [reply.event]));
+            };
+            self.openings.values().try_for_each(|opening| opening.check(look, put, reply.event))?;
+        }
+        for (event, fact) in look.facts() {
+            let Fact::RegionOpened { region } = *fact else { continue };
+            let Some(opening) = self.opening(look, region, event) else { continue };
+            for (put, reply) in self.ledger.acknowledged.values() {
+                opening.check(look, *put, *reply)?;
+            }
+            if self.openings.get(&region).is_none_or(|known| known.version < opening.version) {
+                self.openings.insert(region, opening);
+            }
+        }
+        Ok(())
+    }
+
+    fn exercised(&self) -> u64 {
+        self.exercised
+    }
+}
+
+#[derive(Debug, Default)]
+pub(super) struct ReadsAreCurrent {
+    ledger: Ledger,
+    /// The last put of each row and value.
+    values: BTreeMap<(Key, i64), Logged>,
+    /// The row of the request that a server has received last. It answers a get at once.
+    requested: VecMap<NodeId, Key>,
+    /// The servers whose WAL is split.
+    dead: BTreeSet<ServerName>,
+    /// The first violation by the known limit. It waits for the end, so that it hides no other.
+    excused: Option<Violation>,
+    /// The reply of the violation that is reported.
+    stale_reply: Option<EventId>,
+    exercised: u64,
+}
+
+impl ReadsAreCurrent {
+    fn judge(
+        &mut self,
+        look: &Look<'_, HbaseNode>,
+        reply: EventId,
+        value: Option<i64>,
+    ) -> Option<Violation> {
+        let row = *self.requested.get(&look.node)?;
+        let (latest, acknowledged) = self.ledger.acknowledged.get(&row)?;
+        self.exercised += 1;
+        if value.and_then(|value| self.values.get(&(row, value))) >= Some(latest) {
+            return None;
+        }
+        let server = look.node_list().name(look.node);
+        let why = format!("{server} answers a get without the put {row}={}", latest.cell.value);
+        let process = self.ledger.processes.get(&look.node);
+        let is_dead = process.is_some_and(|process| self.dead.contains(process));
+        Some(Violation::new(why, [*acknowledged, reply]).exempt_if(is_dead, DECLARED_DEAD))
+    }
+}
+
+impl Invariant<HbaseNode> for ReadsAreCurrent {
+    fn name(&self) -> &'static str {
+        READS_ARE_CURRENT.name
+    }
+
+    fn reads(&self, _: &HbaseConfig) -> Reads {
+        Reads::DISKS.and(Reads::MESSAGES)
+    }
+
+    fn reads_deliveries(&self) -> bool {
+        true
+    }
+
+    fn delivered(&mut self, delivery: &Delivery<'_, HbaseNode>) {
+        if let Message::Request(request) = delivery.message {
+            self.requested.insert(delivery.to, request.key());
+        }
+    }
+
+    fn look(&mut self, look: &Look<'_, HbaseNode>) -> Result<(), Violation> {
+        self.ledger.note_appends(look, |put| {
+            self.values.insert((put.row, put.cell.value), put);
+        });
+        for delta in look.synced {
+            if let Delta::Executed(Invocation {
+                call: Call::WriteRecovered { server, .. }, ..
+            }) = delta
+            {
+                self.dead.insert(*server);
+            }
+        }
+        for reply in replies(look) {
+            let Reply::Value(value) = *reply.result else {
+                self.ledger.acknowledge(&reply);
+                continue;
+            };
+            let Some(violation) = self.judge(look, reply.event, value) else { continue };
+            if violation.exemption.is_none() {
+                return Err(violation);
+            }
+            self.excused.get_or_insert(violation);
+        }
+        Ok(())
+    }
+
+    fn at_end(&mut self, _: &End<'_, HbaseNode>) -> Result<(), Violation> {
+        let Some(violation) = self.excused.take() else { return Ok(()) };
+        self.stale_reply = violation.witness.last().copied();
+        Err(violation)
+    }
+
+    fn meanings(&self) -> Vec<Meaning> {
+        self.stale_reply.map(Meaning::ShowsAt).into_iter().collect()
+    }
+
+    fn exercised(&self) -> u64 {
+        self.exercised
+    }
+}

@@ -1,0 +1,96 @@
+//! The client history is linearizable, except for the reads of a deposed NameNode.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use history_checkers::Model;
+use sim_engine::{
+    End, EventId, Invariant, Look, Meaning, NodeId, Operation, OperationRecord, Reads, Violation,
+};
+
+use crate::hdfs::HdfsNode;
+use crate::hdfs::config::HdfsConfig;
+use crate::hdfs::message::Message;
+use crate::kit::{Answer, LINEARIZABILITY, LinearizableHistory, Response};
+
+const DEPOSED: &str = "a deposed NameNode serves reads until its next write fails (Hadoop's guide \
+                       to high availability with the Quorum Journal Manager)";
+
+#[derive(Debug)]
+pub(super) struct Linearizability {
+    history: LinearizableHistory,
+    /// The highest epoch in any call.
+    epoch: u64,
+    /// The number of the last request of each client.
+    requests: BTreeMap<NodeId, u64>,
+    /// The replies of a NameNode that was active in a lower epoch, by client.
+    deposed: BTreeSet<(NodeId, EventId)>,
+}
+
+impl Default for Linearizability {
+    fn default() -> Self {
+        let history = LinearizableHistory::new(Model::Store, &[]);
+        Self { history, epoch: 0, requests: BTreeMap::new(), deposed: BTreeSet::new() }
+    }
+}
+
+impl Linearizability {
+    fn is_deposed_read(&self, record: &OperationRecord) -> bool {
+        let (Operation::Read { .. }, Some(ended)) = (record.operation, &record.ended) else {
+            return false;
+        };
+        let meanwhile = (record.client, record.invoked)..(record.client, ended.event);
+        self.deposed.range(meanwhile).next().is_some()
+    }
+}
+
+impl Invariant<HdfsNode> for Linearizability {
+    fn name(&self) -> &'static str {
+        LINEARIZABILITY.name
+    }
+
+    fn reads(&self, _: &HdfsConfig) -> Reads {
+        Reads::MESSAGES
+    }
+
+    fn look(&mut self, look: &Look<'_, HdfsNode>) -> Result<(), Violation> {
+        for (event, to, message) in look.sent() {
+            match message {
+                Message::Call(invocation) => self.epoch = self.epoch.max(invocation.epoch),
+                Message::Request(request) => {
+                    self.requests.insert(look.node, request.seq);
+                }
+                Message::Response(Response { seq, answer: Answer::Applied(_) })
+                    if self.requests.get(&to) == Some(seq) =>
+                {
+                    let sender = look.memory(look.node);
+                    let epoch = sender.and_then(|node| node.server()?.name_node()?.active_epoch());
+                    if epoch.is_some_and(|epoch| epoch < self.epoch) {
+                        self.deposed.insert((to, event));
+                    }
+                }
+                _ => {}
+            }
+        }
+        Ok(())
+    }
+
+    fn at_end(&mut self, end: &End<'_, HdfsNode>) -> Result<(), Violation> {
+        self.history.judge(end, None).map_err(|violation| {
+            let mut others = end.history.clone();
+            others.operations.retain(|record| !self.is_deposed_read(record));
+            violation.exempt_if(self.history.is_legal(&others), DEPOSED)
+        })
+    }
+
+    fn meanings(&self) -> Vec<Meaning> {
+        vec![Meaning::InconsistentHistory]
+    }
+
+    fn is_undecided(&self) -> bool {
+        Invariant::<HdfsNode>::is_undecided(&self.history)
+    }
+
+    fn exercised(&self) -> u64 {
+        Invariant::<HdfsNode>::exercised(&self.history)
+    }
+}

@@ -1,0 +1,58 @@
+//! What the protocols share whose nodes include a ZooKeeper ensemble or a Raft group.
+
+use sim_engine::{Duration, Node, NodeList, Recovery, Role, SetupError, SetupPart};
+
+use crate::kit::of_kind;
+use crate::kit::quorum::majority;
+use crate::zab::ZabConfig;
+
+/// Shorter times would fill a run with timers.
+const TIME_MIN: Duration = Duration::millis(10);
+/// Sums of longer times could overflow.
+const TIME_MAX: Duration = Duration::secs(86_400);
+
+/// One of `parts` equal parts of a time.
+pub(crate) const fn share(time: Duration, parts: u64) -> Duration {
+    Duration::nanos(time.as_nanos() / parts)
+}
+
+/// An ensemble that grants this session timeout. Below 10 s, its other times shrink with it.
+pub(crate) fn zookeeper(session_timeout: Duration) -> ZabConfig {
+    let tick_time = share(session_timeout, 5).min(Duration::secs(2));
+    ZabConfig {
+        tick_time,
+        session_timeout,
+        max_session_timeout: Some(session_timeout),
+        client_backoff: share(tick_time, 2),
+        ..ZabConfig::default()
+    }
+}
+
+/// Checks the range of settings that are periods or timeouts.
+pub(crate) fn check_times(times: &[(&str, Duration)]) -> Result<(), String> {
+    match times.iter().find(|(_, time)| !(TIME_MIN..=TIME_MAX).contains(time)) {
+        Some((name, time)) => {
+            Err(format!("`{name}` must be between 10ms and 86400s; found {time}"))
+        }
+        None => Ok(()),
+    }
+}
+
+/// Checks that each of these roles has a node.
+pub(crate) fn require_roles<R: Role>(
+    node_list: &NodeList<R>,
+    kinds: &[&str],
+) -> Result<(), SetupError> {
+    let missing = kinds.iter().find(|kind| of_kind(node_list, kind).next().is_none());
+    missing.map_or(Ok(()), |kind| {
+        let what = format!("at least one node must have the role `{kind}`");
+        Err(SetupError::new(SetupPart::NodeList, what))
+    })
+}
+
+/// Returns a reason for suspension unless a majority of the nodes with this role has recovered.
+pub(crate) fn lost_majority<N: Node>(recovery: &Recovery<'_, N>, kind: &str) -> Option<String> {
+    let members = || of_kind(recovery.node_list(), kind);
+    let recovered = members().filter(|id| recovery.window.core.contains(id)).count();
+    (recovered < majority(members().count())).then(|| "no quorum recovered".to_owned())
+}
