@@ -4,6 +4,7 @@ mod folder;
 mod mutation;
 mod rewording;
 mod selection;
+mod told;
 
 mod acceptance;
 mod bad_input;
@@ -25,6 +26,7 @@ mod followed;
 #[cfg(fuzzing)]
 mod fuzz;
 mod gallery;
+mod hbase;
 mod hermitage;
 mod history_verdicts;
 mod incidents;
