@@ -104,6 +104,10 @@ impl Znodes {
         });
     }
 
+    pub(crate) fn delete(&mut self, path: Path) {
+        self.calls.push_back(Call::Delete { path, version: None });
+    }
+
     /// Ends the session, and with it the ephemeral znodes. A new one follows.
     pub(crate) fn close_session(&mut self) {
         self.calls.push_back(Call::Close);

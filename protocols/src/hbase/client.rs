@@ -3,19 +3,23 @@
 
 use std::collections::BTreeSet;
 
-use sim_engine::{Ending, LinkId, NodeId};
+use sim_engine::{Duration, Ending, LinkId, NodeId};
 
 use super::facts::Fact;
 use super::message::Message;
 use super::mutants::CLIENT_KEEPS_LOCATION;
 use super::roles::{HbaseRole, Port};
 use super::state::{META_SERVER, Region, znode};
-use super::timers::Timer;
+use super::timers::{Alarm, Timer};
 use super::{Cx, Event, Out, Server, Zookeeper};
 use crate::kit::{Answer, ClientOptions, ClientTimers, Next, Pending, Response, Router};
 use crate::vec_map::VecMap;
 use crate::zab;
 use crate::znodes::{News, Znodes, addressee};
+
+const CONNECT: Timer = Timer::Hbase(Alarm::Connect);
+/// `hbase.ipc.client.socket.timeout.connect`.
+const CONNECT_TIMEOUT: Duration = Duration::secs(10);
 
 /// The cache and the connections of a client.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -42,6 +46,7 @@ impl Locator {
             out.transmit(LinkId::dialed(server, Port::Rpc), message);
         } else {
             out.dial(server, Port::Rpc);
+            out.set_timer(CONNECT, CONNECT_TIMEOUT);
         }
     }
 
@@ -72,7 +77,7 @@ impl Locator {
         let message = match event {
             Event::LinkUp(_) => return Next::Send,
             Event::Received { message, .. } => message,
-            // A lost connection has the same effect.
+            // A connection that is lost or times out has the same effect.
             _ => Message::NotServingRegion { seq: own },
         };
         match message {
@@ -163,6 +168,12 @@ impl Router<Server> for Locator {
             Event::LinkDown { link, .. } if link.port == Port::Rpc => {
                 self.connected.remove(&link.peer);
                 link.peer
+            }
+            Event::Timer(CONNECT) => {
+                let dialed = self.awaited.filter(|call| !self.connected.contains(&call.server));
+                let Some(Awaited { server, .. }) = dialed else { return Next::Wait };
+                out.close(LinkId::dialed(server, Port::Rpc));
+                server
             }
             event => return self.on_zookeeper(cx, event, out),
         };

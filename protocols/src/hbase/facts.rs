@@ -12,8 +12,8 @@ pub enum Fact {
     /// A master has created `/master`.
     #[fact(weight = 70, caption = "{node} registers as the active master in ZooKeeper.")]
     MasterRegistered,
-    /// A master has fenced its predecessors and read their procedures.
-    #[fact(weight = 72, caption = "{node} has read the stored procedures, and resumes them.")]
+    /// A master has fenced its predecessors, read their procedures and waited for RegionServers.
+    #[fact(weight = 72, caption = "{node} ends its wait for RegionServers, and assigns regions.")]
     MasterInitialized,
     /// The znode of a RegionServer is gone, or its node has started another one.
     #[fact(weight = 90, caption = "{node} declares the RegionServer on {server} dead.")]

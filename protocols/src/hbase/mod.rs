@@ -19,7 +19,9 @@
 //! Region splits, compaction, region replicas, the balancer, distributed splitting, the separate
 //! WAL of `hbase:meta`, and the time limits of a WAL sync and of a lease recovery. No start script
 //! deletes the znode of a crashed process. A client finds a moved region through `hbase:meta`,
-//! without the hint of `RegionMovedException`, and its retries are limited only by time.
+//! without the hint of `RegionMovedException`, and its retries are limited only by time. A
+//! RegionServer registers without a master. A new master finds dead servers in the assignments
+//! instead of the WAL directories, and stops waiting once all RegionServers are online.
 
 #![expect(unnameable_types, reason = "messages, facts and disks are no part of the API")]
 

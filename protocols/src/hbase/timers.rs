@@ -11,6 +11,8 @@ pub enum Alarm {
     Retry,
     /// A client gives up.
     GiveUp,
+    /// A client gives up a connection that is not established.
+    Connect,
     /// A server repeats its call to HDFS.
     Dfs,
     /// The master repeats its calls to RegionServers.

@@ -78,7 +78,7 @@ impl HdfsConfig {
         ClientTimes { client_retry: self.client_retry, client_give_up: self.client_give_up }
     }
 
-    /// The time between two attempts to connect to a JournalNode: a second by default.
+    /// The pause after a JournalNode has refused a connection: a second by default.
     pub(super) const fn redial_interval(&self) -> Duration {
         share(self.write_timeout, 20)
     }

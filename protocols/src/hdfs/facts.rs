@@ -18,6 +18,9 @@ pub enum Fact {
     /// A JournalNode has stored the result of a recovery.
     #[fact(weight = 40)]
     RecoveryAccepted { first: u64, last: u64 },
+    /// A JournalNode has renamed the copy that a recovery has chosen.
+    #[fact(weight = 38, caption = "{node} replaces its segment {first} with the chosen copy.")]
+    SegmentReplaced { first: u64 },
     /// A majority has finalized a segment.
     #[fact(weight = 50, caption = "{node} finalizes the segment of txids {first} to {last}.")]
     SegmentFinalized { first: u64, last: u64 },
@@ -49,7 +52,7 @@ pub enum Fact {
     /// A failover controller has left the election.
     #[fact(
         weight = 78,
-        caption = "The NameNode of {node} fails its check: ZKFC gives up the lock."
+        caption = "The NameNode of {node} fails its check: ZKFC leaves the election."
     )]
     Unhealthy,
     /// A failover controller has the lock.
@@ -61,6 +64,9 @@ pub enum Fact {
     /// The fencing method has failed.
     #[fact(weight = 86, caption = "{node} cannot fence {former}, and stays standby.")]
     FencingFailed { former: NodeId },
+    /// A node without a NameNode has received a command.
+    #[fact(weight = 92, caption = "{node} has no NameNode, and ignores the command.")]
+    CommandIgnored,
     /// A fact of ZooKeeper.
     #[fact(name = "zookeeper-log", details = log_details(it))]
     Zookeeper(zab::Fact),

@@ -143,6 +143,8 @@ pub enum Refusal {
     Promised(u64),
     /// The call does not fit what the JournalNode has: it has missed an earlier one.
     OutOfSync,
+    /// The JournalNode has lost its files.
+    NotFormatted,
     /// The NameNode has no answer.
     Unreachable,
 }

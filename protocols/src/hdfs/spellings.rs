@@ -22,7 +22,14 @@ pub(super) const SPELLINGS: Spellings = Spellings::new(
         Spelling::new("ha.health-monitor.check-interval.ms", "health_check_interval", Millis),
         Spelling::new("ha.health-monitor.rpc-timeout.ms", "health_rpc_timeout", Millis),
     ],
-    &["dfs.ha.tail-edits.in-progress", "dfs.journalnode.enable.sync", "dfs.replication"],
+    &[
+        "dfs.ha.tail-edits.in-progress",
+        "dfs.journalnode.enable.sync",
+        "dfs.qjournal.queued-edits.limit.mb",
+        "dfs.qjournal.start-segment.timeout.ms",
+        "dfs.replication",
+        "ha.failover-controller.new-active.rpc-timeout.ms",
+    ],
 );
 
 fn fencing_method(text: &str) -> Result<Vec<(&'static str, Value)>, &'static str> {

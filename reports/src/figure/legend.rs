@@ -145,6 +145,7 @@ fn marks(frame: &Frame<'_>, layout: &Layout) -> Vec<(LegendMark, String)> {
             .iter()
             .any(|node_fault| (node_fault.part == NodePart::Pause) == paused)
     };
+    let [settled, open] = words_of_entries(frame);
     let plain = [
         (has_head(Head::Filled), LegendMark::Delivered, "delivered"),
         (has_head(Head::Both), LegendMark::Exchange, "request and reply"),
@@ -162,8 +163,8 @@ fn marks(frame: &Frame<'_>, layout: &Layout) -> Vec<(LegendMark, String)> {
         (is_paused(false), LegendMark::NodeFault, "node fault"),
         (layout.plot.ops.iter().any(|op| op.waits.is_some()), LegendMark::Waits, "waits"),
         (layout.plots().any(|p| !p.chain.is_empty()), LegendMark::Chain, "causes of the violation"),
-        (has_entries, LegendMark::SolidCell, "committed"),
-        (has_open_entries, LegendMark::DashedCell, "committed by no node yet"),
+        (has_entries, LegendMark::SolidCell, settled),
+        (has_open_entries, LegendMark::DashedCell, open),
         (key_of_boxes.is_some() && has_solid_boxes, LegendMark::SolidCell, boxes.solid),
         (key_of_boxes.is_some(), LegendMark::DashedCell, boxes.dashed),
         (
@@ -184,6 +185,15 @@ fn marks(frame: &Frame<'_>, layout: &Layout) -> Vec<(LegendMark, String)> {
             .map(|(_, mark, words)| (mark, words.to_owned())),
     );
     marks
+}
+
+/// What the solid and the dashed cells of a log are.
+fn words_of_entries(frame: &Frame<'_>) -> [&'static str; 2] {
+    if frame.scene.is_declared(&Meaning::EntriesAreFinalized) {
+        ["in a finalized segment", "in an open segment"]
+    } else {
+        ["committed", "committed by no node yet"]
+    }
 }
 
 fn tones(table: &RowTable) -> impl Iterator<Item = Tone> {

@@ -463,6 +463,9 @@ families! {
                 judged("hbase-chaos", "acknowledged-puts-survive", "regions-open");
         ]
         scenarios: [
+            "hbase-client-lookup-stale-cache",
+            "hbase-regionserver-failover-wal-split",
+            "hbase-paused-regionserver",
             "hbase-chaos",
         ]
     }

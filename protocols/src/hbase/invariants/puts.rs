@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use sim_engine::{
-    Delivery, End, EventId, Invariant, Key, Look, Meaning, NodeId, Reads, Reply, Violation,
+    Delivery, EventId, Invariant, Key, Look, Meaning, Moment, NodeId, Reads, Reply, Violation,
 };
 
 use super::writers::logged;
@@ -14,6 +14,7 @@ use crate::hbase::config::HbaseConfig;
 use crate::hbase::disk::Delta;
 use crate::hbase::facts::Fact;
 use crate::hbase::message::{Call, Invocation, Message};
+use crate::hbase::roles::HDFS;
 use crate::hbase::state::{Cell, Change, Region, ServerName};
 use crate::kit::{Answer, Response};
 use crate::vec_map::VecMap;
@@ -126,6 +127,19 @@ impl Opening {
 }
 
 impl AcknowledgedPutsSurvive {
+    /// No region opens after HDFS has lost its files, so the loss is reported here.
+    fn check_files(&self, look: &Look<'_, HbaseNode>) -> Result<(), Violation> {
+        let node_list = look.node_list();
+        let is_hdfs = node_list.node_spec(look.node).kind == HDFS;
+        let Some((put, reply)) = self.ledger.acknowledged.values().next() else { return Ok(()) };
+        if !is_hdfs || node_list.wipes(look.node) == 0 {
+            return Ok(());
+        }
+        let hdfs = node_list.name(look.node);
+        let why = format!("{hdfs} has lost its files, with the put {}={}", put.row, put.cell.value);
+        Err(Violation::new(why, [*reply, look.event]))
+    }
+
     fn opening(
         &self,
         look: &Look<'_, HbaseNode>,
@@ -149,12 +163,15 @@ impl Invariant<HbaseNode> for AcknowledgedPutsSurvive {
     }
 
     fn look(&mut self, look: &Look<'_, HbaseNode>) -> Result<(), Violation> {
+        if look.moment == Moment::Boot {
+            self.check_files(look)?;
+        }
         self.ledger.note_appends(look, |_| {});
         for reply in replies(look).filter(|reply| *reply.result == Reply::Done) {
             self.exercised += 1;
             let Some(put) = self.ledger.acknowledge(&reply) else {
                 let server = look.node_list().name(look.node);
-                let why = format!("{server} acknowledges a put that is in no WAL");
+                let why = format!("{server} acknowledges a put that is in no WAL on disk");
                 return Err(Violation::new(why, [reply.event]));
             };
             self.openings.values().try_for_each(|opening| opening.check(look, put, reply.event))?;
@@ -186,10 +203,8 @@ pub(super) struct ReadsAreCurrent {
     requested: VecMap<NodeId, Key>,
     /// The servers whose WAL is split.
     dead: BTreeSet<ServerName>,
-    /// The first violation by the known limit. It waits for the end, so that it hides no other.
-    excused: Option<Violation>,
-    /// The reply of the violation that is reported.
-    stale_reply: Option<EventId>,
+    /// The receiver of the last stale reply.
+    stale_client: Option<NodeId>,
     exercised: u64,
 }
 
@@ -245,28 +260,23 @@ impl Invariant<HbaseNode> for ReadsAreCurrent {
                 self.dead.insert(*server);
             }
         }
+        let mut stale = None;
         for reply in replies(look) {
-            let Reply::Value(value) = *reply.result else {
-                self.ledger.acknowledge(&reply);
-                continue;
-            };
-            let Some(violation) = self.judge(look, reply.event, value) else { continue };
-            if violation.exemption.is_none() {
-                return Err(violation);
+            if let Reply::Value(value) = *reply.result {
+                let violation = self.judge(look, reply.event, value);
+                stale = stale.or(violation.zip(Some(reply.client)));
+            } else if self.ledger.acknowledge(&reply).is_none() {
+                // The disk hides this put, so the latest one of its row is unknown.
+                self.ledger.acknowledged.clear();
             }
-            self.excused.get_or_insert(violation);
         }
-        Ok(())
-    }
-
-    fn at_end(&mut self, _: &End<'_, HbaseNode>) -> Result<(), Violation> {
-        let Some(violation) = self.excused.take() else { return Ok(()) };
-        self.stale_reply = violation.witness.last().copied();
+        let Some((violation, client)) = stale else { return Ok(()) };
+        self.stale_client = Some(client);
         Err(violation)
     }
 
     fn meanings(&self) -> Vec<Meaning> {
-        self.stale_reply.map(Meaning::ShowsAt).into_iter().collect()
+        self.stale_client.map(Meaning::WrongReplyTo).into_iter().collect()
     }
 
     fn exercised(&self) -> u64 {

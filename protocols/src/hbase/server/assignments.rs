@@ -143,12 +143,18 @@ impl Assignments {
 
     fn begin_move(&mut self, turn: &mut Turn<'_, '_>, command: &Admin) -> Result<(), &'static str> {
         let source = self.host(command.region).ok_or("no such region is open")?;
-        let fits = |node: NodeId| {
-            let name = turn.cx.node_list().name(node);
-            node != source.node()
-                && command.destination.as_ref().is_none_or(|wanted| wanted == name)
+        let named = command.destination.as_ref().map(|name| turn.cx.node_list().find(name));
+        let destination = match named {
+            None => {
+                self.least_loaded(|node| node != source.node()).ok_or("no other server is online")
+            }
+            Some(None) => Err("there is no such node"),
+            Some(Some(wanted)) if wanted == source.node() => Err("the region is already there"),
+            Some(Some(wanted)) => {
+                self.least_loaded(|node| node == wanted).ok_or("that is no online RegionServer")
+            }
         };
-        let destination = self.least_loaded(fits).ok_or("no other such server is online")?.node();
+        let destination = destination?.node();
         self.store(turn, command.region, source, RegionState::Closing { destination });
         Ok(())
     }

@@ -23,6 +23,8 @@ fn begin_recovery(cx: &Cx<'_>, server: ServerName, out: &mut Out) {
 impl FileSystem {
     pub(super) fn step(&mut self, cx: &Cx<'_>, event: Event, out: &mut Out) {
         match event {
+            // An HDFS without its files is not formatted, and does not start.
+            _ if cx.node_list().wipes(cx.id()) > 0 => {}
             Event::Started | Event::DiskFailed => {
                 for (server, wal) in self.disk.wals.iter() {
                     if wal.lease == Lease::Recovering {
@@ -71,7 +73,10 @@ impl FileSystem {
             Call::RecoverLease(_) | Call::IsFileClosed(_) => return Return::StillOpen,
             _ if is_repeated => return Return::Done,
             Call::CreateWal if own.is_renamed => return Return::Refused,
-            Call::Append(_) if own.lease == Lease::Ended => return Return::Refused,
+            // A flush begins with a marker in the WAL.
+            Call::Append(_) | Call::Flush { .. } if own.lease == Lease::Ended => {
+                return Return::Refused;
+            }
             _ => Return::Done,
         };
         out.persist(&mut self.disk, Delta::Executed(invocation));

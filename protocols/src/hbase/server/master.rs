@@ -87,6 +87,12 @@ impl Master {
                 turn.dfs.call(Call::CreateWal);
                 turn.dfs.call(Call::ListMasters);
             }
+            // The znode of its own earlier process. The watch on it leads to the next attempt.
+            (Stage::Backup, News::Read(path, Some(master)))
+                if master.value == address(turn.cx.id()) =>
+            {
+                turn.znodes.delete(path);
+            }
             (Stage::Waiting | Stage::Active, News::Changed(_)) => {
                 turn.znodes.watch_children(znode(SERVERS));
             }

@@ -104,7 +104,8 @@ impl Dfs {
         self.serial.take_if(|own| *own == serial)?;
         out.cancel_timer(RESEND);
         // `AsyncFSWAL.syncFailed`: a failed DataNode looks the same, so the edits get a new file.
-        if matches!((self.queue.front(), &result), (Some(Call::Append(_)), Return::Refused)) {
+        let uses_wal = matches!(self.queue.front(), Some(Call::Append(_) | Call::Flush { .. }));
+        if uses_wal && result == Return::Refused {
             out.emit_now(Fact::AppendRefused);
             self.queue.push_front(Call::CreateWal);
             return None;

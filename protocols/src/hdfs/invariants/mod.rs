@@ -6,7 +6,7 @@ mod reads;
 mod segments;
 
 use sim_engine::{
-    DiskSpec, Duration, Invariant, InvariantInfo, Link, NodeList, Protocol, Recovery,
+    DiskSpec, Duration, Invariant, InvariantInfo, Link, NodeId, NodeList, Protocol, Recovery,
 };
 
 use super::HdfsNode;
@@ -15,6 +15,7 @@ use super::roles::{HdfsRole, JOURNAL_NODE, NAME_NODE, ZOOKEEPER};
 use super::server::Server;
 use crate::embedded::converted;
 use crate::hosted::lost_majority;
+use crate::kit::quorum::majority;
 use crate::kit::time_bounds::{Delays, Replies, Timeout};
 use crate::kit::{
     LINEARIZABILITY, REQUESTS_ANSWERED, RecoveringService, RequestsAnswered, boxed, node_fault,
@@ -95,7 +96,6 @@ pub(super) fn replies(
         Timeout::new(what, need, limit, "a timeout is shorter than the call that it limits")
     };
     let timeouts = vec![
-        timeout("a connection", delays.message.times(2), config.redial_interval()),
         timeout("a write", call.times(2), config.write_timeout),
         timeout("a call of a recovery", call.times(2), config.recovery_timeout),
         timeout("a graceful fencing", delays.message.times(2), config.graceful_fence_timeout),
@@ -118,9 +118,15 @@ impl RecoveringService for Server {
         {
             return Some(fault);
         }
+        let node_list = recovery.node_list();
+        let is_usable =
+            |id: &NodeId| recovery.window.core.contains(id) && node_list.wipes(*id) == 0;
+        let journals = || of_kind(node_list, JOURNAL_NODE);
+        if journals().filter(is_usable).count() < majority(journals().count()) {
+            return Some("no quorum recovered".to_owned());
+        }
         match replies(config, recovery.node_list(), recovery.usual_link(), recovery.usual_disk()) {
-            Ok(replies) => lost_majority(recovery, JOURNAL_NODE)
-                .or_else(|| lost_majority(recovery, ZOOKEEPER))
+            Ok(replies) => lost_majority(recovery, ZOOKEEPER)
                 .or_else(|| replies.suspension(recovery))
                 .or_else(|| unsettled(recovery, "a reply", replies.wait)),
             Err(reason) => Some(reason.to_owned()),

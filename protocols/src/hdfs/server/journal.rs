@@ -1,6 +1,6 @@
 //! A JournalNode (`Journal`). It only answers calls.
 
-use sim_engine::{Mutant, NodeView};
+use sim_engine::{Meaning, Mutant, NodeView};
 
 use crate::hdfs::disk::{Change, Decision, Delta, Disk, Edit, Files, Segment};
 use crate::hdfs::facts::Fact;
@@ -193,13 +193,15 @@ impl Storage for NodeStorage<'_, '_> {
     }
 
     fn write(&mut self, change: Change) {
-        let accepted = if let Change::Decide { first, decision } = change {
-            Some(Fact::RecoveryAccepted { first, last: decision.last })
-        } else {
-            None
+        let fact = match change {
+            Change::Decide { first, decision } => {
+                Some(Fact::RecoveryAccepted { first, last: decision.last })
+            }
+            Change::Rename { first, .. } => Some(Fact::SegmentReplaced { first }),
+            _ => None,
         };
         self.out.persist(self.disk, Delta::Journal(change));
-        if let Some(fact) = accepted {
+        if let Some(fact) = fact {
             self.out.emit(fact);
         }
     }
@@ -227,6 +229,15 @@ impl JournalNode {
     pub(super) fn step(&mut self, cx: &Cx<'_>, event: Event, out: &mut Out) {
         let Event::Received { link, message: Message::Call(invocation) } = event else { return };
         let serial = invocation.serial;
+        // `checkFormatted`: an empty journal would deny the edits that it has acknowledged.
+        if cx.node_list().wipes(cx.id()) > 0 {
+            out.explain(|| Meaning::BlockedBy {
+                rule: "a JournalNode that has lost its files refuses all calls".to_owned(),
+                setting: String::new(),
+            });
+            let result = Return::Refused(Refusal::NotFormatted);
+            return out.transmit(link, Message::Return { serial, result });
+        }
         let epoch = match invocation.call {
             Call::NewEpoch { epoch } => epoch,
             _ => invocation.epoch,

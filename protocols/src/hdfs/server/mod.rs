@@ -84,6 +84,7 @@ impl Service for Server {
     fn step(&mut self, cx: &mut Cx<'_>, event: Event, out: &mut Out) {
         match &mut self.0 {
             Kind::Machine(machine) => machine.step(cx, event, out),
+            _ if matches!(event, Event::Admin(_)) => out.emit_now(Fact::CommandIgnored),
             Kind::Journal(journal) => journal.step(cx, event, out),
             Kind::Zookeeper(zookeeper) => {
                 if let Some(event) = Zookeeper::event(event) {
@@ -127,7 +128,9 @@ impl Service for Server {
 
     fn meanings(&self) -> Vec<Meaning> {
         match self.0 {
-            Kind::Journal(_) => vec![Meaning::Positions { name: "txid", first: 1 }],
+            Kind::Journal(_) => {
+                vec![Meaning::Positions { name: "txid", first: 1 }, Meaning::EntriesAreFinalized]
+            }
             Kind::Machine(_) | Kind::Zookeeper(_) => Vec::new(),
         }
     }

@@ -129,6 +129,8 @@ pub enum Meaning {
     },
     /// State: the values of log entries contain their epochs, so tables do not repeat these.
     EntriesShowEpoch,
+    /// State: a filled cell of a log is in a finalized segment. Others may be committed, too.
+    EntriesAreFinalized,
     /// State: how tables name the places in a log, if not as indexes from 1.
     Positions {
         /// The word for a place: `offset`.

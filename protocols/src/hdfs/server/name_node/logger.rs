@@ -2,7 +2,7 @@
 
 use std::collections::VecDeque;
 
-use sim_engine::{Instant, LinkId, NodeId};
+use sim_engine::{Duration, Instant, LinkId, NodeId};
 
 use crate::hdfs::facts::Fact;
 use crate::hdfs::message::{Call, Invocation, Message, Refusal, Return};
@@ -10,8 +10,11 @@ use crate::hdfs::roles::Port;
 use crate::hdfs::timers::{Alarm, Timer};
 use crate::hdfs::{Cx, Event, Out};
 
-/// Stands for `dfs.qjournal.queued-edits.limit.mb`.
-const QUEUE_MAX: usize = 64;
+/// `dfs.qjournal.queued-edits.limit.mb`: 10 MB, at 100 bytes a call.
+const QUEUE_MAX: usize = 100_000;
+
+/// On a drifting clock, a timer for the last nanoseconds would take no time.
+const TIMER_MIN: Duration = Duration::micros(1);
 
 /// A call that has succeeded or failed.
 pub(super) struct Ended {
@@ -91,7 +94,10 @@ impl Logger {
                 self.is_connected = false;
                 self.end(unreachable, ended, out);
             }
-            (Event::LinkDown { .. }, _) => self.is_connected = false,
+            (Event::LinkDown { .. }, Some(_)) => {
+                out.set_timer(self.timer(), cx.config().redial_interval());
+            }
+            (Event::LinkDown { .. }, None) => self.is_connected = false,
             (Event::Received { message: Message::Return { serial, result }, .. }, Some(_))
                 if self.queue.front().is_some_and(|first| first.serial == serial) =>
             {
@@ -128,12 +134,14 @@ impl Logger {
     /// Sends the first call, or dials for it.
     fn attempt(&self, cx: &Cx<'_>, out: &mut Out) {
         let (Some(deadline), Some(first)) = (self.deadline, self.queue.front()) else { return };
+        let left = deadline.since(cx.monotonic().min(deadline));
         if self.is_connected {
             out.transmit(self.link(), Message::Call(first.clone()));
-            out.set_timer(self.timer(), deadline.since(cx.monotonic().min(deadline)));
+            out.set_timer(self.timer(), left);
         } else {
+            // Another dial would cancel this handshake, so it gets the time of a write.
             out.dial(self.journal, Port::Journal);
-            out.set_timer(self.timer(), cx.config().redial_interval());
+            out.set_timer(self.timer(), left.min(cx.config().write_timeout).max(TIMER_MIN));
         }
     }
 

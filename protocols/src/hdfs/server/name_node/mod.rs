@@ -30,6 +30,8 @@ pub(in crate::hdfs) struct NameNode {
     quorum: Quorum,
     /// When the standby last found new edits.
     last_load: Instant,
+    /// The applied txid when the standby last got a roll. It asks again only after it has read on.
+    rolled_at: Option<u64>,
     /// `None` in a standby.
     writer: Option<Writer>,
 }
@@ -56,6 +58,7 @@ impl NameNode {
             applied: 0,
             quorum: Quorum::new(cx),
             last_load: cx.monotonic(),
+            rolled_at: None,
             writer: None,
         }
     }
@@ -110,7 +113,10 @@ impl NameNode {
                     writer.is_roll_requested |= writer.is_active;
                 }
             }
-            Event::Message { message: Message::Rolled, .. } => self.tail(cx, out),
+            Event::Message { message: Message::Rolled, .. } => {
+                self.rolled_at = Some(self.applied);
+                self.tail(cx, out);
+            }
             event => self.quorum.step(cx, event, out),
         }
         // A call can fail at once, if a majority is out of sync.
@@ -135,7 +141,7 @@ impl NameNode {
     fn on_tail_timer(&mut self, cx: &mut Cx<'_>, out: &mut Out) {
         out.set_timer(TAIL, cx.config().tail_edits_period);
         let is_roll_due = cx.monotonic().since(self.last_load) >= cx.config().log_roll_period;
-        if self.is_standby() && is_roll_due {
+        if self.is_standby() && is_roll_due && self.rolled_at < Some(self.applied) {
             out.send(other_name_node(cx.node_list(), cx.id()), Message::RollEditLog);
         }
         self.tail(cx, out);
@@ -177,7 +183,9 @@ impl NameNode {
     /// Updates that have arrived during a call share the next one.
     fn write_next(&mut self, cx: &mut Cx<'_>, out: &mut Out) {
         let Some(writer) = self.writer.as_ref().filter(|_| self.quorum.is_idle()) else { return };
-        let call = if writer.is_roll_requested {
+        // Updates that have waited for one roll do not wait for the next.
+        let has_overdue_updates = self.applied == writer.segment && !writer.updates.is_empty();
+        let call = if writer.is_roll_requested && !has_overdue_updates {
             Call::FinalizeLogSegment { first: writer.segment, last: self.applied }
         } else if writer.updates.is_empty() {
             return;
