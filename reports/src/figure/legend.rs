@@ -190,7 +190,7 @@ fn marks(frame: &Frame<'_>, layout: &Layout) -> Vec<(LegendMark, String)> {
 /// What the solid and the dashed cells of a log are.
 fn words_of_entries(frame: &Frame<'_>) -> [&'static str; 2] {
     if frame.scene.is_declared(&Meaning::EntriesAreFinalized) {
-        ["in a finalized segment", "in an open segment"]
+        ["finalized by some node", "finalized by no node yet"]
     } else {
         ["committed", "committed by no node yet"]
     }

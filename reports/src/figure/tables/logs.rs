@@ -84,6 +84,7 @@ pub(super) fn fill(
             _ if scene.is_down(*id, shot.at) => scene.absence(*id, shot.at).to_owned(),
             // A lesson says in its heading what matters.
             (None, []) if scene.lesson.is_declared() || has_versions => String::new(),
+            (None, []) if scene.is_declared(&Meaning::EntriesAreFinalized) => String::new(),
             (None, []) => commit_note(shot, line, committed).to_owned(),
             (None, [one]) if !size.is_terse => {
                 format!("removed {}", name_of_removed(scene, shot, one))

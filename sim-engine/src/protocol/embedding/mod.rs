@@ -219,6 +219,22 @@ pub fn step<E: Embedding>(
     out.adopt(effects, |effect| convert_effect(embedding, effect))
 }
 
+/// Like [`step`], for a host that is also a client of its embedded node. Returns the datagrams
+/// that this node addresses to the host's own id. They pass no network and wait for no disk.
+pub fn step_as_client<E: Embedding>(
+    embedding: &E,
+    embedded: &mut E::Embedded,
+    cx: &mut StepContext<'_, E::Embedded>,
+    event: Event<E::Embedded>,
+    out: &mut Effects<E::Host>,
+) -> Vec<<E::Embedded as Node>::Message> {
+    let mut effects = out.nested();
+    embedded.step(cx, event, &mut effects);
+    let replies = effects.take_datagrams(cx.id);
+    out.adopt(effects, |effect| convert_effect(embedding, effect));
+    replies
+}
+
 /// Converts an effect. The numbers of client operations are the same for both nodes.
 fn convert_effect<E: Embedding>(e: &E, effect: Effect<E::Embedded>) -> Effect<E::Host> {
     let link = |link: LinkId<<E::Embedded as Node>::Port>| link.map_port(|port| e.port(port));

@@ -69,6 +69,12 @@ impl<'a, N: Node> StepContext<'a, N> {
         StepContext { id, config, node_list, now, clock, incarnation, mutant, choices, nonces }
     }
 
+    /// Returns the context with another mutant, for a host whose mutant is one of an embedded node.
+    #[must_use]
+    pub fn with_mutant(self, mutant: Option<Mutant>) -> Self {
+        Self { mutant, ..self }
+    }
+
     /// Returns the number of crashes of this node so far.
     pub fn incarnation(&self) -> u32 {
         self.incarnation

@@ -7,6 +7,8 @@
 //!
 //! The meanings of a trace, and what measurements need whatever was recorded (`RunNotes`), are
 //! stored in its node list, the only part of it with private fields.
+//!
+//! Long because it is one enum, with the documentation of each meaning.
 
 use super::view::{Caption, Row};
 use crate::id::{EventId, NodeId};
@@ -226,6 +228,20 @@ pub enum Meaning {
     AcceptsWrite {
         /// Identifies the job among those of all nodes.
         job: u64,
+    },
+
+    // Service registries. Comparisons measure the lookups of clients against the running instances.
+    /// Fact: an instance has started, and tries to register.
+    Registers {
+        /// What stands for it in the [`List`](super::Reply::List) that a lookup returns.
+        number: i64,
+    },
+    /// Fact: the registry has confirmed that.
+    Registered,
+    /// Fact: the node lists these instances from now on. A strip below its lane shows them.
+    Lists {
+        /// In the order of their ids.
+        instances: Vec<NodeId>,
     },
 
     // Leases and versions. A state declares them whenever its view changes.

@@ -312,6 +312,19 @@ impl<N: Node> Effects<N> {
         Effects { list: Vec::new(), tickets: self.tickets, meanings: None }
     }
 
+    /// Removes the datagrams for a node, and returns them.
+    pub(crate) fn take_datagrams(&mut self, receiver: NodeId) -> Vec<N::Message> {
+        let mut taken = Vec::new();
+        self.list.retain(|released| match &released.effect {
+            Effect::Send { to, message } | Effect::SendNow { to, message } if *to == receiver => {
+                taken.push(message.clone());
+                false
+            }
+            _ => true,
+        });
+        taken
+    }
+
     /// Appends all effects of an embedded node, converted by `translate`. Returns its tickets.
     pub(crate) fn adopt<G: Node>(
         &mut self,
