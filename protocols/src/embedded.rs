@@ -3,7 +3,9 @@
 use std::sync::Arc;
 
 use sim_engine::embed::{self, Embedding};
-use sim_engine::{Detail, Effects, Event, Fact, Node, NodeList, NodeSpec, Role, StepContext};
+use sim_engine::{
+    Detail, Effects, Event, Fact, Mutant, Node, NodeList, NodeSpec, Role, StepContext,
+};
 
 /// A node of another protocol, with the node list of that protocol.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -34,6 +36,20 @@ impl<N: Node> Embedded<N> {
     ) {
         let mut inner = cx.nested(config, &*self.node_list);
         embed::step(embedding, &mut self.node, &mut inner, event, out);
+    }
+
+    /// Runs the node with its own `mutant`, and returns its messages to the host.
+    pub(crate) fn step_as_client<E: Embedding<Embedded = N>>(
+        &mut self,
+        embedding: &E,
+        cx: &mut StepContext<'_, E::Host>,
+        config: &N::Config,
+        mutant: Option<Mutant>,
+        event: Event<N>,
+        out: &mut Effects<E::Host>,
+    ) -> Vec<N::Message> {
+        let mut inner = cx.nested(config, &*self.node_list).with_mutant(mutant);
+        embed::step_as_client(embedding, &mut self.node, &mut inner, event, out)
     }
 }
 

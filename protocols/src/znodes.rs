@@ -58,6 +58,10 @@ impl Znodes {
         self.calls.is_empty()
     }
 
+    pub(crate) fn is_connected(&self) -> bool {
+        self.connector().is_connected()
+    }
+
     pub(crate) fn owns(&self, znode: Znode) -> bool {
         znode.owner.is_some() && znode.owner == self.connector().session()
     }
@@ -68,6 +72,10 @@ impl Znodes {
 
     pub(crate) fn watch(&mut self, path: Path) {
         self.call_once(Call::Read { path, kind: WatchKind::Exists, watch: true });
+    }
+
+    pub(crate) fn children(&mut self, path: Path) {
+        self.calls.push_back(Call::Read { path, kind: WatchKind::Children, watch: false });
     }
 
     pub(crate) fn watch_children(&mut self, path: Path) {

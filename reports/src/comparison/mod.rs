@@ -1,6 +1,7 @@
 //! Several systems under the same clients and faults: one table and one picture.
 
 mod holders;
+mod listings;
 mod picture;
 mod reactions;
 mod strips;

@@ -34,6 +34,9 @@ impl Comparison<'_> {
         if self.has_holders() {
             return self.holders_svg();
         }
+        if self.has_listings() {
+            return self.listings_svg();
+        }
         let (mut svg, axis) = (Svg::default(), Axis::new(&self.systems, 2_700..7_550));
         let mut y = self.draw_headline(&mut svg);
         for (index, group) in self.groups().enumerate() {
@@ -140,8 +143,13 @@ impl Comparison<'_> {
             .iter()
             .map(|it| format!("{}, {}", it.report.system, or_dash(it.measured.lost.map(grouped))));
         let about = format!("Acknowledged writes lost: {}.", losses.collect::<Vec<_>>().join("; "));
+        self.page(body, size, &about)
+    }
+
+    /// The page, with the color of acknowledged writes for the dark mode.
+    pub(super) fn page(&self, body: Svg, size: (Px, Px), about: &str) -> String {
         let rule = format!("[data-fill=\"kept\"]{{fill:{}}}}}</style>", KEPT[1]);
-        page(size, &self.headline().0, &about, &body.finish()).replacen("}</style>", &rule, 1)
+        page(size, &self.headline().0, about, &body.finish()).replacen("}</style>", &rule, 1)
     }
 }
 

@@ -56,8 +56,8 @@ impl Axis {
         Rect::new(x, y, self.at(origin, time.end) - x, h)
     }
 
-    fn fault_area(&self, fault: &FirstFault, y: Px, h: Px) -> Rect {
-        self.area(fault.from, &(fault.from..fault.until.unwrap_or(Instant::NEVER)), y, h)
+    fn fault_area(&self, origin: Instant, fault: &FirstFault, y: Px, h: Px) -> Rect {
+        self.area(origin, &(fault.from..fault.until.unwrap_or(Instant::NEVER)), y, h)
     }
 
     pub(super) fn draw_ticks(&self, svg: &mut Svg, y: Px) {
@@ -70,7 +70,12 @@ impl Axis {
 
     /// Draws the bar with the name of the fault.
     pub(super) fn draw_wall(&self, svg: &mut Svg, fault: &FirstFault, y: Px) {
-        let wall = self.fault_area(fault, y + 55, 110);
+        self.draw_wall_from(svg, fault.from, fault, y);
+    }
+
+    /// The same on an axis whose 0 is `origin`.
+    pub(super) fn draw_wall_from(&self, svg: &mut Svg, origin: Instant, fault: &FirstFault, y: Px) {
+        let wall = self.fault_area(origin, fault, y + 55, 110);
         svg.put(&rect(wall).fill(Token::FaultTint).stroke(Token::Fault, 12));
         for x in (wall.x..wall.right() - wall.h).step_by(100) {
             svg.put(&line((x, wall.bottom()), (x + wall.h, wall.y)).stroke(Token::Fault, 6));
@@ -87,7 +92,7 @@ impl Axis {
     /// Shades the time of the fault behind the strips of a system.
     pub(super) fn draw_shade(&self, svg: &mut Svg, measured: &Measured, y: Px, h: Px) {
         let Some(fault) = &measured.fault else { return };
-        let area = self.fault_area(fault, y, h);
+        let area = self.fault_area(fault.from, fault, y, h);
         svg.put(&rect(area).fill(Token::Surf));
         for x in [area.x, area.right()] {
             let edge = line((x, y), (x, y + h)).stroke(Token::Lane, 8);
@@ -146,7 +151,7 @@ impl Axis {
     }
 }
 
-fn look(state: WriteState, area: Rect) -> (Element, Font, Token) {
+pub(super) fn look(state: WriteState, area: Rect) -> (Element, Font, Token) {
     let shape = rect(area);
     match state {
         WriteState::Acknowledged => {

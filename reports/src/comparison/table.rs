@@ -7,6 +7,7 @@ use serde::Serialize;
 use sim_engine::Status;
 
 use super::holders::HoldersJson;
+use super::listings::ListingsJson;
 use super::reactions::REACTIONS;
 use super::{Compared, Comparison, grouped, length, or_dash, tenths};
 use crate::lang::{self, translate};
@@ -82,6 +83,9 @@ impl Comparison<'_> {
         if self.has_holders() {
             return self.holders_text();
         }
+        if self.has_listings() {
+            return self.listings_text();
+        }
         if !self.has_operations() {
             let note = "Times and messages, with heartbeats, are counted from the first fault.";
             return format!("{}\n{}", self.block(&REACTIONS), translate(note));
@@ -121,6 +125,8 @@ pub(crate) struct MeasurementsJson {
     forced_writes_per_operation: Option<f64>,
     #[serde(skip_serializing_if = "Option::is_none")]
     lock: Option<HoldersJson>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    registry: Option<ListingsJson>,
 }
 
 impl From<&Measured> for MeasurementsJson {
@@ -136,6 +142,7 @@ impl From<&Measured> for MeasurementsJson {
             bytes_per_operation: number(|cost| cost.bytes),
             forced_writes_per_operation: number(|cost| cost.forced_writes),
             lock: measured.holders.as_ref().map(HoldersJson::from),
+            registry: measured.listings.as_ref().map(ListingsJson::from),
         }
     }
 }

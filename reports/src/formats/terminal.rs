@@ -299,7 +299,11 @@ impl Writer {
         }
         let counts = outcome.measurements.counts.iter().filter(|(_, number)| **number > 0);
         for (name, number) in counts {
-            self.entry("measured", &format!("{} {number}", name.replace('_', " ")));
+            let text = match name.strip_suffix("_ms") {
+                Some(name) => format!("{name} {number} ms"),
+                None => format!("{name} {number}"),
+            };
+            self.entry("measured", &text.replace('_', " "));
         }
         self.times(report);
     }

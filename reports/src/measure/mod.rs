@@ -7,6 +7,7 @@
 
 mod holders;
 mod leaders;
+mod listings;
 mod reads;
 #[cfg(test)]
 mod tests;
@@ -15,13 +16,14 @@ mod writes;
 pub(crate) use holders::Holders;
 pub use leaders::{Failover, Leadership};
 pub(crate) use leaders::{is_cut_off, separates};
+pub(crate) use listings::{Listings, Lookups, Registration, Seen};
 pub use writes::{ClientWrites, Period, WriteState};
 
 use std::ops::Range;
 
 use sim_engine::{
     Duration, Ending, EventKind, FaultView, History, Instant, Meaning, NodePart, Operation,
-    OperationRecord, Outcome, Trace,
+    OperationRecord, Outcome, Trace, TraceEvent,
 };
 
 use crate::sort::IntoSet;
@@ -49,6 +51,8 @@ pub struct Measured {
     pub costs: [Cost; 2],
     /// The holders, if the clients compete for a lock.
     pub(crate) holders: Option<Holders>,
+    /// The lists, if the clients look up the instances of a service.
+    pub(crate) listings: Option<Listings>,
 }
 
 /// The first fault of a run.
@@ -114,7 +118,7 @@ impl Measured {
         let start = workload.first().map_or(Instant::ZERO, |it| it.invoked_at);
         let window = start..ends.max().unwrap_or(trace.end);
         let lost = read_back.and_then(|_| reads::lost(workload, checks));
-        let fault = first_fault(trace);
+        let fault = faults(trace).next();
         let split = fault.as_ref().map_or(window.end, |it| it.from.clamp(start, window.end));
         let writers = workload.iter().filter(|it| is_write(it)).map(|it| it.client).into_set();
         let client = |id| ClientWrites::of(id, trace, workload, &outages, lost.as_ref());
@@ -128,6 +132,7 @@ impl Measured {
             leadership: Leadership::of(trace),
             costs: [start..split, split..window.end].map(|part| cost(&part, workload, trace)),
             holders: Holders::of(trace),
+            listings: Listings::of(trace, workload, &outages),
             window,
             fault,
         })
@@ -170,14 +175,20 @@ pub fn stale_reads(history: &History, read_back: Option<Instant>) -> Option<u64>
     (reads.judged > 0 && reads.skipped == 0).then_some(reads.stale)
 }
 
-fn first_fault(trace: &Trace) -> Option<FirstFault> {
-    let mut events = trace.events.iter();
-    let (first, view) = events.find_map(|event| match &event.what {
-        EventKind::FaultBegan(view) => Some((event, Some(view))),
-        EventKind::Crashed { .. } => Some((event, None)),
-        _ => None,
-    })?;
-    let end = events.find(|event| match event.what {
+/// The faults of a run, in their order.
+pub(crate) fn faults(trace: &Trace) -> impl Iterator<Item = FirstFault> {
+    (0..trace.events.len()).filter_map(|index| fault_at(&trace.events[index..]))
+}
+
+/// The fault that begins with the first of these events.
+fn fault_at(events: &[TraceEvent]) -> Option<FirstFault> {
+    let (first, later) = events.split_first()?;
+    let view = match &first.what {
+        EventKind::FaultBegan(view) => Some(view),
+        EventKind::Crashed { .. } => None,
+        _ => return None,
+    };
+    let end = later.iter().find(|event| match event.what {
         EventKind::FaultEnded { began, .. } => began == first.id,
         EventKind::Started { .. } => view.is_none() && event.node == first.node,
         _ => false,

@@ -45,7 +45,7 @@ pub(super) fn files(systems: &[Compared<'_>]) -> Files {
     }
     if let Some(comparison) = Comparison::new(systems) {
         files.add("comparison.svg", comparison.svg());
-        if !comparison.has_holders() {
+        if !comparison.has_holders() && !comparison.has_listings() {
             files.add("comparison-small.svg", comparison.small_svg());
         }
         files.add("comparison.json", output::pretty(&outcomes));

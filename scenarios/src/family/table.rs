@@ -4,9 +4,9 @@
 //! Long because it is one table, with a line for each scenario.
 
 use protocols::{
-    atomic_commit, chord, dynamo, elasticsearch, gossip, hbase, hdfs, kafka, lease, locks,
-    multi_raft, mvcc, paxos, primary_backup, quorum, quorum_primary, raft, redis, sharding, vrrp,
-    zab,
+    atomic_commit, chord, consul, dynamo, elasticsearch, eureka, gossip, hbase, hdfs, kafka, lease,
+    locks, multi_raft, mvcc, paxos, primary_backup, quorum, quorum_primary, raft, redis, sharding,
+    vrrp, zab, zookeeper_registry,
 };
 
 families! {
@@ -433,6 +433,26 @@ families! {
             "lock-zk-sequential",
             "lock-same-faults",
             "lock-chaos",
+        ]
+    }
+    "registry" {
+        chapters: [
+            "registry": "Service registries",
+                "what Eureka, Consul and ZooKeeper list after a crash and in a partition";
+        ]
+        protocols: [
+            "eureka": eureka::Eureka,
+                judged("registry-chaos", "eviction-after-lease", "live-instances-listed");
+            "consul": consul::Consul,
+                judged("registry-consul-chaos", "catalog-linearizable", "live-instances-listed");
+            "zookeeper-registry": zookeeper_registry::ZookeeperRegistry,
+                judged("registry-zookeeper-chaos", "registration-has-znode", "live-instances-listed");
+        ]
+        scenarios: [
+            "registry-same-faults",
+            "registry-chaos",
+            "registry-consul-chaos",
+            "registry-zookeeper-chaos",
         ]
     }
     "hdfs" {

@@ -7,7 +7,7 @@ use sim_engine::{Effects, Event, Never, Node, NodeId, NodeView, RoleClass, Stand
 
 use super::config::{Admin, GossipConfig, Role};
 use super::facts::Fact;
-use super::message::{Alarm, Message};
+use super::message::{Alarm, Health, Message};
 use epidemic::Epidemic;
 use swim::Swim;
 
@@ -19,6 +19,13 @@ type Out = Effects<Member>;
 pub struct Member {
     pub(super) epidemic: Epidemic,
     pub(super) swim: Option<Swim>,
+}
+
+impl Member {
+    /// For the protocols that embed SWIM.
+    pub(crate) fn is_dead(&self, member: NodeId) -> bool {
+        self.swim.as_ref().is_some_and(|swim| swim.status(member).health == Health::Dead)
+    }
 }
 
 fn peers(cx: &Cx<'_>) -> Vec<NodeId> {

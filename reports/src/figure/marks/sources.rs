@@ -1,10 +1,12 @@
-//! A strip below a lane: the server or the snapshot of a client, or the shards of a server.
+//! A strip below a lane: the server or snapshot of a client, shards, or a list of instances.
 
 use sim_engine::{Instant, Meaning, NodeId};
 
 use super::strips::{self, Colors, HEIGHT};
 use crate::figure::layout::{Frame, Mark};
+use crate::measure::count;
 use crate::story::facts::{self, Fact};
+use crate::story::words;
 use crate::svg::{Px, Rect, Token};
 
 /// The distance of the top of the strip from the center of the lane.
@@ -50,18 +52,25 @@ fn source(frame: &Frame<'_>, fact: Fact<'_>) -> Option<Source> {
     let (lane, texts, color) = fact.meanings.iter().find_map(|meaning| match meaning {
         Meaning::RoutesTo { server, color } => {
             let name = server.map(|server| frame.scene.trace.node_list.name(server));
-            Some((fact.of, name.map(|name| [format!("sends to {name}"), name.to_owned()]), color))
+            Some((fact.of, name.map(|name| [format!("sends to {name}"), name.to_owned()]), *color))
         }
         Meaning::Snapshot { client, sees, color } => {
-            Some((*client, sees.clone().map(|sees| [format!("snapshot: {sees}"), sees]), color))
+            Some((*client, sees.clone().map(|sees| [format!("snapshot: {sees}"), sees]), *color))
         }
         Meaning::Serves { shards, color } => {
             let texts = [format!("serves {shards}"), shards.clone()];
-            Some((fact.of, (!shards.is_empty()).then_some(texts), color))
+            Some((fact.of, (!shards.is_empty()).then_some(texts), *color))
+        }
+        Meaning::Lists { instances } => {
+            let names = words::names(&frame.scene.trace.node_list, instances);
+            let listed = words::ranges(&names).join(", ");
+            let texts = (!names.is_empty()).then(|| [format!("lists {listed}"), listed]);
+            // Lists that differ by one instance have different hues.
+            Some((fact.of, texts, count(instances.iter())))
         }
         _ => None,
     })?;
-    Some(Source { lane, kept_by: fact.of, at: fact.at, texts, color: *color })
+    Some(Source { lane, kept_by: fact.of, at: fact.at, texts, color })
 }
 
 /// The time of the next source of the lane, or of a crash.

@@ -199,7 +199,7 @@ fn unwritten(reports: &[Report], problem: &Problem) -> Answer {
     Answer { notes: format!("{notes}error: {problem}\n"), code: UNMET, ..Answer::default() }
 }
 
-/// The reports and their comparison. Of lost writes and of holders, only the latter is printed.
+/// The reports and their comparison. Of lost writes, holders and lists, only the latter is printed.
 fn text(
     scenario: &Scenario,
     reports: &[Report],
@@ -209,8 +209,11 @@ fn text(
 ) -> String {
     let comparison = Comparison::new(measured);
     let table = comparison.as_ref().map(Comparison::text);
-    let has_reports =
-        comparison.is_none_or(|it| !it.has_holders() && scenario.file.read_back().is_none());
+    let is_figure = scenario.value()["figure"]["comparison"] == true;
+    let has_reports = comparison.is_none_or(|comparison| {
+        let is_enough = comparison.has_holders() || comparison.has_listings() && is_figure;
+        !is_enough && scenario.file.read_back().is_none()
+    });
     let mut files = String::new();
     for (name, systems) in [("comparison.svg", 2), ("charts", 1)] {
         let is_written = |folder: &&Path| measured.len() >= systems && folder.join(name).exists();

@@ -22,7 +22,7 @@ const SELECTORS: [(&str, &str); 8] = [
     ("NAME", "The nodes with this name, bound name, role, room or data center."),
 ];
 
-const MEASUREMENTS: [(&str, &str); 12] = [
+const MEASUREMENTS: [(&str, &str); 14] = [
     ("unavailable", "The longest outage of any client."),
     ("two_leaders", "The time with two running leaders of one shard; for a lock, holders."),
     (
@@ -55,6 +55,12 @@ const MEASUREMENTS: [(&str, &str); 12] = [
         "In Redis Cluster, the longest time from the crash of a master until a surviving node \
          learns who was elected in its place; not measured if it restarts before that election.",
     ),
+    (
+        "dead_listed",
+        "In a service registry, the longest time from the first to the last of consecutive lookups \
+         of one client that list an instance which is down.",
+    ),
+    ("live_missing", "The same for lookups that omit an instance which runs."),
     ("gossip_bytes", "In Redis Cluster, the bytes on the cluster bus."),
     ("redirects", "In Redis Cluster, the `MOVED` and `ASK` replies."),
 ];

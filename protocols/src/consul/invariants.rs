@@ -1,0 +1,191 @@
+//! The invariants. Linearizability is judged against the committed log, which orders all writes.
+
+use sim_engine::{
+    DiskSpec, EventId, Invariant, InvariantInfo, Link, Look, Meaning, NodeId, NodeList, Protocol,
+    Reads, Recovery, Violation,
+};
+
+use super::ConsulNode;
+use super::config::ConsulConfig;
+use super::facts::Fact;
+use super::message::{Message, Query, Return, Rpc};
+use super::server::{Agent, in_raft};
+use super::state::{Catalog, Change};
+use crate::embedded::converted;
+use crate::gossip::Gossip;
+use crate::hosted::lost_majority;
+use crate::kit::time_bounds::{Delays, Replies, Timeout};
+use crate::kit::{boxed, safety, to_u64};
+use crate::raft::{self, Raft};
+use crate::registry::{
+    self, Consistency, DEAD_INSTANCES_REMOVED, LIVE_INSTANCES_LISTED, Registry, RegistryRole,
+    SERVER,
+};
+use crate::vec_map::VecMap;
+
+const CATALOG_LINEARIZABLE: InvariantInfo = safety(
+    "catalog-linearizable",
+    "consistent lookups are current",
+    "a confirmed write is committed, and a `consistent` lookup returns the committed catalog of \
+     some time between its request and its reply",
+);
+
+pub(super) const INFO: &[InvariantInfo] =
+    &[CATALOG_LINEARIZABLE, LIVE_INSTANCES_LISTED, DEAD_INSTANCES_REMOVED];
+
+pub(super) fn all() -> Vec<Box<dyn Invariant<ConsulNode>>> {
+    vec![
+        boxed::<_, CatalogLinearizable>(),
+        registry::live_instances_listed(),
+        registry::dead_instances_removed(),
+    ]
+}
+
+#[derive(Debug, Default)]
+struct CatalogLinearizable {
+    catalog: Catalog,
+    /// The entries that any server has applied, from the index 1 on.
+    entries: Vec<Applied>,
+    /// The last call of each agent.
+    calls: VecMap<NodeId, Begun>,
+    wronged: Option<NodeId>,
+    exercised: u64,
+}
+
+#[derive(Debug)]
+struct Applied {
+    change: Option<(Change, NodeId)>,
+    /// What a lookup returns after it.
+    healthy: Vec<NodeId>,
+}
+
+#[derive(Clone, Copy, Debug)]
+struct Begun {
+    id: u64,
+    /// The number of applied entries at its first attempt.
+    entries: usize,
+    event: EventId,
+}
+
+impl CatalogLinearizable {
+    fn check(&mut self, rpc: Rpc, result: &Return, begun: Begun) -> Result<(), &'static str> {
+        let (before, meanwhile) = self.entries.split_at(begun.entries);
+        let (is_explained, what) = match (rpc.query, result) {
+            (Query::Lookup(Consistency::Consistent), Return::Instances(listed)) => {
+                let at_begin = before.last().map_or(&[][..], |entry| &entry.healthy);
+                let was_current = meanwhile.iter().any(|entry| entry.healthy == *listed);
+                (
+                    at_begin == listed || was_current,
+                    "answers a consistent lookup with an outdated list",
+                )
+            }
+            (query, Return::Done) => {
+                let change =
+                    if query == Query::Register { Change::Register } else { Change::Deregister };
+                let is_committed =
+                    meanwhile.iter().any(|entry| entry.change == Some((change, rpc.origin)));
+                (is_committed, "confirms a write that is not committed")
+            }
+            _ => return Ok(()),
+        };
+        self.exercised += 1;
+        if is_explained { Ok(()) } else { Err(what) }
+    }
+}
+
+impl Invariant<ConsulNode> for CatalogLinearizable {
+    fn name(&self) -> &'static str {
+        CATALOG_LINEARIZABLE.name
+    }
+
+    fn reads(&self, _: &ConsulConfig) -> Reads {
+        Reads::FACTS.and(Reads::MESSAGES)
+    }
+
+    fn look(&mut self, look: &Look<'_, ConsulNode>) -> Result<(), Violation> {
+        // Without it, a crash in this step has hidden the entries.
+        let server = look.memory(look.node).and_then(|node| node.server()?.catalog_server());
+        for (_, fact) in look.facts() {
+            if let (Fact::Raft(raft::Fact::Applied { index, .. }), Some(server)) = (fact, server)
+                && *index == to_u64(self.entries.len()) + 1
+            {
+                let command = server.raft().command_at(*index);
+                let change = command.and_then(|command| Change::of(look.node_list(), command));
+                if let Some((change, instance)) = change {
+                    self.catalog.apply(change, instance);
+                }
+                self.entries.push(Applied { change, healthy: self.catalog.healthy() });
+            }
+        }
+        for (event, _, message) in look.sent() {
+            match message {
+                Message::Call(Rpc { origin, id, .. }) if *origin == look.node => {
+                    if self.calls.get(origin).is_none_or(|last| last.id != *id) {
+                        self.calls
+                            .insert(*origin, Begun { id: *id, entries: self.entries.len(), event });
+                    }
+                }
+                // A follower only passes on what the leader has sent.
+                Message::Return { rpc, result }
+                    if server.is_some_and(|it| it.raft().standing().leads) =>
+                {
+                    let begun = self.calls.get(&rpc.origin).filter(|last| last.id == rpc.id);
+                    let Some(&begun) = begun else { continue };
+                    if let Err(what) = self.check(*rpc, result, begun) {
+                        self.wronged = Some(rpc.origin);
+                        let why = format!("{} {what}", look.node_list().name(look.node));
+                        return Err(Violation::new(why, [begun.event, event]));
+                    }
+                }
+                _ => {}
+            }
+        }
+        Ok(())
+    }
+
+    fn meanings(&self) -> Vec<Meaning> {
+        self.wronged.map(Meaning::WrongReplyTo).into_iter().collect()
+    }
+
+    fn exercised(&self) -> u64 {
+        self.exercised
+    }
+}
+
+impl Registry for Agent {
+    /// A leader is elected and gossip settles. Then a late `deregister` may have to be overwritten.
+    fn bounds(
+        config: &ConsulConfig,
+        node_list: &NodeList<RegistryRole>,
+        link: &Link,
+        disk: DiskSpec,
+    ) -> Result<Replies, &'static str> {
+        if link.loss > 0 {
+            return Err("lost probes can mark a running node critical at any time");
+        }
+        let election =
+            Raft::recovery_time(&config.raft(), &converted(node_list, in_raft), link, disk)?;
+        let members = converted(node_list, |_| crate::gossip::Role::Server {});
+        let detection =
+            Gossip::recovery_time(&config.gossip(node_list.len()), &members, link, disk)?;
+        let delays = Delays::of(link, disk);
+        let servers = to_u64(registry::servers(node_list).count());
+        let calls =
+            (config.call_time() + config.sync_retry).times(servers.div_ceil(config.attempts()) + 1);
+        let reason = "a timeout is shorter than the call that it limits";
+        let heartbeat = config.raft().heartbeat_interval + delays.round_trip();
+        let timeouts = vec![
+            Timeout::new("a heartbeat", heartbeat, config.leader_lease(), reason),
+            Timeout::new("a call", delays.round_trip().times(3), config.call_time(), reason),
+        ];
+        Ok(Replies::new(timeouts, election.max(detection) + config.sync_interval + calls))
+    }
+
+    fn obstacle(recovery: &Recovery<'_, ConsulNode>) -> Option<String> {
+        lost_majority(recovery, SERVER)
+    }
+
+    fn listed(&self) -> Option<&[NodeId]> {
+        Some(&self.catalog_server()?.listed)
+    }
+}

@@ -1,0 +1,106 @@
+//! Consul's catalog: a Raft log of registrations, and gossip that finds dead nodes.
+//!
+//! Each node runs an agent. That of an instance writes its service to the catalog. When the leader
+//! learns by gossip that a node is dead, it marks the node critical, and lookups omit it. The mode
+//! of a lookup decides who answers: any server, the leader, or a leader that a majority confirms.
+//!
+//! The servers embed [`raft`], and all agents the SWIM of [`gossip`]. The rest follows Consul's
+//! documentation and its `rpc.go` and `leader.go`.
+//!
+//! # What is left out
+//!
+//! Checks of a service, blocking queries, agent caches, the key-value store, sessions, Autopilot and
+//! federation. News of members travels only with probes, and there is no Lifeguard. An agent tries
+//! the servers in turn, also those that it knows to be dead.
+
+#![expect(unnameable_types, reason = "messages and facts are no part of the API")]
+
+mod client;
+mod config;
+mod facts;
+mod invariants;
+mod message;
+mod mutants;
+mod requests;
+mod serf;
+mod server;
+mod state;
+
+pub use config::ConsulConfig;
+
+use sim_engine::{
+    DiskSpec, Duration, Invariant, InvariantInfo, Lexicon, Link, MutantInfo, NodeList, Protocol,
+    Setting, SetupError, Spellings,
+};
+
+use self::client::Lookups;
+use self::facts::Fact;
+use self::message::{Alarm, Message};
+use self::server::Agent;
+use crate::embedded::converted;
+#[cfg(doc)]
+use crate::gossip;
+use crate::kit::ServiceNode;
+use crate::raft::{self, Raft};
+use crate::registry::{self, Registry, RegistryRole};
+
+type ConsulNode = ServiceNode<Agent>;
+
+type Cx<'a> = crate::kit::Cx<'a, Agent>;
+type Out = crate::kit::Out<Agent>;
+type Event = sim_engine::Event<ConsulNode>;
+
+/// The protocol.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Consul;
+
+crate::compiled::compile!(Consul);
+
+impl Protocol for Consul {
+    type Node = ConsulNode;
+
+    const NAME: &'static str = "consul";
+    const ABOUT: &'static str = "Consul: a service registry in a Raft log, with three read modes";
+    const LEXICON: Lexicon = Raft::LEXICON;
+    const INVARIANTS: &'static [InvariantInfo] = invariants::INFO;
+    const MUTANTS: &'static [MutantInfo] = mutants::ALL;
+    const FACTS: &'static [&'static str] = Fact::NAMES;
+    const MESSAGES: &'static [&'static str] = Message::KINDS;
+    const TIMERS: &'static [&'static str] =
+        &crate::kit::joined::<{ Alarm::NAMES.len() + 1 }>(&[Alarm::NAMES, &["election"]]);
+    const ROLES: &'static [&'static str] =
+        &["follower", "pre-candidate", "candidate", "leader", "instance", "client"];
+    const SPELLINGS: Spellings = config::SPELLINGS;
+    const SETTINGS: &'static [Setting] = config::SETTINGS;
+    const COMMANDS: &'static [&'static str] = &[r#""stop""#];
+
+    fn invariants() -> Vec<Box<dyn Invariant<ConsulNode>>> {
+        invariants::all()
+    }
+
+    fn check(config: &ConsulConfig) -> Result<(), String> {
+        config.check()
+    }
+
+    fn check_nodes(
+        node_list: &NodeList<RegistryRole>,
+        disks: &[raft::Durable],
+    ) -> Result<(), SetupError> {
+        registry::check_nodes(node_list)?;
+        Raft::check_nodes(&converted(node_list, server::in_raft), disks)
+    }
+
+    fn recovery_time(
+        config: &ConsulConfig,
+        node_list: &NodeList<RegistryRole>,
+        link: &Link,
+        disk: DiskSpec,
+    ) -> Result<Duration, &'static str> {
+        Agent::bounds(config, node_list, link, disk)?.recovery_time()
+    }
+
+    fn subtitle(config: &ConsulConfig) -> Vec<String> {
+        Raft::subtitle(&config.raft()).into_iter().take(1).collect()
+    }
+}

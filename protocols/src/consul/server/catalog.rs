@@ -1,0 +1,260 @@
+//! A server: the catalog on top of an embedded Raft server, and the three modes of a lookup.
+
+use sim_engine::embed::Embedding;
+use sim_engine::{Meaning, Never, NodeId, Operation};
+
+use super::leadership::{Leadership, Received};
+use crate::consul::facts::Fact;
+use crate::consul::message::{Alarm, Message, Query, Return, Timer};
+use crate::consul::mutants::{CRITICAL_FOR_GOOD, IN_RAFT, REPLY_BEFORE_COMMIT};
+use crate::consul::serf::Serf;
+use crate::consul::state::{Catalog, Change};
+use crate::consul::{ConsulNode, Cx, Event, Out};
+use crate::embedded::Embedded;
+use crate::hosted::share;
+use crate::kit::ReplicatedService;
+use crate::raft::{self, RaftNode, RaftRole};
+use crate::registry::{Admin, Consistency, RegistryRole, announce, instances};
+
+const LEASE: Timer = Timer::Consul(Alarm::Lease);
+
+type RaftEvent = sim_engine::Event<RaftNode>;
+
+pub(in crate::consul) fn in_raft(role: &RegistryRole) -> RaftRole {
+    match role {
+        RegistryRole::Server {} => RaftRole::Server {},
+        _ => RaftRole::Client(raft::ClientSettings::default()),
+    }
+}
+
+struct InServer;
+
+impl Embedding for InServer {
+    type Host = ConsulNode;
+    type Embedded = RaftNode;
+
+    fn message(&self, message: raft::Message) -> Message {
+        Message::Raft(message)
+    }
+    fn port(&self, port: Never) -> Never {
+        port
+    }
+    fn timer(&self, timer: raft::Alarm) -> Timer {
+        Timer::Raft(timer)
+    }
+    fn delta(&self, delta: raft::Delta) -> raft::Delta {
+        delta
+    }
+    fn fact(&self, fact: raft::Fact) -> Fact {
+        Fact::Raft(fact)
+    }
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub(in crate::consul) struct Server {
+    raft: Embedded<RaftNode>,
+    /// The state after the entry at `applied`.
+    catalog: Catalog,
+    applied: u64,
+    pub(in crate::consul) listed: Vec<NodeId>,
+    /// Before that, its catalog is empty only because it has restarted.
+    has_known_leader: bool,
+    leadership: Option<Leadership>,
+}
+
+impl Server {
+    pub(super) fn boot(cx: &Cx<'_>, disk: &raft::Durable) -> Self {
+        Self {
+            raft: Embedded::boot(cx, &cx.config().raft(), in_raft, disk),
+            catalog: Catalog::default(),
+            applied: 0,
+            listed: Vec::new(),
+            has_known_leader: false,
+            leadership: None,
+        }
+    }
+
+    pub(in crate::consul) fn raft(&self) -> &raft::Server {
+        self.raft.node.server().expect("it is a server of Raft")
+    }
+
+    pub(super) fn step(&mut self, cx: &mut Cx<'_>, event: Event, out: &mut Out) {
+        let for_raft = match event {
+            Event::Admin(Admin::Stop) => return out.halt(),
+            Event::Message { from, message: Message::Call(rpc) } => {
+                return self.on_call(cx, Received { from, rpc }, out);
+            }
+            Event::Message { message: message @ Message::Return { rpc, .. }, .. } => {
+                return out.send_now(rpc.origin, message);
+            }
+            Event::Timer(LEASE) => return self.check_lease(cx, out),
+            Event::Message { from, message: Message::Raft(message) } => {
+                if let Some(leadership) = &mut self.leadership
+                    && message.reply_term() == Some(leadership.term)
+                {
+                    leadership.contacts.insert(from, cx.monotonic());
+                }
+                RaftEvent::Message { from, message }
+            }
+            Event::Started => RaftEvent::Started,
+            Event::Timer(Timer::Raft(alarm)) => RaftEvent::Timer(alarm),
+            Event::Synced(ticket) => RaftEvent::Synced(ticket),
+            Event::DiskFailed => RaftEvent::DiskFailed,
+            _ => return,
+        };
+        self.step_raft(cx, for_raft, out);
+    }
+
+    fn on_call(&mut self, cx: &mut Cx<'_>, call: Received, out: &mut Out) {
+        let listed = || Return::Instances(self.listed.clone());
+        match (call.rpc.query, &mut self.leadership) {
+            // Neither asks another server, so both can be stale.
+            (Query::Lookup(Consistency::Stale), _) if self.has_known_leader => {
+                call.answer(listed(), out)
+            }
+            (Query::Lookup(Consistency::Default), Some(_)) => call.answer(listed(), out),
+            // Raft answers a read once a majority has confirmed the leader, and the log is applied.
+            (Query::Lookup(_), Some(leadership)) => {
+                let seq = cx.nonce();
+                leadership.lookups.insert(seq, call);
+                let key = "catalog".parse().expect("it is a short word");
+                self.request(cx, seq, Operation::Read { key }, out);
+            }
+            (query, Some(leadership)) => {
+                if cx.mutant(REPLY_BEFORE_COMMIT) {
+                    call.answer(Return::Done, out);
+                }
+                let index =
+                    self.raft.node.server().map_or(0, |raft| raft.memory().log.last_index()) + 1;
+                leadership.writes.insert(index, call);
+                let change =
+                    if query == Query::Register { Change::Register } else { Change::Deregister };
+                self.append(cx, change, call.rpc.origin, out);
+            }
+            (_, None) => self.forward(call, out),
+        }
+    }
+
+    /// A call is passed on once, so that two servers with old news cannot loop.
+    fn forward(&self, call: Received, out: &mut Out) {
+        if let Some(leader) = self.raft().leader().filter(|_| call.from == call.rpc.origin) {
+            return out.send_now(leader, Message::Call(call.rpc));
+        }
+        out.explain(|| Meaning::BlockedBy {
+            rule: "a server without a leader serves only stale lookups".to_owned(),
+            setting: String::new(),
+        });
+        call.answer(Return::NoLeader, out);
+    }
+
+    fn append(&mut self, cx: &mut Cx<'_>, change: Change, instance: NodeId, out: &mut Out) {
+        let index = self.raft().memory().log.last_index() + 1;
+        self.request(cx, index, change.command(cx.node_list(), instance), out);
+        assert_eq!(self.raft().memory().log.last_index(), index, "a leader appends each command");
+    }
+
+    /// The server is a client of its own Raft server, with one session for each term.
+    fn request(&mut self, cx: &mut Cx<'_>, seq: u64, operation: Operation, out: &mut Out) {
+        let session = self.raft().standing().epoch;
+        let message = raft::Message::ClientRequest { session, seq, operation };
+        self.step_raft(cx, RaftEvent::Message { from: cx.id(), message }, out);
+    }
+
+    fn step_raft(&mut self, cx: &mut Cx<'_>, event: RaftEvent, out: &mut Out) {
+        let mutant = IN_RAFT.into_iter().find(|(own, _)| cx.mutant(*own)).map(|(_, inner)| inner);
+        let replies =
+            self.raft.step_as_client(&InServer, cx, &cx.config().raft(), mutant, event, out);
+        self.has_known_leader |= self.raft().leader().is_some();
+        // A deposed leader must not take the entries of its successor for its own writes.
+        self.follow_leadership(cx, out);
+        self.apply_committed(cx, out);
+        let Some(leadership) = &mut self.leadership else { return };
+        for reply in replies {
+            if let raft::Message::ClientReply { seq, .. } = reply
+                && let Some(call) = leadership.lookups.remove(&seq)
+            {
+                call.answer(Return::Instances(self.listed.clone()), out);
+            }
+        }
+    }
+
+    fn follow_leadership(&mut self, cx: &Cx<'_>, out: &mut Out) {
+        let standing = self.raft().standing();
+        let led_term = standing.leads.then_some(standing.epoch);
+        if let Some(ended) = self.leadership.take_if(|own| Some(own.term) != led_term) {
+            ended.end(out);
+        }
+        if let (Some(term), None) = (led_term, &self.leadership) {
+            self.leadership = Some(Leadership::new(cx, term));
+            out.emit_now(Fact::LeadershipAcquired { term });
+            out.set_timer(LEASE, cx.config().leader_lease());
+        }
+    }
+
+    fn apply_committed(&mut self, cx: &Cx<'_>, out: &mut Out) {
+        if self.applied == self.raft().commit() {
+            return;
+        }
+        while self.applied < self.raft().commit() {
+            self.applied += 1;
+            let command = self.raft().command_at(self.applied);
+            let change = command.and_then(|command| Change::of(cx.node_list(), command));
+            let Some((change, instance)) = change else { continue };
+            let has_changed = self.catalog.apply(change, instance);
+            let term = self.raft().memory().log.term_at(self.applied);
+            let own = self.leadership.as_mut().filter(|leadership| Some(leadership.term) == term);
+            let Some(leadership) = own else { continue };
+            if has_changed {
+                out.emit_now(fact_of(change, instance));
+            }
+            if let Some(call) = leadership.writes.remove(&self.applied) {
+                call.answer(Return::Done, out);
+            }
+        }
+        announce(&mut self.listed, self.catalog.healthy(), |fact| {
+            out.emit_now(Fact::Registry(fact))
+        });
+    }
+
+    fn check_lease(&mut self, cx: &mut Cx<'_>, out: &mut Out) {
+        let Some(leadership) = &self.leadership else { return };
+        let lease = cx.config().leader_lease();
+        if leadership.has_lease(cx) {
+            return out.set_timer(LEASE, share(lease, 5));
+        }
+        out.emit_now(Fact::LeaseLost { lease });
+        // Raft's own check forgets all replies, so the second one in a row ends the leadership.
+        for _ in 0..2 {
+            self.step_raft(cx, RaftEvent::Timer(raft::Alarm::CheckQuorum), out);
+        }
+        assert!(self.leadership.is_none(), "a leader without replies steps down");
+    }
+
+    /// `reconcileMember`: the leader writes what its failure detector has found.
+    pub(super) fn reconcile(&mut self, cx: &mut Cx<'_>, serf: &Serf, out: &mut Out) {
+        let applied_term = self.raft().memory().log.term_at(self.applied);
+        for instance in instances(cx.node_list()) {
+            // The catalog is complete only with an entry of the leader's own term.
+            let ready = self.leadership.as_mut().filter(|own| Some(own.term) == applied_term);
+            let Some(leadership) = ready else { return };
+            let is_dead = serf.is_dead(instance);
+            if !is_dead && cx.mutant(CRITICAL_FOR_GOOD) {
+                continue;
+            }
+            let committed = self.catalog.critical.contains(&instance);
+            if leadership.marked.insert(instance, is_dead).unwrap_or(committed) != is_dead {
+                let change = if is_dead { Change::Critical } else { Change::Passing };
+                self.append(cx, change, instance, out);
+            }
+        }
+    }
+}
+
+const fn fact_of(change: Change, instance: NodeId) -> Fact {
+    match change {
+        Change::Register => Fact::ServiceRegistered { instance },
+        Change::Deregister => Fact::ServiceDeregistered { instance },
+        Change::Critical => Fact::MarkedCritical { instance },
+        Change::Passing => Fact::MarkedPassing { instance },
+    }
+}

@@ -1,0 +1,63 @@
+//! What a server keeps only while it leads.
+
+use sim_engine::{Instant, NodeId};
+
+use crate::consul::message::{Message, Return, Rpc};
+use crate::consul::{Cx, Out};
+use crate::kit::quorum::majority;
+use crate::registry::servers;
+use crate::vec_map::VecMap;
+
+/// A call, with the agent or the follower that waits for its result.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub(super) struct Received {
+    pub(super) from: NodeId,
+    pub(super) rpc: Rpc,
+}
+
+impl Received {
+    /// No result depends on a write that only this disk has.
+    pub(super) fn answer(self, result: Return, out: &mut Out) {
+        out.send_now(self.from, Message::Return { rpc: self.rpc, result });
+    }
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub(super) struct Leadership {
+    pub(super) term: u64,
+    /// By the index of their entries.
+    pub(super) writes: VecMap<u64, Received>,
+    /// The consistent lookups, by the numbers of their reads in Raft.
+    pub(super) lookups: VecMap<u64, Received>,
+    /// Whether its last entry about a node says critical.
+    pub(super) marked: VecMap<NodeId, bool>,
+    /// The last reply of each follower.
+    pub(super) contacts: VecMap<NodeId, Instant>,
+}
+
+impl Leadership {
+    pub(super) fn new(cx: &Cx<'_>, term: u64) -> Self {
+        let followers = servers(cx.node_list()).filter(|id| *id != cx.id());
+        let contacts = followers.map(|id| (id, cx.monotonic())).collect();
+        Self {
+            term,
+            writes: VecMap::new(),
+            lookups: VecMap::new(),
+            marked: VecMap::new(),
+            contacts,
+        }
+    }
+
+    /// The lease is half an election timeout. So unless the leader pauses, it resigns before its
+    /// successor is elected, and `default` lookups are current.
+    pub(super) fn has_lease(&self, cx: &Cx<'_>) -> bool {
+        let is_recent = |at: &&Instant| cx.monotonic().since(**at) < cx.config().leader_lease();
+        self.contacts.values().filter(is_recent).count() + 1 >= majority(self.contacts.len() + 1)
+    }
+
+    pub(super) fn end(&self, out: &mut Out) {
+        for call in self.writes.values().chain(self.lookups.values()) {
+            call.answer(Return::NoLeader, out);
+        }
+    }
+}

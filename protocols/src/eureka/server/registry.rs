@@ -1,0 +1,192 @@
+//! A server: how it starts, what it forwards, and its cache (`PeerAwareInstanceRegistryImpl`,
+//! `ResponseCacheImpl`).
+
+use sim_engine::{Duration, Meaning, NodeId, RoleClass, Row, Standing};
+
+use super::leases::Leases;
+use super::peers::Peer;
+use crate::eureka::facts::Fact;
+use crate::eureka::message::{Action, Alarm, Message, Task};
+use crate::eureka::requests::{Call, Ended, Transport};
+use crate::eureka::{Cx, Event, Out};
+use crate::registry::{Admin, announce, servers};
+
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub(in crate::eureka) struct Server {
+    /// Set until it answers calls.
+    start: Option<Start>,
+    pub(in crate::eureka) leases: Leases,
+    /// The answer to fetches, which lags behind the leases.
+    pub(in crate::eureka) cache: Vec<NodeId>,
+    allows_access: bool,
+    peers: Vec<Peer>,
+}
+
+/// `syncUp`.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+struct Start {
+    attempts: u16,
+    transport: Transport,
+}
+
+impl Server {
+    pub(super) fn new(cx: &Cx<'_>) -> Self {
+        Self {
+            start: Some(Start { attempts: 0, transport: Transport::new(cx) }),
+            leases: Leases::default(),
+            cache: Vec::new(),
+            allows_access: false,
+            peers: servers(cx.node_list()).filter(|id| *id != cx.id()).map(Peer::new).collect(),
+        }
+    }
+
+    pub(super) fn step(&mut self, cx: &mut Cx<'_>, event: Event, out: &mut Out) {
+        if matches!(event, Event::Started | Event::Timer(Alarm::Recount)) {
+            out.set_timer(Alarm::Recount, cx.config().recount_interval);
+            self.leases.recount(cx.config());
+        }
+        match event {
+            Event::Admin(Admin::Stop) => return out.halt(),
+            event if self.start.is_some() => self.copy_registry(cx, event, out),
+            Event::Timer(alarm) => self.on_timer(cx, alarm, out),
+            Event::Message { from, message } => self.on_message(cx, from, message, out),
+            _ => {}
+        }
+        if self.start.is_none() {
+            self.leases.update_preservation(cx.config(), out);
+        }
+    }
+
+    fn copy_registry(&mut self, cx: &mut Cx<'_>, event: Event, out: &mut Out) {
+        let start = self.start.as_mut().expect("it is starting");
+        let is_attempt_due = matches!(event, Event::Started | Event::Timer(Alarm::Fetch));
+        if is_attempt_due && start.attempts < cx.config().sync_retries {
+            start.attempts += 1;
+            start.transport.call(cx, Call::Fetch, out);
+            out.set_timer(Alarm::Fetch, cx.config().sync_retry_wait);
+            return;
+        }
+        match start.transport.step(cx, event, out) {
+            Some(Ended::Fetched { server, instances }) if !instances.is_empty() => {
+                // Each copy gets a new lease, also that of a dead instance.
+                for instance in instances {
+                    self.leases.apply(cx, Task { instance, action: Action::Register }, out);
+                }
+                out.emit(Fact::RegistryCopied { peer: server });
+                self.allows_access = true;
+            }
+            ended
+                if start.attempts == cx.config().sync_retries
+                    && (ended.is_some() || is_attempt_due) =>
+            {
+                // An empty list would make clients forget all instances.
+                let wait = cx.config().wait_when_empty;
+                out.emit(Fact::StartedEmpty { wait });
+                out.set_timer(Alarm::AllowAccess, wait);
+            }
+            _ => return,
+        }
+        self.open_for_traffic(cx, out);
+    }
+
+    fn open_for_traffic(&mut self, cx: &Cx<'_>, out: &mut Out) {
+        let config = cx.config();
+        self.start = None;
+        self.leases.recount(config);
+        self.refresh_cache(out);
+        out.set_timer(Alarm::Window, config.renewal_window);
+        // Real processes do not start together, so their periods are out of step.
+        out.set_timer_between(Alarm::Eviction, Duration::ZERO, config.eviction_interval);
+        out.set_timer_between(Alarm::Cache, Duration::ZERO, config.cache_interval);
+    }
+
+    fn refresh_cache(&mut self, out: &mut Out) {
+        let current = self.leases.instances().collect();
+        announce(&mut self.cache, current, |fact| out.emit(Fact::Registry(fact)));
+    }
+
+    fn on_timer(&mut self, cx: &mut Cx<'_>, alarm: Alarm, out: &mut Out) {
+        let config = cx.config();
+        match alarm {
+            Alarm::AllowAccess => self.allows_access = true,
+            Alarm::Window => {
+                out.set_timer(alarm, config.renewal_window);
+                self.leases.end_window(out);
+            }
+            // Evictions are not forwarded: each server judges the leases by itself.
+            Alarm::Eviction => {
+                out.set_timer(alarm, config.eviction_interval);
+                self.leases.evict(cx, out);
+            }
+            Alarm::Cache => {
+                out.set_timer(alarm, config.cache_interval);
+                self.refresh_cache(out);
+            }
+            Alarm::Batch(number) => self.peer(NodeId::new(number)).on_timer(cx, out),
+            _ => {}
+        }
+    }
+
+    fn peer(&mut self, id: NodeId) -> &mut Peer {
+        self.peers.iter_mut().find(|peer| peer.id == id).expect("all other servers are peers")
+    }
+
+    fn on_message(&mut self, cx: &Cx<'_>, from: NodeId, message: Message, out: &mut Out) {
+        if let Some((id, action)) = message.action() {
+            return self.on_action(cx, id, Task { instance: from, action }, out);
+        }
+        match message {
+            Message::Fetch { id } if self.allows_access => {
+                out.send(from, Message::Applications { id, instances: self.cache.clone() });
+            }
+            Message::Fetch { id } => {
+                let wait = cx.config().wait_when_empty.as_millis();
+                out.explain(|| Meaning::BlockedBy {
+                    rule: "a server that has started empty refuses fetches for a while".to_owned(),
+                    setting: format!("waitTimeInMsWhenSyncEmpty {wait}"),
+                });
+                out.send(from, Message::Forbidden { id });
+            }
+            // What a peer has forwarded goes no further.
+            Message::Batch { id, tasks } => {
+                let mut missing = Vec::new();
+                for task in tasks {
+                    if !self.leases.apply(cx, task, out) && task.action == Action::Renew {
+                        missing.push(task.instance);
+                    }
+                }
+                out.send(from, Message::BatchReply { id, missing });
+            }
+            Message::BatchReply { id, missing } => self.peer(from).on_reply(cx, id, &missing, out),
+            _ => {}
+        }
+    }
+
+    /// The reply waits for no peer, so each side of a partition accepts registrations.
+    fn on_action(&mut self, cx: &Cx<'_>, id: u64, task: Task, out: &mut Out) {
+        let instance = task.instance;
+        if !self.leases.apply(cx, task, out) {
+            return out.send(instance, Message::NotFound { id });
+        }
+        if task.action == Action::Renew {
+            out.emit(Fact::LeaseRenewed { instance });
+        }
+        out.send(instance, Message::Done { id });
+        for peer in &mut self.peers {
+            peer.forward(cx, task, out);
+        }
+    }
+
+    pub(super) fn standing(&self) -> Standing {
+        let (role, class, epoch) = match self.start {
+            Some(_) => ("starting", RoleClass::Candidate, 0),
+            None if self.leases.is_preserving() => ("self-preservation", RoleClass::Follower, 2),
+            None => ("serving", RoleClass::Follower, 1),
+        };
+        Standing { role, class, leads: false, epoch }
+    }
+
+    pub(super) fn rows(&self) -> Vec<Row> {
+        self.leases.rows()
+    }
+}

@@ -1,0 +1,228 @@
+//! The lists of a registry become right after faults. Both properties compare the lookups of
+//! clients with the processes that run, and measure for how long these differ.
+
+use std::marker::PhantomData;
+
+use sim_engine::{
+    DiskSpec, Duration, End, Ending, Instant, Invariant, InvariantInfo, Link, Look, Moment, NodeId,
+    NodeList, OperationRecord, Reads, Recovery, Reply, Violation,
+};
+
+use super::roles::{RegistryRole, instances, servers};
+use crate::kit::time_bounds::Replies;
+use crate::kit::{RecoveryWatch, Service, ServiceNode, liveness, unsettled};
+use crate::vec_map::VecMap;
+
+pub(crate) const LIVE_INSTANCES_LISTED: InvariantInfo = liveness(
+    "live-instances-listed",
+    "running instances are listed",
+    "after faults end, all servers and lookups list each instance that runs",
+);
+pub(crate) const DEAD_INSTANCES_REMOVED: InvariantInfo = liveness(
+    "dead-instances-removed",
+    "dead instances are removed",
+    "after faults end, no server and no lookup lists an instance that is down",
+);
+
+/// The servers and instances of a registry.
+pub(crate) trait Registry: Service<Role = RegistryRole> {
+    /// The time after faults until all lists are right, and the timeouts that it depends on.
+    fn bounds(
+        config: &Self::Config,
+        node_list: &NodeList<RegistryRole>,
+        link: &Link,
+        disk: DiskSpec,
+    ) -> Result<Replies, &'static str>;
+
+    /// Why the servers that have recovered cannot serve.
+    fn obstacle(recovery: &Recovery<'_, ServiceNode<Self>>) -> Option<String>;
+
+    /// Why they may keep dead instances.
+    fn keeps_dead(_recovery: &Recovery<'_, ServiceNode<Self>>) -> Option<String> {
+        None
+    }
+
+    /// The instances that a server would return; `None` if only lookups show them.
+    fn listed(&self) -> Option<&[NodeId]>;
+}
+
+fn bounds<R: Registry>(recovery: &Recovery<'_, ServiceNode<R>>) -> Result<Replies, &'static str> {
+    R::bounds(recovery.config(), recovery.node_list(), recovery.usual_link(), recovery.usual_disk())
+}
+
+/// Why no progress is due in a recovery.
+fn suspension<R: Registry>(recovery: &Recovery<'_, ServiceNode<R>>) -> Option<String> {
+    match bounds::<R>(recovery) {
+        Ok(bounds) => R::obstacle(recovery)
+            .or_else(|| bounds.suspension(recovery))
+            .or_else(|| unsettled(recovery, "a reply", bounds.wait)),
+        Err(reason) => Some(reason.to_owned()),
+    }
+}
+
+pub(crate) fn live_instances_listed<R: Registry>() -> Box<dyn Invariant<ServiceNode<R>>> {
+    Box::new(Lists::<R>::new(Subject::Live))
+}
+
+pub(crate) fn dead_instances_removed<R: Registry>() -> Box<dyn Invariant<ServiceNode<R>>> {
+    Box::new(Lists::<R>::new(Subject::Dead))
+}
+
+/// The instances that a property is about.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Subject {
+    Live,
+    Dead,
+}
+
+impl Subject {
+    const fn of(is_up: bool) -> Self {
+        if is_up { Self::Live } else { Self::Dead }
+    }
+
+    /// True if a list is wrong about such an instance.
+    fn is_wrong(self, is_listed: bool) -> bool {
+        is_listed == (self == Self::Dead)
+    }
+}
+
+#[derive(Debug)]
+struct Lists<R> {
+    subject: Subject,
+    watch: RecoveryWatch,
+    /// The starts and crashes of each node.
+    changes: VecMap<NodeId, Vec<(Instant, Subject)>>,
+    longest_error: Option<Duration>,
+    exercised: u64,
+    registry: PhantomData<R>,
+}
+
+/// The time and the result of a lookup that has succeeded.
+fn found(record: &OperationRecord) -> Option<(Instant, &[i64])> {
+    let ended = record.ended.as_ref()?;
+    let Ending::Ok(Reply::List(numbers)) = &ended.ending else { return None };
+    Some((ended.at, numbers))
+}
+
+impl<R: Registry> Lists<R> {
+    fn new(subject: Subject) -> Self {
+        Self {
+            subject,
+            watch: RecoveryWatch::default(),
+            changes: VecMap::new(),
+            longest_error: None,
+            exercised: 0,
+            registry: PhantomData,
+        }
+    }
+
+    fn check(&mut self, recovery: &Recovery<'_, ServiceNode<R>>) -> Result<(), Violation> {
+        let node_list = recovery.node_list();
+        let due = recovery.window.since + bounds::<R>(recovery).expect("it is not suspended").wait;
+        let lookups = recovery.history.operations.iter().filter(|record| record.invoked_at >= due);
+        for (instance, number) in instances(node_list).zip(1..) {
+            if Subject::of(recovery.is_up(instance)) != self.subject {
+                continue;
+            }
+            let of_servers = servers(node_list).filter_map(|id| {
+                Some((id, recovery.memory(id)?.server()?.listed()?.contains(&instance)))
+            });
+            let of_clients = lookups
+                .clone()
+                .filter_map(|record| Some((record.client, found(record)?.1.contains(&number))));
+            for (node, is_listed) in of_servers.chain(of_clients) {
+                self.exercised += 1;
+                if self.subject.is_wrong(is_listed) {
+                    let node = node_list.name(node);
+                    let instance = node_list.name(instance);
+                    let why = match self.subject {
+                        Subject::Live => format!("{node} does not list {instance}, which runs"),
+                        Subject::Dead => format!("{node} still lists {instance}, which is down"),
+                    };
+                    return Err(Violation::new(why, [recovery.event]));
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// The longest series of lookups of one client that are all wrong about an instance.
+    fn longest_error(
+        &self,
+        end: &End<'_, ServiceNode<R>>,
+        instance: NodeId,
+        number: i64,
+    ) -> Duration {
+        let changes = self.changes.get(&instance).map_or(&[][..], Vec::as_slice);
+        let mut series: VecMap<NodeId, Instant> = VecMap::new();
+        let mut longest = Duration::ZERO;
+        for record in &end.history.operations {
+            let wrong = found(record).filter(|(at, numbers)| {
+                let earlier = &changes[..changes.partition_point(|(changed, _)| changed <= at)];
+                let state = earlier.last().map_or(Subject::Dead, |(_, state)| *state);
+                state == self.subject && self.subject.is_wrong(numbers.contains(&number))
+            });
+            match wrong {
+                Some((at, _)) => {
+                    longest = longest.max(at - *series.entry(record.client).or_insert(at))
+                }
+                None => drop(series.remove(&record.client)),
+            }
+        }
+        longest
+    }
+}
+
+impl<R: Registry> Invariant<ServiceNode<R>> for Lists<R> {
+    fn name(&self) -> &'static str {
+        match self.subject {
+            Subject::Live => LIVE_INSTANCES_LISTED.name,
+            Subject::Dead => DEAD_INSTANCES_REMOVED.name,
+        }
+    }
+
+    fn reads(&self, _: &R::Config) -> Reads {
+        Reads::INCARNATIONS
+    }
+
+    fn look(&mut self, look: &Look<'_, ServiceNode<R>>) -> Result<(), Violation> {
+        if look.moment != Moment::Step {
+            let state = Subject::of(look.moment == Moment::Boot);
+            self.changes.entry(look.node).or_default().push((look.at, state));
+        }
+        Ok(())
+    }
+
+    fn recovery(&mut self, recovery: &Recovery<'_, ServiceNode<R>>) -> Result<(), Violation> {
+        let subject = self.subject;
+        let is_due = self.watch.is_due_unless(recovery, |recovery| {
+            let own = || (subject == Subject::Dead).then(|| R::keeps_dead(recovery)).flatten();
+            suspension::<R>(recovery).or_else(own)
+        });
+        if is_due { self.check(recovery) } else { Ok(()) }
+    }
+
+    fn suspension_reason(&self) -> Option<&str> {
+        self.watch.suspension_reason()
+    }
+
+    fn at_end(&mut self, end: &End<'_, ServiceNode<R>>) -> Result<(), Violation> {
+        if end.history.operations.iter().any(|record| found(record).is_some()) {
+            let numbered = instances(end.node_list()).zip(1..);
+            self.longest_error = numbered.map(|(id, n)| self.longest_error(end, id, n)).max();
+        }
+        Ok(())
+    }
+
+    fn measured(&self) -> Option<(&'static str, u64)> {
+        let name = match self.subject {
+            Subject::Live => "live_missing_ms",
+            Subject::Dead => "dead_listed_ms",
+        };
+        Some((name, self.longest_error?.as_millis()))
+    }
+
+    fn exercised(&self) -> u64 {
+        self.exercised
+    }
+}
