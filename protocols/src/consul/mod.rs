@@ -73,7 +73,7 @@ impl Protocol for Consul {
         &["follower", "pre-candidate", "candidate", "leader", "instance", "client"];
     const SPELLINGS: Spellings = config::SPELLINGS;
     const SETTINGS: &'static [Setting] = config::SETTINGS;
-    const COMMANDS: &'static [&'static str] = &[r#""stop""#];
+    const INCIDENTS: &'static [&'static str] = registry::INCIDENTS;
 
     fn invariants() -> Vec<Box<dyn Invariant<ConsulNode>>> {
         invariants::all()

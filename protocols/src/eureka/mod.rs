@@ -75,7 +75,7 @@ impl Protocol for Eureka {
         &["starting", "serving", "self-preservation", "instance", "client"];
     const SPELLINGS: Spellings = spellings::SPELLINGS;
     const SETTINGS: &'static [Setting] = spellings::SETTINGS;
-    const COMMANDS: &'static [&'static str] = &[r#""stop""#];
+    const INCIDENTS: &'static [&'static str] = registry::INCIDENTS;
     const SURVIVES: &'static [&'static str] = &without::<17>(
         sim_engine::SURVIVED,
         &["slow-disk", "fail-sync", "full-disk", "torn-write"],

@@ -18,5 +18,6 @@ pub(crate) use invariants::{
 };
 pub use roles::{Admin, ClientSettings, Consistency, InstanceSettings, RegistryRole};
 pub(crate) use roles::{
-    INSTANCE_STANDING, SERVER, check_nodes, instances, number, refuse_consistency, reply, servers,
+    INCIDENTS, INSTANCE_STANDING, SERVER, check_nodes, instances, number, refuse_consistency,
+    reply, servers,
 };

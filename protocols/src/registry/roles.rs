@@ -114,6 +114,9 @@ pub enum Admin {
 
 impl sim_engine::Admin for Admin {}
 
+/// For random runs. As a repeated command, `stop` would keep all servers down.
+pub(crate) const INCIDENTS: &[&str] = &[r#"[{"admin": {"node": "{target}", "command": "stop"}}]"#];
+
 impl fmt::Display for Admin {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str("stop")

@@ -115,7 +115,7 @@ impl Protocol for ZookeeperRegistry {
     const ROLES: &'static [&'static str] = &joined::<{ count(ROLES) }>(ROLES);
     const SPELLINGS: Spellings = config::SPELLINGS;
     const SETTINGS: &'static [Setting] = config::SETTINGS;
-    const COMMANDS: &'static [&'static str] = &[r#""stop""#];
+    const INCIDENTS: &'static [&'static str] = registry::INCIDENTS;
 
     fn invariants() -> Vec<Box<dyn Invariant<RegistryNode>>> {
         invariants::all()

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::ops::Range;
 
-use sim_engine::{Duration, FaultView, Instant, NodeId};
+use sim_engine::{Duration, FaultView, NodeId};
 
 use super::picture::{MARGIN, WIDTH, left};
 use super::strips::{Axis, BASELINE, BOLD, STRIP, TEXT, look};
@@ -122,7 +122,7 @@ impl Comparison<'_> {
         let sides = (!names.is_empty()).then(|| format!("In the minority: {}.", names.join(", ")));
         let notes = sides.iter().map(String::as_str).chain(NOTES).map(translate);
         let notes = notes.collect::<Vec<_>>().join("\n");
-        format!("{}\n{}\n{notes}\n", self.block(&LISTS), self.block(&WAITS))
+        format!("{}\n{}\n{notes}", self.block(&LISTS), self.block(&WAITS))
     }
 
     pub(super) fn listings_svg(&self) -> String {
@@ -154,7 +154,10 @@ fn draw_faults(svg: &mut Svg, axis: &Axis, system: &Compared<'_>, y: Px) {
     let origin = system.measured.origin();
     for fault in faults(&system.report.trace).take(SHOWN_MAX) {
         let until = fault.until.or(Some(fault.from));
-        axis.draw_wall_from(svg, origin, &FirstFault { until, ..fault }, y);
+        // The longer name would cover its wall.
+        let is_partition = matches!(fault.view, Some(FaultView::Partition { .. }));
+        let name = if is_partition { "partition".to_owned() } else { fault.name };
+        axis.draw_wall_from(svg, origin, &FirstFault { name, until, ..fault }, y);
     }
 }
 
@@ -178,7 +181,7 @@ fn draw_system(svg: &mut Svg, axis: &Axis, system: &Compared<'_>, top: Px) -> Px
     for client in system.measured.listings.iter().flat_map(|listings| &listings.clients) {
         label(svg, client.client, &client.name, y);
         for (seen, time) in &client.periods {
-            draw_period(svg, axis.area(origin, time, y, STRIP), *seen, time);
+            draw_period(svg, axis.area(origin, time, y, STRIP), *seen);
         }
         for (_, x, time) in TIMES {
             let font = if time(client) > Duration::ZERO { BOLD } else { TEXT };
@@ -195,7 +198,7 @@ fn draw_system(svg: &mut Svg, axis: &Axis, system: &Compared<'_>, top: Px) -> Px
     y.max(top + 2 * PITCH) + 60
 }
 
-fn draw_period(svg: &mut Svg, area: Rect, seen: Seen, time: &Range<Instant>) {
+fn draw_period(svg: &mut Svg, area: Rect, seen: Seen) {
     let area = Rect { w: area.w.max(15), ..area };
     let ((shape, font, ink), words) = match seen {
         Seen::Nothing => (look(WriteState::Unavailable, area), "no lookups"),
@@ -204,15 +207,14 @@ fn draw_period(svg: &mut Svg, area: Rect, seen: Seen, time: &Range<Instant>) {
         }
         Seen::List { has_dead: true, .. } => (look(WriteState::Lost, area), "dead listed"),
         Seen::List { lacks_live: true, .. } => {
-            ((rect(area).fill(Token::Epoch(1)), BOLD, Token::Onfill), "live missing")
+            let shape = rect(area.grown(-5, -5)).fill(Token::Tint(1)).stroke(Token::Epoch(1), 10);
+            ((shape, BOLD, Token::Ink), "live missing")
         }
-        Seen::List { .. } => (look(WriteState::Acknowledged, area), "right"),
+        Seen::List { .. } => (look(WriteState::Acknowledged, area), "correct"),
     };
     svg.put(&shape);
-    let time = length(time.end - time.start);
-    let labels = [format!("{words}: {time}"), words.to_owned()];
-    if let Some(label) = labels.iter().find(|label| font.width(label) + 120 <= area.w) {
-        write(svg, label, (area.x + 60, area.y + BASELINE), (font, ink, "start"));
+    if font.width(words) + 120 <= area.w {
+        write(svg, words, (area.x + 60, area.y + BASELINE), (font, ink, "start"));
     }
 }
 

@@ -47,6 +47,7 @@ mod other_people;
 mod pages;
 mod pictures;
 mod readme;
+mod registries;
 mod regressions;
 mod releases;
 mod report;

@@ -110,8 +110,12 @@ fn leadership(trace: &Trace, end: Instant) -> [Duration; 2] {
     [time(&|count| count > shards), time(&|count| count == 0)]
 }
 
-/// The slots or groups that a node leads, by its table.
+/// The slots, groups or regions that a node leads, by its table.
 fn shards_in(view: &NodeView) -> Vec<usize> {
+    if let Some(regions) = view.rows.iter().find(|row| row.name == "regions") {
+        let names = regions.value.split(", ");
+        return names.filter_map(|name| name.strip_prefix('R')?.parse().ok()).collect();
+    }
     let Some(slots) = view.rows.iter().find(|row| row.name == "slots") else {
         let groups = view.rows.iter().enumerate();
         let led = groups.filter(|(_, row)| row.value.starts_with("leader"));
@@ -214,7 +218,7 @@ fn check_run(scenario: &Scenario, prepared: &Prepared, run: &Run) {
     assert_eq!(printed, [sent, delivered, dropped, sent - delivered - dropped], "{name}");
     let forced = events(|what| matches!(what, EventKind::Written { forced: true, .. }));
     assert_eq!(own.forced_writes, forced, "{name}");
-    if matches!(prepared.protocol, "redis-cluster" | "multi-raft") {
+    if matches!(prepared.protocol, "redis-cluster" | "multi-raft" | "hbase") {
         check_leaders_of_shards(&name, prepared, outcome.seed, duration);
     } else {
         assert_eq!([own.two_leaders, own.leaderless], leadership(&run.trace, duration), "{name}");
