@@ -32,7 +32,7 @@ pub struct ConsulConfig {
     pub hold_timeout: Duration,
     /// The time until it tries the next server.
     pub retry_interval: Duration,
-    /// The time after which the agent of an instance writes its service again.
+    /// The agent of an instance writes its service again after one to two times this.
     pub sync_interval: Duration,
     /// The same after a failure.
     pub sync_retry: Duration,

@@ -1,8 +1,8 @@
 //! The invariants. Linearizability is judged against the committed log, which orders all writes.
 
 use sim_engine::{
-    DiskSpec, EventId, Invariant, InvariantInfo, Link, Look, Meaning, NodeId, NodeList, Protocol,
-    Reads, Recovery, Violation,
+    Delivery, DiskSpec, EventId, Invariant, InvariantInfo, Link, Look, Meaning, NodeId, NodeList,
+    Protocol, Reads, Recovery, Violation,
 };
 
 use super::ConsulNode;
@@ -48,6 +48,8 @@ struct CatalogLinearizable {
     entries: Vec<Applied>,
     /// The last call of each agent.
     calls: VecMap<NodeId, Begun>,
+    /// The call whose result a server has received in this step.
+    relayed: Option<Rpc>,
     wronged: Option<NodeId>,
     exercised: u64,
 }
@@ -102,7 +104,20 @@ impl Invariant<ConsulNode> for CatalogLinearizable {
         Reads::FACTS.and(Reads::MESSAGES)
     }
 
+    fn reads_deliveries(&self) -> bool {
+        true
+    }
+
+    fn delivered(&mut self, delivery: &Delivery<'_, ConsulNode>) {
+        let is_server = delivery.node_list().node_spec(delivery.to).kind == SERVER;
+        self.relayed = match delivery.message {
+            Message::Return { rpc, .. } if is_server => Some(*rpc),
+            _ => None,
+        };
+    }
+
     fn look(&mut self, look: &Look<'_, ConsulNode>) -> Result<(), Violation> {
+        let relayed = self.relayed.take();
         // Without it, a crash in this step has hidden the entries.
         let server = look.memory(look.node).and_then(|node| node.server()?.catalog_server());
         for (_, fact) in look.facts() {
@@ -119,16 +134,15 @@ impl Invariant<ConsulNode> for CatalogLinearizable {
         }
         for (event, _, message) in look.sent() {
             match message {
-                Message::Call(Rpc { origin, id, .. }) if *origin == look.node => {
-                    if self.calls.get(origin).is_none_or(|last| last.id != *id) {
-                        self.calls
-                            .insert(*origin, Begun { id: *id, entries: self.entries.len(), event });
-                    }
-                }
-                // A follower only passes on what the leader has sent.
-                Message::Return { rpc, result }
-                    if server.is_some_and(|it| it.raft().standing().leads) =>
+                Message::Call(Rpc { origin, id, .. })
+                    if *origin == look.node
+                        && self.calls.get(origin).is_none_or(|last| last.id != *id) =>
                 {
+                    self.calls
+                        .insert(*origin, Begun { id: *id, entries: self.entries.len(), event });
+                }
+                // What a follower passes on was judged when the leader sent it.
+                Message::Return { rpc, result } if server.is_some() && relayed != Some(*rpc) => {
                     let begun = self.calls.get(&rpc.origin).filter(|last| last.id == rpc.id);
                     let Some(&begun) = begun else { continue };
                     if let Err(what) = self.check(*rpc, result, begun) {
@@ -170,15 +184,15 @@ impl Registry for Agent {
             Gossip::recovery_time(&config.gossip(node_list.len()), &members, link, disk)?;
         let delays = Delays::of(link, disk);
         let servers = to_u64(registry::servers(node_list).count());
-        let calls =
-            (config.call_time() + config.sync_retry).times(servers.div_ceil(config.attempts()) + 1);
+        let calls = (config.call_time() + config.sync_retry.times(2))
+            .times(servers.div_ceil(config.attempts()) + 1);
         let reason = "a timeout is shorter than the call that it limits";
         let heartbeat = config.raft().heartbeat_interval + delays.round_trip();
         let timeouts = vec![
             Timeout::new("a heartbeat", heartbeat, config.leader_lease(), reason),
             Timeout::new("a call", delays.round_trip().times(3), config.call_time(), reason),
         ];
-        Ok(Replies::new(timeouts, election.max(detection) + config.sync_interval + calls))
+        Ok(Replies::new(timeouts, election.max(detection) + config.sync_interval.times(2) + calls))
     }
 
     fn obstacle(recovery: &Recovery<'_, ConsulNode>) -> Option<String> {

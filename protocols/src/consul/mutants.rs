@@ -8,6 +8,7 @@ use crate::raft::mutants::{LOCAL_READ, NO_NOOP_READ};
 const READ_BEFORE_BARRIER: Mutant = Mutant("read-before-barrier");
 const CONSISTENT_WITHOUT_QUORUM: Mutant = Mutant("consistent-without-quorum");
 pub(super) const REPLY_BEFORE_COMMIT: Mutant = Mutant("reply-before-commit");
+pub(super) const FOLLOWER_SERVES_LOOKUPS: Mutant = Mutant("follower-serves-lookups");
 pub(super) const CRITICAL_FOR_GOOD: Mutant = Mutant("critical-for-good");
 
 /// Those that are mutants of the embedded Raft server, with their names there.
@@ -28,6 +29,11 @@ pub(super) const ALL: &[MutantInfo] = &[
     bug(
         REPLY_BEFORE_COMMIT,
         "a leader confirms a registration as soon as it has appended it",
+        &["catalog-linearizable"],
+    ),
+    bug(
+        FOLLOWER_SERVES_LOOKUPS,
+        "a follower answers the lookups of all modes",
         &["catalog-linearizable"],
     ),
     bug(

@@ -50,6 +50,10 @@ impl Serf {
         self.0.node.is_dead(member)
     }
 
+    pub(super) fn admit(&mut self, member: NodeId) {
+        self.0.node.admit(member);
+    }
+
     /// Returns the event if it is also for the rest of the agent.
     pub(super) fn step(&mut self, cx: &mut Cx<'_>, event: Event, out: &mut Out) -> Option<Event> {
         use sim_engine::Event as Own;

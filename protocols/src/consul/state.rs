@@ -46,7 +46,7 @@ impl Change {
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(super) struct Catalog {
-    registered: BTreeSet<NodeId>,
+    pub(super) registered: BTreeSet<NodeId>,
     pub(super) critical: BTreeSet<NodeId>,
 }
 

@@ -30,6 +30,9 @@ pub enum Fact {
     #[fact(weight = 90)]
     #[fact(caption = "{node} stops evicting: {renewals} heartbeats do not exceed {threshold}.")]
     SelfPreservationBegan { renewals: u64, threshold: u64 },
+    /// A server stops evicting because its threshold is 0.
+    #[fact(weight = 58, caption = "{node} expects no heartbeats yet, and evicts nothing.")]
+    NoRenewalsExpected,
     /// A server evicts again.
     #[fact(weight = 76)]
     #[fact(caption = "{node} may evict: {renewals} heartbeats exceed the threshold {threshold}.")]

@@ -37,9 +37,10 @@ impl Transport {
         }
     }
 
-    pub(super) fn call(&mut self, cx: &mut Cx<'_>, call: Call, out: &mut Out) {
+    /// The call fails at once only in a server without peers.
+    pub(super) fn call(&mut self, cx: &mut Cx<'_>, call: Call, out: &mut Out) -> Option<Ended> {
         self.0.begin(cx.nonce(), call, ATTEMPTS);
-        self.attempt(cx, out);
+        self.attempt(cx, out)
     }
 
     fn attempt(&mut self, cx: &Cx<'_>, out: &mut Out) -> Option<Ended> {

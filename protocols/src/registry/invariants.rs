@@ -146,28 +146,36 @@ impl<R: Registry> Lists<R> {
         Ok(())
     }
 
-    /// The longest series of lookups of one client that are all wrong about an instance.
+    /// The last start or crash of a node until this time.
+    fn last_change(&self, node: NodeId, at: Instant) -> Option<(Instant, Subject)> {
+        let changes = self.changes.get(&node)?;
+        changes[..changes.partition_point(|(changed, _)| *changed <= at)].last().copied()
+    }
+
+    /// The longest series of lookups of one client process that are all wrong about an instance.
     fn longest_error(
         &self,
         end: &End<'_, ServiceNode<R>>,
         instance: NodeId,
         number: i64,
     ) -> Duration {
-        let changes = self.changes.get(&instance).map_or(&[][..], Vec::as_slice);
         let mut series: VecMap<NodeId, Instant> = VecMap::new();
         let mut longest = Duration::ZERO;
         for record in &end.history.operations {
             let wrong = found(record).filter(|(at, numbers)| {
-                let earlier = &changes[..changes.partition_point(|(changed, _)| changed <= at)];
-                let state = earlier.last().map_or(Subject::Dead, |(_, state)| *state);
+                let state =
+                    self.last_change(instance, *at).map_or(Subject::Dead, |(_, state)| state);
                 state == self.subject && self.subject.is_wrong(numbers.contains(&number))
             });
-            match wrong {
-                Some((at, _)) => {
-                    longest = longest.max(at - *series.entry(record.client).or_insert(at))
-                }
-                None => drop(series.remove(&record.client)),
+            let Some((at, _)) = wrong else {
+                series.remove(&record.client);
+                continue;
+            };
+            let since = series.entry(record.client).or_insert(at);
+            if self.last_change(record.client, at).is_some_and(|(started, _)| started > *since) {
+                *since = at;
             }
+            longest = longest.max(at - *since);
         }
         longest
     }

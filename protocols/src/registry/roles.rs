@@ -34,7 +34,7 @@ pub enum RegistryRole {
 #[schemars(rename = "RegistryInstanceSettings")]
 #[non_exhaustive]
 pub struct InstanceSettings {
-    /// The server that it tries first; by default, the nodes are spread over the servers.
+    /// The server that it tries first.
     pub contact: Option<String>,
 }
 
@@ -44,7 +44,7 @@ pub struct InstanceSettings {
 #[schemars(rename = "RegistryClientSettings")]
 #[non_exhaustive]
 pub struct ClientSettings {
-    /// The server that it tries first; by default, the nodes are spread over the servers.
+    /// The server that it tries first.
     pub contact: Option<String>,
     /// Only in Consul: the mode of its lookups; default: the setting of the system.
     pub consistency: Option<Consistency>,

@@ -115,9 +115,9 @@ impl Comparison<'_> {
     pub(super) fn listings_text(&self) -> String {
         let first = self.systems[0];
         let clients = first.measured.listings.iter().flat_map(|listings| &listings.clients);
-        let nodes = clients.map(|client| (client.client, &client.name));
-        let nodes = nodes.chain(registrations(first).map(|one| (one.instance, &one.name)));
-        let cut_off = nodes.filter(|(node, _)| side(first, *node) == Some("minority"));
+        let shown = clients.map(|client| (client.client, &client.name));
+        let shown = shown.chain(registrations(first).map(|one| (one.instance, &one.name)));
+        let cut_off = shown.filter(|(node, _)| side(first, *node) == Some("minority"));
         let names: Vec<&str> = cut_off.map(|(_, name)| name.as_str()).collect();
         let sides = (!names.is_empty()).then(|| format!("In the minority: {}.", names.join(", ")));
         let notes = sides.iter().map(String::as_str).chain(NOTES).map(translate);
@@ -127,7 +127,7 @@ impl Comparison<'_> {
 
     pub(super) fn listings_svg(&self) -> String {
         let mut svg = Svg::default();
-        let axis = Axis::new(&self.systems, 2_900..7_650);
+        let axis = Axis::new(&self.systems, 2_900..7_450);
         let mut y = self.draw_headline(&mut svg) + 200;
         axis.draw_ticks(&mut svg, y + 130);
         draw_faults(&mut svg, &axis, self.systems[0], y + 210);
@@ -152,7 +152,9 @@ impl Comparison<'_> {
 /// A fault that ends is a wall. One that does not has only its name.
 fn draw_faults(svg: &mut Svg, axis: &Axis, system: &Compared<'_>, y: Px) {
     let origin = system.measured.origin();
-    for fault in faults(&system.report.trace).take(SHOWN_MAX) {
+    let mut shown: Vec<FirstFault> = faults(&system.report.trace).take(SHOWN_MAX).collect();
+    shown.dedup_by_key(|fault| fault.from);
+    for fault in shown {
         let until = fault.until.or(Some(fault.from));
         // The longer name would cover its wall.
         let is_partition = matches!(fault.view, Some(FaultView::Partition { .. }));

@@ -18,7 +18,7 @@ pub(crate) struct Listings {
     pub(crate) registrations: Vec<Registration>,
 }
 
-/// The lookups of one client. A result counts until the next one, or until an outage begins.
+/// The lookups of one client. A result counts until the next one, an outage or its own crash.
 #[derive(Clone, Debug)]
 pub(crate) struct Lookups {
     pub(crate) client: NodeId,
@@ -125,6 +125,9 @@ impl Lookups {
         let mut changes: BTreeMap<Instant, Seen> =
             results.filter(|(at, _)| is_served(at)).collect();
         changes.extend(outages().map(|outage| (outage.time.start, Seen::Nothing)));
+        let events = trace.events.iter().filter(|event| event.node == Some(client));
+        let crashes = events.filter(|event| matches!(event.what, EventKind::Crashed { .. }));
+        changes.extend(crashes.map(|crash| (crash.at, Seen::Nothing)));
         let ends = changes.keys().copied().chain(outages().map(|outage| outage.time.end));
         let end = ends.max().unwrap_or_default();
         let mut periods: Vec<(Seen, Range<Instant>)> = Vec::new();

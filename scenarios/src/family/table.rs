@@ -449,6 +449,9 @@ families! {
                 judged("registry-zookeeper-chaos", "registration-has-znode", "live-instances-listed");
         ]
         scenarios: [
+            "registry-eureka-dead-instance",
+            "registry-eureka-ap-partition",
+            "registry-cp-partition",
             "registry-same-faults",
             "registry-chaos",
             "registry-consul-chaos",

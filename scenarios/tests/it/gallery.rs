@@ -22,6 +22,9 @@ const FIGURES: [&str; 5] = [
 
 /// Draws a scenario with the binary.
 fn draw(name: &str) -> String {
+    if name == "registry-same-faults" {
+        return draw_comparison(name, |comparison| comparison.svg());
+    }
     let output = Command::new(env!("CARGO_BIN_EXE_partitura"))
         .args(name.split(' '))
         .args(["--no-files", "--export", "svg=-"])
@@ -31,14 +34,14 @@ fn draw(name: &str) -> String {
     String::from_utf8(output.stdout).unwrap()
 }
 
-/// Draws the opening picture of the README.
-fn draw_comparison() -> String {
-    let scenario = Scenario::load("one-partition-six-systems").unwrap();
+/// Draws a picture of all systems of a scenario.
+fn draw_comparison(name: &str, picture: fn(&Comparison<'_>) -> String) -> String {
+    let scenario = Scenario::load(name).unwrap();
     let reports = systems(&scenario).into_iter().map(|prepared| {
         report_of(&prepared, measure(&scenario, &prepared, scenario.seed()).unwrap().0)
     });
     let reports: Vec<_> = reports.collect();
-    Comparison::new(&compared(&scenario, &reports).unwrap()).unwrap().small_svg()
+    picture(&Comparison::new(&compared(&scenario, &reports).unwrap()).unwrap())
 }
 
 fn file(name: &str) -> PathBuf {
@@ -66,7 +69,8 @@ fn generated_gallery_is_up_to_date() {
         of_course.filter(|name| catalog::find(name).is_some()).collect();
     names.extend(FIGURES);
     let figures = names.into_iter().map(|name| (name, draw(name)));
-    for (name, drawn) in figures.chain([("comparison-small", draw_comparison())]) {
+    let small = draw_comparison("one-partition-six-systems", |comparison| comparison.small_svg());
+    for (name, drawn) in figures.chain([("comparison-small", small)]) {
         if std::env::var("REWRITE").is_ok() {
             std::fs::write(file(name), &drawn).unwrap();
         }

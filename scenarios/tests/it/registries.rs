@@ -120,6 +120,37 @@ fn registries_in_a_minority_refuse_what_needs_a_majority() {
 }
 
 #[test]
+fn a_client_that_is_down_lists_nothing() {
+    let steps = json!([
+        {"at": SETTLED, "do": {"crash": {"node": "i1"}}},
+        {"at": "1002s", "do": {"crash": {"node": "c"}}, "lasts": "100s"}
+    ]);
+    // It returns while Eureka still lists the instance.
+    let told = run("eureka", 8, &steps, "1320s", 1);
+    assert!((40..200).contains(&dead_listed_seconds(&told)), "{}", dead_listed_seconds(&told));
+    let folder = Folder::new("registry");
+    let systems = r#"systems=[{"name":"a","protocol":"consul"},{"name":"b","protocol":"consul"}]"#;
+    folder.file("s.json", &file("consul", 2, &steps, "1120s"));
+    let (_, out, _) = folder.texts(&format!("s.json --set {systems} --no-files --format json"));
+    let measured = &out.parse::<Value>().unwrap()[0]["measurements"]["registry"];
+    assert!(measured["dead_listed_ms"]["c"].as_f64().unwrap() < 3_000.0, "{measured}");
+}
+
+#[test]
+fn consul_marks_no_instance_critical_before_its_start_or_after_its_stop() {
+    let steps = json!([
+        {"at": "30s", "do": {"admin": {"node": "i1", "command": "stop"}}},
+        {"at": "60s", "do": {"start": {"node": "late"}}}
+    ]);
+    let mut file: Value = file("consul", 2, &steps, "1000s").parse().unwrap();
+    let late = json!({"name": "late", "role": {"instance": {}}, "late": true});
+    file["nodes"].as_array_mut().unwrap().push(late);
+    let told = Told::of(&Scenario::parse("s.json", &file.to_string()).unwrap(), None, 1);
+    assert_eq!(told.0.outcome.milestones.get("marked-critical"), None);
+    assert_eq!(told.times("n1", "listed", "instance=late").len(), 1);
+}
+
+#[test]
 fn impossible_settings_of_registries_are_refused() {
     let folder = Folder::new("registry");
     for (protocol, set, part) in [

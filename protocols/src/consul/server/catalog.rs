@@ -6,7 +6,9 @@ use sim_engine::{Meaning, Never, NodeId, Operation};
 use super::leadership::{Leadership, Received};
 use crate::consul::facts::Fact;
 use crate::consul::message::{Alarm, Message, Query, Return, Timer};
-use crate::consul::mutants::{CRITICAL_FOR_GOOD, IN_RAFT, REPLY_BEFORE_COMMIT};
+use crate::consul::mutants::{
+    CRITICAL_FOR_GOOD, FOLLOWER_SERVES_LOOKUPS, IN_RAFT, REPLY_BEFORE_COMMIT,
+};
 use crate::consul::serf::Serf;
 use crate::consul::state::{Catalog, Change};
 use crate::consul::{ConsulNode, Cx, Event, Out};
@@ -14,7 +16,7 @@ use crate::embedded::Embedded;
 use crate::hosted::share;
 use crate::kit::ReplicatedService;
 use crate::raft::{self, RaftNode, RaftRole};
-use crate::registry::{Admin, Consistency, RegistryRole, announce, instances};
+use crate::registry::{Admin, Consistency, RegistryRole, announce};
 
 const LEASE: Timer = Timer::Consul(Alarm::Lease);
 
@@ -78,6 +80,10 @@ impl Server {
         self.raft.node.server().expect("it is a server of Raft")
     }
 
+    pub(super) fn has_registered(&self, instance: NodeId) -> bool {
+        self.catalog.registered.contains(&instance)
+    }
+
     pub(super) fn step(&mut self, cx: &mut Cx<'_>, event: Event, out: &mut Out) {
         let for_raft = match event {
             Event::Admin(Admin::Stop) => return out.halt(),
@@ -106,11 +112,12 @@ impl Server {
     }
 
     fn on_call(&mut self, cx: &mut Cx<'_>, call: Received, out: &mut Out) {
+        let next_index = self.raft().memory().log.last_index() + 1;
         let listed = || Return::Instances(self.listed.clone());
         match (call.rpc.query, &mut self.leadership) {
             // Neither asks another server, so both can be stale.
             (Query::Lookup(Consistency::Stale), _) if self.has_known_leader => {
-                call.answer(listed(), out)
+                call.answer(listed(), out);
             }
             (Query::Lookup(Consistency::Default), Some(_)) => call.answer(listed(), out),
             // Raft answers a read once a majority has confirmed the leader, and the log is applied.
@@ -124,12 +131,13 @@ impl Server {
                 if cx.mutant(REPLY_BEFORE_COMMIT) {
                     call.answer(Return::Done, out);
                 }
-                let index =
-                    self.raft.node.server().map_or(0, |raft| raft.memory().log.last_index()) + 1;
-                leadership.writes.insert(index, call);
+                leadership.writes.insert(next_index, call);
                 let change =
                     if query == Query::Register { Change::Register } else { Change::Deregister };
                 self.append(cx, change, call.rpc.origin, out);
+            }
+            (Query::Lookup(_), None) if cx.mutant(FOLLOWER_SERVES_LOOKUPS) => {
+                call.answer(listed(), out)
             }
             (_, None) => self.forward(call, out),
         }
@@ -212,7 +220,7 @@ impl Server {
             }
         }
         announce(&mut self.listed, self.catalog.healthy(), |fact| {
-            out.emit_now(Fact::Registry(fact))
+            out.emit_now(Fact::Registry(fact));
         });
     }
 
@@ -231,13 +239,17 @@ impl Server {
     }
 
     /// `reconcileMember`: the leader writes what its failure detector has found.
-    pub(super) fn reconcile(&mut self, cx: &mut Cx<'_>, serf: &Serf, out: &mut Out) {
+    pub(super) fn reconcile(&mut self, cx: &mut Cx<'_>, members: &Serf, out: &mut Out) {
+        if self.leadership.is_none() {
+            return;
+        }
         let applied_term = self.raft().memory().log.term_at(self.applied);
-        for instance in instances(cx.node_list()) {
+        let registered: Vec<NodeId> = self.catalog.registered.iter().copied().collect();
+        for instance in registered {
             // The catalog is complete only with an entry of the leader's own term.
             let ready = self.leadership.as_mut().filter(|own| Some(own.term) == applied_term);
             let Some(leadership) = ready else { return };
-            let is_dead = serf.is_dead(instance);
+            let is_dead = members.is_dead(instance);
             if !is_dead && cx.mutant(CRITICAL_FOR_GOOD) {
                 continue;
             }

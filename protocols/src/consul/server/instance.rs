@@ -58,9 +58,7 @@ impl Instance {
             Stage::Registering => out.emit(Fact::SyncFailed),
             Stage::Registered => {}
         }
-        out.set_timer(
-            SYNC,
-            if is_done { cx.config().sync_interval } else { cx.config().sync_retry },
-        );
+        let pause = if is_done { cx.config().sync_interval } else { cx.config().sync_retry };
+        out.set_timer_between(SYNC, pause, pause.times(2));
     }
 }

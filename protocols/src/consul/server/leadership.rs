@@ -49,7 +49,7 @@ impl Leadership {
     }
 
     /// The lease is half an election timeout. So unless the leader pauses, it resigns before its
-    /// successor is elected, and `default` lookups are current.
+    /// successor is elected.
     pub(super) fn has_lease(&self, cx: &Cx<'_>) -> bool {
         let is_recent = |at: &&Instant| cx.monotonic().since(**at) < cx.config().leader_lease();
         self.contacts.values().filter(is_recent).count() + 1 >= majority(self.contacts.len() + 1)

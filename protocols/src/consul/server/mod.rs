@@ -10,7 +10,7 @@ pub(super) use self::catalog::{Server, in_raft};
 use self::instance::Instance;
 use super::config::ConsulConfig;
 use super::facts::Fact;
-use super::message::{Message, Timer};
+use super::message::{Message, Query, Timer};
 use super::serf::Serf;
 use super::{Cx, Event, Lookups, Out};
 use crate::kit::{ClientOptions, ClientTimes, Only, READ, Service};
@@ -65,7 +65,16 @@ impl Service for Agent {
     fn step(&mut self, cx: &mut Cx<'_>, event: Event, out: &mut Out) {
         let event = self.serf.step(cx, event, out);
         match (&mut self.kind, event) {
-            (Kind::Server(server), Some(event)) => server.step(cx, event, out),
+            (Kind::Server(server), Some(event)) => {
+                // SWIM has probed the node since the run began, but Serf knows it only as it joins.
+                if let Event::Message { message: Message::Call(rpc), .. } = &event
+                    && rpc.query == Query::Register
+                    && !server.has_registered(rpc.origin)
+                {
+                    self.serf.admit(rpc.origin);
+                }
+                server.step(cx, event, out);
+            }
             (Kind::Server(server), None) => server.reconcile(cx, &self.serf, out),
             (Kind::Instance(instance), Some(event)) => instance.step(cx, event, out),
             (Kind::Instance(_), None) => {}

@@ -14,7 +14,7 @@ use crate::vec_map::VecMap;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(in crate::eureka) struct Leases {
-    leases: VecMap<NodeId, Lease>,
+    by_instance: VecMap<NodeId, Lease>,
     /// The number of instances that should send heartbeats. 0 stays until the next count.
     expected: u64,
     threshold: u64,
@@ -41,15 +41,15 @@ impl Lease {
 
 impl Leases {
     pub(in crate::eureka) fn instances(&self) -> impl Iterator<Item = NodeId> {
-        self.leases.keys().copied()
+        self.by_instance.keys().copied()
     }
 
     pub(in crate::eureka) fn size(&self) -> u64 {
-        to_u64(self.leases.len())
+        to_u64(self.by_instance.len())
     }
 
     pub(in crate::eureka) fn latest_end(&self) -> Option<Instant> {
-        self.leases.values().map(|lease| lease.end).max()
+        self.by_instance.values().map(|lease| lease.end).max()
     }
 
     pub(super) const fn is_preserving(&self) -> bool {
@@ -62,7 +62,7 @@ impl Leases {
         let duration = cx.config().lease_duration;
         match action {
             Action::Register => {
-                if self.leases.insert(instance, Lease::lasting(cx, duration)).is_none() {
+                if self.by_instance.insert(instance, Lease::lasting(cx, duration)).is_none() {
                     out.emit(Fact::InstanceRegistered { instance });
                     if self.expected > 0 {
                         self.expected += 1;
@@ -70,13 +70,13 @@ impl Leases {
                 }
             }
             Action::Renew => {
-                let Some(lease) = self.leases.get_mut(&instance) else { return false };
+                let Some(lease) = self.by_instance.get_mut(&instance) else { return false };
                 // `Lease.renew` adds the duration, and `Lease.isExpired` adds it again.
                 *lease = Lease::lasting(cx, duration.times(2));
                 self.renewals += 1;
             }
             Action::Cancel => {
-                if self.leases.remove(&instance).is_none() {
+                if self.by_instance.remove(&instance).is_none() {
                     return false;
                 }
                 self.expected = self.expected.saturating_sub(1);
@@ -107,6 +107,7 @@ impl Leases {
         let has_enough = threshold > 0 && renewals > threshold;
         let is_preserving = config.self_preservation && !has_enough;
         match (std::mem::replace(&mut self.is_preserving, is_preserving), is_preserving) {
+            (false, true) if threshold == 0 => out.emit(Fact::NoRenewalsExpected),
             (false, true) => out.emit(Fact::SelfPreservationBegan { renewals, threshold }),
             (true, false) => out.emit(Fact::SelfPreservationEnded { renewals, threshold }),
             (false, false) | (true, true) => {}
@@ -116,14 +117,14 @@ impl Leases {
     pub(super) fn evict(&mut self, cx: &mut Cx<'_>, out: &mut Out) {
         let compensation = self.compensation(cx);
         let is_expired = |lease: &Lease| cx.local_now() > lease.end + compensation;
-        let expired = self.leases.iter().filter(|(_, lease)| is_expired(lease));
+        let expired = self.by_instance.iter().filter(|(_, lease)| is_expired(lease));
         let expired: Vec<NodeId> = expired.map(|(instance, _)| *instance).collect();
         if self.is_preserving && !cx.mutant(EVICT_IN_SELF_PRESERVATION) {
             return self.keep(&expired, out);
         }
         let limit = cx.config().eviction_limit(self.size());
         for instance in sample(cx, expired, usize::try_from(limit).expect("it counts leases")) {
-            self.leases.remove(&instance);
+            self.by_instance.remove(&instance);
             out.emit(Fact::LeaseExpired { instance });
             if cx.mutant(EVICTION_KEEPS_EXPECTED) {
                 continue;
@@ -144,7 +145,7 @@ impl Leases {
 
     fn keep(&mut self, expired: &[NodeId], out: &mut Out) {
         for &instance in expired {
-            let lease = self.leases.get_mut(&instance).expect("it has just been found");
+            let lease = self.by_instance.get_mut(&instance).expect("it has just been found");
             if !std::mem::replace(&mut lease.is_reported_as_kept, true) {
                 out.emit(Fact::LeaseKept { instance });
             }

@@ -60,13 +60,16 @@ impl Server {
     fn copy_registry(&mut self, cx: &mut Cx<'_>, event: Event, out: &mut Out) {
         let start = self.start.as_mut().expect("it is starting");
         let is_attempt_due = matches!(event, Event::Started | Event::Timer(Alarm::Fetch));
-        if is_attempt_due && start.attempts < cx.config().sync_retries {
+        let ended = if !is_attempt_due {
+            start.transport.step(cx, event, out)
+        } else if start.attempts < cx.config().sync_retries {
             start.attempts += 1;
-            start.transport.call(cx, Call::Fetch, out);
             out.set_timer(Alarm::Fetch, cx.config().sync_retry_wait);
-            return;
-        }
-        match start.transport.step(cx, event, out) {
+            start.transport.call(cx, Call::Fetch, out)
+        } else {
+            Some(Ended::Failed)
+        };
+        match ended {
             Some(Ended::Fetched { server, instances }) if !instances.is_empty() => {
                 // Each copy gets a new lease, also that of a dead instance.
                 for instance in instances {
@@ -75,10 +78,7 @@ impl Server {
                 out.emit(Fact::RegistryCopied { peer: server });
                 self.allows_access = true;
             }
-            ended
-                if start.attempts == cx.config().sync_retries
-                    && (ended.is_some() || is_attempt_due) =>
-            {
+            Some(_) if start.attempts == cx.config().sync_retries => {
                 // An empty list would make clients forget all instances.
                 let wait = cx.config().wait_when_empty;
                 out.emit(Fact::StartedEmpty { wait });

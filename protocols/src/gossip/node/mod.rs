@@ -26,6 +26,13 @@ impl Member {
     pub(crate) fn is_dead(&self, member: NodeId) -> bool {
         self.swim.as_ref().is_some_and(|swim| swim.status(member).health == Health::Dead)
     }
+
+    /// Forgets that a member is dead, for one that joins only now.
+    pub(crate) fn admit(&mut self, member: NodeId) {
+        if let Some(swim) = &mut self.swim {
+            swim.admit(member);
+        }
+    }
 }
 
 fn peers(cx: &Cx<'_>) -> Vec<NodeId> {

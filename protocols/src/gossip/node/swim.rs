@@ -34,6 +34,14 @@ impl Swim {
         self.members.get(&member).copied().unwrap_or_default()
     }
 
+    pub(super) fn admit(&mut self, member: NodeId) {
+        if let Some(status) =
+            self.members.get_mut(&member).filter(|status| status.health == Health::Dead)
+        {
+            status.health = Health::Alive;
+        }
+    }
+
     fn members_with(&self, health: Health) -> impl Iterator<Item = NodeId> {
         self.members.iter().filter(move |(_, it)| it.health == health).map(|(id, _)| *id)
     }

@@ -97,7 +97,7 @@ impl Daemon {
                     (Process::Master(master), input) => master.step(turn, input),
                     (Process::RegionServer(server), input) => server.step(turn, input),
                     (Process::Stopped, Input::Event(Event::Received { link, .. })) => {
-                        out.close(link)
+                        out.close(link);
                     }
                     (Process::Stopped, _) => {}
                 }

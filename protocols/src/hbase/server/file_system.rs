@@ -32,11 +32,11 @@ impl FileSystem {
                     }
                 }
             }
-            Event::Timer(Timer::Hbase(Alarm::LeaseRecovery(server))) => {
-                if self.disk.wals.get(&server).is_some_and(|wal| wal.lease != Lease::Ended) {
-                    out.persist(&mut self.disk, Delta::LeaseRecovered(server));
-                    out.emit(Fact::LeaseRecovered { server: server.node() });
-                }
+            Event::Timer(Timer::Hbase(Alarm::LeaseRecovery(server)))
+                if self.disk.wals.get(&server).is_some_and(|wal| wal.lease != Lease::Ended) =>
+            {
+                out.persist(&mut self.disk, Delta::LeaseRecovered(server));
+                out.emit(Fact::LeaseRecovered { server: server.node() });
             }
             Event::Message { from, message: Message::Call(invocation) } => {
                 let serial = invocation.serial;

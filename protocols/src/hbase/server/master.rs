@@ -68,7 +68,7 @@ impl Master {
                 return;
             }
             Input::Event(event) if self.stage == Stage::Active => {
-                self.assignments.on_event(turn, event)
+                self.assignments.on_event(turn, event);
             }
             Input::Event(_) => {}
         }

@@ -4,7 +4,6 @@ use sim_engine::{Instant, Meaning, NodeId};
 
 use super::strips::{self, Colors, HEIGHT};
 use crate::figure::layout::{Frame, Mark};
-use crate::measure::count;
 use crate::story::facts::{self, Fact};
 use crate::story::words;
 use crate::svg::{Px, Rect, Token};
@@ -64,9 +63,9 @@ fn source(frame: &Frame<'_>, fact: Fact<'_>) -> Option<Source> {
         Meaning::Lists { instances } => {
             let names = words::names(&frame.scene.trace.node_list, instances);
             let listed = words::ranges(&names).join(", ");
-            let texts = (!names.is_empty()).then(|| [format!("lists {listed}"), listed]);
-            // Lists that differ by one instance have different hues.
-            Some((fact.of, texts, count(instances.iter())))
+            let texts = [format!("lists {listed}"), format!("lists {}", names.len())];
+            // Hues belong to the states and terms of the servers.
+            Some((fact.of, (!names.is_empty()).then_some(texts), 0))
         }
         _ => None,
     })?;

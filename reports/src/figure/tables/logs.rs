@@ -84,8 +84,7 @@ pub(super) fn fill(
             _ if scene.is_down(*id, shot.at) => scene.absence(*id, shot.at).to_owned(),
             // A lesson says in its heading what matters.
             (None, []) if scene.lesson.is_declared() || has_versions => String::new(),
-            (None, []) if scene.is_declared(&Meaning::EntriesAreFinalized) => String::new(),
-            (None, []) => commit_note(shot, line, committed).to_owned(),
+            (None, []) => commit_note(scene, shot, line, committed).to_owned(),
             (None, [one]) if !size.is_terse => {
                 format!("removed {}", name_of_removed(scene, shot, one))
             }
@@ -223,7 +222,15 @@ fn row(
 }
 
 /// Whether the entry that differs is committed, beside the first of the rows that end with it.
-fn commit_note(shot: &Shot, row: usize, committed: &BTreeSet<Entry>) -> &'static str {
+fn commit_note(
+    scene: &Scene<'_>,
+    shot: &Shot,
+    row: usize,
+    committed: &BTreeSet<Entry>,
+) -> &'static str {
+    if scene.is_declared(&Meaning::EntriesAreFinalized) {
+        return "";
+    }
     let logs = shot.logs();
     let index = shot.difference.filter(|_| !is_tangled(&logs));
     let last = |row: usize| shot.nodes[row].1.as_ref()?.last().map(entry);
