@@ -137,7 +137,7 @@ impl Server {
                 self.append(cx, change, call.rpc.origin, out);
             }
             (Query::Lookup(_), None) if cx.mutant(FOLLOWER_SERVES_LOOKUPS) => {
-                call.answer(listed(), out)
+                call.answer(listed(), out);
             }
             (_, None) => self.forward(call, out),
         }

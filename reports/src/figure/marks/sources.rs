@@ -63,7 +63,7 @@ fn source(frame: &Frame<'_>, fact: Fact<'_>) -> Option<Source> {
         Meaning::Lists { instances } => {
             let names = words::names(&frame.scene.trace.node_list, instances);
             let listed = words::ranges(&names).join(", ");
-            let texts = [format!("lists {listed}"), format!("lists {}", names.len())];
+            let texts = [format!("lists {listed}"), format!("{} listed", names.len())];
             // Hues belong to the states and terms of the servers.
             Some((fact.of, (!names.is_empty()).then_some(texts), 0))
         }
