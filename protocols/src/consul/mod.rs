@@ -9,10 +9,10 @@
 //!
 //! # What is left out
 //!
-//! Checks of a service, blocking queries, agent caches, the key-value store, sessions, Autopilot and
-//! federation. News of members travels only with probes, and there is no Lifeguard. An agent tries
-//! the servers in turn, also those that it knows to be dead. Agents go on probing dead members,
-//! where Serf reconnects every 30 s, so they find each other sooner after a partition.
+//! Checks of a service, blocking queries, agent caches, the key-value store, sessions, Autopilot
+//! and federation. News of members travels only with probes, and there is no Lifeguard. An agent
+//! tries the servers in turn, also those that it knows to be dead. Agents go on probing dead
+//! members, where Serf reconnects every 30 s, so they find each other sooner after a partition.
 
 #![expect(unnameable_types, reason = "messages and facts are no part of the API")]
 

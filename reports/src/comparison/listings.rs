@@ -37,8 +37,7 @@ const WAITS: [Column; 2] = [
 const NOTES: [&str; 2] = [
     "Times are sums over the lookups of a client. An instance is live while its process runs, also \
      beyond a partition.",
-    "Time to register: from the start of an instance until the registry confirms it; with >, it \
-     never does.",
+    "Time to register: from the start of an instance until it is confirmed; with >, it never is.",
 ];
 /// The distance between two strips.
 const PITCH: Px = 290;
@@ -98,12 +97,12 @@ fn wait(registration: &Registration) -> String {
     format!("{sign}{}", length(registration.time.end - registration.time.start))
 }
 
-/// The side of a node in the first partition.
-fn side(system: &Compared<'_>, node: NodeId) -> Option<&'static str> {
+/// Whether the first partition leaves a node in the minority; `None` without a partition.
+fn is_in_minority(system: &Compared<'_>, node: NodeId) -> Option<bool> {
     let trace = &system.report.trace;
     let mut views = faults(trace).filter_map(|fault| fault.view);
     let partition = views.find(|view| matches!(view, FaultView::Partition { .. }))?;
-    Some(if is_cut_off(node, &partition, trace) { "minority" } else { "majority" })
+    Some(is_cut_off(node, &partition, trace))
 }
 
 impl Comparison<'_> {
@@ -117,7 +116,7 @@ impl Comparison<'_> {
         let clients = first.measured.listings.iter().flat_map(|listings| &listings.clients);
         let shown = clients.map(|client| (client.client, &client.name));
         let shown = shown.chain(registrations(first).map(|one| (one.instance, &one.name)));
-        let cut_off = shown.filter(|(node, _)| side(first, *node) == Some("minority"));
+        let cut_off = shown.filter(|(node, _)| is_in_minority(first, *node) == Some(true));
         let names: Vec<&str> = cut_off.map(|(_, name)| name.as_str()).collect();
         let sides = (!names.is_empty()).then(|| format!("In the minority: {}.", names.join(", ")));
         let notes = sides.iter().map(String::as_str).chain(NOTES).map(translate);
@@ -172,7 +171,11 @@ fn draw_system(svg: &mut Svg, axis: &Axis, system: &Compared<'_>, top: Px) -> Px
     left(svg, &cut(name, Font::LANE, 1_400), y + BASELINE, Font::LANE);
     left(svg, &cut(details, TEXT, 1_400), y + BASELINE + 200, TEXT);
     let label = |svg: &mut Svg, node: NodeId, name: &str, y: Px| {
-        let text = side(system, node).map_or(name.to_owned(), |side| format!("{name} · {side}"));
+        let text = match is_in_minority(system, node) {
+            Some(true) => format!("{name} · minority"),
+            Some(false) => format!("{name} · majority"),
+            None => name.to_owned(),
+        };
         write(
             svg,
             &cut(&text, TEXT, 1_100),

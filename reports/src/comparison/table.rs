@@ -126,7 +126,7 @@ pub(crate) struct MeasurementsJson {
     #[serde(skip_serializing_if = "Option::is_none")]
     lock: Option<HoldersJson>,
     #[serde(skip_serializing_if = "Option::is_none")]
-    registry: Option<ListingsJson>,
+    listings: Option<ListingsJson>,
 }
 
 impl From<&Measured> for MeasurementsJson {
@@ -142,7 +142,7 @@ impl From<&Measured> for MeasurementsJson {
             bytes_per_operation: number(|cost| cost.bytes),
             forced_writes_per_operation: number(|cost| cost.forced_writes),
             lock: measured.holders.as_ref().map(HoldersJson::from),
-            registry: measured.listings.as_ref().map(ListingsJson::from),
+            listings: measured.listings.as_ref().map(ListingsJson::from),
         }
     }
 }

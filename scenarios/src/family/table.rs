@@ -446,7 +446,8 @@ families! {
             "consul": consul::Consul,
                 judged("registry-consul-chaos", "catalog-linearizable", "live-instances-listed");
             "zookeeper-registry": zookeeper_registry::ZookeeperRegistry,
-                judged("registry-zookeeper-chaos", "registration-has-znode", "live-instances-listed");
+                judged("registry-zookeeper-chaos", "registration-has-znode",
+                    "live-instances-listed");
         ]
         scenarios: [
             "registry-eureka-dead-instance",

@@ -23,7 +23,7 @@ const FIGURES: [&str; 5] = [
 /// Draws a scenario with the binary.
 fn draw(name: &str) -> String {
     if name == "registry-same-faults" {
-        return draw_comparison(name, |comparison| comparison.svg());
+        return draw_comparison(name, Size::Full);
     }
     let output = Command::new(env!("CARGO_BIN_EXE_partitura"))
         .args(name.split(' '))
@@ -34,14 +34,25 @@ fn draw(name: &str) -> String {
     String::from_utf8(output.stdout).unwrap()
 }
 
+#[derive(Clone, Copy)]
+enum Size {
+    Full,
+    Small,
+}
+
 /// Draws a picture of all systems of a scenario.
-fn draw_comparison(name: &str, picture: fn(&Comparison<'_>) -> String) -> String {
+fn draw_comparison(name: &str, size: Size) -> String {
     let scenario = Scenario::load(name).unwrap();
     let reports = systems(&scenario).into_iter().map(|prepared| {
         report_of(&prepared, measure(&scenario, &prepared, scenario.seed()).unwrap().0)
     });
     let reports: Vec<_> = reports.collect();
-    picture(&Comparison::new(&compared(&scenario, &reports).unwrap()).unwrap())
+    let systems = compared(&scenario, &reports).unwrap();
+    let comparison = Comparison::new(&systems).unwrap();
+    match size {
+        Size::Full => comparison.svg(),
+        Size::Small => comparison.small_svg(),
+    }
 }
 
 fn file(name: &str) -> PathBuf {
@@ -69,7 +80,7 @@ fn generated_gallery_is_up_to_date() {
         of_course.filter(|name| catalog::find(name).is_some()).collect();
     names.extend(FIGURES);
     let figures = names.into_iter().map(|name| (name, draw(name)));
-    let small = draw_comparison("one-partition-six-systems", |comparison| comparison.small_svg());
+    let small = draw_comparison("one-partition-six-systems", Size::Small);
     for (name, drawn) in figures.chain([("comparison-small", small)]) {
         if std::env::var("REWRITE").is_ok() {
             std::fs::write(file(name), &drawn).unwrap();

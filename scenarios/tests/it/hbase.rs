@@ -22,7 +22,9 @@ fn scenario(config: &Value, steps: &Value) -> Scenario {
         ],
         "network": {"delay": "1ms"},
         "duration": "200s",
-        "workload": [{"clients": "c", "from": "5s", "every": "1s", "keys": ["x"], "mix": {"write": 1}}],
+        "workload": [
+            {"clients": "c", "from": "5s", "every": "1s", "keys": ["x"], "mix": {"write": 1}}
+        ],
         "steps": steps
     });
     Scenario::parse("s.json", &file.to_string()).unwrap()

@@ -23,7 +23,9 @@ fn file(protocol: &str, instances: u64, steps: &Value, duration: &str) -> String
         ],
         "network": {"delay": "1ms"},
         "duration": duration,
-        "workload": [{"clients": "c", "from": "990s", "every": "1s", "keys": ["app"], "mix": {"read": 1}}],
+        "workload": [
+            {"clients": "c", "from": "990s", "every": "1s", "keys": ["app"], "mix": {"read": 1}}
+        ],
         "steps": steps
     });
     file.to_string()
@@ -108,7 +110,7 @@ fn registries_in_a_minority_refuse_what_needs_a_majority() {
     for (outcome, (registers, looks_up)) in outcomes.iter().zip(expected) {
         let measured = &outcome["measurements"];
         let seconds =
-            |name: &str, node: &str| measured["registry"][name][node].as_f64().unwrap() / 1e3;
+            |name: &str, node: &str| measured["listings"][name][node].as_f64().unwrap() / 1e3;
         assert!(seconds("time_to_register_ms", "i13") < 1.0, "{measured}");
         assert_eq!(seconds("time_to_register_ms", "i14") < 240.0, registers, "{measured}");
         assert_eq!(seconds("without_lookups_ms", "c2") < 290.0, looks_up, "{measured}");
@@ -132,7 +134,7 @@ fn a_client_that_is_down_lists_nothing() {
     let systems = r#"systems=[{"name":"a","protocol":"consul"},{"name":"b","protocol":"consul"}]"#;
     folder.file("s.json", &file("consul", 2, &steps, "1120s"));
     let (_, out, _) = folder.texts(&format!("s.json --set {systems} --no-files --format json"));
-    let measured = &out.parse::<Value>().unwrap()[0]["measurements"]["registry"];
+    let measured = &out.parse::<Value>().unwrap()[0]["measurements"]["listings"];
     assert!(measured["dead_listed_ms"]["c"].as_f64().unwrap() < 3_000.0, "{measured}");
 }
 

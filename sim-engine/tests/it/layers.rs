@@ -34,8 +34,8 @@ const LAYERS: [(&str, &str); 5] = [
 ];
 
 /// The files that protocols share, and the protocols that others import.
-const SHARED: &str = "kit compiled vec_map command_text term embedded raft zab gossip hosted znodes registry redis \
-     primary_backup";
+const SHARED: &str = "kit compiled vec_map command_text term embedded raft zab gossip hosted \
+                      znodes registry redis primary_backup";
 
 /// The layers of `protocols`. A folder that no other one imports needs no entry: it comes last.
 fn layers_of_protocols() -> String {
@@ -48,8 +48,8 @@ fn layers_of_protocols() -> String {
 /// The same within a protocol; where it has a part, this is its place.
 const PARTS: &str = "map config spellings random mutants state operation admin roles topic routing \
                      metadata timers own_config obstacles directory topics message durable disk \
-                     epochs events process facts channel io requests serf shard search \
-                     controller broker resolution group \
+                     epochs events process facts channel io caller commands leftovers requests \
+                     serf shard search controller broker resolution group \
                      standing node server sentinel participant coordinator client sentinel/client \
                      router invariants sentinel/invariants view details recorded nodes script \
                      sentinel/recorded sentinel/protocol cluster deprecated";

@@ -33,7 +33,7 @@ const TEXTS: [&str; 12] = [
 const ALLOWED: [(&str, &str); 22] = [
     // Grammar, punctuation, and short forms of a text.
     ("comparison/mod.rs", "headline names"),
-    ("comparison/strips.rs", "draw_wall labels"),
+    ("comparison/strips.rs", "draw_wall_from labels"),
     ("figure/captions.rs", "subtitle"),
     ("figure/chart_page.rs", "description"),
     ("figure/layout/lanes.rs", "kind"),

@@ -58,7 +58,7 @@ impl Registry for Process {
             config.sync_retry_wait.times(config.sync_retries.into()) + config.wait_when_empty;
         // One heartbeat registers the instance at its server, and the next one at the peers.
         let registration = (config.renewal_interval + call).times(rounds + 2);
-        // An eviction can remove a single lease, and a window can lack a heartbeat of each instance.
+        // An eviction can remove only one lease, and a window can lack a heartbeat of each one.
         let evictions = to_u64(instances(node_list).count()) + 2;
         let removal = config.lease_duration.times(2).max(config.recount_interval)
             + config.eviction_interval.max(config.renewal_window).times(evictions);

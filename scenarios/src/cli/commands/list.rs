@@ -67,14 +67,13 @@ fn overview(all: &[Indexed]) -> String {
             let _infallible = writeln!(out, "{}", shortened(line, COLUMNS));
         }
     }
-    out.push('\n');
     for (command, purpose) in [
         ("partitura NAME", "runs a scenario and draws its figure"),
         ("partitura list --family NAME", "lists a family with its variants"),
         ("partitura list WORD", "searches titles and lessons"),
         ("partitura list --all", "lists everything"),
     ] {
-        let _infallible = writeln!(out, "  {command:32}  {}", translate(purpose));
+        let _infallible = writeln!(out, "{command:34}  {}", translate(purpose));
     }
     localize(&out)
 }
