@@ -1,4 +1,4 @@
-//! The search of a client, and the command of an administrator.
+//! The search of a client, and the commands of an administrator.
 
 use std::fmt;
 
@@ -52,6 +52,20 @@ pub enum ElasticsearchCommand {
         /// The number of the shard, from 0.
         shard: u16,
     },
+    /// Creates an empty primary on the receiving node for a shard that has none, and accepts the
+    /// loss of all its documents.
+    AllocateEmptyPrimary {
+        /// The number of the shard, from 0.
+        shard: u16,
+    },
+    /// Keeps master-eligible nodes out of the voting configuration, which can then shrink below
+    /// three. An excluded master hands over to another node. Not with Zen.
+    VotingConfigExclusions {
+        /// The names of the nodes.
+        nodes: Vec<String>,
+    },
+    /// Lets all excluded nodes be voters again.
+    ClearVotingConfigExclusions {},
     /// Assigns the copies again that have failed `allocation_max_retries` times.
     RetryFailed {},
 }
@@ -62,6 +76,11 @@ impl fmt::Display for ElasticsearchCommand {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::AllocateStalePrimary { shard } => write!(f, "allocate_stale_primary {shard}"),
+            Self::AllocateEmptyPrimary { shard } => write!(f, "allocate_empty_primary {shard}"),
+            Self::VotingConfigExclusions { nodes } => {
+                write!(f, "voting_config_exclusions {}", nodes.join(" "))
+            }
+            Self::ClearVotingConfigExclusions {} => f.write_str("clear_voting_config_exclusions"),
             Self::RetryFailed {} => f.write_str("retry_failed"),
         }
     }

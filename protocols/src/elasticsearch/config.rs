@@ -117,6 +117,9 @@ pub(super) enum NoMasterBlock {
     Write,
     /// Writes, reads and searches.
     All,
+    /// Only changes of the cluster state, which need a master anyway.
+    #[serde(rename = "metadata_write", alias = "metadata-write")]
+    MetadataWrite,
 }
 
 /// When a copy syncs its translog.

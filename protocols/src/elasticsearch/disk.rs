@@ -5,7 +5,7 @@ use std::fmt;
 use sim_engine::{Cell, Durable, Key, Never, NodeId};
 
 use super::routing::ShardId;
-use super::state::{AllocationId, ClusterState};
+use super::state::{AllocationId, ClusterState, Shard};
 use crate::kit::to_u64;
 use crate::vec_map::VecMap;
 
@@ -43,6 +43,8 @@ pub struct Disk {
     pub(super) term: u64,
     /// The last accepted state; with Zen, the last committed one.
     pub(super) accepted: ClusterState,
+    /// With Zen, the metadata of the index while the accepted state lacks it.
+    pub(super) dangling: Vec<Shard>,
     pub(super) stores: VecMap<ShardId, Store>,
 }
 
@@ -55,7 +57,9 @@ pub enum Change {
     Term(u64),
     /// The last accepted state.
     Accept(Box<ClusterState>),
-    /// The voting configuration of that state is committed.
+    /// With Zen, a data node stores the metadata of the index in a committed state.
+    Remember(Box<ClusterState>),
+    /// The voting configuration of the accepted state is committed.
     CommitVoters,
     /// A change of one copy.
     Shard(ShardId, StoreChange),
@@ -78,6 +82,7 @@ pub enum StoreChange {
         term: u64,
     },
     Checkpoint(u64),
+    Delete,
 }
 
 fn index(count: u64) -> usize {
@@ -132,6 +137,7 @@ impl Store {
                 }
             }
             StoreChange::Checkpoint(checkpoint) => self.global_checkpoint = checkpoint,
+            StoreChange::Delete => unreachable!("the disk removes a deleted copy"),
         }
         while self.translog.last() == Some(&None) {
             self.translog.pop();
@@ -144,6 +150,16 @@ impl Disk {
     pub(super) fn copy(&self, shard: ShardId, id: AllocationId) -> Option<&Store> {
         self.stores.get(&shard).filter(|store| store.id == id)
     }
+
+    fn accept(&mut self, state: &ClusterState) {
+        if state.has_index() {
+            self.dangling.clear();
+        } else if self.accepted.has_index() {
+            self.dangling.clone_from(&self.accepted.shards);
+            self.dangling.iter_mut().for_each(Shard::forget_routing);
+        }
+        self.accepted.clone_from(state);
+    }
 }
 
 impl Durable for Disk {
@@ -153,7 +169,7 @@ impl Durable for Disk {
     fn apply(&mut self, change: &Change) {
         match change {
             Change::Bootstrap(node, state) => {
-                let store = |(shard, routing): (ShardId, &super::state::Shard)| {
+                let store = |(shard, routing): (ShardId, &Shard)| {
                     Some((shard, Store::new(routing.copy_on(*node)?.id)))
                 };
                 self.stores = state.numbered_shards().filter_map(store).collect();
@@ -162,8 +178,11 @@ impl Durable for Disk {
                 self.accepted.clone_from(state);
             }
             Change::Term(term) => self.term = *term,
-            Change::Accept(state) => self.accepted.clone_from(state),
+            Change::Accept(state) | Change::Remember(state) => self.accept(state),
             Change::CommitVoters => self.accepted.committed_voters = self.accepted.voters.clone(),
+            Change::Shard(shard, StoreChange::Delete) => {
+                self.stores.remove(shard);
+            }
             Change::Shard(shard, change) => {
                 if let StoreChange::Open { id, .. } = change {
                     self.stores.entry(*shard).or_insert(Store::new(*id));
@@ -176,12 +195,15 @@ impl Durable for Disk {
     }
 
     fn bytes(change: &Change) -> u32 {
-        if matches!(change, Change::Bootstrap(..) | Change::Accept(_)) { 512 } else { 64 }
+        match change {
+            Change::Bootstrap(..) | Change::Accept(_) | Change::Remember(_) => 512,
+            Change::Term(_) | Change::CommitVoters | Change::Shard(..) => 64,
+        }
     }
 
     /// No effect waits for a write of a copy: its failure concerns only that copy.
     fn may_fail(change: &Change) -> bool {
-        matches!(change, Change::Shard(..))
+        matches!(change, Change::Shard(..) | Change::Remember(_))
     }
 
     /// Replies and votes wait for the sync, although the node goes on.
@@ -212,13 +234,16 @@ impl fmt::Display for Entry {
 impl fmt::Display for Change {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::Bootstrap(_, state) | Self::Accept(state) => write!(f, "state {}", state.version),
+            Self::Bootstrap(_, state) | Self::Accept(state) | Self::Remember(state) => {
+                write!(f, "state {}", state.version)
+            }
             Self::Term(term) => write!(f, "term {term}"),
             Self::CommitVoters => f.write_str("voters"),
             Self::Shard(shard, StoreChange::Open { .. }) => write!(f, "shard {shard}"),
             Self::Shard(_, StoreChange::Append(entry)) => entry.fmt(f),
             Self::Shard(_, StoreChange::Trim { above, .. }) => write!(f, "trim {above}"),
             Self::Shard(_, StoreChange::Checkpoint(seq_no)) => write!(f, "checkpoint {seq_no}"),
+            Self::Shard(shard, StoreChange::Delete) => write!(f, "delete shard {shard}"),
         }
     }
 }

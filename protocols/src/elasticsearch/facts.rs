@@ -97,6 +97,16 @@ pub enum Fact {
         reply: (*reply).to_owned(),
     })]
     StalePrimaryRequested { shard: ShardId, reply: &'static str },
+    /// A node replies to a command other than `allocate_stale_primary`.
+    #[fact(weight = 82, caption = "{node} replies to {command}: {reply}.")]
+    #[fact(means = Meaning::Replies { command: command.clone(), reply: (*reply).to_owned() })]
+    CommandAnswered { command: String, reply: &'static str },
+    /// With Zen, a committed state has the index of a data node, which the master lacked.
+    #[fact(weight = 81, caption = "{node} imports the index from the data nodes.")]
+    IndexImported,
+    /// A disk error keeps a master-eligible node from storing its term or a cluster state.
+    #[fact(weight = 79, caption = "{node} cannot store the cluster state.")]
+    StateWriteFailed,
 
     /// A copy begins to act as primary.
     #[fact(weight = 68, topics = STATES)]
@@ -112,6 +122,9 @@ pub enum Fact {
     #[fact(weight = 80, topics = FAILURES)]
     #[fact(caption = "A disk error fails the copy of shard {shard} on {node}.")]
     TranslogFailed { shard: ShardId },
+    /// A node deletes its copy, because all copies of the shard are started on other nodes.
+    #[fact(weight = 57, caption = "{node} deletes its old copy of shard {shard}.")]
+    CopyDeleted { shard: ShardId },
     /// The primary acknowledges a write.
     #[fact(weight = 40, caption = "{node} acknowledges {write}.")]
     Acknowledged { write: Document, shard: ShardId, seq_no: u64, copies: u32 },

@@ -111,6 +111,20 @@ impl<'c> Io<'_, 'c> {
         }
     }
 
+    /// The term and the cluster state have not reached the disk: no vote or acceptance may leave.
+    pub(super) fn withdraw_promises(&mut self) {
+        self.transport.unsynced = None;
+        for Held { link, message, .. } in std::mem::take(&mut self.transport.held) {
+            match message {
+                // With Zen, a node accepts a state in memory.
+                message if self.config().is_zen() => self.release(link, message),
+                Message::Accepted { state, .. } => self.release(link, Message::NotStored { state }),
+                Message::PublishDone { .. } => self.release(link, message),
+                _ => {}
+            }
+        }
+    }
+
     /// Changes the term or the accepted state. Only master-eligible nodes need them on disk.
     pub(super) fn persist_if_eligible(&mut self, change: Change) {
         if is_eligible(self.nodes(), self.me()) {

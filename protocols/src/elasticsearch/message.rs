@@ -5,7 +5,7 @@ use sim_engine::{Duration, Key, Meaning, NodeId, Topics};
 use super::admin::Page;
 use super::disk::{Document, Entry};
 use super::routing::ShardId;
-use super::state::{AllocationId, ClusterState};
+use super::state::{AllocationId, ClusterState, Shard, Voter};
 use crate::kit::{self, Request, RequestId, Response, message_bytes};
 
 /// A message. Those between nodes of the cluster travel on links.
@@ -52,6 +52,12 @@ pub enum Message {
     /// A node has applied or rejected the state.
     #[message(label = "done", means = Meaning::Acknowledgment)]
     PublishDone { state: u64, term: u64 },
+    /// A node has failed to store the state.
+    #[message(label = "rejected")]
+    NotStored { state: u64 },
+    /// A master that is excluded from the voting configuration names its successor.
+    #[message(label = "take over", epoch = term)]
+    Abdicate { term: u64 },
     /// The master checks a node.
     #[message(label = "check", epoch = it.term, routine)]
     FollowerCheck(Check),
@@ -71,7 +77,7 @@ pub enum Message {
     /// The master has a later primary term than that of the report.
     #[message(label = "not primary")]
     NoLongerPrimary(CopyReport),
-    /// The master looks for copies of a shard without a primary.
+    /// The master looks for the data of a shard that has unassigned copies.
     #[message(label = "list copies")]
     ListStore { shard: ShardId },
     /// The copy on the disk of a node.
@@ -80,12 +86,30 @@ pub enum Message {
     /// An administrator accepts this copy as the primary.
     #[message(label = "force primary")]
     AllocateStalePrimary { shard: ShardId, id: AllocationId },
+    /// An administrator accepts a new copy without documents as the primary.
+    #[message(label = "empty primary")]
+    AllocateEmptyPrimary { shard: ShardId, id: AllocationId },
+    /// An administrator keeps these nodes out of the voting configuration.
+    #[message(label = "exclude voters")]
+    ExcludeVoters(Vec<Voter>),
+    /// An administrator lets all nodes be voters again.
+    #[message(label = "clear exclusions")]
+    ClearExclusions,
     /// An administrator lets the master assign copies that have failed too often.
     #[message(label = "retry failed")]
     RetryFailed,
     /// The master forces a primary only for a shard without one.
     #[message(label = if *is_accepted { "ok" } else { "rejected" })]
-    AllocateReply { shard: ShardId, is_accepted: bool },
+    AllocateReply { shard: ShardId, is_accepted: bool, is_empty: bool },
+    /// With Zen, a data node has an index that the cluster state lacks.
+    #[message(label = "dangling index", bytes = 512)]
+    OfferIndex(Vec<Shard>),
+    /// A node with a copy that the state with this id does not need asks for the other copies.
+    #[message(label = "shard active?")]
+    ShardActive { shard: ShardId, state: u64 },
+    /// Whether the node has its copy open.
+    #[message(label = if *is_active { "has a copy" } else { "no copy" })]
+    ShardActiveReply { shard: ShardId, state: u64, is_active: bool },
 
     /// The coordinating node forwards a write to the primary.
     #[message(label = it.document.to_string(), bytes = 128)]
@@ -145,6 +169,8 @@ pub struct Pong {
     pub(super) master: Option<NodeId>,
     pub(super) term: u64,
     pub(super) version: u64,
+    /// Otherwise the version is that on its disk.
+    pub(super) is_recovered: bool,
 }
 
 /// The term of a node, and its last accepted state.

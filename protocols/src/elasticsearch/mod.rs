@@ -22,11 +22,13 @@
 
 mod admin;
 mod cluster;
+mod commands;
 mod config;
 mod disk;
 mod facts;
 mod invariants;
 mod io;
+mod leftovers;
 mod message;
 mod mutants;
 mod requests;
@@ -85,8 +87,13 @@ impl Protocol for Elasticsearch {
         "client",
     ];
     const SETTINGS: &'static [Setting] = spellings::SETTINGS;
-    const COMMANDS: &'static [&'static str] =
-        &[r#"{"allocate_stale_primary": {"shard": 0}}"#, r#"{"retry_failed": {}}"#];
+    const COMMANDS: &'static [&'static str] = &[
+        r#"{"allocate_stale_primary": {"shard": 0}}"#,
+        r#"{"allocate_empty_primary": {"shard": 0}}"#,
+        r#"{"voting_config_exclusions": {"nodes": ["n2"]}}"#,
+        r#"{"clear_voting_config_exclusions": {}}"#,
+        r#"{"retry_failed": {}}"#,
+    ];
     const SPELLINGS: Spellings = spellings::SPELLINGS;
 
     fn invariants() -> Vec<Box<dyn Invariant<Node>>> {

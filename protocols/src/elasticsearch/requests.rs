@@ -64,7 +64,11 @@ pub(super) fn writable_primary(
     applied: &Applied,
     shard: ShardId,
 ) -> Result<NodeId, Block> {
-    applied.master.ok_or(Block::NoMaster)?;
+    let needs_master =
+        config.no_master_block != NoMasterBlock::MetadataWrite || !applied.state.is_recovered();
+    if needs_master && applied.master.is_none() {
+        return Err(Block::NoMaster);
+    }
     let shard = applied.state.shard(shard);
     let primary = shard.started_primary().ok_or(Block::NoPrimary)?;
     if shard.started().count() < config.active_copies() {

@@ -4,7 +4,7 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 use sim_engine::{NodeId, NodeList};
 
-use crate::kit::ClientSettings;
+use crate::kit::{ClientSettings, servers};
 
 /// The role of a node. Every node of the cluster coordinates the requests that it receives.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Deserialize, JsonSchema)]
@@ -65,4 +65,17 @@ pub(super) fn eligible_nodes(nodes: &Nodes) -> impl Iterator<Item = NodeId> {
 
 pub(super) fn data_nodes(nodes: &Nodes) -> impl Iterator<Item = NodeId> {
     nodes.ids().filter(|node| nodes.node_spec(*node).role.holds_data())
+}
+
+/// Returns the members of the cluster with which a run begins. `late` nodes join it afterwards,
+/// unless it needs them: it is then a cluster whose masters or data nodes are all down.
+pub(super) fn founders(nodes: &Nodes) -> Vec<NodeId> {
+    let lacks_master = eligible_nodes(nodes).all(|node| nodes.is_late(node));
+    let lacks_data = data_nodes(nodes).all(|node| nodes.is_late(node));
+    let is_founder = |node: &NodeId| {
+        let role = &nodes.node_spec(*node).role;
+        let is_needed = lacks_master && role.is_eligible() || lacks_data && role.holds_data();
+        is_needed || !nodes.is_late(*node)
+    };
+    servers(nodes).filter(is_founder).collect()
 }

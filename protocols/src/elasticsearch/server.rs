@@ -6,13 +6,16 @@ use sim_engine::{Detail, Event, Instant, Key, Meaning, NodeId, NodeView, Operati
 
 use super::admin::{ElasticsearchCommand, Page};
 use super::cluster::Cluster;
+use super::commands;
 use super::config::ElasticsearchConfig;
 use super::disk::{Change, Disk};
 use super::facts::Fact;
 use super::io::{Io, Notice, Transport};
+use super::leftovers::Leftovers;
 use super::message::{Alarm, Message};
+use super::mutants::ACK_EARLY;
 use super::requests::Requests;
-use super::roles::ElasticsearchRole;
+use super::roles::{ElasticsearchRole, founders};
 use super::routing::{ShardId, shard_of};
 use super::search::{Searcher, Searches};
 use super::shard::{ShardCopy, Shards};
@@ -37,6 +40,7 @@ pub(super) struct Parts {
     pub(super) applied: Applied,
     pub(super) cluster: Cluster,
     pub(super) shards: Shards,
+    leftovers: Leftovers,
     requests: Requests,
     searches: Searches,
     searcher: Searcher,
@@ -44,7 +48,9 @@ pub(super) struct Parts {
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 struct Damage {
+    has_lost_first_state: bool,
     has_lost_cluster_state: bool,
+    has_lost_term: bool,
     shards: Vec<ShardId>,
 }
 
@@ -78,6 +84,7 @@ impl Service for Server {
             applied: Applied { state: ClusterState::blank(cx.config()), master: None },
             cluster: Cluster::new(cx.config()),
             shards: Shards::default(),
+            leftovers: Leftovers::default(),
             requests: Requests::default(),
             searches: Searches::default(),
             searcher: Searcher::default(),
@@ -106,15 +113,10 @@ impl Service for Server {
                 io.on_synced(ticket);
                 parts.shards.on_synced(io, &parts.applied, ticket);
             }
-            Event::Admin(ElasticsearchCommand::AllocateStalePrimary { shard }) => {
-                parts.offer_stale_copy(io, shard);
-            }
-            Event::Admin(ElasticsearchCommand::RetryFailed {}) => {
-                io.send_to_master(&parts.applied, Message::RetryFailed);
-            }
-            // A failed commit of the cluster state is fatal (`PersistedClusterStateService`).
-            Event::DiskFailed if damage.has_lost_cluster_state => io.out.halt(),
-            Event::DiskFailed => parts.shards.on_disk_error(io, &parts.applied, &damage.shards),
+            Event::Admin(command) => commands::on_command(io, &parts.applied, &command),
+            // A node cannot start without its first write.
+            Event::DiskFailed if damage.has_lost_first_state => io.out.halt(),
+            Event::DiskFailed => parts.on_disk_error(io, damage),
         }
         while let Some(notice) = io.notices.pop_front() {
             parts.on_notice(io, notice);
@@ -123,11 +125,12 @@ impl Service for Server {
 
     fn reread(&mut self, durable: &Disk) {
         let memory = &self.disk;
-        let has_lost_state = memory.term != durable.term
+        let has_lost_term = memory.term != durable.term;
+        let has_lost_state = has_lost_term
             || memory.accepted.id != durable.accepted.id
             || memory.accepted.committed_voters != durable.accepted.committed_voters;
-        let has_lost_cluster_state = memory.is_bootstrapped != durable.is_bootstrapped
-            || self.role.is_eligible() && has_lost_state;
+        let has_lost_cluster_state = self.role.is_eligible() && has_lost_state;
+        let has_lost_first_state = memory.is_bootstrapped != durable.is_bootstrapped;
         let shards = &self.parts.shards;
         let is_lost = |shard: &ShardId| {
             let differs = || memory.stores.get(shard) != durable.stores.get(shard);
@@ -138,7 +141,16 @@ impl Service for Server {
             self.disk.stores.remove(shard);
             self.disk.stores.extend(durable.stores.get(shard).map(|store| (*shard, store.clone())));
         }
-        self.damage = Damage { has_lost_cluster_state, shards };
+        // With Zen, which has no terms, no election depends on what a node has stored.
+        if has_lost_cluster_state && self.disk.term > 0 {
+            self.disk.term = durable.term;
+            self.disk.accepted.clone_from(&durable.accepted);
+            if !self.parts.applied.state.is_recovered() {
+                self.disk.accepted.forget_routing();
+            }
+        }
+        self.damage =
+            Damage { has_lost_first_state, has_lost_cluster_state, has_lost_term, shards };
     }
 
     fn standing(&self) -> Standing {
@@ -175,7 +187,8 @@ fn fail_link(io: &mut Io<'_, '_>, peer: NodeId) {
 impl Parts {
     /// A run begins with a formed cluster. A node that starts later, or again, must join it.
     fn start(&mut self, io: &mut Io<'_, '_>) {
-        let is_new = !io.disk.is_bootstrapped && io.nodes().wipes(io.me()) == 0;
+        let has_first_disk = !io.disk.is_bootstrapped && io.nodes().wipes(io.me()) == 0;
+        let is_new = has_first_disk && founders(io.nodes()).contains(&io.me());
         if is_new {
             let state = ClusterState::initial(io.config(), io.nodes());
             io.persist(Change::Bootstrap(io.me(), Box::new(state)));
@@ -202,8 +215,24 @@ impl Parts {
                 self.fail_requests(io, peer);
             }
             Notice::Apply => self.apply(io),
-            Notice::MasterLost => self.applied.master = None,
+            Notice::MasterLost => self.on_master_lost(io),
         }
+    }
+
+    fn on_master_lost(&mut self, io: &mut Io<'_, '_>) {
+        self.applied.master = None;
+        if io.mutant(ACK_EARLY) {
+            self.shards.give_up_replicas(io, &self.applied);
+        }
+    }
+
+    fn on_disk_error(&mut self, io: &mut Io<'_, '_>, damage: &Damage) {
+        if damage.has_lost_cluster_state {
+            io.emit(Fact::StateWriteFailed);
+            io.withdraw_promises();
+            self.cluster.on_write_failed(io, damage.has_lost_term);
+        }
+        self.shards.on_disk_error(io, &self.applied, &damage.shards);
     }
 
     fn fail_requests(&mut self, io: &mut Io<'_, '_>, peer: NodeId) {
@@ -229,6 +258,10 @@ impl Parts {
             io.connect(*node);
         }
         self.shards.apply(io, &self.applied);
+        self.leftovers.apply(io, &self.applied.state);
+        if !io.disk.dangling.is_empty() && io.disk.stores.keys().next().is_some() {
+            io.send_to_master(&self.applied, Message::OfferIndex(io.disk.dangling.clone()));
+        }
         self.requests.on_state(io, &self.applied);
         self.cluster.advance(io);
     }
@@ -269,10 +302,17 @@ impl Parts {
                 self.shards.on_recovered(io, applied, shard, id);
             }
             Message::NoLongerPrimary(report) => self.shards.on_demoted(io, report),
-            Message::AllocateReply { shard, is_accepted } => {
-                let reply =
-                    if is_accepted { "acknowledged" } else { "primary is already assigned" };
-                io.emit(Fact::StalePrimaryRequested { shard, reply });
+            Message::AllocateReply { shard, is_accepted, is_empty } => {
+                commands::on_allocate_reply(io, shard, is_accepted, is_empty);
+            }
+            Message::ShardActive { shard, state } => {
+                let is_active = self.shards.readable(shard).is_some();
+                io.reply(from, Message::ShardActiveReply { shard, state, is_active });
+            }
+            Message::ShardActiveReply { shard, state, is_active } => {
+                if is_active && state == applied.state.id {
+                    self.leftovers.on_active(io, from, shard);
+                }
             }
             Message::ListStore { shard } => {
                 let id = io.disk.stores.get(&shard).map(|store| store.id);
@@ -300,17 +340,6 @@ impl Parts {
             Some(page) => self.searches.begin(io, &self.applied, request.id(client), page),
             None => self.requests.begin(io, &self.applied, client, request),
         }
-    }
-
-    fn offer_stale_copy(&self, io: &mut Io<'_, '_>, shard: ShardId) {
-        let reply = match (self.applied.master, io.disk.stores.get(&shard)) {
-            (None, _) => "master not discovered",
-            (_, None) => "no data for the shard on this node",
-            (Some(master), Some(store)) => {
-                return io.send(master, Message::AllocateStalePrimary { shard, id: store.id });
-            }
-        };
-        io.emit(Fact::StalePrimaryRequested { shard, reply });
     }
 }
 

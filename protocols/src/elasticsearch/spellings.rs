@@ -98,7 +98,7 @@ pub(super) const SETTINGS: &[Setting] = &[
     Setting::one_of("publish_timeout", &["200ms", "3s"]),
     Setting::one_of("follower_lag_timeout", &["200ms", "3s"]),
     Setting::one_of("auto_shrink_voting_configuration", &["true", "false"]),
-    Setting::one_of("no_master_block", &["write", "all"]),
+    Setting::one_of("no_master_block", &["write", "all", "metadata_write"]),
     Setting::one_of("minimum_master_nodes", &["2", "3", "4"]),
     Setting::one_of("zen_ping_timeout", &["120ms", "600ms"]),
     Setting::one_of("fd_ping_interval", &["30ms", "400ms"]),

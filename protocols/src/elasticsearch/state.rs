@@ -3,9 +3,8 @@
 use sim_engine::{Health, NodeId};
 
 use super::config::ElasticsearchConfig;
-use super::roles::{Nodes, data_nodes, eligible_nodes};
+use super::roles::{Nodes, data_nodes, eligible_nodes, founders};
 use super::routing::ShardId;
-use crate::kit::servers;
 use crate::vec_map::VecMap;
 
 /// What the master has decided.
@@ -23,12 +22,14 @@ pub struct ClusterState {
     pub(super) voters: Vec<Voter>,
     /// The last voting configuration that is known to be committed.
     pub(super) committed_voters: Vec<Voter>,
+    /// The nodes that an administrator keeps out of the voting configuration.
+    pub(super) exclusions: Vec<Voter>,
     pub(super) shards: Vec<Shard>,
 }
 
 /// The id of a node. It is stored on its disk, so a node with a new disk is another voter.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub(super) struct Voter {
+pub struct Voter {
     pub(super) node: NodeId,
     pub(super) disk: u32,
 }
@@ -47,11 +48,15 @@ pub(super) struct Assignment {
     pub(super) is_primary: bool,
     /// Otherwise it is initializing.
     pub(super) is_started: bool,
+    /// It is a primary that an administrator has created without documents.
+    pub(super) is_empty: bool,
+    /// How often in a row this copy has failed, on any node.
+    pub(super) failures: u16,
 }
 
 /// The metadata and the routing table of a shard.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
-pub(super) struct Shard {
+pub struct Shard {
     pub(super) primary_term: u64,
     /// The primary term in which a stale copy was last forced to be the primary. Copies with
     /// another history have nothing in common with it.
@@ -62,13 +67,22 @@ pub(super) struct Shard {
     pub(super) copies: Vec<Assignment>,
     /// The nodes that have left with a copy, which is not replaced yet.
     pub(super) delayed: Vec<NodeId>,
-    /// How often in a row a copy has failed on a node before it was started.
-    pub(super) failures: VecMap<NodeId, u16>,
+    /// How often in a row the primary has failed, while it is unassigned.
+    pub(super) primary_failures: u16,
+    /// The same for each unassigned replica that has failed.
+    pub(super) replica_failures: Vec<u16>,
 }
 
 impl Voter {
     pub(super) fn of(nodes: &Nodes, node: NodeId) -> Self {
         Self { node, disk: nodes.wipes(node) }
+    }
+}
+
+impl Assignment {
+    /// An initializing replica.
+    pub(super) const fn new(id: AllocationId) -> Self {
+        Self { id, is_primary: false, is_started: false, is_empty: false, failures: 0 }
     }
 }
 
@@ -104,8 +118,21 @@ impl Shard {
         nodes
     }
 
-    pub(super) fn has_failed_too_often(&self, config: &ElasticsearchConfig, node: NodeId) -> bool {
-        self.failures.get(&node).is_some_and(|count| *count >= config.allocation_max_retries)
+    /// Returns `true` if a copy waits for `retry_failed`.
+    pub(super) fn has_failed_too_often(&self, config: &ElasticsearchConfig) -> bool {
+        let mut counts = self.replica_failures.iter().chain([&self.primary_failures]);
+        counts.any(|count| *count >= config.allocation_max_retries)
+    }
+
+    pub(super) fn forget_failures(&mut self) {
+        self.primary_failures = 0;
+        self.replica_failures.clear();
+    }
+
+    pub(super) fn forget_routing(&mut self) {
+        self.copies.clear();
+        self.delayed.clear();
+        self.forget_failures();
     }
 
     pub(super) fn in_sync_nodes(&self) -> Vec<NodeId> {
@@ -126,16 +153,21 @@ impl ClusterState {
     /// The state at the start of a run. The first master-eligible node is the master, and the
     /// shards begin on consecutive data nodes.
     pub(super) fn initial(config: &ElasticsearchConfig, nodes: &Nodes) -> Self {
-        let data: Vec<NodeId> = data_nodes(nodes).collect();
+        let founders = founders(nodes);
+        let data: Vec<NodeId> = data_nodes(nodes).filter(|node| founders.contains(node)).collect();
+        let eligible = || eligible_nodes(nodes).filter(|node| founders.contains(node));
         let shard = |first: usize| {
             let holders = data.iter().cycle().skip(first).take(config.copies().min(data.len()));
             let in_sync: Vec<_> = holders.map(|&node| AllocationId { node, number: 0 }).collect();
-            let started = |(rank, &id)| Assignment { id, is_primary: rank == 0, is_started: true };
+            let started = |(rank, &id)| Assignment {
+                is_primary: rank == 0,
+                is_started: true,
+                ..Assignment::new(id)
+            };
             let copies = in_sync.iter().enumerate().map(started).collect();
             Shard { primary_term: 1, in_sync, copies, ..Shard::default() }
         };
-        let mut voters: Vec<_> =
-            eligible_nodes(nodes).map(|node| Voter { node, disk: 0 }).collect();
+        let mut voters: Vec<_> = eligible().map(|node| Voter { node, disk: 0 }).collect();
         if config.is_zen() {
             voters.clear();
         } else if voters.len().is_multiple_of(2) {
@@ -145,10 +177,11 @@ impl ClusterState {
             id: Self::INITIAL_ID,
             term: u64::from(!config.is_zen()),
             version: 1,
-            master: eligible_nodes(nodes).next(),
-            nodes: servers(nodes).map(|node| (node, 0)).collect(),
+            master: eligible().next(),
+            nodes: founders.iter().map(|node| (*node, 0)).collect(),
             committed_voters: voters.clone(),
             voters,
+            exclusions: Vec::new(),
             shards: (0..usize::from(config.number_of_shards)).map(shard).collect(),
         }
     }
@@ -158,11 +191,23 @@ impl ClusterState {
     pub(super) fn forget_routing(&mut self) {
         self.master = None;
         self.nodes.clear();
-        for shard in &mut self.shards {
-            shard.copies.clear();
-            shard.delayed.clear();
-            shard.failures.clear();
-        }
+        self.shards.iter_mut().for_each(Shard::forget_routing);
+    }
+
+    /// Returns `false` for a blank state, and for one that was read from the disk.
+    pub(super) fn is_recovered(&self) -> bool {
+        self.master.is_some()
+    }
+
+    /// With Zen, a master with an empty disk publishes states without the index.
+    pub(super) fn has_index(&self) -> bool {
+        self.shards.iter().any(|shard| shard.primary_term > 0)
+    }
+
+    /// An excluded node can be the master only while it is still a voter.
+    pub(super) fn may_win(&self, voter: Voter) -> bool {
+        let is_voter = self.voters.contains(&voter) || self.committed_voters.contains(&voter);
+        is_voter || !self.exclusions.contains(&voter)
     }
 
     pub(super) fn shard(&self, shard: ShardId) -> &Shard {

@@ -218,6 +218,7 @@ impl<N: Node> Simulation<N> {
         if simulation.sink.is_full() {
             simulation.effects.keep_meanings();
         }
+        simulation.node_list.late.extend(&spec.late);
         simulation.start(&spec.late, spec.operations);
         simulation
     }

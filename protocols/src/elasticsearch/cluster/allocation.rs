@@ -3,11 +3,12 @@
 
 use sim_engine::{Duration, NodeId};
 
+use super::findings::Findings;
 use crate::elasticsearch::config::ElasticsearchConfig;
 use crate::elasticsearch::message::CopyReport;
 use crate::elasticsearch::roles::{Nodes, data_nodes};
 use crate::elasticsearch::routing::ShardId;
-use crate::elasticsearch::state::{AllocationId, Assignment, ClusterState, Shard};
+use crate::elasticsearch::state::{AllocationId, Assignment, ClusterState, Shard, Voter};
 
 /// A reason for another cluster state.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -17,35 +18,11 @@ pub(super) enum Task {
     Started(CopyReport),
     Failed(CopyReport),
     EndDelay(NodeId),
-    ForcePrimary { shard: ShardId, id: AllocationId },
+    ForcePrimary { shard: ShardId, id: AllocationId, is_empty: bool },
+    Exclude(Voter),
+    ClearExclusions,
     RetryFailed,
     Reroute,
-}
-
-/// The copies on the disks of the nodes, for the shards without a primary.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
-pub(super) struct Findings {
-    pub(super) inquiries: Vec<Inquiry>,
-    /// Set by a mutant.
-    pub(super) accepts_stale_copies: bool,
-}
-
-/// A node that was asked for its copy of a shard.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub(super) struct Inquiry {
-    pub(super) shard: ShardId,
-    pub(super) node: NodeId,
-    pub(super) copy: Option<AllocationId>,
-}
-
-impl Findings {
-    pub(super) fn forget(&mut self, node: NodeId) {
-        self.inquiries.retain(|inquiry| inquiry.node != node);
-    }
-
-    pub(super) fn position(&self, shard: ShardId, node: NodeId) -> Option<usize> {
-        self.inquiries.iter().position(|inquiry| inquiry.shard == shard && inquiry.node == node)
-    }
 }
 
 /// Executes the tasks, and assigns what can be assigned. New allocation ids get the `number`.
@@ -60,24 +37,28 @@ pub(super) fn next_state(
     let mut state = parent.clone();
     // Zen can elect a node with an empty disk.
     state.shards.resize_with(usize::from(config.number_of_shards), Shard::default);
+    if let Some(shards) = findings.dangling.as_ref().filter(|_| !state.has_index()) {
+        state.shards.clone_from(shards);
+    }
     for task in tasks {
         execute(config, &mut state, *task);
     }
     let holders: Vec<NodeId> =
         data_nodes(nodes).filter(|node| state.nodes.contains_key(node)).collect();
     for shard in 0..config.number_of_shards {
-        let may_hold = |node: &NodeId| !state.shard(shard).has_failed_too_often(config, *node);
-        let mut holders: Vec<NodeId> = holders.iter().copied().filter(may_hold).collect();
+        let is_free = |node: &NodeId| state.shard(shard).copy_on(*node).is_none();
+        let mut free: Vec<NodeId> = holders.iter().copied().filter(is_free).collect();
         let load = |node| state.shards.iter().filter_map(|shard| shard.copy_on(node)).count();
-        holders.sort_unstable_by_key(|node| (load(*node), *node));
+        free.sort_unstable_by_key(|node| (load(*node), *node));
         let routing = state.shard_mut(shard);
-        if routing.primary().is_none() {
-            let copy_on = |node: &NodeId| findings.inquiries[findings.position(shard, *node)?].copy;
-            let stores = holders.iter().filter_map(copy_on);
+        if routing.primary().is_none() && routing.primary_failures < config.allocation_max_retries {
+            let stores = free.iter().filter_map(|node| findings.copy_on(shard, *node));
             reopen_primary(routing, stores, findings.accepts_stale_copies);
         }
-        if routing.started_primary().is_some() {
-            assign_replicas(routing, &holders, config.copies(), number);
+        let is_informed = free.iter().all(|node| findings.has_answer(shard, *node));
+        if routing.started_primary().is_some() && is_informed {
+            let has_data = |node| findings.copy_on(shard, node).is_some();
+            assign_replicas(config, routing, &free, has_data, number);
         }
     }
     state
@@ -94,10 +75,14 @@ fn execute(config: &ElasticsearchConfig, state: &mut ClusterState, task: Task) {
         Task::Leave(node) => {
             state.nodes.remove(&node);
             for shard in &mut state.shards {
-                let Some(&Assignment { id, .. }) = shard.copy_on(node) else { continue };
+                let Some(&Assignment { id, is_started, .. }) = shard.copy_on(node) else {
+                    continue;
+                };
                 // The copy stays in the in-sync set until it misses a write.
                 unassign(shard, id);
-                if config.delayed_timeout > Duration::ZERO && !shard.delayed.contains(&node) {
+                // A primary without a successor is assigned as soon as an in-sync copy is found.
+                let is_delayed = is_started && shard.primary().is_some();
+                if is_delayed && config.delayed_timeout > Duration::ZERO {
                     shard.delayed.push(node);
                 }
             }
@@ -109,15 +94,22 @@ fn execute(config: &ElasticsearchConfig, state: &mut ClusterState, task: Task) {
                 shard.delayed.retain(|delayed| *delayed != node);
             }
         }
-        Task::ForcePrimary { shard, id } => {
+        Task::ForcePrimary { shard, id, is_empty } => {
             if state.nodes.contains_key(&id.node) && state.shard(shard).primary().is_none() {
                 let shard = state.shard_mut(shard);
                 assign_primary(shard, id);
+                shard.copies[0].is_empty = is_empty;
                 shard.in_sync = vec![id];
                 shard.history = shard.primary_term;
             }
         }
-        Task::RetryFailed => state.shards.iter_mut().for_each(|shard| shard.failures.clear()),
+        Task::Exclude(voter) => {
+            if !state.exclusions.contains(&voter) {
+                state.exclusions.push(voter);
+            }
+        }
+        Task::ClearExclusions => state.exclusions.clear(),
+        Task::RetryFailed => state.shards.iter_mut().for_each(Shard::forget_failures),
         Task::Reroute => {}
     }
 }
@@ -142,10 +134,14 @@ fn fail(shard: &mut Shard, report: CopyReport) {
     if report.term != shard.primary_term {
         return;
     }
-    if shard.copies.iter().any(|copy| copy.id == report.id && !copy.is_started) {
-        *shard.failures.entry(report.id.node).or_default() += 1;
+    if let Some(&copy) = shard.copies.iter().find(|copy| copy.id == report.id) {
+        unassign(shard, copy.id);
+        if shard.primary().is_none() {
+            shard.primary_failures = copy.failures + 1;
+        } else {
+            shard.replica_failures.push(copy.failures + 1);
+        }
     }
-    unassign(shard, report.id);
     // Without a primary, the failed copy can be the only one with all writes.
     if shard.primary().is_some() {
         shard.in_sync.retain(|id| *id != report.id);
@@ -157,7 +153,7 @@ fn start(shard: &mut Shard, report: CopyReport, copies: usize) {
     let copy = shard.copies.iter_mut().find(is_reported);
     let Some(copy) = copy.filter(|_| report.term == shard.primary_term) else { return };
     copy.is_started = true;
-    shard.failures.remove(&report.id.node);
+    copy.failures = 0;
     if !shard.in_sync.contains(&report.id) {
         shard.in_sync.push(report.id);
     }
@@ -187,23 +183,41 @@ fn reopen_primary(
 
 fn assign_primary(shard: &mut Shard, id: AllocationId) {
     assert!(shard.copies.is_empty(), "a shard without a primary has no replicas");
-    shard.copies.push(Assignment { id, is_primary: true, is_started: false });
+    let failures = std::mem::take(&mut shard.primary_failures);
+    shard.copies.push(Assignment { is_primary: true, failures, ..Assignment::new(id) });
     shard.primary_term += 1;
-    shard.delayed.retain(|node| *node != id.node);
 }
 
-/// Returns replicas to the nodes that have come back, and replaces those that are not delayed.
-fn assign_replicas(shard: &mut Shard, holders: &[NodeId], copies: usize, number: u64) {
-    let returned = holders.iter().filter(|node| shard.delayed.contains(node));
-    let candidates: Vec<NodeId> = returned.chain(holders).copied().collect();
+/// Assigns replicas to the `free` nodes. Those with data of the shard come first, and only they can
+/// get a delayed replica (`ReplicaShardAllocator`).
+fn assign_replicas(
+    config: &ElasticsearchConfig,
+    shard: &mut Shard,
+    free: &[NodeId],
+    has_data: impl Fn(NodeId) -> bool,
+    number: u64,
+) {
+    let mut candidates = free.to_vec();
+    candidates.sort_by_key(|node| (!has_data(*node), !shard.delayed.contains(node)));
     for node in candidates {
-        let has_returned = shard.delayed.contains(&node);
-        shard.delayed.retain(|delayed| *delayed != node);
-        let reserved = if has_returned { 0 } else { shard.delayed.len() };
-        if shard.copy_on(node).is_none() && shard.copies.len() + reserved < copies {
-            let id = AllocationId { node, number };
-            shard.copies.push(Assignment { id, is_primary: false, is_started: false });
-        }
+        let unassigned = config.copies() - shard.copies.len();
+        let is_retried = |count: &u16| *count < config.allocation_max_retries;
+        let retried = shard.replica_failures.iter().position(is_retried);
+        let delayed = shard.delayed.iter().position(|delayed| *delayed == node);
+        let failures = match (delayed.filter(|_| has_data(node)), retried) {
+            (Some(own), _) => {
+                shard.delayed.remove(own);
+                0
+            }
+            (None, Some(position)) => shard.replica_failures.remove(position),
+            _ if unassigned > shard.delayed.len() + shard.replica_failures.len() => 0,
+            _ if has_data(node) && shard.delayed.pop().is_some() => 0,
+            _ => continue,
+        };
+        assert!(unassigned > 0, "each delayed or failed replica is an unassigned one");
+        shard
+            .copies
+            .push(Assignment { failures, ..Assignment::new(AllocationId { node, number }) });
     }
 }
 
@@ -221,7 +235,11 @@ mod tests {
 
     /// A primary on node 0 and a replica on node 1.
     fn pair() -> Shard {
-        let copy = |node| Assignment { id: id(node), is_primary: node == 0, is_started: true };
+        let copy = |node| Assignment {
+            is_primary: node == 0,
+            is_started: true,
+            ..Assignment::new(id(node))
+        };
         let copies = vec![copy(0), copy(1)];
         Shard { primary_term: 1, in_sync: vec![id(0), id(1)], copies, ..Shard::default() }
     }
@@ -251,8 +269,39 @@ mod tests {
     fn replacement_removes_a_departed_copy_from_a_full_set() {
         let mut shard = pair();
         unassign(&mut shard, id(1));
-        assign_replicas(&mut shard, &[NodeId::new(2)], 2, 0);
+        offer(&mut shard, &[2], &[]);
         start(&mut shard, report(2, 1), 2);
         assert_eq!(shard.in_sync, [id(0), id(2)]);
+    }
+
+    /// Assigns the replica, and returns its node.
+    fn offer(shard: &mut Shard, free: &[u16], with_data: &[u16]) -> Option<u16> {
+        let free: Vec<NodeId> = free.iter().copied().map(NodeId::new).collect();
+        let has_data = |node: NodeId| with_data.contains(&node.number());
+        assign_replicas(&ElasticsearchConfig::default(), shard, &free, has_data, 0);
+        shard.copies.get(1).map(|copy| copy.id.node.number())
+    }
+
+    #[test]
+    fn delayed_replica_goes_only_to_a_node_with_data() {
+        let mut shard = pair();
+        unassign(&mut shard, id(1));
+        shard.delayed.push(NodeId::new(1));
+        assert_eq!(offer(&mut shard, &[1, 2], &[]), None);
+        assert_eq!(offer(&mut shard, &[1, 2], &[2]), Some(2));
+        assert_eq!(shard.delayed, []);
+    }
+
+    #[test]
+    fn failures_of_a_copy_on_different_nodes_add_up() {
+        let mut shard = pair();
+        for node in 1..5 {
+            fail(&mut shard, report(node, 1));
+            assert_eq!(offer(&mut shard, &[node + 1], &[]), Some(node + 1));
+        }
+        fail(&mut shard, report(5, 1));
+        assert_eq!(offer(&mut shard, &[6], &[]), None);
+        shard.forget_failures();
+        assert_eq!(offer(&mut shard, &[6], &[]), Some(6));
     }
 }

@@ -15,6 +15,9 @@ pub(super) fn announce(io: &mut Io<'_, '_>, parent: &ClusterState, state: &Clust
         let voters = state.voters.iter().map(|voter| voter.node).collect();
         io.emit(Fact::VotingConfiguration { voters });
     }
+    if state.has_index() && !parent.has_index() {
+        io.emit(Fact::IndexImported);
+    }
     for ((shard, now), before) in state.numbered_shards().zip(&parent.shards) {
         for copy in &now.copies {
             let node = copy.id.node;

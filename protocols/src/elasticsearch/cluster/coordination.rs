@@ -66,11 +66,13 @@ pub(super) fn commit(io: &mut Io<'_, '_>, id: u64) -> bool {
 }
 
 impl Coordination {
-    /// Gives the first master the votes of all nodes.
+    /// Gives the first master the votes of all members.
     pub(super) fn bootstrap(&mut self, io: &mut Io<'_, '_>) {
         self.given = Some(GivenVote { candidate: io.me(), vote: own_vote(io) });
-        self.votes = eligible_nodes(io.nodes()).map(|node| Voter::of(io.nodes(), node)).collect();
-        assert!(self.wins(io), "all master-eligible nodes are a quorum");
+        let members = &io.disk.accepted.nodes;
+        let eligible = eligible_nodes(io.nodes()).filter(|node| members.contains_key(node));
+        self.votes = eligible.map(|node| Voter::of(io.nodes(), node)).collect();
+        assert!(self.wins(io), "all master-eligible members are a quorum");
     }
 
     pub(super) fn votes(&self) -> &[Voter] {
@@ -84,7 +86,13 @@ impl Coordination {
     pub(super) fn vote_for(&mut self, io: &mut Io<'_, '_>, candidate: NodeId, term: u64) {
         assert!(term > io.disk.term, "a node votes once in a term");
         io.persist_if_eligible(Change::Term(term));
+        self.forget_votes();
         self.given = Some(GivenVote { candidate, vote: own_vote(io) });
+    }
+
+    /// Afterwards the node can only vote and win in a later term.
+    pub(super) fn forget_votes(&mut self) {
+        self.given = None;
         self.votes.clear();
         self.has_won = false;
         self.pre_votes = None;
@@ -171,6 +179,9 @@ impl Coordination {
             return;
         }
         self.schedule(io, self.attempts.unwrap_or(0) + 1);
+        if !io.disk.accepted.may_win(Voter::of(io.nodes(), io.me())) {
+            return;
+        }
         self.pre_votes = Some(Vec::new());
         for peer in self.peers.keys() {
             io.send(*peer, Message::PreVote { term: io.disk.term });

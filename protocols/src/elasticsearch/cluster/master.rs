@@ -2,15 +2,16 @@
 
 use sim_engine::{Health, NodeId};
 
-use super::allocation::{Findings, Inquiry, Task, next_state};
+use super::allocation::{Task, next_state};
 use super::changes::announce;
+use super::findings::Findings;
 use super::lag::LagDetector;
 use super::voting::{is_quorum, reconfigured};
 use crate::elasticsearch::facts::Fact;
 use crate::elasticsearch::io::Io;
 use crate::elasticsearch::message::{Alarm, CopyReport, Message};
 use crate::elasticsearch::mutants::{APPLY_EARLY, PROMOTE_STALE};
-use crate::elasticsearch::roles::{data_nodes, is_eligible};
+use crate::elasticsearch::roles::is_eligible;
 use crate::elasticsearch::routing::ShardId;
 use crate::elasticsearch::state::{AllocationId, ClusterState, Voter};
 use crate::vec_map::VecMap;
@@ -48,6 +49,10 @@ pub(super) enum Progress {
     Completed,
     /// The same, but a master-eligible member has not voted for this master.
     LacksVote,
+    /// The same, but this master may no longer be one.
+    Excluded {
+        successor: NodeId,
+    },
     Failed,
 }
 
@@ -73,6 +78,16 @@ impl Publication {
             return true;
         }
         has_quorum(io, &self.state, self.accepted.iter())
+    }
+
+    /// Returns the node that is to take over, if the completed state excludes this master.
+    fn successor(&self, io: &Io<'_, '_>) -> Option<NodeId> {
+        let may_win = |node| io.disk.accepted.may_win(Voter::of(io.nodes(), node));
+        if may_win(io.me()) {
+            return None;
+        }
+        let completed = self.accepted.iter().copied().filter(|node| !self.open.contains(node));
+        completed.filter(|node| is_eligible(io.nodes(), *node)).find(|node| may_win(*node))
     }
 }
 
@@ -107,6 +122,12 @@ impl Master {
         self.findings.forget(node);
         self.lag.forget(node);
         self.tasks.push(Task::Leave(node));
+    }
+
+    /// The open requests to a node are lost.
+    pub(super) fn repeat_inquiries(&mut self, node: NodeId) {
+        self.findings.forget(node);
+        self.tasks.push(Task::Reroute);
     }
 
     pub(super) fn is_lagging(&self, node: NodeId) -> bool {
@@ -148,16 +169,28 @@ impl Master {
                     publication.open.retain(|open| *open != from);
                 }
             }
-            Message::ShardStarted(report) => self.tasks.push(Task::Started(report)),
-            Message::ShardFailed(report) => self.on_shard_failed(io, from, report),
-            Message::Store { shard, id } => {
-                if let Some(position) = self.findings.position(shard, from) {
-                    self.findings.inquiries[position].copy = id;
-                    self.tasks.push(Task::Reroute);
+            Message::NotStored { state } => {
+                if let Some(publication) = self.publication.as_mut().filter(current(state)) {
+                    publication.open.retain(|open| *open != from);
+                    self.lag.start(io, from, state);
                 }
             }
+            Message::ShardStarted(report) => self.tasks.push(Task::Started(report)),
+            Message::ShardFailed(report) => self.on_shard_failed(io, from, report),
+            Message::Store { shard, id } if self.findings.record(shard, from, id) => {
+                self.tasks.push(Task::Reroute);
+            }
+            Message::OfferIndex(ref shards) => {
+                self.findings.dangling.get_or_insert_with(|| shards.clone());
+                self.tasks.push(Task::Reroute);
+            }
+            Message::ExcludeVoters(ref voters) => {
+                self.tasks.extend(voters.iter().copied().map(Task::Exclude));
+            }
+            Message::ClearExclusions => self.tasks.push(Task::ClearExclusions),
             Message::RetryFailed => self.tasks.push(Task::RetryFailed),
-            Message::AllocateStalePrimary { shard, id } => self.force_primary(io, shard, id),
+            Message::AllocateStalePrimary { shard, id } => self.force_primary(io, shard, id, false),
+            Message::AllocateEmptyPrimary { shard, id } => self.force_primary(io, shard, id, true),
             _ => {}
         }
     }
@@ -170,13 +203,19 @@ impl Master {
         self.tasks.push(Task::Failed(report));
     }
 
-    fn force_primary(&mut self, io: &mut Io<'_, '_>, shard: ShardId, id: AllocationId) {
+    fn force_primary(
+        &mut self,
+        io: &mut Io<'_, '_>,
+        shard: ShardId,
+        id: AllocationId,
+        is_empty: bool,
+    ) {
         let routing = io.disk.accepted.shards.get(usize::from(shard));
         let is_accepted = routing.is_some_and(|routing| routing.primary().is_none());
         if is_accepted {
-            self.tasks.push(Task::ForcePrimary { shard, id });
+            self.tasks.push(Task::ForcePrimary { shard, id, is_empty });
         }
-        io.reply(id.node, Message::AllocateReply { shard, is_accepted });
+        io.reply(id.node, Message::AllocateReply { shard, is_accepted, is_empty });
     }
 
     /// `votes` are those for this master in its term.
@@ -213,6 +252,9 @@ impl Master {
         if !io.config().is_zen() && publication.accepted.iter().any(lacks_vote) {
             return Progress::LacksVote;
         }
+        if let Some(successor) = publication.successor(io) {
+            return Progress::Excluded { successor };
+        }
         self.publication = None;
         io.out.cancel_timer(Alarm::Publish);
         self.follow_up(io);
@@ -221,19 +263,28 @@ impl Master {
 
     /// Executes the tasks, and publishes the result if it is news to a node.
     fn publish(&mut self, io: &mut Io<'_, '_>, votes: &[Voter]) {
-        self.find_stores(io);
         let tasks = std::mem::take(&mut self.tasks);
+        for task in &tasks {
+            // The disks of its nodes have changed.
+            if let Task::Started(report) | Task::Failed(report) = task {
+                self.findings.forget_shard(report.shard);
+            }
+        }
         let parent = io.disk.accepted.clone();
         let id = io.cx.nonce();
         self.findings.accepts_stale_copies = io.mutant(PROMOTE_STALE);
         let mut state = next_state(io.config(), io.nodes(), &parent, &tasks, &self.findings, id);
+        self.findings.inquire(io, &state);
         // Only one change of the configuration can be open.
         if self.committed.is_some() && !io.config().is_zen() {
-            let is_member = |voter: &Voter| parent.nodes.contains_key(&voter.node);
+            let is_member = |voter: &Voter| {
+                let has_same_disk = *voter == Voter::of(io.nodes(), voter.node);
+                has_same_disk && parent.nodes.contains_key(&voter.node)
+            };
             let live: Vec<Voter> = votes.iter().copied().filter(is_member).collect();
             let shrinks = io.config().auto_shrink_voting_configuration;
             assert_eq!(parent.voters, parent.committed_voters, "the parent is committed");
-            state.voters = reconfigured(&parent.voters, &live, io.me(), shrinks);
+            state.voters = reconfigured(&parent.voters, &live, &state.exclusions, io.me(), shrinks);
         }
         if state == parent && !tasks.iter().any(|task| matches!(task, Task::Join { .. })) {
             return;
@@ -289,21 +340,5 @@ impl Master {
         }
         self.awaited = awaited;
         self.tasks.push(Task::Reroute);
-    }
-
-    /// Asks each data node once for its copy of a shard without a primary (`AsyncShardFetch`).
-    fn find_stores(&mut self, io: &mut Io<'_, '_>) {
-        let state = &io.disk.accepted;
-        let orphans = state.numbered_shards().filter(|(_, shard)| shard.primary().is_none());
-        let orphans: Vec<ShardId> = orphans.map(|(shard, _)| shard).collect();
-        self.findings.inquiries.retain(|inquiry| orphans.contains(&inquiry.shard));
-        for shard in orphans {
-            for node in data_nodes(io.nodes()).filter(|node| self.members.contains_key(node)) {
-                if self.findings.position(shard, node).is_none() {
-                    self.findings.inquiries.push(Inquiry { shard, node, copy: None });
-                    io.send(node, Message::ListStore { shard });
-                }
-            }
-        }
     }
 }

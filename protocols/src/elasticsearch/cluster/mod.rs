@@ -7,6 +7,7 @@ mod allocation;
 mod changes;
 mod checks;
 mod coordination;
+mod findings;
 mod lag;
 mod master;
 mod members;
@@ -143,6 +144,11 @@ impl Cluster {
         match master.advance(io, votes) {
             Progress::Continues => self.checks.watch_only(io, master.members(), true),
             Progress::Completed => io.notices.push_front(Notice::Apply),
+            Progress::Excluded { successor } => {
+                io.notices.push_front(Notice::Apply);
+                io.send(successor, Message::Abdicate { term: io.disk.term });
+                self.become_candidate(io, "it is excluded from the voting configuration");
+            }
             Progress::Failed => self.become_candidate(io, "no quorum for its cluster state"),
             // A node that has voted for another candidate can only vote in a later term.
             Progress::LacksVote => self.renew_term(io),
@@ -175,6 +181,21 @@ impl Cluster {
     /// The open check of a node is lost with a link that this node has given up.
     pub(super) fn on_link_replaced(&mut self, io: &mut Io<'_, '_>, peer: NodeId) {
         self.checks.restart(io, peer);
+        if let Mode::Master(master) = &mut self.mode {
+            master.repeat_inquiries(peer);
+        }
+    }
+
+    /// The node has returned to the term and the state on its disk (`LucenePersistedState`). A
+    /// follower stays one, until the master removes it for its lag.
+    pub(super) fn on_write_failed(&mut self, io: &mut Io<'_, '_>, has_lost_term: bool) {
+        let must_leave = has_lost_term || self.is_master();
+        if let Election::Coordination(coordination) = &mut self.election
+            && must_leave
+        {
+            coordination.forget_votes();
+            self.become_candidate(io, "it cannot store the cluster state");
+        }
     }
 
     fn on_failed(&mut self, io: &mut Io<'_, '_>, peer: NodeId, reason: &'static str) {
@@ -222,7 +243,9 @@ impl Cluster {
         match message {
             Message::Ping => {
                 let master = self.master(io);
-                let pong = Pong { master, term: io.disk.term, version: io.disk.accepted.version };
+                let version = io.disk.accepted.version;
+                let is_recovered = io.disk.accepted.is_recovered();
+                let pong = Pong { master, term: io.disk.term, version, is_recovered };
                 io.reply(from, Message::Pong(pong));
             }
             Message::Pong(pong) => self.on_pong(io, from, pong),
@@ -236,6 +259,7 @@ impl Cluster {
             }
             Message::StartJoin { term } => self.on_start_join(io, from, term),
             Message::Join(join) => self.on_join(io, from, join),
+            Message::Abdicate { term } if term == io.disk.term => self.renew_term(io),
             Message::Rejoin => self.on_rejoin(io, from),
             Message::Publish(state) => self.on_publish(io, from, state),
             Message::ApplyCommit { state, .. } => self.on_commit(io, from, state),

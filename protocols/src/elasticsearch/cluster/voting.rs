@@ -20,21 +20,23 @@ pub(super) fn is_quorum(io: &Io<'_, '_>, state: &ClusterState, votes: &[Voter]) 
 }
 
 /// Returns the best configuration for the `live` nodes, which are members and have voted for the
-/// master. Its size is odd, and does not shrink below three.
+/// master. Its size is odd, and does not shrink below three unless voters are `excluded`.
 pub(super) fn reconfigured(
     current: &[Voter],
     live: &[Voter],
+    excluded: &[Voter],
     master: NodeId,
     shrinks: bool,
 ) -> Vec<Voter> {
-    let least = match current.len() {
+    let is_wanted = |voter: &&Voter| !excluded.contains(voter);
+    let least = match current.iter().filter(is_wanted).count() {
         size if !shrinks => size,
         0..3 => 1,
         _ => 3,
     };
-    let odd = live.len().saturating_sub(1) | 1;
-    let mut voters = live.to_vec();
-    voters.extend(current.iter().filter(|voter| !live.contains(voter)));
+    let mut voters: Vec<Voter> = live.iter().filter(is_wanted).copied().collect();
+    let odd = voters.len().saturating_sub(1) | 1;
+    voters.extend(current.iter().filter(is_wanted).filter(|voter| !live.contains(voter)));
     voters.sort_unstable_by_key(|voter| {
         let is_live = live.contains(voter);
         (!(is_live && voter.node == master), !is_live, !current.contains(voter), *voter)
@@ -52,7 +54,8 @@ mod tests {
         let voters = |nodes: &[u16]| -> Vec<Voter> {
             nodes.iter().map(|node| Voter { node: NodeId::new(*node), disk: 0 }).collect()
         };
-        let next = reconfigured(&voters(current), &voters(live), NodeId::new(live[0]), shrinks);
+        let next =
+            reconfigured(&voters(current), &voters(live), &[], NodeId::new(live[0]), shrinks);
         next.iter().map(|voter| voter.node.number()).collect()
     }
 

@@ -10,7 +10,7 @@ use crate::elasticsearch::facts::Fact;
 use crate::elasticsearch::io::Io;
 use crate::elasticsearch::message::{Alarm, Join, Message, Pong};
 use crate::elasticsearch::mutants::IGNORE_VERSION;
-use crate::elasticsearch::roles::{eligible_nodes, is_eligible};
+use crate::elasticsearch::roles::{ElasticsearchRole, eligible_nodes, is_eligible};
 use crate::elasticsearch::state::ClusterState;
 use crate::kit::to_u64;
 use crate::vec_map::VecMap;
@@ -99,7 +99,10 @@ impl Zen {
             });
             return None;
         }
-        let best = self.pongs.iter().min_by_key(|(node, pong)| (Reverse(pong.version), **node));
+        // A restarted node ranks last (`UNRECOVERED_CLUSTER_VERSION`). If all have restarted, the
+        // real master would fetch the newest state from their disks; here its owner is elected.
+        let rank = |pong: &Pong| Reverse((pong.is_recovered, pong.version));
+        let best = self.pongs.iter().min_by_key(|(node, pong)| (rank(pong), **node));
         let highest_version = best?.1.version;
         let (&candidate, pong) =
             if io.mutant(IGNORE_VERSION) { self.pongs.iter().next()? } else { best? };
@@ -135,7 +138,11 @@ impl Zen {
     /// Stores the held state, if it has this id.
     pub(super) fn commit(&mut self, io: &mut Io<'_, '_>, id: u64) -> bool {
         let Some(state) = self.held.take_if(|state| state.id == id) else { return false };
-        io.persist_if_eligible(Change::Accept(state));
+        if io.cx.node_spec().role == (ElasticsearchRole::Data {}) {
+            io.out.persist_lazily(io.disk, Change::Remember(state));
+        } else {
+            io.persist_if_eligible(Change::Accept(state));
+        }
         true
     }
 }

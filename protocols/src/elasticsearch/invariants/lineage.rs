@@ -20,6 +20,7 @@ pub(super) enum Limit {
     SplitBrain,
     LostState,
     Forced,
+    Emptied,
 }
 
 impl Limit {
@@ -35,6 +36,10 @@ impl Limit {
             }
             Self::Forced => {
                 "`allocate_stale_primary` accepts the loss of data (Elasticsearch reference, \
+                 cluster reroute)"
+            }
+            Self::Emptied => {
+                "`allocate_empty_primary` accepts the loss of data (Elasticsearch reference, \
                  cluster reroute)"
             }
         }
@@ -119,7 +124,8 @@ impl Lineage {
     /// Returns why the copies of a shard can have diverged for good, if they can.
     pub(super) fn split_of(&self, shard: ShardId) -> Option<&'static str> {
         let mut doubts = self.doubts.iter().filter(|doubt| doubt.shard == shard);
-        doubts.find(|doubt| doubt.limit != Limit::Forced).map(|doubt| doubt.limit.text())
+        let is_split = |doubt: &&Doubt| matches!(doubt.limit, Limit::SplitBrain | Limit::LostState);
+        doubts.find(is_split).map(|doubt| doubt.limit.text())
     }
 
     pub(super) fn note(
@@ -199,7 +205,9 @@ impl Lineage {
         let limit = self.fork_limit(look);
         for ((shard, now), before) in state.numbered_shards().zip(&head.shards) {
             if now.history > before.history {
-                self.doubt(Doubt { shard, since: EventId(0), until: None, limit: Limit::Forced });
+                let is_empty = now.primary().is_some_and(|primary| primary.is_empty);
+                let limit = if is_empty { Limit::Emptied } else { Limit::Forced };
+                self.doubt(Doubt { shard, since: EventId(0), until: None, limit });
             }
             if let (Some(since), Some(limit)) = (self.split_since, limit)
                 && contradict(now, before)

@@ -112,9 +112,21 @@ fn stuck_shard(recovery: &Recovery<'_, Node>) -> Option<String> {
         if can_lose_copies && routing.in_sync.iter().all(is_gone) {
             return Some(format!("no in-sync copy of shard {shard} is left"));
         }
-        let is_refused = data_nodes(nodes).any(|node| routing.has_failed_too_often(config, node));
+        let is_refused = routing.has_failed_too_often(config);
         is_refused.then(|| format!("shard {shard} has reached `allocation_max_retries`"))
     })
+}
+
+/// The damage of a disk is repaired only after a timeout that other faults do not need.
+fn slow_repair(recovery: &Recovery<'_, Node>, wait: Duration) -> Option<String> {
+    let config = recovery.config();
+    let nodes = recovery.node_list();
+    let after = |what, timeout| too_slow(what, timeout + wait, reply_limit(recovery));
+    let is_wiped = data_nodes(nodes).any(|node| nodes.wipes(node) > 0);
+    let can_lag = !config.is_zen() && eligible_nodes(nodes).any(|node| nodes.had_disk_error(node));
+    let replacement = after("the replacement of an erased copy", config.delayed_timeout);
+    let removal = after("the removal of a lagging node", config.follower_lag_timeout);
+    replacement.filter(|_| is_wiped).or(removal.filter(|_| can_lag))
 }
 
 /// Progress requires all nodes.
@@ -131,6 +143,7 @@ impl RecoveringService for Server {
             .or_else(|| replies.suspension(recovery))
             .or_else(|| too_slow("a reply on a blocked link", backoff?, reply_limit(recovery)))
             .or_else(|| lost_voters(recovery))
+            .or_else(|| slow_repair(recovery, replies.wait))
             .or_else(|| {
                 let ends = recovery.phase == Phase::Ends;
                 lasting_split(recovery).or_else(|| stuck_shard(recovery)).filter(|_| ends)

@@ -129,7 +129,7 @@ impl Shards {
     /// Opens an initializing copy. Returns `false` if this node does not have what it needs.
     fn create(&mut self, io: &mut Io<'_, '_>, shard: ShardId, routing: &Shard) -> bool {
         let assignment = routing.copy_on(io.me()).filter(|copy| !copy.is_started);
-        let Some(&Assignment { id, is_primary, .. }) = assignment else { return false };
+        let Some(&Assignment { id, is_primary, is_empty, .. }) = assignment else { return false };
         let copy = CopyReport { shard, id, term: routing.primary_term };
         let history = routing.history;
         if let Some(primary) = routing.started_primary() {
@@ -142,12 +142,13 @@ impl Shards {
             io.send(primary, Message::StartRecovery(RecoveryStart { shard, id, above: keep }));
             return true;
         }
-        let is_on_disk = is_primary && io.disk.copy(shard, id).is_some();
-        if is_on_disk {
-            let open = StoreChange::Open { id, history, keep: u64::MAX };
+        let can_open = is_primary && (is_empty || io.disk.copy(shard, id).is_some());
+        if can_open {
+            let keep = if is_empty { 0 } else { u64::MAX };
+            let open = StoreChange::Open { id, history, keep };
             self.open(io, copy, open, CopyRole::Opening).sync(io, AfterSync::Opened);
         }
-        is_on_disk
+        can_open
     }
 
     fn open(
@@ -217,6 +218,16 @@ impl Shards {
                 primary.on_disconnected(io, peer);
             } else if local.role == CopyRole::Recovering(peer) {
                 self.fail(io, applied, shard);
+            }
+        }
+    }
+
+    /// For a mutant: like version 1, a node without a master fails its requests to replicas.
+    pub(super) fn give_up_replicas(&mut self, io: &mut Io<'_, '_>, applied: &Applied) {
+        for (_, local) in self.open.iter_mut() {
+            let Some(mut primary) = local.acting(applied) else { continue };
+            for peer in applied.state.nodes.keys() {
+                primary.on_disconnected(io, *peer);
             }
         }
     }

@@ -33,6 +33,8 @@ pub(super) struct EvictionAfterLease {
     ends: VecMap<(NodeId, NodeId), (Instant, EventId)>,
     /// By server: its monotonic clock at its last step, and at the last earlier instant with one.
     steps: VecMap<NodeId, [Instant; 2]>,
+    /// By server: whether it has searched for expired leases since its start.
+    has_searched: VecMap<NodeId, bool>,
     exercised: u64,
 }
 
@@ -69,7 +71,12 @@ impl Invariant<EurekaNode> for EvictionAfterLease {
         }
         // A server that runs has a step in each interval, so the rest of a gap was a pause.
         let due = *before + look.config().eviction_interval;
-        let pause = machine.monotonic.since(due.min(machine.monotonic));
+        let gap = machine.monotonic.since(due.min(machine.monotonic));
+        // Eureka measures a delay from its last search, so the first one makes up for no pause.
+        let registry = look.memory(look.node).and_then(|node| node.server()?.registry());
+        let has_searched = registry.is_some_and(|registry| registry.leases.has_searched());
+        let is_first = self.has_searched.insert(look.node, has_searched) != Some(true);
+        let pause = if is_first { Duration::ZERO } else { gap };
         for (event, fact) in look.facts() {
             match *fact {
                 // What has arrived before is void: a starting server reads only its copy.

@@ -133,6 +133,10 @@ impl Leases {
         }
     }
 
+    pub(in crate::eureka) const fn has_searched(&self) -> bool {
+        self.last_eviction.is_some()
+    }
+
     /// How late this eviction is. The heartbeats of that time may still wait to be read.
     fn compensation(&mut self, cx: &Cx<'_>) -> Duration {
         let last = self.last_eviction.replace(cx.monotonic());

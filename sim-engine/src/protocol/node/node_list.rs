@@ -50,6 +50,8 @@ pub struct NodeList<R> {
     pub(crate) wipes: BTreeMap<NodeId, u32>,
     /// The nodes whose disks have refused a write or failed a sync.
     pub(crate) disk_errors: BTreeSet<NodeId>,
+    /// The nodes that do not start with the run.
+    pub(crate) late: BTreeSet<NodeId>,
 }
 
 /// From a step on, a timer that would last longer than `span` lasts that long.
@@ -116,6 +118,7 @@ impl<R> NodeList<R> {
             addresses: BTreeMap::new(),
             wipes: BTreeMap::new(),
             disk_errors: BTreeSet::new(),
+            late: BTreeSet::new(),
         }
     }
 
@@ -135,6 +138,12 @@ impl<R> NodeList<R> {
     /// invariants: the node can crash before it is notified.
     pub fn had_disk_error(&self, id: NodeId) -> bool {
         self.disk_errors.contains(&id)
+    }
+
+    /// Returns `true` if a node does not start with the run, even if it has started since. This
+    /// is for protocols whose runs begin with a formed cluster.
+    pub fn is_late(&self, id: NodeId) -> bool {
+        self.late.contains(&id)
     }
 
     /// Returns the number of restarts of a node with a new address. The engine delivers by id: a
