@@ -193,7 +193,8 @@ impl Parts {
             let state = ClusterState::initial(io.config(), io.nodes());
             io.persist(Change::Bootstrap(io.me(), Box::new(state)));
         }
-        if is_new && io.cx.incarnation() == 0 && io.cx.monotonic() == Instant::ZERO {
+        let is_member = io.disk.accepted.has_member(io.me(), io.cx.incarnation());
+        if is_new && is_member && io.cx.monotonic() == Instant::ZERO {
             self.cluster.bootstrap(io);
             self.shards.bootstrap(io);
             self.apply(io);

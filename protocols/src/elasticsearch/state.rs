@@ -7,6 +7,9 @@ use super::roles::{Nodes, data_nodes, eligible_nodes, founders};
 use super::routing::ShardId;
 use crate::vec_map::VecMap;
 
+/// The incarnation of a member that is down from the start. It must join like a restarted node.
+const EARLIER_PROCESS: u32 = u32::MAX;
+
 /// What the master has decided.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct ClusterState {
@@ -48,8 +51,6 @@ pub(super) struct Assignment {
     pub(super) is_primary: bool,
     /// Otherwise it is initializing.
     pub(super) is_started: bool,
-    /// It is a primary that an administrator has created without documents.
-    pub(super) is_empty: bool,
     /// How often in a row this copy has failed, on any node.
     pub(super) failures: u16,
 }
@@ -61,6 +62,8 @@ pub struct Shard {
     /// The primary term in which a stale copy was last forced to be the primary. Copies with
     /// another history have nothing in common with it.
     pub(super) history: u64,
+    /// An administrator has given up its documents, and no empty primary has started yet.
+    pub(super) is_emptied: bool,
     /// The copies that have every acknowledged write, also those whose nodes have left.
     pub(super) in_sync: Vec<AllocationId>,
     /// The primary is the first one.
@@ -82,7 +85,7 @@ impl Voter {
 impl Assignment {
     /// An initializing replica.
     pub(super) const fn new(id: AllocationId) -> Self {
-        Self { id, is_primary: false, is_started: false, is_empty: false, failures: 0 }
+        Self { id, is_primary: false, is_started: false, failures: 0 }
     }
 }
 
@@ -173,12 +176,16 @@ impl ClusterState {
         } else if voters.len().is_multiple_of(2) {
             voters.pop();
         }
+        // A run that is driven by hand starts all its nodes itself.
+        let is_by_hand = nodes.ids().all(|node| nodes.is_late(node));
+        let is_down = |node| nodes.is_late(node) && !is_by_hand;
+        let member = |&node| (node, if is_down(node) { EARLIER_PROCESS } else { 0 });
         Self {
             id: Self::INITIAL_ID,
             term: u64::from(!config.is_zen()),
             version: 1,
             master: eligible().next(),
-            nodes: founders.iter().map(|node| (*node, 0)).collect(),
+            nodes: founders.iter().map(member).collect(),
             committed_voters: voters.clone(),
             voters,
             exclusions: Vec::new(),

@@ -52,8 +52,12 @@ pub(super) fn next_state(
         free.sort_unstable_by_key(|node| (load(*node), *node));
         let routing = state.shard_mut(shard);
         if routing.primary().is_none() && routing.primary_failures < config.allocation_max_retries {
-            let stores = free.iter().filter_map(|node| findings.copy_on(shard, *node));
-            reopen_primary(routing, stores, findings.accepts_stale_copies);
+            if let Some(&node) = free.first().filter(|_| routing.is_emptied) {
+                assign_primary(routing, AllocationId { node, number });
+            } else {
+                let stores = free.iter().filter_map(|node| findings.copy_on(shard, *node));
+                reopen_primary(routing, stores, findings.accepts_stale_copies);
+            }
         }
         let is_informed = free.iter().all(|node| findings.has_answer(shard, *node));
         if routing.started_primary().is_some() && is_informed {
@@ -98,8 +102,8 @@ fn execute(config: &ElasticsearchConfig, state: &mut ClusterState, task: Task) {
             if state.nodes.contains_key(&id.node) && state.shard(shard).primary().is_none() {
                 let shard = state.shard_mut(shard);
                 assign_primary(shard, id);
-                shard.copies[0].is_empty = is_empty;
-                shard.in_sync = vec![id];
+                shard.is_emptied = is_empty;
+                shard.in_sync = if is_empty { Vec::new() } else { vec![id] };
                 shard.history = shard.primary_term;
             }
         }
@@ -154,6 +158,7 @@ fn start(shard: &mut Shard, report: CopyReport, copies: usize) {
     let Some(copy) = copy.filter(|_| report.term == shard.primary_term) else { return };
     copy.is_started = true;
     copy.failures = 0;
+    shard.is_emptied = false;
     if !shard.in_sync.contains(&report.id) {
         shard.in_sync.push(report.id);
     }

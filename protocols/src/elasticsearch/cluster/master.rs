@@ -211,7 +211,9 @@ impl Master {
         is_empty: bool,
     ) {
         let routing = io.disk.accepted.shards.get(usize::from(shard));
-        let is_accepted = routing.is_some_and(|routing| routing.primary().is_none());
+        let is_rival = |task: &Task| matches!(task, Task::ForcePrimary { shard: other, .. } if *other == shard);
+        let is_unassigned = routing.is_some_and(|routing| routing.primary().is_none());
+        let is_accepted = is_unassigned && !self.tasks.iter().any(is_rival);
         if is_accepted {
             self.tasks.push(Task::ForcePrimary { shard, id, is_empty });
         }

@@ -205,8 +205,7 @@ impl Lineage {
         let limit = self.fork_limit(look);
         for ((shard, now), before) in state.numbered_shards().zip(&head.shards) {
             if now.history > before.history {
-                let is_empty = now.primary().is_some_and(|primary| primary.is_empty);
-                let limit = if is_empty { Limit::Emptied } else { Limit::Forced };
+                let limit = if now.is_emptied { Limit::Emptied } else { Limit::Forced };
                 self.doubt(Doubt { shard, since: EventId(0), until: None, limit });
             }
             if let (Some(since), Some(limit)) = (self.split_since, limit)

@@ -129,7 +129,7 @@ impl Shards {
     /// Opens an initializing copy. Returns `false` if this node does not have what it needs.
     fn create(&mut self, io: &mut Io<'_, '_>, shard: ShardId, routing: &Shard) -> bool {
         let assignment = routing.copy_on(io.me()).filter(|copy| !copy.is_started);
-        let Some(&Assignment { id, is_primary, is_empty, .. }) = assignment else { return false };
+        let Some(&Assignment { id, is_primary, .. }) = assignment else { return false };
         let copy = CopyReport { shard, id, term: routing.primary_term };
         let history = routing.history;
         if let Some(primary) = routing.started_primary() {
@@ -142,9 +142,9 @@ impl Shards {
             io.send(primary, Message::StartRecovery(RecoveryStart { shard, id, above: keep }));
             return true;
         }
-        let can_open = is_primary && (is_empty || io.disk.copy(shard, id).is_some());
+        let can_open = is_primary && (routing.is_emptied || io.disk.copy(shard, id).is_some());
         if can_open {
-            let keep = if is_empty { 0 } else { u64::MAX };
+            let keep = if routing.is_emptied { 0 } else { u64::MAX };
             let open = StoreChange::Open { id, history, keep };
             self.open(io, copy, open, CopyRole::Opening).sync(io, AfterSync::Opened);
         }
