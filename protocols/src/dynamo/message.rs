@@ -4,7 +4,7 @@ use sim_engine::{Key, Meaning, NodeId};
 
 use super::state::tree::NodeHash;
 use super::state::{Context, Siblings, Version};
-use crate::kit::{self, RequestId};
+use crate::kit::{self, RequestId, message_bytes};
 
 /// A message.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, kit::Message)]
@@ -46,10 +46,10 @@ pub enum Message {
     #[message(means = Meaning::Acknowledgment)]
     HandoffReply { key: Key, siblings: Siblings },
     /// The hashes of some nodes of a level of the hash tree.
-    #[message(label = "hashes", routine)]
+    #[message(label = "hashes", routine, bytes = message_bytes(32, hashes.len(), 16))]
     Compare { level: u32, hashes: Vec<NodeHash> },
     /// The keys in leaves with different hashes. The receiver replies with those that differ.
-    #[message(label = "keys")]
+    #[message(label = "keys", bytes = message_bytes(32, entries.len(), 64))]
     Exchange { leaves: Vec<u64>, entries: Vec<(Key, Siblings)>, is_reply: bool },
 }
 

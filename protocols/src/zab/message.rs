@@ -91,7 +91,8 @@ pub enum Message {
     #[message(label = format!("TRUNC {keep}"), epoch = sync.epoch, bytes = sync.bytes())]
     Trunc { keep: Zxid, sync: Sync },
     /// The learner receives the whole tree.
-    #[message(label = format!("SNAP {}", snapshot.zxid), epoch = sync.epoch, bytes = 4096)]
+    #[message(label = format!("SNAP {}", snapshot.zxid), epoch = sync.epoch)]
+    #[message(bytes = snapshot.tree.bytes())]
     Snap { snapshot: Arc<Snapshot>, sync: Sync },
     /// The learner has the history of this epoch once it has stored everything before.
     #[message(label = "NEWLEADER {epoch}", epoch = epoch)]

@@ -172,6 +172,10 @@ pub(super) fn recorded_events(recording: &Recording) -> Vec<Seen> {
     events.collect()
 }
 
+/// The facts that no recording can have, with their details. A deposed leader of etcd logs only the
+/// message with the higher term.
+const UNLOGGED: [(&str, &str); 1] = [("stepped-down", "reason=higher-term")];
+
 /// The events of a run whose first fault is at `zero`.
 pub(super) fn simulated_events(trace: &Trace, table: &Recorded, zero: Micros) -> Vec<Seen> {
     let events = trace.events.iter().filter_map(|event| {
@@ -179,7 +183,8 @@ pub(super) fn simulated_events(trace: &Trace, table: &Recorded, zero: Micros) ->
         let kind = table.kinds.iter().find(|kind| **kind == fact.name)?;
         let source = trace.node_list.name(node).to_owned();
         let details = fact.details_text(&trace.node_list);
-        Some(Seen { at: Micros::of(event.at) - zero, source, kind, details })
+        let is_logged = !UNLOGGED.contains(&(kind, details.as_str()));
+        is_logged.then(|| Seen { at: Micros::of(event.at) - zero, source, kind, details })
     });
     events.collect()
 }

@@ -275,8 +275,7 @@ impl Server {
             out.cancel_timer(Alarm::Heartbeat);
             out.cancel_timer(Alarm::CheckQuorum);
             out.cancel_timer(Alarm::Transfer);
-            // etcd logs only the message with the higher term.
-            if term > old && cx.config().profile == Profile::Paper {
+            if term > old {
                 out.emit(Fact::SteppedDown { why: StepDown::HigherTerm { old, new: term } });
             }
         }

@@ -157,7 +157,7 @@ impl sim_engine::Durable for Durable {
         match delta {
             Delta::AcceptedEpoch(_) | Delta::CurrentEpoch(_) | Delta::TruncateAfter(_) => 16,
             Delta::Append(_) => 64,
-            Delta::Snapshot(_) | Delta::Replace(_) => 4096,
+            Delta::Snapshot(snapshot) | Delta::Replace(snapshot) => snapshot.tree.bytes(),
         }
     }
 

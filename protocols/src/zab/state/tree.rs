@@ -51,6 +51,19 @@ impl Tree {
         self.digest.0
     }
 
+    /// Returns the size of a snapshot (`SerializeUtils.serializeSnapshot`).
+    pub(crate) fn bytes(&self) -> u32 {
+        /// The header, and ZooKeeper's own nodes.
+        const EMPTY: u32 = 424;
+        /// A `StatPersisted` of 60 bytes, the reference to an ACL, and a short path and value with
+        /// their lengths.
+        const NODE: u32 = 88;
+        /// The id and the timeout.
+        const SESSION: u32 = 12;
+        let nodes = crate::kit::message_bytes(EMPTY, self.nodes.len(), NODE);
+        crate::kit::message_bytes(nodes, self.sessions.len(), SESSION)
+    }
+
     /// The open sessions and their timeouts.
     pub fn sessions(&self) -> &BTreeMap<Session, Duration> {
         &self.sessions

@@ -6,7 +6,7 @@ use sim_engine::{
     SetupPart, Simulation, Spec, Step, Topology, Trace, Trigger,
 };
 
-use super::incident::Observer;
+use super::incident::{Observer, Spelling};
 use super::names::Names;
 use super::protocol::{Built, Delays, Draft, Drawn, Facts, Fork, Runner, Timetable};
 use super::steps::{AdminFile, Planned, add_timer_limits, moving_steps, plan_chaos, plan_steps};
@@ -50,6 +50,7 @@ pub fn build_with<P: Protocol + 'static>(
     let lesson = super::lesson::check(file, system, &names)?;
     node_list.moving_steps = moving_steps(draft, &lines, P::KEEPS_ADDRESSES)?;
     add_timer_limits(file, &lines, &mut node_list);
+    let spellings = steps.iter().filter_map(spelling::<<P::Node as Node>::Admin>).collect();
     let steps = steps.into_iter().map(administered).collect::<Result<_, _>>()?;
     let subtitle = super::subtitle::subtitle::<P>(draft, &config, &node_list);
     let faults = file.chaos.iter().flat_map(|chaos| &chaos.kinds).map(String::as_str);
@@ -62,6 +63,7 @@ pub fn build_with<P: Protocol + 'static>(
         durables,
         late: late.map(|(id, _)| id).collect(),
         steps,
+        spellings,
         workloads: Workloads::new(file, &names)?,
         chaos: plan_chaos(file, &names)?,
         link: Link {
@@ -102,6 +104,7 @@ struct Typed<P: Protocol> {
     topology: Option<Topology>,
     disk: DiskSpec,
     steps: Vec<Step<<P::Node as Node>::Admin>>,
+    spellings: Vec<Spelling>,
     workloads: Workloads,
     chaos: Option<Chaos>,
     until: Instant,
@@ -121,7 +124,7 @@ impl<P: Protocol> Runner for Typed<P> {
         steps.extend(self.chaos(seed));
         let mut invariants = P::invariants();
         if let Some(observer) = observer {
-            invariants.push(Box::new(observer));
+            invariants.push(Box::new(observer.with_spellings(self.spellings.clone())));
         }
         let spec = Spec {
             steps,
@@ -299,6 +302,16 @@ fn complaint(misfit: &SetupError, draft: &Draft<'_>) -> Complaint {
         .as_ref()
         .and_then(|(name, known)| suggest(name, known.iter().map(String::as_str)));
     Complaint::new(&path, misfit.what.clone()).hint(hint)
+}
+
+/// Returns the command of a step, if it is a text.
+fn spelling<A: sim_engine::Admin>(step: &Step<AdminFile>) -> Option<Spelling> {
+    let Action::Admin { command: AdminFile { value, path }, .. } = &step.action else {
+        return None;
+    };
+    let text = value.as_str()?;
+    let command: A = typed(value, path).ok()?;
+    Some(Spelling::new(&command, text))
 }
 
 /// Types the command of an administrator in a step.

@@ -7,7 +7,7 @@ mod observer;
 mod replies;
 mod states;
 
-pub(crate) use observer::Observer;
+pub(crate) use observer::{Observer, Spelling};
 
 use sim_engine::{NodeList, Outcome};
 

@@ -25,8 +25,26 @@ pub(super) struct Command {
     /// The time of its reply; without one, the time at which it was sent.
     pub(super) at: Instant,
     pub(super) node: NodeId,
+    /// As the protocol prints it, which can leave out options.
     pub(super) text: String,
+    /// As the steps of the scenario have it.
+    pub(super) typed: Vec<String>,
     pub(super) reply: Option<String>,
+}
+
+/// The text of a command in a step.
+#[derive(Clone, Debug)]
+pub(crate) struct Spelling {
+    /// Identifies the command, whose type the observer does not know.
+    debug: String,
+    typed: String,
+}
+
+impl Spelling {
+    pub(crate) fn new(command: &impl std::fmt::Debug, typed: &str) -> Self {
+        let words: Vec<&str> = typed.split_whitespace().collect();
+        Self { debug: format!("{command:?}"), typed: words.join(" ") }
+    }
 }
 
 /// A running node at the end.
@@ -57,26 +75,32 @@ pub(crate) struct Observer {
     observed: Observed,
     /// The commands that may still get a reply, oldest first.
     waiting: Vec<Command>,
+    spellings: Vec<Spelling>,
     sender: Sender<Observed>,
 }
 
 impl Observer {
     pub(crate) fn new() -> (Self, Receiver<Observed>) {
         let (sender, receiver) = channel();
-        (Self { observed: Observed::default(), waiting: Vec::new(), sender }, receiver)
+        let observed = Observed::default();
+        (Self { observed, waiting: Vec::new(), spellings: Vec::new(), sender }, receiver)
+    }
+
+    pub(crate) fn with_spellings(self, spellings: Vec<Spelling>) -> Self {
+        Self { spellings, ..self }
     }
 
     fn note(&mut self, at: Instant, node: NodeId, meanings: Vec<Meaning>) {
         for meaning in meanings {
             if let Meaning::Replies { command, reply } = meaning {
                 let is_answered = |sent: &Command| sent.node == node && sent.text == command;
-                if let Some(index) = self.waiting.iter().position(is_answered) {
-                    self.waiting.remove(index);
-                }
+                let answered = self.waiting.iter().position(is_answered);
+                let typed = answered.map(|index| self.waiting.remove(index).typed);
                 self.observed.commands.push(Command {
                     at,
                     node,
                     text: command,
+                    typed: typed.unwrap_or_default(),
                     reply: Some(reply),
                 });
             }
@@ -95,7 +119,10 @@ impl<N: Node> Invariant<N> for Observer {
     }
 
     fn commanded(&mut self, at: Instant, node: NodeId, command: &N::Admin) {
-        self.waiting.push(Command { at, node, text: command.to_string(), reply: None });
+        let debug = format!("{command:?}");
+        let own = self.spellings.iter().filter(|spelling| spelling.debug == debug);
+        let typed = own.map(|spelling| spelling.typed.clone()).collect();
+        self.waiting.push(Command { at, node, text: command.to_string(), typed, reply: None });
     }
 
     fn look(&mut self, look: &Look<'_, N>) -> Result<(), Violation> {

@@ -24,6 +24,8 @@ struct Exchange {
     at: Instant,
     node: NodeId,
     request: String,
+    /// Other spellings of the request.
+    typed: Vec<String>,
     /// `None` if there is none.
     reply: Option<Value>,
     /// `None` for a command with a reply.
@@ -41,14 +43,21 @@ impl Exchange {
             None => (OutcomeFile::Unknown, None),
         };
         let request = record.operation.to_string();
-        Self { at: record.invoked_at, node: record.client, request, reply, outcome: Some(outcome) }
+        Self {
+            at: record.invoked_at,
+            node: record.client,
+            request,
+            typed: Vec::new(),
+            reply,
+            outcome: Some(outcome),
+        }
     }
 
-    fn of_command(Command { at, node, text, reply }: &Command) -> Self {
+    fn of_command(Command { at, node, text, typed, reply }: &Command) -> Self {
         let value = |reply: &String| reply.parse().unwrap_or_else(|_| reply.as_str().into());
         let outcome = reply.is_none().then_some(OutcomeFile::Unknown);
         let reply = reply.as_ref().map(value);
-        Self { at: *at, node: *node, request: text.clone(), reply, outcome }
+        Self { at: *at, node: *node, request: text.clone(), typed: typed.clone(), reply, outcome }
     }
 }
 
@@ -101,9 +110,10 @@ impl ExpectedReply {
     }
 
     fn selects(&self, exchange: &Exchange) -> bool {
+        let mut spellings = exchange.typed.iter().chain([&exchange.request]);
         self.time.contains(&exchange.at)
             && self.node.is_none_or(|node| node == exchange.node)
-            && begins_with_words(&exchange.request, self.file.to.trim())
+            && spellings.any(|request| begins_with_words(request, self.file.to.trim()))
     }
 
     /// The part of the expectation that an exchange does not meet, in words.
