@@ -211,7 +211,10 @@ impl Master {
         is_empty: bool,
     ) {
         let routing = io.disk.accepted.shards.get(usize::from(shard));
-        let is_rival = |task: &Task| matches!(task, Task::ForcePrimary { shard: other, .. } if *other == shard);
+        let is_rival = |task: &Task| match *task {
+            Task::ForcePrimary { shard: other, .. } => other == shard,
+            _ => false,
+        };
         let is_unassigned = routing.is_some_and(|routing| routing.primary().is_none());
         let is_accepted = is_unassigned && !self.tasks.iter().any(is_rival);
         if is_accepted {
