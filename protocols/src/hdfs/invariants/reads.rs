@@ -22,6 +22,9 @@ pub(super) struct Linearizability {
     epoch: u64,
     /// The number of the last request of each client.
     requests: BTreeMap<NodeId, u64>,
+    /// The epoch in which each node was active when it was last seen. A crash in the step of a
+    /// reply leaves no memory to read it from.
+    active: BTreeMap<NodeId, Option<u64>>,
     /// The replies of a NameNode that was active in a lower epoch, by client.
     deposed: BTreeSet<(NodeId, EventId)>,
 }
@@ -29,7 +32,13 @@ pub(super) struct Linearizability {
 impl Default for Linearizability {
     fn default() -> Self {
         let history = LinearizableHistory::new(Model::Store, &[]);
-        Self { history, epoch: 0, requests: BTreeMap::new(), deposed: BTreeSet::new() }
+        Self {
+            history,
+            epoch: 0,
+            requests: BTreeMap::new(),
+            active: BTreeMap::new(),
+            deposed: BTreeSet::new(),
+        }
     }
 }
 
@@ -49,10 +58,14 @@ impl Invariant<HdfsNode> for Linearizability {
     }
 
     fn reads(&self, _: &HdfsConfig) -> Reads {
-        Reads::MESSAGES
+        Reads::MESSAGES.and(Reads::FACTS)
     }
 
     fn look(&mut self, look: &Look<'_, HdfsNode>) -> Result<(), Violation> {
+        if let Some(name_node) = look.memory(look.node).and_then(|node| node.server()?.name_node())
+        {
+            self.active.insert(look.node, name_node.active_epoch());
+        }
         for (event, to, message) in look.sent() {
             match message {
                 Message::Call(invocation) => self.epoch = self.epoch.max(invocation.epoch),
@@ -62,8 +75,7 @@ impl Invariant<HdfsNode> for Linearizability {
                 Message::Response(Response { seq, answer: Answer::Applied(_) })
                     if self.requests.get(&to) == Some(seq) =>
                 {
-                    let sender = look.memory(look.node);
-                    let epoch = sender.and_then(|node| node.server()?.name_node()?.active_epoch());
+                    let epoch = self.active.get(&look.node).copied().flatten();
                     if epoch.is_some_and(|epoch| epoch < self.epoch) {
                         self.deposed.insert((to, event));
                     }
