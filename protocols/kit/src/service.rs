@@ -81,6 +81,16 @@ pub trait Service: Data {
         Vec::new()
     }
 
+    /// Declares that datagrams travel in TCP streams; see [`Node::stream_timeout`].
+    fn stream_timeout(_config: &Self::Config) -> Option<sim_engine::Duration> {
+        None
+    }
+
+    /// Returns the epoch in which the server holds an office; see [`Node::term_of_office`].
+    fn term_of_office(&self, _office: &str) -> Option<u64> {
+        None
+    }
+
     /// Returns a number for the shard that owns `key`, if keys have shards.
     fn shard_of(&self, _config: &Self::Config, _key: Key) -> Option<usize> {
         None
@@ -161,6 +171,14 @@ impl<S: Service> Node for ServiceNode<S> {
             Self::Server(server) => server.standing(),
             Self::Client(_) => Client::<S>::STANDING,
         }
+    }
+
+    fn stream_timeout(config: &S::Config) -> Option<sim_engine::Duration> {
+        S::stream_timeout(config)
+    }
+
+    fn term_of_office(&self, office: &str) -> Option<u64> {
+        self.server()?.term_of_office(office)
     }
 
     fn shard_of(&self, config: &S::Config, key: Key) -> Option<usize> {

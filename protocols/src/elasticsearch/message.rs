@@ -41,7 +41,7 @@ pub enum Message {
     #[message(label = "rejoin")]
     Rejoin,
     /// The master sends the next cluster state.
-    #[message(label = format!("state {}", it.version), epoch = it.term, bytes = 512)]
+    #[message(label = format!("state {}", it.version), epoch = it.term, bytes = it.bytes())]
     Publish(Box<ClusterState>),
     /// A node has stored the state with this id.
     #[message(label = "accepted", means = Meaning::Acknowledgment)]
@@ -102,7 +102,7 @@ pub enum Message {
     #[message(label = if *is_accepted { "ok" } else { "rejected" })]
     AllocateReply { shard: ShardId, is_accepted: bool, is_empty: bool },
     /// With Zen, a data node has an index that the cluster state lacks.
-    #[message(label = "dangling index", bytes = 512)]
+    #[message(label = "dangling index", bytes = message_bytes(128, it.len(), 64))]
     OfferIndex(Vec<Shard>),
     /// A node with a copy that the state with this id does not need asks for the other copies.
     #[message(label = "shard active?")]

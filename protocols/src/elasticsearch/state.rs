@@ -144,6 +144,10 @@ impl Shard {
 }
 
 impl ClusterState {
+    pub(super) fn bytes(&self) -> u32 {
+        crate::kit::message_bytes(128, self.nodes.len() + self.shards.len(), 64)
+    }
+
     /// The id of the first state; that of a blank one is 0.
     pub(super) const INITIAL_ID: u64 = u64::MAX;
 

@@ -75,6 +75,11 @@ impl Channel {
         !self.is_idle() && self.is_up()
     }
 
+    /// Returns `true` if the connection is up or being set up.
+    pub(super) const fn is_open(&self) -> bool {
+        self.open.is_some()
+    }
+
     fn is_up(&self) -> bool {
         self.open.as_ref().is_some_and(|open| open.connection.is_up())
     }
@@ -102,13 +107,7 @@ impl Channel {
             Open { peer: to, connection }
         });
         let id = cx.nonce();
-        let message = Message::Kafka { id, body };
-        if open.connection.is_up() && !matches!(self.line, Line::Leader(_)) {
-            // Heartbeats have a thread of their own, which does not wait for the log.
-            out.transmit_now(LinkId::dialed(to, port), message);
-        } else {
-            open.connection.send(message, out);
-        }
+        open.connection.send(Message::Kafka { id, body }, out);
         self.timeout = timeout;
         self.exchange = Exchange::Request(id);
         out.set_timer(self.timer(), timeout);
@@ -153,6 +152,10 @@ impl Channel {
             Event::Received { message: Message::Kafka { id, body }, .. }
                 if self.exchange == Exchange::Request(id) =>
             {
+                if matches!(body, Api::Error(Error::NotListening)) {
+                    self.close(out);
+                    return Some(Heard::Failure { was_sent: false });
+                }
                 self.finish(out);
                 Some(Heard::Response(body))
             }

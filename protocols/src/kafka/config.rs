@@ -14,6 +14,7 @@ pub(super) const REPLICAS_MAX: u16 = 9;
 /// Timers run at fractions of the configured times.
 const TIME_MIN: Duration = Duration::millis(1);
 const TIME_MAX: Duration = Duration::secs(86_400);
+const USUAL_DELIVERY_TIMEOUT: Duration = Duration::secs(120);
 const ZOOKEEPER_SESSION_MIN: Duration = Duration::millis(18);
 
 /// The settings of the brokers, of their only topic, and of the clients.
@@ -43,14 +44,16 @@ pub struct KafkaConfig {
     pub(super) retries: Option<u64>,
     /// Time until a client closes a connection on which it has no response.
     pub(super) request_timeout: Duration,
-    /// Time until a client gives up.
-    pub(super) delivery_timeout: Duration,
+    /// Time until a client gives up. Default: 120 s, or `request_timeout` if that is longer.
+    delivery_timeout: Option<Duration>,
     /// The pause of a client after an error. It doubles with each further one.
     pub(super) retry_backoff: Duration,
     /// The longest such pause.
     pub(super) retry_backoff_max: Duration,
     /// Time after which a client asks for the leaders although there was no error.
     pub(super) metadata_max_age: Duration,
+    /// What a client does if it reaches none of the brokers in its last metadata. Default: `none`.
+    pub(super) metadata_recovery_strategy: RecoveryStrategy,
     /// Time for which a follower may lag before its leader removes it from the ISR. The leader
     /// checks twice in this time.
     pub(super) replica_lag_time_max: Duration,
@@ -58,8 +61,19 @@ pub struct KafkaConfig {
     pub(super) replica_fetch_wait_max: Duration,
     /// The pause of a follower after an error.
     pub(super) replica_fetch_backoff: Duration,
-    /// Time until a broker closes a connection to a leader or controller without a response.
+    /// Time until a follower gives up connecting to its leader. It does not limit a fetch.
     pub(super) replica_socket_timeout: Duration,
+    /// Time until a broker closes a connection to another broker without a response, such as that
+    /// of a fetch. It stands for `request.timeout.ms` in the file of the brokers.
+    pub(super) broker_request_timeout: Duration,
+    /// Time until a broker closes a connection to the controller without a response.
+    pub(super) controller_socket_timeout: Duration,
+    /// Whether a broker that gets `shutdown` waits until the controller has moved its partitions.
+    pub(super) controlled_shutdown: bool,
+    /// Whether the controller makes the first replica of a partition its leader again.
+    pub(super) auto_leader_rebalance: bool,
+    /// Time between two checks for that.
+    pub(super) leader_imbalance_check_interval: Duration,
     /// Time between two checkpoints of the high watermarks.
     pub(super) checkpoint_interval: Duration,
     /// Time between two write-backs of the page cache by the kernel. A power failure loses the
@@ -67,6 +81,8 @@ pub struct KafkaConfig {
     pub(super) write_back_interval: Duration,
     /// The number of records after which a replica syncs its log before it goes on. Default: never.
     pub(super) flush_interval_messages: Option<u64>,
+    /// With `kraft`, the time after its start at which a broker exits unless it has registered.
+    pub(super) registration_timeout: Duration,
     /// With `kraft`, the time between two heartbeats of a broker.
     pub(super) broker_heartbeat_interval: Duration,
     /// With `kraft`, the time without a heartbeat until the controller fences a broker.
@@ -82,7 +98,7 @@ pub struct KafkaConfig {
 }
 
 /// Where the metadata is stored.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 #[schemars(rename = "KafkaMode")]
 pub(super) enum Mode {
@@ -90,6 +106,17 @@ pub(super) enum Mode {
     Kraft,
     /// ZooKeeper servers. The controller is one of the brokers.
     Zookeeper,
+}
+
+/// How a client finds a cluster again.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+#[schemars(rename = "KafkaRecoveryStrategy")]
+pub(super) enum RecoveryStrategy {
+    /// It waits for one of those brokers.
+    None,
+    /// It tries all brokers again, as at its start. This is the default from Kafka 4.0.
+    Rebootstrap,
 }
 
 /// What a producer waits for.
@@ -120,14 +147,21 @@ impl Default for KafkaConfig {
             idempotence: None,
             retries: None,
             request_timeout: Duration::secs(30),
-            delivery_timeout: Duration::secs(120),
+            delivery_timeout: None,
             retry_backoff: Duration::millis(100),
             retry_backoff_max: Duration::secs(1),
             metadata_max_age: Duration::secs(300),
+            metadata_recovery_strategy: RecoveryStrategy::None,
             replica_lag_time_max: Duration::secs(30),
             replica_fetch_wait_max: Duration::millis(500),
             replica_fetch_backoff: Duration::secs(1),
             replica_socket_timeout: Duration::secs(30),
+            broker_request_timeout: Duration::secs(30),
+            controller_socket_timeout: Duration::secs(30),
+            controlled_shutdown: true,
+            auto_leader_rebalance: true,
+            leader_imbalance_check_interval: Duration::secs(300),
+            registration_timeout: Duration::secs(60),
             checkpoint_interval: Duration::secs(5),
             write_back_interval: Duration::secs(30),
             flush_interval_messages: None,
@@ -144,7 +178,27 @@ pub(super) const fn share(time: Duration, parts: u64) -> Duration {
     Duration::nanos(time.as_nanos() / parts)
 }
 
+/// An exponential backoff after this number of earlier failures.
+pub(super) fn doubled(first: Duration, failures: u64, longest: Duration) -> Duration {
+    first.times(1 << failures.min(16)).min(longest)
+}
+
+/// `socket.connection.setup.timeout.ms` is a third of `request.timeout.ms` by default.
+pub(super) const fn setup_timeout(request_timeout: Duration) -> Duration {
+    share(request_timeout, 3)
+}
+
 impl KafkaConfig {
+    /// `KafkaProducer.configureDeliveryTimeout`
+    pub(super) fn delivery_timeout(&self) -> Duration {
+        self.delivery_timeout.unwrap_or(self.request_timeout.max(USUAL_DELIVERY_TIMEOUT))
+    }
+
+    /// The time for which a broker tries to connect to another one.
+    pub(super) fn setup_limit(&self, socket_timeout: Duration) -> Duration {
+        socket_timeout.min(setup_timeout(self.broker_request_timeout))
+    }
+
     /// Other settings turn the default off, as in `ProducerConfig`.
     pub(super) fn is_idempotent(&self) -> bool {
         self.idempotence.unwrap_or(self.acks == Acks::All && self.retries != Some(0))
@@ -152,8 +206,7 @@ impl KafkaConfig {
 
     /// The pause of a client after this number of failed attempts.
     pub(super) fn backoff_after(&self, failures: u64) -> Duration {
-        let doublings = failures.saturating_sub(1).min(16);
-        self.retry_backoff.times(1 << doublings).min(self.retry_backoff_max)
+        doubled(self.retry_backoff, failures.saturating_sub(1), self.retry_backoff_max)
     }
 
     /// The time for which a new controller waits for all replicas before it creates the topic.
@@ -167,6 +220,11 @@ impl KafkaConfig {
     /// The time for which the active controller holds a fetch of metadata: 500 ms by default.
     pub(super) const fn metadata_wait(&self) -> Duration {
         share(self.quorum_fetch_timeout, 4)
+    }
+
+    /// The time for which a controller that shuts down waits for its successor: 5 s by default.
+    pub(super) const fn resignation_timeout(&self) -> Duration {
+        self.metadata_wait().times(10)
     }
 
     /// The pause after a failed request between a broker and a controller: 100 ms by default.
@@ -223,14 +281,19 @@ impl KafkaConfig {
     }
 
     fn check_times(&self) -> Result<(), String> {
+        let rebalance_interval = self.leader_imbalance_check_interval;
         for (name, time, min) in [
             ("request.timeout.ms", self.request_timeout, TIME_MIN),
-            ("delivery.timeout.ms", self.delivery_timeout, TIME_MIN),
+            ("delivery.timeout.ms", self.delivery_timeout(), TIME_MIN),
             ("retry.backoff.ms", self.retry_backoff, TIME_MIN),
             ("replica.lag.time.max.ms", self.replica_lag_time_max, TIME_MIN),
             ("replica.fetch.wait.max.ms", self.replica_fetch_wait_max, TIME_MIN),
             ("replica.fetch.backoff.ms", self.replica_fetch_backoff, TIME_MIN),
             ("replica.socket.timeout.ms", self.replica_socket_timeout, TIME_MIN),
+            ("broker_request_timeout", self.broker_request_timeout, TIME_MIN),
+            ("controller.socket.timeout.ms", self.controller_socket_timeout, TIME_MIN),
+            ("initial.broker.registration.timeout.ms", self.registration_timeout, TIME_MIN),
+            ("leader.imbalance.check.interval.seconds", rebalance_interval, TIME_MIN),
             ("retry.backoff.max.ms", self.retry_backoff_max, TIME_MIN),
             ("metadata.max.age.ms", self.metadata_max_age, TIME_MIN),
             ("write_back_interval", self.write_back_interval, TIME_MIN),
@@ -252,7 +315,7 @@ impl KafkaConfig {
             (fetch_wait, ("replica.socket.timeout.ms", self.replica_socket_timeout)),
             (
                 ("request.timeout.ms", self.request_timeout),
-                ("delivery.timeout.ms", self.delivery_timeout),
+                ("delivery.timeout.ms", self.delivery_timeout()),
             ),
         ] {
             if time > limit {

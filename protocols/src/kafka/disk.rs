@@ -18,6 +18,8 @@ pub(super) type Log = kit::Log<Request>;
 pub struct Disk {
     /// By partition.
     pub(super) replicas: Vec<StoredReplica>,
+    /// The broker epoch in which the last process stopped in order (`.kafka_cleanshutdown`).
+    pub(super) clean_stop: Option<u64>,
     pub(super) raft: raft::Durable,
     pub(super) zookeeper: zab::Durable,
 }
@@ -36,6 +38,7 @@ pub enum Delta {
     /// Removes the records from this offset on.
     Truncate(Partition, u64),
     Checkpoint(Partition, u64),
+    CleanStop(Option<u64>),
     Raft(raft::Delta),
     Zookeeper(zab::Delta),
 }
@@ -63,6 +66,7 @@ impl Durable for Disk {
                 replica.checkpoint = replica.checkpoint.min(*offset);
             }
             Delta::Checkpoint(partition, offset) => self.open(*partition).checkpoint = *offset,
+            Delta::CleanStop(broker_epoch) => self.clean_stop = *broker_epoch,
             Delta::Raft(delta) => self.raft.apply(delta),
             Delta::Zookeeper(delta) => self.zookeeper.apply(delta),
         }
@@ -71,10 +75,18 @@ impl Durable for Disk {
     fn bytes(delta: &Delta) -> u32 {
         match delta {
             Delta::Append(_, entries) => message_bytes(0, entries.len(), 64),
-            Delta::Truncate(..) | Delta::Checkpoint(..) => 16,
+            Delta::Truncate(..) | Delta::Checkpoint(..) | Delta::CleanStop(_) => 16,
             Delta::Raft(delta) => raft::Durable::bytes(delta),
             Delta::Zookeeper(delta) => zab::Durable::bytes(delta),
         }
+    }
+
+    fn is_awaited(delta: &Delta) -> bool {
+        matches!(delta, Delta::Append(..) | Delta::CleanStop(_))
+    }
+
+    fn is_unwatched(delta: &Delta) -> bool {
+        matches!(delta, Delta::Checkpoint(..))
     }
 
     fn initial(initial: &Never, _: &dyn Fn(&str) -> Option<NodeId>) -> Result<Self, String> {
@@ -88,6 +100,8 @@ impl fmt::Display for Delta {
             Self::Append(_, entries) => f.write_str(&labels(entries)),
             Self::Truncate(_, offset) => write!(f, "truncate to {offset}"),
             Self::Checkpoint(_, offset) => write!(f, "HW {offset}"),
+            Self::CleanStop(Some(_)) => f.write_str("clean stop"),
+            Self::CleanStop(None) => f.write_str("no clean stop"),
             Self::Raft(delta) => delta.fmt(f),
             Self::Zookeeper(delta) => delta.fmt(f),
         }

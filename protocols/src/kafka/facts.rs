@@ -1,6 +1,6 @@
 //! The facts. Those of a controller are emitted once its decision is stored.
 
-use sim_engine::{Caption, Detail, Duration, NodeId};
+use sim_engine::{Caption, Detail, Duration, Meaning, NodeId};
 
 use super::disk::label;
 use super::topic::Partition;
@@ -42,6 +42,25 @@ pub enum Fact {
     /// The znode with which a broker had registered is gone.
     #[fact(weight = 72, caption = "The controller sees that the session of {broker} has ended.")]
     BrokerFailed { broker: NodeId },
+    /// A broker has not registered within `registration_timeout` of its start.
+    #[fact(weight = 90, caption = "{node} has not registered within {limit}, and gives up.")]
+    RegistrationTimedOut { limit: Duration },
+    /// A broker begins a controlled shutdown.
+    #[fact(weight = 34, caption = "{node} asks the controller for a controlled shutdown.")]
+    HandoverBegan,
+    /// The controller has accepted a controlled shutdown.
+    #[fact(weight = 60, caption = "The controller moves the partitions away from {broker}.")]
+    BrokerLeaving { broker: NodeId },
+    /// The controller has not completed a controlled shutdown in time.
+    #[fact(weight = 86, caption = "{node} gives up its controlled shutdown, and stops anyway.")]
+    HandoverFailed,
+    /// A broker ends in order.
+    #[fact(weight = 55, caption = "{node} has synced its logs.")]
+    LogsClosed,
+    /// A node replies to a request for an election.
+    #[fact(weight = 80, caption = "{node} replies to {command}: {reply}.")]
+    #[fact(means = Meaning::Replies { command: (*command).to_owned(), reply: (*reply).to_owned() })]
+    CommandAnswered { command: &'static str, reply: &'static str },
     /// The controller has created a partition.
     #[fact(weight = 25, caption = "{node} creates {partition} with the ISR {isr}.")]
     PartitionCreated { partition: Partition, leader: Option<NodeId>, isr: Vec<NodeId> },
@@ -53,8 +72,14 @@ pub enum Fact {
     )]
     MinIsrCapped { configured: u64, replicas: u64 },
     /// The controller has chosen a leader from the ISR or from the eligible leader replicas.
-    #[fact(weight = 82, caption = "The controller elects {leader} from the {set} of {partition}.")]
-    LeaderElected { partition: Partition, leader: NodeId, leader_epoch: u64, set: &'static str },
+    #[fact(weight = 82, caption = Some(leader_elected(*partition, *leader, set, *is_preferred)))]
+    LeaderElected {
+        partition: Partition,
+        leader: NodeId,
+        leader_epoch: u64,
+        set: &'static str,
+        is_preferred: bool,
+    },
     /// The controller has chosen a leader that may lack committed records.
     #[fact(
         weight = 92,
@@ -137,6 +162,28 @@ pub struct Produced(pub(super) Request);
 impl ToDetail for Produced {
     fn to_detail(&self) -> Detail {
         Detail::Text(label(&self.0))
+    }
+}
+
+fn leader_elected(
+    partition: Partition,
+    leader: NodeId,
+    set: &'static str,
+    is_preferred: bool,
+) -> Caption {
+    if is_preferred {
+        caption!(
+            "The controller elects {leader}, the preferred leader of {partition}.",
+            leader,
+            partition
+        )
+    } else {
+        caption!(
+            "The controller elects {leader} from the {set} of {partition}.",
+            leader,
+            set,
+            partition
+        )
     }
 }
 

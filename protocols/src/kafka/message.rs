@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use sim_engine::{Meaning, NodeId, Payload, Reply};
 
+use super::admin::Election;
 use super::disk::{Entry, label, labels};
 use super::epochs::EpochEnd;
 use super::metadata::{Metadata, PartitionState};
@@ -39,7 +40,7 @@ pub enum Api {
     #[message(label = "leader?")]
     Metadata,
     /// The metadata of that broker.
-    #[message(label = "metadata", bytes = 128)]
+    #[message(label = "metadata", bytes = it.bytes())]
     MetadataResponse(Arc<Metadata>),
     /// A producer sends a record.
     #[message(label = label(record), bytes = 96)]
@@ -73,28 +74,41 @@ pub enum Api {
     /// The controller has stored it.
     #[message(label = "ok", epoch = it.leader_epoch, bytes = 64)]
     AlterPartitionResponse(Box<PartitionState>),
-    /// A broker has started.
+    /// A broker has started. It names its last broker epoch if it stopped in order.
     #[message(label = "register")]
-    BrokerRegistration { incarnation: u32 },
+    BrokerRegistration { incarnation: u32, previous_epoch: Option<u64> },
     /// The controller has stored its registration.
     #[message(label = "broker epoch {broker_epoch}")]
     BrokerRegistrationResponse { broker_epoch: u64 },
     /// A broker is up.
-    #[message(label = "heartbeat", routine)]
+    #[message(label = if it.wants_to_exit { "shut down?" } else { "heartbeat" })]
+    #[message(routine = !it.wants_to_exit)]
     BrokerHeartbeat(Heartbeat),
-    /// The session goes on.
-    #[message(label = "ok", routine)]
+    /// The session goes on, or ends with a controlled shutdown.
+    #[message(label = if *may_exit { "shut down" } else { "ok" }, routine = !*may_exit)]
     #[message(means = Meaning::Acknowledgment)]
-    BrokerHeartbeatResponse,
+    BrokerHeartbeatResponse { may_exit: bool },
+    /// A broker asks the controller that ZooKeeper has elected to move its partitions.
+    #[message(label = "shut down?")]
+    ControlledShutdown { broker_epoch: u64 },
+    /// The controller has moved those that have another member in their ISR.
+    #[message(label = if *still_leads { "wait" } else { "shut down" })]
+    ControlledShutdownResponse { still_leads: bool },
+    /// An administrator asks for an election in all partitions.
+    #[message(label = it.command())]
+    ElectLeaders(Election),
+    /// The controller has stored the leaders; or why a partition has not got its own.
+    #[message(label = it.map_or("ok", Error::code))]
+    ElectLeadersResponse(Option<Error>),
     /// A broker has the metadata log up to this offset.
     #[message(label = "fetch metadata", routine)]
     MetadataFetch { controller_epoch: u64, offset: u64 },
     /// The state after all committed records, if there are new ones.
     #[message(label = "metadata", routine = image.is_none())]
-    #[message(bytes = if image.is_some() { 128 } else { 32 })]
+    #[message(bytes = image.as_ref().map_or(32, |image| image.bytes()))]
     MetadataFetchResponse { controller_epoch: u64, image: Option<Arc<Metadata>> },
     /// The controller that ZooKeeper has elected sends the state; also stands for `UpdateMetadata`.
-    #[message(label = "epoch {controller_epoch}", bytes = 128)]
+    #[message(label = "epoch {controller_epoch}", bytes = image.bytes())]
     LeaderAndIsr { controller_epoch: u64, broker_epoch: u64, image: Arc<Metadata> },
     /// The broker has applied the state from this controller epoch.
     #[message(label = "ok")]
@@ -153,14 +167,18 @@ pub(super) struct Member {
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Heartbeat {
     pub(super) broker_epoch: u64,
+    pub(super) metadata_offset: u64,
     /// The broker has read its own registration.
     pub(super) is_caught_up: bool,
+    pub(super) wants_to_exit: bool,
     /// By partition. Empty unless a mutant elects by them.
     pub(super) log_ends: Vec<u64>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Error {
+    /// Stands for a refused connection: the process runs, but its port is closed.
+    NotListening,
     NotLeader,
     FencedLeaderEpoch,
     UnknownLeaderEpoch,
@@ -174,11 +192,18 @@ pub enum Error {
     DuplicateRegistration,
     StaleBrokerEpoch,
     StaleControllerEpoch,
+    ElectionNotNeeded,
+    PreferredLeaderNotAvailable,
+    EligibleLeadersNotAvailable,
 }
 
 impl Error {
     pub(super) const fn code(self) -> &'static str {
         match self {
+            Self::NotListening => "refused",
+            Self::ElectionNotNeeded => "ELECTION_NOT_NEEDED",
+            Self::PreferredLeaderNotAvailable => "PREFERRED_LEADER_NOT_AVAILABLE",
+            Self::EligibleLeadersNotAvailable => "ELIGIBLE_LEADERS_NOT_AVAILABLE",
             Self::NotLeader => "NOT_LEADER_OR_FOLLOWER",
             Self::FencedLeaderEpoch => "FENCED_LEADER_EPOCH",
             Self::UnknownLeaderEpoch => "UNKNOWN_LEADER_EPOCH",

@@ -5,6 +5,7 @@ use sim_engine::{Key, NodeId};
 
 use super::config::REPLICAS_MAX;
 use super::topic::{Partition, Topic};
+use crate::kit::message_bytes;
 use crate::vec_map::VecMap;
 
 const EPOCH_BITS: u32 = 19;
@@ -28,6 +29,8 @@ pub(super) struct Registration {
     pub(super) epoch: u64,
     pub(super) incarnation: u32,
     pub(super) is_fenced: bool,
+    /// It is in a controlled shutdown.
+    pub(super) is_leaving: bool,
 }
 
 /// The state of a partition. Lists are in the order of the assignment.
@@ -78,13 +81,26 @@ impl Metadata {
     }
 
     /// The epoch of a broker that is registered and not fenced.
-    pub(super) fn active_epoch(&self, broker: NodeId) -> Option<u64> {
+    pub(super) fn live_epoch(&self, broker: NodeId) -> Option<u64> {
         let registration = self.brokers.get(&broker)?;
         (!registration.is_fenced).then_some(registration.epoch)
     }
 
+    pub(super) fn is_live(&self, broker: NodeId) -> bool {
+        self.live_epoch(broker).is_some()
+    }
+
+    pub(super) fn has_live_broker(&self) -> bool {
+        self.brokers.values().any(|registration| !registration.is_fenced)
+    }
+
+    /// Returns `true` if a broker can lead and join an ISR.
     pub(super) fn is_active(&self, broker: NodeId) -> bool {
-        self.active_epoch(broker).is_some()
+        self.brokers.get(&broker).is_some_and(|own| !own.is_fenced && !own.is_leaving)
+    }
+
+    pub(super) fn bytes(&self) -> u32 {
+        message_bytes(32, self.brokers.len() + self.partitions.len(), 24)
     }
 
     pub(super) fn apply(&mut self, record: &MetadataRecord) {
@@ -165,6 +181,7 @@ impl MetadataRecord {
                 let mut bits = Bits(registration.epoch);
                 bits.push(registration.incarnation.into(), u32::BITS);
                 bits.push(registration.is_fenced.into(), 1);
+                bits.push(registration.is_leaving.into(), 1);
                 bits
             }
         };
@@ -196,11 +213,12 @@ impl Subject {
                 PartitionState::unpack(bits, topic.replicas(partition)),
             ),
             Self::Broker(broker) => {
+                let is_leaving = bits.pop(1) == 1;
                 let is_fenced = bits.pop(1) == 1;
                 let incarnation = u32::try_from(bits.pop(u32::BITS)).expect("it has 32 bits");
                 MetadataRecord::Broker(
                     broker,
-                    Registration { epoch: bits.0, incarnation, is_fenced },
+                    Registration { epoch: bits.0, incarnation, is_fenced, is_leaving },
                 )
             }
         }

@@ -20,9 +20,11 @@
 #![expect(clippy::doc_markdown, reason = "KRaft is a name")]
 #![expect(unnameable_types, reason = "messages, facts and disks are no part of the API")]
 
+mod admin;
 mod broker;
 mod channel;
 mod client;
+mod commands;
 mod config;
 mod controller;
 mod disk;
@@ -38,6 +40,7 @@ mod spellings;
 mod timers;
 mod topic;
 
+pub use admin::KafkaCommand;
 pub use config::KafkaConfig;
 pub use roles::KafkaRole;
 
@@ -87,6 +90,8 @@ impl Protocol for Kafka {
     const ROLES: &'static [&'static str] =
         &["broker", "leader", "follower", "controller", "standby", "zookeeper", "client"];
     const SETTINGS: &'static [Setting] = spellings::SETTINGS;
+    const COMMANDS: &'static [&'static str] =
+        &[r#""shutdown""#, r#""elect-preferred""#, r#""elect-unclean""#];
     const SPELLINGS: sim_engine::Spellings = spellings::KAFKA;
 
     fn invariants() -> Vec<Box<dyn Invariant<KafkaNode>>> {

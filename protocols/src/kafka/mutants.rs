@@ -20,6 +20,9 @@ pub(super) const KEEP_LEADER_EPOCH: Mutant = Mutant("elect-in-same-epoch");
 pub(super) const OBEY_OLD_CONTROLLER: Mutant = Mutant("obey-old-controller");
 pub(super) const KEEP_PROPOSAL: Mutant = Mutant("proposal-never-repeated");
 pub(super) const NO_REFRESH: Mutant = Mutant("client-keeps-old-leader");
+pub(super) const READ_EARLY: Mutant = Mutant("consume-before-hw-catches-up");
+pub(super) const READ_FIRST: Mutant = Mutant("consume-first-value");
+pub(super) const REPEAT_LAST: Mutant = Mutant("new-leader-repeats-last-record");
 
 const LOSS: &[&str] = &["isr-completeness", "acknowledged-writes-survive"];
 const DIVERGENCE: &[&str] = &["log-matching", "isr-completeness", "acknowledged-writes-survive"];
@@ -73,4 +76,11 @@ pub(super) const ALL: &[MutantInfo] = &[
         &["replicas-catch-up", "requests-answered"],
     ),
     bug(NO_REFRESH, "a client never asks for a leader again", &["requests-answered"]),
+    bug(
+        READ_EARLY,
+        "a new leader serves reads before its high watermark has caught up (KIP-207)",
+        &["reads-match-log"],
+    ),
+    bug(READ_FIRST, "a read returns the first value of a key, not the last", &["reads-match-log"]),
+    bug(REPEAT_LAST, "a new leader appends the last record of its log again", &["no-duplicates"]),
 ];

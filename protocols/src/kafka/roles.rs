@@ -61,17 +61,21 @@ impl sim_engine::Role for KafkaRole {
 /// The purpose of a connection, which has one request at a time.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Line {
-    /// A client asks a broker for metadata, or a broker the active controller.
+    /// A broker fetches the metadata from the active controller.
     #[default]
     Metadata,
-    /// A broker registers and sends heartbeats.
+    /// A broker registers, sends heartbeats, and asks for a controlled shutdown.
     Lifecycle,
-    /// A client or a follower reaches the leader.
+    /// A follower reaches the leader.
     Leader(Partition),
     /// The leader proposes another ISR.
     Proposal(Partition),
     /// The controller that ZooKeeper has elected reaches this broker.
     Control(NodeId),
+    /// A client reaches this broker.
+    Broker(NodeId),
+    /// A node passes the command of an administrator to the controller.
+    Admin,
 }
 
 impl From<Line> for u64 {
@@ -82,6 +86,8 @@ impl From<Line> for u64 {
             Line::Leader(partition) => 2 << 16 | Self::from(partition),
             Line::Proposal(partition) => 3 << 16 | Self::from(partition),
             Line::Control(broker) => 4 << 16 | Self::from(broker.number()),
+            Line::Broker(broker) => 5 << 16 | Self::from(broker.number()),
+            Line::Admin => 6 << 16,
         }
     }
 }
@@ -98,8 +104,10 @@ impl sim_engine::Port for Port {
     fn name(self) -> &'static str {
         match self {
             Self::Kafka(Line::Metadata) => "metadata",
-            Self::Kafka(Line::Leader(_)) => "data",
-            Self::Kafka(Line::Lifecycle | Line::Proposal(_) | Line::Control(_)) => "control",
+            Self::Kafka(Line::Leader(_) | Line::Broker(_)) => "data",
+            Self::Kafka(Line::Lifecycle | Line::Proposal(_) | Line::Control(_) | Line::Admin) => {
+                "control"
+            }
             Self::Raft(never) => match never {},
             Self::Zookeeper(port) => port.name(),
         }

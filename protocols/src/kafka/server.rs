@@ -1,7 +1,8 @@
 //! The nodes that are no clients.
 
-use sim_engine::{Detail, Key, LedShards, Meaning, Never, Node, NodeView, RoleClass, Standing};
+use sim_engine::{Detail, Key, LedShards, Meaning, Node, NodeView, RoleClass, Standing};
 
+use super::admin::KafkaCommand;
 use super::broker::{Broker, cells};
 use super::client::Connector;
 use super::config::{KafkaConfig, Mode};
@@ -43,6 +44,17 @@ impl Server {
     }
 }
 
+/// ZooKeeper hands nothing over when it stops, and knows no partitions.
+fn command_zookeeper(command: KafkaCommand, out: &mut Out) {
+    match command.election() {
+        Some(election) => {
+            let command = election.command();
+            out.emit_now(Fact::CommandAnswered { command, reply: "not a broker" });
+        }
+        None => out.halt(),
+    }
+}
+
 impl Service for Server {
     type Config = KafkaConfig;
     type Role = KafkaRole;
@@ -51,13 +63,13 @@ impl Service for Server {
     type Timer = Timer;
     type Durable = Disk;
     type Command = Only<{ READ | WRITE | APPEND }>;
-    type Admin = Never;
+    type Admin = KafkaCommand;
     type Fact = Fact;
     type Router = Connector;
 
     fn client(cx: &Cx<'_>) -> ClientOptions {
         let settings = cx.node_spec().role.client().cloned().unwrap_or_default();
-        let client_give_up = settings.give_up.unwrap_or(cx.config().delivery_timeout);
+        let client_give_up = settings.give_up.unwrap_or(cx.config().delivery_timeout());
         // The connector repeats requests by itself.
         let times = ClientTimes { client_retry: client_give_up.times(2), client_give_up };
         ClientOptions { times, ..settings.options(times, cx.node_list()) }
@@ -82,7 +94,9 @@ impl Service for Server {
             Process::Broker(broker) => broker.step(cx, event, out),
             Process::Controller(controller) => controller.step(cx, event, out),
             Process::Zookeeper(zookeeper) => {
-                if let Some(event) = Zookeeper::event(event) {
+                if let Event::Admin(command) = event {
+                    command_zookeeper(command, out);
+                } else if let Some(event) = Zookeeper::event(event) {
                     zookeeper.step(&Zookeeper, cx, &cx.config().zookeeper(), event, out);
                 }
             }
@@ -104,6 +118,15 @@ impl Service for Server {
             Process::Controller(_) => idle("standby", RoleClass::Observer),
             Process::Zookeeper(_) => idle("zookeeper", RoleClass::Observer),
         }
+    }
+
+    fn term_of_office(&self, office: &str) -> Option<u64> {
+        let controller_epoch = match &self.0 {
+            Process::Broker(broker) => broker.controller_epoch(),
+            Process::Controller(controller) => controller.epoch(),
+            Process::Zookeeper(_) => None,
+        };
+        controller_epoch.filter(|_| office == "controller")
     }
 
     fn view(&self) -> NodeView {

@@ -1,5 +1,8 @@
 //! The timers.
 
+use sim_engine::{Duration, Instant};
+
+use super::Cx;
 use super::roles::Line;
 use super::topic::Partition;
 use crate::embedded::timers;
@@ -31,6 +34,19 @@ pub enum Alarm {
     BrokerSession,
     /// A broker that could not register with ZooKeeper is started again.
     Restart,
+    /// A pause of a client ends, or its metadata expires.
+    Poll,
+    /// A broker gives up registering.
+    Registration,
+    /// A node that shuts down stops waiting.
+    Shutdown,
+    /// The controller elects the preferred leaders.
+    Rebalance,
+}
+
+/// On a drifting clock, a timer for the last nanoseconds would take no time.
+pub(super) fn time_until(cx: &Cx<'_>, end: Instant) -> Duration {
+    end.max(cx.monotonic() + Duration::micros(1)).since(cx.monotonic())
 }
 
 /// Identifies the fetch of one follower.

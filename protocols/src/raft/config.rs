@@ -211,6 +211,12 @@ fn in_whole_ticks(timeout: Duration, tick: Duration) -> Span {
 }
 
 impl RaftConfig {
+    /// The server of etcd sends in TCP streams, and replaces one that is silent for this time
+    /// (`ConnReadTimeout` of `rafthttp`). The library alone has no transport.
+    pub(super) fn stream_timeout(&self) -> Option<Duration> {
+        self.etcd_server.then_some(Duration::secs(5))
+    }
+
     /// The paper's settings (section 9.3).
     pub const fn paper() -> Self {
         Self {

@@ -129,6 +129,10 @@ impl Service for Server {
         }
     }
 
+    fn stream_timeout(config: &RaftConfig) -> Option<Duration> {
+        config.stream_timeout()
+    }
+
     fn boot(cx: &Cx<'_, Self>, durable: &Durable) -> Self {
         Self::boot(cx, durable)
     }

@@ -55,6 +55,21 @@ pub enum ProcessFact {
     /// A node has learned the new address of another one.
     #[fact(weight = 70, caption = "{node} learns the new address of {peer}.")]
     AddressUpdated { peer: NodeId },
+    /// `CLIENT PAUSE` with `WRITE`.
+    #[fact(
+        weight = 84,
+        caption = "{node} delays writes, and the commands behind them, for {length}."
+    )]
+    WritesPaused { length: Duration },
+    /// `CLIENT PAUSE` with `ALL`.
+    #[fact(weight = 84, caption = "{node} delays all commands for {length}.")]
+    ClientsPaused { length: Duration },
+    /// The pause has ended.
+    #[fact(
+        weight = 70,
+        caption = "{node} ends its pause, and executes the commands that have waited."
+    )]
+    ClientsUnpaused,
 }
 
 impl From<ProcessFact> for super::Fact {

@@ -180,7 +180,7 @@ pub enum Timer {
     Loaded,
     /// A server that starts has loaded its snapshot.
     Ready,
-    /// The time limit of the `WAIT` of a client.
+    /// The time limit of the `WAIT` of a client, or of `CLIENT PAUSE`.
     Wait(u64),
     /// The periodic work of a Sentinel or a node of a cluster, 10 to 19 times a second.
     Tick,

@@ -45,7 +45,8 @@ pub struct ZabConfig {
     pub diff_from_disk: bool,
     /// Number of committed transactions that the leader keeps in memory for a follower or observer.
     pub commit_log_count: u64,
-    /// A server writes a snapshot after half to all of this number of transactions.
+    /// A server writes a snapshot after half to all of this number of transactions. A value below
+    /// 2 counts as 2.
     pub snap_count: u64,
     /// The counter at which each epoch begins, for tests of its overflow: ZooKeeper has
     /// `zookeeper.testingonly.initialZxid`.
@@ -129,18 +130,13 @@ impl ZabConfig {
             ("init_limit", self.init_limit == 0),
             ("sync_limit", self.sync_limit == 0),
             ("finalize_wait", self.finalize_wait == Duration::ZERO),
-            ("snap_count", self.snap_count < 2),
             ("session_timeout", self.session_timeout == Duration::ZERO),
             ("min_session_timeout", self.min_session_timeout == Some(Duration::ZERO)),
             ("client_backoff", self.client_backoff == Duration::ZERO),
             ("client_give_up", self.client_give_up == Duration::ZERO),
         ] {
             if is_zero {
-                let least = match name {
-                    "tick_time" => "at least 2ms",
-                    "snap_count" => "at least 2",
-                    _ => "greater than 0",
-                };
+                let least = if name == "tick_time" { "at least 2ms" } else { "greater than 0" };
                 return Err(format!("`{name}` must be {least}"));
             }
         }

@@ -533,6 +533,7 @@ families! {
             "kafka-epoch-truncation",
             "kafka-idempotent-producer",
             "kafka-last-replica-standing",
+            "kafka-rolling-restart",
             "kafka-isr-rejoin",
             "kafka-controller-failover-fencing",
             "kafka-chaos",

@@ -55,8 +55,21 @@ impl<N: Node> Simulation<N> {
     /// Sends a message while faults or directives are active.
     #[inline(never)]
     fn send_through_faults(&mut self, envelope: Envelope<N::Message>) {
+        if self.stalls.holds(envelope.from, envelope.to) {
+            return self.stall(envelope);
+        }
+        let fate = self.network.send(self.now, envelope.from, envelope.to, &envelope.message);
+        if fate.is_repaired() && N::stream_timeout(&self.config).is_some() {
+            self.count_repair(fate);
+            return self.stall(envelope);
+        }
+        self.apply_fate(envelope, fate);
+    }
+
+    #[inline]
+    pub(super) fn apply_fate(&mut self, envelope: Envelope<N::Message>, fate: Fate) {
         let (from, to, id) = (envelope.from, envelope.to, envelope.id);
-        match self.network.send(self.now, from, to, &envelope.message) {
+        match fate {
             Fate::Arrives(after) => self.queue_mail(envelope, after),
             Fate::Duplicated(after, copy_after) => {
                 let second = Envelope { id: self.record_copy(from, id), ..envelope.clone() };

@@ -14,6 +14,7 @@ mod paced;
 mod queue;
 mod recorded_timers;
 mod schedule;
+mod stalls;
 mod step;
 mod timers;
 
@@ -144,6 +145,7 @@ pub struct Simulation<N: Node> {
     network: Network,
     /// Created with the first dial.
     connections: Option<Box<Connections<N::Port>>>,
+    stalls: stalls::Stalls,
     plan: Plan<N::Admin>,
     history: History,
     invariants: InvariantChecks<N>,
@@ -184,6 +186,7 @@ impl<N: Node> Simulation<N> {
             seed: spec.seed,
             network: Network::new(spec.link, hosts.len(), &rng_set).between(rooms),
             connections: None,
+            stalls: stalls::Stalls::default(),
             timers: Timers::new(spec.node_list.ids()),
             plan: Plan::new(spec.steps),
             meter: Meter::default(),
@@ -318,6 +321,7 @@ impl<N: Node> Simulation<N> {
             Kind::Client => self.on_client(node_id(index)),
             Kind::Step => self.on_step(index),
             Kind::Link => self.on_link(index),
+            Kind::Stall => self.on_stall(node_id(index)),
             Kind::Processor => self.on_processor(node_id(index)),
         }
     }

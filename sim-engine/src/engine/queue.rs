@@ -44,6 +44,8 @@ pub(crate) enum Kind {
     Link,
     /// A slow processor may have completed an input: a node.
     Processor,
+    /// A stalled stream of datagrams may be due: its sender.
+    Stall,
 }
 
 impl Kind {
@@ -58,6 +60,7 @@ impl Kind {
             Self::Link => 6,
             Self::Processor => 7,
             Self::Step => 8,
+            Self::Stall => 9,
         }
     }
 }
@@ -72,6 +75,7 @@ const KINDS: [Kind; 1 << KIND_BITS] = {
     kinds[5] = Kind::Client;
     kinds[6] = Kind::Link;
     kinds[7] = Kind::Processor;
+    kinds[9] = Kind::Stall;
     kinds
 };
 

@@ -99,6 +99,8 @@ pub(crate) struct Network {
     is_plain: bool,
     /// True while any node cannot reach another.
     is_partitioned: bool,
+    /// True while any stream of datagrams waits for a retransmission.
+    is_stalled: bool,
     pub(crate) affected: Affected,
 }
 
@@ -122,6 +124,7 @@ impl Network {
             is_unimpaired: true,
             is_plain: true,
             is_partitioned: false,
+            is_stalled: false,
             affected: Affected::default(),
         };
         network.update_flags();
@@ -149,9 +152,16 @@ impl Network {
         self.is_unimpaired = self.is_plain
             && self.changed.is_empty()
             && !self.is_partitioned
+            && !self.is_stalled
             && self.usual.delay == self.base.delay
             && self.usual.loss == 0
             && self.usual.duplication == 0;
+    }
+
+    /// A stall can outlast its fault, and must keep later messages off the fast path.
+    pub(crate) fn set_stalled(&mut self, is_stalled: bool) {
+        self.is_stalled = is_stalled;
+        self.update_flags();
     }
 
     /// The delay of a message sent now; `None` unless the fast path applies.

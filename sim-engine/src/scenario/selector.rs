@@ -30,8 +30,8 @@ pub enum Selector {
     AllNodes,
     /// All nodes on the same side of the partition as the selected one.
     Side(Box<Selector>),
-    /// The nodes with this name, bound name, role, room or data center; or
-    /// [`MINORITY`](Self::MINORITY).
+    /// The nodes with this name, bound name, role, room or data center; or else those in this
+    /// state; or [`MINORITY`](Self::MINORITY).
     Named(String),
 }
 

@@ -18,17 +18,22 @@ pub(super) struct Follower {
     channel: Channel,
     /// Its fetches name the epoch of its last record. Only mutants stop that.
     compares_epochs: bool,
+    /// Its next fetch waits for a flush.
+    is_blocked: bool,
 }
 
 impl Follower {
     pub(super) const fn new(local: ReplicaState) -> Self {
-        Self { channel: Channel::new(Line::Leader(local.partition)), local, compares_epochs: true }
+        let channel = Channel::new(Line::Leader(local.partition));
+        Self { local, channel, compares_epochs: true, is_blocked: false }
     }
 
     pub(super) fn start(turn: &mut Turn<'_, '_>, local: ReplicaState) -> Self {
         let mut follower = Self::new(local);
         let ReplicaState { partition, ref state, high_watermark } = follower.local;
-        let Some(leader) = state.leader else { return follower };
+        let Some(leader) = state.leader.filter(|leader| *leader != turn.cx.id()) else {
+            return follower;
+        };
         turn.out.emit_now(Fact::BecameFollower {
             partition,
             leader,
@@ -46,8 +51,15 @@ impl Follower {
         self.channel.close(turn.out);
     }
 
+    pub(super) fn resume(&mut self, turn: &mut Turn<'_, '_>) {
+        if self.is_blocked {
+            self.fetch(turn);
+        }
+    }
+
     fn fetch(&mut self, turn: &mut Turn<'_, '_>) {
-        let Some(leader) = self.local.state.leader else { return };
+        self.is_blocked = turn.host.flushes.blocks(self.local.partition);
+        let Some(leader) = self.local.state.leader.filter(|_| !self.is_blocked) else { return };
         let log = turn.host.log(self.local.partition);
         let fetch = Fetch {
             partition: self.local.partition,
@@ -56,8 +68,10 @@ impl Follower {
             offset: log.last_index(),
             last_epoch: (self.compares_epochs && log.last_index() > 0).then(|| log.last_term()),
         };
-        let timeout = turn.cx.config().replica_socket_timeout;
+        let config = turn.cx.config();
+        let timeout = config.broker_request_timeout;
         self.channel.request(turn.cx, leader, Api::Fetch(fetch), timeout, turn.out);
+        self.channel.limit_setup(config.setup_limit(config.replica_socket_timeout), turn.out);
     }
 
     pub(super) fn on_leader(&mut self, turn: &mut Turn<'_, '_>, event: Event) {

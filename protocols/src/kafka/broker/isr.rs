@@ -6,7 +6,6 @@ use sim_engine::{Instant, NodeId};
 use super::Turn;
 use super::leader::Leader;
 use crate::kafka::channel::Heard;
-use crate::kafka::config::Mode;
 use crate::kafka::facts::Fact;
 use crate::kafka::message::{Api, Error, Fetch, Member, Proposal};
 use crate::kafka::mutants::{
@@ -192,7 +191,7 @@ impl Leader {
             && let Some(controller) = turn.host.controller
         {
             let request = Api::AlterPartition(pending.proposal.clone());
-            let timeout = turn.cx.config().replica_socket_timeout;
+            let timeout = turn.cx.config().controller_socket_timeout;
             self.controller.request(turn.cx, controller, request, timeout, turn.out);
         }
     }
@@ -228,8 +227,11 @@ impl Leader {
     }
 }
 
-/// `isReplicaIsrEligible`
+/// `isReplicaIsrEligible`. A fetch has no broker epoch with ZooKeeper, or before the registration.
 fn is_eligible(turn: &Turn<'_, '_>, follower: NodeId, progress: &Progress) -> bool {
-    let Some(epoch) = turn.host.image.active_epoch(follower) else { return false };
-    turn.cx.config().mode == Mode::Zookeeper || progress.broker_epoch == Some(epoch)
+    let image = &turn.host.image;
+    let is_current = |epoch| image.live_epoch(follower) == Some(epoch);
+    image.is_active(follower)
+        && progress.end.is_some()
+        && progress.broker_epoch.is_none_or(is_current)
 }

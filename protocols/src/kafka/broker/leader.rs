@@ -15,7 +15,9 @@ use crate::kafka::epochs::EpochEnd;
 use crate::kafka::facts::{Fact, Produced};
 use crate::kafka::message::{Api, Batch, Error, Fetch, Receipt};
 use crate::kafka::metadata::PartitionState;
-use crate::kafka::mutants::{FORGET_SEQUENCES, NO_HW_AFTER_SHRINK, READ_UNCOMMITTED};
+use crate::kafka::mutants::{
+    FORGET_SEQUENCES, NO_HW_AFTER_SHRINK, READ_EARLY, READ_FIRST, READ_UNCOMMITTED, REPEAT_LAST,
+};
 use crate::kafka::roles::Line;
 use crate::kafka::timers::{Alarm, HeldFetch, Timer};
 use crate::kit::{Request, to_u64};
@@ -75,6 +77,11 @@ impl Leader {
             producers,
         };
         leader.begin_epoch(turn);
+        if turn.cx.mutant(REPEAT_LAST)
+            && let Some(last) = turn.host.log(leader.local.partition).entries().last()
+        {
+            leader.append(turn, *last.payload());
+        }
         leader.raise_high_watermark(turn);
         leader
     }
@@ -108,13 +115,13 @@ impl Leader {
         self.controller.close(turn.out);
         self.refuse_fetches(turn, Error::NotLeader);
         for waiting in self.waiting.drain(..) {
-            waiting.caller.refuse(Error::NotLeader, turn.out);
+            turn.respond(self.local.partition, waiting.caller, Api::Error(Error::NotLeader));
         }
     }
 
     fn refuse_fetches(&mut self, turn: &mut Turn<'_, '_>, error: Error) {
         for held in self.held.values() {
-            held.caller.refuse(error, turn.out);
+            turn.respond(self.local.partition, held.caller, Api::Error(error));
         }
         self.held.clear();
     }
@@ -128,12 +135,13 @@ impl Leader {
         let end = match self.earlier_copy(turn, record) {
             Ok(Some(end)) => end,
             Ok(None) => self.append(turn, record),
-            Err(error) => return caller.refuse(error, turn.out),
+            Err(error) => return turn.respond(self.local.partition, caller, Api::Error(error)),
         };
         match acks {
             Acks::Zero => {}
             Acks::One => {
-                caller.respond(Api::ProduceResponse(self.receipt(turn, record, end)), turn.out);
+                let receipt = self.receipt(turn, record, end);
+                turn.respond(receipt.partition, caller, Api::ProduceResponse(receipt));
             }
             Acks::All => {
                 self.waiting.retain(|earlier| !caller.supersedes(earlier.caller));
@@ -158,7 +166,7 @@ impl Leader {
             rule: "a leader with too small an ISR refuses records".to_owned(),
             setting: format!("min.insync.replicas {configured}"),
         });
-        caller.refuse(Error::NotEnoughReplicas, turn.out);
+        turn.respond(partition, caller, Api::Error(Error::NotEnoughReplicas));
     }
 
     /// Returns the end of a record that an idempotent producer has sent before.
@@ -200,7 +208,7 @@ impl Leader {
         let mut waiting = std::mem::take(&mut self.waiting);
         for done in waiting.extract_if(.., |record| record.end <= self.local.high_watermark) {
             let receipt = self.receipt(turn, done.record, done.end);
-            done.caller.respond(Api::ProduceResponse(receipt), turn.out);
+            turn.respond(receipt.partition, done.caller, Api::ProduceResponse(receipt));
         }
         self.waiting = waiting;
     }
@@ -214,8 +222,9 @@ impl Leader {
     /// A read consumes up to the high watermark. It waits while that is about to catch up after an
     /// election, as a request for the end offset does (KIP-207).
     pub(super) fn consume(&self, turn: &mut Turn<'_, '_>, caller: Caller, request: Request) {
-        if self.local.high_watermark < self.epoch_start && !self.is_under_min_isr(turn) {
-            return caller.refuse(Error::OffsetNotAvailable, turn.out);
+        if self.is_catching_up(turn) {
+            let refusal = Api::Error(Error::OffsetNotAvailable);
+            return turn.respond(self.local.partition, caller, refusal);
         }
         let log = turn.host.log(self.local.partition);
         let mut end = self.local.high_watermark;
@@ -223,9 +232,20 @@ impl Leader {
             end = log.last_index();
         }
         let visible = log.entries_after(0, u32::try_from(end).unwrap_or(u32::MAX));
-        let reply = value_of(request.key(), visible);
+        let mut reply = value_of(request.key(), visible);
+        if turn.cx.mutant(READ_FIRST) {
+            let first = visible.iter().position(|entry| entry.payload().key() == request.key());
+            reply = value_of(request.key(), &visible[..first.map_or(0, |index| index + 1)]);
+        }
         let receipt = self.receipt(turn, request, end);
-        caller.respond(Api::ConsumeResponse { receipt, reply }, turn.out);
+        turn.respond(receipt.partition, caller, Api::ConsumeResponse { receipt, reply });
+    }
+
+    fn is_catching_up(&self, turn: &Turn<'_, '_>) -> bool {
+        if turn.cx.mutant(READ_EARLY) {
+            return false;
+        }
+        self.local.high_watermark < self.epoch_start && !self.is_under_min_isr(turn)
     }
 
     /// `fetchRecords`
@@ -233,7 +253,7 @@ impl Leader {
         let follower = caller.node();
         self.held.remove(&follower);
         if let Some(refusal) = self.refusal_of(turn, follower, fetch) {
-            return caller.respond(refusal, turn.out);
+            return turn.respond(fetch.partition, caller, refusal);
         }
         self.note_fetch(turn, follower, fetch);
         let held = Held { caller, offset: fetch.offset };
@@ -253,7 +273,7 @@ impl Leader {
             std::cmp::Ordering::Greater => return Some(Api::Error(Error::UnknownLeaderEpoch)),
             std::cmp::Ordering::Equal => {}
         }
-        let known_epoch = turn.host.image.active_epoch(follower);
+        let known_epoch = turn.host.image.live_epoch(follower);
         if fetch.broker_epoch.zip(known_epoch).is_some_and(|(named, known)| named < known) {
             return Some(Api::Error(Error::NotLeader));
         }
@@ -279,7 +299,7 @@ impl Leader {
         let records = turn.host.log(partition).entries_after(offset, RECORDS_PER_FETCH).to_vec();
         let batch =
             Batch { partition, leader_epoch: state.leader_epoch, offset, records, high_watermark };
-        caller.respond(Api::FetchResponse(batch), turn.out);
+        turn.respond(partition, caller, Api::FetchResponse(batch));
     }
 }
 

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use sim_engine::NodeId;
 
 use super::Host;
+use super::shutdown::{Handover, Phase};
 use crate::kafka::channel::{Caller, line_of};
 use crate::kafka::config::share;
 use crate::kafka::controller::ZookeeperController;
@@ -32,6 +33,7 @@ pub(super) struct ZookeeperMember {
     /// The latest one in a request.
     controller_epoch: u64,
     stage: Stage,
+    handover: Option<Handover>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -45,6 +47,9 @@ enum Stage {
     Elected,
     RaisingEpoch(u64),
     Controller(Box<ZookeeperController>),
+    /// It has asked ZooKeeper to end its session.
+    Closing,
+    Closed,
 }
 
 fn controller_path() -> Path {
@@ -65,24 +70,54 @@ impl ZookeeperMember {
             broker_epoch: 0,
             controller_epoch: 0,
             stage: Stage::Registering,
+            handover: None,
         }
     }
 
-    pub(super) const fn is_controller(&self) -> bool {
-        matches!(self.stage, Stage::Controller(_))
+    /// The controller epoch in which it is the controller.
+    pub(super) fn office(&self) -> Option<u64> {
+        if let Stage::Controller(controller) = &self.stage {
+            Some(controller.epoch())
+        } else {
+            None
+        }
     }
 
-    pub(super) fn step(&mut self, cx: &mut Cx<'_>, topic: &Topic, event: Event, out: &mut Out) {
-        if let Some(Line::Control(broker)) = line_of(&event) {
-            if let Stage::Controller(controller) = &mut self.stage {
+    pub(super) fn step(&mut self, cx: &mut Cx<'_>, host: &mut Host, event: Event, out: &mut Out) {
+        match (line_of(&event), &mut self.stage, &mut self.handover) {
+            (Some(Line::Control(broker)), Stage::Controller(controller), _) => {
                 controller.on_peer(cx, broker, event, out);
             }
-            return;
+            (Some(Line::Lifecycle), _, Some(handover)) => handover.step(cx, host, event, out),
+            (Some(_), ..) => {}
+            (None, ..) => self.on_event(cx, &host.topic, event, out),
         }
-        if let Event::Timer(Timer::Kafka(Alarm::CreateTopic)) = event
+        if self.stage == Stage::Closed {
+            host.phase = Phase::Closed;
+        }
+    }
+
+    /// Begins a controlled shutdown.
+    pub(super) fn leave(&mut self, cx: &mut Cx<'_>, host: &mut Host, out: &mut Out) {
+        self.handover = Some(Handover::begin(cx, host, self.broker_epoch, out));
+    }
+
+    /// Ends the session, so that the controller need not wait for its expiry.
+    pub(super) fn close(&mut self, cx: &mut Cx<'_>, out: &mut Out) -> Phase {
+        self.enter(Stage::Closing, out);
+        if !self.znodes.is_connected() {
+            return Phase::Closed;
+        }
+        self.znodes.close_session();
+        self.znodes.flush(&Zookeeper, cx, &cx.config().zookeeper(), out);
+        Phase::Closing
+    }
+
+    fn on_event(&mut self, cx: &mut Cx<'_>, topic: &Topic, event: Event, out: &mut Out) {
+        if let Event::Timer(Timer::Kafka(alarm)) = event
             && let Stage::Controller(controller) = &mut self.stage
         {
-            controller.stop_waiting(&mut self.znodes);
+            controller.on_alarm(cx, alarm, &mut self.znodes, out);
             self.advance(cx, out);
         }
         if matches!(event, Event::Started)
@@ -106,18 +141,21 @@ impl ZookeeperMember {
         }
     }
 
-    fn start_over(&mut self, cx: &mut Cx<'_>, out: &mut Out) {
-        if let Stage::Controller(controller) =
-            std::mem::replace(&mut self.stage, Stage::Registering)
-        {
+    fn enter(&mut self, stage: Stage, out: &mut Out) {
+        if let Stage::Controller(controller) = std::mem::replace(&mut self.stage, stage) {
             controller.resign(out);
         }
+    }
+
+    fn start_over(&mut self, cx: &mut Cx<'_>, out: &mut Out) {
+        self.enter(Stage::Registering, out);
         self.broker_epoch = cx.nonce();
         self.znodes.create_ephemeral(self.own_path, self.broker_epoch.cast_signed());
     }
 
     fn on_news(&mut self, cx: &mut Cx<'_>, topic: &Topic, news: News, out: &mut Out) {
         match (&mut self.stage, news) {
+            (Stage::Closing, News::SessionExpired) => self.stage = Stage::Closed,
             (_, News::SessionExpired) => self.start_over(cx, out),
             (
                 Stage::Registering | Stage::Blocked | Stage::Registered,
@@ -185,11 +223,11 @@ impl ZookeeperMember {
         out: &mut Out,
     ) {
         match request {
-            Api::AlterPartition(proposal) => {
+            Api::AlterPartition(_) | Api::ControlledShutdown { .. } | Api::ElectLeaders(_) => {
                 let Stage::Controller(controller) = &mut self.stage else {
                     return caller.refuse(Error::NotController(None), out);
                 };
-                controller.on_proposal(caller, &proposal, &mut self.znodes);
+                controller.on_request(caller, &request, &mut self.znodes);
                 self.advance(cx, out);
                 self.znodes.flush(&Zookeeper, cx, &cx.config().zookeeper(), out);
             }

@@ -1,11 +1,13 @@
 //! A broker: its replicas, and its connection to the controller (`ReplicaManager`).
 
+mod flushes;
 mod follower;
 mod isr;
 mod leader;
 mod lifecycle;
 mod member;
 mod replica;
+mod shutdown;
 mod view;
 
 pub(super) use replica::Replica;
@@ -13,14 +15,18 @@ pub(super) use view::cells;
 
 use std::sync::Arc;
 
-use sim_engine::NodeId;
+use sim_engine::{NodeId, Ticket};
 
+use self::flushes::Flushes;
 use self::leader::Leader;
 use self::lifecycle::Lifecycle;
 use self::member::ZookeeperMember;
+use self::shutdown::Phase;
+use super::admin::KafkaCommand;
 use super::channel::{Caller, line_of};
+use super::commands::Forwarder;
 use super::config::{Acks, Mode, share};
-use super::disk::{Delta, Disk, Entry, Log};
+use super::disk::{Delta, Disk, Log};
 use super::facts::Fact;
 use super::message::{Api, Error, Message};
 use super::metadata::Metadata;
@@ -28,13 +34,13 @@ use super::roles::Line;
 use super::timers::{Alarm, Timer};
 use super::topic::{Partition, Topic};
 use super::{Cx, Event, Out};
-use crate::kit::to_u64;
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) struct Broker {
     host: Host,
     replicas: Vec<Replica>,
     membership: Membership,
+    forwarder: Forwarder,
     /// The names of all nodes, for tables.
     names: Vec<String>,
 }
@@ -48,11 +54,12 @@ enum Membership {
 /// What the parts of a broker share.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 struct Host {
+    id: NodeId,
+    phase: Phase,
     topic: Topic,
     /// Includes the writes that are not synced.
     disk: Disk,
-    /// By partition, the records since the last sync that `flush_interval_messages` has caused.
-    unflushed: Vec<u64>,
+    flushes: Flushes,
     image: Arc<Metadata>,
     controller: Option<NodeId>,
     /// Only with KRaft.
@@ -72,21 +79,6 @@ impl Host {
     }
 }
 
-impl Turn<'_, '_> {
-    /// Kafka relies on replication: records stay in the page cache unless a setting forces a sync.
-    fn append(&mut self, partition: Partition, records: Vec<Entry>) {
-        let unflushed = &mut self.host.unflushed[partition.index()];
-        *unflushed += to_u64(records.len());
-        let delta = Delta::Append(partition, records);
-        if self.cx.config().flush_interval_messages.is_some_and(|most| *unflushed >= most) {
-            *unflushed = 0;
-            self.out.persist(&mut self.host.disk, delta);
-        } else {
-            self.out.persist_lazily(&mut self.host.disk, delta);
-        }
-    }
-}
-
 impl Broker {
     pub(super) fn boot(cx: &Cx<'_>, disk: &Disk) -> Self {
         let topic = Topic::new(cx.config(), cx.node_list());
@@ -99,12 +91,18 @@ impl Broker {
                     .push(Replica::new(partition, stored.checkpoint.min(stored.log.last_index())));
             }
         }
-        let membership = match cx.config().mode {
-            Mode::Kraft => Membership::Kraft(Box::new(Lifecycle::boot(cx))),
-            Mode::Zookeeper => Membership::Zookeeper(Box::new(ZookeeperMember::boot(cx, &disk))),
+        let (membership, phase) = match cx.config().mode {
+            Mode::Kraft => {
+                (Membership::Kraft(Box::new(Lifecycle::boot(cx, disk.clean_stop))), Phase::Starting)
+            }
+            Mode::Zookeeper => {
+                (Membership::Zookeeper(Box::new(ZookeeperMember::boot(cx, &disk))), Phase::Running)
+            }
         };
         let host = Host {
-            unflushed: vec![0; disk.replicas.len()],
+            id: cx.id(),
+            phase,
+            flushes: Flushes::new(&topic),
             image: Arc::new(Metadata::new(&topic)),
             topic,
             disk,
@@ -112,7 +110,7 @@ impl Broker {
             broker_epoch: None,
         };
         let names = cx.node_list().iter().map(|(_, node_spec)| node_spec.name.clone()).collect();
-        Self { host, replicas, membership, names }
+        Self { host, replicas, membership, forwarder: Forwarder::new(), names }
     }
 
     pub(super) const fn topic(&self) -> &Topic {
@@ -131,7 +129,57 @@ impl Broker {
         self.replicas.iter().find(|replica| replica.partition() == partition)
     }
 
+    /// The epoch in which ZooKeeper has made it the controller.
+    pub(super) fn controller_epoch(&self) -> Option<u64> {
+        let Membership::Zookeeper(member) = &self.membership else { return None };
+        member.office()
+    }
+
     pub(super) fn step(&mut self, cx: &mut Cx<'_>, event: Event, out: &mut Out) {
+        match event {
+            // A broker exits when its last log directory fails.
+            Event::DiskFailed => return out.halt(),
+            Event::Synced(ticket) => self.on_synced(cx, ticket, out),
+            Event::Timer(shutdown::DEADLINE) => self.on_deadline(out),
+            Event::Admin(command) => self.on_command(cx, command, out),
+            Event::Received { link, message: Message::Kafka { id, body } } if !link.is_dialed() => {
+                self.on_request(cx, Caller { link, id }, body, out);
+            }
+            event if self.host.phase.has_logs_open() => self.work(cx, event, out),
+            event => {
+                if let Membership::Zookeeper(member) = &mut self.membership {
+                    member.step(cx, &mut self.host, event, out);
+                }
+            }
+        }
+        self.advance_shutdown(cx, out);
+    }
+
+    fn on_synced(&mut self, cx: &mut Cx<'_>, ticket: Ticket, out: &mut Out) {
+        if self.host.phase == Phase::Flushing(ticket) {
+            self.on_logs_closed(cx, out);
+        } else if let Some(partition) = self.host.flushes.complete(ticket, out)
+            && let Some(replica) = find(&mut self.replicas, partition)
+        {
+            replica.resume(&mut Turn { cx, host: &mut self.host, out });
+        }
+    }
+
+    fn on_command(&mut self, cx: &mut Cx<'_>, command: KafkaCommand, out: &mut Out) {
+        match command.election() {
+            None => self.begin_shutdown(cx, out),
+            Some(election) if self.host.phase.has_logs_open() => {
+                self.forwarder.forward(cx, election, self.host.controller, out);
+            }
+            Some(election) => {
+                let reply = Error::NotListening.code();
+                out.emit_now(Fact::CommandAnswered { command: election.command(), reply });
+            }
+        }
+    }
+
+    /// Processes the timers of a broker, and the responses to its requests.
+    fn work(&mut self, cx: &mut Cx<'_>, event: Event, out: &mut Out) {
         let line = line_of(&event);
         let mut turn = Turn { cx, host: &mut self.host, out };
         match (line, event) {
@@ -140,9 +188,7 @@ impl Broker {
                     replica.on_channel(&mut turn, line, event);
                 }
             }
-            (None, Event::Received { link, message: Message::Kafka { id, body } }) => {
-                self.on_request(cx, Caller { link, id }, body, out);
-            }
+            (Some(Line::Admin), event) => self.forwarder.step(cx, self.host.controller, event, out),
             (_, Event::Timer(Timer::Kafka(Alarm::FetchWait(held)))) => {
                 if let Some(leader) = leader_of(&mut self.replicas, held.partition) {
                     leader.release_fetch(&mut turn, NodeId::new(held.follower));
@@ -154,11 +200,11 @@ impl Broker {
                 }
                 await_isr_expiration(cx, out);
             }
-            (_, Event::Timer(Timer::Kafka(Alarm::Checkpoint))) => self.checkpoint(cx, out),
+            (_, Event::Timer(Timer::Kafka(Alarm::Checkpoint))) => {
+                self.checkpoint(out);
+                out.set_timer(Timer::Kafka(Alarm::Checkpoint), cx.config().checkpoint_interval);
+            }
             (_, Event::Timer(Timer::Kafka(Alarm::WriteBack))) => self.write_back(cx, out),
-            // A broker exits when its last log directory fails.
-            (_, Event::DiskFailed) => out.halt(),
-            (_, Event::Synced(_)) => {}
             (_, event) => {
                 if matches!(event, Event::Started) {
                     self.start(cx, out);
@@ -166,14 +212,17 @@ impl Broker {
                 let controller = self.host.controller;
                 match &mut self.membership {
                     Membership::Kraft(lifecycle) => lifecycle.step(cx, &mut self.host, event, out),
-                    Membership::Zookeeper(member) => member.step(cx, &self.host.topic, event, out),
+                    Membership::Zookeeper(member) => member.step(cx, &mut self.host, event, out),
                 }
                 self.show_metadata(cx, controller, out);
             }
         }
     }
 
-    fn start(&self, cx: &Cx<'_>, out: &mut Out) {
+    fn start(&mut self, cx: &Cx<'_>, out: &mut Out) {
+        if self.host.disk.clean_stop.is_some() {
+            out.persist(&mut self.host.disk, Delta::CleanStop(None));
+        }
         await_isr_expiration(cx, out);
         out.set_timer(Timer::Kafka(Alarm::WriteBack), cx.config().write_back_interval);
         out.set_timer(Timer::Kafka(Alarm::Checkpoint), cx.config().checkpoint_interval);
@@ -190,14 +239,13 @@ impl Broker {
 
     /// Kafka syncs this file but not the logs. A simulated sync covers the whole disk, so it is
     /// left to [`write_back`](Self::write_back).
-    fn checkpoint(&mut self, cx: &Cx<'_>, out: &mut Out) {
+    fn checkpoint(&mut self, out: &mut Out) {
         for replica in &self.replicas {
             if self.host.disk.open(replica.partition()).checkpoint != replica.high_watermark() {
                 let delta = Delta::Checkpoint(replica.partition(), replica.high_watermark());
                 out.persist_lazily(&mut self.host.disk, delta);
             }
         }
-        out.set_timer(Timer::Kafka(Alarm::Checkpoint), cx.config().checkpoint_interval);
     }
 
     /// Includes a checkpoint, so that a power failure keeps the high watermark as far as the log.
@@ -223,6 +271,14 @@ impl Broker {
     }
 
     fn on_request(&mut self, cx: &mut Cx<'_>, caller: Caller, request: Api, out: &mut Out) {
+        let expects_nothing =
+            matches!(request, Api::Produce { .. }) && cx.config().acks == Acks::Zero;
+        if !self.host.phase.is_serving() {
+            if expects_nothing {
+                return out.close(caller.link);
+            }
+            return caller.refuse(Error::NotListening, out);
+        }
         let partition = match &request {
             Api::Metadata => {
                 return caller.respond(Api::MetadataResponse(Arc::clone(&self.host.image)), out);
@@ -247,7 +303,7 @@ impl Broker {
             }
             (Some(leader), Api::Fetch(fetch)) => leader.on_fetch(&mut turn, caller, fetch),
             // Only a closed connection tells a producer that expects no response.
-            (None, Api::Produce { .. }) if cx.config().acks == Acks::Zero => out.close(caller.link),
+            (None, _) if expects_nothing => out.close(caller.link),
             _ => caller.refuse(Error::NotLeader, out),
         }
     }

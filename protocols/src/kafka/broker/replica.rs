@@ -68,14 +68,14 @@ impl Replica {
             return;
         }
         let is_same_epoch = state.leader == old.leader && state.leader_epoch == old.leader_epoch;
-        let will_lead = state.leader == Some(turn.cx.id());
+        // Until it is unfenced, a leader in the metadata is an earlier process of this broker.
+        let will_lead = state.leader == Some(turn.cx.id()) && turn.host.phase.is_serving();
         match &mut self.0 {
             Role::Leader(leader) if will_lead => return leader.adopt(turn, state.clone()),
-            Role::Follower(follower) if is_same_epoch => {
+            Role::Follower(follower) if is_same_epoch && !will_lead => {
                 return follower.local.state.clone_from(state);
             }
-            Role::Leader(leader) => leader.stop(turn),
-            Role::Follower(follower) => follower.stop(turn),
+            _ => self.stop(turn),
         }
         let local = ReplicaState { state: state.clone(), ..*self.local() };
         self.0 = if will_lead {
@@ -83,6 +83,22 @@ impl Replica {
         } else {
             Role::Follower(Box::new(Follower::start(turn, local)))
         };
+    }
+
+    /// It neither leads nor fetches any more.
+    pub(super) fn stop(&mut self, turn: &mut Turn<'_, '_>) {
+        match &mut self.0 {
+            Role::Leader(leader) => leader.stop(turn),
+            Role::Follower(follower) => follower.stop(turn),
+        }
+        self.0 = Role::Follower(Box::new(Follower::new(self.local().clone())));
+    }
+
+    /// Goes on after a flush of its log.
+    pub(super) fn resume(&mut self, turn: &mut Turn<'_, '_>) {
+        if let Role::Follower(follower) = &mut self.0 {
+            follower.resume(turn);
+        }
     }
 
     pub(super) fn on_channel(&mut self, turn: &mut Turn<'_, '_>, line: Line, event: Event) {

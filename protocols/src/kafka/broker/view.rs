@@ -25,7 +25,9 @@ pub(in crate::kafka) fn cells(log: &Log, high_watermark: u64) -> Vec<Cell> {
 
 impl Broker {
     pub(in crate::kafka) fn standing(&self) -> Standing {
-        let replica = self.replica(SHOWN).filter(|replica| replica.state().leader.is_some());
+        let follows =
+            |replica: &Replica| replica.state().leader.is_some_and(|id| id != self.host.id);
+        let replica = self.replica(SHOWN).filter(|replica| replica.leads() || follows(replica));
         let leads = replica.is_some_and(Replica::leads);
         let (role, class) = match replica {
             Some(_) if leads => ("leader", RoleClass::Leader),
@@ -56,8 +58,10 @@ impl Broker {
             }
         }
         if let Membership::Zookeeper(member) = &self.membership {
-            view.rows
-                .push(Row::plain("controller", if member.is_controller() { "yes" } else { "no" }));
+            view.rows.push(Row::plain(
+                "controller",
+                if member.office().is_some() { "yes" } else { "no" },
+            ));
         }
         view
     }

@@ -1,19 +1,22 @@
 //! A KRaft controller: decisions are entries of an embedded Raft server, and brokers fetch what is
-//! committed (`QuorumController`, `ClusterControlManager`).
+//! committed (`QuorumController`).
 
 use std::sync::Arc;
 
-use sim_engine::{Duration, Instant, Meaning, NodeId, Operation};
+use sim_engine::{NodeId, Operation};
 
 use super::announce;
 use super::decisions::{Decisions, Rules};
+use super::sessions::{Applicant, Sessions};
 use crate::embedded::Embedded;
-use crate::kafka::channel::Caller;
+use crate::kafka::admin::{Election, KafkaCommand};
+use crate::kafka::channel::{Caller, line_of};
+use crate::kafka::commands::Forwarder;
 use crate::kafka::disk::Disk;
 use crate::kafka::facts::Fact;
-use crate::kafka::message::{Api, Error, Heartbeat, Message};
+use crate::kafka::message::{Api, Error, Message};
 use crate::kafka::metadata::{Metadata, MetadataRecord, Subject};
-use crate::kafka::roles::KafkaRole;
+use crate::kafka::roles::{KafkaRole, Line};
 use crate::kafka::timers::{Alarm, Timer};
 use crate::kafka::topic::Topic;
 use crate::kafka::{Cx, Event, Out, Raft};
@@ -28,6 +31,9 @@ pub(in crate::kafka) struct QuorumController {
     /// The state after the committed entries. Its offset is the index of the last one.
     committed: Arc<Metadata>,
     active: Option<Active>,
+    forwarder: Forwarder,
+    /// It exits as soon as a successor has deposed it.
+    is_leaving: bool,
 }
 
 /// The controller whose Raft server leads and has committed all earlier entries.
@@ -35,8 +41,8 @@ pub(in crate::kafka) struct QuorumController {
 struct Active {
     epoch: u64,
     decisions: Decisions,
-    /// The end of the session of each unfenced broker.
-    sessions: VecMap<NodeId, Instant>,
+    sessions: Sessions,
+    awaits_rebalance: bool,
     /// A response reveals decisions, so it waits until they are committed.
     responses: Vec<Deferred>,
     fetches: VecMap<NodeId, Caller>,
@@ -53,11 +59,24 @@ impl QuorumController {
     pub(in crate::kafka) fn boot(cx: &Cx<'_>, disk: &Disk) -> Self {
         let raft = Embedded::boot(cx, &cx.config().raft(), KafkaRole::in_raft, &disk.raft);
         let topic = Topic::new(cx.config(), cx.node_list());
-        Self { raft, committed: Arc::new(Metadata::new(&topic)), topic, active: None }
+        let committed = Arc::new(Metadata::new(&topic));
+        Self {
+            raft,
+            topic,
+            committed,
+            active: None,
+            forwarder: Forwarder::new(),
+            is_leaving: false,
+        }
     }
 
     pub(in crate::kafka) const fn is_active(&self) -> bool {
         self.active.is_some()
+    }
+
+    /// The controller epoch in which it is active.
+    pub(in crate::kafka) fn epoch(&self) -> Option<u64> {
+        self.active.as_ref().map(|active| active.epoch)
     }
 
     pub(in crate::kafka) fn server(&self) -> &raft::Server {
@@ -76,38 +95,50 @@ impl QuorumController {
 
     pub(in crate::kafka) fn step(&mut self, cx: &mut Cx<'_>, event: Event, out: &mut Out) {
         match event {
+            event if line_of(&event) == Some(Line::Admin) => {
+                let leader = self.server().leader();
+                self.forwarder.step(cx, leader, event, out);
+            }
             Event::Received { link, message: Message::Kafka { id, body } } => {
                 self.on_request(cx, Caller { link, id }, body, out);
             }
-            Event::Timer(Timer::Kafka(Alarm::BrokerSession)) => {
+            Event::Admin(command) => self.on_command(cx, command, out),
+            Event::Timer(Timer::Kafka(Alarm::Shutdown)) => out.halt(),
+            Event::Timer(Timer::Kafka(alarm)) => {
                 if let Some(active) = &mut self.active {
-                    active.expire_sessions(cx);
-                    active.await_sessions(cx, out);
+                    active.on_alarm(cx, alarm, out);
                 }
                 self.append_decisions(cx, out);
-            }
-            Event::Timer(Timer::Kafka(Alarm::CreateTopic)) => {
-                if let Some(active) = &mut self.active {
-                    active.decisions.stop_waiting();
-                }
-                self.append_decisions(cx, out);
-            }
-            Event::Timer(Timer::Kafka(Alarm::MetadataWait)) => {
-                if let Some(active) = &mut self.active {
-                    active.answer_fetches(None, out);
-                    out.set_timer(Timer::Kafka(Alarm::MetadataWait), cx.config().metadata_wait());
-                }
             }
             event => {
                 let Some(event) = Raft::event(event) else { return };
-                self.raft.step(&Raft, cx, &cx.config().raft(), event, out);
-                self.follow_leadership(cx, out);
+                self.step_raft(cx, event, out);
             }
         }
         self.send_committed_responses(out);
     }
 
+    fn step_raft(&mut self, cx: &mut Cx<'_>, event: sim_engine::Event<RaftNode>, out: &mut Out) {
+        self.raft.step(&Raft, cx, &cx.config().raft(), event, out);
+        self.follow_leadership(cx, out);
+    }
+
+    fn on_command(&mut self, cx: &mut Cx<'_>, command: KafkaCommand, out: &mut Out) {
+        if let Some(election) = command.election() {
+            let leader = self.server().leader();
+            return self.forwarder.forward(cx, election, leader, out);
+        }
+        // `KafkaRaftClient.shutdown`: a leader resigns, and its best follower need not wait.
+        let Some(successor) = self.server().successor() else { return out.halt() };
+        if !std::mem::replace(&mut self.is_leaving, true) {
+            out.set_timer(Timer::Kafka(Alarm::Shutdown), cx.config().resignation_timeout());
+            let to = cx.node_list().name(successor).to_owned();
+            self.step_raft(cx, sim_engine::Event::Admin(raft::Admin::Transfer { to }), out);
+        }
+    }
+
     fn on_request(&mut self, cx: &mut Cx<'_>, caller: Caller, request: Api, out: &mut Out) {
+        let log_end = self.log().last_index();
         let Some(active) = &mut self.active else {
             return caller.refuse(Error::NotController(self.server().leader()), out);
         };
@@ -120,10 +151,17 @@ impl QuorumController {
                 active.fetches.insert(caller.node(), caller);
                 return;
             }
-            Api::BrokerRegistration { incarnation } => {
-                active.register(cx, caller.node(), incarnation, out)
+            Api::BrokerRegistration { incarnation, previous_epoch } => {
+                let applicant = Applicant { broker: caller.node(), incarnation, previous_epoch };
+                active.sessions.register(cx, &mut active.decisions, applicant, out)
             }
-            Api::BrokerHeartbeat(heartbeat) => active.renew(cx, caller.node(), heartbeat, out),
+            Api::BrokerHeartbeat(heartbeat) => {
+                let report = (caller.node(), heartbeat);
+                active.sessions.renew(cx, &mut active.decisions, report, log_end, out)
+            }
+            Api::ElectLeaders(election) => {
+                Ok(Api::ElectLeadersResponse(active.decisions.hold(election)))
+            }
             Api::AlterPartition(proposal) => {
                 active.decisions.alter(&proposal).map(Box::new).map(Api::AlterPartitionResponse)
             }
@@ -145,6 +183,7 @@ impl QuorumController {
     fn append_decisions(&mut self, cx: &mut Cx<'_>, out: &mut Out) {
         let Some(active) = &mut self.active else { return };
         let session = active.epoch;
+        active.await_rebalance(cx, out);
         for record in active.decisions.take_records() {
             let seq = self.log().last_index() + 1;
             let value = record.value(&self.topic);
@@ -158,13 +197,16 @@ impl QuorumController {
 
     fn follow_leadership(&mut self, cx: &mut Cx<'_>, out: &mut Out) {
         let standing = self.server().standing();
-        let led_term = standing.leads.then_some(standing.epoch);
+        let led_term = (standing.leads && !self.is_leaving).then_some(standing.epoch);
         if let Some(active) = self.active.take_if(|active| Some(active.epoch) != led_term) {
             out.emit_now(Fact::ControllerResigned);
             let waiting = active.responses.iter().map(|deferred| &deferred.caller);
             for caller in waiting.chain(active.fetches.values()) {
                 caller.refuse(Error::NotController(self.server().leader()), out);
             }
+        }
+        if self.is_leaving && !standing.leads && self.server().leader().is_some() {
+            return out.halt();
         }
         self.apply_committed(cx, out);
         if let Some(epoch) = led_term
@@ -204,91 +246,49 @@ impl QuorumController {
 }
 
 impl Active {
-    /// The times of heartbeats are not stored, so each unfenced broker gets a whole session.
     fn new(cx: &Cx<'_>, epoch: u64, topic: &Topic, committed: &Metadata, out: &mut Out) -> Self {
         let mut decisions = Decisions::new(topic.clone(), Rules::of(cx), committed.clone());
         decisions.elect_leaders();
-        let mut sessions = VecMap::new();
-        for broker in topic.brokers.iter().filter(|broker| committed.is_active(**broker)) {
-            sessions.insert(*broker, cx.monotonic() + cx.config().broker_session_timeout);
-        }
-        let active =
-            Self { epoch, decisions, sessions, responses: Vec::new(), fetches: VecMap::new() };
-        active.await_sessions(cx, out);
+        let sessions = Sessions::new(cx, &decisions, out);
         out.set_timer(Timer::Kafka(Alarm::MetadataWait), cx.config().metadata_wait());
         out.set_timer(Timer::Kafka(Alarm::CreateTopic), cx.config().session_timeout());
         out.emit_now(Fact::ControllerElected { controller_epoch: epoch });
-        active
-    }
-
-    fn register(
-        &mut self,
-        cx: &Cx<'_>,
-        broker: NodeId,
-        incarnation: u32,
-        out: &mut Out,
-    ) -> Result<Api, Error> {
-        self.expire_sessions(cx);
-        let broker_epoch = match self.decisions.metadata.brokers.get(&broker).copied() {
-            Some(known) if known.incarnation == incarnation => known.epoch,
-            Some(known) if !known.is_fenced => {
-                let timeout = cx.config().broker_session_timeout.as_millis();
-                out.explain(|| Meaning::BlockedBy {
-                    rule: "a restarted broker registers only when its old session has expired"
-                        .to_owned(),
-                    setting: format!("broker.session.timeout.ms {timeout}"),
-                });
-                return Err(Error::DuplicateRegistration);
-            }
-            known => {
-                let epoch = known.map_or(1, |known| known.epoch + 1);
-                self.decisions.register(broker, epoch, incarnation);
-                self.decisions.elect_leaders();
-                epoch
-            }
-        };
-        Ok(Api::BrokerRegistrationResponse { broker_epoch })
-    }
-
-    fn renew(
-        &mut self,
-        cx: &Cx<'_>,
-        broker: NodeId,
-        heartbeat: Heartbeat,
-        out: &mut Out,
-    ) -> Result<Api, Error> {
-        let known = self.decisions.metadata.brokers.get(&broker);
-        if known.is_none_or(|known| known.epoch != heartbeat.broker_epoch) {
-            return Err(Error::StaleBrokerEpoch);
+        Self {
+            epoch,
+            decisions,
+            sessions,
+            awaits_rebalance: false,
+            responses: Vec::new(),
+            fetches: VecMap::new(),
         }
-        self.decisions.log_ends.insert(broker, heartbeat.log_ends);
-        if heartbeat.is_caught_up {
-            let end = cx.monotonic() + cx.config().broker_session_timeout;
-            if self.sessions.insert(broker, end).is_none() {
-                self.decisions.set_fenced(broker, false);
-                self.decisions.elect_leaders();
-                self.await_sessions(cx, out);
-            }
-        }
-        Ok(Api::BrokerHeartbeatResponse)
     }
 
-    /// Fences one broker after the other, the one that has been silent longest first.
-    fn expire_sessions(&mut self, cx: &Cx<'_>) {
-        while let Some((&broker, &end)) = self.sessions.iter().min_by_key(|(_, end)| **end)
-            && end <= cx.monotonic()
+    fn on_alarm(&mut self, cx: &Cx<'_>, alarm: Alarm, out: &mut Out) {
+        match alarm {
+            Alarm::BrokerSession => {
+                self.sessions.expire(cx, &mut self.decisions);
+                self.sessions.await_expiry(cx, out);
+            }
+            Alarm::CreateTopic => self.decisions.stop_waiting(),
+            Alarm::MetadataWait => {
+                self.answer_fetches(None, out);
+                out.set_timer(Timer::Kafka(Alarm::MetadataWait), cx.config().metadata_wait());
+            }
+            Alarm::Rebalance if self.awaits_rebalance => {
+                self.awaits_rebalance = false;
+                self.decisions.hold(Election::Preferred);
+            }
+            _ => {}
+        }
+    }
+
+    /// `maybeScheduleNextBalancePartitionLeaders`: the interval begins with the imbalance.
+    fn await_rebalance(&mut self, cx: &Cx<'_>, out: &mut Out) {
+        let config = cx.config();
+        if config.auto_leader_rebalance && !self.awaits_rebalance && self.decisions.is_imbalanced()
         {
-            self.sessions.remove(&broker);
-            self.decisions.set_fenced(broker, true);
-            self.decisions.elect_leaders();
-        }
-    }
-
-    fn await_sessions(&self, cx: &Cx<'_>, out: &mut Out) {
-        if let Some(end) = self.sessions.values().min() {
-            // On a drifting clock, a timer for the last nanoseconds would take no time.
-            let left = (*end).max(cx.monotonic() + Duration::micros(1)).since(cx.monotonic());
-            out.set_timer(Timer::Kafka(Alarm::BrokerSession), left);
+            self.awaits_rebalance = true;
+            out.set_timer(Timer::Kafka(Alarm::Rebalance), config.leader_imbalance_check_interval);
         }
     }
 

@@ -2,6 +2,7 @@
 
 mod decisions;
 mod kraft;
+mod sessions;
 mod zookeeper;
 
 pub(super) use kraft::QuorumController;
@@ -37,6 +38,7 @@ fn announce(cx: &Cx<'_>, topic: &Topic, before: &Metadata, record: &MetadataReco
     let is_new = before.brokers.get(&broker).is_none_or(|old| old.epoch != registration.epoch);
     let fact = match cx.config().mode {
         _ if is_new => Fact::BrokerRegistered { broker },
+        _ if registration.is_leaving && before.is_active(broker) => Fact::BrokerLeaving { broker },
         Mode::Kraft if registration.is_fenced => Fact::BrokerFenced { broker },
         Mode::Kraft => Fact::BrokerUnfenced { broker },
         Mode::Zookeeper if registration.is_fenced => Fact::BrokerFailed { broker },
@@ -71,11 +73,15 @@ fn announce_change(
     out: &mut Out,
 ) {
     let leader_epoch = new.leader_epoch;
+    // Nothing else replaces a leader that stays in the ISR.
+    let is_preferred = old.leader.is_some_and(|leader| new.isr.contains(&leader));
+    let elected =
+        |leader, set| Fact::LeaderElected { partition, leader, leader_epoch, set, is_preferred };
     match new.leader {
         leader if leader == old.leader => {}
         Some(leader) => out.emit_now(match old.claim_of(leader) {
-            Claim::InSync => Fact::LeaderElected { partition, leader, leader_epoch, set: "ISR" },
-            Claim::Eligible => Fact::LeaderElected { partition, leader, leader_epoch, set: "ELR" },
+            Claim::InSync => elected(leader, "ISR"),
+            Claim::Eligible => elected(leader, "ELR"),
             Claim::LastLeader | Claim::None => {
                 Fact::UncleanElection { partition, leader, leader_epoch }
             }

@@ -6,21 +6,26 @@
 
 use std::sync::Arc;
 
-use sim_engine::NodeId;
+use sim_engine::{Duration, NodeId};
 
 use super::announce;
 use super::decisions::{Decisions, Rules};
+use crate::kafka::admin::Election;
 use crate::kafka::channel::{Caller, Channel, Heard};
 use crate::kafka::facts::Fact;
-use crate::kafka::message::{Api, Error, Proposal};
+use crate::kafka::message::{Api, Error};
 use crate::kafka::metadata::{Metadata, MetadataRecord, Subject};
 use crate::kafka::roles::Line;
 use crate::kafka::timers::{Alarm, Timer};
-use crate::kafka::topic::Topic;
+use crate::kafka::topic::{Partition, Topic};
 use crate::kafka::{Cx, Event, Out};
 use crate::vec_map::VecMap;
 use crate::zab::{Path, Znode};
 use crate::znodes::Znodes;
+
+const REBALANCE: Timer = Timer::Kafka(Alarm::Rebalance);
+/// The time from taking office to the first check for preferred leaders.
+const FIRST_REBALANCE: Duration = Duration::secs(5);
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(in crate::kafka) struct ZookeeperController {
@@ -94,27 +99,59 @@ impl ZookeeperController {
         }
     }
 
-    pub(in crate::kafka) fn on_proposal(
+    pub(in crate::kafka) const fn epoch(&self) -> u64 {
+        self.epoch
+    }
+
+    pub(in crate::kafka) fn on_request(
         &mut self,
         caller: Caller,
-        proposal: &Proposal,
+        request: &Api,
         znodes: &mut Znodes,
     ) {
-        let result = match &mut self.decisions {
-            Some(decisions) => decisions.alter(proposal),
-            None => Err(Error::NotController(None)),
-        };
-        let body = result.map(Box::new).map_or_else(Api::Error, Api::AlterPartitionResponse);
+        let body = self.decide(caller.node(), request).unwrap_or_else(Api::Error);
         self.responses.retain(|earlier| !caller.supersedes(earlier.caller));
         self.responses.push(Response { caller, body });
         self.write_decisions(znodes);
     }
 
-    pub(in crate::kafka) fn stop_waiting(&mut self, znodes: &mut Znodes) {
-        if let Some(decisions) = &mut self.decisions {
-            decisions.stop_waiting();
-            self.write_decisions(znodes);
+    fn decide(&mut self, broker: NodeId, request: &Api) -> Result<Api, Error> {
+        let decisions = self.decisions.as_mut().ok_or(Error::NotController(None))?;
+        match *request {
+            Api::AlterPartition(ref proposal) => {
+                decisions.alter(proposal).map(Box::new).map(Api::AlterPartitionResponse)
+            }
+            Api::ElectLeaders(election) => Ok(Api::ElectLeadersResponse(decisions.hold(election))),
+            Api::ControlledShutdown { broker_epoch } => {
+                if decisions.metadata.live_epoch(broker) != Some(broker_epoch) {
+                    return Err(Error::StaleBrokerEpoch);
+                }
+                decisions.begin_shutdown(broker);
+                let is_replicated = |led: Partition| self.topic.replicas(led).len() > 1;
+                let still_leads = decisions.led_by(broker).any(is_replicated);
+                Ok(Api::ControlledShutdownResponse { still_leads })
+            }
+            _ => unreachable!("{request:?} is no request to a controller"),
         }
+    }
+
+    pub(in crate::kafka) fn on_alarm(
+        &mut self,
+        cx: &Cx<'_>,
+        alarm: Alarm,
+        znodes: &mut Znodes,
+        out: &mut Out,
+    ) {
+        let Some(decisions) = &mut self.decisions else { return };
+        match alarm {
+            Alarm::CreateTopic => decisions.stop_waiting(),
+            Alarm::Rebalance => {
+                decisions.hold(Election::Preferred);
+                out.set_timer(REBALANCE, cx.config().leader_imbalance_check_interval);
+            }
+            _ => {}
+        }
+        self.write_decisions(znodes);
     }
 
     /// Goes on once ZooKeeper has answered all calls.
@@ -140,7 +177,7 @@ impl ZookeeperController {
     fn decide_on_brokers(&mut self, cx: &Cx<'_>, out: &mut Out) {
         let Some(decisions) = &mut self.decisions else { return self.take_over(cx, out) };
         let is_known = |broker: &NodeId| {
-            decisions.metadata.active_epoch(*broker) == self.live.get(broker).copied()
+            decisions.metadata.live_epoch(*broker) == self.live.get(broker).copied()
         };
         let changed: Vec<NodeId> =
             self.topic.brokers.iter().copied().filter(|id| !is_known(id)).collect();
@@ -174,6 +211,9 @@ impl ZookeeperController {
         self.decisions = Some(decisions);
         out.emit_now(Fact::MetadataLoaded);
         out.set_timer(Timer::Kafka(Alarm::CreateTopic), cx.config().session_timeout());
+        if cx.config().auto_leader_rebalance {
+            out.set_timer(REBALANCE, FIRST_REBALANCE);
+        }
     }
 
     fn write_decisions(&mut self, znodes: &mut Znodes) {
@@ -199,14 +239,14 @@ impl ZookeeperController {
             caller.respond(body, out);
         }
         self.peers.retain(|broker, peer| {
-            let is_live = self.stored.active_epoch(*broker) == Some(peer.broker_epoch);
+            let is_live = self.stored.live_epoch(*broker) == Some(peer.broker_epoch);
             if !is_live {
                 peer.channel.close(out);
             }
             is_live
         });
         for &broker in &self.topic.brokers {
-            let Some(broker_epoch) = self.stored.active_epoch(broker) else { continue };
+            let Some(broker_epoch) = self.stored.live_epoch(broker) else { continue };
             let channel = Channel::new(Line::Control(broker));
             let peer =
                 self.peers.entry(broker).or_insert(Peer { broker_epoch, channel, sent: None });
@@ -263,6 +303,8 @@ impl Peer {
         let broker_epoch = self.broker_epoch;
         let request =
             Api::LeaderAndIsr { controller_epoch, broker_epoch, image: Arc::clone(image) };
-        self.channel.request(cx, broker, request, cx.config().replica_socket_timeout, out);
+        let config = cx.config();
+        self.channel.request(cx, broker, request, config.broker_request_timeout, out);
+        self.channel.limit_setup(config.setup_limit(config.controller_socket_timeout), out);
     }
 }

@@ -11,7 +11,7 @@ use crate::kafka::broker::Replica;
 use crate::kafka::config::Acks;
 use crate::kafka::disk::{Entry, Log, label};
 use crate::kafka::epochs::EpochEnd;
-use crate::kafka::message::Receipt;
+use crate::kafka::message::{Member, Proposal, Receipt};
 use crate::kafka::metadata::{Claim, PartitionState};
 use crate::kafka::topic::Partition;
 use crate::vec_map::VecMap;
@@ -46,6 +46,8 @@ pub(super) struct Account {
     /// The epochs in which a leader went on without its last records.
     resumed_epochs: Vec<u64>,
     replicas: VecMap<NodeId, Observed>,
+    /// An administrator waits for an unclean election.
+    pub(super) is_unclean_requested: bool,
     pub(super) dropped: BTreeMap<Operation, Cause>,
     /// The last time that a leader began, or a follower truncated.
     pub(super) settled: Option<EventId>,
@@ -81,6 +83,8 @@ struct Observed {
     lost_until: Option<u64>,
     /// It was elected although it may lack records.
     elected_despite: Option<Cause>,
+    /// The partition epoch in which a leader has proposed it without a broker epoch.
+    proposed_unregistered: Option<u64>,
 }
 
 impl Account {
@@ -102,7 +106,9 @@ impl Account {
         {
             let cause = match self.state.claim_of(leader) {
                 Claim::LastLeader => Some(Cause::LostTail),
-                Claim::None if look.config().unclean_leader_election => {
+                Claim::None
+                    if look.config().unclean_leader_election || self.is_unclean_requested =>
+                {
                     Some(Cause::UncleanElection)
                 }
                 Claim::InSync | Claim::Eligible | Claim::None => None,
@@ -129,11 +135,24 @@ impl Account {
     }
 
     /// KRaft has registered a new incarnation, so nothing that the old one has reported counts.
-    /// Only the last member of an ISR without ELR keeps its place.
+    /// Only the last member of an ISR without ELR keeps its place, and a proposal without a broker
+    /// epoch stays valid.
     pub(super) fn note_registration(&mut self, look: &Look<'_>, id: NodeId) {
-        if look.config().eligible_leader_replicas || !self.state.isr.contains(&id) {
-            self.replicas.entry(id).or_default().lost_until = None;
+        let observed = self.replicas.entry(id).or_default();
+        let is_proposed = observed.proposed_unregistered >= Some(self.state.partition_epoch);
+        let stays = self.state.isr.contains(&id) && !look.config().eligible_leader_replicas;
+        if !is_proposed && !stays {
+            observed.lost_until = None;
             self.check_members(look);
+        }
+    }
+
+    pub(super) fn note_proposal(&mut self, proposal: &Proposal) {
+        let is_new = |member: &&Member| !self.state.isr.contains(&member.broker);
+        for member in proposal.isr.iter().filter(is_new).filter(|new| new.broker_epoch.is_none()) {
+            let observed = self.replicas.entry(member.broker).or_default();
+            observed.proposed_unregistered =
+                observed.proposed_unregistered.max(Some(proposal.partition_epoch));
         }
     }
 

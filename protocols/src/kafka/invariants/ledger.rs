@@ -1,16 +1,17 @@
 //! Collects the evidence for the [`Account`] of each partition: from the stores of the quorum, the
 //! logs of the brokers, and their messages.
 
-use sim_engine::{Invariant, InvariantInfo, Moment, Violation};
+use sim_engine::{Invariant, InvariantInfo, Moment, NodeId, Violation};
 
 use super::Look;
 use super::account::Account;
-use crate::kafka::KafkaNode;
+use crate::kafka::admin::Election;
 use crate::kafka::broker::Broker;
 use crate::kafka::controller::QuorumController;
 use crate::kafka::message::Api;
 use crate::kafka::metadata::{Metadata, MetadataRecord, Subject};
 use crate::kafka::topic::Topic;
+use crate::kafka::{KafkaNode, Server};
 use crate::kit::{safety, to_u64};
 use crate::zab::{Path, Tree};
 
@@ -23,6 +24,8 @@ pub(super) struct Ledger {
     metadata: Metadata,
     /// The digest of the last tree of ZooKeeper.
     tree: u64,
+    /// The sender of each request for an unclean election that has no response.
+    unclean_requests: Vec<NodeId>,
 }
 
 impl Ledger {
@@ -32,14 +35,40 @@ impl Ledger {
             self.accounts = self.topic.partitions().map(Account::new).collect();
             self.metadata = Metadata::new(&self.topic);
         }
-        let Some(node) = look.memory(look.node) else { return self.note_last_messages(look) };
-        let Some(server) = node.server() else { return };
+        match look.memory(look.node).map(KafkaNode::server) {
+            None => self.note_last_messages(look),
+            Some(None) => return,
+            Some(Some(server)) => self.note_server(look, server),
+        }
+        self.note_requests(look);
+    }
+
+    fn note_server(&mut self, look: &Look<'_>, server: &Server) {
         if let Some(broker) = server.broker() {
             self.note_broker(look, broker);
         } else if let Some(controller) = server.controller() {
             self.note_log(look, controller);
         } else if let Some(tree) = server.tree() {
             self.note_tree(look, tree);
+        }
+    }
+
+    /// Notes the requests to the controller that can excuse a loss.
+    fn note_requests(&mut self, look: &Look<'_>) {
+        for (_, peer, message) in look.sent() {
+            match message.api() {
+                Some(Api::AlterPartition(proposal)) => {
+                    self.accounts[proposal.partition.index()].note_proposal(proposal);
+                }
+                Some(Api::ElectLeaders(Election::Unclean)) => self.unclean_requests.push(look.node),
+                Some(Api::ElectLeadersResponse(_)) => {
+                    self.unclean_requests.extract_if(.., |sender| *sender == peer).next();
+                }
+                _ => continue,
+            }
+            for account in &mut self.accounts {
+                account.is_unclean_requested = !self.unclean_requests.is_empty();
+            }
         }
     }
 

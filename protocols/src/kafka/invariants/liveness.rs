@@ -41,7 +41,9 @@ pub(in crate::kafka) fn replies(
     let fetch = config.replica_fetch_wait_max + exchange;
     let mut timeouts = vec![
         timeout("a write", exchange, patience.unwrap_or(config.request_timeout)),
-        timeout("a fetch", fetch, config.replica_socket_timeout.min(config.replica_lag_time_max)),
+        timeout("a fetch", fetch, config.broker_request_timeout.min(config.replica_lag_time_max)),
+        timeout("a connection", round, config.setup_limit(config.replica_socket_timeout)),
+        timeout("a proposal", exchange, config.controller_socket_timeout),
     ];
     let membership = match config.mode {
         Mode::Kraft => {
@@ -58,7 +60,9 @@ pub(in crate::kafka) fn replies(
             let voters = to_u64(of_kind(node_list, "quorum").count());
             let search = (config.controller_backoff() + exchange).times(voters);
             let election = Raft::recovery_time(&raft, &quorum, link, disk).or(Err(reason))?;
-            election + search + session + renewal.times(2)
+            // A heartbeat can time out, and the pause after it can be as long as a session.
+            let backoff = share(session, 2) + session;
+            election + search + session + backoff + renewal.times(2)
         }
         Mode::Zookeeper => {
             let ensemble = converted(node_list, KafkaRole::in_zookeeper);
@@ -68,7 +72,8 @@ pub(in crate::kafka) fn replies(
             Zab::recovery_time(&config.zookeeper(), &ensemble, link, disk)? + sessions + calls
         }
     };
-    let rejoin = config.replica_socket_timeout + config.replica_fetch_backoff + fetch.times(2);
+    let stale_request = config.broker_request_timeout.max(config.controller_socket_timeout);
+    let rejoin = stale_request + config.replica_fetch_backoff + fetch.times(2);
     let request = request_timeouts().max().unwrap_or_default()
         + config.retry_backoff.max(config.retry_backoff_max)
         + exchange;

@@ -4,11 +4,10 @@ use sim_engine::{EventId, Invariant, InvariantInfo, Moment, NodeId, Reads, Viola
 
 use super::{Look, broker};
 use crate::kafka::config::Mode;
-use crate::kafka::disk::{Entry, label};
-use crate::kafka::facts::{Fact, Produced};
+use crate::kafka::facts::Fact;
 use crate::kafka::topic::Partition;
 use crate::kafka::{KafkaConfig, KafkaNode};
-use crate::kit::{Checked, FactInvariant, safety};
+use crate::kit::safety;
 use crate::vec_map::VecMap;
 
 pub(super) const MATCHING: InvariantInfo = safety(
@@ -18,8 +17,6 @@ pub(super) const MATCHING: InvariantInfo = safety(
 );
 const RESUMED_EPOCH: &str = "a controller that ZooKeeper elects after the restart of a leader lets \
     it go on in its leader epoch, although it may have lost records (KafkaController)";
-const NOT_IDEMPOTENT: &str =
-    "without idempotence a repeated record is appended again (enable.idempotence)";
 
 #[derive(Debug, Default)]
 pub(super) struct LogMatching {
@@ -123,35 +120,5 @@ impl Invariant<KafkaNode> for LogMatching {
 
     fn exercised(&self) -> u64 {
         self.exercised
-    }
-}
-
-#[derive(Debug, Default)]
-pub(super) struct NoDuplicates;
-
-impl FactInvariant<KafkaNode> for NoDuplicates {
-    const INFO: InvariantInfo = safety(
-        "no-duplicates",
-        "each record once, in order",
-        "a log has the records of a producer at most once, in the order in which they were sent",
-    );
-
-    fn check(&mut self, fact: &Fact, event: EventId, look: &Look<'_>) -> Checked {
-        let Fact::Appended { partition, record: Produced(record), end } = *fact else {
-            return Ok(false);
-        };
-        let Some(leader) = broker(look.memory(look.node)) else { return Ok(false) };
-        let earlier = (1..end).rev().filter_map(|index| leader.log(partition).entry(index));
-        let previous = earlier.map(Entry::payload).find(|own| own.session == record.session);
-        let Some(previous) = previous.filter(|previous| previous.seq >= record.seq) else {
-            return Ok(true);
-        };
-        let name = look.node_list().name(look.node);
-        let why = if previous.seq == record.seq {
-            format!("{name} appended {} a second time", label(&record))
-        } else {
-            format!("{name} appended {} after the later {}", label(&record), label(previous))
-        };
-        Err(Violation::new(why, [event]).exempt_if(!look.config().is_idempotent(), NOT_IDEMPOTENT))
     }
 }

@@ -1,10 +1,12 @@
 //! The invariants.
 
 mod account;
+mod duplicates;
 mod epochs;
 mod ledger;
 mod liveness;
 mod logs;
+mod reads;
 mod survival;
 mod watermark;
 
@@ -28,7 +30,8 @@ pub(super) const INFO: &[InvariantInfo] = &[
     logs::MATCHING,
     ledger::COMPLETENESS,
     survival::INFO,
-    logs::NoDuplicates::INFO,
+    duplicates::INFO,
+    reads::INFO,
     watermark::ADVANCES,
     liveness::CATCH_UP,
     REQUESTS_ANSWERED,
@@ -41,7 +44,8 @@ pub(super) fn all() -> Vec<Box<dyn Invariant<KafkaNode>>> {
         boxed::<_, logs::LogMatching>(),
         boxed::<_, ledger::IsrCompleteness>(),
         boxed::<_, survival::WritesSurvive>(),
-        each_fact::<_, logs::NoDuplicates>(),
+        boxed::<_, duplicates::NoDuplicates>(),
+        boxed::<_, reads::ReadsMatchLog>(),
         boxed::<_, watermark::HighWatermarkAdvances>(),
         each_recovery::<_, liveness::CatchUp>(),
         boxed::<_, RequestsAnswered<KafkaNode>>(),

@@ -26,6 +26,8 @@ const ACKS_ZERO: &str = "with acks=0 a record counts as written once it is sent 
 const ACKS_ONE: &str = "with acks=1 a record is acknowledged before followers have it (acks)";
 const UNCLEAN: &str =
     "an unclean election discards what the new leader lacks (unclean.leader.election.enable)";
+const REQUESTED: &str =
+    "an unclean election discards what the new leader lacks (kafka-leader-election.sh)";
 const LOST_TAIL: &str = "a broker that has lost records in a crash can lead again, as a member of \
     the ISR or as the last leader (KIP-966)";
 
@@ -115,11 +117,13 @@ impl Invariant<KafkaNode> for WritesSurvive {
         }
         let is_recent = |sent: &&Sent| end.at <= sent.at + end.config().request_timeout;
         remaining.extend(self.in_flight.iter().filter(is_recent).map(|sent| sent.write));
+        let is_automatic = end.config().unclean_leader_election;
         let limit = |write: &OperationRecord| {
             let dropped = accounts.iter().find_map(|account| account.dropped.get(&write.operation));
             let cause = vanished.contains(&write.operation).then_some(&Cause::LostTail).or(dropped);
             match (cause, end.config().acks) {
-                (Some(Cause::UncleanElection), _) => Some(UNCLEAN),
+                (Some(Cause::UncleanElection), _) if is_automatic => Some(UNCLEAN),
+                (Some(Cause::UncleanElection), _) => Some(REQUESTED),
                 (Some(Cause::LostTail), _) => Some(LOST_TAIL),
                 (Some(Cause::Uncommitted), Acks::One) => Some(ACKS_ONE),
                 (_, Acks::Zero) => Some(ACKS_ZERO),

@@ -1,7 +1,7 @@
 //! The conditions under which Raft makes progress after a recovery (section 5.4.3 of the paper: "as
 //! long as the system satisfies the timing requirement").
 
-use sim_engine::{NodeId, Phase};
+use sim_engine::{Duration, NodeId, Phase};
 
 use super::timing::Timing;
 use crate::kit::{RecoveringService, impairment, too_slow, with_clients};
@@ -66,12 +66,24 @@ pub(super) fn no_election(recovery: &Recovery<'_>) -> Option<String> {
     };
     let timing = Timing::of(recovery);
     let outgoing = members.is_joint().then_some(members.outgoing());
+    let election = backoff(recovery) + timing.usual_election();
     disturbance(recovery, members.voters())
         .or_else(|| disturbance(recovery, outgoing?))
         .or_else(|| Some(timing.obstacle_to_elections()?.why))
-        .or_else(|| too_slow("an election", timing.usual_election(), recovery.window.length()))
+        .or_else(|| too_slow("an election", election, recovery.window.length()))
         .or_else(|| unapplied_configuration(recovery))
         .or_else(|| outrun_candidates(recovery))
+}
+
+/// The time for which the streams of etcd stay stalled after the faults have ended.
+pub(super) fn backoff(recovery: &Recovery<'_>) -> Duration {
+    if recovery.config().stream_timeout().is_none() {
+        return Duration::ZERO;
+    }
+    let core = &recovery.window.core;
+    let routes = core.iter().flat_map(|from| core.iter().map(move |to| [*from, *to]));
+    let last = routes.filter_map(|[from, to]| recovery.blocked_until(from, to)).max();
+    last.map_or(Duration::ZERO, |until| until.since(recovery.window.since))
 }
 
 /// A removed server that has not learned of its removal, and therefore starts elections.

@@ -79,6 +79,9 @@ impl<'a> Timing<'a> {
         if config.tick > Duration::ZERO && ticks(least) == ticks(config.election_timeout.max) {
             return Some(Obstacle::plain("all election timeouts have the same number of ticks"));
         }
+        if self.link.loss > 0 && config.stream_timeout().is_some() {
+            return Some(Obstacle::plain("a lost segment can block a connection for any time"));
+        }
         (self.link.loss > LOSS_MAX).then(|| Obstacle::plain("the message loss is too high"))
     }
 

@@ -48,6 +48,13 @@ impl Server {
         }
     }
 
+    /// The follower with the most entries, if this server leads.
+    pub(crate) fn successor(&self) -> Option<NodeId> {
+        let Role::Leader(leadership) = &self.role else { return None };
+        let followers = leadership.progress.iter().filter(|other| other.peer != self.id);
+        followers.max_by_key(|follower| follower.matched).map(|follower| follower.peer)
+    }
+
     /// Returns true during a leadership transfer.
     pub(in crate::raft) fn is_transferring(&self) -> bool {
         matches!(&self.role, Role::Leader(leadership) if leadership.transfer.is_some())

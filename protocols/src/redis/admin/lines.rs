@@ -32,6 +32,22 @@ pub(in crate::redis) enum Order {
     Sleep(Duration),
     /// `SHUTDOWN`.
     ShutDown(Exit),
+    /// `CLIENT PAUSE`.
+    Pause(Paused, Duration),
+    /// `CLIENT UNPAUSE`.
+    Unpause,
+    /// `ROLE`.
+    Role,
+    /// `CLUSTER INFO`.
+    ClusterInfo,
+}
+
+/// The commands that `CLIENT PAUSE` delays.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub(in crate::redis) enum Paused {
+    /// Those that extend the replication stream.
+    Writes,
+    All,
 }
 
 /// The options of `SHUTDOWN`.
@@ -63,6 +79,10 @@ impl Admin {
             ["FAILOVER", "ABORT"] => line(Order::AbortFailover),
             ["FAILOVER", ..] => failover(&words[1..])?,
             ["CLIENT", "KILL", "TYPE", "REPLICA" | "SLAVE"] => Self::KillReplicas {},
+            ["CLIENT", "PAUSE", ref options @ ..] => line(pause(options)?),
+            ["CLIENT", "UNPAUSE"] => line(Order::Unpause),
+            ["ROLE"] => line(Order::Role),
+            ["CLUSTER", "INFO"] => line(Order::ClusterInfo),
             ["SHUTDOWN", ref options @ ..] => line(Order::ShutDown(exit(options)?)),
             ["SAVE"] => line(Order::Save),
             ["BGSAVE"] => line(Order::SaveInBackground),
@@ -139,6 +159,17 @@ fn failover(words: &[&str]) -> Result<Admin, String> {
         }
     }
     Ok(Admin::Failover { to, timeout, force })
+}
+
+fn pause(options: &[&str]) -> Result<Order, String> {
+    let invalid = || "expected `CLIENT PAUSE MILLISECONDS [WRITE | ALL]`".to_owned();
+    let (millis, paused) = match *options {
+        [millis] | [millis, "ALL"] => (millis, Paused::All),
+        [millis, "WRITE"] => (millis, Paused::Writes),
+        _ => return Err(invalid()),
+    };
+    let millis: u32 = millis.parse().map_err(|_| invalid())?;
+    Ok(Order::Pause(paused, bounded(Duration::millis(millis.into()))?))
 }
 
 fn exit(options: &[&str]) -> Result<Exit, String> {

@@ -3,7 +3,7 @@
 mod lines;
 
 pub use lines::AdminLine;
-pub(super) use lines::{Exit, Order};
+pub(super) use lines::{Exit, Order, Paused};
 
 use std::fmt;
 

@@ -77,6 +77,8 @@ pub(in crate::redis) fn server_fault(recovery: &Recovery<'_, RedisNode>) -> Opti
             "can wait for its append-only file until it is suspected"
         } else if server.awaits_successor() {
             "waits in FAILOVER without a timeout, and lets no replica connect"
+        } else if server.paused_commands().is_some() {
+            "is paused by CLIENT PAUSE"
         } else if server.master().is_some_and(is_old) {
             "has an old address of its master"
         } else if delayed_for.is_some_and(|time| time < recovery.window.length()) {

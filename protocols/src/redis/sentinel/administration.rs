@@ -29,6 +29,9 @@ impl Sentinel {
                 out.persist(&mut self.disk, Change::Config(self.own_config.clone(), 0));
                 "OK".to_owned()
             }
+            Admin::Line(AdminLine { order: Order::Role, .. }) => {
+                r#"["sentinel", ["mymaster"]]"#.to_owned()
+            }
             Admin::Run(Command::Ping) | Admin::Cli(CommandLine { command: Command::Ping, .. }) => {
                 "PONG".to_owned()
             }

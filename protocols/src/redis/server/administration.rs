@@ -6,8 +6,9 @@ use serde_json::{Map, Value as Json};
 use sim_engine::{Duration, Key, LinkId};
 
 use super::admission::Access;
+use super::commands::NO_CLUSTER;
 use super::failover::FAILING_OVER;
-use super::{Caller, Server};
+use super::{Caller, LinkState, Server};
 use crate::redis::admin::{Admin, AdminLine, Order, Series};
 use crate::redis::config::Overrides;
 use crate::redis::facts::Fact;
@@ -39,7 +40,7 @@ fn access(admin: &Admin) -> Option<Access> {
         Admin::Slow { command, .. } => Some(Access::of(&command.command)),
         Admin::Line(AdminLine { order, .. }) => Some(match order {
             Order::Save | Order::SaveInBackground => Access::Read,
-            Order::AbortFailover => Access::Stale,
+            Order::AbortFailover | Order::ClusterInfo => Access::Stale,
             _ => Access::Loading,
         }),
         _ => None,
@@ -59,6 +60,9 @@ impl Server {
         let refusal = access(admin).and_then(|access| self.refusal(cx, access));
         if let Some(why) = refusal.filter(|_| !drops_data) {
             return Err(why);
+        }
+        if access(admin).is_some() && self.postpone_admin(admin) {
+            return Ok(None);
         }
         let find = |name: &str| {
             let found = cx.node_list().find(name).filter(|node| *node != cx.id());
@@ -135,6 +139,16 @@ impl Server {
                 self.abort_failover(cx, out);
                 return Ok(Some(Reply::Ok));
             }
+            Order::Pause(paused, length) => {
+                self.pause_clients(cx, *paused, *length, out);
+                return Ok(Some(Reply::Ok));
+            }
+            Order::Unpause => {
+                self.unpause_clients(cx, out);
+                return Ok(Some(Reply::Ok));
+            }
+            Order::Role => return Ok(Some(self.role(cx))),
+            Order::ClusterInfo => return Err(NO_CLUSTER),
             Order::Save => self.block(admin, self.save_time(cx.config()), out),
             Order::Sleep(length) => self.stall(admin, *length, out),
             Order::ShutDown(_) => self.shut_down(cx, admin, out),
@@ -190,6 +204,39 @@ impl Server {
             acked += u64::from(last == Reply::Ok);
         }
         out.emit(Fact::ClientReply { series: key.to_string(), acked, reply: last.as_json() });
+    }
+
+    /// The reply to `ROLE`.
+    fn role(&self, cx: &Cx<'_>) -> Reply {
+        let text = |text: &str| Reply::Text(text.to_owned());
+        let host = |node| text(cx.node_list().name(node));
+        let offset = Reply::Number(self.position.offset.cast_signed());
+        let Some(master) = &self.master else {
+            let online = self.replicas.iter().filter(|replica| replica.is_online());
+            let replicas = online.map(|replica| {
+                Reply::List(vec![
+                    host(replica.node),
+                    text("6379"),
+                    text(&replica.acked.to_string()),
+                ])
+            });
+            return Reply::List(vec![text("master"), offset, Reply::List(replicas.collect())]);
+        };
+        let state = match master.state {
+            LinkState::Connect => "connect",
+            LinkState::Connecting => "connecting",
+            LinkState::Handshake => "handshake",
+            LinkState::Transfer(_) | LinkState::Loading(_) => "sync",
+            LinkState::Connected => "connected",
+        };
+        let offset = if master.is_up() { offset } else { Reply::Number(-1) };
+        Reply::List(vec![
+            text("slave"),
+            host(master.node),
+            Reply::Number(6379),
+            text(state),
+            offset,
+        ])
     }
 
     fn inspect(&self, cx: &Cx<'_>, series: Key, out: &mut Out) {

@@ -2,6 +2,7 @@
 
 use super::administration::report;
 use super::{Caller, Server};
+use crate::redis::admin::Paused;
 use crate::redis::message::Message;
 use crate::redis::state::{Command, Refusal, Reply};
 use crate::redis::{Cx, Out};
@@ -58,10 +59,13 @@ impl Server {
         }
     }
 
-    /// Returns `true` while the replication stream must not grow: during a failover by command, or
-    /// while the server waits for its replicas before it exits.
+    /// Returns `true` while the replication stream must not grow: during a failover by command or a
+    /// `CLIENT PAUSE`, or while the server waits for its replicas before it exits.
     pub(super) const fn is_paused(&self) -> bool {
-        self.failover.is_some() || self.shutdown.is_some() || self.is_paused_by_cluster
+        self.failover.is_some()
+            || self.shutdown.is_some()
+            || self.client_pause.is_some()
+            || self.is_paused_by_cluster
     }
 
     /// Postpones a command that would extend the stream of a paused server, and all later ones of
@@ -73,6 +77,7 @@ impl Server {
         };
         let waits = self.is_paused()
             && (command.is_write()
+                || self.paused_commands() == Some(Paused::All)
                 || matches!(command, Command::Publish(_))
                 || self.postponed.iter().any(is_behind));
         if waits {

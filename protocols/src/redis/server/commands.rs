@@ -14,7 +14,8 @@ use crate::redis::roles::Port;
 use crate::redis::state::{Command, Entry, Hello, Item, Position, Refusal, Reply, Value};
 use crate::redis::{Cx, Out};
 
-const NO_CLUSTER: Refusal = Refusal::Invalid("ERR This instance has cluster support disabled");
+pub(super) const NO_CLUSTER: Refusal =
+    Refusal::Invalid("ERR This instance has cluster support disabled");
 const NO_LIFETIME: Refusal = Refusal::Invalid("ERR invalid expire time in 'set' command");
 
 /// The connection that sent a command, and the number of the command on it.

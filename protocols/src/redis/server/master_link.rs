@@ -176,6 +176,8 @@ impl Server {
         match state {
             LinkState::Connected => {
                 master.down_since = cx.local_now();
+                // The master sends them again, after the last one that was executed.
+                master.unread.clear();
                 out.emit(Fact::MasterLost { master: node });
                 if partial > 0 && cx.mutant(RELAY_PARTS) {
                     self.append(cx, Entry::Part(partial), out);
@@ -325,7 +327,7 @@ impl Server {
         }
         master.heard_at = cx.local_now();
         master.partial = 0;
-        if !master.is_up() || self.is_busy {
+        if !master.is_up() || self.is_busy || self.client_pause.is_some() {
             master.unread.push(entry);
             return;
         }

@@ -6,6 +6,7 @@ mod administration;
 mod admission;
 mod append_only;
 mod blocking;
+mod client_pause;
 mod clients;
 mod commands;
 mod cron;
@@ -34,6 +35,7 @@ use sim_engine::{Event, Instant, LinkId, NodeId};
 
 use self::append_only::AppendOnly;
 use self::blocking::Blocking;
+use self::client_pause::ClientPause;
 use self::clients::Clients;
 use self::commands::Administered;
 use self::failover::Failover;
@@ -81,6 +83,7 @@ pub struct Server {
     shutdown: Option<Shutdown>,
     /// Whether a replica in a cluster takes over by command.
     pub(in crate::redis) is_paused_by_cluster: bool,
+    client_pause: Option<ClientPause>,
     /// The commands that wait for the end of a pause.
     postponed: Vec<(Caller, Command)>,
     blocking: Blocking,
@@ -214,6 +217,7 @@ impl Server {
             Timer::Saved => self.on_saved(cx, out),
             Timer::Ready => self.finish_start(cx, out),
             Timer::Loaded => self.on_loaded(cx, out),
+            client_pause::UNPAUSE => self.unpause_clients(cx, out),
             Timer::Wait(client) => self.on_wait_timeout(cx, client, out),
             Timer::Shutdown => self.continue_shutdown(cx, out),
             Timer::Rewritten => self.on_rewritten(cx, out),

@@ -54,6 +54,7 @@ impl Server {
             failover: None,
             shutdown: None,
             is_paused_by_cluster: false,
+            client_pause: None,
             postponed: Vec::new(),
             blocking: Blocking::default(),
             snapshots: Snapshots::new(cx.local_now()),

@@ -76,8 +76,9 @@ pub enum Command {
 const SUPPORTED: &str = "GET, MGET, SET [NX] [EX | PX], DEL, INCR, EXPIRE, PEXPIRE, KEYS PREFIX*, \
                          DBSIZE, FLUSHALL, FLUSHDB, PING, WAIT, REPLICAOF, FAILOVER, SHUTDOWN, \
                          SAVE, BGSAVE, CONFIG SET, CONFIG REWRITE, CLIENT KILL [TYPE replica], \
-                         DEBUG SLEEP, SCRIPT KILL, MIGRATE, CLUSTER ..., and SENTINEL FAILOVER, \
-                         RESET, CKQUORUM, SET and GET-MASTER-ADDR-BY-NAME";
+                         CLIENT PAUSE, CLIENT UNPAUSE, ROLE, DEBUG SLEEP, SCRIPT KILL, MIGRATE, \
+                         CLUSTER ..., and SENTINEL FAILOVER, RESET, CKQUORUM, SET and \
+                         GET-MASTER-ADDR-BY-NAME";
 
 impl Command {
     /// Returns `true` if the command can change keys.

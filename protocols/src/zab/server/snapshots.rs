@@ -29,7 +29,7 @@ impl Server {
         if self.applied < self.snapshots.due {
             return;
         }
-        let half = cx.config().snap_count / 2;
+        let half = cx.config().snap_count.max(2) / 2;
         let is_first = std::mem::replace(
             &mut self.snapshots.due,
             self.applied + half + cx.choose(half.max(1)) + 1,

@@ -52,12 +52,18 @@ impl<'n> Names<'n> {
         if let Some(name) = selector.name()
             && !bound.contains(name)
             && self.named(name).is_empty()
+            && !self.states().any(|state| state == name)
         {
             let known = SELECTORS.into_iter().chain(bound.iter().map(String::as_str));
-            let known: BTreeSet<&str> = known.chain(self.names()).collect();
+            let known: BTreeSet<&str> = known.chain(self.names()).chain(self.states()).collect();
             return Err(Complaint::unknown(path, "node, role, place or bound name", name, known));
         }
         Ok(selector)
+    }
+
+    /// The states of servers. A client never changes its own, so only its role selects it.
+    fn states(&self) -> impl Iterator<Item = &str> {
+        self.entry.roles.iter().copied().filter(|state| *state != "client")
     }
 
     fn names(&self) -> impl Iterator<Item = &str> {

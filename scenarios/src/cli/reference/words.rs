@@ -5,7 +5,7 @@ use sim_engine::Selector;
 
 use super::{Page, Row, Section};
 
-const SELECTORS: [(&str, &str); 8] = [
+const SELECTORS: [(&str, &str); 9] = [
     ("leader", "The running leader with the highest epoch; among several, the first one."),
     (
         "a follower",
@@ -20,6 +20,11 @@ const SELECTORS: [(&str, &str); 8] = [
     ),
     ("the side with SELECTOR", "All nodes on the same side of the partition as the selected one."),
     ("NAME", "The nodes with this name, bound name, role, room or data center."),
+    (
+        "STATE",
+        "If nothing has that name, the running servers in this state, such as `candidate`. Kafka's \
+         `controller` is the active one, also with ZooKeeper.",
+    ),
 ];
 
 const MEASUREMENTS: [(&str, &str); 14] = [
@@ -103,7 +108,7 @@ mod tests {
 
     #[test]
     fn the_engine_knows_the_selectors() {
-        for (words, _) in SELECTORS.iter().filter(|(words, _)| *words != "NAME") {
+        for (words, _) in SELECTORS.iter().filter(|(words, _)| !["NAME", "STATE"].contains(words)) {
             assert_eq!(
                 Selector::parse(&words.replace("SELECTOR", "leader")).name(),
                 None,

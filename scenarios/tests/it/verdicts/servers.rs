@@ -3,6 +3,7 @@
 #![expect(clippy::unwrap_used, reason = "a test that cannot be set up must fail")]
 
 use serde_json::{Value, json};
+use sim_engine::{Duration, Unit};
 
 use crate::folder::{Folder, assert_result};
 
@@ -54,10 +55,53 @@ fn options_of_zookeeper_have_its_special_values() {
     });
     let ours = json!({
         "tick_time": "3s", "max_session_timeout": "60s", "min_session_timeout": null,
-        "commit_log_count": 500, "diff_from_disk": false
+        "commit_log_count": 3, "diff_from_disk": false
     });
     assert_eq!(settings("zab", &real), ours);
     assert_eq!(settings("zab", &json!({"commit_log_count": 3})), json!({"commit_log_count": 3}));
+}
+
+/// The settings of a file with this one value, or `None` if it is refused.
+fn read(protocol: &str, name: &str, value: &Value) -> Option<Value> {
+    let nested = |inner: Value, key: &str| json!({key: inner});
+    let config = name.split('/').rev().fold(value.clone(), nested);
+    let text = scenario(protocol, &config, &json!([])).to_string();
+    let scenario = scenarios::Scenario::parse("s.json", &text).ok()?;
+    Some(scenario.value()["systems"][0]["config"].clone())
+}
+
+/// Values of an option as the real system spells them, and as its setting does. The options with
+/// forms of their own have their own tests.
+fn spelled_twice(unit: Unit) -> Vec<[Value; 2]> {
+    let numbers = [0, 1, 2, 5, 700];
+    let times = |unit: &str| {
+        let exact = |n| format!("{n}{unit}").parse::<Duration>().unwrap().exact();
+        numbers.map(|n| [json!(n), json!(exact(n))]).to_vec()
+    };
+    match unit {
+        Unit::Custom(_) => Vec::new(),
+        Unit::YesNo => vec![[json!("yes"), json!(true)], [json!("false"), json!(false)]],
+        Unit::Word => vec![[json!("ALWAYS"), json!("always")]],
+        Unit::Seconds => times("s"),
+        Unit::Millis => times("ms"),
+        Unit::Micros => times("us"),
+        _ => numbers.map(|n| [json!(n), json!(n)]).to_vec(),
+    }
+}
+
+#[test]
+fn both_spellings_of_each_setting_give_the_same_scenario() {
+    for protocol in crate::selection::protocols() {
+        for spelling in protocol.spellings.options {
+            let setting = spelling.setting.replace('.', "/");
+            for [real, ours] in spelled_twice(spelling.unit) {
+                let by_option = read(protocol.name, spelling.option, &real);
+                let place = format!("{}: {} {real}", protocol.name, spelling.option);
+                assert!(by_option.is_some(), "{place}");
+                assert_eq!(by_option, read(protocol.name, &setting, &ours), "{place}");
+            }
+        }
+    }
 }
 
 #[test]

@@ -12,6 +12,7 @@ mod kernel;
 mod stream;
 mod table;
 
+pub(super) use stream::RETRY_AFTER;
 pub(crate) use stream::Segment;
 pub(crate) use table::{Connections, StreamId};
 

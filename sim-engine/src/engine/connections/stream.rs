@@ -7,7 +7,7 @@ use crate::protocol::node::Disconnection;
 use crate::time::{Duration, Instant};
 
 /// The first retransmission timeout.
-const RETRY_AFTER: Duration = Duration::millis(200);
+pub(in crate::engine) const RETRY_AFTER: Duration = Duration::millis(200);
 /// The first retransmission timeout during connection setup.
 const SETUP_RETRY_AFTER: Duration = Duration::secs(1);
 /// How often it is repeated before it doubles: `tcp_syn_linear_timeouts` of Linux.

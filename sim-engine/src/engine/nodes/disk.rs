@@ -45,6 +45,8 @@ pub(crate) struct Disk<N: Node> {
     written: u64,
     /// The newest write that needs a sync although nothing waits for it.
     requested: u64,
+    /// The newest write in the background whose sync the node reacts to.
+    awaited: u64,
     /// The number of durable writes.
     on_platter: u64,
     /// The newest write that the running sync covers.
@@ -85,6 +87,7 @@ impl<N: Node> Disk<N> {
             unsynced: VecDeque::new(),
             written: 0,
             requested: 0,
+            awaited: 0,
             reported: 0,
             on_platter: 0,
             barrier: 0,
@@ -104,6 +107,11 @@ impl<N: Node> Disk<N> {
     #[inline]
     pub(crate) fn is_clear(&self) -> bool {
         self.barrier <= self.reported && self.waiting.is_empty() && !self.discards
+    }
+
+    /// Returns `true` if the node waits for a sync, or reacts to its end.
+    pub(crate) fn is_awaited(&self) -> bool {
+        self.barrier.max(self.awaited) > self.reported
     }
 
     /// Delays an observable effect until the writes before it are on disk.
@@ -145,6 +153,9 @@ impl<N: Node> Disk<N> {
         ticket: Option<Ticket>,
     ) -> AfterWrite {
         self.written += 1;
+        if ticket.is_some() && !N::Durable::is_unwatched(&delta) {
+            self.awaited = self.written;
+        }
         self.unsynced.push_back(Write { delta, ticket });
         match (force, ticket) {
             (Force::Lazy, None) => return AfterWrite::Nothing,
@@ -219,6 +230,7 @@ impl<N: Node> Disk<N> {
         self.waiting.clear();
         self.syncing = None;
         self.requested = 0;
+        self.awaited = 0;
         self.barrier = self.reported;
         (self.refuses, self.discards) = (false, false);
         for write in &mut self.unsynced {
@@ -273,6 +285,7 @@ impl<N: Node> Disk<N> {
         self.waiting.iter_mut().for_each(|waiting| waiting.barrier = self.reported);
         self.syncing = None;
         self.requested = 0;
+        self.awaited = 0;
         self.refuses = true;
         (self.written, self.barrier) = (self.reported, self.reported);
         lost

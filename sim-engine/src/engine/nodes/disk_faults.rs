@@ -20,6 +20,8 @@ pub(crate) struct DiskConditions {
     pub(super) rng: Rng,
     /// The active faults, at most one of each kind.
     open: Vec<ActiveCondition>,
+    /// The running sync is slow, but that has made no difference yet.
+    is_slow_unnoticed: bool,
 }
 
 /// A fault that is active.
@@ -129,7 +131,7 @@ impl<N: Node> Simulation<N> {
         let seed = self.seed;
         let new = || {
             let rng = Rng::new(seed, RngPurpose::Damage, id.number());
-            Box::new(DiskConditions { rng, open: Vec::new() })
+            Box::new(DiskConditions { rng, open: Vec::new(), is_slow_unnoticed: false })
         };
         let host = &mut self.hosts[id.index()];
         host.condition.get_or_insert_with(new).open.push(open);
@@ -181,12 +183,23 @@ impl<N: Node> Simulation<N> {
         let host = &mut self.hosts[id.index()];
         let usual = self.disk_spec.sync.draw(&mut self.rng[id.index()].disk);
         let Some(condition) = &mut host.condition else { return usual };
-        let Some(slow) = condition.slow() else { return usual };
-        let length = slow.draw(&mut condition.rng);
-        if length != usual {
-            self.plan.injected_faults.record_effect("slow-disk");
+        let length = condition.slow().map_or(usual, |slow| slow.draw(&mut condition.rng));
+        condition.is_slow_unnoticed = length != usual;
+        if host.disk.is_awaited() {
+            self.notice_slow_sync(id);
         }
         length
+    }
+
+    /// A slow sync in the background takes effect only when the node waits for it, acts on its
+    /// end, or loses power.
+    pub(super) fn notice_slow_sync(&mut self, id: NodeId) {
+        let host = &mut self.hosts[id.index()];
+        if let Some(condition) = &mut host.condition
+            && std::mem::take(&mut condition.is_slow_unnoticed)
+        {
+            self.plan.injected_faults.record_effect("slow-disk");
+        }
     }
 
     /// The result of the sync that ends now.
@@ -267,6 +280,9 @@ impl<N: Node> Simulation<N> {
         death: CrashCause,
         cause: EventId,
     ) -> u32 {
+        if death == CrashCause::Machine && self.hosts[id.index()].disk.is_syncing() {
+            self.notice_slow_sync(id);
+        }
         let tears = self.has_condition(id, DiskCondition::Tear);
         let host = &mut self.hosts[id.index()];
         match (death, &mut host.condition) {

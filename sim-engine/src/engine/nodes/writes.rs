@@ -44,6 +44,9 @@ impl<N: Node> Simulation<N> {
             if host.sync_began == self.now {
                 host.disk.extend_sync();
             }
+            if host.condition.is_some() && host.disk.is_awaited() {
+                self.notice_slow_sync(id);
+            }
             return;
         }
         let length = self.draw_sync_duration(id);

@@ -170,6 +170,7 @@ impl<N: Node> Simulation<N> {
         self.view_disk(id, event);
         self.discard_deferred_inputs(id, event);
         self.close_links_of(id, death, event);
+        self.reset_stalls_of(id);
         if led {
             self.leaders_changed();
         }

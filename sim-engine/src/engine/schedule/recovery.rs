@@ -116,7 +116,8 @@ impl<N: Node> Simulation<N> {
     fn check_recovery(&mut self, phase: Phase) {
         let Some(window) = &self.plan.recovery else { return };
         let event = EventId(self.last_id);
-        let retransmissions = self.connections.as_ref().map(|all| all.retransmissions());
+        let on_links = self.connections.iter().flat_map(|all| all.retransmissions());
+        let retransmissions: Vec<_> = on_links.chain(self.stalls.retransmissions()).collect();
         let recovery = Recovery {
             at: self.now,
             event,
@@ -124,7 +125,7 @@ impl<N: Node> Simulation<N> {
             window,
             history: &self.history,
             links: &self.network,
-            retransmissions: retransmissions.as_deref().unwrap_or_default(),
+            retransmissions: &retransmissions,
             disk: self.disk_spec,
             nodes: &self.hosts,
             node_list: &self.node_list,

@@ -35,7 +35,23 @@ impl<N: Node> Simulation<N> {
             return vec![*id];
         }
         let rooms = self.network.rooms.as_ref();
-        nodes_named(&self.node_list, name, rooms.map(|rooms| &rooms.topology))
+        let named = nodes_named(&self.node_list, name, rooms.map(|rooms| &rooms.topology));
+        if named.is_empty() { self.find_in_state(name) } else { named }
+    }
+
+    /// The latest holder of an office, or else the running nodes whose standing has this name.
+    fn find_in_state(&self, state: &str) -> Vec<NodeId> {
+        let holders = self.node_list.ids().filter_map(|id| {
+            let epoch = self.hosts[id.index()].memory()?.term_of_office(state)?;
+            Some((epoch, std::cmp::Reverse(id)))
+        });
+        if let Some((_, std::cmp::Reverse(holder))) = holders.max() {
+            return vec![holder];
+        }
+        let is_in_state = |id: &NodeId| {
+            self.hosts[id.index()].standing().is_some_and(|standing| standing.role == state)
+        };
+        self.node_list.ids().filter(is_in_state).collect()
     }
 
     fn minority(&self, named: &[NodeId]) -> Vec<NodeId> {

@@ -38,6 +38,12 @@ pub trait Durable: Data + Default {
         false
     }
 
+    /// Returns `true` if the node ignores when this write is synced in the background, as with the
+    /// write-back of a kernel. A slow disk then has no effect on it, unless the power fails.
+    fn is_unwatched(_delta: &Self::Delta) -> bool {
+        false
+    }
+
     /// Returns the part of a write that remains after a power failure during the write. `None` if
     /// nothing remains, or if the protocol does not model torn writes.
     fn tear(_delta: &Self::Delta, _rng: &mut Rng) -> Option<Self::Delta> {

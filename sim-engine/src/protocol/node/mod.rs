@@ -90,6 +90,14 @@ pub trait Node: Data {
         Self::Command::from_operation(operation)
     }
 
+    /// Declares that datagrams travel in one TCP stream for each sender and receiver, which is
+    /// replaced after this time without progress. A lost or corrupted datagram is then sent again
+    /// as on a [link](LinkId), and the later ones wait behind it. Those that wait are lost with
+    /// their stream. Partitions still drop datagrams.
+    fn stream_timeout(_config: &Self::Config) -> Option<Duration> {
+        None
+    }
+
     /// Creates the node when it starts or restarts, from its durable state.
     fn boot(cx: &StepContext<'_, Self>, durable: &Self::Durable) -> Self;
 
@@ -109,6 +117,13 @@ pub trait Node: Data {
 
     /// Returns the current role and epoch. Called after every step, so it must not allocate.
     fn standing(&self) -> Standing;
+
+    /// Returns the epoch in which this node believes that it holds an office, such as `controller`.
+    /// A selector with that name finds the holder with the highest epoch. The name must be among
+    /// [`Protocol::ROLES`](crate::Protocol::ROLES).
+    fn term_of_office(&self, _office: &str) -> Option<u64> {
+        None
+    }
 
     /// Returns the state of the node for figures and tables. Called only for snapshots.
     fn view(&self) -> NodeView;

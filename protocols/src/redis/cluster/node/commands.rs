@@ -3,7 +3,7 @@
 use sim_engine::{Event, Key, LinkId, NodeId};
 
 use super::Member;
-use crate::redis::admin::Admin;
+use crate::redis::admin::{Admin, AdminLine, Order, Paused};
 use crate::redis::cluster::facts::ClusterFact;
 use crate::redis::cluster::mutants::{LAST_BRACE, NO_ASK, SERVE_WITHOUT_ASKING, STICKY_ASKING};
 use crate::redis::message::Message;
@@ -146,8 +146,7 @@ fn slot_by_last_brace(key: Key) -> u16 {
 
 impl Member {
     pub(super) fn on_request(&mut self, cx: &mut Cx<'_>, request: Request, out: &mut Out) {
-        let is_paused = self.is_paused() && request.is_write() && !self.refuses(cx, &request);
-        if self.transfer.is_some() || is_paused {
+        if self.transfer.is_some() || self.delays(cx, &request) {
             return self.blocked.push_back(request);
         }
         match (&request, request.command()) {
@@ -171,21 +170,35 @@ impl Member {
                     "FAILOVER not allowed in cluster mode. Use CLUSTER FAILOVER command instead.";
                 request.finish(Reply::error(why), out);
             }
+            (Request::Admin(Admin::Line(AdminLine { order: Order::ClusterInfo, .. })), _) => {
+                let refusal = self.server.refusal(cx, Access::Stale);
+                request.finish(refusal.map_or_else(|| self.cluster_info(), Reply::Error), out);
+            }
             (Request::Admin(admin), _) => self.server.process(cx, Event::Admin(admin.clone()), out),
             (Request::Client(..), None) => {}
         }
     }
 
+    fn is_delaying(&self) -> bool {
+        self.is_paused() || self.server.paused_commands().is_some()
+    }
+
     /// A pause does not delay an error or a redirect.
+    fn delays(&self, cx: &Cx<'_>, request: &Request) -> bool {
+        let is_affected = request.is_write() || self.server.paused_commands() == Some(Paused::All);
+        self.is_delaying() && is_affected && !self.refuses(cx, request)
+    }
+
     fn refuses(&self, cx: &Cx<'_>, request: &Request) -> bool {
+        let access = if request.is_write() { Access::Write } else { Access::Loading };
         let gate = Gate::new(cx, self.conf(), self.is_ok);
         let redirects = |command| gate.refusal(&self.server, command, Prefix::None).is_some();
-        request.command().is_some_and(redirects) || self.server.refusal(cx, Access::Write).is_some()
+        request.command().is_some_and(redirects) || self.server.refusal(cx, access).is_some()
     }
 
     pub(super) fn unblock(&mut self, cx: &mut Cx<'_>, out: &mut Out) {
         while self.transfer.is_none()
-            && !self.is_paused()
+            && !self.is_delaying()
             && let Some(request) = self.blocked.pop_front()
         {
             self.on_request(cx, request, out);

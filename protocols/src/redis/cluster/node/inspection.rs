@@ -1,9 +1,12 @@
 //! What figures show of a node.
 
-use sim_engine::{Detail, Key, LedShards, Meaning, NodeView, RoleClass, Row, Standing, Tone};
+use sim_engine::{
+    Detail, Key, LedShards, Meaning, NodeId, NodeView, RoleClass, Row, Standing, Tone,
+};
 
 use super::Member;
 use crate::kit::ToDetail;
+use crate::redis::state::Reply;
 use crate::redis::state::cluster::{Migration, SLOTS, key_slot};
 use crate::redis::{Cx, Fact};
 
@@ -11,6 +14,29 @@ use crate::redis::{Cx, Fact};
 const KEYS_NAMED: u64 = 8;
 
 impl Member {
+    /// The reply to `CLUSTER INFO`, without its statistics.
+    pub(super) fn cluster_info(&self) -> Reply {
+        let conf = self.conf();
+        let slots = |fits: &dyn Fn(&NodeId) -> bool| -> usize {
+            conf.nodes().filter(fits).map(|node| conf.slot_count(node)).sum()
+        };
+        let assigned = slots(&|_| true);
+        let failed = slots(&|node| self.fail.contains_key(node));
+        let suspected = slots(&|node| self.pfail.contains(node) && !self.fail.contains_key(node));
+        let fields = [
+            format!("cluster_state:{}", if self.is_ok { "ok" } else { "fail" }),
+            format!("cluster_slots_assigned:{assigned}"),
+            format!("cluster_slots_ok:{}", assigned - failed - suspected),
+            format!("cluster_slots_pfail:{suspected}"),
+            format!("cluster_slots_fail:{failed}"),
+            format!("cluster_known_nodes:{}", conf.nodes().count()),
+            format!("cluster_size:{}", conf.size),
+            format!("cluster_current_epoch:{}", conf.current_epoch),
+            format!("cluster_my_epoch:{}", self.standing().epoch),
+        ];
+        Reply::Text(fields.join(" "))
+    }
+
     /// Returns the state. A replica has the configuration epoch of its master.
     pub fn standing(&self) -> Standing {
         let leads = self.claim.owner == self.id;

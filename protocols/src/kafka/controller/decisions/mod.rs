@@ -4,6 +4,7 @@
 use sim_engine::{Mutant, NodeId};
 
 use crate::kafka::Cx;
+use crate::kafka::admin::Election;
 use crate::kafka::config::{KafkaConfig, Mode};
 use crate::kafka::message::{Error, Member, Proposal};
 use crate::kafka::metadata::{EPOCH_MAX, Metadata, MetadataRecord, PartitionState, Registration};
@@ -11,6 +12,7 @@ use crate::kafka::mutants::{
     ELECT_LONGEST, ELR_KEEPS_RESTARTED, KEEP_LEADER_EPOCH, OLD_BROKER_EPOCH,
 };
 use crate::kafka::topic::{Partition, Topic};
+use crate::kit::to_u64;
 use crate::vec_map::VecMap;
 
 /// The metadata with all decisions, stored or not.
@@ -32,8 +34,7 @@ pub(super) struct Decisions {
 pub(super) struct Rules {
     allows_unclean: bool,
     has_elr: bool,
-    /// The removal of a failed follower begins a leader epoch.
-    removal_raises_epoch: bool,
+    mode: Mode,
     mutant: Option<Mutant>,
 }
 
@@ -47,7 +48,7 @@ impl Rules {
         Self {
             allows_unclean: config.unclean_leader_election,
             has_elr: config.eligible_leader_replicas,
-            removal_raises_epoch: config.mode == Mode::Zookeeper,
+            mode: config.mode,
             mutant,
         }
     }
@@ -69,18 +70,22 @@ impl Decisions {
         std::mem::take(&mut self.records)
     }
 
+    /// The number of decisions that the back end has not taken yet.
+    pub(super) fn untaken(&self) -> u64 {
+        to_u64(self.records.len())
+    }
+
     /// Registers an incarnation, whose predecessor must be fenced. It starts fenced, too.
     pub(super) fn register(&mut self, broker: NodeId, epoch: u64, incarnation: u32) {
-        assert!(!self.metadata.is_active(broker), "a broker has one session at a time");
-        self.end_eligibility(broker);
+        assert!(!self.metadata.is_live(broker), "a broker has one session at a time");
         self.decide(MetadataRecord::Broker(
             broker,
-            Registration { epoch, incarnation, is_fenced: true },
+            Registration { epoch, incarnation, is_fenced: true, is_leaving: false },
         ));
     }
 
-    /// Every stop is unclean here, so the broker may have lost records.
-    fn end_eligibility(&mut self, broker: NodeId) {
+    /// A broker that has not stopped in order may have lost records.
+    pub(super) fn end_eligibility(&mut self, broker: NodeId) {
         if self.rules.mutant == Some(ELR_KEEPS_RESTARTED) {
             return;
         }
@@ -100,6 +105,21 @@ impl Decisions {
         }
     }
 
+    /// Takes a broker out of each ISR while it still runs.
+    pub(super) fn begin_shutdown(&mut self, broker: NodeId) {
+        if let Some(&old) = self.metadata.brokers.get(&broker)
+            && !old.is_leaving
+        {
+            self.decide(MetadataRecord::Broker(broker, Registration { is_leaving: true, ..old }));
+        }
+        self.elect_leaders();
+    }
+
+    pub(super) fn led_by(&self, broker: NodeId) -> impl Iterator<Item = Partition> {
+        let leads = move |own: &Partition| self.metadata.partition(*own).leader == Some(broker);
+        self.topic.partitions().filter(leads)
+    }
+
     /// Creates the partitions from now on with the replicas that are available.
     pub(super) fn stop_waiting(&mut self) {
         self.awaits_replicas = false;
@@ -113,11 +133,11 @@ impl Decisions {
             let replicas = self.topic.replicas(partition);
             let is_active = |replica: &NodeId| self.metadata.is_active(*replica);
             if old.partition_epoch > 0 {
-                let isr = old.isr.iter().copied().filter(is_active).collect();
-                let mut state = self.with_isr(partition, isr);
-                self.elect(partition, &mut state);
+                let mut state = self.with_isr(partition, self.remaining_isr(old));
+                self.elect(partition, &mut state, self.rules.allows_unclean);
+                // With ZooKeeper, the removal of a failed follower begins a leader epoch, too.
                 let has_shrunk = state.isr.len() < old.isr.len();
-                if state.leader != old.leader || has_shrunk && self.rules.removal_raises_epoch {
+                if state.leader != old.leader || has_shrunk && self.rules.mode == Mode::Zookeeper {
                     state.leader_epoch = self.epoch_after(old);
                 }
                 self.change(partition, state);
@@ -132,6 +152,73 @@ impl Decisions {
                 }
             }
         }
+    }
+
+    /// With ZooKeeper, a leader in a controlled shutdown stays if it has no successor.
+    fn remaining_isr(&self, old: &PartitionState) -> Vec<NodeId> {
+        let mut isr = old.isr.clone();
+        isr.retain(|member| self.metadata.is_active(*member));
+        if isr.is_empty() && self.rules.mode == Mode::Zookeeper {
+            isr.extend(old.leader.filter(|leader| self.metadata.is_live(*leader)));
+        }
+        isr
+    }
+
+    /// `arePartitionLeadersImbalanced`
+    pub(super) fn is_imbalanced(&self) -> bool {
+        self.topic.partitions().any(|partition| {
+            let state = self.metadata.partition(partition);
+            state.partition_epoch > 0 && state.leader != Some(self.topic.replicas(partition)[0])
+        })
+    }
+
+    /// `electLeaders`, for all partitions. Returns why one that needs a leader has not got it, or
+    /// that none needs one.
+    pub(super) fn hold(&mut self, election: Election) -> Option<Error> {
+        let mut refusals = Vec::new();
+        for partition in self.topic.partitions() {
+            let result = match election {
+                Election::Preferred => self.elect_preferred(partition),
+                Election::Unclean => self.elect_unclean(partition),
+            };
+            if result != Err(Error::ElectionNotNeeded) {
+                refusals.push(result.err());
+            }
+        }
+        if refusals.is_empty() {
+            return Some(Error::ElectionNotNeeded);
+        }
+        refusals.into_iter().flatten().next()
+    }
+
+    fn elect_preferred(&mut self, partition: Partition) -> Result<(), Error> {
+        let old = self.metadata.partition(partition);
+        let preferred = self.topic.replicas(partition)[0];
+        if old.leader == Some(preferred) {
+            return Err(Error::ElectionNotNeeded);
+        }
+        if !old.isr.contains(&preferred) || !self.metadata.is_active(preferred) {
+            return Err(Error::PreferredLeaderNotAvailable);
+        }
+        let leader_epoch = self.epoch_after(old);
+        let state = PartitionState { leader: Some(preferred), leader_epoch, ..old.clone() };
+        self.change(partition, state);
+        Ok(())
+    }
+
+    fn elect_unclean(&mut self, partition: Partition) -> Result<(), Error> {
+        let old = self.metadata.partition(partition);
+        if old.leader.is_some() {
+            return Err(Error::ElectionNotNeeded);
+        }
+        let mut state = self.with_isr(partition, self.remaining_isr(old));
+        self.elect(partition, &mut state, true);
+        if old.partition_epoch == 0 || state.leader.is_none() {
+            return Err(Error::EligibleLeadersNotAvailable);
+        }
+        state.leader_epoch = self.epoch_after(old);
+        self.change(partition, state);
+        Ok(())
     }
 
     fn epoch_after(&self, old: &PartitionState) -> u64 {
@@ -154,7 +241,7 @@ impl Decisions {
     }
 
     /// `electAnyLeader`: the first replica in the order of the assignment. Logs play no part.
-    fn elect(&self, partition: Partition, state: &mut PartitionState) {
+    fn elect(&self, partition: Partition, state: &mut PartitionState, allows_unclean: bool) {
         if state.leader.is_some_and(|leader| state.isr.contains(&leader)) {
             return;
         }
@@ -165,7 +252,7 @@ impl Decisions {
             self.longest_log(partition)
         } else {
             let last_leader = state.last_leader.filter(|_| state.elr.is_empty());
-            let any = if self.rules.allows_unclean { self.topic.replicas(partition) } else { &[] };
+            let any = if allows_unclean { self.topic.replicas(partition) } else { &[] };
             [&state.isr, &state.elr, last_leader.as_slice(), any].into_iter().find_map(first_active)
         };
         let previous = std::mem::replace(&mut state.leader, elected).or(state.last_leader);
@@ -213,11 +300,14 @@ impl Decisions {
     }
 
     fn is_eligible(&self, member: Member) -> bool {
-        let Some(epoch) = self.metadata.active_epoch(member.broker) else { return false };
+        if !self.metadata.is_active(member.broker) {
+            return false;
+        }
         if self.rules.mutant == Some(OLD_BROKER_EPOCH) {
             return true;
         }
-        member.broker_epoch.is_none_or(|fetched_in| fetched_in == epoch)
+        let epoch = self.metadata.live_epoch(member.broker);
+        member.broker_epoch.is_none_or(|fetched_in| Some(fetched_in) == epoch)
     }
 
     fn change(&mut self, partition: Partition, mut state: PartitionState) {
@@ -236,84 +326,4 @@ impl Decisions {
 }
 
 #[cfg(test)]
-mod tests {
-    use sim_engine::NodeList;
-
-    use super::*;
-    use crate::kafka::KafkaRole;
-    use crate::kit::script_node;
-
-    const A: NodeId = NodeId::new(0);
-    const B: NodeId = NodeId::new(1);
-    const C: NodeId = NodeId::new(2);
-
-    fn cluster(config: &str) -> Decisions {
-        let config: KafkaConfig = serde_json::from_str(config).unwrap();
-        let brokers = ["A", "B", "C"].map(|name| script_node(name.into(), KafkaRole::Broker {}));
-        let topic = Topic::new(&config, &NodeList::new(brokers.to_vec()));
-        let metadata = Metadata::new(&topic);
-        let mut decisions = Decisions::new(topic, Rules::new(&config, None), metadata);
-        for broker in [C, B, A] {
-            restart(&mut decisions, broker, 1);
-        }
-        decisions
-    }
-
-    fn restart(decisions: &mut Decisions, broker: NodeId, epoch: u64) -> PartitionState {
-        decisions.register(broker, epoch, 0);
-        fence(decisions, &[broker], false)
-    }
-
-    fn fence(decisions: &mut Decisions, brokers: &[NodeId], is_fenced: bool) -> PartitionState {
-        for broker in brokers {
-            decisions.set_fenced(*broker, is_fenced);
-            decisions.elect_leaders();
-        }
-        decisions.metadata.partition(Partition(0)).clone()
-    }
-
-    #[test]
-    fn last_member_stays_in_the_isr_and_alone_can_lead() {
-        let mut decisions = cluster("{}");
-        assert_eq!(fence(&mut decisions, &[A], true).leader, Some(B));
-        assert_eq!(fence(&mut decisions, &[C, B], true).isr, [B]);
-        assert_eq!(restart(&mut decisions, A, 2).leader, None);
-        assert_eq!(restart(&mut decisions, B, 2).leader, Some(B));
-    }
-
-    #[test]
-    fn only_zookeeper_begins_a_leader_epoch_without_a_failed_follower() {
-        assert_eq!(fence(&mut cluster("{}"), &[C], true).leader_epoch, 1);
-        assert_eq!(fence(&mut cluster(r#"{"mode": "zookeeper"}"#), &[C], true).leader_epoch, 2);
-    }
-
-    #[test]
-    fn last_leader_is_elected_only_after_all_eligible_replicas_have_restarted() {
-        let mut decisions =
-            cluster(r#"{"eligible_leader_replicas": true, "min_insync_replicas": 2}"#);
-        assert_eq!(fence(&mut decisions, &[C, B, A], true).elr, [A, B]);
-        let waiting = restart(&mut decisions, A, 2);
-        assert_eq!((waiting.leader, waiting.elr), (None, vec![B]));
-        assert_eq!(fence(&mut decisions.clone(), &[B], false).leader, Some(B));
-        assert_eq!(restart(&mut decisions, B, 2).leader, Some(A));
-    }
-
-    #[test]
-    fn proposal_needs_the_current_epochs_of_partition_and_brokers() {
-        let mut decisions = cluster("{}");
-        fence(&mut decisions, &[C], true);
-        restart(&mut decisions, C, 2);
-        let proposal = |epoch_of_c| Proposal {
-            partition: Partition(0),
-            leader_epoch: 1,
-            partition_epoch: 2,
-            isr: vec![
-                Member { broker: A, broker_epoch: Some(1) },
-                Member { broker: C, broker_epoch: Some(epoch_of_c) },
-            ],
-        };
-        assert_eq!(decisions.alter(&proposal(1)), Err(Error::IneligibleReplica));
-        assert_eq!(decisions.alter(&proposal(2)).unwrap().isr, [A, C]);
-        assert_eq!(decisions.alter(&proposal(2)), Err(Error::InvalidUpdateVersion));
-    }
-}
+mod tests;

@@ -1,0 +1,64 @@
+//! `CLIENT PAUSE`: commands wait, and a replica does not execute the stream of its master.
+
+use sim_engine::{Duration, Instant};
+
+use super::Server;
+use crate::redis::admin::{Admin, Paused};
+use crate::redis::process::ProcessFact;
+use crate::redis::roles::Timer;
+use crate::redis::{Cx, Out};
+
+/// No client has this number.
+pub(super) const UNPAUSE: Timer = Timer::Wait(1 << u16::BITS);
+
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub(super) struct ClientPause {
+    paused: Paused,
+    end: Instant,
+    /// The commands of an administrator that no client can send.
+    postponed: Vec<Admin>,
+}
+
+impl Server {
+    /// The commands that `CLIENT PAUSE` delays now.
+    pub(in crate::redis) fn paused_commands(&self) -> Option<Paused> {
+        self.client_pause.as_ref().map(|pause| pause.paused)
+    }
+
+    /// `pauseClients`: a second pause can only extend the first.
+    pub(super) fn pause_clients(
+        &mut self,
+        cx: &Cx<'_>,
+        paused: Paused,
+        length: Duration,
+        out: &mut Out,
+    ) {
+        let now = cx.monotonic();
+        let new = || ClientPause { paused, end: now, postponed: Vec::new() };
+        let pause = self.client_pause.get_or_insert_with(new);
+        pause.paused = pause.paused.max(paused);
+        pause.end = pause.end.max(now + length);
+        let length = pause.end.since(now);
+        out.set_timer(UNPAUSE, length);
+        out.emit(match pause.paused {
+            Paused::Writes => ProcessFact::WritesPaused { length }.into(),
+            Paused::All => ProcessFact::ClientsPaused { length }.into(),
+        });
+    }
+
+    /// A pause of all commands also delays `CLIENT UNPAUSE`. Returns whether this one waits.
+    pub(super) fn postpone_admin(&mut self, admin: &Admin) -> bool {
+        let pause = self.client_pause.as_mut().filter(|pause| pause.paused == Paused::All);
+        pause.map(|pause| pause.postponed.push(admin.clone())).is_some()
+    }
+
+    pub(super) fn unpause_clients(&mut self, cx: &mut Cx<'_>, out: &mut Out) {
+        let Some(pause) = self.client_pause.take() else { return };
+        out.cancel_timer(UNPAUSE);
+        out.emit(ProcessFact::ClientsUnpaused.into());
+        self.read_stream(cx, out);
+        for admin in pause.postponed {
+            self.on_admin(cx, &admin, out);
+        }
+    }
+}

@@ -1,0 +1,156 @@
+//! Datagrams that travel in a TCP stream, as [`Node::stream_timeout`] declares. A lost one is sent
+//! again, and the later ones to the same receiver wait behind it.
+
+use std::collections::{BTreeMap, VecDeque};
+
+use super::Simulation;
+use super::connections::RETRY_AFTER;
+use super::in_flight::Envelope;
+use super::queue::Kind;
+use crate::id::NodeId;
+use crate::network::{CorruptionMode, Fate};
+use crate::protocol::invariants::Retransmission;
+use crate::protocol::node::Node;
+use crate::time::{Duration, Instant};
+use crate::trace::DropCause;
+
+/// The streams that wait for a retransmission.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Stalls(BTreeMap<Route, Stall>);
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+struct Route {
+    from: NodeId,
+    to: NodeId,
+}
+
+#[derive(Clone, Debug)]
+struct Stall {
+    /// Indexes of the mail, oldest first. The first one was lost.
+    waiting: VecDeque<u32>,
+    /// The current retransmission timeout.
+    pause: Duration,
+    due: Instant,
+    closes_at: Instant,
+}
+
+impl Stalls {
+    pub(super) fn holds(&self, from: NodeId, to: NodeId) -> bool {
+        self.0.contains_key(&Route { from, to })
+    }
+
+    pub(super) fn retransmissions(&self) -> impl Iterator<Item = Retransmission> {
+        self.0.iter().map(|(&Route { from, to }, stall)| Retransmission { from, to, at: stall.due })
+    }
+
+    fn routes(&self, fits: impl Fn(Route, &Stall) -> bool) -> Vec<Route> {
+        self.0
+            .iter()
+            .filter(|(route, stall)| fits(**route, stall))
+            .map(|(route, _)| *route)
+            .collect()
+    }
+}
+
+impl Fate {
+    /// Returns `true` if the kernel of a sender would repair this by a retransmission.
+    pub(super) const fn is_repaired(self) -> bool {
+        matches!(
+            self,
+            Self::Lost(DropCause::Loss | DropCause::Congestion)
+                | Self::Corrupted { mode: CorruptionMode::Checksum, .. }
+        )
+    }
+}
+
+impl<N: Node> Simulation<N> {
+    /// Keeps a message whose first attempt has failed, or that is sent behind such a one.
+    #[cold]
+    pub(super) fn stall(&mut self, envelope: Envelope<N::Message>) {
+        let route = Route { from: envelope.from, to: envelope.to };
+        let Some(index) = self.mail.put(envelope) else { return self.stop_at_mail_limit() };
+        if let Some(stall) = self.stalls.0.get_mut(&route) {
+            return stall.waiting.push_back(index);
+        }
+        let stall = self.new_stall(VecDeque::from([index]));
+        self.await_retransmission(route, stall);
+    }
+
+    /// The corruption of a segment counts when it is sent, because it never reaches a node.
+    pub(super) fn count_repair(&mut self, fate: Fate) {
+        self.network.affected.corruption += u64::from(matches!(fate, Fate::Corrupted { .. }));
+    }
+
+    fn new_stall(&self, waiting: VecDeque<u32>) -> Stall {
+        let timeout = N::stream_timeout(&self.config).expect("only streams stall");
+        Stall { waiting, pause: RETRY_AFTER, due: self.now, closes_at: self.now + timeout }
+    }
+
+    fn await_retransmission(&mut self, route: Route, mut stall: Stall) {
+        stall.due = (self.now + stall.pause).min(stall.closes_at);
+        self.queue.push(stall.due, Kind::Stall, u32::from(route.from.number()));
+        self.stalls.0.insert(route, stall);
+        self.network.set_stalled(true);
+    }
+
+    /// Goes on with the streams of a sender that are due.
+    #[cold]
+    pub(super) fn on_stall(&mut self, sender: NodeId) {
+        let now = self.now;
+        for route in self.stalls.routes(|route, stall| route.from == sender && stall.due == now) {
+            let stall = self.take_stall(route);
+            if now < stall.closes_at {
+                self.retransmit(route, stall);
+            } else {
+                self.drop_waiting(stall, DropCause::LinkClosed);
+            }
+        }
+    }
+
+    /// Sends the waiting messages until the network loses one.
+    fn retransmit(&mut self, route: Route, mut stall: Stall) {
+        // The delay of the last one that has left; no later one overtakes it.
+        let mut latest = None;
+        while let Some(&index) = stall.waiting.front() {
+            let message = self.mail.get(index).expect("a stall owns its mail").message;
+            let mut fate = self.network.send(self.now, route.from, route.to, message);
+            if fate.is_repaired() {
+                self.count_repair(fate);
+                let next = match latest {
+                    Some(_) => self.new_stall(stall.waiting),
+                    None => Stall { pause: stall.pause.times(2), ..stall },
+                };
+                return self.await_retransmission(route, next);
+            }
+            if let Fate::Arrives(after) = &mut fate {
+                *after = latest.unwrap_or(Duration::ZERO).max(*after);
+                latest = Some(*after);
+            }
+            stall.waiting.pop_front();
+            let envelope = self.mail.take(index).expect("a stall owns its mail");
+            self.apply_fate(envelope, fate);
+        }
+    }
+
+    /// A crash ends the streams of a node, and its peers open new ones.
+    pub(super) fn reset_stalls_of(&mut self, node: NodeId) {
+        for route in self.stalls.routes(|route, _| route.from == node || route.to == node) {
+            let stall = self.take_stall(route);
+            self.drop_waiting(stall, DropCause::Reset);
+        }
+    }
+
+    fn take_stall(&mut self, route: Route) -> Stall {
+        let stall = self.stalls.0.remove(&route).expect("the route is stalled");
+        self.network.set_stalled(!self.stalls.0.is_empty());
+        stall
+    }
+
+    fn drop_waiting(&mut self, stall: Stall, why: DropCause) {
+        for index in stall.waiting {
+            let Envelope { from, to, id, .. } =
+                self.mail.take(index).expect("a stall owns its mail");
+            self.drop_message(from, to, id, why);
+        }
+    }
+}
