@@ -22,5 +22,6 @@ mod order;
 mod processors;
 mod recovery;
 mod rooms;
+mod stalls;
 mod steps;
 mod timers;
