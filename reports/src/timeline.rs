@@ -83,6 +83,7 @@ fn describe(event: &TraceEvent, trace: &Trace) -> Option<String> {
     let fault_text = |fault| fault_words::began(trace, event, fault, None).text;
     Some(match &event.what {
         EventKind::Started { incarnation: 1.. } => "restarts".to_owned(),
+        EventKind::Crashed { death: sim_engine::CrashCause::Halt, .. } => "exits".to_owned(),
         EventKind::Crashed { .. } => "crashes".to_owned(),
         EventKind::DiskFailed { .. } => "disk fails".to_owned(),
         EventKind::Fact(fact) => format!("{} {}", fact.name, fact.details_text(nodes)),

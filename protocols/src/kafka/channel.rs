@@ -113,6 +113,21 @@ impl Channel {
         out.set_timer(self.timer(), timeout);
     }
 
+    /// Sends a request to the controller that it is connected to, or else to the latest one. Only
+    /// a refusal or a timeout ends that connection (`NodeToControllerRequestThread`).
+    pub(super) fn ask_controller(
+        &mut self,
+        cx: &mut Cx<'_>,
+        latest: NodeId,
+        body: Api,
+        timeout: Duration,
+        out: &mut Out,
+    ) {
+        let controller = self.open.as_ref().map_or(latest, |open| open.peer);
+        self.request(cx, controller, body, timeout, out);
+        self.limit_setup(cx.config().setup_limit(timeout), out);
+    }
+
     /// Gives up the last request earlier if its connection does not come up.
     pub(super) fn limit_setup(&self, limit: Duration, out: &mut Out) {
         if !self.is_up() {
@@ -156,7 +171,11 @@ impl Channel {
                     self.close(out);
                     return Some(Heard::Failure { was_sent: false });
                 }
-                self.finish(out);
+                if matches!(body, Api::Error(Error::NotController(_))) {
+                    self.close(out);
+                } else {
+                    self.finish(out);
+                }
                 Some(Heard::Response(body))
             }
             Event::LinkUp(link) => {

@@ -53,7 +53,8 @@ impl Forwarder {
             return self.channel.pause(cx.config().controller_backoff(), out);
         };
         let timeout = cx.config().controller_socket_timeout;
-        self.channel.request(cx, controller, Api::ElectLeaders(errand.election), timeout, out);
+        let request = Api::ElectLeaders(errand.election);
+        self.channel.ask_controller(cx, controller, request, timeout, out);
     }
 
     fn answer(&mut self, reply: &'static str, out: &mut Out) {

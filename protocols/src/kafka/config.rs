@@ -50,6 +50,15 @@ pub struct KafkaConfig {
     pub(super) retry_backoff: Duration,
     /// The longest such pause.
     pub(super) retry_backoff_max: Duration,
+    /// The pause of a client before it connects to a broker again. It doubles with each failure.
+    pub(super) reconnect_backoff: Duration,
+    /// The longest such pause.
+    pub(super) reconnect_backoff_max: Duration,
+    /// Time until a client or a broker gives up connecting. That of a client doubles with each
+    /// failure.
+    pub(super) connection_setup_timeout: Duration,
+    /// The longest such time.
+    pub(super) connection_setup_timeout_max: Duration,
     /// Time after which a client asks for the leaders although there was no error.
     pub(super) metadata_max_age: Duration,
     /// What a client does if it reaches none of the brokers in its last metadata. Default: `none`.
@@ -70,6 +79,8 @@ pub struct KafkaConfig {
     pub(super) controller_socket_timeout: Duration,
     /// Whether a broker that gets `shutdown` waits until the controller has moved its partitions.
     pub(super) controlled_shutdown: bool,
+    /// With `zookeeper`, the pause between its three requests for that.
+    pub(super) controlled_shutdown_backoff: Duration,
     /// Whether the controller makes the first replica of a partition its leader again.
     pub(super) auto_leader_rebalance: bool,
     /// Time between two checks for that.
@@ -115,7 +126,7 @@ pub(super) enum Mode {
 pub(super) enum RecoveryStrategy {
     /// It waits for one of those brokers.
     None,
-    /// It tries all brokers again, as at its start. This is the default from Kafka 4.0.
+    /// It tries all brokers again if each of those has just refused it. Silent ones do not count.
     Rebootstrap,
 }
 
@@ -150,6 +161,11 @@ impl Default for KafkaConfig {
             delivery_timeout: None,
             retry_backoff: Duration::millis(100),
             retry_backoff_max: Duration::secs(1),
+            reconnect_backoff: Duration::millis(50),
+            reconnect_backoff_max: Duration::secs(1),
+            connection_setup_timeout: Duration::secs(10),
+            connection_setup_timeout_max: Duration::secs(30),
+            controlled_shutdown_backoff: Duration::secs(5),
             metadata_max_age: Duration::secs(300),
             metadata_recovery_strategy: RecoveryStrategy::None,
             replica_lag_time_max: Duration::secs(30),
@@ -183,11 +199,6 @@ pub(super) fn doubled(first: Duration, failures: u64, longest: Duration) -> Dura
     first.times(1 << failures.min(16)).min(longest)
 }
 
-/// `socket.connection.setup.timeout.ms` is a third of `request.timeout.ms` by default.
-pub(super) const fn setup_timeout(request_timeout: Duration) -> Duration {
-    share(request_timeout, 3)
-}
-
 impl KafkaConfig {
     /// `KafkaProducer.configureDeliveryTimeout`
     pub(super) fn delivery_timeout(&self) -> Duration {
@@ -196,7 +207,7 @@ impl KafkaConfig {
 
     /// The time for which a broker tries to connect to another one.
     pub(super) fn setup_limit(&self, socket_timeout: Duration) -> Duration {
-        socket_timeout.min(setup_timeout(self.broker_request_timeout))
+        socket_timeout.min(self.connection_setup_timeout)
     }
 
     /// Other settings turn the default off, as in `ProducerConfig`.
@@ -217,22 +228,24 @@ impl KafkaConfig {
         }
     }
 
-    /// The time for which the active controller holds a fetch of metadata: 500 ms by default.
-    pub(super) const fn metadata_wait(&self) -> Duration {
-        share(self.quorum_fetch_timeout, 4)
+    /// The time for which the active controller holds a fetch of metadata: 500 ms, or less if the
+    /// timeouts are shortened.
+    pub(super) fn metadata_wait(&self) -> Duration {
+        share(self.quorum_fetch_timeout, 4).min(Duration::millis(500))
     }
 
-    /// The time for which a controller that shuts down waits for its successor: 5 s by default.
-    pub(super) const fn resignation_timeout(&self) -> Duration {
+    /// The time for which a controller that shuts down waits for its successor: 5 s, or less.
+    pub(super) fn resignation_timeout(&self) -> Duration {
         self.metadata_wait().times(10)
     }
 
-    /// The pause after a failed request between a broker and a controller: 100 ms by default.
-    pub(super) const fn controller_backoff(&self) -> Duration {
-        match self.mode {
+    /// The pause after a failed request between a broker and a controller: 100 ms, or less.
+    pub(super) fn controller_backoff(&self) -> Duration {
+        let scaled = match self.mode {
             Mode::Kraft => share(self.quorum_fetch_timeout, 20),
             Mode::Zookeeper => share(self.zookeeper_session_timeout, 180),
-        }
+        };
+        scaled.min(Duration::millis(100))
     }
 
     pub(super) fn raft(&self) -> RaftConfig {
@@ -295,6 +308,11 @@ impl KafkaConfig {
             ("initial.broker.registration.timeout.ms", self.registration_timeout, TIME_MIN),
             ("leader.imbalance.check.interval.seconds", rebalance_interval, TIME_MIN),
             ("retry.backoff.max.ms", self.retry_backoff_max, TIME_MIN),
+            ("reconnect.backoff.ms", self.reconnect_backoff, TIME_MIN),
+            ("reconnect.backoff.max.ms", self.reconnect_backoff_max, TIME_MIN),
+            ("socket.connection.setup.timeout.ms", self.connection_setup_timeout, TIME_MIN),
+            ("socket.connection.setup.timeout.max.ms", self.connection_setup_timeout_max, TIME_MIN),
+            ("controlled.shutdown.retry.backoff.ms", self.controlled_shutdown_backoff, TIME_MIN),
             ("metadata.max.age.ms", self.metadata_max_age, TIME_MIN),
             ("write_back_interval", self.write_back_interval, TIME_MIN),
             ("replica.high.watermark.checkpoint.interval.ms", self.checkpoint_interval, TIME_MIN),

@@ -49,7 +49,7 @@ pub enum Fact {
     #[fact(weight = 34, caption = "{node} asks the controller for a controlled shutdown.")]
     HandoverBegan,
     /// The controller has accepted a controlled shutdown.
-    #[fact(weight = 60, caption = "The controller moves the partitions away from {broker}.")]
+    #[fact(weight = 60, caption = "The controller accepts the controlled shutdown of {broker}.")]
     BrokerLeaving { broker: NodeId },
     /// The controller has not completed a controlled shutdown in time.
     #[fact(weight = 86, caption = "{node} gives up its controlled shutdown, and stops anyway.")]

@@ -70,6 +70,9 @@ pub enum ProcessFact {
         caption = "{node} ends its pause, and executes the commands that have waited."
     )]
     ClientsUnpaused,
+    /// `FAILOVER` has timed out, has failed, or was aborted by a command.
+    #[fact(weight = 82, caption = "{node} aborts its failover, and accepts writes again.")]
+    FailoverAborted,
 }
 
 impl From<ProcessFact> for super::Fact {

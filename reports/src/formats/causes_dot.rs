@@ -69,6 +69,7 @@ fn label(report: &Report, event: &TraceEvent) -> String {
         EventKind::TimerFired { timer, .. } => format!("{timer} timer"),
         EventKind::Step { did, .. } => format!("scenario: {did}"),
         EventKind::Started { .. } => "starts".to_owned(),
+        EventKind::Crashed { death: sim_engine::CrashCause::Halt, .. } => "exits".to_owned(),
         EventKind::Crashed { .. } => "crashes".to_owned(),
         EventKind::Written { label, .. } => format!("writes {label}"),
         EventKind::Violated { invariant, .. } => format!("{invariant} violated"),

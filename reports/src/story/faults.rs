@@ -2,8 +2,8 @@
 
 use sim_engine::faults::DiskCondition;
 use sim_engine::{
-    Action, Direct, DropCause, EventId, EventKind, FilterAction, Instant, Meaning, NodeId, Trace,
-    TraceEvent,
+    Action, CrashCause, Direct, DropCause, EventId, EventKind, FilterAction, Instant, Meaning,
+    NodeId, Trace, TraceEvent,
 };
 
 use super::{fault_words, words};
@@ -23,11 +23,13 @@ pub(crate) struct Told {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum OfNodes {
     Crash,
+    Exit,
     Restart,
 }
 
 fn of_nodes(event: &TraceEvent) -> Option<OfNodes> {
     match event.what {
+        EventKind::Crashed { death: CrashCause::Halt, .. } => Some(OfNodes::Exit),
         EventKind::Crashed { .. } => Some(OfNodes::Crash),
         EventKind::Started { incarnation: 1.. } => Some(OfNodes::Restart),
         _ => None,
@@ -141,6 +143,8 @@ pub(crate) fn told(trace: &Trace, faults: &[&TraceEvent]) -> Vec<Told> {
                 let verb = match (of_nodes(first), nodes.len()) {
                     (Some(OfNodes::Crash), 1) => "crashes",
                     (Some(OfNodes::Crash), _) => "crash",
+                    (Some(OfNodes::Exit), 1) => "exits",
+                    (Some(OfNodes::Exit), _) => "exit",
                     (_, 1) => "restarts",
                     (_, _) => "restart",
                 };

@@ -55,14 +55,10 @@ impl<N: Node> Simulation<N> {
     /// Sends a message while faults or directives are active.
     #[inline(never)]
     fn send_through_faults(&mut self, envelope: Envelope<N::Message>) {
-        if self.stalls.holds(envelope.from, envelope.to) {
-            return self.stall(envelope);
+        if N::stream_timeout(&self.config).is_some() {
+            return self.send_in_stream(envelope);
         }
         let fate = self.network.send(self.now, envelope.from, envelope.to, &envelope.message);
-        if fate.is_repaired() && N::stream_timeout(&self.config).is_some() {
-            self.count_repair(fate);
-            return self.stall(envelope);
-        }
         self.apply_fate(envelope, fate);
     }
 

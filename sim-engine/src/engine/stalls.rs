@@ -1,7 +1,7 @@
 //! Datagrams that travel in a TCP stream, as [`Node::stream_timeout`] declares. A lost one is sent
 //! again, and the later ones to the same receiver wait behind it.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use super::Simulation;
 use super::connections::RETRY_AFTER;
@@ -14,9 +14,13 @@ use crate::protocol::node::Node;
 use crate::time::{Duration, Instant};
 use crate::trace::DropCause;
 
-/// The streams that wait for a retransmission.
+/// The streams that do not flow.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Stalls(BTreeMap<Route, Stall>);
+pub(super) struct Stalls {
+    waiting: BTreeMap<Route, Stall>,
+    /// Those that have timed out. Messages are lost until one passes, which opens a new stream.
+    closed: BTreeSet<Route>,
+}
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 struct Route {
@@ -35,16 +39,16 @@ struct Stall {
 }
 
 impl Stalls {
-    pub(super) fn holds(&self, from: NodeId, to: NodeId) -> bool {
-        self.0.contains_key(&Route { from, to })
-    }
-
     pub(super) fn retransmissions(&self) -> impl Iterator<Item = Retransmission> {
-        self.0.iter().map(|(&Route { from, to }, stall)| Retransmission { from, to, at: stall.due })
+        self.waiting.iter().map(|(&Route { from, to }, stall)| Retransmission {
+            from,
+            to,
+            at: stall.due,
+        })
     }
 
     fn routes(&self, fits: impl Fn(Route, &Stall) -> bool) -> Vec<Route> {
-        self.0
+        self.waiting
             .iter()
             .filter(|(route, stall)| fits(**route, stall))
             .map(|(route, _)| *route)
@@ -54,22 +58,42 @@ impl Stalls {
 
 impl Fate {
     /// Returns `true` if the kernel of a sender would repair this by a retransmission.
-    pub(super) const fn is_repaired(self) -> bool {
-        matches!(
-            self,
-            Self::Lost(DropCause::Loss | DropCause::Congestion)
-                | Self::Corrupted { mode: CorruptionMode::Checksum, .. }
-        )
+    const fn is_repaired(self) -> bool {
+        match self {
+            Self::Lost(why) => !matches!(why, DropCause::Directed),
+            Self::Corrupted { mode, .. } => matches!(mode, CorruptionMode::Checksum),
+            Self::Arrives(_) | Self::Duplicated(..) | Self::Held => false,
+        }
     }
 }
 
 impl<N: Node> Simulation<N> {
-    /// Keeps a message whose first attempt has failed, or that is sent behind such a one.
+    /// Sends a datagram of a stream while faults or directives are active.
     #[cold]
-    pub(super) fn stall(&mut self, envelope: Envelope<N::Message>) {
+    pub(super) fn send_in_stream(&mut self, envelope: Envelope<N::Message>) {
         let route = Route { from: envelope.from, to: envelope.to };
+        if self.stalls.waiting.contains_key(&route) {
+            return self.stall(route, envelope);
+        }
+        let fate = self.network.send(self.now, route.from, route.to, &envelope.message);
+        if !fate.is_repaired() {
+            self.stalls.closed.remove(&route);
+            self.update_stall_flag();
+        } else if !self.stalls.closed.contains(&route) {
+            self.count_repair(fate);
+            return self.stall(route, envelope);
+        }
+        self.apply_fate(envelope, fate);
+    }
+
+    fn update_stall_flag(&mut self) {
+        self.network.set_stalled(!self.stalls.waiting.is_empty() || !self.stalls.closed.is_empty());
+    }
+
+    /// Keeps a message whose first attempt has failed, or that is sent behind such a one.
+    fn stall(&mut self, route: Route, envelope: Envelope<N::Message>) {
         let Some(index) = self.mail.put(envelope) else { return self.stop_at_mail_limit() };
-        if let Some(stall) = self.stalls.0.get_mut(&route) {
+        if let Some(stall) = self.stalls.waiting.get_mut(&route) {
             return stall.waiting.push_back(index);
         }
         let stall = self.new_stall(VecDeque::from([index]));
@@ -77,7 +101,7 @@ impl<N: Node> Simulation<N> {
     }
 
     /// The corruption of a segment counts when it is sent, because it never reaches a node.
-    pub(super) fn count_repair(&mut self, fate: Fate) {
+    fn count_repair(&mut self, fate: Fate) {
         self.network.affected.corruption += u64::from(matches!(fate, Fate::Corrupted { .. }));
     }
 
@@ -89,8 +113,8 @@ impl<N: Node> Simulation<N> {
     fn await_retransmission(&mut self, route: Route, mut stall: Stall) {
         stall.due = (self.now + stall.pause).min(stall.closes_at);
         self.queue.push(stall.due, Kind::Stall, u32::from(route.from.number()));
-        self.stalls.0.insert(route, stall);
-        self.network.set_stalled(true);
+        self.stalls.waiting.insert(route, stall);
+        self.update_stall_flag();
     }
 
     /// Goes on with the streams of a sender that are due.
@@ -102,6 +126,8 @@ impl<N: Node> Simulation<N> {
             if now < stall.closes_at {
                 self.retransmit(route, stall);
             } else {
+                self.stalls.closed.insert(route);
+                self.update_stall_flag();
                 self.drop_waiting(stall, DropCause::LinkClosed);
             }
         }
@@ -141,8 +167,8 @@ impl<N: Node> Simulation<N> {
     }
 
     fn take_stall(&mut self, route: Route) -> Stall {
-        let stall = self.stalls.0.remove(&route).expect("the route is stalled");
-        self.network.set_stalled(!self.stalls.0.is_empty());
+        let stall = self.stalls.waiting.remove(&route).expect("the route is stalled");
+        self.update_stall_flag();
         stall
     }
 

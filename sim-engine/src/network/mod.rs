@@ -99,7 +99,7 @@ pub(crate) struct Network {
     is_plain: bool,
     /// True while any node cannot reach another.
     is_partitioned: bool,
-    /// True while any stream of datagrams waits for a retransmission.
+    /// True while any stream of datagrams waits for a retransmission, or is closed.
     is_stalled: bool,
     pub(crate) affected: Affected,
 }

@@ -192,7 +192,7 @@ impl Leader {
         {
             let request = Api::AlterPartition(pending.proposal.clone());
             let timeout = turn.cx.config().controller_socket_timeout;
-            self.controller.request(turn.cx, controller, request, timeout, turn.out);
+            self.controller.ask_controller(turn.cx, controller, request, timeout, turn.out);
         }
     }
 

@@ -202,7 +202,7 @@ impl Lifecycle {
         };
         self.has_news = false;
         let timeout = patience.min(config.controller_socket_timeout);
-        self.reports.request(cx, controller, request, timeout, out);
+        self.reports.ask_controller(cx, controller, request, timeout, out);
     }
 }
 

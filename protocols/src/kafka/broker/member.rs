@@ -33,6 +33,8 @@ pub(super) struct ZookeeperMember {
     /// The latest one in a request.
     controller_epoch: u64,
     stage: Stage,
+    /// It has had its znode, in this session or an earlier one.
+    has_registered: bool,
     handover: Option<Handover>,
 }
 
@@ -70,6 +72,7 @@ impl ZookeeperMember {
             broker_epoch: 0,
             controller_epoch: 0,
             stage: Stage::Registering,
+            has_registered: false,
             handover: None,
         }
     }
@@ -95,6 +98,10 @@ impl ZookeeperMember {
         if self.stage == Stage::Closed {
             host.phase = Phase::Closed;
         }
+    }
+
+    pub(super) const fn has_registered(&self) -> bool {
+        self.has_registered
     }
 
     /// Begins a controlled shutdown.
@@ -197,6 +204,7 @@ impl ZookeeperMember {
             None => self.znodes.create_ephemeral(self.own_path, self.broker_epoch.cast_signed()),
             Some(znode) if self.znodes.owns(znode) => {
                 self.stage = Stage::Registered;
+                self.has_registered = true;
                 self.znodes.watch(controller_path());
             }
             Some(_) => self.stage = Stage::Blocked,

@@ -168,7 +168,7 @@ impl Broker {
     fn on_command(&mut self, cx: &mut Cx<'_>, command: KafkaCommand, out: &mut Out) {
         match command.election() {
             None => self.begin_shutdown(cx, out),
-            Some(election) if self.host.phase.has_logs_open() => {
+            Some(election) if self.host.phase.is_serving() => {
                 self.forwarder.forward(cx, election, self.host.controller, out);
             }
             Some(election) => {
@@ -264,7 +264,9 @@ impl Broker {
         let mut turn = Turn { cx, host: &mut self.host, out };
         for replica in &mut self.replicas {
             replica.adopt(&mut turn, image.partition(replica.partition()));
-            if let Some(leader) = replica.leader_mut().filter(|_| has_new_controller) {
+            if let Some(leader) = replica.leader_mut().filter(|_| has_new_controller)
+                && leader.controller.is_idle()
+            {
                 leader.send_proposal(&mut turn);
             }
         }

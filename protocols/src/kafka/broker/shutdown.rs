@@ -5,7 +5,6 @@ use sim_engine::{Duration, Ticket};
 
 use super::{Broker, Host, Membership, Turn};
 use crate::kafka::channel::{Channel, Heard};
-use crate::kafka::config::share;
 use crate::kafka::disk::Delta;
 use crate::kafka::facts::Fact;
 use crate::kafka::message::Api;
@@ -60,7 +59,11 @@ impl Broker {
         if !matches!(self.host.phase, Phase::Starting | Phase::Running) {
             return;
         }
-        if self.host.phase == Phase::Starting || !cx.config().controlled_shutdown {
+        let has_started = match &self.membership {
+            Membership::Kraft(_) => self.host.phase == Phase::Running,
+            Membership::Zookeeper(member) => member.has_registered(),
+        };
+        if !has_started || !cx.config().controlled_shutdown {
             self.host.phase = Phase::Released;
             return;
         }
@@ -145,10 +148,9 @@ impl Handover {
         self.channel.limit_setup(config.setup_limit(config.controller_socket_timeout), out);
     }
 
-    /// `controlled.shutdown.retry.backoff.ms` is 5 s by default.
     fn back_off(&self, cx: &Cx<'_>, host: &mut Host, out: &mut Out) {
         if self.attempts < ZOOKEEPER_ATTEMPTS {
-            self.channel.pause(share(cx.config().zookeeper_session_timeout, 18).times(5), out);
+            self.channel.pause(cx.config().controlled_shutdown_backoff, out);
         } else {
             host.stop_waiting(out);
         }

@@ -3,7 +3,7 @@
 use sim_engine::{Duration, Instant, Meaning, NodeId};
 
 use crate::kafka::channel::{Channel, Heard};
-use crate::kafka::config::{RecoveryStrategy, doubled, setup_timeout, share};
+use crate::kafka::config::{RecoveryStrategy, doubled};
 use crate::kafka::message::Api;
 use crate::kafka::metadata::Metadata;
 use crate::kafka::roles::Line;
@@ -12,9 +12,10 @@ use crate::kit::{ClientOptions, to_u64, wrapped};
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) struct Brokers {
-    /// The `contact` of the client comes first.
     contacts: Vec<Contact>,
-    /// Only the first one is asked for metadata.
+    /// The broker that is asked first, if the scenario names one.
+    first: Option<NodeId>,
+    /// Only that one is asked for metadata.
     keeps_contact: bool,
     request_timeout: Duration,
 }
@@ -44,10 +45,9 @@ impl Contact {
         }
     }
 
-    /// The pause has the proportions of the defaults: 50 ms, doubling up to 1 s.
     fn back_off(&mut self, cx: &Cx<'_>) {
-        let first = share(cx.config().retry_backoff, 2);
-        let pause = doubled(first, self.failures, cx.config().retry_backoff_max);
+        let config = cx.config();
+        let pause = doubled(config.reconnect_backoff, self.failures, config.reconnect_backoff_max);
         self.blocked_until = cx.monotonic() + pause;
         self.failures += 1;
     }
@@ -55,10 +55,12 @@ impl Contact {
 
 impl Brokers {
     pub(super) fn new(all: &[NodeId], options: &ClientOptions, request_timeout: Duration) -> Self {
-        let mut contacts: Vec<Contact> = all.iter().copied().map(Contact::new).collect();
-        let first = all.iter().position(|broker| Some(*broker) == options.contact);
-        contacts.rotate_left(first.unwrap_or(0));
-        Self { contacts, keeps_contact: options.keeps_contact && first.is_some(), request_timeout }
+        Self {
+            contacts: all.iter().copied().map(Contact::new).collect(),
+            first: options.contact,
+            keeps_contact: options.keeps_contact && options.contact.is_some(),
+            request_timeout,
+        }
     }
 
     fn contact(&mut self, broker: NodeId) -> &mut Contact {
@@ -88,17 +90,33 @@ impl Brokers {
     /// `leastLoadedNode`: the broker to ask for metadata, or `None` if the client must wait. It
     /// opens a connection only if it has none, so it can stay with a broker that is cut off from
     /// the controller.
-    pub(super) fn least_loaded(&self, cx: &mut Cx<'_>) -> Option<NodeId> {
-        let candidates = if self.keeps_contact { &self.contacts[..1] } else { &self.contacts };
-        let listed = candidates.iter().filter(|contact| contact.is_listed || self.keeps_contact);
-        let mut open = listed.clone().filter(|contact| contact.channel.is_open()).peekable();
-        if open.peek().is_some() {
-            let idle: Vec<&Contact> = open.filter(|contact| contact.channel.is_idle()).collect();
-            let choice = (!idle.is_empty()).then(|| cx.choose(to_u64(idle.len())))?;
-            return Some(idle[wrapped(choice, idle.len())].broker);
+    pub(super) fn least_loaded(&mut self, cx: &mut Cx<'_>) -> Option<NodeId> {
+        if let Some(first) = self.first.take_if(|_| !self.keeps_contact) {
+            return Some(first);
         }
-        let dialable = listed.filter(|contact| contact.blocked_until <= cx.monotonic());
-        dialable.min_by_key(|contact| contact.dialed_at).map(|contact| contact.broker)
+        let now = cx.monotonic();
+        let is_usable =
+            |contact: &Contact| contact.channel.is_open() || contact.blocked_until <= now;
+        let recovers = cx.config().metadata_recovery_strategy == RecoveryStrategy::Rebootstrap;
+        if recovers && !self.listed().any(is_usable) {
+            self.contacts.iter_mut().for_each(|contact| contact.is_listed = true);
+        }
+        let mut best: Vec<&Contact> = self.listed().filter(|own| own.channel.is_open()).collect();
+        if best.is_empty() {
+            best.extend(self.listed().filter(|contact| is_usable(contact)));
+            let oldest = best.iter().map(|contact| contact.dialed_at).min()?;
+            best.retain(|contact| contact.dialed_at == oldest);
+        }
+        best.retain(|contact| contact.channel.is_idle());
+        let choice = (!best.is_empty()).then(|| cx.choose(to_u64(best.len())))?;
+        Some(best[wrapped(choice, best.len())].broker)
+    }
+
+    /// The brokers that it may ask for metadata.
+    fn listed(&self) -> impl Iterator<Item = &Contact> {
+        self.contacts.iter().filter(|contact| {
+            if self.keeps_contact { Some(contact.broker) == self.first } else { contact.is_listed }
+        })
     }
 
     pub(super) fn is_ready(&mut self, cx: &Cx<'_>, broker: NodeId) -> bool {
@@ -118,7 +136,9 @@ impl Brokers {
             contact.dialed_at = Some(cx.monotonic());
         }
         contact.channel.request(cx, broker, body, timeout, out);
-        let setup = doubled(setup_timeout(timeout), contact.failures, timeout);
+        let config = cx.config();
+        let longest = config.connection_setup_timeout_max;
+        let setup = doubled(config.connection_setup_timeout, contact.failures, longest);
         contact.channel.limit_setup(setup, out);
     }
 
@@ -128,24 +148,20 @@ impl Brokers {
         contact.back_off(cx);
     }
 
-    /// Applies `metadata.recovery.strategy` if no listed broker has answered (KIP-899).
-    fn recover(&mut self, cx: &Cx<'_>, out: &mut Out) {
-        let mut listed = self.contacts.iter().filter(|contact| contact.is_listed);
+    /// Says so if none of the listed brokers answers, and it has forgotten others (KIP-899).
+    fn explain_silence(&self, cx: &Cx<'_>, out: &mut Out) {
         let has_forgotten = self.contacts.iter().any(|contact| !contact.is_listed);
-        if self.keeps_contact || !has_forgotten || listed.any(|contact| contact.failures == 0) {
+        if self.keeps_contact || !has_forgotten || self.listed().any(|own| own.failures == 0) {
             return;
         }
-        match cx.config().metadata_recovery_strategy {
-            RecoveryStrategy::None => out.explain(|| Meaning::BlockedBy {
-                rule: "a client tries only the brokers in its last metadata".to_owned(),
-                setting: "metadata.recovery.strategy none".to_owned(),
-            }),
-            RecoveryStrategy::Rebootstrap => {
-                for contact in &mut self.contacts {
-                    contact.is_listed = true;
-                }
-            }
-        }
+        let strategy = match cx.config().metadata_recovery_strategy {
+            RecoveryStrategy::None => "none",
+            RecoveryStrategy::Rebootstrap => "rebootstrap",
+        };
+        out.explain(|| Meaning::BlockedBy {
+            rule: "a client tries only the brokers in its last metadata".to_owned(),
+            setting: format!("metadata.recovery.strategy {strategy}"),
+        });
     }
 
     pub(super) fn step(
@@ -161,7 +177,7 @@ impl Brokers {
             Heard::Response(_) => contact.failures = 0,
             Heard::Failure { .. } | Heard::Closed => {
                 contact.back_off(cx);
-                self.recover(cx, out);
+                self.explain_silence(cx, out);
             }
             Heard::Sent | Heard::Due => {}
         }

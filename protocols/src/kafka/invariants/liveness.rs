@@ -42,7 +42,13 @@ pub(in crate::kafka) fn replies(
     let mut timeouts = vec![
         timeout("a write", exchange, patience.unwrap_or(config.request_timeout)),
         timeout("a fetch", fetch, config.broker_request_timeout.min(config.replica_lag_time_max)),
-        timeout("a connection", round, config.setup_limit(config.replica_socket_timeout)),
+        timeout(
+            "a connection",
+            round,
+            config
+                .setup_limit(config.replica_socket_timeout)
+                .min(config.connection_setup_timeout_max),
+        ),
         timeout("a proposal", exchange, config.controller_socket_timeout),
     ];
     let membership = match config.mode {
@@ -74,8 +80,9 @@ pub(in crate::kafka) fn replies(
     };
     let stale_request = config.broker_request_timeout.max(config.controller_socket_timeout);
     let rejoin = stale_request + config.replica_fetch_backoff + fetch.times(2);
-    let request = request_timeouts().max().unwrap_or_default()
-        + config.retry_backoff.max(config.retry_backoff_max)
+    let setup = config.connection_setup_timeout_max;
+    let request = request_timeouts().max().unwrap_or_default().max(setup)
+        + config.retry_backoff_max.max(config.reconnect_backoff_max)
         + exchange;
     Ok(Replies::new(timeouts, membership + rejoin + request.times(2)))
 }

@@ -1,11 +1,12 @@
 //! `CLIENT PAUSE`: commands wait, and a replica does not execute the stream of its master.
 
-use sim_engine::{Duration, Instant};
+use sim_engine::{Duration, Instant, LinkId};
 
 use super::Server;
 use crate::redis::admin::{Admin, Paused};
+use crate::redis::message::Message;
 use crate::redis::process::ProcessFact;
-use crate::redis::roles::Timer;
+use crate::redis::roles::{Port, Timer};
 use crate::redis::{Cx, Out};
 
 /// No client has this number.
@@ -17,6 +18,8 @@ pub(super) struct ClientPause {
     end: Instant,
     /// The commands of an administrator that no client can send.
     postponed: Vec<Admin>,
+    /// The replicas whose handshake has begun.
+    greeted: Vec<LinkId<Port>>,
 }
 
 impl Server {
@@ -34,7 +37,7 @@ impl Server {
         out: &mut Out,
     ) {
         let now = cx.monotonic();
-        let new = || ClientPause { paused, end: now, postponed: Vec::new() };
+        let new = || ClientPause { paused, end: now, postponed: Vec::new(), greeted: Vec::new() };
         let pause = self.client_pause.get_or_insert_with(new);
         pause.paused = pause.paused.max(paused);
         pause.end = pause.end.max(now + length);
@@ -52,11 +55,31 @@ impl Server {
         pause.map(|pause| pause.postponed.push(admin.clone())).is_some()
     }
 
+    /// A replica is a client until its handshake is over. Returns whether its `PING` waits.
+    pub(super) fn postpone_handshake(&mut self, link: LinkId<Port>) -> bool {
+        let pause = self.client_pause.as_mut().filter(|pause| pause.paused == Paused::All);
+        let Some(pause) = pause else { return false };
+        if !pause.greeted.contains(&link) {
+            pause.greeted.push(link);
+        }
+        true
+    }
+
+    /// The reply must not reach a later connection of that replica.
+    pub(super) fn forget_handshake(&mut self, link: LinkId<Port>) {
+        if let Some(pause) = &mut self.client_pause {
+            pause.greeted.retain(|greeted| *greeted != link);
+        }
+    }
+
     pub(super) fn unpause_clients(&mut self, cx: &mut Cx<'_>, out: &mut Out) {
         let Some(pause) = self.client_pause.take() else { return };
         out.cancel_timer(UNPAUSE);
         out.emit(ProcessFact::ClientsUnpaused.into());
         self.read_stream(cx, out);
+        for link in pause.greeted {
+            self.on_message(cx, link, Message::Ping, out);
+        }
         for admin in pause.postponed {
             self.on_admin(cx, &admin, out);
         }

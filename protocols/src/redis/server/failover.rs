@@ -103,6 +103,7 @@ impl Server {
     /// Ends a failover without success. The server is a master again.
     pub(super) fn abort_failover(&mut self, cx: &mut Cx<'_>, out: &mut Out) {
         if self.failover.take().is_some() {
+            out.emit(crate::redis::process::ProcessFact::FailoverAborted.into());
             self.promote(cx, out);
         }
     }

@@ -7,6 +7,7 @@ use sim_engine::{Disconnection, Duration, Instant, LinkId, NodeId};
 use super::Server;
 use super::full_sync::about;
 use super::loading::Received;
+use crate::redis::admin::Paused;
 use crate::redis::facts::Fact;
 use crate::redis::message::Message;
 use crate::redis::mutants::{
@@ -320,6 +321,8 @@ impl Server {
 
     /// Executes a command of the stream and relays it.
     pub(super) fn on_stream(&mut self, cx: &Cx<'_>, entry: Entry, out: &mut Out) {
+        let paused = self.paused_commands();
+        let is_harmless = matches!(entry, Entry::Ping | Entry::GetAck);
         let Some(master) = &mut self.master else { return };
         // A blocked master can send this before it notices that the connection is a new one.
         if master.state == LinkState::Handshake {
@@ -327,7 +330,11 @@ impl Server {
         }
         master.heard_at = cx.local_now();
         master.partial = 0;
-        if !master.is_up() || self.is_busy || self.client_pause.is_some() {
+        // A paused write blocks what follows it.
+        let is_paused = paused.is_some_and(|paused| {
+            paused == Paused::All || !master.unread.is_empty() || !is_harmless
+        });
+        if !master.is_up() || self.is_busy || is_paused {
             master.unread.push(entry);
             return;
         }

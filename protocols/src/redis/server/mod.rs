@@ -137,7 +137,10 @@ impl Server {
             Event::LinkUp(link) => self.clients.add(link),
             Event::LinkDown { link, why } => match (link.port, link.is_dialed()) {
                 (Port::Replication, true) => self.on_master_lost(cx, why, out),
-                (Port::Replication, false) => self.on_replica_lost(cx, link.peer, out),
+                (Port::Replication, false) => {
+                    self.forget_handshake(link);
+                    self.on_replica_lost(cx, link.peer, out);
+                }
                 _ => self.on_client_lost(link),
             },
             Event::Started => self.start(cx, out),
@@ -187,7 +190,11 @@ impl Server {
                     replica.acked_at = cx.local_now();
                 }
             }
-            Message::Ping => out.transmit(link, Message::Pong),
+            Message::Ping => {
+                if !self.postpone_handshake(link) {
+                    out.transmit(link, Message::Pong);
+                }
+            }
             Message::ReplConf => out.transmit(link, Message::Ok),
             Message::Psync { next, is_failover } => {
                 if is_failover && !self.take_over(cx, next, out) {

@@ -91,9 +91,9 @@ pub trait Node: Data {
     }
 
     /// Declares that datagrams travel in one TCP stream for each sender and receiver, which is
-    /// replaced after this time without progress. A lost or corrupted datagram is then sent again
-    /// as on a [link](LinkId), and the later ones wait behind it. Those that wait are lost with
-    /// their stream. Partitions still drop datagrams.
+    /// closed after this time without progress. A datagram that a fault stops when it is sent is
+    /// then sent again as on a [link](LinkId), and the later ones wait behind it. Those that wait
+    /// are lost with their stream.
     fn stream_timeout(_config: &Self::Config) -> Option<Duration> {
         None
     }

@@ -1,3 +1,5 @@
+//! The decisions for three brokers and one partition.
+
 use sim_engine::NodeList;
 
 use super::*;
