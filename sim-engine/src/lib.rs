@@ -61,7 +61,7 @@ pub use protocol::node::{
     History, InitialWrite, Key, LedShards, Lexicon, LinkId, LinkView, Mark, Meaning, Mutant, Never,
     Node, NodeList, NodeSpec, NodeView, Operation, OperationCounts, OperationRecord, Outage,
     Payload, Port, Released, Reply, Role, RoleClass, Row, Span, Standing, StepContext, Timer,
-    TimerSetting, TimerSlot, Tone, Topics,
+    TimerSetting, TimerSlot, Tone, Topics, Wait, WaitKind,
 };
 pub use protocol::{
     EdgeBy, Exemption, InvariantInfo, InvariantKind, MutantClass, MutantInfo, Protocol, Recorded,

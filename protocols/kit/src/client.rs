@@ -1,7 +1,7 @@
 //! The client: executes one operation at a time and repeats its request until there is a response
 //! or a timeout.
 
-use sim_engine::{Ending, Event, NodeView, OpId, RoleClass, Row, Standing};
+use sim_engine::{Ending, Event, NodeView, OpId, RoleClass, Row, Standing, Wait, WaitKind};
 
 use super::request::{ClientTimers, Request};
 use super::role::ClientTimes;
@@ -88,6 +88,21 @@ impl<S: Service> Client<S> {
             Next::Send => self.send(cx, out),
             Next::Finish(ending) => self.finish(ending, out),
         }
+    }
+
+    pub(super) fn wait(&self, cx: &Cx<'_, S>, timer: S::Timer) -> Option<Wait> {
+        let for_reply = || match self.router.addressee() {
+            Some(server) => crate::wait_for_reply(server),
+            None => Wait::new(WaitKind::Attempt, crate::caption!("{node} waits for a reply")),
+        };
+        self.router.wait(cx, timer).or_else(|| {
+            let (name, time) = match timer {
+                _ if timer == S::Timer::RETRY => ("client_retry", self.times.client_retry),
+                _ if timer == S::Timer::GIVE_UP => ("client_give_up", self.times.client_give_up),
+                _ => return None,
+            };
+            Some(if S::HAS_CLIENT_TIMES { for_reply().by_time(name, time) } else { for_reply() })
+        })
     }
 
     fn send(&mut self, cx: &mut Cx<'_, S>, out: &mut Out<S>) {

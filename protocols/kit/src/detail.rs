@@ -110,6 +110,9 @@ macro_rules! details {
 /// Creates a caption from a template and named values: `caption!("{node} asks {to}.", to = peer)`.
 #[macro_export]
 macro_rules! caption {
+    ($template:expr $(,)?) => {
+        $crate::__engine::Caption { template: $template, values: ::std::vec::Vec::new() }
+    };
     ($template:expr, $($values:tt)*) => {
         $crate::__engine::Caption { template: $template, values: $crate::details![$($values)*] }
     };

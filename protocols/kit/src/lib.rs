@@ -35,6 +35,7 @@ mod service;
 mod setup;
 mod store;
 pub mod time_bounds;
+mod waits;
 
 pub use client::{Client, Pending};
 pub use connection::Connection;
@@ -62,6 +63,7 @@ pub use script::{script_node, script_nodes, script_nodes_with};
 pub use service::{Cx, EventOf, Out, Service, ServiceNode};
 pub use setup::{check_clients, of_kind, only_node};
 pub use store::{Machine, REFUSALS, Record, Sessions, StateDigest, Store};
+pub use waits::{lack_of_voters, wait_for_connection, wait_for_reply, wait_to_retry};
 
 // Derived code names the engine through this crate, so its user needs no dependency on it.
 #[doc(hidden)]

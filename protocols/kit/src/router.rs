@@ -45,6 +45,17 @@ pub trait Router<S: Service>: Data {
         out: &mut Out<S>,
     ) -> Next;
 
+    /// Returns the server that has the pending request, if there is one such server.
+    fn addressee(&self) -> Option<NodeId> {
+        None
+    }
+
+    /// Returns what the client has waited for when a timer fires. Without an answer, the timers of
+    /// the kit have waits of their own.
+    fn wait(&self, _cx: &Cx<'_, S>, _timer: S::Timer) -> Option<sim_engine::Wait> {
+        None
+    }
+
     /// Returns rows for the table of the client.
     fn rows(&self) -> Vec<Row> {
         Vec::new()
@@ -131,6 +142,10 @@ where
 
     fn timed_out(&mut self, _: &Pending) {
         self.advance();
+    }
+
+    fn addressee(&self) -> Option<NodeId> {
+        self.target()
     }
 
     fn on_event(

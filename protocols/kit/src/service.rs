@@ -81,6 +81,15 @@ pub trait Service: Data {
         Vec::new()
     }
 
+    /// Whether the settings of its clients are called `client_retry` and `client_give_up`, so that
+    /// the explanation of an outage can name them.
+    const HAS_CLIENT_TIMES: bool = false;
+
+    /// Returns what the server has waited for when a timer fires. Called only in recorded runs.
+    fn wait(&self, _cx: &Cx<'_, Self>, _timer: Self::Timer) -> Option<sim_engine::Wait> {
+        None
+    }
+
     /// Declares that datagrams travel in TCP streams; see [`Node::stream_timeout`].
     fn stream_timeout(_config: &Self::Config) -> Option<sim_engine::Duration> {
         None
@@ -153,6 +162,12 @@ impl<S: Service> Node for ServiceNode<S> {
 
     #[inline]
     fn step(&mut self, cx: &mut Cx<'_, S>, event: Event<Self>, out: &mut Out<S>) {
+        if let Event::Timer(timer) = event {
+            out.explain_wait(|| match self {
+                Self::Server(server) => server.wait(cx, timer),
+                Self::Client(client) => client.wait(cx, timer),
+            });
+        }
         match self {
             Self::Server(server) => server.step(cx, event, out),
             Self::Client(client) => client.step(cx, event, out),

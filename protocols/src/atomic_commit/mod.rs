@@ -190,6 +190,8 @@ impl Service for Server {
     type Fact = Fact;
     type Router = Contacts;
 
+    const HAS_CLIENT_TIMES: bool = true;
+
     fn client(cx: &Cx<'_>) -> ClientOptions {
         let Config { client_retry, client_give_up, .. } = *cx.config();
         ClientTimes { client_retry, client_give_up }.into()

@@ -40,6 +40,7 @@ mod shard;
 mod spellings;
 mod state;
 mod view;
+mod waits;
 
 pub use config::ElasticsearchConfig;
 pub use roles::ElasticsearchRole;

@@ -66,6 +66,8 @@ impl Service for Server {
     type Fact = Fact;
     type Router = Servers;
 
+    const HAS_CLIENT_TIMES: bool = true;
+
     fn command_for(operation: &Operation) -> Option<Self::Command> {
         match operation {
             Operation::Custom(words) => Page::of(operation).map(|_| Only::custom(*words)),
@@ -151,6 +153,10 @@ impl Service for Server {
         }
         self.damage =
             Damage { has_lost_first_state, has_lost_cluster_state, has_lost_term, shards };
+    }
+
+    fn wait(&self, cx: &Cx<'_, Self>, alarm: Alarm) -> Option<sim_engine::Wait> {
+        super::waits::of_alarm(cx.config(), alarm)
     }
 
     fn standing(&self) -> Standing {

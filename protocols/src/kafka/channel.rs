@@ -1,11 +1,11 @@
 //! Requests and responses on links, as in `NetworkClient`: a timeout closes the connection.
 
-use sim_engine::{Duration, LinkId, NodeId};
+use sim_engine::{Duration, LinkId, NodeId, Wait};
 
 use super::message::{Api, Error, Message};
 use super::roles::{Line, Port};
 use super::timers::{Alarm, Timer};
-use super::{Cx, Event, Out};
+use super::{Cx, Event, Out, waits};
 use crate::kit::Connection;
 
 /// The sending side of a [`Line`]. It has one timer: for its request, or else for a pause.
@@ -16,6 +16,8 @@ pub(super) struct Channel {
     exchange: Exchange,
     /// Of the last request, from the time that it leaves.
     timeout: Duration,
+    /// That of the attempt to connect, or of the pause.
+    limit: Duration,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -63,7 +65,13 @@ pub(super) fn line_of(event: &Event) -> Option<Line> {
 
 impl Channel {
     pub(super) const fn new(line: Line) -> Self {
-        Self { line, open: None, exchange: Exchange::Idle, timeout: Duration::ZERO }
+        Self {
+            line,
+            open: None,
+            exchange: Exchange::Idle,
+            timeout: Duration::ZERO,
+            limit: Duration::ZERO,
+        }
     }
 
     pub(super) fn is_idle(&self) -> bool {
@@ -109,6 +117,7 @@ impl Channel {
         let id = cx.nonce();
         open.connection.send(Message::Kafka { id, body }, out);
         self.timeout = timeout;
+        self.limit = timeout;
         self.exchange = Exchange::Request(id);
         out.set_timer(self.timer(), timeout);
     }
@@ -129,8 +138,9 @@ impl Channel {
     }
 
     /// Gives up the last request earlier if its connection does not come up.
-    pub(super) fn limit_setup(&self, limit: Duration, out: &mut Out) {
+    pub(super) fn limit_setup(&mut self, limit: Duration, out: &mut Out) {
         if !self.is_up() {
+            self.limit = limit;
             out.set_timer(self.timer(), limit);
         }
     }
@@ -143,7 +153,8 @@ impl Channel {
         }
     }
 
-    pub(super) fn pause(&self, length: Duration, out: &mut Out) {
+    pub(super) fn pause(&mut self, length: Duration, out: &mut Out) {
+        self.limit = length;
         debug_assert!(self.is_idle(), "the timer is that of a request");
         out.set_timer(self.timer(), length);
     }
@@ -160,8 +171,22 @@ impl Channel {
         out.cancel_timer(self.timer());
     }
 
+    /// What its timer has waited for.
+    fn wait(&self, cx: &Cx<'_>) -> Wait {
+        match self.open.as_ref().filter(|_| !self.is_idle()) {
+            None => waits::pause(cx.config(), self.line, self.limit),
+            Some(open) if self.is_up() => {
+                waits::reply(cx.config(), self.line, open.peer, self.timeout)
+            }
+            Some(open) => waits::connection(cx.config(), self.line, open.peer, self.limit),
+        }
+    }
+
     /// Processes an event of its line.
-    pub(super) fn step(&mut self, event: Event, out: &mut Out) -> Option<Heard> {
+    pub(super) fn step(&mut self, cx: &Cx<'_>, event: Event, out: &mut Out) -> Option<Heard> {
+        if matches!(event, Event::Timer(_)) {
+            out.explain_wait(|| Some(self.wait(cx)));
+        }
         let was_sent = self.is_up();
         match event {
             Event::Received { message: Message::Kafka { id, body }, .. }

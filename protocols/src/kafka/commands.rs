@@ -70,7 +70,7 @@ impl Forwarder {
         event: Event,
         out: &mut Out,
     ) {
-        match self.channel.step(event, out) {
+        match self.channel.step(cx, event, out) {
             Some(Heard::Response(Api::ElectLeadersResponse(refusal))) => {
                 self.answer(refusal.map_or("ok", Error::code), out);
                 self.send(cx, controller, out);

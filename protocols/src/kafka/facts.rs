@@ -16,6 +16,7 @@ pub enum Fact {
         weight = if *controller_epoch > 1 { 80 } else { 30 },
         caption = "{node} becomes the controller, in controller epoch {controller_epoch}."
     )]
+    #[fact(means = Meaning::Unblocks)]
     ControllerElected { controller_epoch: u64 },
     /// A new controller has read the brokers and partitions from ZooKeeper.
     #[fact(weight = 35, caption = "{node} has read the brokers and partitions from ZooKeeper.")]
@@ -63,6 +64,7 @@ pub enum Fact {
     CommandAnswered { command: &'static str, reply: &'static str },
     /// The controller has created a partition.
     #[fact(weight = 25, caption = "{node} creates {partition} with the ISR {isr}.")]
+    #[fact(means = members(*partition, isr))]
     PartitionCreated { partition: Partition, leader: Option<NodeId>, isr: Vec<NodeId> },
     /// `min_insync_replicas` is above the replication factor.
     #[fact(
@@ -92,6 +94,7 @@ pub enum Fact {
     PartitionOffline { partition: Partition },
     /// The controller has stored another ISR, or other eligible leader replicas.
     #[fact(weight = 70, caption = Some(isr_changed(*partition, isr, elr)))]
+    #[fact(means = members(*partition, isr))]
     IsrChanged { partition: Partition, isr: Vec<NodeId>, elr: Vec<NodeId> },
     /// A restarted broker has opened its log.
     #[fact(weight = 45, caption = "{node} finds that its log of {partition} ends at offset {end}.")]
@@ -101,6 +104,7 @@ pub enum Fact {
         weight = if *leader_epoch > 1 { 62 } else { 28 },
         caption = "{node} leads {partition} in leader epoch {leader_epoch}, from offset {offset}."
     )]
+    #[fact(means = Meaning::Unblocks)]
     BecameLeader { partition: Partition, leader_epoch: u64, offset: u64 },
     /// A broker fetches from the leader of another leader epoch.
     #[fact(weight = 20, caption = "{node} follows {leader} in leader epoch {leader_epoch}.")]
@@ -128,6 +132,7 @@ pub enum Fact {
     ExpandingIsr { partition: Partition, follower: NodeId },
     /// A leader has learned of another ISR in its leader epoch.
     #[fact(weight = 42, caption = "{node} now uses the ISR {isr} for {partition}.")]
+    #[fact(means = Meaning::Unblocks)]
     IsrUpdated { partition: Partition, isr: Vec<NodeId> },
     /// The controller has answered a proposal with an error.
     #[fact(weight = 58, caption = "The controller refuses the proposal of {node} with {error}.")]
@@ -163,6 +168,12 @@ impl ToDetail for Produced {
     fn to_detail(&self) -> Detail {
         Detail::Text(label(&self.0))
     }
+}
+
+/// Figures show the first partition.
+fn members(partition: Partition, isr: &[NodeId]) -> Option<Meaning> {
+    let members = Meaning::Members { name: "in the ISR", before: Vec::new(), now: isr.to_vec() };
+    (partition == Partition::default()).then_some(members)
 }
 
 fn leader_elected(

@@ -39,6 +39,7 @@ mod server;
 mod spellings;
 mod timers;
 mod topic;
+mod waits;
 
 pub use admin::KafkaCommand;
 pub use config::KafkaConfig;

@@ -11,8 +11,8 @@ use super::disk::Disk;
 use super::facts::Fact;
 use super::message::Message;
 use super::roles::{KafkaRole, Port};
-use super::timers::Timer;
-use super::{Cx, Event, Out, Zookeeper};
+use super::timers::{Alarm, Timer};
+use super::{Cx, Event, Out, Zookeeper, waits};
 use crate::embedded::Embedded;
 use crate::kit::{APPEND, ClientOptions, ClientTimes, Only, READ, Service, WRITE};
 use crate::zab::{Tree, ZabNode};
@@ -98,6 +98,7 @@ impl Service for Server {
                     command_zookeeper(command, out);
                 } else if let Some(event) = Zookeeper::event(event) {
                     zookeeper.step(&Zookeeper, cx, &cx.config().zookeeper(), event, out);
+                    out.revise_waits(|wait| waits::of_zookeeper(cx.config(), wait));
                 }
             }
         }
@@ -118,6 +119,10 @@ impl Service for Server {
             Process::Controller(_) => idle("standby", RoleClass::Observer),
             Process::Zookeeper(_) => idle("zookeeper", RoleClass::Observer),
         }
+    }
+
+    fn wait(&self, cx: &Cx<'_>, timer: Timer) -> Option<sim_engine::Wait> {
+        matches!(timer, Timer::Kafka(Alarm::FetchWait(_))).then(|| waits::held_fetch(cx.config()))
     }
 
     fn term_of_office(&self, office: &str) -> Option<u64> {

@@ -32,6 +32,8 @@ impl Service for Replica {
     type Fact = Fact;
     type Router = Coordinator;
 
+    const HAS_CLIENT_TIMES: bool = true;
+
     fn client(cx: &Cx<'_, Self>) -> ClientOptions {
         let mut times = cx.config().client_times();
         if let QuorumRole::Client(settings) = &cx.node_spec().role {

@@ -114,6 +114,8 @@ impl Service for Server {
     type Fact = Fact;
     type Router = Servers;
 
+    const HAS_CLIENT_TIMES: bool = true;
+
     fn client(cx: &Cx<'_, Self>) -> ClientOptions {
         let RaftConfig { client_retry, client_give_up, .. } = *cx.config();
         let RaftRole::Client(own) = &cx.node_spec().role else {
@@ -127,6 +129,10 @@ impl Service for Server {
             contact: own.contact.as_deref().and_then(|name| cx.node_list().find(name)),
             keeps_contact: own.keeps_contact,
         }
+    }
+
+    fn wait(&self, cx: &Cx<'_, Self>, alarm: Alarm) -> Option<sim_engine::Wait> {
+        self.wait(cx, alarm)
     }
 
     fn stream_timeout(config: &RaftConfig) -> Option<Duration> {

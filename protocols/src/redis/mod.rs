@@ -62,6 +62,7 @@ pub mod sentinel;
 mod server;
 mod spellings;
 pub mod state;
+mod waits;
 
 pub use admin::Admin;
 pub use client::SingleConnection;
@@ -133,6 +134,8 @@ impl Service for Instance {
     type Fact = Fact;
     type Router = Connections;
 
+    const HAS_CLIENT_TIMES: bool = true;
+
     fn command_for(operation: &Operation) -> Option<Self::Command> {
         match operation {
             Operation::Custom(words) => operation.deleted_key().map(|_| Only::custom(*words)),
@@ -190,6 +193,10 @@ impl Service for Instance {
             Self::Sentinel(sentinel) => sentinel.meanings(),
             Self::Member(member) => member.meanings(),
         }
+    }
+
+    fn wait(&self, _: &Cx<'_>, timer: Timer) -> Option<sim_engine::Wait> {
+        matches!(timer, Timer::Tick | Timer::Cron).then(waits::for_tick)
     }
 
     fn shard_of(&self, _: &RedisConfig, key: Key) -> Option<usize> {

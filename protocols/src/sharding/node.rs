@@ -45,6 +45,8 @@ impl Service for Host {
     type Fact = Fact;
     type Router = CachedMap;
 
+    const HAS_CLIENT_TIMES: bool = true;
+
     fn client(cx: &Cx<'_>) -> ClientOptions {
         cx.config().client_times().into()
     }

@@ -56,6 +56,7 @@ mod server;
 mod spellings;
 mod state;
 mod topics;
+mod waits;
 
 pub use admin::Command;
 pub use client::Connector;
@@ -118,6 +119,10 @@ impl Service for Server {
 
     fn step(&mut self, cx: &mut Cx<'_, Self>, event: EventOf<Self>, out: &mut Out<Self>) {
         self.step(cx, event, out);
+    }
+
+    fn wait(&self, cx: &Cx<'_, Self>, alarm: Alarm) -> Option<sim_engine::Wait> {
+        self.wait(cx.config(), alarm)
     }
 
     fn reread(&mut self, durable: &Durable) {

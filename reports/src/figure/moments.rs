@@ -4,7 +4,7 @@ use sim_engine::Instant;
 
 use crate::figure::choose::{Chosen, Panel, moments_of, waits};
 use crate::figure::layout::Room;
-use crate::figure::marks::{bars, clients, timers as marks, values};
+use crate::figure::marks::{bars, clients, outages, timers as marks, values};
 use crate::story::{Scene, Story};
 use crate::svg::Font;
 
@@ -46,7 +46,7 @@ pub(crate) fn of_events(scene: &Scene<'_>, story: &Story, chosen: &Chosen) -> Ve
 
 /// The room needed for the labels of long intervals.
 pub(crate) fn rooms(scene: &Scene<'_>, chosen: &Chosen) -> Vec<Room> {
-    let mut rooms = Vec::new();
+    let mut rooms = outages::rooms(scene, chosen);
     for waits::Wait { span, words, .. } in waits::find(scene, chosen) {
         rooms.push(Room { from: span.from, to: span.to, width: Font::SMALL.width(&words) + 400 });
     }

@@ -4,13 +4,16 @@
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
-use sim_engine::{Duration, EventKind, Instant, Meaning, NodeId, Outage, Trace, TraceEvent};
+use sim_engine::{
+    Duration, EventId, EventKind, Instant, Meaning, NodeId, Outage, Trace, TraceEvent,
+};
 
 use crate::lang::{fragment, template, translate};
 use crate::preset::Detail;
 use crate::report::{Report, violations};
 use crate::sort::Sort;
-use crate::story::{Story, StoryStep, faults, words};
+use crate::story::outages::{self, Explained};
+use crate::story::{Story, StoryStep, cycles, faults, words};
 
 /// The most outages and further faults without `--detail full`. Random faults cause many.
 const OUTAGES_MAX: usize = 8;
@@ -19,6 +22,9 @@ const FAULTS_MAX: usize = 20;
 const FURTHER_MAX: usize = 11;
 /// The number of further lines from which on only faults are added.
 const LINES_MAX: usize = 14;
+/// The most reasons for one outage, and the share of it below which one is not told.
+const CAUSES_MAX: usize = 5;
+const SHARE_DIVISOR: u64 = 50;
 /// A client that has waited less has received an error, or has lost its connection.
 const PROMPT: Duration = Duration::millis(100);
 
@@ -26,20 +32,72 @@ fn most(report: &Report, usually: usize) -> usize {
     if report.detail == Detail::Full { usize::MAX } else { usually }
 }
 
-/// A sentence for each outage, and one for lost writes.
-pub(super) fn seen_by_clients(report: &Report) -> Vec<String> {
-    let mut outages = report.outcome.outages(&report.trace, report.refusals);
-    outages.order_by(|outage| Reverse(outage.length()));
+/// What a client has seen.
+pub(super) struct Seen {
+    pub(super) sentence: String,
+    /// For an outage, the reasons that matter.
+    pub(super) causes: Vec<Cause>,
+}
+
+/// The time of an outage that has one reason.
+pub(super) struct Cause {
+    pub(super) length: String,
+    pub(super) clause: String,
+    pub(super) setting: Option<String>,
+}
+
+impl Seen {
+    const fn plain(sentence: String) -> Self {
+        Self { sentence, causes: Vec::new() }
+    }
+}
+
+/// The outages, and the lost writes.
+pub(super) fn seen_by_clients(report: &Report) -> Vec<Seen> {
+    let mut outages = outages::of(report);
+    outages.order_by(|found| Reverse(found.outage.length()));
     let shorter = outages.split_off(outages.len().min(most(report, OUTAGES_MAX)));
-    outages.order_by(|outage| outage.time.start);
-    let mut sentences: Vec<String> = outages.iter().map(|outage| tell(report, outage)).collect();
+    outages.order_by(|found| found.outage.time.start);
+    let seen = |found: &Explained| Seen {
+        sentence: tell(report, &found.outage),
+        causes: causes(report, found),
+    };
+    let mut all: Vec<Seen> = outages.iter().map(seen).collect();
+    let mut sentences = Vec::new();
     sentences.extend((!shorter.is_empty()).then(|| format!("shorter outages: {}", shorter.len())));
     let meanings = violations(&report.trace).flat_map(|(event, _)| report.trace.meanings(event));
     sentences.extend(meanings.filter_map(|meaning| match meaning {
         Meaning::LostWrites(count) => Some(format!("acknowledged writes lost: {count}")),
         _ => None,
     }));
-    sentences
+    all.extend(sentences.into_iter().map(Seen::plain));
+    all
+}
+
+/// The largest shares of an outage in the order of time, and then the sum of the others.
+fn causes(report: &Report, explained: &Explained) -> Vec<Cause> {
+    let whole = explained.outage.length();
+    if whole < PROMPT {
+        return Vec::new();
+    }
+    let mut shares = explained.shares();
+    let mut lengths: Vec<u64> = shares.iter().map(|share| share.nanos).collect();
+    lengths.order_by(|nanos| Reverse(*nanos));
+    let smallest = lengths.get(most(report, CAUSES_MAX)).map_or(0, |nanos| nanos + 1);
+    let least = if report.detail == Detail::Full { 0 } else { whole.as_nanos() / SHARE_DIVISOR };
+    shares.retain(|share| share.nanos >= smallest.max(least));
+    let rest = whole.as_nanos() - shares.iter().map(|share| share.nanos).sum::<u64>();
+    let told = shares.into_iter().map(|share| Cause {
+        length: words::length(share.nanos),
+        clause: share.reason.clause.clone(),
+        setting: share.reason.setting.clone(),
+    });
+    let others = (rest > least).then(|| Cause {
+        length: words::length(rest),
+        clause: "shorter waits".to_owned(),
+        setting: None,
+    });
+    told.chain(others).collect()
 }
 
 fn tell(report: &Report, outage: &Outage) -> String {
@@ -63,10 +121,15 @@ fn tell(report: &Report, outage: &Outage) -> String {
 }
 
 /// A line of the story.
+#[derive(Clone)]
 pub(super) struct Line {
     /// That of its caption in the figure, if it has one.
     pub(super) number: Option<usize>,
     pub(super) at: Instant,
+    /// Orders the lines of one instant.
+    event: EventId,
+    /// That event, unless the line tells several.
+    sole_event: Option<EventId>,
     pub(super) sentence: String,
 }
 
@@ -79,19 +142,53 @@ pub(super) fn lines(report: &Report, story: &Story, is_incident: bool) -> Vec<Li
         lines.extend(further_events(report, story, room));
         lines
     } else {
-        story.further(report).into_iter().map(|step| Line::new(step.at, step.sentence)).collect()
+        story.further(report).iter().map(Line::of).collect()
     };
-    lines.extend(story.steps.iter().map(|step| Line {
-        number: Some(step.number),
-        ..Line::new(step.at, step.sentence.clone())
-    }));
-    lines.order_by(|line| (line.at, line.number));
+    lines.extend(
+        story.steps.iter().map(|step| Line { number: Some(step.number), ..Line::of(step) }),
+    );
+    lines.order_by(|line| (line.at, line.event));
+    // A violation is dated by an earlier event, and follows the other captions of that time.
+    for instant in lines.chunk_by_mut(|one, two| one.at == two.at) {
+        let places: Vec<usize> =
+            (0..instant.len()).filter(|i| instant[*i].number.is_some()).collect();
+        let mut numbered: Vec<Line> = places.iter().map(|place| instant[*place].clone()).collect();
+        numbered.order_by(|line| line.number);
+        for (place, line) in places.into_iter().zip(numbered) {
+            instant[place] = line;
+        }
+    }
+    if is_incident {
+        fold_cycles(&report.trace, &mut lines);
+    }
     lines
 }
 
+/// The first line about something that happens often has its count, and replaces later ones that
+/// have no number in the figure.
+fn fold_cycles(trace: &Trace, lines: &mut Vec<Line>) {
+    let mut counted: Vec<&TraceEvent> = Vec::new();
+    lines.retain_mut(|line| {
+        let Some((fact, count)) = line.sole_event.and_then(|id| cycles::of(trace, id)) else {
+            return true;
+        };
+        if counted.iter().any(|earlier| cycles::are_alike(earlier, fact)) {
+            return line.number.is_some();
+        }
+        counted.push(fact);
+        line.sentence = format!("{} {count}", line.sentence);
+        true
+    });
+}
+
 impl Line {
-    const fn new(at: Instant, sentence: String) -> Self {
-        Self { number: None, at, sentence }
+    const fn new(at: Instant, event: EventId, sentence: String) -> Self {
+        Self { number: None, at, event, sole_event: None, sentence }
+    }
+
+    fn of(step: &StoryStep) -> Self {
+        let line = Self::new(step.at, step.first_event(), step.sentence.clone());
+        Self { sole_event: step.sole_event(), ..line }
     }
 }
 
@@ -102,9 +199,12 @@ fn further_faults(report: &Report, story: &Story) -> Vec<Line> {
     match omitted.last().filter(|_| omitted.len() > most(report, FAULTS_MAX)) {
         Some(last) => {
             let (count, hint) = (omitted.len(), "`--detail full` lists them");
-            vec![Line::new(last.at, format!("Further faults: {count}; {hint}."))]
+            vec![Line::new(last.at, last.events[0], format!("Further faults: {count}; {hint}."))]
         }
-        None => omitted.into_iter().map(|fault| Line::new(fault.at, fault.sentence)).collect(),
+        None => omitted
+            .into_iter()
+            .map(|fault| Line::new(fault.at, fault.events[0], fault.sentence))
+            .collect(),
     }
 }
 
@@ -121,10 +221,10 @@ fn further_events(report: &Report, story: &Story, room: usize) -> Vec<Line> {
         if story.steps.iter().all(|step| !is_at(step, event)) {
             let caption = further.iter().position(|step| is_at(step, event));
             let sentence = caption.map_or(sentence, |place| further.remove(place).sentence);
-            lines.push(Line::new(event.at, sentence));
+            lines.push(Line::new(event.at, event.id, sentence));
         }
     }
-    lines.extend(further.into_iter().map(|step| Line::new(step.at, step.sentence)));
+    lines.extend(further.iter().map(Line::of));
     lines.truncate(room);
     lines
 }

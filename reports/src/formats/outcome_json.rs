@@ -8,6 +8,7 @@ use sim_engine::{Instant, InvariantKind, InvariantResult};
 use crate::comparison::MeasurementsJson;
 use crate::measure::Measured;
 use crate::report::Report;
+use crate::story::outages::{self, Explained};
 use crate::story::{Millis, Story};
 
 /// One run of one system. The command line prints an array of them.
@@ -31,6 +32,7 @@ pub struct OutcomeJson {
     faults: Vec<Fault>,
     operations: Operations,
     measurements: Times,
+    outages: Vec<Outage>,
     story: Vec<Step>,
     command: String,
     files: Vec<String>,
@@ -102,6 +104,25 @@ struct Step {
     sentence: String,
 }
 
+#[derive(Clone, Debug, Serialize)]
+struct Outage {
+    client: String,
+    from_ms: Millis,
+    length_ms: Millis,
+    has_ended: bool,
+    parts: Vec<Part>,
+}
+
+/// All the time of an outage that has one reason.
+#[derive(Clone, Debug, Serialize)]
+struct Part {
+    kind: &'static str,
+    length_ms: Millis,
+    why: String,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    setting: Option<String>,
+}
+
 impl OutcomeJson {
     /// Adds the measurements of a comparison.
     #[must_use]
@@ -167,9 +188,27 @@ pub(super) fn with_story(report: &Report, story: Story) -> OutcomeJson {
             spans: measured.spans.iter().map(|(name, sum)| (*name, Millis::from(*sum))).collect(),
             counts: measured.counts.clone(),
         },
+        outages: outages::of(report).iter().map(|found| outage(report, found)).collect(),
         story: story.collect(),
         command: report.command.clone(),
         files: report.files.clone(),
+    }
+}
+
+fn outage(report: &Report, explained: &Explained) -> Outage {
+    let parts = explained.shares().into_iter().map(|share| Part {
+        kind: share.reason.kind.word(),
+        length_ms: Millis::from(sim_engine::Duration::nanos(share.nanos)),
+        why: share.reason.clause.clone(),
+        setting: share.reason.setting.clone(),
+    });
+    let outage = &explained.outage;
+    Outage {
+        client: report.trace.node_list.name(outage.client).to_owned(),
+        from_ms: Millis::from(outage.time.start),
+        length_ms: Millis::from(outage.length()),
+        has_ended: outage.has_ended,
+        parts: parts.collect(),
     }
 }
 

@@ -111,8 +111,9 @@ impl Writer {
         if !seen.is_empty() {
             self.line("");
         }
-        for (index, sentence) in seen.iter().enumerate() {
-            self.entry(if index == 0 { "clients" } else { "" }, sentence);
+        for (index, seen) in seen.iter().enumerate() {
+            self.entry(if index == 0 { "clients" } else { "" }, &seen.sentence);
+            seen.causes.iter().for_each(|cause| self.cause(cause));
         }
         let lines = incident::lines(report, story, is_incident);
         if !lines.is_empty() {
@@ -126,6 +127,24 @@ impl Writer {
         }
         if is_incident {
             self.obstacles(report);
+        }
+    }
+
+    /// The setting stands at the right margin, below the clause if that is too long.
+    fn cause(&mut self, cause: &incident::Cause) {
+        const INDENT: usize = 24;
+        let first = format!("{:>width$}  ", cause.length, width = INDENT - 2);
+        let Some(setting) = &cause.setting else {
+            return self.wrapped(&first, INDENT, &cause.clause);
+        };
+        let clause = translate(&cause.clause);
+        let room = (WIDTH - INDENT).saturating_sub(setting.len() + 2);
+        let setting = self.paint(Style::Bold, setting);
+        if wrap_columns(&clause, room).len() == 1 && room > 0 {
+            self.line(&format!("{first}{}  {setting}", padded(&cause.clause, room)));
+        } else {
+            self.wrapped(&first, INDENT, &cause.clause);
+            self.line(&format!("{:width$}{setting}", "", width = INDENT + room + 2));
         }
     }
 

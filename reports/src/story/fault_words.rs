@@ -66,7 +66,7 @@ fn end_of(view: &FaultView, node_list: &NodeList<()>) -> Description {
         FaultView::Partition { .. } => Description::of("the partition heals".to_owned()),
         FaultView::Cut { from, to, both } => {
             let way = words::direction(node_list, from.as_deref(), to.as_deref(), *both);
-            Description::of(format!("messages {way} are delivered again"))
+            Description::of(format!("the network {way} is repaired"))
         }
         FaultView::Network { words } => {
             Description::of(format!("a network fault ends: {}", words::rounded(words)))
@@ -183,7 +183,7 @@ mod tests {
                 "n1: clock 5 ms ahead.",
                 "The clock of n1 is correct again.",
             ),
-            (cut, "All messages to n1 are lost.", "Messages to n1 are delivered again."),
+            (cut, "All messages to n1 are lost.", "The network to n1 is repaired."),
             (network("hail"), "A network fault begins: hail.", "A network fault ends: hail."),
             (
                 split(&[&[0], &[1, 2, 3, 4]]),

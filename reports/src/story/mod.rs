@@ -2,6 +2,7 @@
 
 mod builder;
 mod clocks;
+pub(crate) mod cycles;
 pub(crate) mod detection;
 mod draft;
 pub(crate) mod episode;
@@ -14,6 +15,7 @@ pub(crate) mod holdings;
 mod joint;
 mod lesson;
 mod lookup;
+pub(crate) mod outages;
 mod outcomes;
 mod positions;
 mod preferred;
@@ -92,6 +94,16 @@ pub struct StoryStep {
 }
 
 impl StoryStep {
+    /// The first of the events that its caption tells.
+    pub(crate) fn first_event(&self) -> EventId {
+        self.sources.iter().copied().fold(self.event, EventId::min)
+    }
+
+    /// Its event, unless its caption tells several.
+    pub(crate) fn sole_event(&self) -> Option<EventId> {
+        (self.sources == [self.event]).then_some(self.event)
+    }
+
     /// True if its caption tells this event.
     pub(crate) fn tells(&self, event: &sim_engine::TraceEvent) -> bool {
         let told = || self.sources.iter().chain([&self.event]);
@@ -120,7 +132,11 @@ impl Story {
             let mut told = self.steps.iter();
             told.any(|told| told.sources.iter().any(|source| step.sources.contains(source)))
         };
-        steps.retain(|step| step.score >= FURTHER_MIN && step.fault.is_none() && !is_told(step));
+        let faults = faults::all(&report.trace);
+        let is_fault = |step: &StoryStep| {
+            step.fault.is_some() || faults.iter().any(|fault| fault.id == step.event)
+        };
+        steps.retain(|step| step.score >= FURTHER_MIN && !is_fault(step) && !is_told(step));
         steps.order_by(|step| (-step.score, step.number));
         steps
     }

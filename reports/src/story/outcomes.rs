@@ -1,6 +1,6 @@
 //! Captions of operations that do not succeed, and of messages that do not arrive.
 
-use sim_engine::{Ending, EventId, How, Instant, NodeId};
+use sim_engine::{Ending, EventId, EventKind, How, Instant, NodeId};
 
 use super::draft::{Draft, Kind};
 use super::scene::{Op, Scene};
@@ -17,6 +17,11 @@ pub(super) fn of_operation(report: &Report, scene: &Scene<'_>, op: &Op<'_>) -> O
         Some((at, event, Ending::Failed(_))) => {
             (at, event, format!("{name} is told that {operation} has failed."), 68)
         }
+        // Its own time limit has not ended it.
+        Some((at, event, Ending::Unknown(why))) if !is_timed_out(scene, event) => {
+            let why = why.trim_end_matches(", outcome unknown");
+            (at, event, format!("The outcome of {operation} is unknown to {name}: {why}."), 78)
+        }
         Some((at, event, Ending::Unknown(_))) => {
             (at, event, format!("{name} gives up: the outcome of {operation} is unknown."), 78)
         }
@@ -26,6 +31,11 @@ pub(super) fn of_operation(report: &Report, scene: &Scene<'_>, op: &Op<'_>) -> O
         }
     };
     Some(draft((at, event, op.client), sentence, score, Kind::Operation))
+}
+
+fn is_timed_out(scene: &Scene<'_>, end: EventId) -> bool {
+    let cause = scene.causes.get(&end).and_then(|end| scene.causes.get(&end.cause?));
+    cause.is_none_or(|cause| matches!(cause.what, EventKind::TimerFired { .. }))
 }
 
 /// The lost messages among the causes of a failure.

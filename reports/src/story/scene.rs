@@ -2,10 +2,12 @@
 //!
 //! Events with an unknown node or message are skipped.
 
+use std::cell::OnceCell;
+
 use sim_engine::{
     Action, CauseGraph, Chain, ChainLink, DropCause, Duration, Ending, EventId, EventKind,
-    FaultView, How, Instant, Meaning, NodeId, NodeView, OpId, Operation, RoleClass, Standing, Tone,
-    Trace, TraceEvent,
+    FaultView, How, Instant, Meaning, NodeId, NodeView, OpId, Operation, Outage, RoleClass,
+    Standing, Tone, Trace, TraceEvent,
 };
 
 use super::detection::Detection;
@@ -13,6 +15,7 @@ use super::holdings::Holding;
 use super::joint::Joint;
 use super::lesson::Lesson;
 use super::lookup::{ByNode, EventMap};
+use super::outages::{self, Explained};
 use super::terms::Term;
 use super::versions::Content;
 use crate::report::Report;
@@ -179,6 +182,8 @@ pub(crate) struct Scene<'a> {
     pub(crate) first_epochs: Option<u64>,
     pub(crate) detection: Option<Detection<'a>>,
     pub(crate) joint: Option<Joint<'a>>,
+    measured_outages: Vec<Outage>,
+    outages: OnceCell<Vec<Explained>>,
 }
 
 impl<'a> Scene<'a> {
@@ -211,6 +216,8 @@ impl<'a> Scene<'a> {
             first_epochs: None,
             detection: None,
             joint: None,
+            measured_outages: report.outcome.outages(trace, report.refusals),
+            outages: OnceCell::new(),
         };
         if let Some(violation) = scene.violation {
             scene.chain = Chain::of(trace, &CauseGraph::of(trace), violation.id);
@@ -223,6 +230,11 @@ impl<'a> Scene<'a> {
         scene.contents = super::versions::of(&scene);
         scene.failure = super::failure::find(report, &scene);
         Self { detection: Detection::of(&scene), joint: Joint::of(&scene), ..scene }
+    }
+
+    /// The outages by time, each with its reasons.
+    pub(crate) fn outages(&self) -> &[Explained] {
+        self.outages.get_or_init(|| outages::explain(self, self.measured_outages.clone()))
     }
 
     /// All events, without those of unknown nodes.
@@ -244,6 +256,12 @@ impl<'a> Scene<'a> {
     ) -> impl Iterator<Item = &'a TraceEvent> {
         let first = self.by_time.partition_point(|event| event.at < from);
         self.by_time[first..].iter().copied().take_while(move |event| event.at <= to)
+    }
+
+    /// The events up to and including a time, the latest one first, without views.
+    pub(super) fn events_back_from(&self, at: Instant) -> impl Iterator<Item = &'a TraceEvent> {
+        let end = self.by_time.partition_point(|event| event.at <= at);
+        self.by_time[..end].iter().rev().copied()
     }
 
     /// What an event means, other than a view.

@@ -47,7 +47,9 @@ pub(crate) fn reasons(trace: &Trace, chain: &Chain, violated: &TraceEvent) -> Ve
         lines.extend(narrator.link(link).map(|(id, reason)| (id, 1, reason)));
     }
     lines.extend(chain.links.iter().filter_map(|link| narrator.root(link.from, &chain.links)));
+    let mut last_fault = Instant::ZERO;
     for fault in faults_behind(trace, chain, violated) {
+        last_fault = last_fault.max(fault.at);
         if lines.iter().all(|(id, ..)| !fault.events.contains(id)) {
             lines.push((fault.events[0], 0, Reason { at: fault.at, words: fault.clause }));
         }
@@ -56,9 +58,9 @@ pub(crate) fn reasons(trace: &Trace, chain: &Chain, violated: &TraceEvent) -> Ve
         lines.extend(narrator.fact(*id).map(|reason| (*id, 2, reason)));
     }
     if let EventKind::Violated { why, .. } = &violated.what {
-        let latest = lines.iter().map(|(.., reason)| reason.at).max();
-        let shown = shows_at(trace, violated).unwrap_or(violated).at;
-        let at = latest.map_or(shown, |latest| shown.max(latest));
+        // What happens after the violation is complete only reveals it.
+        let at = shows_at(trace, violated).unwrap_or(violated).at.max(last_fault);
+        lines.retain(|(.., reason)| reason.at <= at);
         lines.push((violated.id, 3, Reason { at, words: why.clone() }));
     }
     lines.order_by(|(id, rank, _)| (*id, *rank));

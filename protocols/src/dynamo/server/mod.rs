@@ -47,6 +47,8 @@ impl Service for Server {
     type Fact = Fact;
     type Router = Contexts;
 
+    const HAS_CLIENT_TIMES: bool = true;
+
     fn client(cx: &Cx<'_, Self>) -> ClientOptions {
         cx.node_spec().role.options(cx.config().client_times(), cx.node_list())
     }

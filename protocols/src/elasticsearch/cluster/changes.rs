@@ -28,7 +28,8 @@ pub(super) fn announce(io: &mut Io<'_, '_>, parent: &ClusterState, state: &Clust
             }
         }
         if now.in_sync != before.in_sync {
-            io.emit(Fact::InSyncChanged { shard, copies: now.in_sync_nodes() });
+            let copies = now.in_sync_nodes();
+            io.emit(Fact::InSyncChanged { shard, copies, before: before.in_sync_nodes() });
         }
     }
 }

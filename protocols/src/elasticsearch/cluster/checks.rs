@@ -1,6 +1,7 @@
 //! Fault detection: the master checks all nodes, and each node checks the master.
 
-use sim_engine::NodeId;
+use crate::elasticsearch::waits;
+use sim_engine::{NodeId, WaitKind};
 
 use crate::elasticsearch::io::Io;
 use crate::elasticsearch::message::{Alarm, Check, Message};
@@ -71,6 +72,12 @@ impl Checks {
     /// Returns `true` if the peer has failed.
     pub(super) fn on_timer(&mut self, io: &mut Io<'_, '_>, peer: NodeId) -> bool {
         let Some(watch) = self.watches.get(&peer) else { return false };
+        let config = io.config();
+        io.out.explain_wait(|| {
+            let is_routine = watch.open.is_none() && watch.failures == 0;
+            let kind = if is_routine { WaitKind::Pause } else { WaitKind::Deadline };
+            Some(waits::for_check(config, self.is_master, watch.open.is_some(), kind, peer))
+        });
         if watch.open.is_some() {
             if self.conclude(io, peer, false) {
                 return true;

@@ -134,6 +134,22 @@ impl Coordination {
         let now = io.cx.monotonic();
         let patience = config.find_peers_interval + config.connect_timeout;
         self.peers.retain(|_, heard| now.since(*heard) <= patience);
+        // The first round has no replies yet.
+        if !self.peers.is_empty() && is_eligible(io.nodes(), io.me()) && !self.could_win(io) {
+            let nodes = io.nodes();
+            let state = &io.disk.accepted;
+            io.out.explain_wait(|| {
+                let is_found = |voter: &Voter| {
+                    self.peers.contains_key(&voter.node) && Voter::of(nodes, voter.node) == *voter
+                };
+                let lacks = |voters: &&Vec<Voter>| {
+                    voters.iter().filter(|voter| is_found(voter)).count() * 2 <= voters.len()
+                };
+                let voters = [&state.voters, &state.committed_voters].into_iter().find(lacks)?;
+                let has = |node| voters.iter().any(|voter| voter.node == node && is_found(voter));
+                Some(crate::kit::lack_of_voters(voters.iter().map(|it| it.node).collect(), has))
+            });
+        }
         for node in eligible_nodes(io.nodes()) {
             io.send(node, Message::Ping);
         }

@@ -56,6 +56,8 @@ impl Service for Server {
     type Fact = Fact;
     type Router = Locator;
 
+    const HAS_CLIENT_TIMES: bool = true;
+
     fn client(cx: &Cx<'_>) -> ClientOptions {
         cx.config().client_times().into()
     }

@@ -59,6 +59,8 @@ impl Service for Server {
     type Fact = Fact;
     type Router = FailoverProxy;
 
+    const HAS_CLIENT_TIMES: bool = true;
+
     fn client(cx: &Cx<'_>) -> ClientOptions {
         let settings = cx.node_spec().role.client().cloned().unwrap_or_default();
         settings.options(cx.config().client_times(), cx.node_list())

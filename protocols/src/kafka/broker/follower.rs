@@ -75,7 +75,7 @@ impl Follower {
     }
 
     pub(super) fn on_leader(&mut self, turn: &mut Turn<'_, '_>, event: Event) {
-        match self.channel.step(event, turn.out) {
+        match self.channel.step(turn.cx, event, turn.out) {
             Some(Heard::Response(Api::FetchResponse(batch))) => self.append(turn, batch),
             Some(Heard::Response(Api::DivergingEpoch(end))) => self.on_divergence(turn, end),
             Some(Heard::Due) => {}

@@ -11,7 +11,7 @@ use crate::kafka::message::{Api, Error, Fetch, Member, Proposal};
 use crate::kafka::mutants::{
     HW_BELOW_MIN_ISR, IGNORE_PENDING, JOIN_AT_HW, KEEP_PROPOSAL, SHRINK_EARLY,
 };
-use crate::kafka::{Cx, Event};
+use crate::kafka::{Cx, Event, waits};
 
 /// What a leader knows about a follower. Kafka reads the time of day for this, which can jump.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
@@ -112,6 +112,11 @@ impl Leader {
             return;
         }
         let limit = turn.cx.config().replica_lag_time_max;
+        turn.out.explain_wait(|| {
+            let since =
+                followers.iter().filter_map(|id| self.followers.get(id)?.caught_up_at).max()?;
+            Some(waits::lag(turn.cx.config(), followers.clone(), turn.cx.local_now().since(since)))
+        });
         turn.out.emit_now(Fact::ShrinkingIsr { partition, followers: followers.clone(), limit });
         self.propose(turn, |replica, is_member| is_member && !followers.contains(&replica));
         if turn.cx.mutant(SHRINK_EARLY) {
@@ -197,7 +202,7 @@ impl Leader {
     }
 
     pub(super) fn on_controller(&mut self, turn: &mut Turn<'_, '_>, event: Event) {
-        let heard = self.controller.step(event, turn.out);
+        let heard = self.controller.step(turn.cx, event, turn.out);
         // New metadata can settle a proposal before the response arrives.
         match heard.filter(|_| self.pending.is_some()) {
             Some(Heard::Response(Api::AlterPartitionResponse(state))) => self.adopt(turn, *state),

@@ -20,6 +20,7 @@ use crate::kafka::mutants::{
 };
 use crate::kafka::roles::Line;
 use crate::kafka::timers::{Alarm, HeldFetch, Timer};
+use crate::kafka::waits;
 use crate::kit::{Request, to_u64};
 use crate::vec_map::VecMap;
 
@@ -160,6 +161,10 @@ impl Leader {
             record: Produced(record),
             size,
             min,
+        });
+        turn.out.explain_wait(|| {
+            let replicas = turn.host.topic.replicas(partition).to_vec();
+            Some(waits::small_isr(turn.cx.config(), replicas, self.local.state.isr.clone()))
         });
         let configured = turn.cx.config().min_insync_replicas;
         turn.out.explain(|| Meaning::BlockedBy {

@@ -53,12 +53,12 @@ impl Lifecycle {
     pub(super) fn step(&mut self, cx: &mut Cx<'_>, host: &mut Host, event: Event, out: &mut Out) {
         match (line_of(&event), event) {
             (Some(Line::Metadata), event) => {
-                if let Some(heard) = self.fetches.step(event, out) {
+                if let Some(heard) = self.fetches.step(cx, event, out) {
                     self.on_fetch(cx, host, heard, out);
                 }
             }
             (Some(Line::Lifecycle), event) => {
-                if let Some(heard) = self.reports.step(event, out) {
+                if let Some(heard) = self.reports.step(cx, event, out) {
                     self.on_report(cx, host, &heard, out);
                 }
             }

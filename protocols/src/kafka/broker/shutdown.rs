@@ -148,7 +148,7 @@ impl Handover {
         self.channel.limit_setup(config.setup_limit(config.controller_socket_timeout), out);
     }
 
-    fn back_off(&self, cx: &Cx<'_>, host: &mut Host, out: &mut Out) {
+    fn back_off(&mut self, cx: &Cx<'_>, host: &mut Host, out: &mut Out) {
         if self.attempts < ZOOKEEPER_ATTEMPTS {
             self.channel.pause(cx.config().controlled_shutdown_backoff, out);
         } else {
@@ -157,7 +157,7 @@ impl Handover {
     }
 
     pub(super) fn step(&mut self, cx: &mut Cx<'_>, host: &mut Host, event: Event, out: &mut Out) {
-        match self.channel.step(event, out).filter(|_| host.phase == Phase::Leaving) {
+        match self.channel.step(cx, event, out).filter(|_| host.phase == Phase::Leaving) {
             Some(Heard::Response(Api::ControlledShutdownResponse { still_leads: false })) => {
                 host.phase = Phase::Released;
             }

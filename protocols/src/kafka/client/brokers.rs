@@ -172,7 +172,7 @@ impl Brokers {
         out: &mut Out,
     ) -> Option<Heard> {
         let contact = self.contact(broker);
-        let heard = contact.channel.step(event, out)?;
+        let heard = contact.channel.step(cx, event, out)?;
         match heard {
             Heard::Response(_) => contact.failures = 0,
             Heard::Failure { .. } | Heard::Closed => {

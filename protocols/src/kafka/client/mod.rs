@@ -4,7 +4,7 @@
 mod brokers;
 mod leaders;
 
-use sim_engine::{Duration, Ending, Instant, NodeId, Operation, Reply};
+use sim_engine::{Duration, Ending, Instant, NodeId, Operation, Reply, Wait};
 
 use self::brokers::Brokers;
 use self::leaders::Leaders;
@@ -17,7 +17,7 @@ use super::server::Server;
 use super::timers::{Alarm, Timer, time_until};
 use super::topic::{Partition, Topic};
 use super::{Cx, Event, Out};
-use crate::kit::{ClientOptions, Next, Pending, Router};
+use crate::kit::{ClientOptions, Next, Pending, Router, wait_for_reply, wait_to_retry};
 
 const POLL: Timer = Timer::Kafka(Alarm::Poll);
 
@@ -199,6 +199,22 @@ impl Router<Server> for Connector {
             ..Delivery::default()
         };
         self.poll(cx, Some(pending), out);
+    }
+
+    fn wait(&self, cx: &Cx<'_>, timer: Timer) -> Option<Wait> {
+        let config = cx.config();
+        match timer {
+            Timer::Kafka(Alarm::GiveUp) => {
+                let leader = self.delivery.sent_to.or(self.leaders.of(self.delivery.partition));
+                let wait = leader.map_or_else(wait_to_retry, wait_for_reply);
+                Some(wait.by_millis("delivery.timeout.ms", self.delivery_timeout))
+            }
+            POLL if self.brokers.pauses().any(|end| Some(end) == self.polls_at) => {
+                Some(wait_to_retry().by_millis("reconnect.backoff.ms", config.reconnect_backoff))
+            }
+            POLL => Some(wait_to_retry().by_millis("retry.backoff.ms", config.retry_backoff)),
+            _ => None,
+        }
     }
 
     fn on_event(

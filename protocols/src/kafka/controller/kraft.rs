@@ -19,7 +19,7 @@ use crate::kafka::metadata::{Metadata, MetadataRecord, Subject};
 use crate::kafka::roles::{KafkaRole, Line};
 use crate::kafka::timers::{Alarm, Timer};
 use crate::kafka::topic::Topic;
-use crate::kafka::{Cx, Event, Out, Raft};
+use crate::kafka::{Cx, Event, Out, Raft, waits};
 use crate::kit::ReplicatedService;
 use crate::raft::{self, RaftNode};
 use crate::vec_map::VecMap;
@@ -120,6 +120,7 @@ impl QuorumController {
 
     fn step_raft(&mut self, cx: &mut Cx<'_>, event: sim_engine::Event<RaftNode>, out: &mut Out) {
         self.raft.step(&Raft, cx, &cx.config().raft(), event, out);
+        out.revise_waits(|wait| waits::of_quorum(cx.config(), wait));
         self.follow_leadership(cx, out);
     }
 
@@ -266,7 +267,7 @@ impl Active {
     fn on_alarm(&mut self, cx: &Cx<'_>, alarm: Alarm, out: &mut Out) {
         match alarm {
             Alarm::BrokerSession => {
-                self.sessions.expire(cx, &mut self.decisions);
+                self.sessions.expire(cx, &mut self.decisions, out);
                 self.sessions.await_expiry(cx, out);
             }
             Alarm::CreateTopic => self.decisions.stop_waiting(),

@@ -8,13 +8,13 @@ mod zookeeper;
 pub(super) use kraft::QuorumController;
 pub(super) use zookeeper::ZookeeperController;
 
-use sim_engine::Meaning;
+use sim_engine::{Meaning, NodeId};
 
 use super::config::Mode;
 use super::facts::Fact;
 use super::metadata::{Claim, Metadata, MetadataRecord, PartitionState};
 use super::topic::{Partition, Topic};
-use super::{Cx, Out};
+use super::{Cx, Out, waits};
 use crate::kit::to_u64;
 
 /// Emits the facts of a stored record. `before` is the metadata without it.
@@ -25,13 +25,7 @@ fn announce(cx: &Cx<'_>, topic: &Topic, before: &Metadata, record: &MetadataReco
             return announce_creation(cx, topic, *partition, state, out);
         }
         MetadataRecord::Partition(partition, state) => {
-            let has_outsider = topic.replicas(*partition).iter().any(|id| before.is_active(*id));
-            if state.leader.is_none() && has_outsider {
-                out.explain(|| Meaning::BlockedBy {
-                    rule: "no replica that may lead is available".to_owned(),
-                    setting: "unclean.leader.election.enable false".to_owned(),
-                });
-            }
+            explain_if_offline(topic, *partition, state, |id| before.is_active(id), out);
             return announce_change(*partition, before.partition(*partition), state, out);
         }
     };
@@ -45,6 +39,37 @@ fn announce(cx: &Cx<'_>, topic: &Topic, before: &Metadata, record: &MetadataReco
         Mode::Zookeeper => return,
     };
     out.emit_now(fact);
+    for partition in topic.partitions().filter(|_| !is_new && !registration.is_fenced) {
+        let state = before.partition(partition);
+        // An election follows if the broker may lead.
+        if state.claim_of(broker) == Claim::None && !cx.config().unclean_leader_election {
+            let is_running = |id| id == broker || before.is_active(id);
+            explain_if_offline(topic, partition, state, is_running, out);
+        }
+    }
+}
+
+fn explain_if_offline(
+    topic: &Topic,
+    partition: Partition,
+    state: &PartitionState,
+    is_running: impl Fn(NodeId) -> bool,
+    out: &mut Out,
+) {
+    if state.leader.is_some() || state.partition_epoch == 0 {
+        return;
+    }
+    let running = || topic.replicas(partition).iter().copied().filter(|id| is_running(*id));
+    out.explain_wait(|| {
+        let members = state.members().chain(state.last_leader.filter(|_| state.elr.is_empty()));
+        Some(waits::offline(partition, members.collect(), running().collect()))
+    });
+    if running().next().is_some() {
+        out.explain(|| Meaning::BlockedBy {
+            rule: "no replica that may lead is available".to_owned(),
+            setting: "unclean.leader.election.enable false".to_owned(),
+        });
+    }
 }
 
 fn announce_creation(

@@ -6,7 +6,7 @@ use sim_engine::{Instant, Meaning, NodeId};
 use super::decisions::Decisions;
 use crate::kafka::message::{Api, Error, Heartbeat};
 use crate::kafka::timers::{Alarm, Timer, time_until};
-use crate::kafka::{Cx, Out};
+use crate::kafka::{Cx, Out, waits};
 use crate::vec_map::VecMap;
 
 /// Each broker that is not fenced has one.
@@ -45,7 +45,7 @@ impl Sessions {
         out: &mut Out,
     ) -> Result<Api, Error> {
         let Applicant { broker, incarnation, previous_epoch } = applicant;
-        self.expire(cx, decisions);
+        self.expire(cx, decisions, out);
         let broker_epoch = match decisions.metadata.brokers.get(&broker).copied() {
             Some(known) if known.incarnation == incarnation => known.epoch,
             Some(known) if !known.is_fenced => {
@@ -124,10 +124,11 @@ impl Sessions {
     }
 
     /// Fences one broker after the other, the one that has been silent longest first.
-    pub(super) fn expire(&mut self, cx: &Cx<'_>, decisions: &mut Decisions) {
+    pub(super) fn expire(&mut self, cx: &Cx<'_>, decisions: &mut Decisions, out: &mut Out) {
         while let Some((&broker, session)) = self.0.iter().min_by_key(|(_, session)| session.end)
             && session.end <= cx.monotonic()
         {
+            out.explain_wait(|| Some(waits::session(cx.config(), broker)));
             self.fence(decisions, broker);
         }
     }

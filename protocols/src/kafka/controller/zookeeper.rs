@@ -263,7 +263,7 @@ impl ZookeeperController {
         out: &mut Out,
     ) {
         let Some(peer) = self.peers.get_mut(&broker) else { return };
-        match peer.channel.step(event, out) {
+        match peer.channel.step(cx, event, out) {
             // A refusal is final, and only ZooKeeper can end the office.
             Some(Heard::Response(_) | Heard::Due) => {
                 peer.update(cx, broker, self.epoch, &self.stored, out);

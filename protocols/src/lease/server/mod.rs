@@ -39,6 +39,8 @@ impl Service for Server {
     type Fact = Fact;
     type Router = Servers;
 
+    const HAS_CLIENT_TIMES: bool = true;
+
     fn boot(cx: &Cx<'_>, machine: &Machine) -> Self {
         match cx.node_spec().role {
             LeaseRole::Server {} => Self::Issuer(Issuer::new(machine.clone())),

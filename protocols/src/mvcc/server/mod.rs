@@ -167,6 +167,8 @@ impl Service for Database {
     type Fact = Fact;
     type Router = Session;
 
+    const HAS_CLIENT_TIMES: bool = true;
+
     fn command_for(operation: &Operation) -> Option<Self::Command> {
         Statement::of(operation)?;
         match operation {

@@ -66,6 +66,8 @@ impl Service for Server {
     type Fact = Fact;
     type Router = Servers;
 
+    const HAS_CLIENT_TIMES: bool = true;
+
     fn client(cx: &Cx<'_>) -> ClientOptions {
         let times = cx.config().client_times();
         let PaxosRole::Client(settings) = &cx.node_spec().role else { return times.into() };

@@ -39,6 +39,8 @@ impl Service for Server {
     type Fact = Fact;
     type Router = Servers;
 
+    const HAS_CLIENT_TIMES: bool = true;
+
     fn client(cx: &Cx<'_>) -> ClientOptions {
         let times = cx.config().client_times();
         cx.node_spec().role.client().map_or(times.into(), |it| it.options(times, cx.node_list()))

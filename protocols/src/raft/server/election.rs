@@ -46,6 +46,7 @@ impl Server {
         if self.members.is_quorum(takes_part) {
             return;
         }
+        out.explain_wait(|| Some(self.lack_of_voters(takes_part)));
         out.explain(|| {
             let others = self.other_voters();
             let heard = 1 + others.iter().filter(|id| takes_part(**id)).count();

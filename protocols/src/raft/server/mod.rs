@@ -18,6 +18,7 @@ mod requests;
 mod stalls;
 mod ticks;
 mod transfer;
+mod waits;
 
 pub use progress::{Leadership, Progress, ProgressState};
 pub use reads::{ClientReads, ReadQueue, ReadRequest, Requester};

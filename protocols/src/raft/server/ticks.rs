@@ -74,6 +74,7 @@ impl Server {
         if matches!(self.role, Role::Leader(_)) {
             self.on_leader_tick(cx, out);
         } else if self.election_elapsed >= ticks(cx, self.timeout) && !is_stuck {
+            out.explain_wait(|| Some(self.election_wait(cx).lasting(self.timeout)));
             self.election_elapsed = 0;
             self.on_election_timeout(cx, out);
         }

@@ -60,7 +60,7 @@ impl ClusterConfig {
     }
 
     /// The time for which a master refuses commands after it was in a minority.
-    pub(super) fn rejoin_delay(&self) -> Duration {
+    pub(in crate::redis) fn rejoin_delay(&self) -> Duration {
         self.node_timeout.clamp(Duration::millis(500), Duration::secs(5))
     }
 

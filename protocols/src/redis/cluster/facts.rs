@@ -95,6 +95,7 @@ pub enum ClusterFact {
     FailCleared { peer: NodeId, reason: &'static str },
     /// The node serves commands.
     #[fact(weight = 50, topics = FAILURES, caption = "{node} serves commands.")]
+    #[fact(means = Meaning::Unblocks)]
     ClusterStateOk,
     /// A slot has no owner, or a failed one.
     #[fact(

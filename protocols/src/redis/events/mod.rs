@@ -272,7 +272,7 @@ pub enum SentinelEvent {
             ("", Detail::Node(*to))
         ]
     )]
-    #[fact(means = Meaning::AboutCause)]
+    #[fact(means = Meaning::AboutCause, means = Meaning::Unblocks)]
     SwitchMaster {
         /// The old master.
         from: NodeId,

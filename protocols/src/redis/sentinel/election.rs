@@ -54,15 +54,38 @@ impl Sentinel {
         let is_overdue = |since| cx.local_now().since(since) > ANSWER_VALIDITY;
         if !is_odown && self.master.down_since.is_some_and(is_overdue) {
             out.explain(|| Obstacle::NoQuorum.meaning(cx.config()));
+            out.explain_wait(|| {
+                let found = self.sentinels_that(|peer| peer.says_down);
+                Some(crate::redis::waits::lack_of_sentinels(
+                    cx.config(),
+                    self.sentinels_that(|_| true),
+                    found,
+                ))
+            });
         }
         let of = suspect.unwrap_or(&self.master).subject(self.master.node);
         match (std::mem::replace(&mut self.is_odown, is_odown), is_odown) {
             (false, true) => {
+                let since = self.master.down_since.filter(|since| *since < cx.local_now());
+                out.explain_wait(|| {
+                    Some(crate::redis::waits::for_agreement(
+                        cx.config(),
+                        cx.local_now().since(since?),
+                    ))
+                });
                 out.emit(Fact::Sentinel(SentinelEvent::ObjectivelyDown { of, agree, quorum }));
             }
             (true, false) => out.emit(about("-odown", of)),
             _ => {}
         }
+    }
+
+    /// This Sentinel, and the others that fit.
+    pub(super) fn sentinels_that(&self, fits: impl Fn(&super::Peer) -> bool) -> Vec<NodeId> {
+        let others = self.sentinels.iter().filter(|peer| fits(peer)).map(|peer| peer.instance.node);
+        let mut all: Vec<NodeId> = others.chain([self.id]).collect();
+        all.sort_unstable();
+        all
     }
 
     /// Asks the other Sentinels whether the master is down, and during an election for their votes.

@@ -90,6 +90,12 @@ impl Sentinel {
 
     pub(super) fn start_failover(&mut self, cx: &mut Cx<'_>, is_forced: bool, out: &mut Out) {
         let now = cx.local_now();
+        out.explain_wait(|| {
+            let length = now.since(self.failover.started_at.filter(|_| !is_forced)?);
+            let pause = cx.config().sentinel.failover_timeout.times(2);
+            (length <= pause + crate::redis::waits::SLACK)
+                .then(|| crate::redis::waits::for_next_failover(cx.config(), length))
+        });
         self.current_epoch += 1;
         let epoch = self.current_epoch;
         let started_at = Some(now + random_delay(cx));
@@ -143,6 +149,13 @@ impl Sentinel {
         if self.failover.started_at.is_some_and(|at| now.since(at) > timeout) {
             out.emit(Fact::Sentinel(SentinelEvent::NotElected { of, votes, known, needed }));
             out.explain(|| few_votes(votes, known, cx.config()));
+            out.explain_wait(|| {
+                let found =
+                    self.sentinels_that(|peer| peer.vote.is_some_and(|(_, at)| at == epoch));
+                let all = self.sentinels_that(|_| true);
+                let is_minority = found.len() * 2 <= all.len();
+                is_minority.then(|| crate::kit::lack_of_voters(all, |id| found.contains(&id)))
+            });
             self.abort_failover(cx, now, out);
         }
     }
@@ -209,6 +222,9 @@ impl Sentinel {
 
     /// The promoted replica has reported that it is a master.
     pub(super) fn on_promoted(&mut self, cx: &Cx<'_>, node: NodeId, now: Instant, out: &mut Out) {
+        out.explain_wait(|| {
+            Some(crate::redis::waits::for_promotion(node, now.since(self.failover.since)))
+        });
         self.announce(cx);
         self.enter(Phase::ReconfSlaves, now);
         self.save(out);

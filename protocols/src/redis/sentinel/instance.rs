@@ -191,6 +191,12 @@ impl Monitored {
                     Some(at) => ("no PONG", now.since(at)),
                     None => ("role:slave", now.since(self.info.role_since)),
                 };
+                if self.kind == SubjectKind::Master {
+                    let length = time.max(self.link.unanswered_for(now));
+                    out.explain_wait(|| {
+                        Some(crate::redis::waits::for_master(tick.master, length, down_after))
+                    });
+                }
                 let silent = tenths(time);
                 out.emit(Fact::Sentinel(SentinelEvent::SubjectivelyDown { of, why, silent }));
                 if self.kind == SubjectKind::Master && self.link.awaits_first_attempt() {

@@ -138,6 +138,11 @@ impl Link {
         }
     }
 
+    /// Includes the time before the first ping without a reply.
+    pub(super) fn unanswered_for(&self, now: Instant) -> Duration {
+        now.since(self.replied_at)
+    }
+
     /// Sends the commands that are due.
     pub(super) fn send_periodic(&mut self, tick: &Tick<'_>, is_info_due: bool, out: &mut Out) {
         let now = tick.now;

@@ -79,6 +79,7 @@ impl Sentinel {
             out.emit(Fact::Sentinel(SentinelEvent::TiltEntered { jump }));
         } else if self.tilt_since.is_some_and(|since| now.since(since) >= TILT_PERIOD) {
             self.tilt_since = None;
+            out.explain_wait(|| Some(crate::redis::waits::for_end_of_tilt(TILT_PERIOD)));
             out.emit(Fact::Sentinel(SentinelEvent::TiltExited));
         }
     }

@@ -100,6 +100,8 @@ impl Service for Host {
     type Fact = Fact;
     type Router = ArpCache;
 
+    const HAS_CLIENT_TIMES: bool = true;
+
     fn boot(cx: &Cx<'_>, (): &()) -> Self {
         Self {
             number: router_number(cx.node_list(), cx.id()),

@@ -274,6 +274,10 @@ impl Router<Server> for Connector {
         self.transmit(Message::ClientRequest { seq: self.seq, call }, out);
     }
 
+    fn wait(&self, cx: &Cx<'_, Server>, alarm: Alarm) -> Option<sim_engine::Wait> {
+        self.wait(cx, alarm)
+    }
+
     fn on_event(
         &mut self,
         cx: &mut Cx<'_, Server>,

@@ -4,8 +4,10 @@ use sim_engine::Duration;
 
 use super::{Connector, State};
 use crate::kit::Out;
+use crate::kit::{Cx, wait_for_connection, wait_for_reply, wait_to_retry};
 use crate::zab::roles::Alarm;
 use crate::zab::server::Server;
+use sim_engine::Wait;
 
 /// A client that has sent nothing for this time pings that much earlier.
 const PING_LEAD: Duration = Duration::secs(1);
@@ -51,6 +53,24 @@ impl Connector {
         } else if idle > PING_LEAD {
             let rest = self.third().as_nanos().saturating_sub((idle + PING_LEAD).as_nanos());
             out.set_timer(Alarm::Ping, Duration::nanos(rest));
+        }
+    }
+
+    pub(super) fn wait(&self, cx: &Cx<'_, Server>, alarm: Alarm) -> Option<Wait> {
+        let server = self.server()?;
+        match (alarm, self.state) {
+            (Alarm::Reconnect, State::Dialing) => {
+                Some(wait_for_connection(server).by_millis("sessionTimeout", self.timeout))
+            }
+            (Alarm::Reconnect, _) => Some(wait_to_retry().by_time("client_backoff", self.backoff)),
+            (Alarm::Silence, _) => {
+                Some(wait_for_reply(server).by_millis("sessionTimeout", self.timeout))
+            }
+            (Alarm::Retry | Alarm::GiveUp, _) => {
+                let limit = self.settings.give_up.unwrap_or(cx.config().client_give_up);
+                Some(wait_for_reply(server).by_time("client_give_up", limit))
+            }
+            _ => None,
         }
     }
 

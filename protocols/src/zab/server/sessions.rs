@@ -124,6 +124,11 @@ impl Server {
         let Role::Leader(leader) = &mut self.role else { return };
         set_expiry(cx, out);
         for session in leader.sessions.take_expired(due(cx)) {
+            out.explain_wait(|| {
+                let asked =
+                    cx.node_list().node_spec(session.client).role.wanted_timeout(cx.config());
+                Some(crate::zab::waits::for_session(cx.config().granted(asked)))
+            });
             report_bound(cx, session.client, true, out);
             out.emit_now(Fact::SessionExpired { client: session.client, session: session.number });
             self.propose(cx, (session, 0), Change::CloseSession, out);

@@ -3,19 +3,43 @@
 use sim_engine::{Duration, LinkId, NodeId};
 
 use super::{Cx, Handler, HandlerStage, Out, Role, Server};
+use crate::kit::wait_to_retry;
 use crate::zab::facts::Fact;
 use crate::zab::message::Message;
 use crate::zab::mutants::{KEEPS_SILENT_LEARNERS, NO_QUORUM_CHECK};
 use crate::zab::obstacles;
 use crate::zab::roles::{Alarm, Port};
 use crate::zab::state::Call;
+use crate::zab::{ZabConfig, waits};
+use sim_engine::Wait;
 
 /// Sets the timer for the next half tick.
 pub(super) fn set_tick(cx: &Cx<'_>, out: &mut Out) {
     out.set_timer(Alarm::Tick, Duration::nanos(cx.config().tick_time.as_nanos() / 2));
 }
 
+impl Handler {
+    /// Its last packet, or the proposal that it has not acknowledged.
+    fn silent_since(&self) -> sim_engine::Instant {
+        self.awaited.map_or(self.heard, |(_, at)| at.min(self.heard))
+    }
+}
+
 impl Server {
+    pub(in crate::zab) fn wait(&self, config: &ZabConfig, alarm: Alarm) -> Option<Wait> {
+        match (alarm, &self.role) {
+            (Alarm::Silence, Role::Learner(learner)) => {
+                Some(waits::for_leader(config, learner.leader, learner.has_history))
+            }
+            (Alarm::Init, _) => Some(waits::for_synchronization(config)),
+            (Alarm::Finalize, _) => Some(waits::for_better_vote(config)),
+            (Alarm::Notification, _) => Some(waits::for_votes()),
+            (Alarm::Connect, _) => Some(wait_to_retry()),
+            (Alarm::Tick | Alarm::Expiry, _) => Some(waits::for_tick(config)),
+            _ => None,
+        }
+    }
+
     pub(super) fn on_half_tick(&mut self, cx: &mut Cx<'_>, out: &mut Out) {
         if self.has_disk_error() {
             return self.stop_leading(cx, "it cannot write its log", out);
@@ -33,14 +57,18 @@ impl Server {
             if cx.mutant(KEEPS_SILENT_LEARNERS) {
                 return false;
             }
-            let since = handler.awaited.map_or(handler.heard, |(_, at)| at.min(handler.heard));
             let is_synced = handler.stage == HandlerStage::Synced;
-            now.since(since) > if is_synced { patience } else { cx.config().init_time() }
+            now.since(handler.silent_since())
+                > if is_synced { patience } else { cx.config().init_time() }
         };
         let silent = leader.learners.iter().filter(|(_, handler)| is_silent(handler));
         for learner in silent.map(|(id, _)| *id).collect::<Vec<_>>() {
             out.close(LinkId::accepted(learner, Port::Quorum));
-            leader.learners.remove(&learner);
+            let lost = leader.learners.remove(&learner);
+            out.explain_wait(|| {
+                let silent = now.since(lost?.silent_since());
+                Some(waits::for_followers(cx.config(), learner, silent))
+            });
             out.emit_now(Fact::LearnerLost { learner });
         }
         // A follower counts while it synchronizes, too (`LearnerHandler.synced`).

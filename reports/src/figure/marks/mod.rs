@@ -12,10 +12,12 @@ mod health;
 mod joint;
 pub(crate) mod losses;
 mod majorities;
+mod members;
 mod message_labels;
 mod messages;
 mod network_faults;
 mod node_faults;
+pub(crate) mod outages;
 mod places;
 mod sources;
 mod steps;
@@ -46,9 +48,11 @@ const KINDS: &[Kind] = &[
     health::marks,
     joint::marks,
     majorities::marks,
+    members::marks,
     messages::marks,
     network_faults::marks,
     node_faults::marks,
+    outages::marks,
     places::marks,
     sources::marks,
     steps::marks,

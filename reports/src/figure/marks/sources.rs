@@ -9,7 +9,7 @@ use crate::story::words;
 use crate::svg::{Px, Rect, Token};
 
 /// The distance of the top of the strip from the center of the lane.
-const BELOW: Px = 125;
+pub(super) const BELOW: Px = 125;
 
 /// What a node uses from a time on.
 #[derive(Clone, Debug)]

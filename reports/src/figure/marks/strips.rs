@@ -19,7 +19,11 @@ pub(super) struct Colors {
 }
 
 /// A part of a strip, with the first of the texts that fits.
-pub(super) fn part(rect: Rect, texts: [String; 2], colors: Colors) -> [Mark; 2] {
+pub(super) fn part(
+    rect: Rect,
+    texts: impl IntoIterator<Item = String>,
+    colors: Colors,
+) -> [Mark; 2] {
     let mut label = Label::new(Rank::Interval);
     for text in texts {
         let tag = Tag::new(text, Font::SMALL, colors.ink).on(Home::Strip);

@@ -118,6 +118,16 @@ pub enum Meaning {
         /// The time since the write.
         lag: Duration,
     },
+    /// Fact: a set that decides has other members, such as the replicas that must have each write.
+    /// If it changes in a run, a band below the lane of each member shows it.
+    Members {
+        /// The label of the band: `in the ISR`.
+        name: &'static str,
+        /// The members so far. Only those of the first such fact count; none if the set is new.
+        before: Vec<NodeId>,
+        /// The members from now on.
+        now: Vec<NodeId>,
+    },
     /// State: all entries up to this index are committed, also those that the view omits.
     CommittedUpTo(u64),
     /// State: the entries up to this index are in a snapshot instead of the log.
@@ -356,6 +366,12 @@ pub enum Meaning {
         /// Its settings with their values, as the real system spells them; empty if it has none.
         setting: String,
     },
+    /// Step of a node, see [`Effects::explain_wait`](super::Effects::explain_wait): a wait ends in
+    /// it, or the node lacks something.
+    Waited(Box<super::Wait>),
+    /// Fact: from now on the node may serve what it has refused, or send clients to a server that
+    /// does. The explanation of an outage goes back to it. A change of its role needs no such fact.
+    Unblocks,
     /// Fact: the reply to a command of an administrator, which `expect.replies` can state.
     Replies {
         /// The command, as it is typed.

@@ -17,6 +17,7 @@ mod operation;
 mod outage;
 mod topics;
 mod view;
+mod wait;
 
 pub(crate) use clock::Clock;
 pub use context::StepContext;
@@ -42,6 +43,7 @@ pub use topics::Topics;
 pub use view::{
     Caption, Cell, Detail, FactView, Lexicon, Mark, NodeView, RoleClass, Row, Standing, Tone,
 };
+pub use wait::{Wait, WaitKind};
 
 use std::fmt::{Debug, Display};
 use std::hash::Hash;

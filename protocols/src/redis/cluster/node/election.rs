@@ -20,6 +20,7 @@ use crate::redis::{Cx, Out};
 /// The last attempt of a replica.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(super) struct Election {
+    scheduled_at: Instant,
     starts_at: Option<Instant>,
     rank: u32,
     /// The epoch, once the votes are requested.
@@ -63,6 +64,11 @@ impl Member {
             self.election.starts_at = Some(now);
         }
         if self.election.starts_at.is_none_or(|at| now.since(at) > timeout.times(2)) {
+            out.explain_wait(|| {
+                let length = now.since(self.election.starts_at?);
+                let has_waited = length <= timeout.times(2) + crate::redis::waits::SLACK;
+                has_waited.then(|| crate::redis::waits::for_next_election(cx.config(), length))
+            });
             self.schedule_election(cx, master, out);
         }
         if self.election.epoch.is_none() && self.manual.is_none() {
@@ -76,6 +82,11 @@ impl Member {
         match self.election.epoch {
             _ if now.since(start) > timeout => {
                 if std::mem::take(&mut self.election.is_open) {
+                    out.explain_wait(|| {
+                        let voters = self.conf().nodes().filter(|node| self.is_voter(cx, *node));
+                        let has_voted = |node| self.election.votes.contains(&node);
+                        Some(crate::kit::lack_of_voters(voters.collect(), has_voted))
+                    });
                     ClusterFact::ElectionExpired { votes, masters, timeout }.emit(out);
                 }
             }
@@ -145,13 +156,19 @@ impl Member {
         let rank = if is_manual { 0 } else { self.rank(cx, master) };
         let delay_ms = if is_manual { 0 } else { 500 + cx.choose(500) + u64::from(rank) * 1000 };
         let starts_at = Some(cx.monotonic() + Duration::millis(delay_ms));
-        self.election = Election { starts_at, rank, ..Election::default() };
+        self.election =
+            Election { scheduled_at: cx.monotonic(), starts_at, rank, ..Election::default() };
         let (offset, rivals) = (self.server.cluster_offset(), self.rivals(cx, master));
         ClusterFact::ElectionScheduled { delay_ms, rank, offset, rivals, is_manual }.emit(out);
         self.announce(cx, self.replicas_of(master).filter(|it| *it != self.id).collect(), out);
     }
 
     fn request_votes(&mut self, cx: &Cx<'_>, out: &mut Out) {
+        out.explain_wait(|| {
+            Some(crate::redis::waits::for_own_turn(
+                cx.monotonic().since(self.election.scheduled_at),
+            ))
+        });
         let epoch = self.conf().current_epoch + 1;
         self.raise_current_epoch(epoch);
         self.save(out);

@@ -27,6 +27,12 @@ impl Member {
             if cx.monotonic().since(ping.silent_since) > timeout && !self.is_failing(peer) {
                 self.pfail.insert(peer);
                 self.health = None;
+                out.explain_wait(|| {
+                    let silent = cx.monotonic().since(ping.silent_since);
+                    self.conf()
+                        .has_slots(peer)
+                        .then(|| crate::redis::waits::for_pong(cx.config(), peer, silent))
+                });
                 let (agree, masters) = (self.agreement(peer), self.conf().size);
                 let fact = if self.is_master() {
                     ClusterFact::Pfail {
@@ -108,6 +114,13 @@ impl Member {
     }
 
     fn declare_failure(&mut self, cx: &Cx<'_>, peer: NodeId, out: &mut Out) {
+        out.explain_wait(|| {
+            let suspected_at = self.pings.get(&peer)?.silent_since + node_timeout(cx);
+            let length = cx.monotonic().since(suspected_at);
+            self.conf()
+                .has_slots(peer)
+                .then(|| crate::redis::waits::for_reports(cx.config(), peer, length))
+        });
         self.mark_failed(cx, peer, out);
         if self.is_master() || !cx.mutant(SILENT_REPLICA) {
             self.broadcast(&Message::Fail(peer), out);
@@ -165,6 +178,10 @@ impl Member {
         } else if !self.conf().has_slots(peer) {
             "master without slots is reachable again"
         } else if cx.monotonic().since(*since) > node_timeout(cx).times(2) {
+            let length = cx.monotonic().since(*since);
+            out.explain_wait(|| {
+                Some(crate::redis::waits::for_end_of_fail(cx.config(), peer, length))
+            });
             "master is reachable again and was not replaced"
         } else {
             return;

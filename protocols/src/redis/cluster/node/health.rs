@@ -52,13 +52,27 @@ impl Member {
         let is_ok = health == Health::Good && (self.is_ok || !is_master || now >= self.writable_at);
         if std::mem::replace(&mut self.is_ok, is_ok) != is_ok {
             let fact = match health {
-                Health::Good => ClusterFact::ClusterStateOk,
+                Health::Good => {
+                    let has_waited =
+                        is_master && now <= self.writable_at + crate::redis::waits::SLACK;
+                    out.explain_wait(|| {
+                        has_waited.then(|| crate::redis::waits::for_rejoin(cx.config()))
+                    });
+                    ClusterFact::ClusterStateOk
+                }
                 Health::Uncovered(slot) => {
                     out.explain(|| Obstacle::Uncovered.meaning(cx.config()));
                     ClusterFact::Uncovered { slot: slot.into(), is_master }
                 }
                 Health::Minority(reachable) => {
                     out.explain(|| Obstacle::Minority.meaning(cx.config()));
+                    out.explain_wait(|| {
+                        let voters =
+                            self.conf().nodes().filter(|node| self.conf().has_slots(*node));
+                        Some(crate::kit::lack_of_voters(voters.collect(), |id| {
+                            !self.is_failing(id)
+                        }))
+                    });
                     ClusterFact::Minority { reachable, masters, is_master }
                 }
             };

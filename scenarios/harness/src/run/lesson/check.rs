@@ -9,9 +9,10 @@ use crate::run::captions::placeholders;
 use crate::run::names::Names;
 
 /// What `omits` accepts besides kinds of messages.
-const PARTS: [&str; 9] = [
+const PARTS: [&str; 10] = [
     "insets",
     "lens",
+    "members",
     "tables",
     "summaries",
     "timers",

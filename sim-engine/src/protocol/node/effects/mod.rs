@@ -4,7 +4,7 @@ mod execution;
 
 use super::links::LinkId;
 use super::operation::Ending;
-use super::{Durable, Meaning, Node, Span};
+use super::{Durable, Meaning, Node, Span, Wait};
 use crate::id::{EventId, NodeId, OpId, Ticket};
 use crate::time::Duration;
 
@@ -170,12 +170,31 @@ impl<N: Node> Default for Effects<N> {
 
 impl<N: Node> Effects<N> {
     /// Adds a meaning to the event that the node is handling. This is no effect: it changes neither
-    /// the run nor its digest, and `meaning` is called only if everything is recorded and
-    /// the node is not embedded.
+    /// the run nor its digest, and `meaning` is called only if everything is recorded. The
+    /// meanings of an embedded node are dropped.
     #[inline]
     pub fn explain(&mut self, meaning: impl FnOnce() -> Meaning) {
         if let Some(meanings) = &mut self.meanings {
             meanings.push(meaning());
+        }
+    }
+
+    /// Declares a wait that ends in this step, like [`explain`](Self::explain). The wait of an
+    /// embedded node reaches its host without the setting, which has another name there.
+    #[inline]
+    pub fn explain_wait(&mut self, wait: impl FnOnce() -> Option<Wait>) {
+        if let Some(meanings) = &mut self.meanings {
+            meanings.extend(wait().map(Box::new).map(Meaning::Waited));
+        }
+    }
+
+    /// Replaces the waits of this step so far, to name the settings for an embedded node.
+    #[inline]
+    pub fn revise_waits(&mut self, revise: impl Fn(Wait) -> Wait) {
+        for meaning in self.meanings.iter_mut().flatten() {
+            if let Meaning::Waited(wait) = meaning {
+                **wait = revise((**wait).clone());
+            }
         }
     }
 
@@ -309,7 +328,11 @@ impl<N: Node> Effects<N> {
 
     /// Returns an empty list for an embedded node. Its ticket numbers continue those of this list.
     pub(crate) fn nested<G: Node>(&self) -> Effects<G> {
-        Effects { list: Vec::new(), tickets: self.tickets, meanings: None }
+        Effects {
+            list: Vec::new(),
+            tickets: self.tickets,
+            meanings: self.meanings.as_ref().map(|_| Vec::new()),
+        }
     }
 
     /// Removes the datagrams for a node, and returns them.
@@ -333,6 +356,11 @@ impl<N: Node> Effects<N> {
     ) -> Vec<Ticket> {
         let mut tickets = Vec::new();
         self.tickets = embedded.tickets;
+        for meaning in embedded.meanings.into_iter().flatten() {
+            if let Meaning::Waited(wait) = meaning {
+                self.explain_wait(|| Some(Wait { setting: None, ..*wait }));
+            }
+        }
         for released in embedded.list {
             if let Effect::Persist { ticket: Some(ticket), .. } = &released.effect {
                 tickets.push(*ticket);

@@ -1,0 +1,31 @@
+//! Waits that many protocols share.
+
+use sim_engine::{NodeId, Wait, WaitKind};
+
+use crate::caption;
+
+/// A node waits for the reply to a request, and then gives up that attempt.
+pub fn wait_for_reply(peer: NodeId) -> Wait {
+    Wait::new(WaitKind::Attempt, caption!("{node} waits for the reply of {peer}", peer))
+}
+
+/// A node waits for a connection, and then gives up that attempt.
+pub fn wait_for_connection(peer: NodeId) -> Wait {
+    Wait::new(WaitKind::Attempt, caption!("{node} tries to connect to {peer}", peer))
+}
+
+/// A node pauses before it repeats an attempt.
+pub fn wait_to_retry() -> Wait {
+    Wait::new(WaitKind::Pause, caption!("{node} pauses before it tries again"))
+}
+
+/// Fewer than a majority of the voters take part in an election.
+pub fn lack_of_voters(voters: Vec<NodeId>, takes_part: impl Fn(NodeId) -> bool) -> Wait {
+    let found: Vec<NodeId> = voters.iter().copied().filter(|voter| takes_part(*voter)).collect();
+    let what = if found.is_empty() {
+        caption!("{node} needs a majority of the voters {voters}, and finds none", voters)
+    } else {
+        caption!("{node} needs a majority of the voters {voters}, and finds {found}", voters, found)
+    };
+    Wait::new(WaitKind::Lack, what)
+}

@@ -1,0 +1,72 @@
+//! What nodes wait for, with the options behind it, for the explanation of outages.
+
+use sim_engine::{NodeId, Wait, WaitKind};
+
+use super::config::ElasticsearchConfig;
+use super::message::Alarm;
+use crate::kit::{caption, wait_for_connection};
+
+/// The checks have [`for_check`].
+pub(super) fn of_alarm(config: &ElasticsearchConfig, alarm: Alarm) -> Option<Wait> {
+    let deadline = |what| Wait::new(WaitKind::Deadline, what);
+    Some(match alarm {
+        Alarm::Connect(peer) => wait_for_connection(NodeId::new(peer))
+            .by_time("discovery.probe.connect_timeout", config.connect_timeout),
+        Alarm::FindPeers | Alarm::Election if config.is_zen() => {
+            Wait::new(WaitKind::Attempt, caption!("{node} looks for a master"))
+                .by_time("discovery.zen.ping_timeout", config.zen_ping_timeout)
+        }
+        Alarm::FindPeers => Wait::new(WaitKind::Pause, caption!("{node} looks for a master"))
+            .by_time("discovery.find_peers_interval", config.find_peers_interval),
+        Alarm::Election => {
+            Wait::new(WaitKind::Attempt, caption!("{node} waits before an election"))
+                .by_time("cluster.election.initial_timeout", config.election_initial_timeout)
+        }
+        Alarm::Publish => deadline(caption!("{node} waits until all nodes apply a cluster state"))
+            .by_time("cluster.publish.timeout", config.publish_timeout),
+        Alarm::Lag(peer) => {
+            let peer = NodeId::new(peer);
+            deadline(caption!("{node} waits until {peer} applies a cluster state", peer))
+                .by_time("cluster.follower_lag.timeout", config.follower_lag_timeout)
+        }
+        Alarm::DelayedAllocation(peer) => {
+            let peer = NodeId::new(peer);
+            deadline(caption!("{node} waits for {peer} before it replaces its replicas", peer))
+                .by_time("index.unassigned.node_left.delayed_timeout", config.delayed_timeout)
+        }
+        Alarm::WriteTimeout => {
+            Wait::new(WaitKind::Attempt, caption!("{node} holds a write until it has a primary"))
+                .by_time("write_timeout", config.write_timeout)
+        }
+        _ => return None,
+    })
+}
+
+/// `is_open` tells that a check has timed out, instead of the pause before the next one.
+pub(super) fn for_check(
+    config: &ElasticsearchConfig,
+    is_master: bool,
+    is_open: bool,
+    kind: WaitKind,
+    peer: NodeId,
+) -> Wait {
+    let times = config.check_times(is_master);
+    let [timeout, interval] = match (config.is_zen(), is_master) {
+        (true, _) => ["discovery.zen.fd.ping_timeout", "discovery.zen.fd.ping_interval"],
+        (false, true) => [
+            "cluster.fault_detection.follower_check.timeout",
+            "cluster.fault_detection.follower_check.interval",
+        ],
+        (false, false) => [
+            "cluster.fault_detection.leader_check.timeout",
+            "cluster.fault_detection.leader_check.interval",
+        ],
+    };
+    if is_open {
+        Wait::new(kind, caption!("{node} waits for {peer} to answer a check", peer))
+            .by_time(timeout, times.timeout)
+    } else {
+        Wait::new(kind, caption!("{node} waits until its next check of {peer}", peer))
+            .by_time(interval, times.interval)
+    }
+}

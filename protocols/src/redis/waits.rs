@@ -1,0 +1,88 @@
+//! What Sentinels and the nodes of a cluster wait for, for the explanation of outages. They do all
+//! their work in one tick, so each rule names the wait that it ends.
+
+use sim_engine::{Caption, Duration, NodeId, Wait, WaitKind};
+
+use super::RedisConfig;
+use crate::kit::caption;
+
+/// A rule is checked this soon after its time is over.
+pub(super) const SLACK: Duration = Duration::millis(250);
+
+fn rule(what: Caption, length: Duration) -> Wait {
+    Wait::new(WaitKind::Deadline, what).lasting(length)
+}
+
+fn by_node_timeout(wait: Wait, config: &RedisConfig) -> Wait {
+    wait.by_millis("cluster-node-timeout", config.cluster.node_timeout)
+}
+
+pub(super) fn for_tick() -> Wait {
+    Wait::new(WaitKind::Pause, caption!("{node} waits until its next tick"))
+}
+
+pub(super) fn for_master(peer: NodeId, silent: Duration, down_after: Duration) -> Wait {
+    rule(caption!("{node} waits for a reply of the master {peer}", peer), silent)
+        .by_millis("down-after-milliseconds", down_after)
+}
+
+pub(super) fn for_agreement(config: &RedisConfig, length: Duration) -> Wait {
+    rule(caption!("{node} waits until enough Sentinels agree"), length)
+        .by("quorum", &config.sentinel.quorum)
+}
+
+pub(super) fn for_next_failover(config: &RedisConfig, length: Duration) -> Wait {
+    rule(caption!("{node} waits after a failover that has not succeeded"), length)
+        .by_millis("failover-timeout", config.sentinel.failover_timeout)
+}
+
+pub(super) fn for_promotion(peer: NodeId, length: Duration) -> Wait {
+    rule(caption!("{node} waits until {peer} reports that it is a master", peer), length)
+}
+
+pub(super) fn for_end_of_tilt(length: Duration) -> Wait {
+    rule(caption!("{node} decides nothing in TILT mode"), length)
+}
+
+pub(super) fn lack_of_sentinels(
+    config: &RedisConfig,
+    all: Vec<NodeId>,
+    found: Vec<NodeId>,
+) -> Wait {
+    let what =
+        caption!("{node} needs more of the Sentinels {all} than {found} to agree", all, found);
+    Wait::new(WaitKind::Lack, what).by("quorum", &config.sentinel.quorum)
+}
+
+/// A ping is due half a node timeout after the last reply, and is waited for for a whole one.
+pub(super) fn for_pong(config: &RedisConfig, peer: NodeId, silent: Duration) -> Wait {
+    let half = Duration::nanos(config.cluster.node_timeout.as_nanos() / 2);
+    by_node_timeout(
+        rule(caption!("{node} waits for a pong of {peer}", peer), silent + half),
+        config,
+    )
+}
+
+pub(super) fn for_reports(config: &RedisConfig, peer: NodeId, length: Duration) -> Wait {
+    let what = caption!("{node} waits until a majority of the masters suspects {peer}", peer);
+    by_node_timeout(rule(what, length), config)
+}
+
+pub(super) fn for_own_turn(length: Duration) -> Wait {
+    rule(caption!("{node} delays its election, by its rank"), length)
+}
+
+pub(super) fn for_next_election(config: &RedisConfig, length: Duration) -> Wait {
+    let what = caption!("{node} waits after an election that it has not won");
+    by_node_timeout(rule(what, length), config)
+}
+
+pub(super) fn for_rejoin(config: &RedisConfig) -> Wait {
+    let what = caption!("{node} refuses commands for a while after it has rejoined");
+    by_node_timeout(rule(what, config.cluster.rejoin_delay()), config)
+}
+
+pub(super) fn for_end_of_fail(config: &RedisConfig, peer: NodeId, length: Duration) -> Wait {
+    let what = caption!("{node} keeps {peer} marked as failed, in case of a failover", peer);
+    by_node_timeout(rule(what, length), config)
+}

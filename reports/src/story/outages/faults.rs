@@ -1,0 +1,90 @@
+//! The faults that can hold up a message, a timer or a sync.
+
+use sim_engine::{FaultView, Instant, NodeId, NodePart};
+
+use super::reason::{Kind, Reason};
+use crate::story::{Scene, fault_words, words};
+
+/// A message on the way to the end of an outage.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) struct Hop {
+    pub(super) from: NodeId,
+    pub(super) to: NodeId,
+}
+
+/// A fault, or the time in which a node is down.
+#[derive(Clone, Debug)]
+pub(super) struct Hindrance<'a> {
+    pub(super) from: Instant,
+    /// [`Instant::NEVER`] if it does not end.
+    pub(super) to: Instant,
+    pub(super) reason: Reason,
+    what: What<'a>,
+}
+
+#[derive(Clone, Copy, Debug)]
+enum What<'a> {
+    Down(NodeId),
+    Fault(&'a FaultView),
+}
+
+pub(super) fn all<'a>(scene: &Scene<'a>) -> Vec<Hindrance<'a>> {
+    let downs = scene.downs.iter().map(|down| {
+        let name = words::name(&scene.trace.node_list, down.node);
+        let state = if down.is_crash { "is down" } else { "has not started" };
+        Hindrance {
+            from: down.from,
+            to: down.to.unwrap_or(Instant::NEVER),
+            reason: Reason::new(Kind::Fault, format!("{name} {state}")),
+            what: What::Down(down.node),
+        }
+    });
+    let faults = scene.conditions.iter().filter_map(|fault| {
+        let began = scene.causes.get(&fault.event)?;
+        Some(Hindrance {
+            from: fault.from,
+            to: fault.to.unwrap_or(Instant::NEVER),
+            reason: Reason::new(
+                Kind::Fault,
+                fault_words::began(scene.trace, began, fault.view, None).text,
+            ),
+            what: What::Fault(fault.view),
+        })
+    });
+    downs.chain(faults).collect()
+}
+
+impl Hindrance<'_> {
+    pub(super) fn overlaps(&self, from: Instant, to: Instant) -> bool {
+        self.from < to && from < self.to
+    }
+
+    pub(super) fn is_down(&self, node: NodeId) -> bool {
+        matches!(self.what, What::Down(down) if down == node)
+    }
+
+    pub(super) fn affects(&self, node: NodeId, wanted: NodePart) -> bool {
+        matches!(self.what, What::Fault(&FaultView::Node { node: own, part, .. })
+            if own == node && part == wanted)
+    }
+
+    /// Returns `true` if no message is processed on this way.
+    pub(super) fn stops(&self, Hop { from, to }: Hop) -> bool {
+        match self.what {
+            What::Fault(FaultView::Partition { groups }) => {
+                let side = |node| groups.iter().position(|group| group.contains(&node));
+                side(from) != side(to)
+            }
+            What::Fault(cut @ FaultView::Cut { .. }) => cut.cuts(from, to),
+            What::Fault(_) => self.affects(to, NodePart::Pause),
+            What::Down(node) => node == to,
+        }
+    }
+
+    /// Returns `true` if a message on this way can be late. A fault of the network does not tell
+    /// its links.
+    pub(super) fn may_delay(&self, hop: Hop) -> bool {
+        matches!(self.what, What::Fault(FaultView::Network { .. }))
+            || self.affects(hop.to, NodePart::Processor)
+    }
+}

@@ -1,0 +1,103 @@
+//! Splits each outage into its waits and faults. `docs/reference/outages.md` has the method.
+
+mod faults;
+mod reason;
+mod standstill;
+mod walk;
+
+pub(crate) use reason::{Kind, Reason};
+
+use sim_engine::{Ending, Key, Operation, Outage, TraceEvent};
+
+use self::walk::{Landmarks, Walk};
+use super::{Op, Scene, Window};
+use crate::report::Report;
+use crate::sort::Sort;
+
+/// An interval of an outage with one reason.
+#[derive(Clone, Debug)]
+pub(crate) struct Part {
+    pub(crate) span: Window,
+    pub(crate) reason: Reason,
+}
+
+/// All the time of an outage with one reason.
+#[derive(Clone, Debug)]
+pub(crate) struct Share<'p> {
+    pub(crate) nanos: u64,
+    pub(crate) reason: &'p Reason,
+}
+
+/// An outage, with parts that cover it without a gap.
+#[derive(Clone, Debug)]
+pub(crate) struct Explained {
+    pub(crate) outage: Outage,
+    pub(crate) parts: Vec<Part>,
+}
+
+impl Explained {
+    /// The reasons in the order of their first parts.
+    pub(crate) fn shares(&self) -> Vec<Share<'_>> {
+        let mut shares: Vec<Share<'_>> = Vec::new();
+        for part in &self.parts {
+            match shares.iter_mut().find(|share| *share.reason == part.reason) {
+                Some(share) => share.nanos += part.span.nanos(),
+                None => shares.push(Share { nanos: part.span.nanos(), reason: &part.reason }),
+            }
+        }
+        shares
+    }
+}
+
+/// The outages of a run, by time.
+pub(crate) fn of(report: &Report) -> Vec<Explained> {
+    let outages = report.outcome.outages(&report.trace, report.refusals);
+    if outages.is_empty() {
+        return Vec::new();
+    }
+    explain(&Scene::of(report), outages)
+}
+
+pub(super) fn explain(scene: &Scene<'_>, mut outages: Vec<Outage>) -> Vec<Explained> {
+    outages.order_by(|outage| outage.time.start);
+    let landmarks = Landmarks::of(scene);
+    let explained = |outage: Outage| {
+        let mut walk = Walk::new(scene, &landmarks, &outage);
+        match first_served(scene, &outage) {
+            Some(reply) => walk.follow(Some(reply)),
+            None => standstill::explain_end(&mut walk),
+        }
+        Explained { parts: walk.finish(), outage }
+    };
+    outages.into_iter().map(explained).collect()
+}
+
+/// The reply that shows that the outage is over: the first success of the kind of operation that
+/// has suffered last. Others may be served by another shard, or without a quorum.
+fn first_served<'a>(scene: &Scene<'a>, outage: &Outage) -> Option<&'a TraceEvent> {
+    let first = scene.ops.partition_point(|op| op.from < outage.time.start);
+    let own = scene.ops[first..].iter().filter(|op| op.client == outage.client);
+    let success = |op: &Op<'a>| match op.end {
+        Some((at, reply, Ending::Ok(_))) if at >= outage.time.end => Some(reply),
+        _ => None,
+    };
+    let has_suffered =
+        |op: &&Op<'a>| success(op).is_some() || !matches!(op.end, Some((.., Ending::Ok(_))));
+    let during = own.clone().take_while(|op| op.from < outage.time.end);
+    let wanted = during.filter(has_suffered).last().map(|op| kind_of(op.operation));
+    let alike = own.clone().filter(|op| Some(kind_of(op.operation)) == wanted).find_map(success);
+    let reply = alike.or_else(|| own.filter(|_| outage.has_ended).find_map(success))?;
+    scene.causes.get(&reply).copied()
+}
+
+/// Whether it only reads, and its key.
+fn kind_of(operation: &Operation) -> (bool, Option<Key>) {
+    match *operation {
+        Operation::Read { key } => (true, Some(key)),
+        Operation::Write { key, .. }
+        | Operation::Append { key, .. }
+        | Operation::Cas { key, .. }
+        | Operation::Increment { key } => (false, Some(key)),
+        _ => (false, None),
+    }
+}

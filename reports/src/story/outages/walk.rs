@@ -1,0 +1,444 @@
+//! The way backward from the end of an outage, from each event to its cause.
+//!
+//! A node that repeats an attempt has its timer as the cause, but succeeds because something else
+//! has changed meanwhile. There the way leaves the timer for that change: a new leader, a rule that
+//! has ended its wait, or the end of a fault that was in the way of the attempt.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use sim_engine::{
+    EventId, EventKind, Instant, Meaning, NodeId, NodePart, Outage, TraceEvent, Wait, WaitKind,
+};
+
+use super::faults::{self, Hindrance, Hop};
+use super::reason::{Kind, Reason};
+use super::{Part, standstill};
+use crate::sort::Sort;
+use crate::story::{Scene, Window, before, words};
+
+/// The pauses or attempts in a row that count for their timer.
+const REPEATS_MAX: usize = 3;
+/// A message is late if it takes this many times as long as the median.
+const LATE_FACTOR: u64 = 3;
+
+/// What the walks of one run share.
+#[derive(Debug)]
+pub(super) struct Landmarks<'a> {
+    /// By time.
+    changes: Vec<Change<'a>>,
+    pub(super) hindrances: Vec<Hindrance<'a>>,
+    /// The longest time in nanoseconds that a message takes without being late.
+    transit_max: u64,
+}
+
+/// An event after which an attempt can succeed.
+#[derive(Clone, Copy, Debug)]
+struct Change<'a> {
+    event: &'a TraceEvent,
+    node: NodeId,
+    /// Otherwise it matters only to the node and to those that ask it.
+    is_new_leader: bool,
+}
+
+impl<'a> Landmarks<'a> {
+    pub(super) fn of(scene: &Scene<'a>) -> Self {
+        let mut leaders = BTreeSet::new();
+        let mut changes = Vec::new();
+        for event in scene.events() {
+            let Some(node) = event.node else { continue };
+            let is_new_leader = match &event.what {
+                EventKind::StateChanged(standing) if standing.leads => leaders.insert(node),
+                EventKind::StateChanged(_) | EventKind::Crashed { .. } => {
+                    leaders.remove(&node);
+                    false
+                }
+                EventKind::Fact(_) if scene.trace.meanings(event).contains(&Meaning::Unblocks) => {
+                    false
+                }
+                EventKind::Viewed(_) => continue,
+                _ if ended_rule(scene, event).is_some() => false,
+                _ => continue,
+            };
+            if !matches!(event.what, EventKind::Crashed { .. }) {
+                changes.push(Change { event, node, is_new_leader });
+            }
+        }
+        let arrivals = scene.messages.iter().filter_map(|message| match message.fate {
+            crate::story::Fate::Arrived { at, .. } => Some(at.since(message.sent_at).as_nanos()),
+            _ => None,
+        });
+        let mut transits: Vec<u64> = arrivals.collect();
+        transits.order();
+        let median = transits.get(transits.len() / 2).copied().unwrap_or(0);
+        Self { changes, hindrances: faults::all(scene), transit_max: median * LATE_FACTOR }
+    }
+}
+
+fn waits<'a>(scene: &Scene<'a>, step: &TraceEvent) -> impl Iterator<Item = &'a Wait> + use<'a> {
+    scene.trace.meanings(step).iter().filter_map(|meaning| match meaning {
+        Meaning::Waited(wait) if wait.kind != WaitKind::Lack => Some(&**wait),
+        _ => None,
+    })
+}
+
+/// The wait of a rule that ends in this step. Of several, the last one has waited for the others.
+fn ended_rule<'a>(scene: &Scene<'a>, step: &TraceEvent) -> Option<&'a Wait> {
+    let rules = waits(scene, step).filter(|wait| wait.length.is_some());
+    rules.max_by_key(|wait| wait.length)
+}
+
+#[derive(Debug)]
+pub(super) struct Walk<'s, 'a> {
+    pub(super) scene: &'s Scene<'a>,
+    pub(super) landmarks: &'s Landmarks<'a>,
+    pub(super) client: NodeId,
+    outage: Window,
+    /// The time from here on has its parts, the latest one first.
+    now: Instant,
+    parts: Vec<Part>,
+    leg: Leg,
+    /// The changes and rules that the way has passed.
+    passed: BTreeSet<EventId>,
+}
+
+/// The way since it has last left the causes.
+#[derive(Debug, Default)]
+struct Leg {
+    began_at: Instant,
+    /// The latest one first.
+    hops: Vec<Hop>,
+    repeats: BTreeMap<(NodeId, &'static str), usize>,
+}
+
+/// A timer or an idle time that precedes an attempt.
+#[derive(Debug)]
+struct Interval<'a> {
+    node: NodeId,
+    name: &'static str,
+    kind: WaitKind,
+    reason: Reason,
+    since: Instant,
+    /// The step that has begun it.
+    begin: Option<&'a TraceEvent>,
+}
+
+impl<'s, 'a> Walk<'s, 'a> {
+    pub(super) fn new(scene: &'s Scene<'a>, landmarks: &'s Landmarks<'a>, outage: &Outage) -> Self {
+        Self {
+            scene,
+            landmarks,
+            client: outage.client,
+            outage: Window { from: outage.time.start, to: outage.time.end },
+            now: outage.time.end,
+            parts: Vec::new(),
+            leg: Leg::default(),
+            passed: BTreeSet::new(),
+        }
+    }
+
+    /// The time that has no part yet.
+    pub(super) const fn rest(&self) -> Window {
+        Window { from: self.outage.from, to: self.now }
+    }
+
+    /// Gives the time back to `from` a reason.
+    pub(super) fn claim(&mut self, from: Instant, reason: Reason) {
+        let from = from.max(self.outage.from);
+        if from < self.now {
+            self.parts.push(Part { span: Window { from, to: self.now }, reason });
+            self.now = from;
+        }
+    }
+
+    /// Takes back the parts before a time.
+    fn give_back(&mut self, until: Instant) {
+        self.now = self.now.max(until.min(self.outage.to));
+        self.parts.retain(|part| part.span.to > self.now);
+        if let Some(earliest) = self.parts.last_mut() {
+            earliest.span.from = self.now;
+        }
+    }
+
+    fn begin_leg(&mut self, at: Instant) {
+        self.leg = Leg { began_at: at, ..Leg::default() };
+    }
+
+    /// Where the causes end, the way goes on with what the client was doing at that time.
+    pub(super) fn follow(&mut self, mut next: Option<&'a TraceEvent>) {
+        self.begin_leg(next.map_or(self.now, |event| event.at));
+        let mut resumed_at = None;
+        while self.now > self.outage.from {
+            if let Some(event) = next {
+                next = self.step(event);
+            } else if resumed_at.replace(self.now) == Some(self.now) {
+                break;
+            } else {
+                self.begin_leg(self.now);
+                next = self.activity_of_client();
+            }
+        }
+    }
+
+    /// The end of the operation that is open now, or else the begin of the next one.
+    fn activity_of_client(&self) -> Option<&'a TraceEvent> {
+        let own = self.scene.ops.iter().filter(|op| op.client == self.client);
+        let events = own.flat_map(|op| [Some((op.from, op.invoked)), op.end.map(|e| (e.0, e.1))]);
+        let (_, event) = events.flatten().find(|(at, _)| *at >= self.now)?;
+        self.scene.causes.get(&event).copied()
+    }
+
+    /// The parts in the order of time.
+    pub(super) fn finish(mut self) -> Vec<Part> {
+        self.claim(self.outage.from, Reason::failing());
+        let mut parts = std::mem::take(&mut self.parts);
+        parts.reverse();
+        // The messages between failing attempts belong to them.
+        for index in 1..parts.len() {
+            let is_failing = |part: &Part| part.reason == Reason::failing();
+            if parts[index].reason.kind == Kind::Work && is_failing(&parts[index - 1]) {
+                parts[index].reason = Reason::failing();
+            }
+        }
+        join_equal(&mut parts);
+        for part in parts.iter_mut().filter(|part| part.reason == Reason::failing()) {
+            if let Some(reason) = standstill::reason_in(&self, part.span, self.outage) {
+                part.reason = reason;
+            }
+        }
+        join_equal(&mut parts);
+        parts
+    }
+
+    /// Explains the time before an event, and returns the event from which the way goes on.
+    fn step(&mut self, event: &'a TraceEvent) -> Option<&'a TraceEvent> {
+        let node = event.node?;
+        if let Some(rule) = ended_rule(self.scene, event).filter(|_| self.passed.insert(event.id)) {
+            let since = before(event.at, rule.length?);
+            self.claim(since, Reason::declared(self.scene, node, rule));
+            self.begin_leg(since);
+            return self.last_input(node, since, event.id);
+        }
+        match event.what {
+            EventKind::TimerFired { timer, waited } if event.cause.is_none() => {
+                self.on_timer(event, node, timer, before(event.at, waited))
+            }
+            EventKind::Invoked { .. } => self.on_operation(event, node),
+            EventKind::Started { .. } => {
+                let mut downs = self.landmarks.hindrances.iter();
+                let down = downs.find(|down| down.is_down(node) && down.to == event.at)?;
+                self.claim(down.from, down.reason.clone());
+                None
+            }
+            EventKind::Synced { .. } => {
+                let is_write = |it: &TraceEvent| matches!(it.what, EventKind::Written { .. });
+                let write = self.last_of(node, event.at, event.id, is_write)?;
+                self.on_disk(node, write.at, event.at);
+                Some(write)
+            }
+            _ => {
+                let cause = *self.scene.causes.get(&event.cause?).filter(|it| it.id < event.id)?;
+                match cause.node.filter(|sender| *sender != node) {
+                    Some(from) => self.on_hop(Hop { from, to: node }, cause, event),
+                    None => {
+                        self.on_disk(node, cause.at, event.at);
+                        Some(cause)
+                    }
+                }
+            }
+        }
+    }
+
+    fn last_of(
+        &self,
+        node: NodeId,
+        at: Instant,
+        below: EventId,
+        fits: impl Fn(&TraceEvent) -> bool,
+    ) -> Option<&'a TraceEvent> {
+        let earlier = self.scene.events_back_from(at).take_while(|it| it.at >= self.outage.from);
+        earlier.filter(|it| it.node == Some(node) && it.id < below).find(|it| fits(it))
+    }
+
+    /// The last step of a node up to a time.
+    fn last_input(&self, node: NodeId, at: Instant, below: EventId) -> Option<&'a TraceEvent> {
+        self.last_of(node, at, below, |event| {
+            use EventKind::{Delivered, LinkDown, LinkUp, Started, TimerFired};
+            matches!(event.what, Delivered { .. } | TimerFired { .. } | Started { .. })
+                || matches!(event.what, LinkUp { .. } | LinkDown { .. })
+        })
+    }
+
+    /// Gives the latest fault that fits its share of an interval. `after` is the reason for the
+    /// time after its end. Returns `false` if there is none.
+    fn blame(
+        &mut self,
+        span: Window,
+        fits: impl Fn(&Hindrance<'_>) -> bool,
+        after: Reason,
+    ) -> bool {
+        let overlapping =
+            self.landmarks.hindrances.iter().filter(|it| it.overlaps(span.from, span.to));
+        let Some(fault) = overlapping.filter(|it| fits(it)).max_by_key(|it| it.to.min(span.to))
+        else {
+            return false;
+        };
+        self.claim(fault.to, after);
+        self.claim(fault.from.max(span.from), fault.reason.clone());
+        true
+    }
+
+    fn on_disk(&mut self, node: NodeId, from: Instant, to: Instant) {
+        if from < to {
+            let slows = |fault: &Hindrance<'_>| {
+                fault.affects(node, NodePart::Disk) || fault.affects(node, NodePart::Pause)
+            };
+            let name = words::name(&self.scene.trace.node_list, node);
+            let rest = Reason::new(Kind::Fault, format!("{name} completes a slow sync"));
+            self.blame(Window { from, to }, slows, rest);
+        }
+        self.claim(from, Reason::work());
+    }
+
+    fn on_hop(
+        &mut self,
+        hop: Hop,
+        sent: &'a TraceEvent,
+        arrival: &TraceEvent,
+    ) -> Option<&'a TraceEvent> {
+        let span = Window { from: sent.at, to: arrival.at };
+        if !self.leg.hops.contains(&hop) {
+            self.leg.hops.push(hop);
+        }
+        if span.nanos() > self.landmarks.transit_max {
+            let names = [hop.from, hop.to].map(|id| words::name(&self.scene.trace.node_list, id));
+            let late = format!("a message from {} to {} is still on its way", names[0], names[1]);
+            let late = Reason::new(Kind::Fault, late);
+            // A reset reaches a client long after another node could have served it.
+            let change = self.latest_change(hop.to, span.from).filter(|it| it.is_new_leader);
+            let cut = change.filter(|_| !matches!(arrival.what, EventKind::Delivered { .. }));
+            let span = Window { from: cut.map_or(span.from, |it| it.event.at), ..span };
+            let _ = self.blame(span, |fault| fault.stops(hop), late.clone())
+                || self.blame(span, |fault| fault.may_delay(hop), late);
+            if let Some(change) = cut {
+                self.claim(span.from, Reason::work());
+                return self.leave_for(change);
+            }
+        }
+        self.claim(span.from, Reason::work());
+        Some(sent)
+    }
+
+    fn on_timer(
+        &mut self,
+        fired: &TraceEvent,
+        node: NodeId,
+        name: &'static str,
+        since: Instant,
+    ) -> Option<&'a TraceEvent> {
+        // A paused node acts on its timers when it resumes.
+        let is_resumed =
+            |it: &Hindrance<'_>| it.affects(node, NodePart::Pause) && it.to == fired.at;
+        self.blame(Window { from: since, to: fired.at }, is_resumed, Reason::work());
+        let is_set =
+            |it: &TraceEvent| matches!(it.what, EventKind::TimerSet { timer, .. } if timer == name);
+        let begin = self.last_of(node, since, fired.id, is_set);
+        let (kind, reason) = match waits(self.scene, fired).find(|wait| wait.length.is_none()) {
+            Some(wait) => (wait.kind, Reason::declared(self.scene, node, wait)),
+            None => {
+                let owner = words::name(&self.scene.trace.node_list, node);
+                let clause = format!("{owner} waits for its {name} timer");
+                (WaitKind::Pause, Reason::new(Kind::Unknown, clause))
+            }
+        };
+        if kind == WaitKind::Deadline {
+            self.claim(since, reason);
+            return begin;
+        }
+        self.on_interval(Interval { node, name, kind, reason, since, begin })
+    }
+
+    fn on_operation(&mut self, invoked: &TraceEvent, node: NodeId) -> Option<&'a TraceEvent> {
+        let is_end = |it: &TraceEvent| matches!(it.what, EventKind::Finished { .. });
+        let begin = self.last_of(node, invoked.at, invoked.id, is_end);
+        let name = words::name(&self.scene.trace.node_list, node);
+        let reason = Reason::new(Kind::Wait, format!("{name} is idle until its next operation"));
+        let since = begin.map_or(self.outage.from, |end| end.at);
+        let kind = WaitKind::Pause;
+        self.on_interval(Interval { node, name: "operation", kind, reason, since, begin })
+    }
+
+    /// The attempt after this interval has succeeded, or has led to the success.
+    fn on_interval(&mut self, interval: Interval<'a>) -> Option<&'a TraceEvent> {
+        let Interval { node, since, reason, .. } = interval;
+        let change = self.latest_change(node, since);
+        let fault = self.latest_repair(node, since, change);
+        if let Some(fault) = fault.filter(|it| change.is_none_or(|own| own.event.at < it.to)) {
+            self.give_back(fault.to);
+            self.claim(fault.to, reason);
+            self.claim(fault.from, fault.reason.clone());
+            return None;
+        }
+        if let Some(change) = change {
+            self.claim(change.event.at, reason);
+            return self.leave_for(change);
+        }
+        // What has happened after the outage does not count.
+        let repeats = self.leg.repeats.entry((node, interval.name)).or_default();
+        *repeats += usize::from(since < self.now);
+        let is_endless = *repeats > REPEATS_MAX;
+        match (is_endless, self.scene.is_client(node)) {
+            (true, true) => self.claim(since, Reason::failing()),
+            (true, false) if interval.kind == WaitKind::Pause => return None,
+            _ => self.claim(since, reason),
+        }
+        interval.begin
+    }
+
+    fn leave_for(&mut self, change: Change<'a>) -> Option<&'a TraceEvent> {
+        self.give_back(change.event.at);
+        self.begin_leg(change.event.at);
+        if ended_rule(self.scene, change.event).is_none() {
+            self.passed.insert(change.event.id);
+        }
+        Some(change.event)
+    }
+
+    /// The last change since a time that the attempt of a node may have needed.
+    fn latest_change(&self, node: NodeId, since: Instant) -> Option<Change<'a>> {
+        let changes = &self.landmarks.changes;
+        let end = changes.partition_point(|change| change.event.at <= self.leg.began_at);
+        let recent = changes[..end].iter().rev().take_while(|change| change.event.at > since);
+        let matters = |change: &&Change<'a>| {
+            let is_asked =
+                |hop: &Hop| hop.to == change.node && (hop.from == node || change.is_new_leader);
+            change.node == node || self.leg.hops.iter().any(is_asked)
+        };
+        recent.filter(|change| !self.passed.contains(&change.event.id)).find(matters).copied()
+    }
+
+    /// The last fault that has ended since a time, and was in the way of the attempt. Beside a new
+    /// leader, only the way to that one counts: other nodes may have taken part by chance.
+    fn latest_repair(
+        &self,
+        node: NodeId,
+        since: Instant,
+        change: Option<Change<'_>>,
+    ) -> Option<&'s Hindrance<'a>> {
+        let has_leader = change.is_some_and(|change| change.is_new_leader);
+        let needed = self.leg.hops.iter().filter(|hop| !has_leader || hop.from == node);
+        let ended = self.landmarks.hindrances.iter().filter(|fault| {
+            since < fault.to && fault.to <= self.leg.began_at && fault.from < self.now
+        });
+        ended.filter(|fault| needed.clone().any(|hop| fault.stops(*hop))).max_by_key(|it| it.to)
+    }
+}
+
+fn join_equal(parts: &mut Vec<Part>) {
+    parts.dedup_by(|later, earlier| {
+        let is_equal = later.reason == earlier.reason;
+        if is_equal {
+            earlier.span.to = later.span.to;
+        }
+        is_equal
+    });
+}
