@@ -81,6 +81,7 @@ impl<P: Clone> Log<P> {
     /// The index of the last entry; 0 if the log is empty.
     #[inline]
     pub fn last_index(&self) -> u64 {
+        // Compacted entries keep their indexes.
         self.start.index + to_index(self.entries.len())
     }
 
@@ -99,6 +100,8 @@ impl<P: Clone> Log<P> {
     /// The term of the entry at `index`, including the last compacted one.
     #[inline]
     pub fn term_at(&self, index: u64) -> Option<u64> {
+        // The consistency check of the first entry after a snapshot needs this term
+        // (Raft paper §7).
         if index == self.start.index {
             return Some(self.start.term);
         }
@@ -124,12 +127,14 @@ impl<P: Clone> Log<P> {
         let mut hasher = DigestHasher::default();
         let mut digest = self.digests.last().copied().unwrap_or(self.start.digest);
         for entry in entries {
+            // Each digest includes the previous one, so one comparison covers a whole prefix.
             hasher.word(digest);
             hasher.word(entry.digest);
             digest = std::mem::take(&mut hasher).digest().0;
             self.entries.push(entry.clone());
             self.digests.push(digest);
         }
+        self.assert_one_digest_per_entry();
     }
 
     /// Removes all entries after `index`.
@@ -137,6 +142,7 @@ impl<P: Clone> Log<P> {
         let keep = to_position(index.saturating_sub(self.start.index));
         self.entries.truncate(keep);
         self.digests.truncate(keep);
+        self.assert_one_digest_per_entry();
     }
 
     /// Removes the entries up to `index`, which a snapshot replaces. Does nothing if the log is
@@ -148,6 +154,8 @@ impl<P: Clone> Log<P> {
         let dropped = to_position(index - self.start.index);
         self.entries.drain(..dropped);
         self.digests.drain(..dropped);
+        self.assert_one_digest_per_entry();
+        // The digest carries over, so logs that are compacted differently stay comparable.
         self.start = LogStart { index, term, digest };
     }
 
@@ -177,12 +185,16 @@ impl<P: Clone> Log<P> {
     /// Returns `true` if a log with this end is at least as up-to-date as this one: the later last
     /// term wins, then the longer log.
     pub fn is_up_to_date(&self, last_term: u64, last_index: u64) -> bool {
+        // Length alone is not enough: a deposed leader can have many uncommitted entries
+        // (Raft paper §5.4.1).
         (last_term, last_index) >= (self.last_term(), self.last_index())
     }
 
     /// The number of `entries` after `prev` that the log already has, up to the first conflict.
     pub fn known_prefix(&self, prev: u64, entries: &[Entry<P>]) -> usize {
         let mine = self.entries_after(prev, u32::MAX);
+        // A leader creates one entry per index, so equal terms mean equal entries
+        // (Raft paper §5.3).
         mine.iter().zip(entries).take_while(|(mine, theirs)| mine.term == theirs.term).count()
     }
 
@@ -197,6 +209,10 @@ impl<P: Clone> Log<P> {
         let fits = entries.last().is_none_or(|entry| entry.term <= term);
         let fitting = if fits { upto } else { entries.partition_point(|entry| entry.term <= term) };
         self.start.index + to_index(fitting)
+    }
+
+    fn assert_one_digest_per_entry(&self) {
+        assert_eq!(self.entries.len(), self.digests.len(), "each entry has a digest");
     }
 }
 

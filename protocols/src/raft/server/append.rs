@@ -24,6 +24,7 @@ impl Server {
     ) {
         let context = append.context;
         let is_stale = append.term < self.durable.term;
+        // A deposed leader must not change the log. The reply makes it step down (§5.1).
         if is_stale && !cx.mutant(STALE_TERM_ACCEPT) {
             let reply =
                 AppendReply { term: self.durable.term, result: AppendResult::Stale, context };
@@ -40,6 +41,7 @@ impl Server {
             return;
         }
         if !is_stale {
+            // Before the consistency check: a leader is alive even if its entries do not fit.
             self.accept_leader(cx, from, append.term, out);
         }
         let log = &self.durable.log;
@@ -51,6 +53,7 @@ impl Server {
             let reply = AppendReply { term: self.durable.term, result, context };
             return out.send(from, Message::AppendEntriesReply(reply));
         }
+        // The consistency check: if this one entry matches, so do all before it (§5.3).
         let fits = log.matches(append.prev_index, append.prev_term)
             || cx.mutant(NO_PREV_CHECK) && append.prev_index <= log.last_index();
         if !fits && self.connections.awaits_heartbeat {
@@ -68,12 +71,15 @@ impl Server {
             self.raise_commit(cx, append.commit.min(self.durable.log.last_index()), out);
         }
         self.apply_committed(cx, out);
+        // The log can be longer, but only the part up to `index` is known to match the leader's.
         let result = AppendResult::Matches { index, brought };
         let reply = AppendReply { term: self.durable.term, result, context };
         let reply = Message::AppendEntriesReply(reply);
         if cx.mutant(ACK_BEFORE_FSYNC) {
             out.send_now(from, reply);
         } else {
+            // The reply waits for the disk: the leader counts it as a durable copy
+            // (dissertation §3.8).
             out.send(from, reply);
         }
     }
@@ -120,24 +126,30 @@ impl Server {
         term: u64,
         out: &mut Out,
     ) {
+        assert!(term >= self.durable.term, "a deposed leader is not followed");
         let emits_fact = cx.config().profile == Profile::Paper;
         if emits_fact && term > self.durable.term && !matches!(self.role, Role::Follower) {
             let own_term = self.durable.term;
             out.emit(Fact::MessageHigherTerm { from: leader, term, own_term });
         }
         if term > self.durable.term || !matches!(self.role, Role::Follower) {
+            // A candidate of the same term has lost: a term has at most one leader (§5.2).
             self.become_follower(cx, term, Some(leader), out);
         }
         self.set_leader(cx, Some(leader), out);
+        // The leader can base a lease on the reply to this message (dissertation §6.4.1).
         self.lease_acked_at = Some(cx.monotonic());
         self.reset_election_timer(cx, out);
     }
 
     fn reject(&self, leader: NodeId, append: &AppendRequest, out: &mut Out) {
         let log = &self.durable.log;
+        // The leader's terms before `prev_index` are at most `prev_term`, so entries of later terms
+        // cannot match (etcd `findConflictByTerm`).
         let hint_index = log.last_at_most(append.prev_index, append.prev_term);
         let hint_term = log.term_at(hint_index).unwrap_or(0);
         let prev_index = append.prev_index;
+        assert!(hint_index <= prev_index, "a hint never points after the rejected index");
         out.emit(Fact::AppendRejected { from: leader, prev: prev_index, hint: hint_index });
         let result = AppendResult::Conflict { prev_index, hint_index, hint_term };
         let reply = AppendReply { term: self.durable.term, result, context: append.context };
@@ -157,16 +169,21 @@ impl Server {
         let known = self.durable.log.known_prefix(prev_index, &entries);
         let keep = prev_index + u64::try_from(known).unwrap_or(u64::MAX);
         let last = self.durable.log.last_index();
+        assert!(keep <= last, "the matching entries are in the log");
         let conflicts = known < entries.len() || cx.mutant(TRUNCATE_ALWAYS);
         if conflicts && keep < last {
+            // The leader has every committed entry (§5.4), so a conflicting one is not committed.
             let dropped = self.describe_entries(keep + 1, last);
             out.persist(&mut self.durable, Delta::TruncateAfter(keep));
             out.emit(Fact::LogTruncated { from: keep + 1, to: last, dropped, leader });
+            // A removed entry can be the configuration in effect (dissertation §4.1).
             self.note_truncated_members(cx, keep, out);
         }
         self.raise_commit(cx, commit, out);
+        // A repeated message must not append its entries twice (§5.5).
         entries.drain(..known);
         if !entries.is_empty() {
+            assert_eq!(self.durable.log.last_index(), keep, "entries keep the leader's indexes");
             out.persist(&mut self.durable, Delta::Append(entries));
             self.note_appended_members(cx, keep + 1, out);
         }

@@ -70,6 +70,7 @@ impl Server {
         }
         let log = self.log_end();
         let (last_index, last_term) = (log.index, log.term);
+        // The next term is only named: an isolated server must not raise it (dissertation §9.6).
         let request = VoteRequest { term: term + 1, last_index, last_term, transfer: false };
         for peer in self.other_voters() {
             out.send(peer, Message::PreVote(request));
@@ -78,6 +79,7 @@ impl Server {
 
     /// Starts an election: increases the term, votes for itself and requests the other votes.
     pub(super) fn campaign(&mut self, cx: &mut Cx<'_>, transfer: bool, out: &mut Out) {
+        assert!(!matches!(self.role, Role::Leader(_)), "a leader starts no election");
         let term = self.durable.term + 1;
         // Persist the vote first: after a crash the server must not vote for another candidate in
         // this term.
@@ -87,6 +89,7 @@ impl Server {
         out.emit(Fact::BecameCandidate { term });
         out.emit(self.vote_request(false));
         self.set_leader(cx, None, out);
+        // Votes can split. A new random timeout makes another split unlikely (§5.2).
         if !cx.mutant(CANDIDATE_GIVES_UP) {
             self.restart_election_timer(cx, out);
         }
@@ -195,6 +198,8 @@ impl Server {
         let is_newer = request.term > self.durable.term;
         let is_ignored =
             if is_newer { self.is_in_lease(cx, false) } else { self.may_have_acked_lease(cx) };
+        // Not even the term is adopted, or a removed server could depose a working leader
+        // (dissertation §4.2.3). A transfer is exempt: the leader itself has requested it.
         if !request.transfer && request.term >= self.durable.term && is_ignored {
             return out.emit(self.lease_fact(cx, candidate, false));
         }
@@ -202,6 +207,7 @@ impl Server {
             self.on_higher_term(cx, candidate, request.term, out);
         }
         let decision = self.decision(candidate, &request, false);
+        // A learner votes, too: it may not have received its promotion yet (dissertation §4.1).
         let granted = request.term == self.durable.term
             && self.can_vote_for(cx, candidate)
             && self.is_log_up_to_date(cx, &request)
@@ -214,9 +220,12 @@ impl Server {
             let vote = VoteReply { term: self.durable.term, granted: false };
             return out.send(candidate, Message::RequestVoteReply(vote));
         }
+        // The reply waits for this write, so a restart cannot free the vote (dissertation §3.8).
         if self.durable.vote.is_none() {
             self.persist_vote(cx, request.term, Some(candidate), out);
         }
+        assert_eq!(self.durable.vote, Some(candidate), "a granted vote is recorded");
+        // A rejection leaves the timer alone: an outdated candidate must not delay a better one.
         self.reset_election_timer(cx, out);
         out.emit(Fact::VoteCast(decision));
         let vote = VoteReply { term: request.term, granted: true };
@@ -237,6 +246,7 @@ impl Server {
             return out.emit(self.lease_fact(cx, candidate, true));
         }
         let decision = self.decision(candidate, &request, true);
+        // A PreVote binds the voter to nothing, so several candidates can get one for a term.
         let is_free = request.term > self.durable.term
             || request.term == self.durable.term && self.can_vote_for(cx, candidate);
         let granted = is_free && self.is_log_up_to_date(cx, &request);
@@ -286,6 +296,7 @@ impl Server {
         out: &mut Out,
     ) {
         let term = self.durable.term;
+        // The term of a granted PreVote has not begun, so only a rejection reveals a higher one.
         if !vote.granted && vote.term > term {
             return self.on_higher_term(cx, from, vote.term, out);
         }
@@ -323,6 +334,7 @@ impl Server {
         term: u64,
         out: &mut Out,
     ) {
+        assert!(term > self.durable.term, "the term is higher than the server's own");
         if !matches!(self.role, Role::Follower) && cx.config().profile == Profile::Paper {
             let own_term = self.durable.term;
             out.emit(Fact::MessageHigherTerm { from, term, own_term });
@@ -332,6 +344,8 @@ impl Server {
 
     /// Becomes the leader after a won election.
     fn become_leader(&mut self, cx: &mut Cx<'_>, out: &mut Out) {
+        assert!(matches!(self.role, Role::Candidate(_)), "only a candidate becomes leader");
+        assert_eq!(self.durable.vote, Some(self.id), "a leader has voted for itself");
         let term = self.durable.term;
         let votes = self.quorum_members(cx).count_voters(|id| match &self.role {
             Role::Candidate(votes) => votes.of(id) == Some(true),
@@ -365,6 +379,7 @@ impl Votes {
 
     fn count(&mut self, from: NodeId, granted: bool) {
         let list = if granted { &mut self.granted } else { &mut self.rejected };
+        // The network can duplicate a reply.
         if !list.contains(&from) {
             list.push(from);
         }

@@ -15,6 +15,7 @@ use crate::raft::state::{Chunk, ChunkReply, Delta, Incoming, LogStart, Snapshot}
 impl Server {
     /// Takes a snapshot if enough entries were applied since the last one.
     pub(super) fn compact_if_due(&mut self, cx: &Cx<'_>, out: &mut Out) {
+        assert!(self.snapshot_index() <= self.applied, "a snapshot has only applied entries");
         let after = cx.config().compact_after;
         if after > 0 && self.applied - self.snapshot_index() >= after {
             self.take_snapshot(cx, out);
@@ -34,14 +35,18 @@ impl Server {
         if index <= self.snapshot_index() {
             return;
         }
+        // The last index and term stay for the consistency check of the next entry. The
+        // configuration is that of this index: a later one can still be overwritten (§7).
         let snapshot = Snapshot {
             last: LogStart { index, term, digest },
             members: self.configs.as_of(index),
             records: self.machine.records(),
         };
         let records = u64::try_from(snapshot.records.len()).unwrap_or(u64::MAX);
+        // Nothing waits for this write: if it is lost, the log still has the entries.
         out.persist_lazily(&mut self.durable, Delta::Snapshot(Arc::new(snapshot)));
         out.emit(Fact::Upkeep(Upkeep::SnapshotTaken { index, term, records }));
+        // The last entries stay, so that a follower that lags a little needs no snapshot.
         let until = index.saturating_sub(cx.config().compact_keeps);
         if until > self.durable.log.start().index {
             out.persist_lazily(&mut self.durable, Delta::Compact(until));
@@ -70,8 +75,10 @@ impl Server {
         if chunk.term == term && matches!(self.role, Role::Leader(_)) {
             return;
         }
+        // Each part restarts the election timeout, so a long transfer causes no election (§7).
         self.accept_leader(cx, from, chunk.term, out);
         let term = self.durable.term;
+        // A late or repeated snapshot would undo applied entries (etcd `restore`).
         let is_old = chunk.last.index <= self.commit && !cx.mutant(SNAPSHOT_REWINDS);
         if !is_old {
             let incoming = Incoming::take(self.incoming.take(), chunk);
@@ -83,6 +90,7 @@ impl Server {
             };
             self.install(cx, from, snapshot, out);
         }
+        // Only the committed part of the log is certain to match the leader's.
         let result = AppendResult::Matches { index: self.commit, brought: 0 };
         let reply = AppendReply { term, result, context: 0 };
         out.send(from, Message::AppendEntriesReply(reply));
@@ -93,9 +101,12 @@ impl Server {
         let last = snapshot.last;
         let keeps_log = self.durable.log.matches(last.index, last.term);
         self.machine = restore(&snapshot.records, cx);
+        // The snapshot is written first: a crash in between must not leave the server with neither.
+        // `repair_log` completes the second step after a restart.
         out.persist(&mut self.durable, Delta::Snapshot(Arc::new(snapshot)));
         let after = if keeps_log { Delta::Compact(last.index) } else { Delta::RestartLog };
         out.persist(&mut self.durable, after);
+        assert_eq!(self.durable.log.start().index, last.index, "the log follows the snapshot");
         self.commit = last.index;
         self.applied = last.index;
         self.awaiting_apply.clear();
@@ -117,6 +128,7 @@ impl Server {
         };
         let progress = &mut leader.state.progress[position];
         let ProgressState::Snapshot { index, offset } = progress.state else { return };
+        // A duplicate reply must not send a part again, or the copies would multiply.
         if index != reply.index || offset == reply.received {
             return;
         }

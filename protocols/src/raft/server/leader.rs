@@ -43,7 +43,9 @@ impl Server {
             self.on_higher_term(cx, from, term, out);
             return None;
         }
+        // A reply from an earlier term describes a log that may have been overwritten since.
         let leader = self.as_leader().filter(|leader| leader.durable.term == term)?;
+        // A removed member can still reply.
         let position = leader.state.position_of(from)?;
         leader.state.progress[position].is_active = true;
         Some((leader, position))

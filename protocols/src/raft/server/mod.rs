@@ -130,6 +130,7 @@ impl Server {
             election_elapsed: 0,
             heartbeat_elapsed: 0,
             last_contact: cx.monotonic(),
+            // The server may have confirmed a lease just before it crashed.
             lease_acked_at: (durable.term > 0).then(|| cx.monotonic()),
             commit: if cx.mutant(FORGETS_COMMIT) { 0 } else { durable.commit_at_boot() },
             applied: 0,
@@ -143,6 +144,7 @@ impl Server {
         };
         if let Some(snapshot) = &durable.snapshot {
             server.applied = snapshot.last.index;
+            // A snapshot contains only committed entries (§7).
             server.commit = server.commit.max(server.applied);
             server.machine = restore(&snapshot.records, cx);
         }
@@ -184,7 +186,7 @@ impl Server {
         if cx.config().profile == Profile::Etcd {
             self.emit_leader_change(cx, leader, out);
         }
-        debug_assert!(self.applied <= self.commit, "applied {} > {}", self.applied, self.commit);
+        assert!(self.applied <= self.commit, "only committed entries are applied");
     }
 
     fn on_started(&mut self, cx: &mut Cx<'_>, out: &mut Out) {
@@ -247,7 +249,8 @@ impl Server {
         vote: Option<NodeId>,
         out: &mut Out,
     ) {
-        debug_assert!(term >= self.durable.term, "terms never decrease");
+        assert!(term >= self.durable.term, "terms never decrease");
+        assert!(term > self.durable.term || self.durable.vote.is_none(), "one vote per term");
         let delta = Delta::TermAndVote { term, vote };
         let vote_is_lost = vote.is_some() && cx.mutant(crate::raft::mutants::VOTE_NOT_DURABLE);
         if vote_is_lost || cx.mutant(TERM_NOT_DURABLE) {
@@ -265,12 +268,15 @@ impl Server {
         out: &mut Out,
     ) {
         let old = self.durable.term;
+        assert!(term >= old, "a server never returns to an earlier term");
         let led = matches!(self.role, Role::Leader(_));
         let was_follower = matches!(self.role, Role::Follower);
         if term > old {
+            // Only a new term frees the vote: a candidate that gives up has used its own (§5.2).
             self.persist_vote(cx, term, None, out);
         }
         self.role = Role::Follower;
+        // The next leader can put other commands at these indexes. The clients retry (§8).
         self.awaiting_apply.clear();
         if led {
             out.cancel_timer(Alarm::Heartbeat);
@@ -313,6 +319,7 @@ impl Server {
     /// the same message: after a restart, the configuration in effect must not be older than the
     /// one the log is based on.
     pub(super) fn raise_commit(&mut self, cx: &Cx<'_>, index: u64, out: &mut Out) {
+        // A late message, or a new leader, can report a lower commit index.
         if index <= self.commit {
             return;
         }
@@ -338,6 +345,7 @@ impl Server {
             let state = self.machine.state_digest();
             out.emit_now(Fact::Applied { index, term, state, executed });
             if changes_members {
+                // In etcd's profile a configuration takes effect only now (`applyConfChange`).
                 self.update_members(cx, out);
             }
             if let Some(request_id) = self.awaiting_apply.remove(&index)
@@ -363,6 +371,7 @@ impl Server {
         if let Role::Leader(leadership) = &mut self.role
             && leadership.note_synced(ticket, last)
         {
+            // The leader's own copy can be the one that completes a majority.
             self.advance_commit(cx, out);
         }
         self.on_own_vote_synced(cx, ticket, out);

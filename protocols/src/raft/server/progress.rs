@@ -76,6 +76,7 @@ impl Leadership {
     pub(super) fn new(me: NodeId, members: &Membership, last_index: u64) -> Self {
         let mut leadership = Self {
             progress: Vec::new(),
+            // The vote requests waited for all earlier writes, so the whole log is on disk.
             own_match: last_index,
             pending_writes: VecDeque::new(),
             reads: ReadQueue::default(),
@@ -86,6 +87,7 @@ impl Leadership {
             missed_tick_at: None,
         };
         leadership.set_members(me, members, last_index);
+        // The first CheckQuorum counts only replies to this leader.
         leadership.progress.iter_mut().for_each(|progress| progress.is_active = false);
         leadership
     }
@@ -135,6 +137,7 @@ impl Progress {
     fn new(peer: NodeId, last_index: u64) -> Self {
         Self {
             peer,
+            // The peer's log is unknown. The first probe assumes that it is complete (§5.3).
             matched: 0,
             next: last_index + 1,
             state: ProgressState::Probe,
@@ -169,6 +172,8 @@ impl Progress {
     pub(super) fn note_sent(&mut self, last: u64) {
         match self.state {
             ProgressState::Replicate => {
+                assert!(last >= self.next, "a message in the window has at least one entry");
+                // Pipelining: the next message does not wait for the reply (dissertation §10.2.2).
                 self.next = last + 1;
                 self.inflight.push_back(last);
             }
@@ -180,8 +185,10 @@ impl Progress {
     /// Records an acknowledgement up to `index`. Returns true if it is new, or if it ends a probe.
     pub(super) fn note_match(&mut self, index: u64) -> bool {
         let is_new = index > self.matched || self.state == ProgressState::Probe;
+        // Replies can be reordered, so neither index moves back (etcd `MaybeUpdate`).
         self.matched = self.matched.max(index);
         self.next = self.next.max(index + 1);
+        // An acknowledgement covers all earlier messages, whose replies may be lost.
         while self.inflight.front().is_some_and(|last| *last <= index) {
             self.inflight.pop_front();
         }
@@ -194,6 +201,7 @@ impl Progress {
     pub(super) fn probe(&mut self, next: u64) {
         self.state = ProgressState::Probe;
         self.probe_sent = false;
+        // The logs are known to match up to `matched`, so the search ends there.
         self.next = next.max(self.matched + 1);
         self.inflight.clear();
     }

@@ -90,6 +90,7 @@ impl Server {
     pub(super) fn on_read(&mut self, cx: &mut Cx<'_>, read: ReadRequest, out: &mut Out) {
         let RequestId { client, session, seq } = read.request_id;
         if cx.config().reads == Reads::Local {
+            // Not linearizable: this server can lag, or be a deposed leader.
             return read.answer(&self.machine, self.applied, out);
         }
         if let Some(mut leader) = self.as_leader() {
@@ -97,6 +98,7 @@ impl Server {
         }
         match self.leader {
             Some(leader) if cx.config().reads == Reads::ReadIndex => {
+                // The leader only supplies the read index; this server answers (dissertation §6.4).
                 let id = ReadId { session, seq };
                 self.client_reads.forwarded.insert(id, read);
                 out.send_now(leader, Message::ReadIndex(id));
@@ -124,6 +126,7 @@ impl Server {
     /// Handles the read index from the leader.
     pub(super) fn on_read_confirmed(&mut self, id: ReadId, index: u64, out: &mut Out) {
         if let Some(read) = self.client_reads.forwarded.remove(&id) {
+            // This server may not have applied all that the leader had committed by then.
             self.client_reads.confirmed.push((index, read));
             self.answer_confirmed_reads(out);
         }
@@ -147,6 +150,8 @@ impl Server {
     /// Returns true if the server may have confirmed a lease that has not expired: before it
     /// restarted, or to a leader that it has forgotten because of a higher term.
     pub(super) fn may_have_acked_lease(&self, cx: &Cx<'_>) -> bool {
+        // The lease assumes that no voter of its quorum helps to elect another leader within the
+        // minimum election timeout (dissertation §6.4.1).
         let is_recent = |at| cx.monotonic() - at < cx.config().election_timeout.min;
         cx.config().reads == Reads::Lease
             && self.lease_acked_at.is_some_and(is_recent)
@@ -161,6 +166,7 @@ impl Leader<'_> {
         let has_own_commit =
             self.durable.is_of_current_term(self.commit) || cx.mutant(NO_NOOP_READ);
         if !has_own_commit {
+            // A new leader has all committed entries, but its commit index can lag (§8).
             return self.state.reads.postponed.push(requester);
         }
         // The target of a leadership transfer can be elected before the lease ends.
@@ -171,6 +177,8 @@ impl Leader<'_> {
         if has_lease || cx.mutant(LOCAL_READ) || self.members.is_quorum(|id| id == self.id) {
             return self.complete_read(cx, requester, self.commit, out);
         }
+        // Another leader may exist by now. Replies of a quorum to heartbeats sent after the read
+        // arrived rule that out (dissertation §6.4).
         self.queue_read(cx, requester);
         self.send_heartbeats(cx, out);
     }
@@ -178,6 +186,7 @@ impl Leader<'_> {
     fn queue_read(&mut self, cx: &Cx<'_>, requester: Requester) {
         let index = self.commit;
         let reads = &mut self.state.reads;
+        // With a reused ID, a reply from before the read could confirm it.
         reads.last_id += 1;
         let id = match requester {
             Requester::Server(_, read) if cx.mutant(READ_ID_REUSE) => read.session,
@@ -194,6 +203,7 @@ impl Leader<'_> {
         }
         let pending = &self.state.reads.pending;
         if !pending.iter().any(|read| matches!(read.requester, Requester::Lease(_))) {
+            // The lease counts from before the heartbeat: the followers' timeouts start later.
             self.queue_read(cx, Requester::Lease(cx.monotonic()));
         }
     }
@@ -209,6 +219,7 @@ impl Leader<'_> {
         }
         let acks = &pending[position].acks;
         if self.members.is_quorum(|id| id == me || acks.contains(&id)) {
+            // Earlier requests were also queued before this heartbeat, so it confirms them, too.
             let confirmed: Vec<PendingRead> = pending.drain(..=position).collect();
             for read in confirmed {
                 self.complete_read(cx, read.requester, read.index, out);
@@ -219,6 +230,7 @@ impl Leader<'_> {
     /// Completes a request: the leadership is confirmed for the time when the commit index was
     /// `index`.
     fn complete_read(&mut self, cx: &Cx<'_>, requester: Requester, index: u64, out: &mut Out) {
+        assert!(index <= self.commit, "a read index is committed");
         match requester {
             Requester::Client(read) => read.answer(self.machine, self.applied, out),
             Requester::Server(from, id) => {

@@ -183,10 +183,12 @@ impl Server {
                 let target = find(to)?;
                 self.start_transfer(cx, target, out)
             }
+            // With one voter more or less, any old and new majority overlap (dissertation §4.1).
             Admin::AddVoter { server } | Admin::Promote { server } => {
                 let change = Change::AddVoter(find(server)?);
                 self.propose(cx, |now| now.changed(change), out)
             }
+            // A learner catches up without counting in any majority (dissertation §4.2.1).
             Admin::AddLearner { server } | Admin::Demote { server } => {
                 let change = Change::AddLearner(find(server)?);
                 self.propose(cx, |now| now.changed(change), out)
@@ -205,6 +207,8 @@ impl Server {
                 if cx.mutant(SWITCH_IN_ONE_STEP) {
                     return self.propose(cx, |now| now.switched(&changes), out);
                 }
+                // After several changes, old and new majorities can be disjoint. The joint
+                // configuration requires both (dissertation §4.3).
                 self.propose(cx, |now| now.joined(&changes, !leave_by_hand), out)
             }
             Admin::Leave {} => self.propose(cx, Membership::left, out),
@@ -237,6 +241,7 @@ impl Server {
     }
 
     fn append_members(&mut self, cx: &mut Cx<'_>, members: Arc<Membership>, out: &mut Out) {
+        assert!(!members.voters().is_empty(), "a configuration has a voter");
         let entry = Entry::new(self.durable.term, Payload::Members(members));
         let value = entry.payload().clone();
         self.append_own(cx, entry, out);
@@ -251,11 +256,15 @@ impl Server {
         if *index > self.commit || !self.configs.has_changed() {
             return;
         }
+        // The joint configuration is committed, so the old one can no longer decide alone
+        // (dissertation §4.3).
         if latest.auto_leave()
             && let Ok(next) = latest.left()
         {
             return self.append_members(cx, Arc::new(next), out);
         }
+        // A removed leader leads until its removal is committed. Before that, it may be the only
+        // server that can be elected (dissertation §4.2.2).
         if !latest.is_voter(self.id) && matches!(self.role, Role::Leader(_)) {
             let term = self.durable.term;
             out.emit(Fact::SteppedDown { why: StepDown::Removed { term } });

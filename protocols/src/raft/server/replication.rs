@@ -20,21 +20,29 @@ use crate::raft::state::{Delta, Entry, Payload};
 impl Server {
     /// Appends the no-op of a new leader, which also commits all entries before it.
     pub(super) fn append_noop(&mut self, cx: &mut Cx<'_>, out: &mut Out) {
+        // Entries of earlier terms commit only with one of this term (§5.4.2). Without the no-op,
+        // they and all reads would wait for the next command (§8).
         let entry = Entry::new(self.durable.term, Payload::Noop);
         self.append_own(cx, entry, out);
     }
 
     /// Appends an entry to the leader's log and sends it without waiting for the disk.
     pub(super) fn append_own(&mut self, cx: &mut Cx<'_>, entry: Entry, out: &mut Out) {
+        assert!(matches!(self.role, Role::Leader(_)), "only a leader creates entries");
+        assert_eq!(entry.term(), self.durable.term, "a new entry has the leader's term");
         let is_members = matches!(entry.payload(), Payload::Members(_));
         let ticket = out.persist_with_ticket(&mut self.durable, Delta::Append(vec![entry]));
         let last = self.durable.log.last_index();
         let Role::Leader(leadership) = &mut self.role else { return };
+        // The write runs in parallel with replication. The leader's copy counts once it is synced
+        // (dissertation §10.2.1).
         leadership.pending_writes.push_back((ticket, last));
         if cx.mutant(SELF_COUNT_EARLY) {
             leadership.own_match = last;
         }
         if is_members {
+            // In the paper's profile a configuration takes effect now, before it is committed
+            // (dissertation §4.1).
             self.note_appended_members(cx, last, out);
         }
         if let Some(mut leader) = self.as_leader() {
@@ -66,6 +74,7 @@ impl Server {
         };
         let max_inflight = cx.config().max_inflight;
         let progress = &mut leader.state.progress[position];
+        // The peer is reachable, so an unanswered probe may be lost (etcd `stepLeader`).
         progress.probe_sent = false;
         if progress.state == ProgressState::Replicate && !progress.is_ready(max_inflight) {
             // The window is full and the replies can be lost: allow one more message.
@@ -84,6 +93,7 @@ impl Server {
             id == me || leadership.progress.iter().any(|peer| peer.peer == id && peer.is_active)
         };
         let has_quorum = self.members.is_quorum(is_active);
+        // Each period needs new replies: an old one does not show that the peer is still reachable.
         if !cx.mutant(ACTIVE_FOREVER) {
             leadership.progress.iter_mut().for_each(|progress| progress.is_active = false);
         }
@@ -95,6 +105,8 @@ impl Server {
             return;
         }
         let term = self.durable.term;
+        // An isolated leader cannot commit. It steps down, so that its clients try another server
+        // (dissertation §6.2).
         out.emit(Fact::SteppedDown { why: StepDown::QuorumNotActive { term, after } });
         self.become_follower(cx, term, None, out);
     }
@@ -115,6 +127,7 @@ impl Server {
                 let log = &leader.durable.log;
                 // With a mutant, a peer can acknowledge more than the leader has.
                 let index = index.min(log.last_index());
+                // A reply from before the transfer must not end it: the entries are gone.
                 let needs_snapshot = matches!(progress.state, ProgressState::Snapshot { .. })
                     && index < log.start().index;
                 progress.end_transfer(index);
@@ -142,6 +155,7 @@ impl Server {
             }
             AppendResult::Stale => {}
         }
+        // A rejection confirms the leadership, too: the peer has replied in this term.
         if reply.context != 0 {
             leader.on_read_ack(cx, from, reply.context, out);
         }
@@ -152,9 +166,11 @@ impl Server {
     pub(super) fn advance_commit(&mut self, cx: &mut Cx<'_>, out: &mut Out) {
         let Role::Leader(leadership) = &self.role else { return };
         let counted = self.quorum_members(cx);
+        // A shortcut: most replies commit nothing, and counting is cheaper than sorting.
         if !counted.is_quorum(|id| leadership.matched(self.id, id) > self.commit) {
             return;
         }
+        // Any later leader needs a vote from this majority, which compares logs (§5.4.1).
         let index = counted.committed(|id| leadership.matched(self.id, id));
         if index <= self.commit {
             return;
@@ -174,6 +190,7 @@ impl Server {
         {
             leader.send_commit(out);
         }
+        // The postponed reads use the applied state, so this comes first.
         self.apply_committed(cx, out);
         if let Some(mut leader) = self.as_leader() {
             leader.start_postponed_reads(cx, out);
@@ -216,16 +233,20 @@ impl Leader<'_> {
         let read = self.state.reads.context();
         let progress = &mut self.state.progress[position];
         let log = &self.durable.log;
+        assert!(progress.next > 0, "log indexes start at 1");
         let prev_index = progress.next - 1;
         let Some(prev_term) = log.term_at(prev_index) else {
             return self.send_snapshot(cx, position, out);
         };
+        let is_ready = progress.is_ready(cx.config().max_inflight);
+        assert!(is_ready || content == Content::Nothing, "entries are subject to flow control");
         let max = match content {
             Content::Entries => cx.config().max_entries_per_append,
             Content::Nothing => 0,
         };
         let entries = log.entries_after(prev_index, max).to_vec();
         let last_sent = prev_index + u64::try_from(entries.len()).unwrap_or(0);
+        // An empty message takes no room in the window, but it does serve as a probe.
         if last_sent > prev_index || progress.state == ProgressState::Probe {
             progress.note_sent(last_sent);
         }
@@ -281,6 +302,7 @@ impl Leader<'_> {
         let agree = self.durable.log.last_at_most(hint_index, hint_term);
         // If the peer's log ends before this one starts, it needs the snapshot.
         let agree = if hint_index < self.durable.log.start().index { hint_index } else { agree };
+        // The rejected index is an upper bound, so each retry starts earlier (etcd `MaybeDecrTo`).
         self.state.progress[position].probe(prev_index.min(agree + 1));
         self.send_append(cx, position, Content::Entries, out);
     }
@@ -291,6 +313,7 @@ impl Leader<'_> {
         for progress in
             self.state.progress.iter().filter(|peer| peer.state == ProgressState::Replicate)
         {
+            // The peer has this entry, so the consistency check passes even with entries in flight.
             let prev_index = progress.matched;
             let Some(prev_term) = self.durable.log.term_at(prev_index) else { continue };
             let entries = Vec::new();

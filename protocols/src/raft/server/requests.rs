@@ -41,6 +41,7 @@ impl Server {
             let answer = Answer::Redirect(None);
             return out.send(client, Message::ClientReply { seq, answer });
         }
+        // A command must not run twice, so its session keeps the answer (dissertation §6.3).
         if let Some(answer) = self.machine.sessions.answered(session, seq)
             && !cx.mutant(NO_DEDUPE)
         {
@@ -59,6 +60,7 @@ impl Server {
         }
         let payload = Payload::Command { session, seq, operation };
         let term = self.durable.term;
+        // The reply waits until the entry is applied: until it commits, it can be lost (§5.3).
         self.awaiting_apply.insert(self.durable.log.last_index() + 1, request_id);
         let value = payload.clone();
         self.append_own(cx, Entry::new(term, payload), out);

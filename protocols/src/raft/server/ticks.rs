@@ -29,6 +29,7 @@ impl Server {
         let span = cx.config().election_timeout;
         let tick = cx.config().tick;
         if tick > Duration::ZERO {
+            // Different timeouts let one server win before the others become candidates (§5.2).
             let ticks = (span.max.as_nanos() - span.min.as_nanos()) / tick.as_nanos() + 1;
             let drawn = if cx.mutant(SAME_TIMEOUTS) { 0 } else { cx.choose(ticks) };
             self.timeout = span.min + tick.times(drawn);

@@ -30,6 +30,7 @@ impl Server {
             peer: target,
             term,
         }));
+        // If the target fails, the leader must accept commands again (dissertation §3.10).
         if !ticks::are_counted(cx) {
             out.set_timer(Alarm::Transfer, cx.config().election_timeout.min);
         }
@@ -68,6 +69,7 @@ impl Server {
         term: u64,
         out: &mut Out,
     ) {
+        // The request of a deposed leader must not disrupt its successor.
         if term < self.durable.term {
             return;
         }
@@ -82,6 +84,8 @@ impl Server {
             peer: from,
             term,
         }));
+        assert_eq!(term, self.durable.term, "the request is of the current term");
+        // A PreVote would fail: the other servers still hear from the leader (etcd `stepFollower`).
         self.campaign(cx, true, out);
     }
 }
@@ -90,6 +94,7 @@ impl Leader<'_> {
     /// Sends `TimeoutNow` to the target of a transfer once it has the whole log.
     pub(super) fn send_timeout_now_if_ready(&mut self, peer: NodeId, out: &mut Out) {
         let (term, last) = (self.durable.term, self.durable.log.last_index());
+        // With a shorter log, the target could lose the election (§5.4.1).
         let is_ready = self.state.transfer == Some((peer, false))
             && self.state.progress.iter().any(|other| other.peer == peer && other.matched == last);
         if is_ready {

@@ -24,6 +24,8 @@ impl Server {
         out: &mut Out,
     ) {
         let Role::Leader(leader) = &mut self.role else { return };
+        // The transaction is applied after all open proposals, so it is checked against their
+        // result (`ZooKeeperServer.outstandingChanges`).
         let tree = if cx.mutant(CHECK_WITHOUT_PROPOSALS) { &self.tree } else { &leader.prepared };
         let change = tree.prepare(session, &call);
         if change == Change::CloseSession {
@@ -41,10 +43,14 @@ impl Server {
         out: &mut Out,
     ) {
         let Role::Leader(leader) = &mut self.role else { return };
+        // A leader proposes only after the history of earlier epochs is committed (ZAB paper,
+        // primary integrity).
         if leader.phase != Phase::Broadcast {
             return;
         }
         let zxid = leader.last.next();
+        // A carry would produce an epoch that no quorum has accepted. An election starts a new
+        // epoch and resets the counter (`Leader.propose`).
         if zxid.counter == Zxid::COUNTER_MAX && !cx.mutant(COUNTER_OVERFLOW) {
             return self.stop_leading(cx, "the counter of the zxid is used up", out);
         }
@@ -52,6 +58,8 @@ impl Server {
         leader.last = zxid;
         leader.prepared.apply(&txn);
         let entry = Entry::new(zxid.epoch, txn);
+        // A follower that still synchronizes needs the proposal, too: the history on its way ends
+        // before it.
         let stage = if cx.mutant(PROPOSE_TO_SYNCED_ONLY) {
             HandlerStage::Synced
         } else {
@@ -67,6 +75,7 @@ impl Server {
             // The followers can still commit it.
             return self.durable.log.append(&[entry]);
         }
+        // The leader writes in parallel with its followers. Its copy counts once it is synced.
         let ticket = out.persist_with_ticket(&mut self.durable, Delta::Append(entry));
         leader.own_writes.push_back((ticket, self.durable.log.last_index()));
     }
@@ -77,6 +86,7 @@ impl Server {
         while let Some((first, index)) = leader.own_writes.front().copied()
             && first <= ticket
         {
+            assert!(index > leader.own_acked, "the leader's log is synced in order");
             leader.own_writes.pop_front();
             leader.own_acked = index;
         }
@@ -92,14 +102,17 @@ impl Server {
     }
 
     pub(super) fn on_ack(&mut self, cx: &mut Cx<'_>, from: NodeId, zxid: Zxid, out: &mut Out) {
+        // No transaction has counter 0: this acknowledges NEWLEADER.
         if zxid.is_new_epoch() {
             return self.on_history_acked(cx, from, out);
         }
         let Role::Leader(leader) = &mut self.role else { return };
+        // The counters of an epoch have no gaps, so the zxid determines the log index.
         let index = leader.inherited + zxid.counter - cx.config().initial_counter;
         if let Some(handler) = leader.learners.get_mut(&from)
             && handler.stage == HandlerStage::Synced
         {
+            // A follower logs in order, so it has all earlier proposals as well.
             handler.acked = handler.acked.max(index);
             leader.acks.insert(from, handler.acked);
             self.advance_commit(cx, out);
@@ -130,6 +143,9 @@ impl Server {
         if leader.phase != Phase::Broadcast || index <= self.committed {
             return;
         }
+        assert!(self.committed >= leader.inherited, "earlier epochs are committed first");
+        // Each transaction gets its own COMMIT, in the order of the zxids: it can depend on all
+        // before it (`Leader.tryToCommit`).
         let from = std::mem::replace(&mut self.committed, index);
         for index in from + 1..=index {
             let Some(entry) = self.durable.log.entry(index) else { break };
@@ -145,6 +161,7 @@ impl Server {
                 let message = if self.ensemble.is_voter(*id) {
                     Message::Commit { zxid }
                 } else {
+                    // An observer has not received the proposal (`Leader.inform`).
                     Message::Inform(entry.clone())
                 };
                 leader.send(*id, message, out);

@@ -163,6 +163,8 @@ impl Server {
         out: &mut Out,
     ) {
         let zxid = self.applied_zxid();
+        // Reads are local, so a server that lags would take the client back in time
+        // (`ZooKeeperServer.processConnectRequest`).
         if seen > zxid && !cx.mutant(ACCEPT_AHEAD_CLIENT) {
             out.emit_now(Fact::SessionRefused { client, seen, zxid });
             out.close(LinkId::accepted(client, Port::Client));
@@ -221,6 +223,7 @@ impl Server {
             if !self.admits(session, out) {
                 return;
             }
+            // No quorum is involved: a read is fast, but it can be stale.
             let outcome = self.tree.look_up(&call);
             if let Some(watch) = call.watch(&outcome) {
                 self.clients.watches.add(watch, client);
@@ -278,6 +281,7 @@ impl Server {
 
     /// Reports an applied transaction: first to watches, then to the client that requested it.
     pub(super) fn answer(&mut self, cx: &mut Cx<'_>, txn: &Txn, answer: Answer, out: &mut Out) {
+        // A client must receive the event before it can read the changed data.
         self.clients.watches.report(txn.change, txn.zxid, out);
         let Some(session) = txn.session else { return };
         let Some(connection) = self.clients.of(session) else { return };

@@ -17,6 +17,7 @@ use crate::zab::state::{Delta, Tree, Zxid};
 
 impl Server {
     pub(super) fn lead(&mut self, cx: &mut Cx<'_>, out: &mut Out) {
+        assert!(matches!(self.role, Role::Looking), "a leader comes from an election");
         out.emit_now(Fact::Leading { zxid: self.last_zxid() });
         self.role = Role::Leader(Box::new(Leader {
             phase: Phase::Discovery,
@@ -51,6 +52,7 @@ impl Server {
         let Role::Leader(leader) = &mut self.role else { return };
         leader.learners.insert(from, Handler::new(cx.monotonic()));
         if leader.epoch != 0 {
+            // The epoch is chosen once. A late learner accepts it or leaves.
             return leader.send(from, Message::LeaderInfo { epoch: leader.epoch }, out);
         }
         leader.accepted = leader.accepted.max(accepted);
@@ -61,15 +63,20 @@ impl Server {
     /// The epoch is greater than any that a quorum has accepted.
     fn choose_epoch(&mut self, cx: &mut Cx<'_>, out: &mut Out) {
         let Role::Leader(leader) = &mut self.role else { return };
+        assert_eq!(leader.epoch, 0, "a leader chooses its epoch once");
         if !self.ensemble.is_quorum(|id| leader.connected.contains(&id)) {
             return;
         }
+        // This quorum overlaps that of every established epoch, so the new one is later than all of
+        // them (`Leader.getEpochToPropose`).
         let epoch = leader.accepted + 1;
+        assert!(epoch > self.durable.accepted_epoch, "a new epoch is later than the accepted one");
         leader.epoch = epoch;
         if cx.mutant(EPOCH_NOT_DURABLE) {
             self.durable.accepted_epoch = epoch;
             out.set_timer(Alarm::Init, cx.config().init_time());
         } else {
+            // LEADERINFO waits for this write: after a crash the epoch must not be chosen again.
             let ticket = out.persist_with_ticket(&mut self.durable, Delta::AcceptedEpoch(epoch));
             leader.epoch_write = Some(ticket);
             out.cancel_timer(Alarm::Init);
@@ -92,15 +99,20 @@ impl Server {
         let Role::Leader(leader) = &mut self.role else { return };
         let Some(handler) = leader.learners.get_mut(&from) else { return };
         (handler.stage, handler.last) = (HandlerStage::Accepted, last);
+        // A quorum has confirmed the leader's history, so that of a late learner yields to it.
         if leader.phase != Phase::Discovery {
             return self.synchronize(cx, from, out);
         }
+        // The election is only a hint. A follower with a later history may have committed
+        // transactions that this leader lacks (`Leader.waitForEpochAck`).
         let is_ahead = current.is_some_and(|current| (current, last) > own);
         if is_ahead && !cx.mutant(VOTE_WITHOUT_ZXID) {
             // Only this connection ends: the others can still form a quorum.
             out.close(LinkId::accepted(from, Port::Quorum));
             return self.remove_learner(from, out);
         }
+        // Two leaders can choose the same epoch. Each server supports only the first, so at most
+        // one of them gets a quorum.
         if current.is_some() {
             leader.supporters.insert(from);
         }
@@ -114,6 +126,9 @@ impl Server {
             return;
         }
         let epoch = leader.epoch;
+        assert_eq!(epoch, self.durable.accepted_epoch, "the leader has accepted its own epoch");
+        // This quorum follows no earlier leader any more, and none of it is ahead. The leader's log
+        // is therefore the initial history of the epoch (ZAB paper, phase 1).
         leader.phase = Phase::Synchronization;
         let ticket = out.persist_with_ticket(&mut self.durable, Delta::CurrentEpoch(epoch));
         leader.epoch_write = Some(ticket);

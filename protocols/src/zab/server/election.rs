@@ -48,6 +48,7 @@ impl Server {
     /// Enters LOOKING and votes for itself.
     pub(super) fn look(&mut self, cx: &mut Cx<'_>, out: &mut Out) {
         self.role = Role::Looking;
+        // The round separates the votes of this election from those of earlier ones.
         self.election.round += 1;
         self.election.vote = self.own_vote(cx);
         self.election.received.clear();
@@ -58,6 +59,7 @@ impl Server {
         out.emit_now(Fact::Looking { zxid, round });
         self.broadcast_vote(cx, out);
         self.wait_for_votes(out);
+        // A single voter is a quorum without any message.
         self.count_votes(cx, out);
     }
 
@@ -67,6 +69,7 @@ impl Server {
     }
 
     fn own_vote(&self, cx: &Cx<'_>) -> Vote {
+        // Not the accepted epoch: only the current one shows whose history this server has.
         Vote { leader: self.id, zxid: self.history_end(cx), epoch: self.durable.current_epoch }
     }
 
@@ -118,6 +121,8 @@ impl Server {
         if cx.mutant(VOTE_WITHOUT_ZXID) {
             return (vote.epoch, vote.leader) > (than.epoch, than.leader);
         }
+        // The latest history of a quorum has every committed transaction, so the winner needs none
+        // from its followers. The id only breaks ties (`totalOrderPredicate`).
         (vote.epoch, vote.zxid, vote.leader) > (than.epoch, than.zxid, than.leader)
     }
 
@@ -133,6 +138,8 @@ impl Server {
         out.emit_now(Fact::NotificationReceived { from, leader, zxid, peer_epoch, round });
         let is_looking = matches!(self.role, Role::Looking);
         let is_late = theirs.state == PeerState::Looking && round < self.election.round;
+        // Votes are broadcast only to voters, and only during an election. An observer or a server
+        // that lags behind needs a reply of its own.
         if !self.ensemble.is_voter(from)
             || is_late
             || !is_looking && theirs.state == PeerState::Looking
@@ -166,8 +173,10 @@ impl Server {
 
     /// Adopts the vote of a server in the same or a later round if it is better.
     fn consider(&mut self, cx: &Cx<'_>, theirs: &Notification, out: &mut Out) {
+        assert!(theirs.round >= self.election.round, "votes of earlier rounds are ignored");
         let is_new_round = theirs.round > self.election.round;
         let own = if is_new_round {
+            // Votes of the old round are void, including one that this server has adopted.
             self.election.round = theirs.round;
             self.election.received.clear();
             self.own_vote(cx)
@@ -187,12 +196,15 @@ impl Server {
 
     /// Waits for better votes once a quorum agrees with the own vote.
     fn count_votes(&mut self, cx: &Cx<'_>, out: &mut Out) {
+        assert!(matches!(self.role, Role::Looking), "votes are counted only in an election");
         let election = &self.election;
         let agrees = |id| {
             let vote = election.received.get(&id).map(|it| it.vote);
             id == self.id || vote == Some(election.vote)
         };
         if self.ensemble.is_quorum(agrees) {
+            // The wait gives a better candidate a chance. Safety does not depend on it: discovery
+            // checks the winner again.
             self.election.is_finalizing = true;
             out.cancel_timer(Alarm::Notification);
             out.set_timer(Alarm::Finalize, cx.config().finalize_wait);
@@ -213,6 +225,7 @@ impl Server {
         if is_same_round {
             self.election.received.insert(from, theirs);
         }
+        // A restarted server begins at round 1, so it must find a leader of any round.
         self.election.outside.insert(from, theirs);
         let sets = [(is_same_round, &self.election.received), (true, &self.election.outside)];
         let is_elected = sets.into_iter().any(|(is_open, set)| {
@@ -223,6 +236,7 @@ impl Server {
                 })
             };
             let is_confirmed = if vote.leader == self.id {
+                // In another round, the votes are for a leadership that this server has ended.
                 is_same_round
             } else {
                 let said = set.get(&vote.leader).map(|it| it.state);

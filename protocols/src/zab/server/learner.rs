@@ -38,6 +38,8 @@ pub struct Learner {
 
 impl Server {
     pub(super) fn follow(&mut self, cx: &mut Cx<'_>, leader: NodeId, out: &mut Out) {
+        assert!(matches!(self.role, Role::Looking), "a learner comes from an election");
+        assert_ne!(leader, self.id, "a server does not follow itself");
         out.emit_now(Fact::Following { leader, zxid: self.last_zxid() });
         self.role = Role::Learner(Learner {
             leader,
@@ -127,7 +129,10 @@ impl Server {
     }
 
     fn on_epoch(&mut self, cx: &mut Cx<'_>, epoch: u64, out: &mut Out) {
+        assert_eq!(self.phase(), Some(Phase::Discovery), "a learner accepts one epoch per leader");
         let accepted = self.durable.accepted_epoch;
+        // The leader of the accepted epoch relies on this server to follow no earlier one
+        // (`Learner.registerWithLeader`).
         if epoch < accepted && !cx.mutant(NO_EPOCH_CHECK) {
             return self.leave_leader(cx, out);
         }
@@ -140,12 +145,15 @@ impl Server {
                 self.store_epoch(Delta::AcceptedEpoch(epoch), out);
             }
         }
+        assert_eq!(self.durable.accepted_epoch, epoch, "the acknowledged epoch is recorded");
         self.enter(Phase::Synchronization, out);
+        // The reply waits for the disk, so the acceptance outlasts a crash.
         self.to_leader(Message::AckEpoch { epoch, current, last: self.history_end(cx) }, out);
     }
 
     fn enter(&mut self, phase: Phase, out: &mut Out) {
         if let Role::Learner(learner) = &mut self.role {
+            assert!(phase >= learner.phase, "a learner never returns to an earlier phase");
             learner.phase = phase;
             let epoch = self.durable.accepted_epoch;
             out.emit_now(Fact::Phase { phase: phase.name(), epoch });
@@ -169,6 +177,7 @@ impl Server {
         let removed = log.entries_after(after, u32::MAX);
         let words: Vec<_> = removed.iter().map(|entry| entry.payload().zxid.to_string()).collect();
         let last = removed.last().cloned();
+        // The leader has every committed transaction, so these were only proposed.
         out.persist(&mut self.durable, Delta::TruncateAfter(after));
         out.emit(Fact::LogTruncated { dropped: words.join(", "), after: keep, leader });
         if let Some(late) = last.filter(|_| cx.mutant(WRITER_SURVIVES)) {
@@ -177,6 +186,8 @@ impl Server {
         if cx.mutant(TRUNC_LOG_ONLY) {
             self.applied = after;
         } else {
+            // The tree contains the removed transactions, and they cannot be undone
+            // (`ZKDatabase.truncateLog`).
             self.reload();
         }
         self.receive(sync);
@@ -186,6 +197,7 @@ impl Server {
     /// the epoch without its history.
     fn on_new_leader(&mut self, cx: &mut Cx<'_>, epoch: u64, out: &mut Out) {
         let Role::Learner(learner) = &mut self.role else { return };
+        assert_ne!(learner.phase, Phase::Discovery, "NEWLEADER follows LEADERINFO");
         let ack = Message::Ack { zxid: Zxid::new(epoch, 0) };
         let link = LinkId::dialed(learner.leader, Port::Quorum);
         let (snapshot, received) = (learner.snapshot.take(), std::mem::take(&mut learner.received));
@@ -210,9 +222,13 @@ impl Server {
         for entry in received {
             out.persist(&mut self.durable, Delta::Append(entry));
         }
+        // Votes compare the epoch first. With the epoch but not its history, this server could win
+        // an election and erase committed transactions.
         if !cx.mutant(EPOCH_BEFORE_LOG) {
             self.store_epoch(Delta::CurrentEpoch(epoch), out);
         }
+        assert_eq!(self.durable.current_epoch, epoch, "the acknowledged history has its epoch");
+        // The leader commits the history on this acknowledgement, so it waits for the disk.
         if !cx.mutant(ACK_NEWLEADER_UNLOGGED) {
             out.transmit(link, ack);
         }
@@ -226,12 +242,14 @@ impl Server {
     }
 
     fn on_proposal(&mut self, cx: &Cx<'_>, entry: Entry, out: &mut Out) {
+        assert!(!self.has_disk_error(), "no proposal is logged after a failed write");
         let ack = Message::Ack { zxid: entry.payload().zxid };
         if cx.mutant(ACK_BEFORE_FSYNC) {
             out.persist_lazily(&mut self.durable, Delta::Append(entry));
         } else {
             out.persist(&mut self.durable, Delta::Append(entry));
         }
+        // The ACK waits for the disk: the leader counts it as a durable copy (ZAB paper, phase 3).
         self.to_leader(ack, out);
     }
 
@@ -242,6 +260,7 @@ impl Server {
             return out.halt();
         }
         self.committed += 1;
+        // A COMMIT can arrive before UPTODATE, which then delivers the transaction.
         if self.is_serving() {
             self.deliver(cx, self.committed, out);
         }

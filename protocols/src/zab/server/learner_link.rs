@@ -30,6 +30,7 @@ impl Server {
     /// A new leader may not listen yet.
     pub(super) fn on_refused(&mut self, cx: &mut Cx<'_>, out: &mut Out) {
         let Role::Learner(learner) = &mut self.role else { return };
+        assert!(learner.tries < TRIES_MAX, "a learner leaves after its last try");
         out.emit_now(Fact::ConnectFailed { to: learner.leader, tries: learner.tries });
         learner.is_linked = false;
         learner.tries += 1;

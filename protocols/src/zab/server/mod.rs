@@ -103,6 +103,8 @@ impl Server {
             id,
             durable: durable.clone(),
             after_error: None,
+            // The disk does not record what is committed, so the whole log is applied. No client
+            // sees this tree before a leader has confirmed or truncated the log.
             tree: durable.restore(),
             applied: durable.log.last_index(),
             committed: 0,
@@ -264,6 +266,8 @@ impl Server {
 
     /// Applies all transactions up to `index` and replies to their clients.
     fn deliver(&mut self, cx: &mut Cx<'_>, index: u64, out: &mut Out) {
+        assert!(self.is_serving(), "transactions are delivered only in the broadcast phase");
+        assert!(index <= self.committed, "only committed transactions are delivered");
         while self.applied < index {
             let Some(entry) = self.durable.log.entry(self.applied + 1) else { return };
             let txn = *entry.payload();
@@ -285,8 +289,11 @@ impl Server {
         for alarm in [Alarm::Connect, Alarm::Silence, Alarm::Init, Alarm::Tick, Alarm::Snapshot] {
             out.cancel_timer(alarm);
         }
+        // Without a leader the tree can become arbitrarily stale, so the clients must move.
         self.clients.close_all(out);
         self.return_to_disk(cx);
+        // An acknowledged proposal may be committed elsewhere. It must count in the election, and
+        // be in the tree if this server wins (`ZKDatabase.fastForwardDataBase`).
         if !cx.mutant(RETAINED_DATABASE) {
             for entry in self.durable.log.entries_after(self.applied, u32::MAX) {
                 self.tree.apply(entry.payload());

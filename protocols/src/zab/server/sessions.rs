@@ -131,6 +131,7 @@ impl Server {
             });
             report_bound(cx, session.client, true, out);
             out.emit_now(Fact::SessionExpired { client: session.client, session: session.number });
+            // The expiry is a transaction, so all servers delete ephemeral nodes at the same zxid.
             self.propose(cx, (session, 0), Change::CloseSession, out);
         }
     }

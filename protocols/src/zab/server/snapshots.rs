@@ -49,7 +49,10 @@ impl Server {
         if self.has_disk_error() {
             return;
         }
+        // The tree can be ahead of `last`. A restart replays the log from there, which is harmless
+        // because transactions are idempotent.
         let snapshot = Arc::new(Snapshot { last, zxid, tree: self.tree.clone() });
+        // Nothing waits for this write: if it is lost, the log still has the transactions.
         out.persist_lazily(&mut self.durable, Delta::Snapshot(snapshot));
         out.emit_now(Fact::SnapshotWritten { zxid });
     }

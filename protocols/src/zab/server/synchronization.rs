@@ -22,6 +22,10 @@ impl Server {
         let last = self.applied_zxid();
         let Role::Leader(leader) = &mut self.role else { return };
         let Some(handler) = leader.learners.get_mut(&to) else { return };
+        assert_ne!(leader.phase, Phase::Discovery, "the history is sent after discovery");
+        assert!(handler.stage >= HandlerStage::Accepted, "the learner has accepted the epoch");
+        // Only the latest transactions are in memory. A learner that lacks earlier ones needs the
+        // log on disk or a snapshot (`LearnerHandler.syncFollower`).
         let kept = (applied + 1).saturating_sub(cx.config().commit_log_count);
         let committed = CommittedLog { first: self.first_cached.max(kept), last: applied };
         let log = &self.durable.log;
@@ -37,6 +41,8 @@ impl Server {
             .filter(|index| !(from..=to_index).contains(index))
             .filter_map(|index| log.entry(index).cloned())
             .collect();
+        // Proposals after `end` follow on the same link, so the learner sees no gap
+        // (`Leader.startForwarding`).
         (handler.stage, handler.synced) = (HandlerStage::Syncing, end);
         let sent = u64::try_from(entries.len()).unwrap_or(u64::MAX);
         let peer = handler.last;
@@ -55,6 +61,7 @@ impl Server {
         };
         out.emit_now(Fact::Sync { learner: to, kind, peer, last, sent });
         leader.send(to, message, out);
+        // The link keeps the order, so an acknowledgement of NEWLEADER covers the whole history.
         leader.send(to, Message::NewLeader { epoch: leader.epoch }, out);
     }
 
@@ -66,6 +73,7 @@ impl Server {
         leader.acks.insert(from, handler.acked);
         if leader.phase == Phase::Broadcast {
             leader.send(from, Message::UpToDate { epoch: leader.epoch }, out);
+            // The history included open proposals, and this copy can complete their quorum.
             self.advance_commit(cx, out);
         } else {
             self.establish(cx, out);
@@ -75,7 +83,9 @@ impl Server {
     /// Begins to serve if a quorum has the history.
     pub(super) fn establish(&mut self, cx: &mut Cx<'_>, out: &mut Out) {
         let Role::Leader(leader) = &mut self.role else { return };
+        assert_ne!(leader.phase, Phase::Broadcast, "an epoch is established once");
         let mut supporters: Vec<NodeId> = leader.acks.keys().copied().collect();
+        // Observers do not vote, so the next election could miss a history that only they have.
         if !cx.mutant(OBSERVER_COUNTS) {
             supporters.retain(|id| self.ensemble.is_voter(*id));
         }
@@ -85,8 +95,11 @@ impl Server {
             return;
         }
         let (epoch, index) = (leader.epoch, leader.inherited);
+        assert_eq!(index, self.durable.log.last_index(), "no proposal precedes the broadcast");
         leader.phase = Phase::Broadcast;
         leader.last = Zxid::new(epoch, cx.config().initial_counter);
+        // A quorum has the history, so all of it is committed, even what the previous leader had
+        // only proposed (ZAB paper, phase 2).
         self.committed = index;
         leader.prepared = self.tree.clone();
         leader.sessions.restart(cx, &self.tree);
@@ -95,6 +108,8 @@ impl Server {
         }
         let last = self.last_zxid();
         self.new_leader = Zxid::new(epoch, 0);
+        // A server that looks for the leader later needs equal votes from a quorum
+        // (`QuorumPeer.updateElectionVote`).
         self.election.vote.epoch = epoch;
         out.cancel_timer(Alarm::Init);
         set_tick(cx, out);
@@ -106,6 +121,7 @@ impl Server {
 
     /// Reports that clients are served from now on.
     pub(super) fn serve(&self, out: &mut Out) {
+        assert!(self.is_serving(), "clients are served only in the broadcast phase");
         let (zxid, index, state) = (self.applied_zxid(), self.applied, self.tree.digest());
         out.emit_now(Fact::Serving { zxid, index, state });
     }

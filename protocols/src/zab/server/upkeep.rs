@@ -73,6 +73,8 @@ impl Server {
         }
         // A follower counts while it synchronizes, too (`LearnerHandler.synced`).
         let follows = |id| id == self.id || leader.learners.contains_key(&id);
+        // Without a quorum the leader cannot commit. It steps down, so that it and its remaining
+        // followers can join another leader (`Leader.lead`).
         if is_full && !self.ensemble.is_quorum(follows) && !cx.mutant(NO_QUORUM_CHECK) {
             out.explain(|| obstacles::silent_followers(cx.config()));
             return self.stop_leading(cx, "no quorum follows", out);
