@@ -33,6 +33,7 @@ pub enum Resolution {
 /// The commit quorum and the abort quorum of a transaction.
 pub(super) fn quorums(cx: &Cx<'_>, plan: &Plan) -> (usize, usize) {
     let (commit, abort) = cx.config().quorums(plan.branches.len());
+    assert_eq!(commit + abort, plan.branches.len() + 1, "the configured quorums intersect");
     let is_mutant = cx.mutant(DISJOINT_QUORUMS) && abort > 1;
     (commit, abort - usize::from(is_mutant))
 }
@@ -79,6 +80,7 @@ impl Inquiry {
         let (delta, undecided) = (self.count(State::PreCommitted), self.count(State::Uncertain));
         let why = Reason::SomePreCommitted(self.in_state(State::PreCommitted));
         match (delta, undecided) {
+            // All participants are down or have restarted. The last to fail may have decided.
             (0, 0) => Resolution::Blocked,
             (0, _) => Resolution::Decide(Decision::Abort, Reason::NonePreCommitted),
             // An uncertain participant that did not acknowledge the pre-commit is down.
@@ -99,6 +101,7 @@ impl Inquiry {
         } else if aborting >= to_abort {
             Resolution::Decide(Decision::Abort, Reason::Quorum)
         } else if committing > 0 && committing + undecided >= to_commit {
+            // Only a pre-committed participant proves that all have voted yes (Skeen 1982).
             Resolution::PreDecide(Decision::Commit)
         } else if aborting + undecided >= to_abort && undecided > 0 {
             Resolution::PreDecide(Decision::Abort)

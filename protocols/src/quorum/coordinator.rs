@@ -70,6 +70,7 @@ impl Router<Replica> for Coordinator {
             let first = self.first_phase(cx, pending);
             self.enter(cx, first);
         }
+        assert_ne!(self.phase, Phase::Idle, "a request belongs to a phase");
         let (round, key) = (self.round.number(), pending.request.key());
         let (receivers, message) = match self.phase {
             Phase::Write(register) => (&self.replicas, Message::Write { round, register }),
@@ -78,6 +79,7 @@ impl Router<Replica> for Coordinator {
                 (&self.reads_from, Message::Read { round, key })
             }
         };
+        // The request goes to all, not only to a quorum: any of them can be down or slow.
         for replica in receivers.iter().filter(|id| !self.round.has_reply(**id)) {
             out.send(*replica, message.clone());
         }
@@ -142,6 +144,7 @@ impl Router<Replica> for Coordinator {
 impl Coordinator {
     fn enter(&mut self, cx: &mut Cx<'_, Replica>, phase: Phase) {
         self.phase = phase;
+        // A late reply shows a replica before this phase began, and may miss a completed write.
         self.round = Round::new(cx.nonce());
     }
 
@@ -163,6 +166,8 @@ impl Coordinator {
     /// Returns the phase that writes with a counter of at least `counter`.
     fn write(&mut self, cx: &Cx<'_, Replica>, pending: &Pending, counter: u64) -> Phase {
         self.counter = counter.max(self.counter + 1);
+        // Concurrent writers can choose the same counter. All replicas must order their writes in
+        // the same way (Lynch and Shvartsman).
         let writer = if cx.mutant(mutants::NO_WRITER) { 0 } else { pending.request.session };
         let version = Version { counter: self.counter, writer };
         let Operation::Write { value, .. } = pending.request.operation else { return Phase::Read };
@@ -202,8 +207,11 @@ impl Coordinator {
         if self.round.count(|_| true) < self.quorums.version() {
             return Next::Wait;
         }
+        // W acknowledgments leave out at most N - W replicas. One more reply than that includes
+        // each completed write, whatever R is.
         let (latest, _) = self.latest(pending);
         let write = self.write(cx, pending, latest.record.version.counter + 1);
+        assert!(latest.record.version.counter < self.counter, "a write exceeds what it has read");
         self.enter(cx, write);
         Next::Send
     }
@@ -219,15 +227,21 @@ impl Coordinator {
         if replies < read {
             return Next::Wait;
         }
+        // If R + W > N, one of the replies has the last completed write or a later one (Gifford).
+        // The version decides, not the number of copies.
         let (register, copies) = self.latest(pending);
+        assert!((1..=replies).contains(&copies), "the latest version is one of the replies");
         let writes_back = !cx.mutant(mutants::NO_WRITE_BACK) && register.record.value.is_some();
         match cx.config().reads {
+            // With fewer than W copies the write may be incomplete, and a later read can miss it.
             Reads::Confirmed if copies < write => {
                 if self.has_all_replies() {
                     out.emit(Fact::ReadUnconfirmed { register, copies, replies, needed: write });
                 }
                 Next::Wait
             }
+            // The reader completes the write itself, since the writer may have crashed. No later
+            // read then returns an older value (Attiya, Bar-Noy and Dolev).
             Reads::WriteBack if copies < write && writes_back => {
                 out.emit(Fact::WriteBackBegan { register, copies, replies });
                 self.write_back(cx, register);
@@ -237,6 +251,7 @@ impl Coordinator {
                 let version = register.record.version;
                 out.emit(Fact::ReadCompleted { register, version, copies, replies });
                 self.phase = Phase::Returned(register);
+                // The read does not wait for repairs, so they do not make it linearizable.
                 for reply in self.round.replies() {
                     Self::repair(cx, register, *reply, out);
                 }
@@ -247,6 +262,7 @@ impl Coordinator {
 
     /// Begins to write a register back. The replicas that have it already count as acknowledged.
     fn write_back(&mut self, cx: &mut Cx<'_, Replica>, register: Register) {
+        assert!(register.record.value.is_some(), "only a written register is written back");
         let read = self.round.clone();
         self.enter(cx, Phase::Write(register));
         for (id, record) in read.replies().iter().filter(|(_, other)| *other == register.record) {
@@ -263,6 +279,7 @@ impl Coordinator {
     ) -> Next {
         let Quorums { write, replicas, .. } = self.quorums;
         let copies = self.round.count(|_| true);
+        assert!(copies <= replicas, "each replica counts once");
         let is_write = matches!(pending.request.operation, Operation::Write { .. });
         if copies < write && (is_write || !cx.mutant(mutants::WRITE_BACK_TO_ONE)) {
             return Next::Wait;

@@ -55,6 +55,8 @@ impl Service for Replica {
             }
             Event::Message { from, message: Message::Write { round, register } } => {
                 self.store(cx, register, out);
+                let stored = self.registers.get(register.key).version;
+                assert!(register.record.version <= stored, "a write is stored or replaced");
                 // Also if the version is older: the write is then already replaced.
                 out.send(from, Message::WriteReply { round });
             }
@@ -99,9 +101,11 @@ impl Replica {
     fn store(&mut self, cx: &Cx<'_, Self>, register: Register, out: &mut Out<Self>) {
         let own = self.registers.get(register.key);
         let version = register.record.version;
+        // Retries, write-backs and repairs deliver the same write again.
         if own.version == version {
             return;
         }
+        // Writes arrive in any order. A late one must not take a newer one out of its quorum.
         if version < own.version && !cx.mutant(mutants::STORE_OLDER) {
             out.emit(Fact::OlderIgnored { register, own: Register { record: own, ..register } });
             return;
@@ -109,6 +113,7 @@ impl Replica {
         if cx.mutant(mutants::ACK_BEFORE_FSYNC) {
             out.persist_lazily(&mut self.registers, register);
         } else {
+            // The acknowledgment waits for the disk: two quorums may share only this replica.
             out.persist(&mut self.registers, register);
         }
         self.latest = Some(register);

@@ -23,10 +23,12 @@ impl Coordinator {
         out: &mut Out,
     ) {
         let Some(active) = self.active.get_mut(txn) else { return };
+        assert!(!matches!(active.phase, Phase::Decided(_)), "a transaction is decided once");
         let needs_decision = |(id, vote): &(NodeId, &Option<Vote>)| match vote {
             // It has decided itself, or has no part in the transaction yet.
             _ if active.plan.last_agent == Some(*id) => false,
             Some(Vote::No(_) | Vote::Read(_)) => false,
+            // A participant whose vote is missing may be prepared and hold locks.
             Some(Vote::Yes(_)) | None => true,
         };
         let votes = active.plan.participants().zip(&active.votes);
@@ -49,6 +51,7 @@ impl Coordinator {
             self.write_decision(cx, plan, (decision, value, handed_over), out);
         }
         out.emit(Fact::Decided { txn, decision, why });
+        // The client need not wait for acknowledgments: reads wait for the locks of the commit.
         self.reply_to_client(cx, txn, decision, out);
         self.send_decision(cx, txn, out);
     }
@@ -60,6 +63,7 @@ impl Coordinator {
         (decision, value, handed_over): (Decision, Option<i64>, bool),
         out: &mut Out,
     ) {
+        assert_eq!(plan.coordinator, self.id, "a backup logs no decision");
         let presumption = cx.config().presumption;
         match decision {
             Decision::Commit if cx.mutant(DECISION_BEFORE_FORCE) => {
@@ -123,6 +127,8 @@ impl Coordinator {
             }
         }
         let is_commit = decision == Decision::Commit;
+        // The presumed decision needs no acknowledgment: an inquiry gets it without a record
+        // (Mohan et al.).
         let must_wait = cx.config().requires_ack(is_commit) && !active.missing.is_empty();
         if must_wait
             && active.plan.coordinator == self.id
@@ -154,8 +160,11 @@ impl Coordinator {
 
     /// Drops the transaction: every participant has the decision, or gets it by the presumption.
     fn forget(&mut self, txn: Txn, out: &mut Out) {
+        let phase = self.active.get(txn).map(|active| active.phase);
+        assert!(matches!(phase, Some(Phase::Decided(_))), "an open transaction is not forgotten");
         out.cancel_timer(Alarm::Resend(txn));
         if self.log.open.contains(txn) {
+            // If a crash erases this record, recovery only ends the transaction a second time.
             out.persist_lazily(&mut self.log, Record::End(txn));
         }
         self.active.remove(txn);
@@ -165,12 +174,15 @@ impl Coordinator {
     /// Starts the pre-commit phase: all votes are yes.
     pub(super) fn pre_commit(&mut self, cx: &mut Cx<'_>, txn: Txn, out: &mut Out) {
         let Some(active) = self.active.get_mut(txn) else { return };
+        assert_eq!(active.phase, Phase::Collecting, "the pre-commit follows the votes");
         active.phase = Phase::PreCommitting;
         active.missing = active.participants_with(|vote| matches!(vote, Some(Vote::Yes(_))));
         if active.missing.is_empty() {
             let why = active.commit_reason();
             return self.decide(cx, txn, (Decision::Commit, why), out);
         }
+        // Pre-committed participants can commit without the coordinator, so after a restart it must
+        // no longer abort on its own.
         out.persist(&mut self.log, Record::PreCommit(txn));
         out.emit(Fact::PreCommitBegan { txn });
         for participant in &active.missing {

@@ -24,6 +24,7 @@ impl Coordinator {
     /// Sends an inquiry to every participant.
     pub(super) fn inquire(&mut self, cx: &Cx<'_>, txn: Txn, out: &mut Out) {
         let Some(active) = self.active.get_mut(txn) else { return };
+        assert!(!matches!(active.phase, Phase::Decided(_)), "an inquiry reopens no decision");
         active.phase = Phase::Inquiring;
         active.inquiry.states.clear();
         active.inquiry.target = None;
@@ -71,6 +72,8 @@ impl Coordinator {
             return self.inquire(cx, txn, out);
         }
         let resolution = active.inquiry.resolve(config, quorums(cx, &active.plan));
+        // Only quorums allow several nodes to terminate a transaction at once (Skeen 1982).
+        // Otherwise this node only passes on a decision that a participant has.
         let may_decide = config.phases == Phases::Three && config.variant == Variant::Quorum;
         match resolution {
             Resolution::Decide(decision, why @ Reason::Learned(_)) => {
@@ -124,6 +127,8 @@ impl Coordinator {
                 let all = active.plan.branches.len();
                 let done = all - active.missing.len();
                 let config = cx.config();
+                // With a commit quorum pre-committed, too few participants remain for an abort
+                // quorum.
                 let is_quorum = config.variant == Variant::Quorum && done >= config.quorums(all).0;
                 if active.missing.is_empty() || is_quorum {
                     let why = if active.missing.is_empty() {
@@ -152,6 +157,7 @@ impl Coordinator {
             // They are down, and get the decision when they restart.
             Variant::Skeen => self.decide(cx, txn, (Decision::Commit, why), out),
             Variant::Popular => self.decide(cx, txn, (Decision::Abort, why), out),
+            // The silent participants may be behind a partition, and form an abort quorum there.
             Variant::Quorum => self.inquire(cx, txn, out),
         }
     }

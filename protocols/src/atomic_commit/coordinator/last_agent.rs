@@ -19,6 +19,7 @@ impl Coordinator {
     pub(super) fn hand_over(&mut self, cx: &Cx<'_>, txn: Txn, out: &mut Out) {
         let Some(active) = self.active.get_mut(txn) else { return };
         let Some(agent) = active.plan.last_agent else { return };
+        assert_eq!(active.phase, Phase::Collecting, "only an open decision is handed over");
         active.phase = Phase::HandedOver;
         let plan = Arc::clone(&active.plan);
         let alone = plan.is_left_to_one();
@@ -42,6 +43,7 @@ impl Coordinator {
     pub(super) fn send_decide(&mut self, cx: &Cx<'_>, txn: Txn, out: &mut Out) {
         let Some(active) = self.active.get(txn) else { return };
         let Some(agent) = active.plan.last_agent else { return };
+        assert_eq!(active.phase, Phase::HandedOver, "DECIDE is sent only after the handover");
         out.send(agent, Message::Decide(Arc::clone(&active.plan)));
         out.set_timer(Alarm::Resend(txn), cx.config().resend);
     }

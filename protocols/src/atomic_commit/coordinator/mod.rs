@@ -4,6 +4,7 @@
 mod deciding;
 mod inquiry;
 mod last_agent;
+mod recovery;
 
 use std::sync::Arc;
 
@@ -17,9 +18,7 @@ use crate::atomic_commit::message::{Message, State, Verdict, Vote};
 use crate::atomic_commit::mutants::{ABORT_ANYWAY, MAJORITY_VOTE, NO_COLLECTING};
 use crate::atomic_commit::resolution::Inquiry;
 use crate::atomic_commit::roles::{Alarm, CommitRole};
-use crate::atomic_commit::state::{
-    Decision, LastPerClient, Log, Plan, Record, Stage, Txn, TxnMap, Waits,
-};
+use crate::atomic_commit::state::{Decision, LastPerClient, Log, Plan, Record, Txn, TxnMap, Waits};
 
 /// A coordinator, or a backup that finds out decisions if a coordinator does not respond.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -229,6 +228,7 @@ impl Coordinator {
 
     fn begin(&mut self, cx: &mut Cx<'_>, plan: Arc<Plan>, out: &mut Out) {
         let (config, txn) = (cx.config(), plan.txn);
+        assert!(!self.active.contains(txn), "a copy of a request starts no second transaction");
         if plan.is_left_to_one() {
             self.served.note(plan.client, txn, None);
             out.emit_now(Fact::Began { plan: Arc::clone(&plan) });
@@ -236,6 +236,7 @@ impl Coordinator {
             return self.hand_over(cx, txn, out);
         }
         match (config.phases, config.presumption) {
+            // A transaction without a record is presumed aborted, so a crash may erase this one.
             (Phases::Two, Presumption::Abort) => {}
             // A restart would abort a logged transaction although the client may have got the reply
             // that it committed. Nothing has to be recovered, so no record is needed.
@@ -269,8 +270,10 @@ impl Coordinator {
     fn on_vote(&mut self, cx: &mut Cx<'_>, from: NodeId, (txn, vote): (Txn, Vote), out: &mut Out) {
         let Some(active) = self.active.get_mut(txn) else { return };
         let index = active.plan.participants().position(|id| id == from);
+        // A vote after the timeout must not change the decision.
         let Some(index) = index.filter(|_| active.phase == Phase::Collecting) else { return };
         active.votes[index] = Some(vote);
+        // A participant that votes no does not commit, so the other votes no longer matter.
         if let Vote::No(_) = vote
             && !cx.mutant(MAJORITY_VOTE)
         {
@@ -279,6 +282,7 @@ impl Coordinator {
         let is_yes = |vote: Option<Vote>| matches!(vote, Some(Vote::Yes(_) | Vote::Read(_)));
         let yes = active.votes.iter().filter(|vote| is_yes(**vote)).count();
         let all = active.plan.voters().count();
+        // A majority is not enough: each participant has its own part, which no other can execute.
         let is_enough = if cx.mutant(MAJORITY_VOTE) { yes > all / 2 } else { yes == all };
         if !is_enough {
             return;
@@ -302,6 +306,8 @@ impl Coordinator {
             Phase::Collecting => {
                 let mut silent = active.participants_with(|vote| vote.is_none());
                 silent.retain(|id| active.plan.last_agent != Some(*id));
+                // No node can have committed yet, so abort is safe even if a yes is on its way
+                // (Bernstein et al. §7.4).
                 let why = Reason::Silence(silent);
                 self.decide(cx, txn, (Decision::Abort, why), out);
             }
@@ -324,6 +330,7 @@ impl Coordinator {
             let is_mine = |txn: &Txn| {
                 self.active.get(*txn).is_some_and(|active| active.phase == Phase::Collecting)
             };
+            // The youngest is the victim, so that an old transaction does not starve.
             let Some(victim) = cycle.iter().copied().rfind(is_mine) else { return };
             out.emit(Fact::Deadlock { cycle, victim });
             self.decide(cx, victim, (Decision::Abort, Reason::Deadlock), out);
@@ -349,6 +356,8 @@ impl Coordinator {
     fn presume(cx: &Cx<'_>, from: NodeId, txn: Txn, out: &mut Out) {
         let config = cx.config();
         let wrong = cx.mutant(crate::atomic_commit::mutants::WRONG_PRESUMPTION);
+        // A decision other than the presumed one is kept until all have acknowledged it. A
+        // participant in doubt has not, so the presumption is right for it (Mohan et al.).
         let decision = match config.presumption {
             Presumption::Nothing | Presumption::Abort if wrong => Decision::Commit,
             Presumption::Nothing | Presumption::Abort => Decision::Abort,
@@ -356,43 +365,5 @@ impl Coordinator {
         };
         out.emit(Fact::Presumed { txn, decision, to: from });
         out.send(from, Message::State { txn, state: State::Decided(decision) });
-    }
-
-    /// Recovers after a restart: sends decisions again, and aborts undecided transactions or sends
-    /// inquiries about them.
-    fn recover(&mut self, cx: &mut Cx<'_>, out: &mut Out) {
-        let open = self.log.open.clone();
-        for (txn, open) in open.iter() {
-            let mut active = ActiveTxn::new(Arc::clone(&open.plan), Phase::Collecting);
-            let decision = match open.stage {
-                Stage::Decided(decision) => Some(decision),
-                Stage::Begun | Stage::PreCommitting | Stage::HandedOver => None,
-            };
-            out.emit(Fact::FoundInLog { txn, decision });
-            match open.stage {
-                Stage::Begun => {
-                    self.active.insert(txn, active);
-                    self.decide(cx, txn, (Decision::Abort, Reason::Restart), out);
-                }
-                Stage::PreCommitting => {
-                    active.phase = Phase::Inquiring;
-                    self.active.insert(txn, active);
-                    self.inquire(cx, txn, out);
-                }
-                Stage::HandedOver => {
-                    active.phase = Phase::HandedOver;
-                    self.active.insert(txn, active);
-                    self.send_decide(cx, txn, out);
-                }
-                Stage::Decided(decision) => {
-                    active.phase = Phase::Decided(decision);
-                    active.missing = active.plan.voters().collect();
-                    self.active.insert(txn, active);
-                    self.last = Some(decision);
-                    self.reply_to_client(cx, txn, decision, out);
-                    self.send_decision(cx, txn, out);
-                }
-            }
-        }
     }
 }

@@ -5,17 +5,16 @@ use std::sync::Arc;
 
 use sim_engine::{Duration, Instant, NodeId};
 
-use super::{Doubt, Participant, PendingTxn};
+use super::{Doubt, Participant};
 use crate::atomic_commit::config::{Phases, Variant};
 use crate::atomic_commit::facts::{Fact, Reason, Source};
-use crate::atomic_commit::message::{Message, State, Vote};
+use crate::atomic_commit::message::{Message, State};
 use crate::atomic_commit::mutants::{
-    NEVER_ASK, OWN_STATE_BEFORE, READY_TIMEOUT_DECIDES, REFUSES_LATE, SKIP_PRE_COMMIT,
-    UNCERTAIN_SAYS_ABORT,
+    NEVER_ASK, READY_TIMEOUT_DECIDES, SKIP_PRE_COMMIT, UNCERTAIN_SAYS_ABORT,
 };
-use crate::atomic_commit::resolution::{Inquiry, Resolution, pre_decided_state, quorums};
+use crate::atomic_commit::resolution::{Inquiry, Resolution, quorums};
 use crate::atomic_commit::roles::{Alarm, CommitRole};
-use crate::atomic_commit::state::{Decision, Plan, PreDecision, Record, Txn};
+use crate::atomic_commit::state::{Decision, Plan, Record, Txn};
 use crate::atomic_commit::{Cx, Out};
 
 impl Participant {
@@ -43,9 +42,13 @@ impl Participant {
         if cx.mutant(READY_TIMEOUT_DECIDES) {
             return self.apply_decision(cx, (txn, Decision::Abort), Source::Timeout(waited), out);
         }
+        // In two-phase commit a timeout decides nothing: the coordinator may have made either
+        // decision (Bernstein et al. §7.4).
         let leads = config.phases == Phases::Three && !doubt.recovering;
         match config.variant {
             Variant::Popular if leads => {
+                // Unsafe if only some participants have received the pre-commit: those commit, and
+                // the others abort.
                 let is_pre_committed = self.state(txn) == Some(State::PreCommitted);
                 let decision = if is_pre_committed { Decision::Commit } else { Decision::Abort };
                 self.apply_decision(cx, (txn, decision), Source::Timeout(waited), out);
@@ -89,6 +92,7 @@ impl Participant {
         let mut inquiry = Inquiry::default();
         inquiry.states.extend(own.map(|own| (me, own)));
         doubt.inquiry = Some(inquiry);
+        // A peer may have the decision, or may not have voted and can still abort.
         let peers = config.phases == Phases::Three || config.cooperative;
         let peers = plan.peers(me).filter(|_| peers);
         let is_backup =
@@ -194,6 +198,8 @@ impl Participant {
         let Some(doubt) = self.doubts.get_mut(txn) else { return };
         let (config, recovering) = (cx.config(), doubt.recovering);
         let Some(inquiry) = doubt.inquiry.as_mut() else { return };
+        // Without quorums, the state of a restarted participant proves nothing: the others may have
+        // decided while it was down (Bernstein et al. §7.5).
         let may_decide = !recovering || config.variant == Variant::Quorum;
         match inquiry.resolve(config, quorums(cx, plan)) {
             Resolution::Decide(decision, why) if may_decide => {
@@ -204,6 +210,8 @@ impl Participant {
                     let why = Reason::SomePreCommitted(inquiry.in_state(State::PreCommitted));
                     return self.decide(cx, plan, (Decision::Commit, why), out);
                 }
+                // No decision yet: if this node fails, its successor must find states that lead to
+                // the same one.
                 inquiry.target = Some(side);
                 let undecided = inquiry.in_state(State::Uncertain);
                 for node in undecided.into_iter().filter(|id| *id != self.id) {
@@ -239,152 +247,9 @@ impl Participant {
         (decision, why): (Decision, Reason),
         out: &mut Out,
     ) {
+        assert!(self.log.doubts.contains(plan.txn), "only a participant in doubt takes over");
         self.apply_decision_with(cx, (plan.txn, decision), (Source::Termination, Some(why)), out);
         self.send_decision(plan, decision, out);
-    }
-
-    /// Popular variant: votes without taking locks or writing a record.
-    pub(super) fn on_can_commit(&mut self, cx: &mut Cx<'_>, plan: &Arc<Plan>, out: &mut Out) {
-        let txn = plan.txn;
-        let Some(branch) = plan.branch(self.id) else { return };
-        if branch.only_reads() {
-            // A read-only participant has no second phase.
-            return self.on_prepare(cx, plan, out);
-        }
-        if self.log.outcomes.of(txn).is_some() || self.log.doubts.contains(txn) {
-            // A copy: repeat the reply.
-            return self.on_prepare(cx, plan, out);
-        }
-        if self.pending.contains(txn) {
-            return;
-        }
-        let changes = self.changes(&branch.actions);
-        let vote = match changes {
-            Ok(_) => Vote::Yes(None),
-            Err(why) => Vote::No(why),
-        };
-        out.send(plan.coordinator, Message::Vote { txn, vote });
-        self.last = None;
-        if let Vote::No(why) = vote {
-            return out.emit(Fact::VotedNo { txn, why });
-        }
-        let (plan, since) = (Arc::clone(plan), cx.monotonic());
-        self.pending.insert(
-            txn,
-            PendingTxn { plan, said_yes: true, pre_commit: false, waits: false, since },
-        );
-        out.emit(Fact::SaidYes { txn });
-        out.set_timer(Alarm::Doubt(txn), cx.config().doubt_timeout());
-    }
-
-    /// Pre-commits: all participants have voted yes.
-    pub(super) fn on_pre_commit(
-        &mut self,
-        cx: &mut Cx<'_>,
-        from: NodeId,
-        plan: &Arc<Plan>,
-        out: &mut Out,
-    ) {
-        let txn = plan.txn;
-        if !cx.mutant(REFUSES_LATE) && self.reply_if_decided(from, txn, out) {
-            return;
-        }
-        if self.log.doubts.contains(txn) {
-            return self.pre_decide(cx, txn, (Decision::Commit, from), out);
-        }
-        match self.pending.get_mut(txn) {
-            Some(pending) if pending.said_yes && !pending.pre_commit => {
-                pending.pre_commit = true;
-                self.resume(cx, txn, out);
-            }
-            Some(_) => {}
-            // A crash has erased its yes, which was not on disk: it cannot commit.
-            None => {
-                let (to, done) = (Decision::Commit, false);
-                out.send(from, Message::PreAck { txn, to, done });
-            }
-        }
-    }
-
-    pub(super) fn on_pre_abort(&mut self, cx: &mut Cx<'_>, from: NodeId, txn: Txn, out: &mut Out) {
-        if !self.reply_if_decided(from, txn, out) {
-            self.pre_decide(cx, txn, (Decision::Abort, from), out);
-        }
-    }
-
-    /// Replies to a late request with the decision, if it is known here, and returns whether it is.
-    /// The sender could take any other reply for a refusal and reverse the decision.
-    pub(super) fn reply_if_decided(&self, to: NodeId, txn: Txn, out: &mut Out) -> bool {
-        let Some(decision) = self.log.outcomes.of(txn) else { return false };
-        out.send(to, Message::State { txn, state: State::Decided(decision) });
-        true
-    }
-
-    /// Pre-commits or pre-aborts. A participant never changes from one to the other.
-    pub(super) fn pre_decide(
-        &mut self,
-        cx: &mut Cx<'_>,
-        txn: Txn,
-        (side, to): (Decision, NodeId),
-        out: &mut Out,
-    ) {
-        let Some(state) = self.log.doubts.get(txn).map(|doubt| doubt.pre_decision) else { return };
-        let Some(plan) = self.log.doubts.get(txn).map(|d| Arc::clone(&d.prepared.plan)) else {
-            return;
-        };
-        let target = match side {
-            Decision::Commit => PreDecision::PreCommitted,
-            Decision::Abort => PreDecision::PreAborted,
-        };
-        if state == PreDecision::Uncertain {
-            match side {
-                Decision::Commit => {
-                    out.persist(&mut self.log, Record::PreCommitted(txn));
-                    out.emit(Fact::PreCommitted { txn });
-                }
-                Decision::Abort => {
-                    out.persist(&mut self.log, Record::PreAborted(txn));
-                    out.emit(Fact::PreAborted { txn });
-                }
-            }
-        } else if state != target {
-            return;
-        }
-        if let Some(doubt) = self.doubts.get_mut(txn) {
-            doubt.last_message = cx.monotonic();
-            // An own round of inquiries must not decide by the state before.
-            let is_known = to == self.id || !cx.mutant(OWN_STATE_BEFORE);
-            if let Some(inquiry) = doubt.inquiry.as_mut().filter(|_| is_known) {
-                inquiry.states.insert(self.id, pre_decided_state(side));
-            }
-        }
-        if to != self.id {
-            out.send(to, Message::PreAck { txn, to: side, done: true });
-            out.set_timer(Alarm::Doubt(txn), self.inquiry_delay(cx, &plan));
-        }
-    }
-
-    pub(super) fn on_pre_ack(
-        &mut self,
-        cx: &mut Cx<'_>,
-        from: NodeId,
-        (txn, to, done): (Txn, Decision, bool),
-        out: &mut Out,
-    ) {
-        let Some(plan) = self.log.doubts.get(txn).map(|d| Arc::clone(&d.prepared.plan)) else {
-            return;
-        };
-        let Some(doubt) = self.doubts.get_mut(txn) else { return };
-        let Some(inquiry) = doubt.inquiry.as_mut().filter(|inquiry| inquiry.target == Some(to))
-        else {
-            return;
-        };
-        if done {
-            inquiry.states.insert(from, pre_decided_state(to));
-        }
-        if inquiry.is_complete(&plan) {
-            self.on_collected(cx, txn, out);
-        }
     }
 }
 

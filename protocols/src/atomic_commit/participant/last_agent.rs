@@ -31,6 +31,7 @@ impl Participant {
         part: Result<AtMostTwo<Change>, &'static str>,
         out: &mut Out,
     ) {
+        assert_eq!(plan.last_agent, Some(self.id), "only the last agent decides without a vote");
         let txn = plan.txn;
         self.pending.remove(txn);
         let (decision, why, delta, record) = match part {

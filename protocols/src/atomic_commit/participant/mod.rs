@@ -1,8 +1,10 @@
 //! A participant: it takes locks, votes, and applies the decision.
 #![warn(clippy::wildcard_enum_match_arm, reason = "a step considers every message and event")]
 
+mod decision;
 mod doubt;
 mod last_agent;
+mod pre_commit;
 mod state;
 mod unlocking;
 
@@ -12,7 +14,7 @@ use sim_engine::{Event, Instant, Key, NodeId};
 
 use super::{CommitNode, Cx, Out};
 use crate::atomic_commit::config::{Phases, Variant};
-use crate::atomic_commit::facts::{Fact, Reason, Source};
+use crate::atomic_commit::facts::{Fact, Source};
 use crate::atomic_commit::message::{Message, Vote};
 use crate::atomic_commit::mutants::{
     INIT_LATE_YES, NO_VOTE_AFTER_RESTART, RECOVERED_JOINS, UNLOCK_AT_VOTE, YES_BEFORE_FORCE,
@@ -186,6 +188,8 @@ impl Participant {
         (said_yes, pre_commit): (bool, bool),
         out: &mut Out,
     ) {
+        assert!(!self.pending.contains(plan.txn), "a copy of a request is not executed");
+        assert!(self.log.outcomes.of(plan.txn).is_none(), "a decided part is not executed");
         let (txn, since) = (plan.txn, cx.monotonic());
         let (plan, waits) = (Arc::clone(plan), false);
         let pending = PendingTxn { plan, said_yes, pre_commit, waits, since };
@@ -202,6 +206,7 @@ impl Participant {
             let Err(holder) = self.locks.take(*key, txn) else { continue };
             pending.waits = true;
             out.emit(Fact::LockWait { waiter: Waiter::Writer(txn), key: *key, holder });
+            // A deadlock can span participants, so none of them sees the whole cycle.
             out.send(plan.coordinator, Message::Waits { waiter: txn, holder });
             return out.set_timer(Alarm::Lock(txn), cx.config().lock_timeout);
         }
@@ -209,6 +214,8 @@ impl Participant {
             out.cancel_timer(Alarm::Lock(txn));
         }
         if branch.only_reads() {
+            // Commit and abort are the same for this part, so it needs no record and no second
+            // phase (Mohan et al.).
             let value = branch.actions.first().and_then(|(key, _)| self.value(*key));
             self.pending.remove(txn);
             out.emit(Fact::OnlyRead { txn });
@@ -265,6 +272,8 @@ impl Participant {
         out: &mut Out,
     ) {
         let txn = plan.txn;
+        let is_locked = |key: Key| self.locks.of(key).is_some_and(|lock| lock.holder == Some(txn));
+        assert!(changes.iter().all(|it| is_locked(it.key)), "a prepared change holds its lock");
         let pending = self.pending.remove(txn);
         let is_pre_commit = pending.is_some_and(|pending| pending.pre_commit);
         let value = changes.first().map(|change| change.redo);
@@ -282,6 +291,8 @@ impl Participant {
         } else {
             out.send(plan.coordinator, Message::Vote { txn, vote: Vote::Yes(value) });
         }
+        // The locks stay until the decision: both outcomes must remain possible, and other
+        // transactions must not depend on either.
         if cx.mutant(UNLOCK_AT_VOTE) {
             self.unlock(cx, txn, plan, out);
         }
@@ -316,72 +327,5 @@ impl Participant {
         }
         out.send(pending.plan.coordinator, Message::Vote { txn, vote: Vote::No(why) });
         self.unlock(cx, txn, &pending.plan, out);
-    }
-
-    /// Applies a decision that has arrived, and acknowledges it.
-    pub(super) fn on_decision(
-        &mut self,
-        cx: &mut Cx<'_>,
-        from: NodeId,
-        (txn, decision): (Txn, Decision),
-        out: &mut Out,
-    ) {
-        if self.log.outcomes.of(txn).is_none() {
-            self.apply_decision(cx, (txn, decision), Source::Message(from), out);
-        }
-        if cx.config().requires_ack(decision == Decision::Commit) {
-            out.send(from, Message::Ack(txn));
-        }
-    }
-
-    /// Applies a decision: logs it, updates the values and releases the locks.
-    pub(super) fn apply_decision(
-        &mut self,
-        cx: &mut Cx<'_>,
-        (txn, decision): (Txn, Decision),
-        by: Source,
-        out: &mut Out,
-    ) {
-        self.apply_decision_with(cx, (txn, decision), (by, None), out);
-    }
-
-    /// Like `apply_decision`. If the decision was made here, it is reported with its reason after
-    /// the write: a decision that a crash erases was none.
-    pub(super) fn apply_decision_with(
-        &mut self,
-        cx: &mut Cx<'_>,
-        (txn, decision): (Txn, Decision),
-        (by, why): (Source, Option<Reason>),
-        out: &mut Out,
-    ) {
-        let doubt = self.doubts.remove(txn);
-        let prepared = self.log.doubts.get(txn).map(|doubt| Arc::clone(&doubt.prepared));
-        let pending = self.pending.remove(txn);
-        // Without a PREPARED record it has nothing to commit.
-        let decision = if prepared.is_some() { decision } else { Decision::Abort };
-        let record = match decision {
-            Decision::Commit => Record::Committed(txn),
-            Decision::Abort => Record::Aborted(txn),
-        };
-        if self.log.outcomes.of(txn).is_some() {
-            // The record was written before the reply to an inquiry.
-        } else if cx.config().requires_ack(decision == Decision::Commit) {
-            out.persist(&mut self.log, record);
-        } else {
-            out.persist_lazily(&mut self.log, record);
-        }
-        if let Some(why) = why {
-            out.emit(Fact::Decided { txn, decision, why });
-        }
-        Self::stop_timers(txn, doubt.as_ref(), pending.as_ref(), out);
-        let delta = prepared.as_ref().filter(|_| decision == Decision::Commit);
-        let delta = delta.map(|prepared| prepared.delta());
-        let doubt = doubt.map(|doubt| cx.monotonic() - doubt.since);
-        out.emit(Fact::Done { txn, decision, by, doubt, delta });
-        self.last = Some(decision);
-        let plan = prepared.map(|prepared| Arc::clone(&prepared.plan));
-        if let Some(plan) = plan.or(pending.map(|pending| pending.plan)) {
-            self.unlock(cx, txn, &plan, out);
-        }
     }
 }
