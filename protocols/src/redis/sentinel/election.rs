@@ -15,7 +15,7 @@ use crate::redis::events::SentinelEvent;
 use crate::redis::facts::Fact;
 use crate::redis::obstacles::Obstacle;
 use crate::redis::state::{Command, Query, Reply};
-use crate::redis::{Cx, Out};
+use crate::redis::{Cx, Out, waits};
 use crate::vec_map::VecMap;
 
 /// The time between two questions to the same Sentinel.
@@ -49,6 +49,8 @@ impl Sentinel {
         let others = self.sentinels.iter().filter(|peer| peer.says_down).count();
         let agree = u32::try_from(others).unwrap_or(u32::MAX).saturating_add(1);
         let suspect = self.suspect(cx);
+        // The quorum can be a minority: ODOWN only starts an election, and that needs a majority
+        // (`sentinelCheckObjectivelyDown`).
         let is_odown = suspect.is_some() && agree >= quorum;
         // Until then the others may only be late.
         let is_overdue = |since| cx.local_now().since(since) > ANSWER_VALIDITY;
@@ -56,11 +58,7 @@ impl Sentinel {
             out.explain(|| Obstacle::NoQuorum.meaning(cx.config()));
             out.explain_wait(|| {
                 let found = self.sentinels_that(|peer| peer.says_down);
-                Some(crate::redis::waits::lack_of_sentinels(
-                    cx.config(),
-                    self.sentinels_that(|_| true),
-                    found,
-                ))
+                Some(waits::lack_of_sentinels(cx.config(), self.sentinels_that(|_| true), found))
             });
         }
         let of = suspect.unwrap_or(&self.master).subject(self.master.node);
@@ -68,10 +66,7 @@ impl Sentinel {
             (false, true) => {
                 let since = self.master.down_since.filter(|since| *since < cx.local_now());
                 out.explain_wait(|| {
-                    Some(crate::redis::waits::for_agreement(
-                        cx.config(),
-                        cx.local_now().since(since?),
-                    ))
+                    Some(waits::for_agreement(cx.config(), cx.local_now().since(since?)))
                 });
                 out.emit(Fact::Sentinel(SentinelEvent::ObjectivelyDown { of, agree, quorum }));
             }
@@ -99,9 +94,12 @@ impl Sentinel {
         let is_down = self.suspect(cx).is_some();
         for peer in &mut self.sentinels {
             let age = peer.answered_at.map(|at| now.since(at));
+            // Opinions from different outages must not add up to a quorum
+            // (`sentinelAskMasterStateToOtherSentinels`).
             if age.is_some_and(|age| age > ANSWER_VALIDITY) && !cx.mutant(KEEP_ANSWERS) {
                 (peer.says_down, peer.vote) = (false, None);
             }
+            // A new candidate does not wait for the period: each vote goes to the first request.
             let is_due = is_forced || age.is_none_or(|age| age >= ASK_PERIOD);
             if is_down && peer.instance.link.is_connected() && is_due {
                 peer.instance.link.send(number::IS_MASTER_DOWN, Command::Sentinel(query), out);
@@ -121,6 +119,7 @@ impl Sentinel {
             if let Some((leader, epoch)) = vote.filter(|_| vote != peer.vote) {
                 out.emit(Fact::Sentinel(SentinelEvent::VoteReply { from, leader, epoch }));
             }
+            // A reply without a vote withdraws none (`sentinelReceiveIsMasterDownReply`).
             peer.vote = vote.or(peer.vote);
         }
     }
@@ -134,6 +133,8 @@ impl Sentinel {
         out: &mut Out,
     ) -> Reply {
         let is_mine = master == self.master.node;
+        // SDOWN is not updated during TILT, so it must not count for the quorum of another
+        // Sentinel.
         let may_say = self.tilt_since.is_none() || cx.mutant(TILT_SAYS_DOWN);
         let is_down = is_mine && may_say && self.suspect(cx).is_some();
         // Sentinels with equal timeouts are less than this apart.
@@ -156,20 +157,26 @@ impl Sentinel {
         out: &mut Out,
     ) -> Option<(NodeId, u64)> {
         self.raise_epoch(epoch, out);
+        // Two majorities share a Sentinel, so one vote per epoch allows at most one leader. Unlike
+        // in Raft, no data is compared: any Sentinel can lead (`sentinelVoteLeader`).
         let is_free = self.leader_epoch < epoch
             || cx.mutant(VOTE_AGAIN) && self.leader_epoch == epoch && self.vote != Some(candidate);
         let accepts_old = cx.mutant(VOTE_IN_OLD_EPOCH) && epoch < self.leader_epoch;
         if is_free && self.current_epoch <= epoch || accepts_old {
             (self.vote, self.leader_epoch) = (Some(candidate), epoch);
+            assert!(self.leader_epoch <= self.current_epoch, "a vote is for a known epoch");
+            // The reply waits for this write, so a restart cannot free the vote.
             if !cx.mutant(FORGET_VOTE) {
                 self.save(out);
             }
             let (now, leader) = (cx.local_now(), candidate);
             out.emit(Fact::Sentinel(SentinelEvent::VoteForLeader { now, leader, epoch }));
+            // An own attempt would have a greater epoch and compete with that of the candidate.
             if candidate != self.id {
                 self.postpone_failover(cx);
             }
         }
+        // There is no rejection: the reply names the earlier vote, and the candidate counts that.
         self.vote.map(|vote| (vote, self.leader_epoch))
     }
 
@@ -177,6 +184,7 @@ impl Sentinel {
     /// itself.
     pub(super) fn count_votes(&mut self, cx: &mut Cx<'_>, out: &mut Out) -> Count {
         let epoch = self.current_epoch;
+        assert!(self.failover.epoch <= epoch, "the current epoch never decreases");
         let mut count: VecMap<NodeId, u32> = VecMap::new();
         let duplicate = self.sentinels.first().filter(|_| cx.mutant(COUNT_TWICE));
         for (leader, of) in self.sentinels.iter().chain(duplicate).filter_map(|peer| peer.vote) {
@@ -186,6 +194,8 @@ impl Sentinel {
             // Of equal numbers the first one counts.
             count.iter().rev().max_by_key(|(_, votes)| **votes).map(|(node, votes)| (*node, *votes))
         };
+        // A vote for the Sentinel that is ahead makes a split vote less likely
+        // (`sentinelGetLeader`).
         let preferred = first(&count).filter(|(_, votes)| *votes > 0).map_or(self.id, |it| it.0);
         if let Some((leader, _)) = self
             .vote(cx, self.failover.epoch, preferred, out)
@@ -194,12 +204,14 @@ impl Sentinel {
             *count.entry(leader).or_default() += 1;
         }
         let reachable = self.sentinels.iter().filter(|peer| !peer.instance.is_down()).count();
+        // Sentinels that are down count, too, or each side of a partition could elect a leader.
         let others = if cx.mutant(COUNT_REACHABLE) { reachable } else { self.voters() - 1 };
         let quorum = cx.config().sentinel.quorum;
         let half = u32::try_from(majority(others + 1)).unwrap_or(u32::MAX);
         let needed = match () {
             () if cx.mutant(QUORUM_ELECTS) => quorum,
             () if cx.mutant(IGNORE_QUORUM) => half,
+            // The quorum can make an election harder, but never easier than a majority.
             () => quorum.max(half),
         };
         let first = first(&count).map_or(self.id, |it| it.0);

@@ -8,11 +8,12 @@ use super::mutants::{
     ANNOUNCE_EARLY, EQUAL_CONFIG_EPOCHS, IGNORE_PARALLEL_SYNCS, NEVER_RETRY, SAME_RANDOM_NUMBERS,
 };
 use super::{Reconfiguration, Replica, Sentinel};
+use crate::kit::lack_of_voters;
 use crate::redis::events::SentinelEvent;
 use crate::redis::facts::Fact;
 use crate::redis::obstacles::{Obstacle, few_votes};
 use crate::redis::state::{Command, Subject, SubjectKind};
-use crate::redis::{Cx, Out};
+use crate::redis::{Cx, Out, waits};
 
 const ELECTION_TIMEOUT: Duration = Duration::secs(10);
 /// The time for a replica to follow the new master.
@@ -79,6 +80,8 @@ pub(super) fn random_delay(cx: &mut Cx<'_>) -> Duration {
 impl Sentinel {
     /// Returns `true` if a failover is to begin now.
     pub(super) fn is_failover_due(&self, cx: &Cx<'_>, now: Instant) -> bool {
+        // A vote does not block later epochs. Only this pause leaves a leader the time to finish
+        // (`sentinelStartFailoverIfNeeded`).
         let pause = cx.config().sentinel.failover_timeout.times(2);
         self.is_odown
             && self.failover.phase == Phase::None
@@ -89,13 +92,18 @@ impl Sentinel {
     }
 
     pub(super) fn start_failover(&mut self, cx: &mut Cx<'_>, is_forced: bool, out: &mut Out) {
+        assert_eq!(self.failover.phase, Phase::None, "a Sentinel runs one failover at a time");
         let now = cx.local_now();
         out.explain_wait(|| {
             let length = now.since(self.failover.started_at.filter(|_| !is_forced)?);
             let pause = cx.config().sentinel.failover_timeout.times(2);
-            (length <= pause + crate::redis::waits::SLACK)
-                .then(|| crate::redis::waits::for_next_failover(cx.config(), length))
+            // A Sentinel that needs a failover only now has not waited for it.
+            let down_for = now.since(self.master.down_since?);
+            let is_due = length <= pause + waits::SLACK;
+            is_due.then(|| waits::for_next_failover(cx.config(), length.min(down_for)))
         });
+        // The votes of known epochs may be taken. The new epoch also becomes the version of the new
+        // configuration (`sentinelStartFailover`).
         self.current_epoch += 1;
         let epoch = self.current_epoch;
         let started_at = Some(now + random_delay(cx));
@@ -107,11 +115,15 @@ impl Sentinel {
     }
 
     fn enter(&mut self, phase: Phase, now: Instant) {
+        assert!(self.failover.phase < phase, "a failover never returns to an earlier phase");
         (self.failover.phase, self.failover.since) = (phase, now);
     }
 
     fn abort_failover(&mut self, cx: &Cx<'_>, now: Instant, out: &mut Out) {
+        // After the promotion, other Sentinels may have switched already (`sentinelAbortFailover`).
+        assert!(self.failover.phase <= Phase::WaitPromotion, "a confirmed promotion is final");
         out.explain(|| Obstacle::RetryPause.meaning(cx.config()));
+        // The pause before the next attempt counts from the start of this one.
         let started_at = self.failover.started_at;
         self.failover = Failover { started_at, ..Failover::new(now) };
         for replica in &mut self.replicas {
@@ -126,6 +138,7 @@ impl Sentinel {
             Phase::WaitStart => self.wait_for_votes(cx, now, out),
             Phase::SelectSlave => self.select_slave(cx, now, out),
             Phase::SendSlaveofNoone => self.send_slaveof_noone(cx, now, out),
+            // A reply to `INFO` ends this phase, in `on_promoted`.
             Phase::WaitPromotion => {
                 self.check_timeout(cx, now, out);
             }
@@ -138,6 +151,8 @@ impl Sentinel {
         let (votes, known, needed) = (result.votes, result.known, result.needed);
         let of = self.master.subject(self.master.node);
         let (epoch, is_forced) = (self.failover.epoch, self.failover.is_forced);
+        // `SENTINEL FAILOVER` needs no votes, so its epoch can have a second leader
+        // (`sentinelFailoverWaitStart`).
         if is_forced || result.first == self.id && votes >= needed {
             let elected = SentinelEvent::ElectedLeader { of, votes, known, epoch, is_forced };
             out.emit(Fact::Sentinel(elected));
@@ -154,7 +169,7 @@ impl Sentinel {
                     self.sentinels_that(|peer| peer.vote.is_some_and(|(_, at)| at == epoch));
                 let all = self.sentinels_that(|_| true);
                 let is_minority = found.len() * 2 <= all.len();
-                is_minority.then(|| crate::kit::lack_of_voters(all, |id| found.contains(&id)))
+                is_minority.then(|| lack_of_voters(all, |id| found.contains(&id)))
             });
             self.abort_failover(cx, now, out);
         }
@@ -189,6 +204,8 @@ impl Sentinel {
             self.check_timeout(cx, now, out);
             return;
         }
+        // The reply to the command is ignored: only `INFO` confirms the role
+        // (`sentinelFailoverSendSlaveOfNoOne`).
         out.emit(about("+failover-state-wait-promotion", self.slave(node)));
         self.enter(Phase::WaitPromotion, now);
     }
@@ -222,11 +239,12 @@ impl Sentinel {
 
     /// The promoted replica has reported that it is a master.
     pub(super) fn on_promoted(&mut self, cx: &Cx<'_>, node: NodeId, now: Instant, out: &mut Out) {
-        out.explain_wait(|| {
-            Some(crate::redis::waits::for_promotion(node, now.since(self.failover.since)))
-        });
+        assert_eq!(self.failover.promoted, Some(node), "only the selected replica is promoted");
+        out.explain_wait(|| Some(waits::for_promotion(node, now.since(self.failover.since))));
+        // Not earlier: if the promotion failed, Sentinels and clients would switch to a replica.
         self.announce(cx);
         self.enter(Phase::ReconfSlaves, now);
+        // A restart ends the failover, but must not bring back the old master.
         self.save(out);
         let (of, epoch) = (self.slave(node), self.failover.epoch);
         out.emit(Fact::Sentinel(SentinelEvent::PromotedSlave { of, epoch }));
@@ -236,6 +254,7 @@ impl Sentinel {
 
     /// Publishes the new master with the epoch of the failover, so that all Sentinels switch to it.
     fn announce(&mut self, cx: &Cx<'_>) {
+        assert!(self.failover.promoted.is_some(), "only a selected replica is announced");
         if !cx.mutant(EQUAL_CONFIG_EPOCHS) {
             self.config_epoch = self.failover.epoch;
         }
@@ -245,12 +264,15 @@ impl Sentinel {
 
     /// Connects the other replicas to the new master, only some of them at a time.
     fn reconfigure_slaves(&mut self, cx: &Cx<'_>, now: Instant, out: &mut Out) {
+        assert!(self.failover.is_announced, "replicas follow only an announced master");
         let Some(promoted) = self.failover.promoted else { return };
         let busy = self.replicas.iter().filter(|it| it.is_synchronizing()).count();
         let limit = match cx.config().sentinel.parallel_syncs {
             _ if cx.mutant(IGNORE_PARALLEL_SYNCS) => usize::MAX,
             limit => usize::try_from(limit).unwrap_or(usize::MAX),
         };
+        // A replica serves no reads while it loads a snapshot, so the others wait for their turn
+        // (`sentinelFailoverReconfNextSlave`).
         let mut free = limit.saturating_sub(busy);
         for index in 0..self.replicas.len() {
             let Replica { instance, reconfiguration, is_given_up } = &self.replicas[index];
@@ -280,9 +302,12 @@ impl Sentinel {
     fn check_end(&mut self, cx: &Cx<'_>, now: Instant, promoted: NodeId, out: &mut Out) {
         let is_down =
             |node| self.replicas.iter().any(|it| it.instance.node == node && it.instance.is_down());
+        // Not even the timeout ends a failover whose new master is down
+        // (`sentinelFailoverDetectEnd`).
         if is_down(promoted) {
             return;
         }
+        // A replica that is down is corrected after its return, in `check_master`.
         let is_done = self.replicas.iter().all(|it| {
             it.instance.node == promoted
                 || it.instance.is_down()
@@ -298,6 +323,7 @@ impl Sentinel {
             out.emit(about("+failover-end", of));
             self.enter(Phase::UpdateConfig, now);
         }
+        // No later tick continues this failover, so the last commands ignore `parallel_syncs`.
         let rest: Vec<NodeId> = self
             .replicas
             .iter()

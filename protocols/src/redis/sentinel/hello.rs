@@ -45,11 +45,15 @@ impl Sentinel {
 
     /// Processes the hello message of another Sentinel.
     pub(super) fn on_hello(&mut self, cx: &mut Cx<'_>, hello: &Hello, out: &mut Out) {
+        // A Sentinel subscribes to the channel on which it publishes.
         if hello.sentinel == self.id {
             return;
         }
         self.note_peer(cx, hello, out);
+        // The next own failover must have a greater epoch than each configuration so far.
         self.raise_epoch(hello.epoch, out);
+        // A Sentinel that has missed a failover still announces the old master, with an older
+        // epoch. A newer configuration is adopted without a vote (`sentinelProcessHelloMessage`).
         let is_newer = hello.config_epoch > self.config_epoch || cx.mutant(ACCEPT_OLD_CONFIG);
         if !is_newer {
             return;
@@ -66,6 +70,7 @@ impl Sentinel {
     /// Adds the sender of a hello message. It replaces a peer with its ID or with its address.
     fn note_peer(&mut self, cx: &Cx<'_>, hello: &Hello, out: &mut Out) {
         let Hello { sentinel: node, address, id, .. } = *hello;
+        assert_ne!(node, self.id, "a Sentinel is not its own peer");
         let known = self.peer_mut(node);
         let is_unknown = known.is_none();
         // A server can relay a message long after its sender has changed.
@@ -86,6 +91,7 @@ impl Sentinel {
         });
         self.sentinels.retain(|peer| peer.instance.node != node);
         self.sentinels.push(Peer::new(instance, id));
+        // The peers define the majority, so a restart must not forget one.
         self.save(out);
     }
 
@@ -97,6 +103,8 @@ impl Sentinel {
     /// other Sentinels remain, so that the new master can be ODOWN early.
     pub(super) fn switch_master(&mut self, cx: &Cx<'_>, to: NodeId, address: u32, out: &mut Out) {
         let (from, epoch) = (self.master.node, self.config_epoch);
+        // The old master returns as a master. It is converted only if it is still monitored
+        // (`sentinelResetMasterAndChangeAddress`).
         let old_master = if cx.mutant(FORGET_OLD_MASTER) { None } else { Some(&self.master) };
         let servers = self.replicas.iter().map(|replica| &replica.instance).chain(old_master);
         let new = |server: &Monitored| {
@@ -107,6 +115,7 @@ impl Sentinel {
         self.reset(cx, to, out);
         self.master.link.address = address;
         self.replicas = replicas;
+        assert_eq!(self.current_master(), to, "a switch ends the own failover");
         // Subscribers receive the events after the configuration is on disk.
         self.save(out);
         out.emit(Fact::Sentinel(SentinelEvent::SwitchMaster { from, to, epoch }));
@@ -132,6 +141,7 @@ impl Sentinel {
         (self.master.info.at, self.master.link.last_attempt) = kept;
         self.is_odown = false;
         self.failover = super::Failover::new(now);
+        // `leader_epoch` remains, so this does not free the vote (`sentinelResetMaster`).
         self.vote = None;
     }
 

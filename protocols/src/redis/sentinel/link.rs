@@ -86,6 +86,7 @@ impl Link {
             subscribes,
             last_attempt: None,
             pending: 0,
+            // An instance that never accepts a connection must become SDOWN, too.
             unanswered_since: Some(now),
             last_ping: None,
             available_at: now,
@@ -174,6 +175,7 @@ impl Link {
     fn ping(&mut self, now: Instant, out: &mut Out) {
         self.send(number::PING, Command::Ping, out);
         self.last_ping = Some(now);
+        // A later ping must not restart the silence (`sentinelSendPing`).
         self.unanswered_since.get_or_insert(now);
     }
 
@@ -243,6 +245,7 @@ impl Link {
             self.pending = 0;
             out.close(LinkId::dialed(self.node, Port::Commands));
         }
+        // The own hello messages return on this connection, so a working one is never silent.
         if is_old(&self.subscription) && now.since(self.heard_at) > HELLO_PERIOD.times(3) {
             self.subscription = None;
             out.close(LinkId::dialed(self.node, Port::Subscription));

@@ -19,6 +19,7 @@ impl Sentinel {
     pub(super) fn on_info(&mut self, cx: &mut Cx<'_>, from: NodeId, info: &Info, out: &mut Out) {
         let now = cx.local_now();
         if from == self.master.node {
+            // The list only grows: a replica that the master omits may be down and return.
             for replica in &info.replicas {
                 let is_known = |known: &Monitored| {
                     known.node == replica.node && known.link.address >= replica.address
@@ -30,6 +31,8 @@ impl Sentinel {
             }
         }
         self.note(cx, from, info, out);
+        // Corrections depend on elapsed times, which are unreliable during TILT
+        // (`sentinelRefreshInstanceInfo`).
         if self.tilt_since.is_some() || from == self.master.node {
             return;
         }
@@ -82,11 +85,14 @@ impl Sentinel {
     fn is_master_sane(&self, now: Instant) -> bool {
         let info = &self.master.info;
         let is_recent = info.at.is_some_and(|at| now.since(at) < INFO_PERIOD.times(2));
+        // If the master seems to have failed, the own configuration may be the outdated one
+        // (`sentinelMasterLooksSane`).
         info.is_master && is_recent && !self.master.is_down() && !self.is_odown
     }
 
     /// A replica reports that it is a master: it was promoted, or it is an old master.
     fn on_second_master(&mut self, cx: &mut Cx<'_>, node: NodeId, now: Instant, out: &mut Out) {
+        assert_ne!(node, self.master.node, "the monitored master is never converted");
         let is_promoted = self.failover.promoted == Some(node);
         if is_promoted && self.failover.phase == Phase::WaitPromotion {
             self.on_promoted(cx, node, now, out);
@@ -97,6 +103,8 @@ impl Sentinel {
         let delay = if cx.mutant(CONVERT_EARLY) { Duration::ZERO } else { CONVERT_DELAY };
         let Some(instance) = self.instance_mut(node) else { return };
         let wrong = now.since(instance.info.role_since);
+        // Another leader may have promoted this replica. A conversion before its hello message
+        // arrives would undo that failover.
         let is_due = is_sane && instance.was_up_for(now, delay) && wrong > delay;
         let of = instance.subject(master);
         if !is_promoted && is_due && self.send_replica_of(node, Some(master), out) {
@@ -109,6 +117,7 @@ impl Sentinel {
     fn check_master(&mut self, cx: &Cx<'_>, node: NodeId, follows: NodeId, out: &mut Out) {
         let now = cx.local_now();
         let (master, delay) = (self.master.node, cx.config().sentinel.failover_timeout);
+        // The delay is that of a whole failover: its leader may be moving the replicas one by one.
         if follows == master || !self.is_master_sane(now) {
             return;
         }

@@ -31,6 +31,8 @@ impl Sentinel {
             let run_id = info.run_id.unwrap_or(u64::MAX);
             let run_id = if cx.mutant(LARGEST_RUN_ID) { u64::MAX - run_id } else { run_id };
             let before = if cx.mutant(OFFSET_FIRST) { offset } else { Reverse(0) };
+            // The highest offset loses the fewest writes, but the priority of the administrator
+            // comes first. The run ID only breaks ties (`compareSlavesForPromotion`).
             (before, info.priority, offset, run_id)
         });
         let first = good.first()?;
@@ -50,6 +52,8 @@ impl Sentinel {
         let (now, info) = (cx.local_now(), &replica.info);
         let down_for = self.master.down_since.map(|since| now.since(since));
         let info_age = if down_for.is_some() { INFO_AGE_DOWN } else { INFO_AGE };
+        // Each replica loses its link when the master fails, so that time does not count against it
+        // (`sentinelSelectSlave`).
         let link_limit =
             cx.config().sentinel.down_after.times(10) + down_for.unwrap_or(Duration::ZERO);
         let is_stale = info.link_down_for.is_some_and(|time| time > link_limit);

@@ -11,7 +11,7 @@ use crate::redis::events::SentinelEvent;
 use crate::redis::facts::Fact;
 use crate::redis::roles::Timer;
 use crate::redis::sentinel::mutants::{FORGET_DOWN_SENTINELS, IGNORE_TILT, SAME_RANDOM_NUMBERS};
-use crate::redis::{Cx, Out};
+use crate::redis::{Cx, Out, waits};
 
 /// The time between two ticks from which on a Sentinel does not trust its clock.
 const TILT_TRIGGER: Duration = Duration::secs(2);
@@ -31,10 +31,13 @@ impl Sentinel {
             is_urgent: false,
             is_tilt: self.tilt_since.is_some(),
         };
+        // Pings and `INFO` continue during TILT, so their results are recent when it ends.
         self.master.on_tick(&tick, out);
         if !tick.is_tilt {
             self.decide(cx, now, out);
         }
+        // The selection needs recent offsets, and only `INFO` shows the progress of a failover
+        // (`sentinelSendPeriodicCommands`).
         tick.is_urgent = self.is_odown || self.failover.phase != Phase::None;
         for replica in &mut self.replicas {
             replica.instance.on_tick(&tick, out);
@@ -45,7 +48,10 @@ impl Sentinel {
         if cx.mutant(FORGET_DOWN_SENTINELS) {
             self.sentinels.retain(|peer| !peer.instance.is_down());
         }
+        // The switch replaces all instances of servers, so it follows their periodic work
+        // (`sentinelHandleDictOfRedisInstances`).
         if self.failover.phase == Phase::UpdateConfig {
+            assert!(self.failover.is_announced, "a failover ends only after its promotion");
             let promoted = self.failover.promoted.unwrap_or(self.master.node);
             self.switch_master(cx, promoted, self.address_of(promoted), out);
         }
@@ -54,6 +60,7 @@ impl Sentinel {
 
     /// What a Sentinel decides about its master.
     fn decide(&mut self, cx: &mut Cx<'_>, now: Instant, out: &mut Out) {
+        assert!(self.tilt_since.is_none(), "nothing is decided during TILT");
         self.check_odown(cx, out);
         let is_due = self.is_failover_due(cx, now);
         if is_due {
@@ -67,6 +74,8 @@ impl Sentinel {
     /// Enters or leaves the mode TILT.
     fn check_clock(&mut self, cx: &Cx<'_>, now: Instant, out: &mut Out) {
         let gap = now.since(self.last_tick);
+        // After a pause of the process or a clock jump, instances can seem silent although they
+        // have replied (`sentinelCheckTiltCondition`).
         let is_wrong = now < self.last_tick || gap > TILT_TRIGGER;
         self.last_tick = now;
         if is_wrong && !cx.mutant(IGNORE_TILT) {
@@ -79,7 +88,7 @@ impl Sentinel {
             out.emit(Fact::Sentinel(SentinelEvent::TiltEntered { jump }));
         } else if self.tilt_since.is_some_and(|since| now.since(since) >= TILT_PERIOD) {
             self.tilt_since = None;
-            out.explain_wait(|| Some(crate::redis::waits::for_end_of_tilt(TILT_PERIOD)));
+            out.explain_wait(|| Some(waits::for_end_of_tilt(TILT_PERIOD)));
             out.emit(Fact::Sentinel(SentinelEvent::TiltExited));
         }
     }

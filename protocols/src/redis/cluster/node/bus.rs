@@ -22,6 +22,7 @@ pub(in crate::redis::cluster) fn header_of(message: &Message) -> Option<&Header>
 
 impl Member {
     pub(super) fn header(&self, cx: &Cx<'_>) -> Header {
+        assert_eq!(self.shard(), self.master().unwrap_or(self.id), "the claim follows the role");
         Header {
             id: self.conf().identity(self.id).id,
             no_failover: super::election::has_no_failover(cx),
@@ -76,6 +77,7 @@ impl Member {
         if !self.conf().knows(from) || header_of(message).is_some_and(is_other) {
             return self.on_unknown_sender(cx, from, message, out);
         }
+        // Any message shows that the sender is up: its pong may wait behind other data.
         if let Some(ping) = self.pings.get_mut(&from) {
             ping.silent_since = cx.monotonic();
         }
@@ -100,6 +102,7 @@ impl Member {
             }
             Message::Fail(node) => self.on_fail(cx, from, *node, out),
             Message::AuthRequest(header) => {
+                // The voter adopts the epoch of the request before it checks its last vote.
                 self.on_header(from, header, out);
                 self.on_vote_request(cx, from, header, out);
             }
@@ -172,6 +175,7 @@ impl Member {
     }
 
     fn on_packet(&mut self, cx: &mut Cx<'_>, from: NodeId, packet: &Packet, out: &mut Out) {
+        // The role comes first: the winner of an election is still a replica in the table.
         self.update_role(cx, from, &packet.header);
         self.compare_slots(cx, from, &packet.header, out);
         self.resolve_collision(cx, from, &packet.header, out);

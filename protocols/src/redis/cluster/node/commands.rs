@@ -127,8 +127,11 @@ impl<'a> Gate<'a> {
             Some(Migration::Migrating(to))
                 if owner == self.id && !keys().all(exists) && self.sends_ask =>
             {
+                // A missing key may be at the target already. The redirect is `ASK`, not `MOVED`,
+                // because other keys of the slot are still here.
                 if keys().any(exists) { refuse(TRY_AGAIN) } else { redirect(true, *to) }
             }
+            // Without `ASKING` the client has not tried the source, which may still have the key.
             Some(Migration::Importing) if prefix == Prefix::Asking => {
                 refuse(TRY_AGAIN).filter(|_| keys().any(|key| key != first) && !keys().all(exists))
             }

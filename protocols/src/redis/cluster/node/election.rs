@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use sim_engine::{Duration, Instant, NodeId};
 
 use super::{Member, count, node_timeout};
+use crate::kit::lack_of_voters;
 use crate::redis::cluster::facts::ClusterFact;
 use crate::redis::cluster::layout::settings;
 use crate::redis::cluster::mutants::{
@@ -15,7 +16,7 @@ use crate::redis::cluster::mutants::{
 use crate::redis::message::Message;
 use crate::redis::obstacles::Obstacle;
 use crate::redis::state::cluster::{Edit, Header};
-use crate::redis::{Cx, Out};
+use crate::redis::{Cx, Out, waits};
 
 /// The last attempt of a replica.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
@@ -49,6 +50,7 @@ impl Member {
             (self.election.is_open, self.election.is_refused) = (false, false);
             return;
         };
+        // An administrator can promote a replica with old data (`clusterHandleSlaveFailover`).
         if let Some(fact) = self.obstacle(cx).filter(|_| !self.is_forced()) {
             self.election.is_open = false;
             if !std::mem::replace(&mut self.election.is_refused, true) {
@@ -63,15 +65,19 @@ impl Member {
         if cx.mutant(REUSE_VOTES) && self.election.is_won {
             self.election.starts_at = Some(now);
         }
+        // The pause is longer than that of the voters between two votes about one master.
         if self.election.starts_at.is_none_or(|at| now.since(at) > timeout.times(2)) {
             out.explain_wait(|| {
                 let length = now.since(self.election.starts_at?);
-                let has_waited = length <= timeout.times(2) + crate::redis::waits::SLACK;
-                has_waited.then(|| crate::redis::waits::for_next_election(cx.config(), length))
+                // A replica that needs an election only now has not waited for it.
+                let failed_for = now.since(*self.fail.get(&master)?);
+                let is_due = length <= timeout.times(2) + waits::SLACK;
+                is_due.then(|| waits::for_next_election(cx.config(), length.min(failed_for)))
             });
             self.schedule_election(cx, master, out);
         }
         if self.election.epoch.is_none() && self.manual.is_none() {
+            // Offsets of other replicas can arrive during the delay. They only ever extend it.
             let more = self.rank(cx, master).saturating_sub(self.election.rank);
             self.election.rank += more;
             self.election.starts_at =
@@ -85,12 +91,13 @@ impl Member {
                     out.explain_wait(|| {
                         let voters = self.conf().nodes().filter(|node| self.is_voter(cx, *node));
                         let has_voted = |node| self.election.votes.contains(&node);
-                        Some(crate::kit::lack_of_voters(voters.collect(), has_voted))
+                        Some(lack_of_voters(voters.collect(), has_voted))
                     });
                     ClusterFact::ElectionExpired { votes, masters, timeout }.emit(out);
                 }
             }
             None => self.request_votes(cx, out),
+            // The failed master still counts, so each side of a partition needs the same majority.
             Some(epoch) if votes > masters / 2 => self.win(cx, epoch, out),
             Some(_) => {}
         }
@@ -160,15 +167,16 @@ impl Member {
             Election { scheduled_at: cx.monotonic(), starts_at, rank, ..Election::default() };
         let (offset, rivals) = (self.server.cluster_offset(), self.rivals(cx, master));
         ClusterFact::ElectionScheduled { delay_ms, rank, offset, rivals, is_manual }.emit(out);
+        // The other replicas need this offset for their own ranks (`clusterGetSlaveRank`).
         self.announce(cx, self.replicas_of(master).filter(|it| *it != self.id).collect(), out);
     }
 
     fn request_votes(&mut self, cx: &Cx<'_>, out: &mut Out) {
+        assert!(self.election.epoch.is_none(), "an attempt has one epoch");
         out.explain_wait(|| {
-            Some(crate::redis::waits::for_own_turn(
-                cx.monotonic().since(self.election.scheduled_at),
-            ))
+            Some(waits::for_own_turn(cx.monotonic().since(self.election.scheduled_at)))
         });
+        // The winner claims its slots with this epoch, which must exceed that of the old master.
         let epoch = self.conf().current_epoch + 1;
         self.raise_current_epoch(epoch);
         self.save(out);
@@ -190,6 +198,8 @@ impl Member {
         request: &Header,
         out: &mut Out,
     ) {
+        // The majority is one of masters with slots. A vote of another node could form a second one
+        // (`clusterSendFailoverAuthIfNeeded`).
         if !self.is_voter(cx, self.id) {
             if self.is_master() {
                 ClusterFact::NoVoter { to }.emit(out);
@@ -202,6 +212,9 @@ impl Member {
             Err(reason) => return ClusterFact::VoteDenied { to, reason }.emit(out),
         };
         let epoch = self.conf().current_epoch;
+        assert_eq!(request.current_epoch, epoch, "a vote is for the current epoch");
+        assert_ne!(self.conf().last_vote_epoch, epoch, "a master votes once in an epoch");
+        // The reply waits for this write, so a restart cannot free the vote.
         self.edit(&Edit::Vote(epoch));
         self.save(out);
         let about = if cx.mutant(VOTE_DELAY_PER_REPLICA) { to } else { master };
@@ -228,6 +241,7 @@ impl Member {
         if request.current_epoch < conf.current_epoch {
             return Err("its epoch is outdated");
         }
+        // One vote for all shards together: two winners must not get the same epoch.
         if conf.last_vote_epoch == conf.current_epoch {
             return Err("already voted in this epoch");
         }
@@ -238,10 +252,14 @@ impl Member {
         if !self.fail.contains_key(&master) && !request.is_manual {
             return Err("its master is up");
         }
+        // Safety does not need this pause. It lets the winner announce itself before another
+        // replica of the same master wins a later epoch.
         let is_recent = |at: &Instant| cx.monotonic().since(*at) < node_timeout(cx).times(2);
         if self.voted_at.get(&master).is_some_and(is_recent) && !cx.mutant(VOTE_AGAIN_AT_ONCE) {
             return Err("already voted about this master within twice the node timeout");
         }
+        // The candidate has missed a failover or a migration. Its new epoch would take the slots
+        // from their present owner.
         if conf.newer_owner(&self.contested(&request.claim)).is_some()
             && !cx.mutant(VOTE_FOR_OLD_CLAIM)
         {
@@ -251,6 +269,7 @@ impl Member {
     }
 
     pub(super) fn on_vote(&mut self, cx: &mut Cx<'_>, from: NodeId, epoch: u32, out: &mut Out) {
+        // A late vote of an earlier attempt does not count (`clusterProcessPacket`).
         if self.is_voter(cx, from) && self.election.epoch.is_some_and(|own| epoch >= own) {
             self.election.votes.insert(from);
             let (votes, masters) = (count(&self.election.votes), self.conf().size);
@@ -271,6 +290,7 @@ impl Member {
         let (votes, masters) = (count(&self.election.votes), self.electorate(cx));
         let slots = self.claim.slots.clone();
         self.take_slots();
+        // The new owner is on disk before it accepts a write (`clusterFailoverReplaceYourMaster`).
         self.save(out);
         ClusterFact::ElectionWon { epoch, votes, masters, slots }.emit(out);
         ClusterFact::ConfigEpoch { epoch, cause: "failover" }.emit(out);
@@ -279,6 +299,7 @@ impl Member {
 
     /// Makes this replica the master of its slots in the table.
     pub(super) fn take_slots(&mut self) {
+        assert!(!self.is_master(), "only a replica takes the slots of its master");
         let slots = self.claim.slots.clone();
         self.edit(&Edit::Role(self.id, None));
         self.edit(&Edit::Assign(slots, Some(self.id)));
@@ -286,8 +307,11 @@ impl Member {
 
     /// Completes a promotion whose table is saved.
     pub(super) fn replace_master(&mut self, cx: &mut Cx<'_>, out: &mut Out) {
+        assert!(self.is_master(), "the table changes before the server");
+        assert!(!self.is_edited, "a promotion is saved before it is announced");
         self.server.promote(cx, out);
         (self.manual, self.stream_lost_at, self.election.is_open) = (None, None, false);
+        // The other nodes redirect clients to the old master until they receive the new claim.
         self.announce(cx, self.peers(), out);
     }
 }

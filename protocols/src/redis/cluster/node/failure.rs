@@ -11,7 +11,7 @@ use crate::redis::cluster::mutants::{
 use crate::redis::message::Message;
 use crate::redis::state::Change;
 use crate::redis::state::cluster::Gossip;
-use crate::redis::{Cx, Out};
+use crate::redis::{Cx, Out, waits};
 
 impl Member {
     pub(super) fn is_failing(&self, node: NodeId) -> bool {
@@ -29,9 +29,7 @@ impl Member {
                 self.health = None;
                 out.explain_wait(|| {
                     let silent = cx.monotonic().since(ping.silent_since);
-                    self.conf()
-                        .has_slots(peer)
-                        .then(|| crate::redis::waits::for_pong(cx.config(), peer, silent))
+                    self.conf().has_slots(peer).then(|| waits::for_pong(cx.config(), peer, silent))
                 });
                 let (agree, masters) = (self.agreement(peer), self.conf().size);
                 let fact = if self.is_master() {
@@ -91,6 +89,8 @@ impl Member {
         }
         failing.retain(|peer| self.has_quorum(cx, *peer));
         if !failing.is_empty() {
+            // Reports from different outages must not add up to a majority
+            // (`clusterNodeFailureReportsCount`).
             self.expire_reports(cx);
             failing.retain(|peer| self.has_quorum(cx, *peer));
         }
@@ -109,6 +109,8 @@ impl Member {
 
     fn has_quorum(&self, cx: &Cx<'_>, peer: NodeId) -> bool {
         let needed = if cx.mutant(ONE_REPORT) { 1 } else { self.reporters_total(cx) / 2 + 1 };
+        // Reports alone are not enough: this node must suspect the peer, too
+        // (`markNodeAsFailingIfNeeded`).
         self.reports.count(peer) + u32::from(self.is_master()) >= needed
             && self.pfail.contains(&peer)
     }
@@ -117,11 +119,11 @@ impl Member {
         out.explain_wait(|| {
             let suspected_at = self.pings.get(&peer)?.silent_since + node_timeout(cx);
             let length = cx.monotonic().since(suspected_at);
-            self.conf()
-                .has_slots(peer)
-                .then(|| crate::redis::waits::for_reports(cx.config(), peer, length))
+            self.conf().has_slots(peer).then(|| waits::for_reports(cx.config(), peer, length))
         });
         self.mark_failed(cx, peer, out);
+        // The voters need FAIL before an election. A replica sends it, too: the reports that it has
+        // counted are those of masters.
         if self.is_master() || !cx.mutant(SILENT_REPLICA) {
             self.broadcast(&Message::Fail(peer), out);
         }
@@ -140,6 +142,7 @@ impl Member {
     }
 
     pub(super) fn on_fail(&mut self, cx: &Cx<'_>, from: NodeId, peer: NodeId, out: &mut Out) {
+        // The sender has counted a majority, so FAIL applies even if the peer replies to this node.
         if peer != self.id && self.conf().knows(peer) && !self.fail.contains_key(&peer) {
             self.mark_failed(cx, peer, out);
             ClusterFact::FailReceived { peer, by: "received", from }.emit(out);
@@ -147,6 +150,7 @@ impl Member {
     }
 
     fn mark_failed(&mut self, cx: &Cx<'_>, peer: NodeId, out: &mut Out) {
+        assert_ne!(peer, self.id, "a node never marks itself as failed");
         self.pfail.remove(&peer);
         self.set_failed(peer, Some(cx.monotonic()), out);
     }
@@ -167,21 +171,21 @@ impl Member {
     pub(super) fn clear_failure(&mut self, cx: &Cx<'_>, peer: NodeId, out: &mut Out) {
         if self.pfail.remove(&peer) {
             self.health = None;
+            assert!(!self.fail.contains_key(&peer), "PFAIL and FAIL exclude each other");
             ClusterFact::PfailCleared { peer }.emit(out);
         }
         if cx.mutant(KEEP_FAIL) {
             return;
         }
         let Some(since) = self.fail.get(&peer) else { return };
+        // No election depends on the FAIL of a node without slots (`clearNodeFailureIfNeeded`).
         let reason = if self.conf().master(peer).is_some() {
             "replica is reachable again"
         } else if !self.conf().has_slots(peer) {
             "master without slots is reachable again"
         } else if cx.monotonic().since(*since) > node_timeout(cx).times(2) {
             let length = cx.monotonic().since(*since);
-            out.explain_wait(|| {
-                Some(crate::redis::waits::for_end_of_fail(cx.config(), peer, length))
-            });
+            out.explain_wait(|| Some(waits::for_end_of_fail(cx.config(), peer, length)));
             "master is reachable again and was not replaced"
         } else {
             return;

@@ -105,6 +105,8 @@ impl Member {
     /// Returns entries for a tenth of the nodes, at least three, and for all nodes with PFAIL.
     pub(super) fn gossip(&self, cx: &mut Cx<'_>) -> Gossip {
         let known = count(&self.nodes);
+        // A tenth makes it likely that a majority of reports arrives before the first expires
+        // (`clusterSendPing`).
         let wanted = (known / 10).max(3).min(known.saturating_sub(2));
         let drawn = if known <= SMALL { self.draw_nodes(cx, wanted) } else { draw_run(cx, wanted) };
         let mut pongs = Vec::with_capacity(drawn.iter().map(Range::len).sum());
@@ -149,9 +151,12 @@ impl Member {
 
     pub(super) fn on_gossip(&mut self, cx: &Cx<'_>, from: NodeId, packet: &Packet, out: &mut Out) {
         let gossip = &packet.gossip;
+        // FAIL needs a majority of the masters, so the suspicions of a replica do not count.
         if packet.header.is_master || cx.mutant(COUNT_REPLICA_REPORTS) {
             self.on_reports(cx, from, gossip, out);
         }
+        // A time from a clock that is ahead would postpone the pings, and with them the detection
+        // of a failure (`clusterProcessGossipSection`).
         let limit = if cx.mutant(FUTURE_PONGS) { PINGED / 2 } else { wall_clock(cx) + SECOND / 2 };
         let reported = gossip.drawn.iter().flat_map(|run| self.reports.suspects(ids(run)));
         self.pongs.merge(gossip, limit, reported.chain(gossip.failing.iter().copied()));

@@ -1,11 +1,12 @@
 //! Whether a node serves commands: `clusterUpdateState`.
 
 use super::{Member, count};
+use crate::kit::lack_of_voters;
 use crate::redis::cluster::facts::ClusterFact;
 use crate::redis::cluster::mutants::{MINORITY_SERVES, NO_REJOIN_DELAY, PFAIL_UNCOVERS};
 use crate::redis::obstacles::Obstacle;
 use crate::redis::state::cluster::SLOTS;
-use crate::redis::{Cx, Out};
+use crate::redis::{Cx, Out, waits};
 
 /// The condition of the cluster in the view of one node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -27,9 +28,12 @@ impl Member {
     fn assess(&self, cx: &Cx<'_>) -> Health {
         let conf = self.conf();
         let reachable = self.reachable_masters();
+        // PFAIL counts here, because a minority cannot reach FAIL. The other side may replace its
+        // masters, and their writes would be lost.
         if reachable < conf.majority() && !cx.mutant(MINORITY_SERVES) {
             return Health::Minority(reachable);
         }
+        // PFAIL does not count here: one bad link must not stop this node.
         let has_failed = |node| {
             self.fail.contains_key(&node) || cx.mutant(PFAIL_UNCOVERS) && self.pfail.contains(&node)
         };
@@ -53,11 +57,8 @@ impl Member {
         if std::mem::replace(&mut self.is_ok, is_ok) != is_ok {
             let fact = match health {
                 Health::Good => {
-                    let has_waited =
-                        is_master && now <= self.writable_at + crate::redis::waits::SLACK;
-                    out.explain_wait(|| {
-                        has_waited.then(|| crate::redis::waits::for_rejoin(cx.config()))
-                    });
+                    let has_waited = is_master && now <= self.writable_at + waits::SLACK;
+                    out.explain_wait(|| has_waited.then(|| waits::for_rejoin(cx.config())));
                     ClusterFact::ClusterStateOk
                 }
                 Health::Uncovered(slot) => {
@@ -69,9 +70,7 @@ impl Member {
                     out.explain_wait(|| {
                         let voters =
                             self.conf().nodes().filter(|node| self.conf().has_slots(*node));
-                        Some(crate::kit::lack_of_voters(voters.collect(), |id| {
-                            !self.is_failing(id)
-                        }))
+                        Some(lack_of_voters(voters.collect(), |id| !self.is_failing(id)))
                     });
                     ClusterFact::Minority { reachable, masters, is_master }
                 }

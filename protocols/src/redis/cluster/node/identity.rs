@@ -99,6 +99,7 @@ impl Member {
         if self.master() == Some(peer) {
             return Err("Can't forget my master!".to_owned());
         }
+        // The administrator needs time to send the command to the other nodes, too.
         self.banned.insert((peer, self.conf().identity(peer).id), cx.monotonic() + BAN);
         self.remove_node(peer, out);
         ClusterFact::NodeForgotten { peer }.emit(out);
@@ -106,6 +107,7 @@ impl Member {
     }
 
     pub(super) fn remove_node(&mut self, peer: NodeId, out: &mut Out) {
+        assert_ne!(peer, self.id, "a node stays in its own table");
         for (slot, migration) in self.conf().open.clone() {
             if migration == Migration::Migrating(peer) {
                 self.edit(&Edit::Open(slot, None));

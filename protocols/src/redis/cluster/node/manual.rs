@@ -53,6 +53,7 @@ impl Member {
         let master = self.master().ok_or("You should send CLUSTER FAILOVER to a replica")?;
         let phase = match mode {
             FailoverMode::Takeover => {
+                // There are no votes, so this works in a minority, and the epoch may not be unique.
                 let (epoch, slots) = (self.bumped_epoch(), self.claim.slots.clone());
                 self.take_slots();
                 self.bump_epoch(Some(ClusterFact::Takeover { epoch, slots }), out);
@@ -77,6 +78,7 @@ impl Member {
 
     pub(super) fn pause_for(&mut self, cx: &mut Cx<'_>, by: NodeId, out: &mut Out) {
         if self.conf().master(by) == Some(self.id) {
+            // The offset must stand still, so that the replica can reach it.
             self.manual =
                 Some(Manual { until: cx.monotonic() + TIMEOUT, phase: Phase::Paused(by) });
             ClusterFact::ManualFailoverRequested { by }.emit(out);
@@ -97,6 +99,7 @@ impl Member {
             self.manual = None;
             ClusterFact::ManualFailoverTimeout.emit(out);
         } else if manual.phase == Phase::CatchingUp(self.server.position().offset) {
+            // The replica has each write of the paused master (`clusterHandleManualFailover`).
             manual.phase = Phase::Ready;
             ClusterFact::ManualFailoverReady.emit(out);
             self.run_election(cx, out);

@@ -75,6 +75,7 @@ impl Member {
         owner: NodeId,
         out: &mut Out,
     ) -> Result<(), String> {
+        assert!(self.is_master(), "only a master executes `SETSLOT`");
         let slots = Slots::one(slot);
         let gives_away = self.claim.slots.contains(slot) && owner != self.id;
         let (has_keys, is_importing) =
@@ -88,6 +89,7 @@ impl Member {
         self.edit(&Edit::Assign(slots, Some(owner)));
         if is_importing && owner == self.id {
             self.edit(&Edit::Open(slot, None));
+            // The other nodes accept the claim only with a greater epoch than that of the source.
             self.bump_epoch(None, out);
             ClusterFact::ImportClosed { slot: slot.into(), epoch: self.claim.epoch }.emit(out);
             self.announce(cx, self.peers(), out);
@@ -122,6 +124,7 @@ impl Member {
         options: Options,
         out: &mut Out,
     ) -> Option<Reply> {
+        assert!(self.transfer.is_none(), "commands wait while a `MIGRATE` runs");
         if let Some(reply) = self.refusal_of_keys(cx, keys, Prefix::Migration) {
             return Some(reply);
         }
@@ -161,6 +164,9 @@ impl Member {
             }
         };
         if reply == Reply::Ok && !transfer.options.copies {
+            assert!(self.is_master(), "a node that has become a replica deletes no keys");
+            // Only after the reply: a timeout can leave a key on both nodes, but does not lose it
+            // (`migrateCommand`).
             for (key, _) in &transfer.items {
                 self.server.write(cx, Entry::Del(*key), out);
             }

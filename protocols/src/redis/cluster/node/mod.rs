@@ -245,6 +245,7 @@ impl Member {
     }
 
     fn add_node(&mut self, node: NodeId, identity: Identity, out: &mut Out) {
+        assert!(!self.conf().knows(node), "the table has one line for each node");
         self.edit(&Edit::Role(node, None));
         self.edit(&Edit::Identity(node, identity));
         self.nodes.push(node);

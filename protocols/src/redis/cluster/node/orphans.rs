@@ -45,6 +45,8 @@ impl Member {
         };
         let is_richest = |it: NodeId| replicas[it.index()] == most && !self.fail.contains_key(&it);
         let spare = self.nodes.iter().filter(|node| conf.master(**node).is_some_and(is_richest));
+        // There is no agreement: replicas with the same table choose the same one
+        // (`clusterHandleSlaveMigration`).
         if spare.min_by_key(|node| node_id(cx, **node)) == Some(&self.id) {
             ClusterFact::ReplicaMigration { to }.emit(out);
             self.follow(cx, to, out);

@@ -22,6 +22,7 @@ impl Member {
         if self.conf().master(from) == master {
             return;
         }
+        // A replica owns no slots. They stay unassigned until a master claims them.
         if master.is_some() && self.conf().has_slots(from) {
             self.edit(&Edit::Assign(self.conf().map.slots(from), None));
         }
@@ -45,9 +46,12 @@ impl Member {
         {
             return;
         }
+        // A replica only repeats the claim of its master, possibly an old one.
         if header.is_master {
             self.adopt(cx, claim, out);
         }
+        // A replaced master may be unable to reach its successor, so any node corrects it
+        // (`clusterSendUpdate`).
         let newer = self.conf().newer_owner(&self.contested(claim));
         if let Some(about) = newer.filter(|owner| *owner != from) {
             let mut newer = self.conf().claim(about);
@@ -77,13 +81,16 @@ impl Member {
     fn adopt(&mut self, cx: &mut Cx<'_>, claim: &Claim, out: &mut Out) {
         let (conf, owner, own) = (&self.disk.nodes, claim.owner, self.claim.owner);
         if !cx.mutant(KEEP_UNCLAIMED) {
+            // A slot that its owner no longer claims stays assigned: a gap would stop the cluster.
             let before = conf.map.slots(owner);
             self.unclaimed.assign(&before, None);
             self.unclaimed.assign(&before.filter(|slot| !claim.slots.contains(slot)), Some(owner));
         }
         let won = claim.slots.filter(|slot| {
+            // The greater epoch wins, so the order in which claims arrive does not matter.
             let is_weaker =
                 |old| conf.config_epoch(old) < claim.epoch || self.unclaimed.owner(slot).is_some();
+            // An import is left to the administrator, who ends it with `SETSLOT`.
             !conf.is_importing(slot)
                 && conf.map.owner(slot).is_none_or(|old| old != owner && is_weaker(old))
         });
@@ -97,6 +104,7 @@ impl Member {
         let may_follow =
             cx.config().cluster.allow_replica_migration || lost.len() == claim.slots.len();
         if lost.len() > 0 && is_empty && may_follow {
+            // This is how a replaced master and its other replicas find the winner of an election.
             self.follow_owner(cx, owner, out);
         } else if let Some(next) = self.conf().master(own).filter(is_other) {
             // A cluster has no replicas of replicas.
@@ -107,6 +115,8 @@ impl Member {
     }
 
     fn delete_slots(&mut self, cx: &Cx<'_>, slots: &Slots, owner: NodeId, out: &mut Out) {
+        assert!(self.is_master(), "a replica deletes keys only by the stream of its master");
+        // The table is written first: a restart must not find the slots owned and their keys gone.
         self.save(out);
         let keys = self.keys_in(slots);
         if !keys.is_empty() {
@@ -192,6 +202,8 @@ impl Member {
             && header.claim.epoch == self.claim.epoch
             && header.is_master
             && self.is_master();
+        // Equal epochs cannot order two claims of one slot. They arise without an election, as
+        // after a migration (`clusterHandleConfigEpochCollision`).
         if collides && node_id(cx, self.id) < node_id(cx, peer) && !cx.mutant(KEEP_COLLISION) {
             let (old, epoch) = (self.claim.epoch, self.conf().current_epoch + 1);
             self.set_config_epoch(epoch);
@@ -203,6 +215,8 @@ impl Member {
     /// The epoch that a node takes without votes: a new one, unless its own one is the greatest.
     pub(super) fn bumped_epoch(&self) -> u32 {
         let (own, current) = (self.conf().config_epoch(self.id), self.conf().current_epoch);
+        // Another node can take the same epoch meanwhile; `resolve_collision` repairs that
+        // (`clusterBumpConfigEpochWithoutConsensus`).
         if own == current && own > 0 { own } else { current + 1 }
     }
 

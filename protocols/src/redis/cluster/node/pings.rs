@@ -87,6 +87,8 @@ impl Member {
                 Link { dialed_at: now, is_up: false }
             });
             let is_silent = |ping: &Ping| now.since(ping.silent_since).times(2) > timeout;
+            // Only the link may be broken. A new one can still get a pong before PFAIL
+            // (`clusterCron`).
             if self.pings.get(&peer).is_some_and(is_silent) && now.since(link.dialed_at) > timeout {
                 out.close(LinkId::dialed(peer, Port::Bus));
                 self.links.remove(&peer);
@@ -141,6 +143,7 @@ impl Member {
     pub(super) fn ping(&mut self, cx: &mut Cx<'_>, peer: NodeId, out: &mut Out) {
         let now = cx.monotonic();
         if self.conf().knows(peer) && self.conf().identity(peer).address.is_some() {
+            // A repeated ping keeps `silent_since`, or the node timeout would never be reached.
             self.pings.entry(peer).or_insert(Ping { silent_since: now, sent_at: now }).sent_at =
                 now;
             self.pongs.mark_pinged(peer);
