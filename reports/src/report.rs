@@ -140,9 +140,14 @@ impl Report {
     }
 
     /// The changed values and the mutant, if there are any.
+    /// A value that is an object or a list is left to the command.
     pub(crate) fn changes_text(&self) -> Option<String> {
+        let brief = |change: &String| match change.split_once('=') {
+            Some((path, json)) if json.starts_with(['{', '[']) => format!("another {path}"),
+            _ => change.clone(),
+        };
         let mutant = self.mutant.iter().map(|mutant| format!("mutant {mutant}"));
-        let changes: Vec<String> = self.changes.iter().cloned().chain(mutant).collect();
+        let changes: Vec<String> = self.changes.iter().map(brief).chain(mutant).collect();
         (!changes.is_empty()).then(|| changes.join(", "))
     }
 

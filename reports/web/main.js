@@ -37,7 +37,7 @@ readRuns(document.getElementById("runs")?.textContent ?? "").then((runs) => {
   const controls = new Controls(player, playback, form);
   new Pointer(player, playback, form);
   document.body.append(
-    html("header", {}, html("h1", {}, document.title), player.sentence, player.status,
+    html("header", {}, html("h1", {}, document.title), whatIf.difference, player.sentence, player.status,
       controls.element, form.element, player.notice),
     html("main", {}, player.stages, player.details, player.card.element),
   );

@@ -152,6 +152,8 @@ interface EngineAnswer {
   scenario: string;
   file: string;
   isIdle: boolean;
+  /** What the changes have done, in one sentence. */
+  difference: string;
   shortened: Shortened[];
   /** The answer to `digest`. */
   digest: string;

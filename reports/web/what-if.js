@@ -15,6 +15,7 @@ class WhatIf {
   skips = html("input", { id: "skips", type: "checkbox" });
   added = html("p", { id: "added", class: "row" });
   note = html("p", { id: "shortened" });
+  difference = html("p", { id: "difference", role: "status" });
 
   /** @param {Player} player @param {Playback} playback @param {Run[]} runs */
   constructor(player, playback, runs) {
@@ -78,6 +79,7 @@ class WhatIf {
       this.playback.pause();
       player.load(answer?.futures ?? this.runs);
       player.notice.textContent = answer?.isIdle ? WORDS.whatIf.noEffect : "";
+      this.difference.textContent = answer?.difference ?? "";
       this.listFaults(answer);
       const mayBlameTimer = faults.some(({ kind }) => kind === "fire")
         && answer?.futures[1].data.statuses.includes("violated");

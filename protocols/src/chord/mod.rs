@@ -38,6 +38,7 @@ impl Protocol for Chord {
     type Node = Server;
 
     const NAME: &'static str = "chord";
+    const TITLE: &'static str = "Chord";
     const ABOUT: &'static str = "lookups on a ring with finger tables";
     const LEXICON: Lexicon = Lexicon { epoch: "epoch", epoch_sign: "", cells: "Log" };
     const INVARIANTS: &'static [InvariantInfo] = invariants::INFO;

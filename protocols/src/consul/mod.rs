@@ -62,6 +62,7 @@ impl Protocol for Consul {
     type Node = ConsulNode;
 
     const NAME: &'static str = "consul";
+    const TITLE: &'static str = "Consul";
     const ABOUT: &'static str = "Consul: a service registry in a Raft log, with three read modes";
     const LEXICON: Lexicon = Raft::LEXICON;
     const INVARIANTS: &'static [InvariantInfo] = invariants::INFO;

@@ -1,6 +1,6 @@
 //! The facts.
 
-use sim_engine::{Caption, Detail, Key, Mark, NodeId};
+use sim_engine::{Caption, Detail, Duration, Key, Mark, NodeId};
 
 use super::state::{Siblings, Version};
 use crate::kit;
@@ -21,7 +21,8 @@ pub enum Fact {
     /// Enough servers acknowledged a put.
     #[fact(
         weight = 70,
-        caption = "{key}={version} has {copies} of {replicas} copies: the put is complete.",
+        caption = "{copies} of {replicas} replicas acknowledge {key}={version}: the put is \
+                   complete.",
         mark = Mark::Majority
     )]
     PutCompleted { key: Key, version: Version, copies: u64, replicas: u64 },
@@ -71,6 +72,8 @@ pub enum Fact {
 fn replaced(key: Key, old: &Version, new: &Version) -> Caption {
     let template = if new.has_seen(old) {
         "{node} replaces {key}={old} with {new}."
+    } else if new.written_at > old.written_at && !new.clock().descends_from(&old.clock()) {
+        "{node} keeps {key}={new} and drops {key}={old}, whose timestamp is lower by {lead}."
     } else {
         "{node} keeps {key}={new} and drops {key}={old}, although neither put had seen the other."
     };
@@ -79,6 +82,7 @@ fn replaced(key: Key, old: &Version, new: &Version) -> Caption {
         ("key", text(key.to_string())),
         ("old", text(old.to_string())),
         ("new", text(new.to_string())),
+        ("lead", Detail::Time(Duration::millis(new.written_at.saturating_sub(old.written_at)))),
     ];
     Caption { template, values }
 }

@@ -74,6 +74,7 @@ impl Protocol for Dynamo {
     type Node = DynamoNode;
 
     const NAME: &'static str = "dynamo";
+    const TITLE: &'static str = "Dynamo";
     const ABOUT: &'static str = "a key-value store that keeps concurrent writes as siblings";
     const LEXICON: Lexicon = Lexicon { epoch: "epoch", epoch_sign: "", cells: "Log" };
     const INVARIANTS: &'static [InvariantInfo] = invariants::INFO;

@@ -89,12 +89,7 @@ pub enum Fact {
     ReplicaAssigned { shard: ShardId, replica: NodeId },
     /// A committed state has another in-sync set.
     #[fact(weight = 78, caption = "The in-sync copies of shard {shard} are now on {copies}.")]
-    #[fact(means = (*shard == 0).then(|| Meaning::Members {
-        name: "in sync",
-        before: before.clone(),
-        now: copies.clone(),
-    }))]
-    InSyncChanged { shard: ShardId, copies: Vec<NodeId>, before: Vec<NodeId> },
+    InSyncChanged { shard: ShardId, copies: Vec<NodeId> },
     /// A node replies to `allocate_stale_primary`.
     #[fact(weight = 82, caption = "allocate_stale_primary for shard {shard}: {reply}.")]
     #[fact(means = Meaning::Replies {

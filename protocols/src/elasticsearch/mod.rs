@@ -70,6 +70,7 @@ impl Protocol for Elasticsearch {
     type Node = Node;
 
     const NAME: &'static str = "elasticsearch";
+    const TITLE: &'static str = "Elasticsearch";
     const ABOUT: &'static str = "an elected master assigns shards, which have in-sync copies";
     const LEXICON: Lexicon = Lexicon { epoch: "term", epoch_sign: "T", cells: "Translogs" };
     const INVARIANTS: &'static [InvariantInfo] = invariants::INFO;

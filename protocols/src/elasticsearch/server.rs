@@ -172,7 +172,7 @@ impl Service for Server {
     }
 
     fn meanings(&self) -> Vec<Meaning> {
-        vec![Meaning::Positions { name: "seq_no", first: 1 }]
+        view::meanings(self)
     }
 
     fn shard_of(&self, config: &ElasticsearchConfig, key: Key) -> Option<usize> {

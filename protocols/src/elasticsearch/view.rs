@@ -1,6 +1,6 @@
 //! A node in figures and tables.
 
-use sim_engine::{Detail, NodeView, RoleClass, Row, Standing};
+use sim_engine::{Detail, Meaning, NodeView, RoleClass, Row, Standing};
 
 use super::cluster::Mode;
 use super::disk::{Disk, Store};
@@ -12,9 +12,7 @@ use crate::kit::to_u64;
 /// If the index has one shard, the bar of a data node shows its copy and its primary term. Other
 /// bars show the place of the node in the cluster, and the term of its master.
 pub(super) fn standing(server: &Server) -> Standing {
-    let is_data = server.role == ElasticsearchRole::Data {};
-    let has_one_shard = server.parts.applied.state.shards.len() == 1;
-    if let Some(local) = server.parts.shards.only().filter(|_| is_data && has_one_shard) {
+    if let Some(local) = copy_on_bar(server) {
         let (role, class) = match local.role {
             CopyRole::Primary(_) => ("primary", RoleClass::Leader),
             CopyRole::Replica => ("replica", RoleClass::Follower),
@@ -32,6 +30,21 @@ pub(super) fn standing(server: &Server) -> Standing {
         Mode::Candidate => ("candidate", RoleClass::Candidate),
     };
     Standing { role, class, leads: class == RoleClass::Leader, epoch }
+}
+
+fn copy_on_bar(server: &Server) -> Option<&LocalShard> {
+    let is_data = server.role == ElasticsearchRole::Data {};
+    let has_one_shard = server.parts.applied.state.shards.len() == 1;
+    server.parts.shards.only().filter(|_| is_data && has_one_shard)
+}
+
+pub(super) fn meanings(server: &Server) -> Vec<Meaning> {
+    let is_on_bar = copy_on_bar(server).is_some();
+    vec![
+        Meaning::Positions { name: "seq_no", first: 1 },
+        Meaning::SecondEpoch { name: "primary term", sign: "P", is_on_bar },
+        Meaning::CommitLine("global checkpoint"),
+    ]
 }
 
 pub(super) fn of_memory(server: &Server) -> NodeView {

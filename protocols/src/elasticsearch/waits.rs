@@ -4,6 +4,7 @@ use sim_engine::{NodeId, Wait, WaitKind};
 
 use super::config::ElasticsearchConfig;
 use super::message::Alarm;
+use super::routing::ShardId;
 use crate::kit::{caption, wait_for_connection};
 
 /// The checks have [`for_check`].
@@ -69,4 +70,18 @@ pub(super) fn for_check(
         Wait::new(kind, caption!("{node} waits until its next check of {peer}", peer))
             .by_time(interval, times.interval)
     }
+}
+
+pub(super) fn lack_of_copies(shard: ShardId, in_sync: Vec<NodeId>, stale: Vec<NodeId>) -> Wait {
+    let what = if stale.is_empty() {
+        caption!("shard {shard} is red: it needs a copy of {in_sync}", shard, in_sync)
+    } else {
+        caption!(
+            "shard {shard} is red: it needs a copy of {in_sync}, and that of {stale} is stale",
+            shard,
+            in_sync,
+            stale
+        )
+    };
+    Wait::new(WaitKind::Lack, what)
 }

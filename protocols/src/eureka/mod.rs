@@ -63,6 +63,7 @@ impl Protocol for Eureka {
     type Node = EurekaNode;
 
     const NAME: &'static str = "eureka";
+    const TITLE: &'static str = "Eureka";
     const ABOUT: &'static str =
         "Eureka: a service registry of leases, without a leader or a quorum";
     const LEXICON: Lexicon = Lexicon { epoch: "state", epoch_sign: "", cells: "State" };

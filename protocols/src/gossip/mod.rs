@@ -40,6 +40,7 @@ impl Protocol for Gossip {
     type Node = Member;
 
     const NAME: &'static str = "gossip";
+    const TITLE: &'static str = "Gossip";
     const ABOUT: &'static str = "anti-entropy, rumor mongering and the failure detector SWIM";
     const LEXICON: Lexicon = Lexicon { epoch: "state", epoch_sign: "", cells: "Log" };
     const INVARIANTS: &'static [InvariantInfo] = invariants::INFO;

@@ -78,6 +78,7 @@ impl Protocol for Hbase {
     type Node = HbaseNode;
 
     const NAME: &'static str = "hbase";
+    const TITLE: &'static str = "HBase";
     const ABOUT: &'static str = "HBase: a master fences a lost server and reassigns its regions";
     const LEXICON: Lexicon = Lexicon { epoch: "role", epoch_sign: "", cells: "State" };
     const INVARIANTS: &'static [InvariantInfo] = invariants::INFO;

@@ -78,6 +78,7 @@ impl Protocol for Hdfs {
     type Node = HdfsNode;
 
     const NAME: &'static str = "hdfs";
+    const TITLE: &'static str = "HDFS";
     const ABOUT: &'static str = "HDFS: two NameNodes share an edit log on a quorum of JournalNodes";
     const LEXICON: Lexicon = Lexicon { epoch: "epoch", epoch_sign: "E", cells: "Edit logs" };
     const INVARIANTS: &'static [InvariantInfo] = invariants::INFO;

@@ -22,7 +22,7 @@ pub enum Fact {
     #[fact(weight = 35, caption = "{node} has read the brokers and partitions from ZooKeeper.")]
     MetadataLoaded,
     /// A controller has lost its quorum or its session.
-    #[fact(weight = 66, caption = "{node} is no longer the controller.")]
+    #[fact(weight = 80, caption = "{node} is no longer the controller.")]
     ControllerResigned,
     /// A broker has refused the state from an earlier controller.
     #[fact(

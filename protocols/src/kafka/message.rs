@@ -69,7 +69,7 @@ pub enum Api {
     #[message(label = format!("E{} ends at {}", it.epoch, it.offset))]
     DivergingEpoch(EpochEnd),
     /// A leader proposes another ISR.
-    #[message(label = format!("ISR size {}", it.isr.len()), epoch = it.leader_epoch, bytes = 64)]
+    #[message(label = "new ISR", epoch = it.leader_epoch, bytes = 64)]
     AlterPartition(Proposal),
     /// The controller has stored it.
     #[message(label = "ok", epoch = it.leader_epoch, bytes = 64)]

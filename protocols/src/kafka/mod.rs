@@ -80,6 +80,7 @@ impl Protocol for Kafka {
     type Node = KafkaNode;
 
     const NAME: &'static str = "kafka";
+    const TITLE: &'static str = "Kafka";
     const ABOUT: &'static str =
         "partitions with in-sync replicas, whose leaders a controller elects";
     const LEXICON: Lexicon = Lexicon { epoch: "leader epoch", epoch_sign: "E", cells: "Logs" };

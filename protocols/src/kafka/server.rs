@@ -143,7 +143,14 @@ impl Service for Server {
     }
 
     fn meanings(&self) -> Vec<Meaning> {
-        self.broker().map(Broker::meanings).unwrap_or_default()
+        match &self.0 {
+            Process::Broker(broker) => broker.meanings(),
+            Process::Controller(own) if own.is_active() => {
+                vec![Meaning::Part("controller"), Meaning::ShownAs("active")]
+            }
+            Process::Controller(_) => vec![Meaning::Part("controller")],
+            Process::Zookeeper(_) => vec![Meaning::Part("ZooKeeper")],
+        }
     }
 
     fn shard_of(&self, _: &KafkaConfig, key: Key) -> Option<usize> {

@@ -51,6 +51,10 @@ pub(super) fn pause(config: &KafkaConfig, line: Line, length: Duration) -> Wait 
     }
 }
 
+pub(super) fn leader() -> Wait {
+    Wait::new(WaitKind::Attempt, caption!("{node} waits for a leader"))
+}
+
 pub(super) fn session(config: &KafkaConfig, peer: NodeId) -> Wait {
     let timeout = config.broker_session_timeout;
     Wait::new(WaitKind::Deadline, caption!("the controller waits for a heartbeat of {peer}", peer))

@@ -50,6 +50,7 @@ impl Protocol for Lease {
     type Node = LeaseNode;
 
     const NAME: &'static str = "lease";
+    const TITLE: &'static str = "Leases";
     const ABOUT: &'static str = "caches serve reads under leases, and writes wait for them";
     const LEXICON: Lexicon = Lexicon { epoch: "state", epoch_sign: "", cells: "Values" };
     const INVARIANTS: &'static [InvariantInfo] = invariants::INFO;

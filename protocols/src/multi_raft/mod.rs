@@ -98,6 +98,7 @@ impl Protocol for MultiRaft {
     type Node = MultiRaftNode;
 
     const NAME: &'static str = "multi-raft";
+    const TITLE: &'static str = "Multi-Raft";
     const ABOUT: &'static str =
         "several Raft groups on the same servers, each with a part of the keys";
     const LEXICON: Lexicon = Lexicon { epoch: "group", epoch_sign: "", cells: "Groups" };

@@ -56,6 +56,7 @@ impl Protocol for Mvcc {
     type Node = MvccNode;
 
     const NAME: &'static str = "mvcc";
+    const TITLE: &'static str = "MVCC";
     const ABOUT: &'static str = "transactions read from snapshots of versions, as in PostgreSQL";
     const LEXICON: Lexicon = Lexicon { epoch: "commit", epoch_sign: "#", cells: "Versions" };
     const INVARIANTS: &'static [InvariantInfo] = invariants::INFO;

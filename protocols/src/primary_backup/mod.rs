@@ -53,6 +53,7 @@ impl Protocol for PrimaryBackup {
     type Node = BackupNode;
 
     const NAME: &'static str = "primary-backup";
+    const TITLE: &'static str = "Primary-backup";
     const ABOUT: &'static str = "a primary with a lease ships its log to backups";
     const LEXICON: Lexicon = Lexicon { epoch: "epoch", epoch_sign: "E", cells: "Logs" };
     const INVARIANTS: &'static [InvariantInfo] = invariants::INFO;

@@ -73,6 +73,7 @@ impl Protocol for Quorum {
     type Node = QuorumNode;
 
     const NAME: &'static str = "quorum";
+    const TITLE: &'static str = "Quorums";
     const ABOUT: &'static str = "replicated registers with read and write quorums";
     const LEXICON: Lexicon = Lexicon { epoch: "version", epoch_sign: "V", cells: "Registers" };
     const INVARIANTS: &'static [InvariantInfo] = invariants::INFO;

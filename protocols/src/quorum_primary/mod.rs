@@ -68,6 +68,7 @@ impl Protocol for QuorumPrimary {
     type Node = PrimaryNode;
 
     const NAME: &'static str = "quorum-primary";
+    const TITLE: &'static str = "Quorums with a primary";
     const ABOUT: &'static str = "replicated registers with a primary that a quorum confirms";
     const LEXICON: Lexicon = Lexicon { epoch: "epoch", epoch_sign: "E", cells: "Log" };
     const INVARIANTS: &'static [InvariantInfo] = invariants::INFO;

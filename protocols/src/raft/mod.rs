@@ -174,6 +174,7 @@ impl Protocol for Raft {
     type Node = RaftNode;
 
     const NAME: &'static str = "raft";
+    const TITLE: &'static str = "Raft";
     const ABOUT: &'static str = "a replicated log with a strong leader";
     const LEXICON: Lexicon = Lexicon { epoch: "term", epoch_sign: "T", cells: "Logs" };
     const INVARIANTS: &'static [InvariantInfo] = invariants::INFO;

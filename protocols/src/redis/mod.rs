@@ -39,7 +39,7 @@
 //! A random delay of up to 4 ms stands for the other work of a process when it connects again, and
 //! when it saves or loads a snapshot.
 //!
-//! `docs/redis.md` lists what is left out.
+//! `docs/reference/real-systems.md` lists what is left out.
 
 pub mod admin;
 mod client;
@@ -225,6 +225,7 @@ impl Protocol for RedisReplication {
     type Node = RedisNode;
 
     const NAME: &'static str = "redis-replication";
+    const TITLE: &'static str = "Redis";
     const ABOUT: &'static str = "a master sends its writes to replicas after it replied";
     const LEXICON: Lexicon =
         Lexicon { epoch: "origin of the history", epoch_sign: "", cells: "Stream" };

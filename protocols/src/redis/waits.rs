@@ -26,13 +26,21 @@ pub(super) fn for_master(peer: NodeId, silent: Duration, down_after: Duration) -
         .by_millis("down-after-milliseconds", down_after)
 }
 
+pub(super) fn for_role(peer: NodeId, length: Duration, down_after: Duration) -> Wait {
+    rule(
+        caption!("{node} waits while its master {peer} reports that it is a replica", peer),
+        length,
+    )
+    .by_millis("down-after-milliseconds", down_after)
+}
+
 pub(super) fn for_agreement(config: &RedisConfig, length: Duration) -> Wait {
     rule(caption!("{node} waits until enough Sentinels agree"), length)
         .by("quorum", &config.sentinel.quorum)
 }
 
 pub(super) fn for_next_failover(config: &RedisConfig, length: Duration) -> Wait {
-    rule(caption!("{node} waits after a failover that has not succeeded"), length)
+    rule(caption!("{node} waits until it may begin another failover"), length)
         .by_millis("failover-timeout", config.sentinel.failover_timeout)
 }
 
@@ -73,7 +81,7 @@ pub(super) fn for_own_turn(length: Duration) -> Wait {
 }
 
 pub(super) fn for_next_election(config: &RedisConfig, length: Duration) -> Wait {
-    let what = caption!("{node} waits after an election that it has not won");
+    let what = caption!("{node} waits until it may begin another election");
     by_node_timeout(rule(what, length), config)
 }
 

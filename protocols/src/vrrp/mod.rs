@@ -51,6 +51,7 @@ impl Protocol for Vrrp {
     type Node = VrrpNode;
 
     const NAME: &'static str = "vrrp";
+    const TITLE: &'static str = "VRRP";
     const ABOUT: &'static str = "keepalived: a backup takes a virtual address when adverts stop";
     const LEXICON: Lexicon = Lexicon { epoch: "router", epoch_sign: "", cells: "State" };
     const INVARIANTS: &'static [InvariantInfo] = invariants::INFO;

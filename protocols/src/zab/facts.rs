@@ -124,8 +124,15 @@ pub enum Fact {
     Proposed { zxid: Zxid, change: Change },
     /// The leader committed a transaction.
     #[fact(
-        weight = if change.is_of_session() { 35 } else { 75 },
-        caption = "{copies} of {voters} servers acknowledge {zxid} ({change}): {node} commits it.",
+        weight = if change.edits_tree() { 75 } else { 35 },
+        caption = Some(if matches!(change, Change::Error(_)) {
+            caption!("{node} commits {zxid}, which records that a call has failed.", zxid)
+        } else {
+            caption!(
+                "{copies} of {voters} servers acknowledge {zxid} ({change}): {node} commits it.",
+                copies, voters, zxid, change
+            )
+        }),
         mark = Mark::Majority,
         topics = COMMITS
     )]
@@ -150,11 +157,22 @@ pub enum Fact {
     #[fact(weight = 20, caption = "{node} writes a snapshot at {zxid}.", topics = Topics::OTHER)]
     SnapshotWritten { zxid: Zxid },
     /// The leader closes a session without contact.
-    #[fact(weight = 72, caption = "{node} expires the session of {client}.", topics = SESSIONS)]
+    #[fact(
+        weight = 72,
+        caption = Some(if *is_earlier {
+            caption!("{node} expires an earlier session of {client}, not its current one.", client)
+        } else {
+            caption!("{node} expires the session of {client}.", client)
+        }),
+        topics = SESSIONS
+    )]
     SessionExpired {
         client: NodeId,
         #[fact(hidden)]
         session: u64,
+        /// The client has opened another session meanwhile.
+        #[fact(hidden)]
+        is_earlier: bool,
     },
     /// The leader closes a session at the request of its client.
     #[fact(topics = SESSIONS)]
@@ -165,7 +183,7 @@ pub enum Fact {
     },
     /// An ephemeral node was deleted with its session.
     #[fact(
-        weight = 30,
+        weight = 71,
         caption = "{node} deletes {path}, which belonged to {client}.",
         topics = SESSIONS
     )]

@@ -39,7 +39,7 @@
 //! nodes have no prefix and no children. `cas` is checked by the leader, where a client of
 //! ZooKeeper reads the version first. A server whose last transaction is of a later epoch than its
 //! current one starts, where ZooKeeper refuses to (`QuorumPeer.loadDataBase`).
-//! `docs/zookeeper.md` lists all known differences.
+//! `docs/reference/real-systems.md` lists all known differences.
 
 mod admin;
 mod client;
@@ -156,6 +156,7 @@ impl Protocol for Zab {
     type Node = ZabNode;
 
     const NAME: &'static str = "zab";
+    const TITLE: &'static str = "ZooKeeper";
     const ABOUT: &'static str =
         "ZooKeeper: an ordered history of transactions, replicated by a leader";
     const LEXICON: Lexicon = Lexicon { epoch: "epoch", epoch_sign: "E", cells: "Histories" };

@@ -5,8 +5,8 @@ use std::collections::BTreeSet;
 use sim_engine::{Meaning, NodePart, Tone};
 
 use crate::figure::layout::{
-    Bar, BarStyle, Frame, Head, Layout, LegendItem, LegendMark, Line, RowTable, SnapshotCell,
-    mark_width,
+    Bar, BarStyle, Frame, Head, Layout, LegendItem, LegendMark, Line, RowTable, Shape,
+    SnapshotCell, mark_width,
 };
 use crate::figure::marks::DUPLICATE;
 use crate::figure::tables::is_by_rows;
@@ -110,6 +110,10 @@ fn bars(frame: &Frame<'_>, layout: &Layout) -> Vec<(LegendMark, String)> {
     } else if !epochs.is_empty() && !lexicon.epoch_sign.is_empty() {
         marks.push(hues(&epochs, lexicon.epoch));
     }
+    if let Some((name, sign)) = frame.scene.second_epoch().filter(|_| !epochs.is_empty()) {
+        let both = format!("{}: {}, {sign}: {name}", lexicon.epoch_sign, lexicon.epoch);
+        marks.push((LegendMark::Nothing, both));
+    }
     if layout.plots().flat_map(|plot| &plot.bars).any(|bar| bar.style == BarStyle::Black) {
         marks.push((LegendMark::Bar(BarStyle::Hollow), "PFAIL: one opinion".to_owned()));
         marks.push((LegendMark::Bar(BarStyle::Black), "FAIL: a majority agrees".to_owned()));
@@ -146,6 +150,11 @@ fn marks(frame: &Frame<'_>, layout: &Layout) -> Vec<(LegendMark, String)> {
             .any(|node_fault| (node_fault.part == NodePart::Pause) == paused)
     };
     let [settled, open] = words_of_entries(frame);
+    let mut rows = layout.snapshots.iter().flat_map(|shot| &shot.rows);
+    let has_commit_line = has_later_logs || rows.any(|row| row.commit_line.is_some());
+    let commit_line = frame.scene.commit_line().filter(|_| has_commit_line);
+    let bands = || layout.plot.bands.iter();
+    let mut shapes = layout.plots().flat_map(|plot| &plot.shapes);
     let plain = [
         (has_head(Head::Filled), LegendMark::Delivered, "delivered"),
         (has_head(Head::Both), LegendMark::Exchange, "request and reply"),
@@ -158,13 +167,15 @@ fn marks(frame: &Frame<'_>, layout: &Layout) -> Vec<(LegendMark, String)> {
         (layout.plots().any(|p| !p.ballots.is_empty()), LegendMark::Ballot, "node that agrees"),
         (has_stored(false), LegendMark::Stored, "written to disk"),
         (has_stored(true), LegendMark::NotSynced, "unsynced write, lost"),
-        (!layout.plot.bands.is_empty(), LegendMark::Down, "down"),
+        (bands().any(|band| band.is_fault), LegendMark::Down, "down"),
+        (shapes.any(|shape| matches!(shape, Shape::Outage(_))), LegendMark::Outage, "not served"),
         (is_paused(true), LegendMark::Paused, "paused"),
         (is_paused(false), LegendMark::NodeFault, "node fault"),
         (layout.plot.ops.iter().any(|op| op.waits.is_some()), LegendMark::Waits, "waits"),
         (layout.plots().any(|p| !p.chain.is_empty()), LegendMark::Chain, "causes of the violation"),
         (has_entries, LegendMark::SolidCell, settled),
         (has_open_entries, LegendMark::DashedCell, open),
+        (commit_line.is_some(), LegendMark::CommitLine, commit_line.unwrap_or_default()),
         (key_of_boxes.is_some() && has_solid_boxes, LegendMark::SolidCell, boxes.solid),
         (key_of_boxes.is_some(), LegendMark::DashedCell, boxes.dashed),
         (
@@ -237,7 +248,7 @@ fn roles_with_hues(frame: &Frame<'_>, layout: &Layout) -> Vec<(LegendMark, Strin
         }
         let style = BarStyle::of(state);
         let is_drawn = |bar: &Bar| bar.style == style && bar.epoch == standing.epoch;
-        if !layout.plots().flat_map(|plot| &plot.bars).any(is_drawn) {
+        if !visible_bars(layout).any(is_drawn) {
             continue;
         }
         match found.iter_mut().find(|(s, epoch, _)| *s == style && *epoch == standing.epoch) {
@@ -256,9 +267,15 @@ fn roles_with_hues(frame: &Frame<'_>, layout: &Layout) -> Vec<(LegendMark, Strin
     found.into_iter().map(mark).collect()
 }
 
+/// Those that are wide enough for their style to be seen.
+fn visible_bars(layout: &Layout) -> impl Iterator<Item = &Bar> {
+    const WIDTH_MIN: Px = 40;
+    layout.plots().flat_map(|plot| &plot.bars).filter(|bar| bar.rect.w >= WIDTH_MIN)
+}
+
 /// The roles drawn in one style.
 fn roles(frame: &Frame<'_>, layout: &Layout, style: BarStyle) -> Vec<&'static str> {
-    let drawn = layout.plots().flat_map(|plot| &plot.bars).any(|bar| bar.style == style);
+    let drawn = visible_bars(layout).any(|bar| bar.style == style);
     let mut roles = Vec::new();
     for state in frame
         .scene

@@ -1,123 +1,23 @@
-//! What the terminal tells beyond the captions of a figure: outages, losses, all faults, and
-//! the rules that blocked recovery.
+//! The story in the terminal: the captions of a figure, all faults, and what else decides.
 
-use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
-use sim_engine::{
-    Duration, EventId, EventKind, Instant, Meaning, NodeId, Outage, Trace, TraceEvent,
-};
+use sim_engine::{EventId, EventKind, Instant, Meaning, Trace, TraceEvent};
 
-use crate::lang::{fragment, template, translate};
 use crate::preset::Detail;
 use crate::report::{Report, violations};
 use crate::sort::Sort;
-use crate::story::outages::{self, Explained};
-use crate::story::{Story, StoryStep, cycles, faults, words};
+use crate::story::{Scene, Story, StoryStep, cycles, faults, returns, words};
 
-/// The most outages and further faults without `--detail full`. Random faults cause many.
-const OUTAGES_MAX: usize = 8;
+/// The most further faults without `--detail full`. Random faults cause many.
 const FAULTS_MAX: usize = 20;
 /// The same for captions beyond those of the figure.
 const FURTHER_MAX: usize = 11;
 /// The number of further lines from which on only faults are added.
 const LINES_MAX: usize = 14;
-/// The most reasons for one outage, and the share of it below which one is not told.
-const CAUSES_MAX: usize = 5;
-const SHARE_DIVISOR: u64 = 50;
-/// A client that has waited less has received an error, or has lost its connection.
-const PROMPT: Duration = Duration::millis(100);
 
-fn most(report: &Report, usually: usize) -> usize {
+pub(super) fn most(report: &Report, usually: usize) -> usize {
     if report.detail == Detail::Full { usize::MAX } else { usually }
-}
-
-/// What a client has seen.
-pub(super) struct Seen {
-    pub(super) sentence: String,
-    /// For an outage, the reasons that matter.
-    pub(super) causes: Vec<Cause>,
-}
-
-/// The time of an outage that has one reason.
-pub(super) struct Cause {
-    pub(super) length: String,
-    pub(super) clause: String,
-    pub(super) setting: Option<String>,
-}
-
-impl Seen {
-    const fn plain(sentence: String) -> Self {
-        Self { sentence, causes: Vec::new() }
-    }
-}
-
-/// The outages, and the lost writes.
-pub(super) fn seen_by_clients(report: &Report) -> Vec<Seen> {
-    let mut outages = outages::of(report);
-    outages.order_by(|found| Reverse(found.outage.length()));
-    let shorter = outages.split_off(outages.len().min(most(report, OUTAGES_MAX)));
-    outages.order_by(|found| found.outage.time.start);
-    let seen = |found: &Explained| Seen {
-        sentence: tell(report, &found.outage),
-        causes: causes(report, found),
-    };
-    let mut all: Vec<Seen> = outages.iter().map(seen).collect();
-    let mut sentences = Vec::new();
-    sentences.extend((!shorter.is_empty()).then(|| format!("shorter outages: {}", shorter.len())));
-    let meanings = violations(&report.trace).flat_map(|(event, _)| report.trace.meanings(event));
-    sentences.extend(meanings.filter_map(|meaning| match meaning {
-        Meaning::LostWrites(count) => Some(format!("acknowledged writes lost: {count}")),
-        _ => None,
-    }));
-    all.extend(sentences.into_iter().map(Seen::plain));
-    all
-}
-
-/// The largest shares of an outage in the order of time, and then the sum of the others.
-fn causes(report: &Report, explained: &Explained) -> Vec<Cause> {
-    let whole = explained.outage.length();
-    if whole < PROMPT {
-        return Vec::new();
-    }
-    let mut shares = explained.shares();
-    let mut lengths: Vec<u64> = shares.iter().map(|share| share.nanos).collect();
-    lengths.order_by(|nanos| Reverse(*nanos));
-    let smallest = lengths.get(most(report, CAUSES_MAX)).map_or(0, |nanos| nanos + 1);
-    let least = if report.detail == Detail::Full { 0 } else { whole.as_nanos() / SHARE_DIVISOR };
-    shares.retain(|share| share.nanos >= smallest.max(least));
-    let rest = whole.as_nanos() - shares.iter().map(|share| share.nanos).sum::<u64>();
-    let told = shares.into_iter().map(|share| Cause {
-        length: words::length(share.nanos),
-        clause: share.reason.clause.clone(),
-        setting: share.reason.setting.clone(),
-    });
-    let others = (rest > least).then(|| Cause {
-        length: words::length(rest),
-        clause: "shorter waits".to_owned(),
-        setting: None,
-    });
-    told.chain(others).collect()
-}
-
-fn tell(report: &Report, outage: &Outage) -> String {
-    let client = words::name(&report.trace.node_list, outage.client);
-    let length = words::short_ms(outage.length().as_nanos());
-    let from = words::moment(outage.time.start);
-    // One error says nothing about how long the system was unavailable.
-    let operations = report.outcome.history.operations.iter();
-    let own = operations.filter(|operation| operation.client == outage.client);
-    let tries = own.filter(|operation| outage.time.contains(&operation.invoked_at)).count();
-    let error = outage.error.map(|error| format!(": {error}")).unwrap_or_default();
-    if tries == 1 && outage.length() < PROMPT {
-        return format!("one operation of {client} is not served, at {from}{error}");
-    }
-    let until = match (outage.has_ended, outage.time.end >= report.trace.end) {
-        (true, _) => "",
-        (false, true) => " until the end",
-        (false, false) => " until its last attempt",
-    };
-    format!("{client} is not served for {length}, from {from}{until}{error}")
 }
 
 /// A line of the story.
@@ -140,6 +40,7 @@ pub(super) fn lines(report: &Report, story: &Story, is_incident: bool) -> Vec<Li
         // Faults come first, and other events take the room that they leave.
         let room = most(report, FURTHER_MAX.min(LINES_MAX.saturating_sub(lines.len())));
         lines.extend(further_events(report, story, room));
+        lines.extend(further_replies(report, story));
         lines
     } else {
         story.further(report).iter().map(Line::of).collect()
@@ -195,7 +96,10 @@ impl Line {
 fn further_faults(report: &Report, story: &Story) -> Vec<Line> {
     let mut omitted = faults::all(&report.trace);
     omitted.retain(|fault| !story.steps.iter().any(|step| step.tells(fault)));
-    let omitted = with_their_ends(&report.trace, &omitted);
+    let mut omitted = with_their_ends(&report.trace, &omitted);
+    if omitted.len() <= most(report, FAULTS_MAX) {
+        add_roles(report, &mut omitted);
+    }
     match omitted.last().filter(|_| omitted.len() > most(report, FAULTS_MAX)) {
         Some(last) => {
             let (count, hint) = (omitted.len(), "`--detail full` lists them");
@@ -208,6 +112,38 @@ fn further_faults(report: &Report, story: &Story) -> Vec<Line> {
     }
 }
 
+/// Tells the roles in which nodes return.
+fn add_roles(report: &Report, faults: &mut [faults::Told]) {
+    if faults.is_empty() {
+        return;
+    }
+    let scene = Scene::of(report);
+    for fault in faults {
+        for restart in fault.events.iter().filter_map(|id| scene.causes.get(id)) {
+            if let Some((node, role)) = restart.node.zip(returns::role_after(&scene, restart)) {
+                let name = words::name(&report.trace.node_list, node);
+                fault.sentence = format!("{} {name} returns as {role}.", fault.sentence);
+            }
+        }
+    }
+}
+
+/// The replies to the commands of a scenario, if they are few.
+fn further_replies(report: &Report, story: &Story) -> Vec<Line> {
+    let trace = &report.trace;
+    let is_reply = |meaning: &Meaning| matches!(meaning, Meaning::Replies { .. });
+    let line = |event: &TraceEvent| {
+        let EventKind::Fact(fact) = &event.what else { return None };
+        let node = event.node.filter(|node| trace.node_list.node_spec(*node).is_client)?;
+        let sentence = words::fill(fact.caption.as_ref()?, node, &trace.node_list);
+        Some(Line::new(event.at, event.id, sentence))
+    };
+    let replies = trace.events.iter().filter(|event| trace.meanings(event).iter().any(is_reply));
+    let untold = replies.filter(|event| !story.steps.iter().any(|step| step.tells(event)));
+    let lines: Vec<Line> = untold.filter_map(line).collect();
+    if lines.len() <= most(report, FURTHER_MAX) { lines } else { Vec::new() }
+}
+
 /// New leaders, and then the most important other events of servers.
 fn further_events(report: &Report, story: &Story, room: usize) -> Vec<Line> {
     let mut further = story.further(report);
@@ -218,7 +154,9 @@ fn further_events(report: &Report, story: &Story, room: usize) -> Vec<Line> {
         |step: &StoryStep, event: &TraceEvent| (step.at, step.node) == (event.at, event.node);
     let mut lines = Vec::new();
     for (event, sentence) in new_leaders(report) {
-        if story.steps.iter().all(|step| !is_at(step, event)) {
+        let is_violation =
+            |step: &StoryStep| violations(&report.trace).any(|(own, _)| step.tells(own));
+        if story.steps.iter().all(|step| !is_at(step, event) || is_violation(step)) {
             let caption = further.iter().position(|step| is_at(step, event));
             let sentence = caption.map_or(sentence, |place| further.remove(place).sentence);
             lines.push(Line::new(event.at, event.id, sentence));
@@ -269,73 +207,4 @@ fn new_leaders(report: &Report) -> impl Iterator<Item = (&TraceEvent, String)> {
         let is_new = leaders.insert(node) && first_fault.is_some_and(|fault| fault < event.id);
         is_new.then(|| (event, format!("{} is now {role}.", words::name(&trace.node_list, node))))
     })
-}
-
-/// A rule that nodes have applied.
-pub(super) struct Obstacle<'r> {
-    rule: &'r str,
-    /// The settings of the real system, with their values.
-    pub(super) setting: &'r str,
-    first_at: Instant,
-    nodes: Vec<NodeId>,
-}
-
-impl Obstacle<'_> {
-    pub(super) fn sentence(&self, report: &Report) -> String {
-        const NAMED_MAX: usize = 4;
-        let name = |node: &NodeId| words::name(&report.trace.node_list, *node);
-        let nodes = match self.nodes.len() {
-            0..=NAMED_MAX => self.nodes.iter().map(name).collect::<Vec<_>>().join(", "),
-            count => format!("{count} nodes"),
-        };
-        // A rule can have commas, at which the whole sentence would be taken apart.
-        let sentence = template("at {nodes}, first at {time}: {rule}")
-            .replace("{time}", &words::moment(self.first_at))
-            .replace("{rule}", &translate(self.rule))
-            .replace("{nodes}", &translate(&nodes));
-        fragment(sentence)
-    }
-}
-
-/// The rules that blocked recovery, oldest first. While all clients are served and all invariants
-/// hold, nothing is blocked.
-pub(super) fn obstacles(report: &Report) -> Vec<Obstacle<'_>> {
-    let trace = &report.trace;
-    let outages = report.outcome.outages(trace, report.refusals);
-    let has_violation = violations(trace).next().is_some();
-    let until = if has_violation || report.outcome.history.operations.is_empty() {
-        Some(Instant::NEVER)
-    } else {
-        outages.iter().map(|outage| outage.time.end).max()
-    };
-    let Some(until) = until else { return Vec::new() };
-    // Nodes that are starting are not blocked.
-    let first_fault = faults::all(trace).first().map(|fault| fault.at);
-    let first_outage = outages.iter().map(|outage| outage.time.start).min();
-    let Some(from) = first_fault.into_iter().chain(first_outage).min() else { return Vec::new() };
-    let mut obstacles: Vec<Obstacle<'_>> = Vec::new();
-    for event in trace.events.iter().filter(|event| (from..=until).contains(&event.at)) {
-        for meaning in trace.meanings(event) {
-            let (Meaning::BlockedBy { rule, setting }, Some(node)) = (meaning, event.node) else {
-                continue;
-            };
-            match obstacles.iter_mut().find(|known| known.rule == rule && known.setting == setting)
-            {
-                Some(known) if known.nodes.contains(&node) => {}
-                Some(known) => known.nodes.push(node),
-                None => {
-                    obstacles.push(Obstacle {
-                        rule,
-                        setting,
-                        first_at: event.at,
-                        nodes: vec![node],
-                    });
-                }
-            }
-        }
-    }
-    for obstacle in &mut obstacles {
-        obstacle.nodes.order();
-    }
-    obstacles
 }

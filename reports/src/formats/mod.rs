@@ -1,9 +1,11 @@
 //! The output formats of a run.
 
 mod causes_dot;
+mod clients;
 mod facts;
 mod incident;
 mod jepsen;
+mod obstacles;
 mod outcome_json;
 mod perfetto;
 mod sequence;

@@ -7,7 +7,7 @@ use sim_engine::{
     ViolationRecord,
 };
 
-use super::incident;
+use super::{clients, incident, obstacles};
 use crate::lang::{fragment, padded, translate, wrap_columns};
 use crate::measure::Holders;
 use crate::preset::Detail;
@@ -95,6 +95,7 @@ impl Writer {
             self.wrapped("", 0, &report.lesson);
         }
         let mut details = vec![report.system.clone()];
+        details.retain(|name| !report.subtitle.iter().any(|word| word.eq_ignore_ascii_case(name)));
         details.extend(report.subtitle.iter().cloned());
         details.extend(report.mutant.iter().map(|mutant| format!("mutant {mutant}")));
         self.wrapped_in(Style::Dim, &details.join(" · "));
@@ -107,7 +108,7 @@ impl Writer {
         let mut meanings =
             report.trace.events.iter().flat_map(|event| report.trace.meanings(event));
         let is_incident = !meanings.any(is_decisive);
-        let seen = if is_incident { incident::seen_by_clients(report) } else { Vec::new() };
+        let seen = if is_incident { clients::seen(report) } else { Vec::new() };
         if !seen.is_empty() {
             self.line("");
         }
@@ -131,7 +132,7 @@ impl Writer {
     }
 
     /// The setting stands at the right margin, below the clause if that is too long.
-    fn cause(&mut self, cause: &incident::Cause) {
+    fn cause(&mut self, cause: &clients::Cause) {
         const INDENT: usize = 24;
         let first = format!("{:>width$}  ", cause.length, width = INDENT - 2);
         let Some(setting) = &cause.setting else {
@@ -149,13 +150,13 @@ impl Writer {
     }
 
     fn obstacles(&mut self, report: &Report) {
-        for (index, obstacle) in incident::obstacles(report).iter().enumerate() {
+        for (index, obstacle) in obstacles::all(report).iter().enumerate() {
             if index == 0 {
                 self.line("");
             }
             self.entry(if index == 0 { "blocked" } else { "" }, &obstacle.sentence(report));
             if !obstacle.setting.is_empty() {
-                let setting = self.paint(Style::Bold, obstacle.setting);
+                let setting = self.paint(Style::Bold, &obstacle.setting);
                 self.line(&format!("{:16}{setting}", ""));
             }
         }

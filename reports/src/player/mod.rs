@@ -6,12 +6,14 @@
 //! and lanes (`figure/draw/panel.rs`); besides, they use the axis and the classes `lane`, `role`,
 //! `msg`, `chain`, `funnel` and `snapshot`.
 
+mod difference;
 mod events;
 mod gallery;
 mod page;
 mod parts;
 mod sweep;
 
+pub use difference::difference;
 pub use gallery::{Exhibit, gallery};
 pub use sweep::{ShownFailure, SweepPictures, sweep_page};
 

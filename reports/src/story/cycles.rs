@@ -1,11 +1,46 @@
 //! What happens again and again, which a story tells once, with its count.
 
+use std::collections::BTreeMap;
+
 use sim_engine::{Detail, EventId, EventKind, Trace, TraceEvent};
 
-use super::words;
+use super::draft::{Draft, Kind};
+use super::{Scene, words};
+use crate::sort::IntoSet;
 
 /// Fewer events are told one by one.
 const COUNT_MIN: usize = 3;
+/// A kind of fact is routine if it occurs this often before the first fault.
+const ROUTINE_MIN: usize = 8;
+
+/// Removes the captions of routine after the first fault, and the later rounds of each cycle.
+pub(super) fn thin_out(scene: &Scene<'_>, drafts: &mut Vec<Draft>) {
+    let Some(first_fault) = scene.first_fault() else { return };
+    let mut usual: BTreeMap<Kind, usize> = BTreeMap::new();
+    for draft in drafts.iter().filter(|draft| draft.at < first_fault) {
+        *usual.entry(draft.kind).or_default() += 1;
+    }
+    // Facts of many nodes at the start of a run are no routine.
+    let is_routine = |draft: &Draft| {
+        let least = ROUTINE_MIN.max(scene.trace.node_list.len() + 1);
+        scene.has_workload() && usual.get(&draft.kind).is_some_and(|count| *count >= least)
+    };
+    let is_fact = |draft: &Draft| matches!(draft.kind, Kind::Fact(_)) && draft.at >= first_fault;
+    drafts.retain(|draft| !is_fact(draft) || !is_routine(draft));
+    let mut cycles: BTreeMap<_, Vec<Vec<&TraceEvent>>> = BTreeMap::new();
+    for draft in drafts.iter().filter(|draft| is_fact(draft)) {
+        let Some(fact) = scene.causes.get(&draft.event).copied() else { continue };
+        let of_kind = cycles.entry((draft.kind, draft.node)).or_default();
+        // Only the last kinds of rounds are compared, so that the time stays linear.
+        match of_kind.iter_mut().rev().take(ROUTINE_MIN).find(|cycle| are_alike(cycle[0], fact)) {
+            Some(cycle) => cycle.push(fact),
+            None => of_kind.push(vec![fact]),
+        }
+    }
+    let repeated = cycles.into_values().flatten().filter(|cycle| cycle.len() >= COUNT_MIN);
+    let later = repeated.flat_map(|cycle| cycle.into_iter().skip(1)).map(|fact| fact.id).into_set();
+    drafts.retain(|draft| !is_fact(draft) || !later.contains(&draft.event));
+}
 
 /// Returns `true` if two facts of a node differ only in their numbers and times.
 pub(crate) fn are_alike(one: &TraceEvent, two: &TraceEvent) -> bool {

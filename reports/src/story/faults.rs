@@ -57,7 +57,7 @@ pub(crate) fn all(trace: &Trace) -> Vec<&TraceEvent> {
 }
 
 /// The begins of the faults that have not ended before an event.
-pub(super) fn in_force(trace: &Trace, at: EventId) -> Vec<&TraceEvent> {
+pub(crate) fn in_force(trace: &Trace, at: EventId) -> Vec<&TraceEvent> {
     let mut open: Vec<&TraceEvent> = Vec::new();
     for event in trace.events.iter().take_while(|event| event.id < at) {
         match event.what {

@@ -80,6 +80,28 @@ impl<'a> Scene<'a> {
         self.holdings.iter().any(|holding| holding.meanings.contains(meaning))
     }
 
+    /// The name and the sign of the epochs of log entries, if they are of another kind.
+    pub(crate) fn second_epoch(&self) -> Option<(&'static str, &'static str)> {
+        self.first_meanings().find_map(|meaning| match meaning {
+            Meaning::SecondEpoch { name, sign, .. } => Some((*name, *sign)),
+            _ => None,
+        })
+    }
+
+    /// The name of the line after the entries that a node knows as committed, if tables have one.
+    pub(crate) fn commit_line(&self) -> Option<&'static str> {
+        self.first_meanings().find_map(|meaning| match meaning {
+            Meaning::CommitLine(name) => Some(*name),
+            _ => None,
+        })
+    }
+
+    /// Those of the first states, among which each node that starts with the run has one.
+    fn first_meanings(&self) -> impl Iterator<Item = &Meaning> {
+        let first = self.states.iter().take_while(|state| state.from == Instant::ZERO);
+        first.flat_map(|state| &state.meanings)
+    }
+
     /// The slots that a node last reported.
     pub(crate) fn slots(&self, node: NodeId, at: Instant) -> Option<Slots<'a>> {
         self.holding(node, at)?.slots()

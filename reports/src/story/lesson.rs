@@ -10,6 +10,8 @@ pub(crate) struct Lesson<'a> {
     pub(crate) tables: Vec<Table<'a>>,
     /// The columns of tables of named values; all if empty.
     pub(crate) columns: &'a [String],
+    /// The named values that lanes show as tags.
+    pub(crate) tags: &'a [String],
     /// The nodes with a lane, from top to bottom; all if empty.
     pub(crate) lanes: &'a [NodeId],
     pub(crate) measures: Vec<Measure<'a>>,
@@ -62,6 +64,7 @@ impl<'a> Lesson<'a> {
                     Meaning::Lanes(lanes) => lesson.lanes = lanes,
                     Meaning::Table { at, title } => lesson.tables.push(Table { at: *at, title }),
                     Meaning::Columns(columns) => lesson.columns = columns,
+                    Meaning::Tags(tags) => lesson.tags = tags,
                     Meaning::Omits(word) => lesson.omitted.push(word),
                     _ => {}
                 }

@@ -15,11 +15,13 @@ pub(crate) mod holdings;
 mod joint;
 mod lesson;
 mod lookup;
+mod losses;
 pub(crate) mod outages;
 mod outcomes;
 mod positions;
 mod preferred;
 pub(crate) mod recovery;
+pub(crate) mod returns;
 mod scene;
 mod shorten;
 mod sides;
@@ -102,6 +104,15 @@ impl StoryStep {
     /// Its event, unless its caption tells several.
     pub(crate) fn sole_event(&self) -> Option<EventId> {
         (self.sources == [self.event]).then_some(self.event)
+    }
+
+    /// The server with whose name its caption begins, unless it is about a fault.
+    pub(crate) fn subject(&self, scene: &Scene<'_>) -> Option<NodeId> {
+        let node = draft::nodes_in(&self.sentence, scene).next()?;
+        let is_plain = self.node.is_some_and(|own| !scene.is_client(own)) && self.fault.is_none();
+        let is_up = !scene.is_client(node) && !scene.is_down(node, self.at);
+        (is_plain && is_up && draft::predicate_of(&self.sentence, node, scene).is_some())
+            .then_some(node)
     }
 
     /// True if its caption tells this event.

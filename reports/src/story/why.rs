@@ -6,7 +6,7 @@ use sim_engine::{
     CauseGraph, Chain, ChainLink, EventId, EventKind, How, Instant, NodeId, Trace, TraceEvent,
 };
 
-use super::{fault_words, faults, words};
+use super::{fault_words, faults, losses, words};
 use crate::report::{shows_at, violations};
 use crate::sort::Sort;
 
@@ -54,8 +54,9 @@ pub(crate) fn reasons(trace: &Trace, chain: &Chain, violated: &TraceEvent) -> Ve
             lines.push((fault.events[0], 0, Reason { at: fault.at, words: fault.clause }));
         }
     }
-    for id in &chain.witness {
-        lines.extend(narrator.fact(*id).map(|reason| (*id, 2, reason)));
+    let decisions = losses::decisions(trace, violated).into_iter().map(|event| event.id);
+    for id in chain.witness.iter().copied().chain(decisions) {
+        lines.extend(narrator.fact(id).map(|reason| (id, 2, reason)));
     }
     if let EventKind::Violated { why, .. } = &violated.what {
         // What happens after the violation is complete only reveals it.

@@ -103,6 +103,7 @@ fn futures(request: Futures) -> Result<Value, Problem> {
     let scenario = compact(&file);
     Ok(json!({
         "runs": runs, "scenario": scenario, "file": FILE, "isIdle": is_idle, "shortened": limits,
+        "difference": reports::player::difference(&original, &changed),
     }))
 }
 

@@ -54,7 +54,7 @@ fn titles_lessons_captions_and_invariants_are_translated() {
         let invariants = systems(scenario).into_iter().flat_map(|system| system.invariants.iter());
         scenario.texts().chain(invariants.map(|it| it.short)).map(lang::template).for_each(drop);
     }
-    assert_eq!(lang::untranslated(), [""; 0], "see docs/translating.md");
+    assert_eq!(lang::untranslated(), [""; 0], "see docs/reference/translations.md");
 }
 
 #[test]

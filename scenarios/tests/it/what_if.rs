@@ -76,6 +76,20 @@ fn scripted_timers_run_by_themselves_after_a_change() {
 }
 
 #[test]
+fn one_sentence_tells_what_has_changed() {
+    let difference = |name: &str, steps: &Value| {
+        let answer = change(name, steps, json!({ "skipsLaterSteps": true }));
+        answer["difference"].as_str().unwrap().to_owned()
+    };
+    let leaders = difference("raft-fault-budget", &crash("60ms", "n1"));
+    assert!(leaders.ends_with("instead of n1.") || leaders.contains("outage"), "{leaders}");
+    let outage = difference("kafka-steady", &crash("3s", "leader"));
+    assert!(outage.starts_with("Now a client is not served for "), "{outage}");
+    let verdict = difference("pb-async-loss", &crash("1ms", "C"));
+    assert!(verdict.ends_with(" is no longer violated."), "{verdict}");
+}
+
+#[test]
 fn without_the_later_steps_a_majority_elects_one_stable_leader() {
     // The second scenario also has heartbeats that are too rare for the default timeout.
     for name in ["raft-fault-budget", "raft-client-retry-dedup"] {

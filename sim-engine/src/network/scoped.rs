@@ -21,6 +21,11 @@ impl Scope {
         Self::new(Some(nodes), Some(nodes))
     }
 
+    /// The senders and the receivers.
+    pub(crate) fn into_ends(self) -> (Option<Vec<NodeId>>, Option<Vec<NodeId>>) {
+        (self.from, self.to)
+    }
+
     fn covers(&self, from: NodeId, to: NodeId) -> bool {
         self.from.as_ref().is_none_or(|nodes| nodes.contains(&from))
             && self.to.as_ref().is_none_or(|nodes| nodes.contains(&to))

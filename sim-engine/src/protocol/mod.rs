@@ -24,6 +24,8 @@ pub trait Protocol {
 
     /// The name in scenario files and on the command line: `raft`.
     const NAME: &'static str;
+    /// The name with which the subtitle of a figure begins, if any: `Raft`.
+    const TITLE: &'static str = "";
     /// A description in one sentence.
     const ABOUT: &'static str;
     /// The protocol's terms for epochs and logs.

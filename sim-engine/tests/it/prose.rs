@@ -47,8 +47,8 @@ const ALLOWED: [(&str, &str); 22] = [
     ("story/words.rs", "first_clauses fmt full_stop has_verb_of ranges rounded serialize two"),
     // `nodes_in` finds the nodes that a caption names, and `is_about` the invariant
     // that an unmet expectation names. Both are identifiers from the scenario.
-    ("story/draft/mod.rs", "nodes_in predicate"),
-    ("report.rs", "is_about main_clause"),
+    ("story/draft/mod.rs", "nodes_in predicate_of"),
+    ("report.rs", "changes_text is_about main_clause"),
     // No table has the letter that is the name of a node.
     ("figure/tables/place.rs", "letters"),
     // Decimal numbers for JSON, headings, and keywords of scenario files.

@@ -24,7 +24,8 @@ impl FactInvariant<DynamoNode> for NoLostUpdates {
         let Fact::Replaced { key, old, new } = fact else { return Ok(false) };
         if !new.has_seen(old) {
             let name = look.node_list().name(look.node);
-            let why = format!("{name} dropped {key}={old} for the concurrent {key}={new}");
+            let why =
+                format!("{name} dropped {key}={old} for {key}={new}, whose client had not seen it");
             return Err(Violation::new(why, [event]));
         }
         Ok(true)

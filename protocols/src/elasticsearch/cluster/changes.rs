@@ -1,8 +1,10 @@
 //! The facts that describe a committed cluster state.
 
+use sim_engine::{Meaning, NodeId};
+
 use crate::elasticsearch::facts::Fact;
 use crate::elasticsearch::io::Io;
-use crate::elasticsearch::state::ClusterState;
+use crate::elasticsearch::state::{ClusterState, Shard};
 
 /// Emits a fact for each difference between a state and its parent.
 pub(super) fn announce(io: &mut Io<'_, '_>, parent: &ClusterState, state: &ClusterState) {
@@ -28,8 +30,18 @@ pub(super) fn announce(io: &mut Io<'_, '_>, parent: &ClusterState, state: &Clust
             }
         }
         if now.in_sync != before.in_sync {
-            let copies = now.in_sync_nodes();
-            io.emit(Fact::InSyncChanged { shard, copies, before: before.in_sync_nodes() });
+            io.emit(Fact::InSyncChanged { shard, copies: now.in_sync_nodes() });
         }
+    }
+    // Figures show the first shard.
+    if let Some((now, before)) = state.shards.first().zip(parent.shards.first()) {
+        let members = |name, of: fn(&Shard) -> Vec<NodeId>| Meaning::Members {
+            name,
+            before: of(before),
+            now: of(now),
+        };
+        let primary = |shard: &Shard| Vec::from_iter(shard.primary().map(|copy| copy.id.node));
+        io.out.explain(|| members("primary", primary));
+        io.out.explain(|| members("in sync", Shard::in_sync_nodes));
     }
 }

@@ -1,10 +1,10 @@
 //! Fault detection: the master checks all nodes, and each node checks the master.
 
-use crate::elasticsearch::waits;
 use sim_engine::{NodeId, WaitKind};
 
 use crate::elasticsearch::io::Io;
 use crate::elasticsearch::message::{Alarm, Check, Message};
+use crate::elasticsearch::waits;
 use crate::vec_map::VecMap;
 
 pub(super) const RETRIES_EXCEEDED: &str = "check retry count exceeded";

@@ -7,6 +7,7 @@ use crate::elasticsearch::message::Message;
 use crate::elasticsearch::roles::data_nodes;
 use crate::elasticsearch::routing::ShardId;
 use crate::elasticsearch::state::{AllocationId, ClusterState, Shard};
+use crate::elasticsearch::waits;
 
 /// The copies on the disks of the nodes, for the shards with unassigned copies.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
@@ -41,6 +42,21 @@ impl Findings {
                     self.inquiries.push(Inquiry { shard, node, is_answered: false, copy: None });
                     io.send(node, Message::ListStore { shard });
                 }
+            }
+        }
+    }
+
+    /// Tells what each shard without a primary lacks, once all nodes have answered.
+    pub(super) fn explain_red_shards(&self, io: &mut Io<'_, '_>, state: &ClusterState) {
+        for (shard, routing) in state.numbered_shards() {
+            let asked = || self.inquiries.iter().filter(|inquiry| inquiry.shard == shard);
+            let is_absent = |copy: &AllocationId| asked().all(|other| other.copy != Some(*copy));
+            let is_red = routing.primary().is_none() && !routing.in_sync.is_empty();
+            if is_red && asked().all(|it| it.is_answered) && routing.in_sync.iter().all(is_absent) {
+                io.out.explain_wait(|| {
+                    let stale = asked().filter_map(|inquiry| Some(inquiry.copy?.node));
+                    Some(waits::lack_of_copies(shard, routing.in_sync_nodes(), stale.collect()))
+                });
             }
         }
     }

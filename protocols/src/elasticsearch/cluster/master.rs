@@ -280,6 +280,7 @@ impl Master {
         self.findings.accepts_stale_copies = io.mutant(PROMOTE_STALE);
         let mut state = next_state(io.config(), io.nodes(), &parent, &tasks, &self.findings, id);
         self.findings.inquire(io, &state);
+        self.findings.explain_red_shards(io, &state);
         // Only one change of the configuration can be open.
         if self.committed.is_some() && !io.config().is_zen() {
             let is_member = |voter: &Voter| {

@@ -1,7 +1,7 @@
 //! How a leader tracks its followers, raises the high watermark, and proposes another ISR
 //! (`Partition`, `Replica`). Only the controller changes the ISR.
 
-use sim_engine::{Instant, NodeId};
+use sim_engine::{Instant, Meaning, NodeId};
 
 use super::Turn;
 use super::leader::Leader;
@@ -210,6 +210,10 @@ impl Leader {
                 if turn.cx.mutant(KEEP_PROPOSAL) {
                     return;
                 }
+                turn.out.explain(|| Meaning::BlockedBy {
+                    rule: "a leader cannot change the ISR without a controller".to_owned(),
+                    setting: String::new(),
+                });
                 self.controller.pause(turn.cx.config().controller_backoff(), turn.out);
             }
             Some(Heard::Response(Api::Error(error))) => self.on_refusal(turn, error),

@@ -57,6 +57,8 @@ impl Broker {
                 view.rows.push(Row::plain("ISR", names.collect::<Vec<_>>().join(" ")));
             }
         }
+        let epoch = self.host.broker_epoch.map(|epoch| epoch.to_string());
+        view.rows.extend(epoch.map(|epoch| Row::plain("broker epoch", epoch)));
         if let Membership::Zookeeper(member) = &self.membership {
             view.rows.push(Row::plain(
                 "controller",
@@ -78,6 +80,7 @@ impl Broker {
     pub(in crate::kafka) fn meanings(&self) -> Vec<Meaning> {
         let committed = self.replica(SHOWN).map(Replica::high_watermark);
         let offsets = Meaning::Positions { name: "offset", first: 0 };
-        committed.map(Meaning::CommittedUpTo).into_iter().chain([offsets]).collect()
+        let line = Meaning::CommitLine("high watermark");
+        committed.map(Meaning::CommittedUpTo).into_iter().chain([offsets, line]).collect()
     }
 }

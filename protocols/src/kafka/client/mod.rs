@@ -16,7 +16,7 @@ use super::roles::Line;
 use super::server::Server;
 use super::timers::{Alarm, Timer, time_until};
 use super::topic::{Partition, Topic};
-use super::{Cx, Event, Out};
+use super::{Cx, Event, Out, waits};
 use crate::kit::{ClientOptions, Next, Pending, Router, wait_for_reply, wait_to_retry};
 
 const POLL: Timer = Timer::Kafka(Alarm::Poll);
@@ -206,7 +206,7 @@ impl Router<Server> for Connector {
         match timer {
             Timer::Kafka(Alarm::GiveUp) => {
                 let leader = self.delivery.sent_to.or(self.leaders.of(self.delivery.partition));
-                let wait = leader.map_or_else(wait_to_retry, wait_for_reply);
+                let wait = leader.map_or_else(waits::leader, wait_for_reply);
                 Some(wait.by_millis("delivery.timeout.ms", self.delivery_timeout))
             }
             POLL if self.brokers.pauses().any(|end| Some(end) == self.polls_at) => {

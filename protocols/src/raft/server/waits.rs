@@ -22,6 +22,10 @@ impl Server {
                     Profile::Paper => wait.by_time("heartbeat_interval", config.heartbeat_period()),
                 })
             }
+            Alarm::Tick => Some(
+                pause(caption!("{node} waits until its next tick"))
+                    .by_millis("heartbeat-interval", config.heartbeat_period()),
+            ),
             Alarm::CheckQuorum => Some(by_election_timeout(
                 cx,
                 Wait::new(WaitKind::Deadline, caption!("{node} waits for replies of a majority")),

@@ -13,7 +13,7 @@
 //! datagrams and repeat pings where Redis would connect again; a gossip section describes
 //! consecutive nodes, and single failure reports are not emitted as facts.
 //!
-//! `docs/redis.md` lists the differences from Redis.
+//! `docs/reference/real-systems.md` lists the differences from Redis.
 
 mod client;
 mod config;

@@ -34,6 +34,7 @@ impl Protocol for RedisCluster {
     type Node = RedisNode;
 
     const NAME: &'static str = "redis-cluster";
+    const TITLE: &'static str = "Redis Cluster";
     const ABOUT: &'static str = "masters share the slots, detect failures by gossip and vote";
     const LEXICON: Lexicon = Lexicon { epoch: "epoch", epoch_sign: "E", cells: "Slots" };
     const INVARIANTS: &'static [InvariantInfo] = invariants::INFO;

@@ -11,6 +11,7 @@ use crate::redis::events::SentinelEvent;
 use crate::redis::facts::Fact;
 use crate::redis::roles::RedisRole;
 use crate::redis::state::{Command, Hello, Refusal, Reply, Subject, SubjectKind};
+use crate::redis::waits;
 
 pub(super) const INFO_PERIOD: Duration = Duration::secs(10);
 /// The period of `INFO` to replicas while something changes.
@@ -176,6 +177,8 @@ impl Monitored {
     fn check_down(&mut self, tick: &Tick<'_>, out: &mut Out) {
         let (now, down_after) = (tick.now, tick.config.down_after);
         let silent = self.link.silent_for(now);
+        // A master that has become a replica replies to pings, but accepts no writes
+        // (`sentinelCheckSubjectivelyDown`).
         let has_wrong_role = self.kind == SubjectKind::Master
             && !self.info.is_master
             && now.since(self.info.role_since) > down_after + INFO_PERIOD.times(2);
@@ -193,9 +196,9 @@ impl Monitored {
                 };
                 if self.kind == SubjectKind::Master {
                     let length = time.max(self.link.unanswered_for(now));
-                    out.explain_wait(|| {
-                        Some(crate::redis::waits::for_master(tick.master, length, down_after))
-                    });
+                    let is_silent = silent > down_after || is_rebooting;
+                    let wait = if is_silent { waits::for_master } else { waits::for_role };
+                    out.explain_wait(|| Some(wait(tick.master, length, down_after)));
                 }
                 let silent = tenths(time);
                 out.emit(Fact::Sentinel(SentinelEvent::SubjectivelyDown { of, why, silent }));

@@ -22,6 +22,7 @@ impl Protocol for RedisSentinel {
     type Node = RedisNode;
 
     const NAME: &'static str = "redis-sentinel";
+    const TITLE: &'static str = "Redis Sentinel";
     const ABOUT: &'static str = "Sentinels monitor a master and replace it if it fails";
     const LEXICON: Lexicon = Lexicon { epoch: "master", epoch_sign: "", cells: "Stream" };
     const INVARIANTS: &'static [InvariantInfo] = invariants::INFO;

@@ -137,7 +137,9 @@ impl Server {
     }
 
     pub(in crate::redis) fn meanings(&self) -> Vec<Meaning> {
-        vec![Meaning::Keys(self.keyspace.len())]
+        let leader = self.master.as_ref().filter(|master| !master.is_syncing());
+        let replicates = leader.map(|master| Meaning::Replicates { leader: master.node() });
+        [Meaning::Keys(self.keyspace.len())].into_iter().chain(replicates).collect()
     }
 
     fn cells(&self) -> Vec<Cell> {

@@ -115,7 +115,7 @@ impl SessionLifetime {
                 self.leaders.insert(look.node, signs);
             }
             Fact::Looking { .. } => drop(self.leaders.remove(&look.node)),
-            Fact::SessionExpired { client, session: number } => {
+            Fact::SessionExpired { client, session: number, .. } => {
                 return self.check_expiry(Session { client, number }, event, look);
             }
             Fact::SessionClosed { client, session: number }

@@ -80,7 +80,8 @@ impl FactInvariant<ZabNode> for EphemeralLifetime {
 
     fn check(&mut self, fact: &Fact, event: EventId, look: &Look<'_, ZabNode>) -> Checked {
         match fact {
-            Fact::SessionExpired { client, session } | Fact::SessionClosed { client, session } => {
+            Fact::SessionExpired { client, session, .. }
+            | Fact::SessionClosed { client, session } => {
                 self.ended.insert((*client, *session));
                 Ok(false)
             }

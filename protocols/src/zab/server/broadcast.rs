@@ -108,7 +108,7 @@ impl Server {
         }
         let Role::Leader(leader) = &mut self.role else { return };
         // The counters of an epoch have no gaps, so the zxid determines the log index.
-        let index = leader.inherited + zxid.counter - cx.config().initial_counter;
+        let index = (leader.inherited + zxid.counter).saturating_sub(cx.config().initial_counter);
         if let Some(handler) = leader.learners.get_mut(&from)
             && handler.stage == HandlerStage::Synced
         {

@@ -3,6 +3,7 @@
 use sim_engine::{Duration, NodeId};
 
 use super::{Cx, Out, Role, Server};
+use crate::kit::lack_of_voters;
 use crate::vec_map::VecMap;
 use crate::zab::facts::Fact;
 use crate::zab::message::{Notification, PeerState, Vote};
@@ -103,7 +104,7 @@ impl Server {
         if !self.ensemble.is_quorum(takes_part) {
             let voters = &self.ensemble.voters;
             let heard = voters.iter().filter(|id| takes_part(**id));
-            out.explain_wait(|| Some(crate::kit::lack_of_voters(voters.clone(), takes_part)));
+            out.explain_wait(|| Some(lack_of_voters(voters.clone(), takes_part)));
             out.explain(|| obstacles::few_voters(heard.count(), voters.len()));
         }
         self.election.patience = self.election.patience.times(2).min(PATIENCE_MAX);

@@ -10,6 +10,7 @@ use crate::zab::mutants::EXPIRES_EARLY;
 use crate::zab::obstacles;
 use crate::zab::roles::Alarm;
 use crate::zab::state::{Change, Session, Tree};
+use crate::zab::waits;
 
 /// The open sessions.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
@@ -56,6 +57,10 @@ impl Sessions {
     pub(super) fn has_left(&self, session: Session, server: NodeId) -> bool {
         let owner = self.open.get(&session).and_then(|entry| entry.owner);
         owner.is_some_and(|owner| owner != server)
+    }
+
+    fn has_client(&self, client: NodeId) -> bool {
+        self.open.keys().any(|session| session.client == client)
     }
 
     pub(super) fn is_open(&self, session: Session) -> bool {
@@ -127,10 +132,12 @@ impl Server {
             out.explain_wait(|| {
                 let asked =
                     cx.node_list().node_spec(session.client).role.wanted_timeout(cx.config());
-                Some(crate::zab::waits::for_session(cx.config().granted(asked)))
+                Some(waits::for_session(cx.config().granted(asked)))
             });
             report_bound(cx, session.client, true, out);
-            out.emit_now(Fact::SessionExpired { client: session.client, session: session.number });
+            let Session { client, number } = session;
+            let is_earlier = self.leader().is_some_and(|own| own.sessions.has_client(client));
+            out.emit_now(Fact::SessionExpired { client, session: number, is_earlier });
             // The expiry is a transaction, so all servers delete ephemeral nodes at the same zxid.
             self.propose(cx, (session, 0), Change::CloseSession, out);
         }

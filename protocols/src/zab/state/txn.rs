@@ -62,6 +62,10 @@ impl Change {
     pub const fn is_of_session(&self) -> bool {
         matches!(self, Self::CreateSession { .. } | Self::CloseSession)
     }
+
+    pub(in crate::zab) const fn edits_tree(&self) -> bool {
+        !self.is_of_session() && !matches!(self, Self::Error(_))
+    }
 }
 
 impl Path {

@@ -8,7 +8,7 @@ use super::pick::pick_ops;
 use super::rounds::{Fold, Round, fold_routine, moments_of, rounds_of};
 use super::streams::Stream;
 use super::timers::timers_of;
-use super::{bursts, decisive, lesson, pick, streams};
+use super::{bursts, decisive, gaps, lesson, pick, streams};
 use crate::preset::{Density, Detail};
 use crate::report::Report;
 use crate::sort::{IntoSet, Sort};
@@ -279,6 +279,11 @@ impl<'s, 'a> Ranking<'s, 'a> {
                 chosen.messages.extend(&fresh);
                 chosen.rounds.push(fresh);
             }
+        }
+        if chosen.detail == Detail::Lesson && density.arrows > 0 {
+            let missing = gaps::hops(self.scene, &chosen.messages, self.window);
+            chosen.rounds.extend(missing.iter().map(|hop| vec![*hop]));
+            chosen.messages.extend(missing);
         }
         chosen.messages.order();
         chosen

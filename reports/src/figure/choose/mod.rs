@@ -3,6 +3,7 @@
 mod bursts;
 pub(crate) mod decisive;
 pub(crate) mod fold;
+mod gaps;
 pub(crate) mod lens;
 mod lesson;
 mod pick;

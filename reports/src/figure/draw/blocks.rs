@@ -74,10 +74,17 @@ impl Pen<'_> {
             for ((cell, left), (_, width)) in row.cells.iter().zip(&lefts).zip(&shot.columns) {
                 self.cell(cell, Rect::new(*left, top, *width, CELL_HEIGHT));
             }
+            if let Some(left) = row.commit_line.and_then(|column| lefts.get(column)) {
+                self.commit_line((left - CELL_GAP / 2, top + CELL_HEIGHT / 2));
+            }
             let note =
                 if row.is_loss { (Font::PILL, Token::Fault) } else { (Font::AXIS, Token::Muted) };
             self.write(&row.note, (lefts[row.cells.len()] + 20, top + 143), note, "start");
         }
+    }
+
+    fn commit_line(&mut self, (x, y): (Px, Px)) {
+        self.line((x, y - 120), (x, y + 120), (Token::Ink, 26), "");
     }
 
     fn cell(&mut self, cell: &SnapshotCell, rect: Rect) {
@@ -123,6 +130,11 @@ impl Pen<'_> {
                     self.svg.put(&rect_element(rect).attr("rx", "2").fill(Token::of_epoch(*epoch)));
                 }
             }
+            LegendMark::Outage => {
+                let shape = rect_element(Rect::new(x, y - 75, 300, 150)).attr("rx", "2.5");
+                self.svg.put(&shape.fill(Token::FaultTint).stroke(Token::Fault, 10));
+            }
+            LegendMark::CommitLine => self.commit_line((x + 100, y)),
             LegendMark::Delivered => self.sample((x, y), Line::Solid, Head::Filled),
             LegendMark::Exchange => self.sample((x, y), Line::Solid, Head::Both),
             LegendMark::InFlight => self.sample((x, y), Line::Solid, Head::Hollow),

@@ -17,7 +17,13 @@ impl Pen<'_> {
         self.axis();
         self.shapes(true);
         for band in &plot.bands {
-            self.band(&band.id, band.rect, band.is_open, &band.title);
+            if band.is_fault {
+                self.band(&band.id, band.rect, band.is_open, &band.title);
+            } else {
+                self.group(&band.id, "absent", &band.title);
+                self.svg.put(&rect_element(band.rect).fill(Token::Surf));
+                self.end_group();
+            }
         }
         self.lanes();
         self.chain();

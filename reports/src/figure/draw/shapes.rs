@@ -17,7 +17,7 @@ impl Pen<'_> {
     /// Draws the guides and strips, or all other shapes.
     pub(super) fn shapes(&mut self, guides: bool) {
         for shape in &self.plot.shapes {
-            if matches!(shape, Shape::Guide(_) | Shape::Strip(..)) == guides {
+            if matches!(shape, Shape::Guide(_) | Shape::Strip(..) | Shape::Outage(_)) == guides {
                 self.shape(shape);
             }
         }
@@ -39,6 +39,7 @@ impl Pen<'_> {
             Shape::Frame(rect, ground, edge) | Shape::Strip(rect, ground, edge) => {
                 self.svg.put(&rect_element(rect).attr("rx", "3").fill(ground).stroke(edge, 14));
             }
+            Shape::Outage(rect) => self.shape(&Shape::Strip(rect, Token::FaultTint, Token::Fault)),
             Shape::Reply { at: (x, y), epoch, is_newest } => {
                 let hue = Token::of_epoch(epoch);
                 let dot = |radius| Element::new("circle").px("cx", x).px("cy", y).px("r", radius);

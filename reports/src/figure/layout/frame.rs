@@ -102,6 +102,14 @@ pub(crate) fn epoch_sign(scene: &Scene<'_>, epoch: u64) -> String {
     if sign.is_empty() || epoch == 0 { String::new() } else { format!("{sign}{epoch}") }
 }
 
+/// The same for an entry of a log.
+pub(crate) fn entry_sign(scene: &Scene<'_>, epoch: u64) -> String {
+    match scene.second_epoch() {
+        Some((_, sign)) if epoch > 0 => format!("{sign}{epoch}"),
+        _ => epoch_sign(scene, epoch),
+    }
+}
+
 /// The midpoint of two lengths.
 pub(crate) fn mid(a: Px, b: Px) -> Px {
     clamp_px(i64::midpoint(i64::from(a), i64::from(b)))

@@ -70,6 +70,8 @@ pub(crate) struct Band {
     pub(crate) is_open: bool,
     /// True if it begins within the figure, with a crash.
     pub(crate) has_cross: bool,
+    /// False for a node that has not started yet.
+    pub(crate) is_fault: bool,
     pub(crate) title: String,
 }
 

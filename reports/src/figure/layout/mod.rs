@@ -25,7 +25,7 @@ mod tags;
 mod ticks;
 
 pub(crate) use axis::{Axis, Room};
-pub(crate) use frame::{DOWN_HALF, Frame, OP_HALF, VALUE_HALF, epoch_sign, mid};
+pub(crate) use frame::{DOWN_HALF, Frame, OP_HALF, VALUE_HALF, entry_sign, epoch_sign, mid};
 pub(crate) use labels::{Fan, Label, Movable, Rank, Spot, along, beside};
 pub(crate) use lane_order::group_of;
 pub(crate) use lanes::{BESIDE_NAMES, Lane, Lanes};

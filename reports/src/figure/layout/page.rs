@@ -152,6 +152,8 @@ pub(crate) struct RowCell {
 pub(crate) struct SnapshotRow {
     pub(crate) name: String,
     pub(crate) cells: Vec<SnapshotCell>,
+    /// The number of cells before the line that ends those that the node knows as committed.
+    pub(crate) commit_line: Option<usize>,
     pub(crate) note: String,
     /// True if the note reports the loss of a committed entry.
     pub(crate) is_loss: bool,
@@ -215,6 +217,8 @@ pub(crate) enum LegendMark {
     /// A reply with its epoch, and whether that is the newest.
     Reply(u64, bool),
     Down,
+    Outage,
+    CommitLine,
     Slow,
     Stored,
     NotSynced,
@@ -245,6 +249,7 @@ pub(crate) fn mark_width(mark: &LegendMark) -> Px {
         LegendMark::Bar(_)
         | LegendMark::Role(..)
         | LegendMark::Down
+        | LegendMark::Outage
         | LegendMark::Chain
         | LegendMark::NodeFault
         | LegendMark::Waits => 300,
@@ -264,6 +269,6 @@ pub(crate) fn mark_width(mark: &LegendMark) -> Px {
         LegendMark::Committed => 460,
         LegendMark::Removed | LegendMark::SolidCell | LegendMark::DashedCell => 220,
         LegendMark::Reply(..) | LegendMark::Ballot => 160,
-        LegendMark::Compressed => 140,
+        LegendMark::Compressed | LegendMark::CommitLine => 140,
     }
 }

@@ -15,6 +15,8 @@ pub(crate) enum Shape {
     Backdrop(Rect, Token, Token),
     /// The same in front of the grid, for a state over time. Only its own label covers it.
     Strip(Rect, Token, Token),
+    /// The strip of an outage, behind those of its parts.
+    Outage(Rect),
     /// An arrow that is no message.
     Pointer(Segment),
     /// A reply at this center, in the hue of its epoch: filled if it is the newest.

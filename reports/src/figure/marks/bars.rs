@@ -3,9 +3,11 @@
 use sim_engine::{FaultView, Instant, Meaning, NodePart, RoleClass, Standing};
 
 use crate::figure::choose::Panel;
-use crate::figure::layout::{Bar, BarStyle, Frame, Home, Label, Mark, Rank, Spot, Tag, epoch_sign};
+use crate::figure::layout::{
+    Bar, BarStyle, Frame, Home, Label, Mark, Rank, Spot, Tag, entry_sign, epoch_sign,
+};
 use crate::sort::Sort;
-use crate::story::{StateSpan, words};
+use crate::story::{Scene, StateSpan, words};
 use crate::svg::{Font, Px, Rect, Token};
 
 /// The bars of all lanes: thick ones with text, thin ones with pills.
@@ -79,13 +81,22 @@ fn shown_states(frame: &Frame<'_>, node: sim_engine::NodeId) -> Vec<StateSpan> {
     shown
 }
 
+/// What the epoch of a bar is called, and the epoch with its sign.
+fn epoch_of(scene: &Scene<'_>, state: &StateSpan) -> (&'static str, String) {
+    let epoch = state.standing.epoch;
+    let second = state.meanings.iter().find_map(|meaning| match meaning {
+        Meaning::SecondEpoch { name, is_on_bar: true, .. } => {
+            Some((*name, entry_sign(scene, epoch)))
+        }
+        _ => None,
+    });
+    second.unwrap_or_else(|| (scene.trace.lexicon.epoch, epoch_sign(scene, epoch)))
+}
+
 fn title(frame: &Frame<'_>, state: &StateSpan, name: &str) -> String {
-    let lexicon = frame.scene.trace.lexicon;
-    let epoch = if lexicon.epoch_sign.is_empty() || state.standing.epoch == 0 {
-        String::new()
-    } else {
-        format!(", {} {}", lexicon.epoch, state.standing.epoch)
-    };
+    let (word, sign) = epoch_of(frame.scene, state);
+    let epoch =
+        if sign.is_empty() { String::new() } else { format!(", {word} {}", state.standing.epoch) };
     let (from, to) = (words::moment(state.from), words::moment(state.to));
     format!("{name} is {}{epoch}, {from} to {to}", state.standing.role)
 }
@@ -123,16 +134,18 @@ fn hue_sign(frame: &Frame<'_>, state: &StateSpan) -> String {
     let mut leaders = frame.scene.states.iter().filter(|other| other.is_leader());
     match leaders.find(|leader| observes && leader.standing.epoch == epoch) {
         Some(leader) => format!("→ {}", words::name(&trace.node_list, leader.node)),
-        None => epoch_sign(frame.scene, epoch),
+        None => epoch_of(frame.scene, state).1,
     }
 }
 
 /// True if only its role explains a bar: it has no epoch, or it is a leader that does not serve.
+/// A follower without an epoch needs it only if it is shown under another name.
 fn needs_role(frame: &Frame<'_>, state: &StateSpan) -> bool {
     match state.standing.class {
         RoleClass::Candidate => epoch_sign(frame.scene, state.standing.epoch).is_empty(),
         RoleClass::Observer => state.standing.leads,
-        RoleClass::Leader | RoleClass::Follower | RoleClass::Decided | RoleClass::Client => false,
+        RoleClass::Follower => state.standing.epoch == 0 && state.label() != state.standing.role,
+        RoleClass::Leader | RoleClass::Decided | RoleClass::Client => false,
     }
 }
 
@@ -148,10 +161,10 @@ fn is_labeled_next(frame: &Frame<'_>, state: &StateSpan, next: Option<&StateSpan
 /// The text in a solid bar. It is repeated where another node has taken over.
 pub(super) fn inscriptions(frame: &Frame<'_>, state: &StateSpan, bar: Rect) -> Vec<Mark> {
     let (scene, Standing { role, epoch, .. }) = (frame.scene, state.standing);
-    let sign = epoch_sign(scene, epoch);
+    let (word, sign) = epoch_of(scene, state);
     let with_epoch = |text: &str| match sign.as_str() {
         "" => text.to_owned(),
-        _ => format!("{text} · {} {epoch}", scene.trace.lexicon.epoch),
+        _ => format!("{text} · {word} {epoch}"),
     };
     let owned = scene.slots_during(state).map(|slots| format!("Slots {slots}"));
     let owned = owned.map(|text| if scene.hue(epoch) == 1 { text } else { with_epoch(&text) });
@@ -189,7 +202,7 @@ fn replaced_at(frame: &Frame<'_>, old: &StateSpan) -> Option<Instant> {
 }
 
 /// True for a former leader that restarts with its old claim: it succeeds nobody.
-fn has_led_before(scene: &crate::story::Scene<'_>, state: &StateSpan) -> bool {
+fn has_led_before(scene: &Scene<'_>, state: &StateSpan) -> bool {
     scene.states.iter().any(|earlier| {
         (earlier.node, earlier.standing) == (state.node, state.standing)
             && earlier.from < state.from
@@ -226,7 +239,7 @@ fn pill(frame: &Frame<'_>, text: String, bar: &Bar) -> Label {
 }
 
 /// The times at which bars change; empty if there are too many for the axis.
-pub(crate) fn changes(scene: &crate::story::Scene<'_>, from: Instant, to: Instant) -> Vec<Instant> {
+pub(crate) fn changes(scene: &Scene<'_>, from: Instant, to: Instant) -> Vec<Instant> {
     const CHANGES_MAX: usize = 60;
     let mut moments: Vec<Instant> = scene
         .states

@@ -32,9 +32,11 @@ pub(super) fn marks(frame: &Frame<'_>) -> Vec<Mark> {
             rect,
             is_open: frame.is_open(down.to),
             has_cross,
+            is_fault: down.is_crash,
             title,
         }));
-        let tag = Tag::new(words, Font::SMALL, Token::Fault).outlined().on(Home::Band);
+        let ink = if down.is_crash { Token::Fault } else { Token::Muted };
+        let tag = Tag::new(words, Font::SMALL, ink).outlined().on(Home::Band);
         let spots = along((x1 + 30, x2 - 30), y, tag.rect.w);
         marks.push(Label::new(Rank::Interval).form(tag, spots, 1_000).into());
     }

@@ -61,7 +61,7 @@ fn end(frame: &Frame<'_>, report: &Report, later: &[Report]) -> Instant {
 
 fn part(rect: Rect, health: Health) -> [Mark; 2] {
     let (ground, edge, ink) = match health {
-        Health::Green => (Token::Good, Token::Good, Token::Onfill),
+        Health::Green => (Token::Bg, Token::Good, Token::Good),
         Health::Yellow => (Token::Highlight, Token::Warn, Token::Ink),
         _ => (Token::Fault, Token::Fault, Token::Onfill),
     };

@@ -1,49 +1,85 @@
-//! A set that decides, such as the ISR: a band below the lane of each member.
+//! The sets that decide, such as the ISR: a band below the lane of each member.
 
 use sim_engine::{Instant, Meaning, NodeId};
 
 use super::sources::BELOW;
 use super::strips::{self, Colors, HEIGHT};
 use crate::figure::layout::{Frame, Mark};
-use crate::story::facts;
+use crate::story::Scene;
 use crate::svg::{Rect, Token};
 
 const COLORS: Colors = Colors { ground: Token::Neutral, edge: Token::Lane, ink: Token::Ink };
 
-/// The members of the set from a time on.
-#[derive(Clone, Copy, Debug)]
+/// The members of each set from a time on.
+#[derive(Clone, Debug)]
 struct Roster<'a> {
     at: Instant,
-    name: &'static str,
-    members: &'a [NodeId],
+    sets: Vec<(&'static str, &'a [NodeId])>,
 }
 
-/// A set that never changes has no band.
-pub(super) fn marks(frame: &Frame<'_>) -> Vec<Mark> {
-    let mut rosters: Vec<Roster<'_>> = Vec::new();
-    for fact in facts::all(frame.scene) {
-        for meaning in fact.meanings {
+impl Roster<'_> {
+    fn sets_of(&self, node: NodeId) -> Vec<&'static str> {
+        let own = self.sets.iter().filter(|(_, members)| members.contains(&node));
+        own.map(|(name, _)| *name).collect()
+    }
+}
+
+/// One roster for each instant with a change. Empty if no set loses or gains a member.
+fn rosters<'a>(scene: &Scene<'a>) -> Vec<Roster<'a>> {
+    let mut rosters = vec![Roster { at: Instant::ZERO, sets: Vec::new() }];
+    let mut has_changed = false;
+    for event in scene.events() {
+        for meaning in scene.trace.meanings(event) {
             let Meaning::Members { name, before, now } = meaning else { continue };
-            if rosters.is_empty() && !before.is_empty() {
-                rosters.push(Roster { at: Instant::ZERO, name, members: before });
+            let known = rosters[0].sets.iter().position(|(other, _)| other == name);
+            let place = known.unwrap_or(rosters[0].sets.len());
+            if known.is_none() {
+                rosters.iter_mut().for_each(|roster| roster.sets.push((name, before)));
             }
-            rosters.push(Roster { at: fact.at, name, members: now });
+            let mut next = Roster { at: event.at, ..rosters[rosters.len() - 1].clone() };
+            let old = std::mem::replace(&mut next.sets[place].1, now);
+            if old != now.as_slice() {
+                has_changed |= !old.is_empty();
+                rosters.pop_if(|last| last.at == next.at);
+                rosters.push(next);
+            }
         }
     }
-    rosters.dedup_by(|later, earlier| later.members == earlier.members);
-    if rosters.len() < 2 || frame.scene.lesson.omits("members") {
+    if has_changed { rosters } else { Vec::new() }
+}
+
+pub(super) fn marks(frame: &Frame<'_>) -> Vec<Mark> {
+    if frame.scene.lesson.omits("members") {
         return Vec::new();
     }
+    let rosters = rosters(frame.scene);
     let mut marks = Vec::new();
     for lane in &frame.lanes.list {
-        let has_node = |roster: &Roster<'_>| roster.members.contains(&lane.node);
-        let mut spells = rosters.chunk_by(|one, two| has_node(one) == has_node(two)).peekable();
+        // A set that the bar of the node shows as its role is not repeated.
+        let has_role = |name: &&str| {
+            let mut states = frame.scene.states.iter();
+            states.any(|state| state.node == lane.node && state.standing.role == *name)
+        };
+        let roles: Vec<&str> = rosters
+            .iter()
+            .take(1)
+            .flat_map(|first| &first.sets)
+            .map(|set| set.0)
+            .filter(has_role)
+            .collect();
+        let sets = |roster: &Roster<'_>| {
+            let mut sets = roster.sets_of(lane.node);
+            sets.retain(|name| !roles.contains(name));
+            sets
+        };
+        let mut spells = rosters.chunk_by(|one, two| sets(one) == sets(two)).peekable();
         while let Some([first, ..]) = spells.next() {
             let until = spells.peek().map(|next| next[0].at);
             let (left, right) = frame.across(first.at, until);
-            if has_node(first) && frame.chosen.shows_span(first.at, until) && left < right {
+            let names = sets(first);
+            if !names.is_empty() && frame.chosen.shows_span(first.at, until) && left < right {
                 let rect = Rect::new(left, lane.y + BELOW, right - left, HEIGHT);
-                marks.extend(strips::part(rect, [first.name.to_owned()], COLORS));
+                marks.extend(strips::part(rect, [names.join(", "), names[0].to_owned()], COLORS));
             }
         }
     }

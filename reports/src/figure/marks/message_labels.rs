@@ -146,7 +146,7 @@ pub(super) fn receivers(frame: &Frame<'_>, lost: &[&Message<'_>], (x, y): (Px, P
 pub(super) fn remarks(frame: &Frame<'_>, message: &Message<'_>, line: Segment) -> Vec<Label> {
     let delay = match frame.pace.slow_delay(message).filter(|_| !message.routine) {
         Some(delay) => Some(words::short_ms(delay)),
-        None => is_overtaken(frame, message).then(|| "late".to_owned()),
+        None => is_overtaken(frame, message).then(|| "overtaken".to_owned()),
     };
     let label = |text: String| {
         let tag = Tag::new(text, Font::LABEL, token(frame, message));

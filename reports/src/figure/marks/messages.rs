@@ -6,6 +6,7 @@ use sim_engine::{DropCause, EventKind, Instant, NodeId};
 
 use super::{message_labels as labels, walls};
 use crate::figure::layout::{Arrow, Frame, Head, Line, Mark};
+use crate::preset::Detail;
 use crate::sort::Sort;
 use crate::story::{Fate, Message, words};
 use crate::svg::{Px, Segment, Token};
@@ -142,9 +143,24 @@ fn delivered(frame: &Frame<'_>, message: &Message<'_>) -> Option<Arrow> {
         _ if message.routine && !frame.scene.lesson.has_message(message.id) => Line::Thin,
         Some(_) if message.routine => Line::Solid,
         Some(_) => Line::Slow,
+        None if is_beside_the_point(frame, message) => Line::Thin,
         None => Line::Solid,
     };
     Some(arrow(frame, message, (line, style, head), &[message]))
+}
+
+/// True if a crowded figure has no caption about a message, nor a violation that it causes.
+fn is_beside_the_point(frame: &Frame<'_>, message: &Message<'_>) -> bool {
+    const CROWDED: usize = 12;
+    let scene = frame.scene;
+    let ends = [(Some(message.sent_at), message.from), (message.fate.at(), message.to)];
+    let mut steps = frame.story.steps.iter();
+    let is_told =
+        steps.any(|step| step.node.is_some_and(|node| ends.contains(&(Some(step.at), node))));
+    let is_cause = scene.chain.links.iter().any(|link| scene.message_of(link) == Some(message.id));
+    let has_client = scene.is_client(message.from) || scene.is_client(message.to);
+    let is_needed = is_told || is_cause || has_client || scene.lesson.has_message(message.id);
+    frame.chosen.messages.len() >= CROWDED && frame.chosen.detail == Detail::Lesson && !is_needed
 }
 
 /// One arrow for messages that are lost together.

@@ -24,6 +24,7 @@ mod steps;
 mod storage;
 mod streams;
 mod strips;
+mod tags;
 pub(crate) mod terms;
 pub(crate) mod timers;
 pub(crate) mod values;
@@ -58,6 +59,7 @@ const KINDS: &[Kind] = &[
     steps::marks,
     storage::marks,
     streams::marks,
+    tags::marks,
     timers::marks,
     values::marks,
     violations::marks,

@@ -5,17 +5,26 @@ use std::cmp::Reverse;
 use super::sources::BELOW;
 use super::strips::{self, Colors, HEIGHT};
 use crate::figure::choose::Chosen;
-use crate::figure::layout::{Frame, Mark, Room};
+use crate::figure::layout::{Frame, Mark, Room, Shape};
 use crate::sort::Sort;
-use crate::story::outages::{Explained, Kind, Part};
-use crate::story::{Scene, words};
+use crate::story::outages::{Explained, Kind, Reason};
+use crate::story::{Scene, Window, words};
 use crate::svg::{Font, Rect, Token};
 
 /// The most outages of a figure, and the most parts of them for which the axis makes room.
 const OUTAGES_MAX: usize = 6;
 const ROOMS_MAX: usize = 4;
-/// A part below this share of its outage has no color.
+/// A part below this share of its outage has no label.
 const SHARE_DIVISOR: u64 = 25;
+const COLORS: Colors = Colors { ground: Token::FaultTint, edge: Token::Fault, ink: Token::Ink };
+
+/// Parts in a row with one reason, and their time without what lies between them.
+#[derive(Clone, Copy, Debug)]
+struct Stretch<'s> {
+    span: Window,
+    nanos: u64,
+    reason: &'s Reason,
+}
 
 /// The longest outages in the figure. A lesson draws its operations one by one, unless it has many.
 fn shown<'s>(scene: &'s Scene<'_>, chosen: &Chosen) -> Vec<&'s Explained> {
@@ -33,29 +42,38 @@ fn shown<'s>(scene: &'s Scene<'_>, chosen: &Chosen) -> Vec<&'s Explained> {
     shown
 }
 
-/// The parts that are large enough for a color. The others leave a gap.
-fn visible(explained: &Explained) -> Vec<Part> {
+/// The parts that are large enough for a label. Each takes up the short ones that interrupt it.
+fn visible(explained: &Explained) -> Vec<Stretch<'_>> {
     let least = explained.outage.length().as_nanos() / SHARE_DIVISOR;
-    let mut parts: Vec<Part> = Vec::new();
+    let mut stretches: Vec<Stretch<'_>> = Vec::new();
     for part in explained.parts.iter().filter(|part| part.span.nanos() >= least) {
-        match parts.last_mut() {
-            Some(last) if last.reason == part.reason && last.span.to == part.span.from => {
+        let is_near =
+            |last: &Stretch<'_>| part.span.from.since(last.span.to).as_nanos() < 2 * least;
+        match stretches.last_mut() {
+            Some(last) if *last.reason == part.reason && is_near(last) => {
                 last.span.to = part.span.to;
+                last.nanos += part.span.nanos();
             }
-            _ => parts.push(part.clone()),
+            _ => stretches.push(Stretch {
+                span: part.span,
+                nanos: part.span.nanos(),
+                reason: &part.reason,
+            }),
         }
     }
-    parts
+    stretches
 }
 
 /// From the longest to the shortest.
-fn texts(part: &Part) -> [String; 3] {
-    let length = words::length(part.span.nanos());
-    let clause = format!("{length}: {}", part.reason.clause);
-    let option = part.reason.setting.as_deref().and_then(|setting| setting.split(' ').next());
+fn texts(stretch: &Stretch<'_>) -> [String; 4] {
+    let length = words::length(stretch.nanos);
+    let clause = format!("{length}: {}", stretch.reason.clause);
+    let option = stretch.reason.setting.as_deref().and_then(|setting| setting.split(' ').next());
     match option {
-        Some(option) => [format!("{clause} ({option})"), format!("{length}: {option}"), length],
-        None => [clause.clone(), clause, length],
+        Some(option) => {
+            [format!("{clause} ({option})"), clause, format!("{length}: {option}"), length]
+        }
+        None => [clause.clone(), clause.clone(), clause, length],
     }
 }
 
@@ -66,15 +84,12 @@ pub(super) fn marks(frame: &Frame<'_>) -> Vec<Mark> {
         let time = &explained.outage.time;
         let (left, right) = frame.across(time.start, Some(time.end));
         let whole = Rect::new(left, y + BELOW, right - left, HEIGHT);
-        let plain = Colors { ground: Token::Bg, edge: Token::Fault, ink: Token::Ink };
-        marks.extend(strips::part(whole, [], plain));
-        for part in visible(explained) {
-            let (left, right) = frame.across(part.span.from, Some(part.span.to));
-            let is_fault = matches!(part.reason.kind, Kind::Fault | Kind::Blocked);
-            let ground = if is_fault { Token::FaultTint } else { Token::Highlight };
+        marks.push(Mark::Shape(Shape::Outage(whole)));
+        for stretch in visible(explained) {
+            let (left, right) = frame.across(stretch.span.from, Some(stretch.span.to));
             if left < right {
                 let rect = Rect { x: left, w: right - left, ..whole };
-                marks.extend(strips::part(rect, texts(&part), Colors { ground, ..plain }));
+                marks.extend(strips::part(rect, texts(&stretch), COLORS));
             }
         }
     }
@@ -83,12 +98,12 @@ pub(super) fn marks(frame: &Frame<'_>) -> Vec<Mark> {
 
 /// The room for the labels of the longest parts.
 pub(crate) fn rooms(scene: &Scene<'_>, chosen: &Chosen) -> Vec<Room> {
-    let mut parts: Vec<Part> = shown(scene, chosen).into_iter().flat_map(visible).collect();
-    parts.order_by(|part| Reverse(part.span.nanos()));
-    let room = |part: &Part| Room {
-        from: part.span.from.max(chosen.from),
-        to: part.span.to.min(chosen.to),
-        width: Font::SMALL.width(&texts(part)[1]) + 120,
+    let mut all: Vec<Stretch<'_>> = shown(scene, chosen).into_iter().flat_map(visible).collect();
+    all.order_by(|stretch| Reverse(stretch.nanos));
+    let room = |stretch: &Stretch<'_>| Room {
+        from: stretch.span.from.max(chosen.from),
+        to: stretch.span.to.min(chosen.to),
+        width: Font::SMALL.width(&texts(stretch)[2]) + 120,
     };
-    parts.iter().take(ROOMS_MAX).map(room).filter(|room| room.from < room.to).collect()
+    all.iter().take(ROOMS_MAX).map(room).filter(|room| room.from < room.to).collect()
 }

@@ -114,6 +114,7 @@ impl<'s> Panel<'s> {
                 rect,
                 is_open: rect.right() == self.area().right(),
                 has_cross: rect.x > self.area().x,
+                is_fault: true,
                 title: format!("{} is down", self.name(node)),
             });
             let label = pill("DOWN".to_owned(), rect.mid_x() - 250, y, Font::PILL);

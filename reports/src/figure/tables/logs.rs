@@ -7,7 +7,7 @@ use sim_engine::{Cell, Meaning, NodeId};
 use super::replaced::{count_lost, first_lost, replaced};
 use super::snapshots::{Entry, Shot, entry, is_tangled};
 use super::statement::name_of_removed;
-use crate::figure::layout::{Snapshot, SnapshotCell, SnapshotRow, epoch_sign};
+use crate::figure::layout::{Snapshot, SnapshotCell, SnapshotRow, entry_sign};
 use crate::lang::{fragment, translate};
 use crate::sort::IntoSet;
 use crate::story::{Positions, Scene, facts, words};
@@ -69,7 +69,7 @@ pub(super) fn fill(
                 String::new()
             },
             epoch: cell.epoch,
-            sign: if has_epoch { String::new() } else { epoch_sign(scene, cell.epoch) },
+            sign: if has_epoch { String::new() } else { entry_sign(scene, cell.epoch) },
             committed: cell.committed || committed.contains(&entry(cell)),
         }
     };
@@ -106,6 +106,7 @@ pub(super) fn fill(
                 Font::OP.scaled(NAME_MAX),
             ),
             cells: row(log.as_deref().unwrap_or_default(), snapshot, &indices, shown),
+            commit_line: scene.commit_line().and_then(|_| commit_line(log.as_deref()?, &indices)),
             note,
             is_loss: lost.is_some(),
         }
@@ -143,6 +144,14 @@ fn named_values<'a>(
         let row = view?.rows.iter().find(|row| row.name == name)?;
         Some(format!("{} {}", translate(row.name), row.value))
     })
+}
+
+/// The number of columns up to the last entry that a node knows as committed, if that or the next
+/// one is shown.
+fn commit_line(log: &[Cell], indices: &[Option<u64>]) -> Option<usize> {
+    let column = |cell: &Cell| indices.iter().position(|index| *index == Some(cell.index));
+    let last = log.iter().rfind(|cell| cell.committed).and_then(column);
+    last.map(|column| column + 1).or_else(|| column(log.iter().find(|cell| !cell.committed)?))
 }
 
 fn cell_width(cell: &SnapshotCell) -> Px {

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use super::replaced::{first_lost, replaced, replaced_before};
 use super::snapshots::{Entry, Shot, entry, is_tangled};
 use super::{owners, rows};
-use crate::figure::layout::epoch_sign;
+use crate::figure::layout::entry_sign;
 use crate::sort::{IntoSet, Sort};
 use crate::story::{Positions, Scene, words};
 use sim_engine::NodeId;
@@ -59,6 +59,11 @@ pub(super) fn sentence(
     if is_tangled(&logs) {
         return format!("The {word} conflict from {} on.", positions.words(index));
     }
+    // A long log shows only its end, which a short one may not reach.
+    let ends = logs.iter().filter_map(|log| log.last().map(|cell| cell.index));
+    if let Some(end) = ends.min().filter(|end| end + 1 < index && shot.snapshots.is_empty()) {
+        return format!("The shortest of the {word} ends at {}.", positions.words(end));
+    }
     let mut groups: Vec<(Option<Entry>, usize)> = Vec::new();
     for (node, log) in shot.nodes.iter().filter_map(|(node, log)| Some((*node, log.as_ref()?))) {
         let here = log.iter().find(|cell| cell.index == index).map(entry);
@@ -74,7 +79,7 @@ pub(super) fn sentence(
     let values: BTreeSet<&str> =
         groups.iter().flat_map(|(content, _)| content).map(|entry| entry.1.as_str()).into_set();
     let is_clear = values.len() == groups.iter().filter(|(content, _)| content.is_some()).count();
-    let named = |entry: &Entry| match epoch_sign(scene, entry.2) {
+    let named = |entry: &Entry| match entry_sign(scene, entry.2) {
         sign if is_clear || sign.is_empty() => entry.1.clone(),
         sign => format!("{} of {sign}", entry.1),
     };
@@ -92,7 +97,7 @@ pub(super) fn sentence(
 /// The value of a removed entry, with its epoch if the logs have another entry with that value.
 pub(super) fn name_of_removed(scene: &Scene<'_>, shot: &Shot, (_, value, epoch): &Entry) -> String {
     let has_namesake = shot.logs().into_iter().flatten().any(|cell| cell.value == *value);
-    match epoch_sign(scene, *epoch) {
+    match entry_sign(scene, *epoch) {
         sign if has_namesake && !sign.is_empty() => format!("{value} of {sign}"),
         _ => value.clone(),
     }

@@ -1,11 +1,11 @@
 //! The captions of faults, crashes and restarts that no step describes.
 
-use sim_engine::{CrashCause, EventKind, FaultView, Meaning, NodeId, RoleClass, TraceEvent};
+use sim_engine::{CrashCause, EventKind, FaultView, NodeId, RoleClass, TraceEvent};
 
 use super::{Drafts, Kind};
 use crate::story::groups::Shared;
 use crate::story::scene::StateSpan;
-use crate::story::{fault_words, wipes, words};
+use crate::story::{fault_words, returns, wipes, words};
 
 impl Drafts<'_, '_> {
     pub(super) fn add_fault_begin(&mut self, event: &TraceEvent, view: &FaultView) {
@@ -111,37 +111,13 @@ impl Drafts<'_, '_> {
             (false, true) => format!("{name} restarts with the state on its disk."),
             (false, false) => format!("{name} restarts."),
         };
-        let role = self.role_after(event, node);
+        let role =
+            returns::role_after(self.scene, event).map(|role| format!("It returns as {role}."));
         let sentence = role.as_ref().map_or(sentence.clone(), |role| format!("{sentence} {role}"));
         self.push(event, sentence, 84, (Kind::Restart, 6));
         if !is_erased && has_written && role.is_none() {
             self.share(Shared::Restart);
         }
-    }
-
-    /// Tells the role in which a node returns, if it leads or has led. A lesson has
-    /// its own words for that.
-    fn role_after(&self, restart: &TraceEvent, node: NodeId) -> Option<String> {
-        let scene = self.scene;
-        let own =
-            || scene.states.iter().filter(|state| state.node == node && state.from < state.to);
-        let old = own().rfind(|state| state.from < restart.at)?.standing;
-        let new = own().find(|state| state.from >= restart.at)?;
-        let role = new.standing.role;
-        let is_settled = matches!(new.standing.class, RoleClass::Leader | RoleClass::Follower);
-        let is_news =
-            (old.leads || new.standing.leads) && role != scene.trace.node_list.node_spec(node).kind;
-        if scene.has_captions() || !is_settled || !is_news {
-            return None;
-        }
-        let leader = new.meanings.iter().find_map(|meaning| match meaning {
-            Meaning::Replicates { leader } => Some(words::name(&scene.trace.node_list, *leader)),
-            _ => None,
-        });
-        Some(match leader {
-            Some(leader) => format!("It returns as {role} of {leader}."),
-            None => format!("It returns as {role}."),
-        })
     }
 
     fn share(&mut self, shared: Shared) {

@@ -9,7 +9,7 @@ use sim_engine::{Duration, EventId, EventKind, Instant, Meaning, NodeId, TraceEv
 use super::groups::Shared;
 use super::scene::Scene;
 use super::sign::Sign;
-use super::{outcomes, recovery, wipes, words};
+use super::{cycles, losses, outcomes, recovery, wipes, words};
 use crate::report::Report;
 use crate::sort::Sort;
 
@@ -113,9 +113,14 @@ impl Draft {
 
     /// The caption without its subject, if that is the node of the event.
     pub(super) fn predicate(&self, scene: &Scene<'_>) -> Option<&str> {
-        let name = words::name(&scene.trace.node_list, self.node?);
-        self.sentence.strip_prefix(&name)?.strip_prefix(' ')
+        predicate_of(&self.sentence, self.node?, scene)
     }
+}
+
+/// A sentence without its subject, if that is this node.
+pub(super) fn predicate_of<'t>(text: &'t str, node: NodeId, scene: &Scene<'_>) -> Option<&'t str> {
+    let name = words::name(&scene.trace.node_list, node);
+    text.strip_prefix(&name)?.strip_prefix(' ')
 }
 
 /// All captions in the order of their events. Those of the scenario are used before `valid_until`.
@@ -139,6 +144,8 @@ pub(super) fn all(report: &Report, scene: &Scene<'_>, valid_until: Instant) -> V
     }
     if scene.lesson.is_declared() {
         drafts.keep_lesson();
+    } else if !scene.has_captions() {
+        drafts.keep_decisions();
     }
     super::preferred::prefer(scene, &mut drafts.list);
     drafts.list.order_by(Draft::order);
@@ -146,7 +153,7 @@ pub(super) fn all(report: &Report, scene: &Scene<'_>, valid_until: Instant) -> V
 }
 
 /// The nodes that a text names.
-fn nodes_in(text: &str, scene: &Scene<'_>) -> impl Iterator<Item = NodeId> {
+pub(super) fn nodes_in(text: &str, scene: &Scene<'_>) -> impl Iterator<Item = NodeId> {
     text.split(|c: char| !(c.is_alphanumeric() || c == '-' || c == '_'))
         .filter_map(|word| scene.trace.node_list.find(word))
 }
@@ -218,6 +225,22 @@ impl<'a> Drafts<'_, 'a> {
         for decisive in &lesson.events {
             if let Some(caption) = decisive.caption {
                 self.push(decisive.event, words::full_stop(caption), DECISIVE, (Kind::Lesson, 0));
+            }
+        }
+    }
+
+    /// A run without captions of its own tells what has decided about lost writes. If it has no
+    /// violation, it tells no routine, and a cycle only once.
+    fn keep_decisions(&mut self) {
+        const DECISION: i32 = 97;
+        let scene = self.scene;
+        let Some(violation) = scene.violation else {
+            return cycles::thin_out(scene, &mut self.list);
+        };
+        let decisions = losses::decisions(scene.trace, violation);
+        for draft in &mut self.list {
+            if decisions.iter().any(|decision| decision.id == draft.event) {
+                draft.score = draft.score.max(DECISION);
             }
         }
     }

@@ -1,6 +1,6 @@
 //! The faults that can hold up a message, a timer or a sync.
 
-use sim_engine::{FaultView, Instant, NodeId, NodePart};
+use sim_engine::{FaultView, Instant, Meaning, NodeId, NodePart, TraceEvent};
 
 use super::reason::{Kind, Reason};
 use crate::story::{Scene, fault_words, words};
@@ -10,6 +10,12 @@ use crate::story::{Scene, fault_words, words};
 pub(super) struct Hop {
     pub(super) from: NodeId,
     pub(super) to: NodeId,
+}
+
+impl Hop {
+    pub(super) const fn back(self) -> Self {
+        Self { from: self.to, to: self.from }
+    }
 }
 
 /// A fault, or the time in which a node is down.
@@ -25,7 +31,7 @@ pub(super) struct Hindrance<'a> {
 #[derive(Clone, Copy, Debug)]
 enum What<'a> {
     Down(NodeId),
-    Fault(&'a FaultView),
+    Fault(&'a FaultView, &'a [Meaning]),
 }
 
 pub(super) fn all<'a>(scene: &Scene<'a>) -> Vec<Hindrance<'a>> {
@@ -44,14 +50,26 @@ pub(super) fn all<'a>(scene: &Scene<'a>) -> Vec<Hindrance<'a>> {
         Some(Hindrance {
             from: fault.from,
             to: fault.to.unwrap_or(Instant::NEVER),
-            reason: Reason::new(
-                Kind::Fault,
-                fault_words::began(scene.trace, began, fault.view, None).text,
-            ),
-            what: What::Fault(fault.view),
+            reason: Reason::new(Kind::Fault, clause(scene, began, fault.view)),
+            what: What::Fault(fault.view, scene.trace.meanings(began)),
         })
     });
     downs.chain(faults).collect()
+}
+
+/// Words a fault as a state.
+fn clause(scene: &Scene<'_>, began: &TraceEvent, view: &FaultView) -> String {
+    let is_declared = fault_words::declared(scene.trace, began, view, false).is_some();
+    match view {
+        FaultView::Node { node, part: NodePart::Disk, words } if !is_declared => {
+            let name = words::name(&scene.trace.node_list, *node);
+            format!("{name} has a disk fault: {}", words::rounded(words))
+        }
+        FaultView::Network { words } if !is_declared => {
+            format!("the network has a fault: {}", words::rounded(words))
+        }
+        _ => fault_words::began(scene.trace, began, view, None).text,
+    }
 }
 
 impl Hindrance<'_> {
@@ -64,27 +82,30 @@ impl Hindrance<'_> {
     }
 
     pub(super) fn affects(&self, node: NodeId, wanted: NodePart) -> bool {
-        matches!(self.what, What::Fault(&FaultView::Node { node: own, part, .. })
+        matches!(self.what, What::Fault(&FaultView::Node { node: own, part, .. }, _)
             if own == node && part == wanted)
     }
 
     /// Returns `true` if no message is processed on this way.
     pub(super) fn stops(&self, Hop { from, to }: Hop) -> bool {
         match self.what {
-            What::Fault(FaultView::Partition { groups }) => {
+            What::Fault(FaultView::Partition { groups }, _) => {
                 let side = |node| groups.iter().position(|group| group.contains(&node));
                 side(from) != side(to)
             }
-            What::Fault(cut @ FaultView::Cut { .. }) => cut.cuts(from, to),
-            What::Fault(_) => self.affects(to, NodePart::Pause),
+            What::Fault(cut @ FaultView::Cut { .. }, _) => cut.cuts(from, to),
+            What::Fault(..) => self.affects(to, NodePart::Pause),
             What::Down(node) => node == to,
         }
     }
 
-    /// Returns `true` if a message on this way can be late. A fault of the network does not tell
-    /// its links.
+    /// Returns `true` if a message on this way can be late or lost.
     pub(super) fn may_delay(&self, hop: Hop) -> bool {
-        matches!(self.what, What::Fault(FaultView::Network { .. }))
-            || self.affects(hop.to, NodePart::Processor)
+        let What::Fault(_, meanings) = self.what else { return false };
+        let has = |nodes: &Option<Vec<NodeId>>, node: NodeId| {
+            nodes.as_ref().is_none_or(|nodes| nodes.contains(&node))
+        };
+        let is_on_link = |meaning: &Meaning| matches!(meaning, Meaning::HoldsUp { from, to } if has(from, hop.from) && has(to, hop.to));
+        meanings.iter().any(is_on_link) || self.affects(hop.to, NodePart::Processor)
     }
 }

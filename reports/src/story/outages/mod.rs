@@ -1,6 +1,7 @@
 //! Splits each outage into its waits and faults. `docs/reference/outages.md` has the method.
 
 mod faults;
+mod landmarks;
 mod reason;
 mod standstill;
 mod walk;
@@ -9,7 +10,8 @@ pub(crate) use reason::{Kind, Reason};
 
 use sim_engine::{Ending, Key, Operation, Outage, TraceEvent};
 
-use self::walk::{Landmarks, Walk};
+use self::landmarks::Landmarks;
+use self::walk::Walk;
 use super::{Op, Scene, Window};
 use crate::report::Report;
 use crate::sort::Sort;

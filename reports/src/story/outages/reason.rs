@@ -10,6 +10,8 @@ pub(crate) struct Reason {
     pub(crate) kind: Kind,
     /// Without initial capital and full stop.
     pub(crate) clause: String,
+    /// That of the clause, if a node has declared it as a wait.
+    pub(crate) template: &'static str,
     /// The name of a setting and its value; for a rule, possibly several of them.
     pub(crate) setting: Option<String>,
 }
@@ -42,13 +44,14 @@ impl Kind {
 
 impl Reason {
     pub(super) fn new(kind: Kind, clause: impl Into<String>) -> Self {
-        Self { kind, clause: clause.into(), setting: None }
+        Self { kind, clause: clause.into(), template: "", setting: None }
     }
 
     pub(super) fn declared(scene: &Scene<'_>, node: NodeId, wait: &Wait) -> Self {
         Self {
             kind: if wait.kind == WaitKind::Lack { Kind::Blocked } else { Kind::Wait },
             clause: words::fill(&wait.what, node, &scene.trace.node_list),
+            template: wait.what.template,
             setting: wait.setting.as_ref().map(|(name, value)| format!("{name} {value}")),
         }
     }

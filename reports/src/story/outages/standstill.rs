@@ -17,8 +17,51 @@ pub(super) fn explain_end(walk: &mut Walk<'_, '_>) {
         }
         return walk.follow(None);
     };
+    let standstill = Window { from: first.at, ..span };
+    if let Some(rule) = rule_between_lacks(walk.scene, standstill) {
+        for lack in lacks_in(walk.scene, standstill).into_iter().rev() {
+            walk.claim(lack.to, rule.clone());
+            walk.claim(lack.from, reason.clone());
+        }
+    }
     walk.claim(first.at, reason);
     walk.follow(Some(first));
+}
+
+/// The last rule that has undone the progress of nodes after they had what they lacked.
+fn rule_between_lacks(scene: &Scene<'_>, span: Window) -> Option<Reason> {
+    let lacks = lacks_in(scene, span);
+    let is_between = |event: &&TraceEvent| {
+        !lacks.is_empty() && lacks.iter().all(|lack| event.at < lack.from || lack.to < event.at)
+    };
+    let events = scene.events_between(span.from, span.to).filter(is_between);
+    events.flat_map(|event| obstacles_of(scene, event)).last().map(|rule| rule.reason(scene))
+}
+
+/// The intervals from each step in which a node lacks something to its next role, by their begins.
+fn lacks_in(scene: &Scene<'_>, span: Window) -> Vec<Window> {
+    let events = scene.events_between(span.from, span.to);
+    let lacking = events.filter(|event| obstacles_of(scene, event).any(Obstacle::is_lack));
+    let until_next_role = |event: &TraceEvent| {
+        let role = scene.standing(event.node?, event.at)?.role;
+        let mut later = scene.states.iter().filter(|state| state.from > event.at);
+        let next =
+            later.find(|state| Some(state.node) == event.node && state.standing.role != role);
+        Some(Window { from: event.at, to: next.map_or(span.to, |state| state.from) })
+    };
+    let mut lacks: Vec<Window> = lacking.filter_map(until_next_role).collect();
+    lacks.dedup_by(|later, earlier| {
+        let overlaps = later.from <= earlier.to;
+        if overlaps {
+            earlier.to = earlier.to.max(later.to);
+        }
+        overlaps
+    });
+    lacks
+}
+
+fn obstacles_of<'a>(scene: &Scene<'a>, step: &'a TraceEvent) -> impl Iterator<Item = Obstacle<'a>> {
+    scene.trace.meanings(step).iter().filter_map(|meaning| Obstacle::of(step.node?, meaning))
 }
 
 /// Why the attempts in `span` have failed. A rule may have said so only once, earlier in `outage`.
@@ -38,10 +81,8 @@ fn obstacle<'a>(
     span: Window,
 ) -> Option<(Reason, &'a TraceEvent)> {
     let declared = |window: Window| {
-        scene.events_between(window.from, window.to).flat_map(|event| {
-            let meanings = scene.trace.meanings(event).iter();
-            meanings.filter_map(move |meaning| Some((event, Obstacle::of(event.node?, meaning)?)))
-        })
+        let events = scene.events_between(window.from, window.to);
+        events.flat_map(|event| obstacles_of(scene, event).map(move |found| (event, found)))
     };
     let (last, obstacle) = declared(searched).max_by_key(|(_, found)| found.is_lack())?;
     let first = declared(span).find(|(_, found)| found.is_like(obstacle));
@@ -94,9 +135,9 @@ fn fault(walk: &Walk<'_, '_>, span: Window) -> Option<(Reason, sim_engine::Insta
             return None;
         };
         let there = Hop { from: walk.client, to };
-        let back = Hop { from: to, to: walk.client };
         let mut active = walk.landmarks.hindrances.iter().filter(|it| it.from <= event.at);
-        active.find(|fault| event.at < fault.to && (fault.stops(there) || fault.stops(back)))
+        active
+            .find(|fault| event.at < fault.to && (fault.stops(there) || fault.stops(there.back())))
     });
     attempts.last().map(|fault| (fault.reason.clone(), fault.from))
 }

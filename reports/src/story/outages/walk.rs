@@ -7,85 +7,21 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use sim_engine::{
-    EventId, EventKind, Instant, Meaning, NodeId, NodePart, Outage, TraceEvent, Wait, WaitKind,
+    Duration, EventId, EventKind, Instant, NodeId, NodePart, Outage, TraceEvent, WaitKind,
 };
 
-use super::faults::{self, Hindrance, Hop};
+use super::faults::{Hindrance, Hop};
+use super::landmarks::{Change, Landmarks, ended_rule, waits};
 use super::reason::{Kind, Reason};
 use super::{Part, standstill};
-use crate::sort::Sort;
 use crate::story::{Scene, Window, before, words};
 
 /// The pauses or attempts in a row that count for their timer.
 const REPEATS_MAX: usize = 3;
-/// A message is late if it takes this many times as long as the median.
-const LATE_FACTOR: u64 = 3;
-
-/// What the walks of one run share.
-#[derive(Debug)]
-pub(super) struct Landmarks<'a> {
-    /// By time.
-    changes: Vec<Change<'a>>,
-    pub(super) hindrances: Vec<Hindrance<'a>>,
-    /// The longest time in nanoseconds that a message takes without being late.
-    transit_max: u64,
-}
-
-/// An event after which an attempt can succeed.
-#[derive(Clone, Copy, Debug)]
-struct Change<'a> {
-    event: &'a TraceEvent,
-    node: NodeId,
-    /// Otherwise it matters only to the node and to those that ask it.
-    is_new_leader: bool,
-}
-
-impl<'a> Landmarks<'a> {
-    pub(super) fn of(scene: &Scene<'a>) -> Self {
-        let mut leaders = BTreeSet::new();
-        let mut changes = Vec::new();
-        for event in scene.events() {
-            let Some(node) = event.node else { continue };
-            let is_new_leader = match &event.what {
-                EventKind::StateChanged(standing) if standing.leads => leaders.insert(node),
-                EventKind::StateChanged(_) | EventKind::Crashed { .. } => {
-                    leaders.remove(&node);
-                    false
-                }
-                EventKind::Fact(_) if scene.trace.meanings(event).contains(&Meaning::Unblocks) => {
-                    false
-                }
-                EventKind::Viewed(_) => continue,
-                _ if ended_rule(scene, event).is_some() => false,
-                _ => continue,
-            };
-            if !matches!(event.what, EventKind::Crashed { .. }) {
-                changes.push(Change { event, node, is_new_leader });
-            }
-        }
-        let arrivals = scene.messages.iter().filter_map(|message| match message.fate {
-            crate::story::Fate::Arrived { at, .. } => Some(at.since(message.sent_at).as_nanos()),
-            _ => None,
-        });
-        let mut transits: Vec<u64> = arrivals.collect();
-        transits.order();
-        let median = transits.get(transits.len() / 2).copied().unwrap_or(0);
-        Self { changes, hindrances: faults::all(scene), transit_max: median * LATE_FACTOR }
-    }
-}
-
-fn waits<'a>(scene: &Scene<'a>, step: &TraceEvent) -> impl Iterator<Item = &'a Wait> + use<'a> {
-    scene.trace.meanings(step).iter().filter_map(|meaning| match meaning {
-        Meaning::Waited(wait) if wait.kind != WaitKind::Lack => Some(&**wait),
-        _ => None,
-    })
-}
-
-/// The wait of a rule that ends in this step. Of several, the last one has waited for the others.
-fn ended_rule<'a>(scene: &Scene<'a>, step: &TraceEvent) -> Option<&'a Wait> {
-    let rules = waits(scene, step).filter(|wait| wait.length.is_some());
-    rules.max_by_key(|wait| wait.length)
-}
+/// Periodic work checks a rule this soon after the step from which its time runs.
+const SLACK: Duration = Duration::millis(250);
+/// The longest time after the end of a fault for which a late message is put down to it.
+const RESEND_MAX: Duration = Duration::secs(10);
 
 #[derive(Debug)]
 pub(super) struct Walk<'s, 'a> {
@@ -216,7 +152,8 @@ impl<'s, 'a> Walk<'s, 'a> {
             let since = before(event.at, rule.length?);
             self.claim(since, Reason::declared(self.scene, node, rule));
             self.begin_leg(since);
-            return self.last_input(node, since, event.id);
+            let begin = self.change_near(node, since, event.id);
+            return begin.or_else(|| self.last_input(node, since, event.id));
         }
         match event.what {
             EventKind::TimerFired { timer, waited } if event.cause.is_none() => {
@@ -230,8 +167,7 @@ impl<'s, 'a> Walk<'s, 'a> {
                 None
             }
             EventKind::Synced { .. } => {
-                let is_write = |it: &TraceEvent| matches!(it.what, EventKind::Written { .. });
-                let write = self.last_of(node, event.at, event.id, is_write)?;
+                let write = self.begin_of_sync(node, event)?;
                 self.on_disk(node, write.at, event.at);
                 Some(write)
             }
@@ -248,6 +184,23 @@ impl<'s, 'a> Walk<'s, 'a> {
         }
     }
 
+    /// The first write since the previous sync, or else that sync.
+    fn begin_of_sync(&self, node: NodeId, synced: &TraceEvent) -> Option<&'a TraceEvent> {
+        let earlier = self.scene.events_back_from(synced.at);
+        let mut first_write = None;
+        for event in earlier.filter(|event| event.node == Some(node) && event.id < synced.id) {
+            match event.what {
+                EventKind::Written { forced, .. } if forced || first_write.is_none() => {
+                    first_write = Some(event);
+                }
+                EventKind::Synced { .. } => return first_write.or(Some(event)),
+                EventKind::Started { .. } => break,
+                _ => {}
+            }
+        }
+        first_write
+    }
+
     fn last_of(
         &self,
         node: NodeId,
@@ -257,6 +210,15 @@ impl<'s, 'a> Walk<'s, 'a> {
     ) -> Option<&'a TraceEvent> {
         let earlier = self.scene.events_back_from(at).take_while(|it| it.at >= self.outage.from);
         earlier.filter(|it| it.node == Some(node) && it.id < below).find(|it| fits(it))
+    }
+
+    /// The step that has begun a wait, if the node has changed in it or ended an earlier wait.
+    fn change_near(&self, node: NodeId, since: Instant, below: EventId) -> Option<&'a TraceEvent> {
+        let changes = &self.landmarks.changes;
+        let first = changes.partition_point(|change| change.event.at < since);
+        let near = changes[first..].iter().take_while(|change| change.event.at <= since + SLACK);
+        let mut own = near.filter(|change| change.node == node).map(|change| change.event);
+        own.find(|event| event.id < below && !self.passed.contains(&event.id))
     }
 
     /// The last step of a node up to a time.
@@ -318,7 +280,9 @@ impl<'s, 'a> Walk<'s, 'a> {
             let cut = change.filter(|_| !matches!(arrival.what, EventKind::Delivered { .. }));
             let span = Window { from: cut.map_or(span.from, |it| it.event.at), ..span };
             let _ = self.blame(span, |fault| fault.stops(hop), late.clone())
-                || self.blame(span, |fault| fault.may_delay(hop), late);
+                || self.blame(span, |fault| fault.may_delay(hop), late.clone())
+                || self.blame(span, |fault| fault.stops(hop.back()), late.clone())
+                || self.blame_earlier_loss(hop, span, late);
             if let Some(change) = cut {
                 self.claim(span.from, Reason::work());
                 return self.leave_for(change);
@@ -326,6 +290,20 @@ impl<'s, 'a> Walk<'s, 'a> {
         }
         self.claim(span.from, Reason::work());
         Some(sent)
+    }
+
+    /// A connection delivers in order, so a message waits for an earlier one that was lost in a
+    /// fault, and is repeated only after that has ended.
+    fn blame_earlier_loss(&mut self, hop: Hop, span: Window, late: Reason) -> bool {
+        let mut faults = self.landmarks.hindrances.iter();
+        let is_behind = faults.any(|fault| {
+            let is_recent = fault.to <= span.from && span.from.since(fault.to) < RESEND_MAX;
+            is_recent && (fault.stops(hop) || fault.stops(hop.back()) || fault.may_delay(hop))
+        });
+        if is_behind {
+            self.claim(span.from, late);
+        }
+        is_behind
     }
 
     fn on_timer(

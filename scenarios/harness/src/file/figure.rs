@@ -25,7 +25,7 @@ pub(crate) struct FigureFile {
     #[serde(default)]
     pub(crate) comparison: bool,
     /// What is not drawn unless it is decisive: `insets`, `lens`, `tables`, `summaries`, `timers`,
-    /// `waits`, `causes`, `compression`, `messages`, or kinds of messages.
+    /// `waits`, `members`, `causes`, `compression`, `messages`, or kinds of messages.
     #[serde(default)]
     pub(crate) omits: Vec<String>,
     /// The nodes that have a lane, from top to bottom, besides those of captions and decisive
@@ -35,6 +35,9 @@ pub(crate) struct FigureFile {
     /// The named values in tables. If absent: all, or none beside logs.
     #[serde(default)]
     pub(crate) columns: Vec<String>,
+    /// The named values that lanes show as tags, wherever they change: `broker epoch`.
+    #[serde(default)]
+    pub(crate) tags: Vec<String>,
 }
 
 /// The most entries in `shows`, and the greatest `count` of each.

@@ -8,7 +8,7 @@ use super::Draft;
 
 type Config<P> = <<P as Protocol>::Node as Node>::Config;
 
-/// The number of nodes, the main settings, and the message delay.
+/// The system, the number of nodes, the main settings, and the message delay.
 pub(crate) fn subtitle<P: Protocol>(
     draft: &Draft<'_>,
     config: &Config<P>,
@@ -16,7 +16,8 @@ pub(crate) fn subtitle<P: Protocol>(
 ) -> Vec<String> {
     let (file, topology) = (draft.file, draft.topology);
     let nodes = node_list.iter().filter(|(_, node_spec)| !node_spec.is_client).count();
-    let mut words = vec![format!("{nodes} node{}", if nodes == 1 { "" } else { "s" })];
+    let mut words = Vec::from_iter((!P::TITLE.is_empty()).then(|| P::TITLE.to_owned()));
+    words.push(format!("{nodes} node{}", if nodes == 1 { "" } else { "s" }));
     words.extend(settings::<P>(draft, config));
     words.push(match topology {
         None => format!("message delay {}", file.network.delay.words()),

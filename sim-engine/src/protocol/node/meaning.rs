@@ -118,18 +118,31 @@ pub enum Meaning {
         /// The time since the write.
         lag: Duration,
     },
-    /// Fact: a set that decides has other members, such as the replicas that must have each write.
-    /// If it changes in a run, a band below the lane of each member shows it.
+    /// Fact or step of a node: the members of a set that decides, such as the replicas that must
+    /// have each write. If a set changes in a run, a band below each lane names the node's sets.
     Members {
-        /// The label of the band: `in the ISR`.
+        /// Identifies the set, and labels the band: `in the ISR`.
         name: &'static str,
-        /// The members so far. Only those of the first such fact count; none if the set is new.
+        /// The members so far; none if the set is new. Only its first declaration counts.
         before: Vec<NodeId>,
         /// The members from now on.
         now: Vec<NodeId>,
     },
     /// State: all entries up to this index are committed, also those that the view omits.
     CommittedUpTo(u64),
+    /// State: tables draw a line after the entries that the node knows as committed, and the
+    /// legend gives it this name: `high watermark`.
+    CommitLine(&'static str),
+    /// State: the entries of logs have another kind of epoch than that of the
+    /// [`Lexicon`](super::Lexicon).
+    SecondEpoch {
+        /// Its name: `primary term`.
+        name: &'static str,
+        /// Its prefix in a figure: `P`.
+        sign: &'static str,
+        /// Whether the epoch of the node's standing is of this kind, too.
+        is_on_bar: bool,
+    },
     /// State: the entries up to this index are in a snapshot instead of the log.
     SnapshotUpTo(u64),
     /// State: a log entry has no command. A table prefers to name other lost entries.
@@ -353,6 +366,8 @@ pub enum Meaning {
     Lanes(Vec<NodeId>),
     /// First event: tables show only these named values, beside the logs if there are any.
     Columns(Vec<String>),
+    /// First event: tags on the lanes show these named values, wherever they change.
+    Tags(Vec<String>),
     /// First event: the figure omits a part such as `lens` or `tables`, or the messages of this
     /// [kind](super::Payload::kind). Decisive events stay.
     Omits(String),
@@ -397,6 +412,13 @@ pub enum Meaning {
     Unrepeatable,
     /// State: labels show this instead of the name of the role, for an abbreviation: `SDOWN`.
     ShownAs(&'static str),
+    /// Fault of the network: it can delay or lose the messages on these links.
+    HoldsUp {
+        /// The senders; all if `None`.
+        from: Option<Vec<NodeId>>,
+        /// The receivers; all if `None`.
+        to: Option<Vec<NodeId>>,
+    },
     /// Fault: its description, as clauses without initial capital and full stop.
     Fault {
         /// At its begin.

@@ -1,7 +1,7 @@
 //! The clauses with which captions describe the begin and the end of a fault.
 
 use super::{ClockChange, CorruptionMode, Fault, HostCondition, Shift};
-use crate::network::RoomLinks;
+use crate::network::{RoomLinks, Scope};
 use crate::protocol::node::{Caption, Detail, Meaning};
 use crate::rate::PerMillion;
 
@@ -24,17 +24,32 @@ fn of_node(begins: &'static str, values: Values<'_>) -> Vec<Meaning> {
 /// The clause of a fault that may affect only some links.
 macro_rules! on_links {
     ($fault:expr, $clause:literal) => {
-        if $fault.from.is_none() && $fault.to.is_none() {
-            $clause
-        } else {
-            concat!("on some links, ", $clause)
+        match (&$fault.from, &$fault.to) {
+            (None, None) => $clause,
+            (Some(_), None) => concat!("on the links from {senders}, ", $clause),
+            (None, Some(_)) => concat!("on the links to {receivers}, ", $clause),
+            (Some(_), Some(_)) => concat!("on the links from {senders} to {receivers}, ", $clause),
         }
     };
 }
 
 impl Fault {
-    /// The description of a fault of the network. Without one, a caption quotes its label.
+    /// The description of a fault of the network, and the links that it holds up.
     pub(crate) fn meanings(&self) -> Vec<Meaning> {
+        let mut meanings = self.description();
+        let (from, to) = self.scope().map(Scope::into_ends).unwrap_or_default();
+        if let Some(Meaning::Fault { begins, .. }) = meanings.first_mut() {
+            begins.values.extend(from.clone().map(|nodes| ("senders", Detail::Nodes(nodes))));
+            begins.values.extend(to.clone().map(|nodes| ("receivers", Detail::Nodes(nodes))));
+        }
+        if !matches!(self, Self::Duplicate(_) | Self::Partition(_) | Self::Cut(_)) {
+            meanings.push(Meaning::HoldsUp { from, to });
+        }
+        meanings
+    }
+
+    /// Without one, a caption quotes its label.
+    fn description(&self) -> Vec<Meaning> {
         match self {
             Self::Delay(fault) => of_network(
                 on_links!(fault, "messages take {delay}"),

@@ -50,10 +50,10 @@ pub(crate) fn check(
         }
         lesson.entries.push(entry);
     }
-    let has_options =
-        !(figure.omits.is_empty() && figure.lanes.is_empty() && figure.columns.is_empty());
+    let options = [&figure.omits, &figure.lanes, &figure.columns, &figure.tags];
+    let has_options = options.iter().any(|option| !option.is_empty());
     if figure.shows.is_empty() && has_options {
-        return Err(Complaint::new(&root, "`omits`, `lanes` and `columns` need `shows`"));
+        return Err(Complaint::new(&root, "`omits`, `lanes`, `columns` and `tags` need `shows`"));
     }
     let is_one_protocol = file.systems.iter().all(|other| other.protocol == names.entry.name);
     for (index, word) in figure.omits.iter().enumerate() {
@@ -79,6 +79,9 @@ pub(crate) fn check(
     }
     if !figure.columns.is_empty() {
         lesson.options.push(Meaning::Columns(figure.columns.clone()));
+    }
+    if !figure.tags.is_empty() {
+        lesson.options.push(Meaning::Tags(figure.tags.clone()));
     }
     Ok(lesson)
 }

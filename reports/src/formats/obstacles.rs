@@ -1,0 +1,133 @@
+//! What has blocked recovery, for the terminal: rules with their settings, and what nodes lack.
+
+use sim_engine::{Instant, Meaning, NodeId, TraceEvent, WaitKind};
+
+use crate::lang::{fragment, template, translate};
+use crate::report::{Report, violations};
+use crate::sort::Sort;
+use crate::story::outages::{self, Explained};
+use crate::story::{faults, words};
+
+/// A rule that applies this often without a fault keeps a node from recovering.
+const REPEATS_MIN: usize = 3;
+
+/// A rule that nodes have applied, or something that they have lacked.
+pub(super) struct Obstacle<'r> {
+    /// Equal for the same rule, and for the same lack at another node or time.
+    template: &'r str,
+    clause: String,
+    /// The settings of the real system, with their values.
+    pub(super) setting: String,
+    is_lack: bool,
+    first_at: Instant,
+    nodes: Vec<NodeId>,
+    count: usize,
+}
+
+impl<'r> Obstacle<'r> {
+    /// The rules of a step, or else what its node lacks.
+    fn of_step(report: &'r Report, step: &TraceEvent) -> Vec<Self> {
+        let Some(node) = step.node else { return Vec::new() };
+        let new = |template, clause, setting, is_lack| Self {
+            template,
+            clause,
+            setting,
+            is_lack,
+            first_at: step.at,
+            nodes: vec![node],
+            count: 1,
+        };
+        let obstacle = |meaning: &'r Meaning| match meaning {
+            Meaning::BlockedBy { rule, setting } => {
+                Some(new(rule.as_str(), rule.clone(), setting.clone(), false))
+            }
+            Meaning::Waited(wait) if wait.kind == WaitKind::Lack => {
+                let clause = words::fill(&wait.what, node, &report.trace.node_list);
+                let setting = wait.setting.as_ref().map(|(name, value)| format!("{name} {value}"));
+                Some(new(wait.what.template, clause, setting.unwrap_or_default(), true))
+            }
+            _ => None,
+        };
+        let mut all: Vec<Self> = report.trace.meanings(step).iter().filter_map(obstacle).collect();
+        if all.iter().any(|obstacle| !obstacle.is_lack) {
+            all.retain(|obstacle| !obstacle.is_lack);
+        }
+        all
+    }
+
+    pub(super) fn sentence(&self, report: &Report) -> String {
+        const NAMED_MAX: usize = 4;
+        let name = |node: &NodeId| words::name(&report.trace.node_list, *node);
+        let nodes = match self.nodes.len() {
+            0..=NAMED_MAX => self.nodes.iter().map(name).collect::<Vec<_>>().join(", "),
+            count => format!("{count} nodes"),
+        };
+        // A rule can have commas, at which the whole sentence would be taken apart.
+        let sentence = template("at {nodes}, first at {time}: {rule}")
+            .replace("{time}", &words::moment(self.first_at))
+            .replace("{rule}", &translate(&self.clause))
+            .replace("{nodes}", &translate(&nodes));
+        fragment(sentence)
+    }
+}
+
+/// What has blocked recovery, oldest first. While all clients are served and all invariants hold,
+/// that is only a rule that applies again and again after all faults have ended.
+pub(super) fn all(report: &Report) -> Vec<Obstacle<'_>> {
+    let trace = &report.trace;
+    let explained = outages::of(report);
+    let times = || explained.iter().map(|found| &found.outage.time);
+    let faults = faults::all(trace);
+    let has_violation = violations(trace).next().is_some();
+    let until = if has_violation || report.outcome.history.operations.is_empty() {
+        Some(Instant::NEVER)
+    } else {
+        times().map(|time| time.end).max()
+    };
+    let Some(until) = until else {
+        let last = trace.events.last().map(|event| event.id);
+        let have_ended = last.is_some_and(|last| faults::in_force(trace, last).is_empty());
+        let Some(repair) = faults.last().filter(|_| have_ended) else { return Vec::new() };
+        let mut obstacles = between(report, repair.at, Instant::NEVER);
+        obstacles.retain(|obstacle| obstacle.count >= REPEATS_MIN && !obstacle.is_lack);
+        return obstacles;
+    };
+    // Nodes that are starting are not blocked.
+    let begins = faults.first().map(|fault| fault.at).into_iter().chain(times().map(|it| it.start));
+    let Some(from) = begins.min() else { return Vec::new() };
+    let mut obstacles = between(report, from, until);
+    obstacles.retain(|obstacle| !obstacle.is_lack || !is_told(&explained, obstacle));
+    obstacles
+}
+
+/// Returns `true` if an outage that is long enough to list its reasons names the same lack.
+fn is_told(explained: &[Explained], lack: &Obstacle<'_>) -> bool {
+    let listed = explained.iter().filter(|found| found.outage.length() >= super::clients::PROMPT);
+    listed.flat_map(|found| &found.parts).any(|part| part.reason.template == lack.template)
+}
+
+fn between(report: &Report, from: Instant, until: Instant) -> Vec<Obstacle<'_>> {
+    let steps = report.trace.events.iter().filter(|event| (from..=until).contains(&event.at));
+    let mut obstacles: Vec<Obstacle<'_>> = Vec::new();
+    for new in steps.flat_map(|step| Obstacle::of_step(report, step)) {
+        let is_same = |known: &&mut Obstacle<'_>| {
+            known.template == new.template && known.setting == new.setting
+        };
+        let Some(known) = obstacles.iter_mut().find(is_same) else {
+            obstacles.push(new);
+            continue;
+        };
+        known.count += 1;
+        if new.is_lack {
+            // Its clause is about one node, and the last one is the nearest to the truth.
+            if known.clause != new.clause {
+                *known = new;
+            }
+        } else if !known.nodes.contains(&new.nodes[0]) {
+            known.nodes.extend(new.nodes);
+            known.nodes.order();
+        }
+    }
+    obstacles.order_by(|obstacle| obstacle.first_at);
+    obstacles
+}

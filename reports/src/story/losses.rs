@@ -1,0 +1,36 @@
+//! The decision by which acknowledged writes are lost.
+
+use sim_engine::{Detail, EventKind, Meaning, NodeId, Trace, TraceEvent};
+
+use crate::report::shows_at;
+
+/// The least weight of a fact that decides, such as an election or a full synchronization.
+const WEIGHT_MIN: u8 = 78;
+const DECISIONS_MAX: usize = 2;
+
+/// The last decisions about the node at which a violation finds lost writes, the latest one first:
+/// what has replaced them, and by which rule.
+pub(super) fn decisions<'a>(trace: &'a Trace, violated: &TraceEvent) -> Vec<&'a TraceEvent> {
+    let is_loss = |meaning: &Meaning| matches!(meaning, Meaning::LostWrites(_));
+    let EventKind::Violated { witness, .. } = &violated.what else { return Vec::new() };
+    let complete = shows_at(trace, violated).unwrap_or(violated);
+    let Some(node) = complete.node.filter(|_| trace.meanings(violated).iter().any(is_loss)) else {
+        return Vec::new();
+    };
+    let acknowledged = witness.iter().min();
+    let earlier = trace.events.iter().rev().skip_while(|event| event.at > complete.at);
+    let since_write = earlier.take_while(|event| Some(&event.id) > acknowledged);
+    // A crash ends what the node was told before.
+    let in_this_life = since_write.take_while(|event| {
+        event.node != Some(node) || !matches!(event.what, EventKind::Crashed { .. })
+    });
+    in_this_life.filter(|event| decides_about(event, node)).take(DECISIONS_MAX).collect()
+}
+
+fn decides_about(event: &TraceEvent, node: NodeId) -> bool {
+    let EventKind::Fact(fact) = &event.what else { return false };
+    let Some(caption) = fact.caption.as_ref().filter(|_| fact.weight >= WEIGHT_MIN) else {
+        return false;
+    };
+    event.node == Some(node) || caption.values.iter().any(|(_, value)| *value == Detail::Node(node))
+}

@@ -1,0 +1,81 @@
+//! What the way back from the end of an outage can meet: changes of nodes, waits and faults.
+
+use std::collections::BTreeSet;
+
+use sim_engine::{EventKind, Meaning, NodeId, TraceEvent, Wait, WaitKind};
+
+use super::faults::{self, Hindrance};
+use crate::sort::Sort;
+use crate::story::{Fate, Scene};
+
+/// A message is late if it takes this many times as long as the median.
+const LATE_FACTOR: u64 = 2;
+
+/// What the walks of one run share.
+#[derive(Debug)]
+pub(super) struct Landmarks<'a> {
+    /// By time.
+    pub(super) changes: Vec<Change<'a>>,
+    pub(super) hindrances: Vec<Hindrance<'a>>,
+    /// The longest time in nanoseconds that a message takes without being late.
+    pub(super) transit_max: u64,
+}
+
+/// An event after which an attempt can succeed.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Change<'a> {
+    pub(super) event: &'a TraceEvent,
+    pub(super) node: NodeId,
+    /// Otherwise it matters only to the node and to those that ask it.
+    pub(super) is_new_leader: bool,
+}
+
+impl<'a> Landmarks<'a> {
+    pub(super) fn of(scene: &Scene<'a>) -> Self {
+        let mut leaders = BTreeSet::new();
+        let mut changes = Vec::new();
+        for event in scene.events() {
+            let Some(node) = event.node else { continue };
+            let is_new_leader = match &event.what {
+                EventKind::StateChanged(standing) if standing.leads => leaders.insert(node),
+                EventKind::StateChanged(_) | EventKind::Crashed { .. } => {
+                    leaders.remove(&node);
+                    false
+                }
+                EventKind::Fact(_) if scene.trace.meanings(event).contains(&Meaning::Unblocks) => {
+                    false
+                }
+                EventKind::Viewed(_) => continue,
+                _ if ended_rule(scene, event).is_some() => false,
+                _ => continue,
+            };
+            if !matches!(event.what, EventKind::Crashed { .. }) {
+                changes.push(Change { event, node, is_new_leader });
+            }
+        }
+        let arrivals = scene.messages.iter().filter_map(|message| match message.fate {
+            Fate::Arrived { at, .. } => Some(at.since(message.sent_at).as_nanos()),
+            _ => None,
+        });
+        let mut transits: Vec<u64> = arrivals.collect();
+        transits.order();
+        let median = transits.get(transits.len() / 2).copied().unwrap_or(0);
+        Self { changes, hindrances: faults::all(scene), transit_max: median * LATE_FACTOR }
+    }
+}
+
+pub(super) fn waits<'a>(
+    scene: &Scene<'a>,
+    step: &TraceEvent,
+) -> impl Iterator<Item = &'a Wait> + use<'a> {
+    scene.trace.meanings(step).iter().filter_map(|meaning| match meaning {
+        Meaning::Waited(wait) if wait.kind != WaitKind::Lack => Some(&**wait),
+        _ => None,
+    })
+}
+
+/// The wait of a rule that ends in this step. Of several, the last one has waited for the others.
+pub(super) fn ended_rule<'a>(scene: &Scene<'a>, step: &TraceEvent) -> Option<&'a Wait> {
+    let rules = waits(scene, step).filter(|wait| wait.length.is_some());
+    rules.max_by_key(|wait| wait.length)
+}
