@@ -39,6 +39,10 @@ pub(super) fn of_alarm(config: &ElasticsearchConfig, alarm: Alarm) -> Option<Wai
             Wait::new(WaitKind::Attempt, caption!("{node} holds a write until it has a primary"))
                 .by_time("write_timeout", config.write_timeout)
         }
+        Alarm::TranslogSync => {
+            Wait::new(WaitKind::Pause, caption!("{node} waits until it syncs its translog"))
+                .by_time("index.translog.sync_interval", config.translog_sync_interval)
+        }
         _ => return None,
     })
 }

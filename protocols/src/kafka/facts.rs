@@ -97,7 +97,16 @@ pub enum Fact {
     #[fact(means = members(*partition, isr))]
     IsrChanged { partition: Partition, isr: Vec<NodeId>, elr: Vec<NodeId> },
     /// A restarted broker has opened its log.
-    #[fact(weight = 45, caption = "{node} finds that its log of {partition} ends at offset {end}.")]
+    #[fact(
+        weight = 45,
+        caption = Some(match end {
+            0 => caption!("{node} finds that its log of {partition} is empty.", partition),
+            _ => caption!(
+                "{node} finds that its log of {partition} ends at offset {end}.",
+                partition, end
+            ),
+        })
+    )]
     LogLoaded { partition: Partition, end: u64, high_watermark: u64 },
     /// A broker begins a leader epoch.
     #[fact(

@@ -94,3 +94,11 @@ pub(super) fn for_end_of_fail(config: &RedisConfig, peer: NodeId, length: Durati
     let what = caption!("{node} keeps {peer} marked as failed, in case of a failover", peer);
     by_node_timeout(rule(what, length), config)
 }
+
+pub(super) fn for_successor(peer: NodeId, length: Duration) -> Wait {
+    rule(caption!("{node} postpones writes for a manual failover to {peer}", peer), length)
+}
+
+pub(super) fn for_end_of_pause() -> Wait {
+    Wait::new(WaitKind::Deadline, caption!("{node} postpones commands after CLIENT PAUSE"))
+}

@@ -40,6 +40,10 @@ pub(super) fn for_votes() -> Wait {
     Wait::new(WaitKind::Attempt, caption!("{node} waits for votes"))
 }
 
+pub(super) fn for_queue() -> Wait {
+    Wait::new(WaitKind::Deadline, caption!("a vote of {node} waits in a queue"))
+}
+
 pub(super) fn for_tick(config: &ZabConfig) -> Wait {
     Wait::new(WaitKind::Pause, caption!("{node} waits until its next tick"))
         .by_millis("tickTime", config.tick_time)

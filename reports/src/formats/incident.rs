@@ -48,7 +48,7 @@ pub(super) fn lines(report: &Report, story: &Story, is_incident: bool) -> Vec<Li
     lines.extend(
         story.steps.iter().map(|step| Line { number: Some(step.number), ..Line::of(step) }),
     );
-    lines.order_by(|line| (line.at, line.event));
+    lines.order_by(|line| (line.at, line.event, line.number.is_some()));
     // A violation is dated by an earlier event, and follows the other captions of that time.
     for instant in lines.chunk_by_mut(|one, two| one.at == two.at) {
         let places: Vec<usize> =
@@ -159,7 +159,8 @@ fn further_events(report: &Report, story: &Story, room: usize) -> Vec<Line> {
         if story.steps.iter().all(|step| !is_at(step, event) || is_violation(step)) {
             let caption = further.iter().position(|step| is_at(step, event));
             let sentence = caption.map_or(sentence, |place| further.remove(place).sentence);
-            lines.push(Line::new(event.at, event.id, sentence));
+            // It precedes a violation that its step causes.
+            lines.push(Line::new(event.at, event.cause.unwrap_or(event.id), sentence));
         }
     }
     lines.extend(further.iter().map(Line::of));

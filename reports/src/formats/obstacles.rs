@@ -12,6 +12,7 @@ use crate::story::{faults, words};
 const REPEATS_MIN: usize = 3;
 
 /// A rule that nodes have applied, or something that they have lacked.
+#[derive(Clone)]
 pub(super) struct Obstacle<'r> {
     /// Equal for the same rule, and for the same lack at another node or time.
     template: &'r str,
@@ -96,7 +97,12 @@ pub(super) fn all(report: &Report) -> Vec<Obstacle<'_>> {
     let begins = faults.first().map(|fault| fault.at).into_iter().chain(times().map(|it| it.start));
     let Some(from) = begins.min() else { return Vec::new() };
     let mut obstacles = between(report, from, until);
-    obstacles.retain(|obstacle| !obstacle.is_lack || !is_told(&explained, obstacle));
+    // A lack that a rule has followed, or another lack of the same node, is no news.
+    let all = obstacles.clone();
+    let is_followed = |lack: &Obstacle<'_>| {
+        all.iter().any(|later| later.first_at > lack.first_at && later.nodes == lack.nodes)
+    };
+    obstacles.retain(|own| !own.is_lack || !(is_told(&explained, own) || is_followed(own)));
     obstacles
 }
 

@@ -13,7 +13,7 @@ const COUNT_MIN: usize = 3;
 /// A kind of fact is routine if it occurs this often before the first fault.
 const ROUTINE_MIN: usize = 8;
 
-/// Removes the captions of routine after the first fault, and the later rounds of each cycle.
+/// Removes the captions of routine, and the later rounds of each cycle.
 pub(super) fn thin_out(scene: &Scene<'_>, drafts: &mut Vec<Draft>) {
     let Some(first_fault) = scene.first_fault() else { return };
     let mut usual: BTreeMap<Kind, usize> = BTreeMap::new();
@@ -26,7 +26,7 @@ pub(super) fn thin_out(scene: &Scene<'_>, drafts: &mut Vec<Draft>) {
         scene.has_workload() && usual.get(&draft.kind).is_some_and(|count| *count >= least)
     };
     let is_fact = |draft: &Draft| matches!(draft.kind, Kind::Fact(_)) && draft.at >= first_fault;
-    drafts.retain(|draft| !is_fact(draft) || !is_routine(draft));
+    drafts.retain(|draft| !matches!(draft.kind, Kind::Fact(_)) || !is_routine(draft));
     let mut cycles: BTreeMap<_, Vec<Vec<&TraceEvent>>> = BTreeMap::new();
     for draft in drafts.iter().filter(|draft| is_fact(draft)) {
         let Some(fact) = scene.causes.get(&draft.event).copied() else { continue };

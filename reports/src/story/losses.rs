@@ -2,6 +2,7 @@
 
 use sim_engine::{Detail, EventKind, Meaning, NodeId, Trace, TraceEvent};
 
+use super::cycles;
 use crate::report::shows_at;
 
 /// The least weight of a fact that decides, such as an election or a full synchronization.
@@ -24,7 +25,10 @@ pub(super) fn decisions<'a>(trace: &'a Trace, violated: &TraceEvent) -> Vec<&'a 
     let in_this_life = since_write.take_while(|event| {
         event.node != Some(node) || !matches!(event.what, EventKind::Crashed { .. })
     });
-    in_this_life.filter(|event| decides_about(event, node)).take(DECISIONS_MAX).collect()
+    let mut decisions: Vec<&TraceEvent> =
+        in_this_life.filter(|event| decides_about(event, node)).take(DECISIONS_MAX).collect();
+    decisions.dedup_by(|earlier, later| cycles::are_alike(earlier, later));
+    decisions
 }
 
 fn decides_about(event: &TraceEvent, node: NodeId) -> bool {

@@ -364,7 +364,7 @@ fn devalue_repeats(scene: &Scene<'_>, drafts: &mut Vec<Draft>, has_room: bool) {
         // Each crash matters, on whichever node.
         let is_repeated =
             draft.sign.is_none() && predicate.is_some_and(|text| !predicates.insert(text));
-        if scene.lesson.has(draft.event) {
+        if scene.lesson.has(draft.event) || draft.is_decision {
             return true;
         }
         if is_repeated {

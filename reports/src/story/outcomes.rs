@@ -68,6 +68,7 @@ fn draft(
         sources: vec![event],
         repeat_cost: 12,
         is_awaited: false,
+        is_decision: false,
         is_merged: false,
         of_both: None,
         shared: None,

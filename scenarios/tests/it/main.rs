@@ -44,6 +44,7 @@ mod mutate;
 mod node;
 mod obstacles;
 mod other_people;
+mod outages;
 mod pages;
 mod pictures;
 mod readme;

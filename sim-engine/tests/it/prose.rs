@@ -30,7 +30,7 @@ const TEXTS: [&str; 12] = [
 
 /// The functions that may read a text, by file. None of them depends on the words of a protocol
 /// for anything but another text.
-const ALLOWED: [(&str, &str); 22] = [
+const ALLOWED: [(&str, &str); 23] = [
     // Grammar, punctuation, and short forms of a text.
     ("comparison/mod.rs", "headline names"),
     ("comparison/strips.rs", "draw_wall_from labels"),
@@ -40,6 +40,7 @@ const ALLOWED: [(&str, &str); 22] = [
     ("figure/marks/clients.rs", "ending"),
     ("figure/marks/message_labels.rs", "repetitions"),
     ("figure/marks/node_faults.rs", "label"),
+    ("figure/marks/outages.rs", "option"),
     ("figure/marks/timers.rs", "timer_words"),
     ("figure/tables/owners.rs", "table"),
     ("story/fault_words.rs", "declared"),

@@ -224,7 +224,10 @@ impl Server {
             Timer::Saved => self.on_saved(cx, out),
             Timer::Ready => self.finish_start(cx, out),
             Timer::Loaded => self.on_loaded(cx, out),
-            client_pause::UNPAUSE => self.unpause_clients(cx, out),
+            client_pause::UNPAUSE => {
+                out.explain_wait(|| Some(super::waits::for_end_of_pause()));
+                self.unpause_clients(cx, out);
+            }
             Timer::Wait(client) => self.on_wait_timeout(cx, client, out),
             Timer::Shutdown => self.continue_shutdown(cx, out),
             Timer::Rewritten => self.on_rewritten(cx, out),

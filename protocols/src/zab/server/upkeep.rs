@@ -34,6 +34,7 @@ impl Server {
             (Alarm::Init, _) => Some(waits::for_synchronization(config)),
             (Alarm::Finalize, _) => Some(waits::for_better_vote(config)),
             (Alarm::Notification, _) => Some(waits::for_votes()),
+            (Alarm::Queue(_), _) => Some(waits::for_queue()),
             (Alarm::Connect, _) => Some(wait_to_retry()),
             (Alarm::Tick | Alarm::Expiry, _) => Some(waits::for_tick(config)),
             _ => None,

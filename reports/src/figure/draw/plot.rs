@@ -15,7 +15,6 @@ impl Pen<'_> {
         }
         self.backdrops();
         self.axis();
-        self.shapes(true);
         for band in &plot.bands {
             if band.is_fault {
                 self.band(&band.id, band.rect, band.is_open, &band.title);
@@ -25,6 +24,7 @@ impl Pen<'_> {
                 self.end_group();
             }
         }
+        self.shapes(true);
         self.lanes();
         self.chain();
         for wall in &plot.walls {

@@ -5,7 +5,7 @@ use std::cmp::Reverse;
 use super::sources::BELOW;
 use super::strips::{self, Colors, HEIGHT};
 use crate::figure::choose::Chosen;
-use crate::figure::layout::{Frame, Mark, Room, Shape};
+use crate::figure::layout::{Frame, Label, Mark, Rank, Room, Shape, Tag};
 use crate::sort::Sort;
 use crate::story::outages::{Explained, Kind, Reason};
 use crate::story::{Scene, Window, words};
@@ -68,8 +68,7 @@ fn visible(explained: &Explained) -> Vec<Stretch<'_>> {
 fn texts(stretch: &Stretch<'_>) -> [String; 4] {
     let length = words::length(stretch.nanos);
     let clause = format!("{length}: {}", stretch.reason.clause);
-    let option = stretch.reason.setting.as_deref().and_then(|setting| setting.split(' ').next());
-    match option {
+    match option(stretch) {
         Some(option) => {
             [format!("{clause} ({option})"), clause, format!("{length}: {option}"), length]
         }
@@ -90,10 +89,26 @@ pub(super) fn marks(frame: &Frame<'_>) -> Vec<Mark> {
             if left < right {
                 let rect = Rect { x: left, w: right - left, ..whole };
                 marks.extend(strips::part(rect, texts(&stretch), COLORS));
+                marks.extend(note_below(&stretch, rect).map(Mark::Label));
             }
         }
     }
     marks
+}
+
+/// The reason below a part that has room only for its length.
+fn note_below(stretch: &Stretch<'_>, rect: Rect) -> Option<Label> {
+    let [_, _, shortest, length] = texts(stretch);
+    let fits = |text: &str| Font::SMALL.width(text) + 60 < rect.w;
+    let tag = Tag::new(option(stretch).unwrap_or(&stretch.reason.clause), Font::SMALL, Token::Ink);
+    let lefts = [rect.x, rect.x + 150, rect.mid_x() - tag.rect.w / 2, rect.right() - tag.rect.w];
+    let spots = lefts.map(|left| (left, rect.bottom() + 80, i64::from((left - rect.x).abs() / 20)));
+    (fits(&length) && !fits(&shortest)).then(|| Label::new(Rank::Wait).form(tag, spots, 300))
+}
+
+/// The name of its setting.
+fn option<'s>(stretch: &Stretch<'s>) -> Option<&'s str> {
+    stretch.reason.setting.as_deref()?.split([' ', '=']).next()
 }
 
 /// The room for the labels of the longest parts.

@@ -56,6 +56,8 @@ pub(super) struct Draft {
     pub(super) repeat_cost: i32,
     /// True if a step without a caption has waited for its fact: it is told if there is room.
     pub(super) is_awaited: bool,
+    /// True if it has decided about lost writes: it is told even if an equal caption is.
+    pub(super) is_decision: bool,
     /// True if it describes two events.
     pub(super) is_merged: bool,
     /// The caption of two merged facts, of which `sentence` has the more important one. It is used
@@ -241,6 +243,8 @@ impl<'a> Drafts<'_, 'a> {
         for draft in &mut self.list {
             if decisions.iter().any(|decision| decision.id == draft.event) {
                 draft.score = draft.score.max(DECISION);
+                draft.repeat_cost = 0;
+                draft.is_decision = true;
             }
         }
     }
@@ -291,6 +295,7 @@ impl<'a> Drafts<'_, 'a> {
             sources: vec![event.id],
             repeat_cost,
             is_awaited: false,
+            is_decision: false,
             is_merged: false,
             of_both: None,
             shared: None,

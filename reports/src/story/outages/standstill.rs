@@ -1,11 +1,15 @@
 //! The reason why attempts keep failing: what a node lacks, the rule that refuses, or a fault.
 
-use sim_engine::{EventKind, Meaning, NodeId, TraceEvent, Wait, WaitKind};
+use sim_engine::{EventKind, Instant, Meaning, NodeId, TraceEvent, Wait, WaitKind};
 
 use super::faults::Hop;
+use super::landmarks::ended_rule;
 use super::reason::{Kind, Reason};
 use super::walk::Walk;
 use crate::story::{Scene, Window};
+
+/// The changes of a server after an attempt among which the end of its wait is looked for.
+const RULES_MAX: usize = 8;
 
 /// An outage without a served operation: the waits up to the step that has found the obstacle
 /// first, and then that obstacle.
@@ -69,7 +73,7 @@ pub(super) fn reason_in(walk: &Walk<'_, '_>, span: Window, outage: Window) -> Op
     let so_far = Window { from: outage.from, to: span.to };
     obstacle(walk.scene, span, span)
         .map(|(reason, _)| reason)
-        .or_else(|| fault(walk, span).map(|(reason, _)| reason))
+        .or_else(|| of_attempt(walk, span))
         .or_else(|| obstacle(walk.scene, so_far, span).map(|(reason, _)| reason))
 }
 
@@ -127,17 +131,38 @@ impl<'a> Obstacle<'a> {
     }
 }
 
+/// What has stopped the last attempt of the client in `span`: a fault, or else a rule for which its
+/// server was waiting at that time.
+pub(super) fn of_attempt(walk: &Walk<'_, '_>, span: Window) -> Option<Reason> {
+    let waiting_server = || {
+        let (at, server) = attempts(walk, span).last()?;
+        let changes = &walk.landmarks.changes;
+        let later = &changes[changes.partition_point(|change| change.event.at < span.to)..];
+        let mut own = later.iter().filter(|change| change.node == server).take(RULES_MAX);
+        own.find_map(|change| {
+            let rule = ended_rule(walk.scene, change.event)?;
+            let has_begun = change.event.at.since(at) <= rule.length?;
+            has_begun.then(|| Reason::declared(walk.scene, server, rule))
+        })
+    };
+    fault(walk, span).map(|(reason, _)| reason).or_else(waiting_server)
+}
+
+/// The times at which the client has turned to a server.
+fn attempts(walk: &Walk<'_, '_>, span: Window) -> impl Iterator<Item = (Instant, NodeId)> {
+    let events = walk.scene.events_between(span.from, span.to);
+    events.filter(|event| event.node == Some(walk.client)).filter_map(|event| match event.what {
+        EventKind::Sent { to, .. } | EventKind::Dialed { to, .. } => Some((event.at, to)),
+        _ => None,
+    })
+}
+
 /// The fault that has stopped the last attempt of the client in `span`, and its begin.
-fn fault(walk: &Walk<'_, '_>, span: Window) -> Option<(Reason, sim_engine::Instant)> {
-    let own = walk.scene.events_between(span.from, span.to);
-    let attempts = own.filter(|event| event.node == Some(walk.client)).filter_map(|event| {
-        let (EventKind::Sent { to, .. } | EventKind::Dialed { to, .. }) = event.what else {
-            return None;
-        };
+fn fault(walk: &Walk<'_, '_>, span: Window) -> Option<(Reason, Instant)> {
+    let stopped = attempts(walk, span).filter_map(|(at, to)| {
         let there = Hop { from: walk.client, to };
-        let mut active = walk.landmarks.hindrances.iter().filter(|it| it.from <= event.at);
-        active
-            .find(|fault| event.at < fault.to && (fault.stops(there) || fault.stops(there.back())))
+        let mut active = walk.landmarks.hindrances.iter().filter(|it| it.from <= at && at < it.to);
+        active.find(|fault| fault.stops(there) || fault.stops(there.back()))
     });
-    attempts.last().map(|fault| (fault.reason.clone(), fault.from))
+    stopped.last().map(|fault| (fault.reason.clone(), fault.from))
 }

@@ -6,7 +6,7 @@ use super::Member;
 use crate::redis::cluster::facts::ClusterFact;
 use crate::redis::message::Message;
 use crate::redis::state::cluster::FailoverMode;
-use crate::redis::{Cx, Out};
+use crate::redis::{Cx, Out, waits};
 
 const TIMEOUT: Duration = Duration::secs(5);
 
@@ -78,6 +78,10 @@ impl Member {
 
     pub(super) fn pause_for(&mut self, cx: &mut Cx<'_>, by: NodeId, out: &mut Out) {
         if self.conf().master(by) == Some(self.id) {
+            out.explain_wait(|| {
+                let length = (cx.monotonic() + TIMEOUT).since(self.manual?.until);
+                Some(waits::for_successor(self.successor()?, length))
+            });
             // The offset must stand still, so that the replica can reach it.
             self.manual =
                 Some(Manual { until: cx.monotonic() + TIMEOUT, phase: Phase::Paused(by) });
@@ -96,6 +100,7 @@ impl Member {
     pub(super) fn continue_manual_failover(&mut self, cx: &mut Cx<'_>, out: &mut Out) {
         let Some(manual) = &mut self.manual else { return };
         if cx.monotonic() > manual.until {
+            out.explain_wait(|| Some(waits::for_successor(self.successor()?, TIMEOUT)));
             self.manual = None;
             ClusterFact::ManualFailoverTimeout.emit(out);
         } else if manual.phase == Phase::CatchingUp(self.server.position().offset) {

@@ -1,23 +1,18 @@
 //! The way backward from the end of an outage, from each event to its cause.
-//!
-//! A node that repeats an attempt has its timer as the cause, but succeeds because something else
-//! has changed meanwhile. There the way leaves the timer for that change: a new leader, a rule that
-//! has ended its wait, or the end of a fault that was in the way of the attempt.
+
+mod attempts;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use sim_engine::{
-    Duration, EventId, EventKind, Instant, NodeId, NodePart, Outage, TraceEvent, WaitKind,
-};
+use sim_engine::{Duration, EventId, EventKind, Instant, NodeId, NodePart, Outage, TraceEvent};
 
+use self::attempts::Repeats;
 use super::faults::{Hindrance, Hop};
-use super::landmarks::{Change, Landmarks, ended_rule, waits};
+use super::landmarks::{Landmarks, ended_rule};
 use super::reason::{Kind, Reason};
 use super::{Part, standstill};
 use crate::story::{Scene, Window, before, words};
 
-/// The pauses or attempts in a row that count for their timer.
-const REPEATS_MAX: usize = 3;
 /// Periodic work checks a rule this soon after the step from which its time runs.
 const SLACK: Duration = Duration::millis(250);
 /// The longest time after the end of a fault for which a late message is put down to it.
@@ -43,19 +38,9 @@ struct Leg {
     began_at: Instant,
     /// The latest one first.
     hops: Vec<Hop>,
-    repeats: BTreeMap<(NodeId, &'static str), usize>,
-}
-
-/// A timer or an idle time that precedes an attempt.
-#[derive(Debug)]
-struct Interval<'a> {
-    node: NodeId,
-    name: &'static str,
-    kind: WaitKind,
-    reason: Reason,
-    since: Instant,
-    /// The step that has begun it.
-    begin: Option<&'a TraceEvent>,
+    repeats: BTreeMap<(NodeId, &'static str), Repeats>,
+    /// It follows what the client was doing, instead of the causes of its success.
+    is_guess: bool,
 }
 
 impl<'s, 'a> Walk<'s, 'a> {
@@ -86,9 +71,10 @@ impl<'s, 'a> Walk<'s, 'a> {
         }
     }
 
-    /// Takes back the parts before a time.
+    /// Takes back the parts before a time. A guess takes back only its own.
     fn give_back(&mut self, until: Instant) {
-        self.now = self.now.max(until.min(self.outage.to));
+        let latest = if self.leg.is_guess { self.leg.began_at } else { self.outage.to };
+        self.now = self.now.max(until.min(latest));
         self.parts.retain(|part| part.span.to > self.now);
         if let Some(earliest) = self.parts.last_mut() {
             earliest.span.from = self.now;
@@ -102,14 +88,17 @@ impl<'s, 'a> Walk<'s, 'a> {
     /// Where the causes end, the way goes on with what the client was doing at that time.
     pub(super) fn follow(&mut self, mut next: Option<&'a TraceEvent>) {
         self.begin_leg(next.map_or(self.now, |event| event.at));
-        let mut resumed_at = None;
+        // A leg can take back time, so only an earlier begin is progress.
+        let mut resumed_at = Instant::NEVER;
         while self.now > self.outage.from {
             if let Some(event) = next {
                 next = self.step(event);
-            } else if resumed_at.replace(self.now) == Some(self.now) {
+            } else if resumed_at <= self.now {
                 break;
             } else {
+                resumed_at = self.now;
                 self.begin_leg(self.now);
+                self.leg.is_guess = true;
                 next = self.activity_of_client();
             }
         }
@@ -276,7 +265,7 @@ impl<'s, 'a> Walk<'s, 'a> {
             let late = format!("a message from {} to {} is still on its way", names[0], names[1]);
             let late = Reason::new(Kind::Fault, late);
             // A reset reaches a client long after another node could have served it.
-            let change = self.latest_change(hop.to, span.from).filter(|it| it.is_new_leader);
+            let change = self.latest_change(hop.to, span).filter(|it| it.is_new_leader);
             let cut = change.filter(|_| !matches!(arrival.what, EventKind::Delivered { .. }));
             let span = Window { from: cut.map_or(span.from, |it| it.event.at), ..span };
             let _ = self.blame(span, |fault| fault.stops(hop), late.clone())
@@ -304,110 +293,6 @@ impl<'s, 'a> Walk<'s, 'a> {
             self.claim(span.from, late);
         }
         is_behind
-    }
-
-    fn on_timer(
-        &mut self,
-        fired: &TraceEvent,
-        node: NodeId,
-        name: &'static str,
-        since: Instant,
-    ) -> Option<&'a TraceEvent> {
-        // A paused node acts on its timers when it resumes.
-        let is_resumed =
-            |it: &Hindrance<'_>| it.affects(node, NodePart::Pause) && it.to == fired.at;
-        self.blame(Window { from: since, to: fired.at }, is_resumed, Reason::work());
-        let is_set =
-            |it: &TraceEvent| matches!(it.what, EventKind::TimerSet { timer, .. } if timer == name);
-        let begin = self.last_of(node, since, fired.id, is_set);
-        let (kind, reason) = match waits(self.scene, fired).find(|wait| wait.length.is_none()) {
-            Some(wait) => (wait.kind, Reason::declared(self.scene, node, wait)),
-            None => {
-                let owner = words::name(&self.scene.trace.node_list, node);
-                let clause = format!("{owner} waits for its {name} timer");
-                (WaitKind::Pause, Reason::new(Kind::Unknown, clause))
-            }
-        };
-        if kind == WaitKind::Deadline {
-            self.claim(since, reason);
-            return begin;
-        }
-        self.on_interval(Interval { node, name, kind, reason, since, begin })
-    }
-
-    fn on_operation(&mut self, invoked: &TraceEvent, node: NodeId) -> Option<&'a TraceEvent> {
-        let is_end = |it: &TraceEvent| matches!(it.what, EventKind::Finished { .. });
-        let begin = self.last_of(node, invoked.at, invoked.id, is_end);
-        let name = words::name(&self.scene.trace.node_list, node);
-        let reason = Reason::new(Kind::Wait, format!("{name} is idle until its next operation"));
-        let since = begin.map_or(self.outage.from, |end| end.at);
-        let kind = WaitKind::Pause;
-        self.on_interval(Interval { node, name: "operation", kind, reason, since, begin })
-    }
-
-    /// The attempt after this interval has succeeded, or has led to the success.
-    fn on_interval(&mut self, interval: Interval<'a>) -> Option<&'a TraceEvent> {
-        let Interval { node, since, reason, .. } = interval;
-        let change = self.latest_change(node, since);
-        let fault = self.latest_repair(node, since, change);
-        if let Some(fault) = fault.filter(|it| change.is_none_or(|own| own.event.at < it.to)) {
-            self.give_back(fault.to);
-            self.claim(fault.to, reason);
-            self.claim(fault.from, fault.reason.clone());
-            return None;
-        }
-        if let Some(change) = change {
-            self.claim(change.event.at, reason);
-            return self.leave_for(change);
-        }
-        // What has happened after the outage does not count.
-        let repeats = self.leg.repeats.entry((node, interval.name)).or_default();
-        *repeats += usize::from(since < self.now);
-        let is_endless = *repeats > REPEATS_MAX;
-        match (is_endless, self.scene.is_client(node)) {
-            (true, true) => self.claim(since, Reason::failing()),
-            (true, false) if interval.kind == WaitKind::Pause => return None,
-            _ => self.claim(since, reason),
-        }
-        interval.begin
-    }
-
-    fn leave_for(&mut self, change: Change<'a>) -> Option<&'a TraceEvent> {
-        self.give_back(change.event.at);
-        self.begin_leg(change.event.at);
-        if ended_rule(self.scene, change.event).is_none() {
-            self.passed.insert(change.event.id);
-        }
-        Some(change.event)
-    }
-
-    /// The last change since a time that the attempt of a node may have needed.
-    fn latest_change(&self, node: NodeId, since: Instant) -> Option<Change<'a>> {
-        let changes = &self.landmarks.changes;
-        let end = changes.partition_point(|change| change.event.at <= self.leg.began_at);
-        let recent = changes[..end].iter().rev().take_while(|change| change.event.at > since);
-        let matters = |change: &&Change<'a>| {
-            let is_asked =
-                |hop: &Hop| hop.to == change.node && (hop.from == node || change.is_new_leader);
-            change.node == node || self.leg.hops.iter().any(is_asked)
-        };
-        recent.filter(|change| !self.passed.contains(&change.event.id)).find(matters).copied()
-    }
-
-    /// The last fault that has ended since a time, and was in the way of the attempt. Beside a new
-    /// leader, only the way to that one counts: other nodes may have taken part by chance.
-    fn latest_repair(
-        &self,
-        node: NodeId,
-        since: Instant,
-        change: Option<Change<'_>>,
-    ) -> Option<&'s Hindrance<'a>> {
-        let has_leader = change.is_some_and(|change| change.is_new_leader);
-        let needed = self.leg.hops.iter().filter(|hop| !has_leader || hop.from == node);
-        let ended = self.landmarks.hindrances.iter().filter(|fault| {
-            since < fault.to && fault.to <= self.leg.began_at && fault.from < self.now
-        });
-        ended.filter(|fault| needed.clone().any(|hop| fault.stops(*hop))).max_by_key(|it| it.to)
     }
 }
 

@@ -1,0 +1,176 @@
+//! The timers and idle times on the way back from the end of an outage.
+//!
+//! A node that repeats an attempt has its timer as the cause, but succeeds because something else
+//! has changed meanwhile. There the way leaves the timer for that change: a new leader, a rule that
+//! has ended its wait, or the end of a fault that was in the way of the attempt.
+
+use sim_engine::{EventKind, Instant, NodeId, NodePart, TraceEvent, WaitKind};
+
+use super::Walk;
+use crate::story::outages::faults::{Hindrance, Hop};
+use crate::story::outages::landmarks::{Change, ended_rule, waits};
+use crate::story::outages::{Kind, Reason, standstill};
+use crate::story::{Window, words};
+
+/// The pauses or attempts in a row that count for their timer.
+const REPEATS_MAX: usize = 3;
+
+/// The intervals of one timer in a row.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Repeats {
+    count: usize,
+    /// The begin of the latest one.
+    last_since: Instant,
+}
+
+/// A timer or an idle time that precedes an attempt.
+#[derive(Debug)]
+struct Interval<'a> {
+    node: NodeId,
+    name: &'static str,
+    kind: WaitKind,
+    reason: Reason,
+    since: Instant,
+    until: Instant,
+    /// The step that has begun it.
+    begin: Option<&'a TraceEvent>,
+}
+
+impl<'s, 'a> Walk<'s, 'a> {
+    pub(super) fn on_timer(
+        &mut self,
+        fired: &TraceEvent,
+        node: NodeId,
+        name: &'static str,
+        since: Instant,
+    ) -> Option<&'a TraceEvent> {
+        // A paused node acts on its timers when it resumes.
+        let is_resumed =
+            |it: &Hindrance<'_>| it.affects(node, NodePart::Pause) && it.to == fired.at;
+        self.blame(Window { from: since, to: fired.at }, is_resumed, Reason::work());
+        let is_set =
+            |it: &TraceEvent| matches!(it.what, EventKind::TimerSet { timer, .. } if timer == name);
+        let begin = self.last_of(node, since, fired.id, is_set);
+        let (kind, reason) = match waits(self.scene, fired).find(|wait| wait.length.is_none()) {
+            Some(wait) => (wait.kind, Reason::declared(self.scene, node, wait)),
+            None => {
+                let owner = words::name(&self.scene.trace.node_list, node);
+                let clause = format!("{owner} waits for its {name} timer");
+                (WaitKind::Pause, Reason::new(Kind::Unknown, clause))
+            }
+        };
+        if kind == WaitKind::Deadline {
+            self.claim(since, reason);
+            return begin;
+        }
+        self.on_interval(Interval { node, name, kind, reason, since, until: fired.at, begin })
+    }
+
+    pub(super) fn on_operation(
+        &mut self,
+        invoked: &TraceEvent,
+        node: NodeId,
+    ) -> Option<&'a TraceEvent> {
+        let is_end = |it: &TraceEvent| matches!(it.what, EventKind::Finished { .. });
+        let begin = self.last_of(node, invoked.at, invoked.id, is_end);
+        let name = words::name(&self.scene.trace.node_list, node);
+        let reason = Reason::new(Kind::Wait, format!("{name} is idle until its next operation"));
+        let since = begin.map_or(self.outage.from, |end| end.at);
+        let kind = WaitKind::Pause;
+        self.on_interval(Interval {
+            node,
+            name: "operation",
+            kind,
+            reason,
+            since,
+            until: invoked.at,
+            begin,
+        })
+    }
+
+    /// The attempt after this interval has succeeded, or has led to the success.
+    fn on_interval(&mut self, interval: Interval<'a>) -> Option<&'a TraceEvent> {
+        let Interval { node, since, until, reason, .. } = interval;
+        let change = self.latest_change(node, Window { from: since, to: until });
+        let fault = self.latest_repair(node, since, change);
+        if let Some(fault) = fault.filter(|it| change.is_none_or(|own| own.event.at < it.to)) {
+            self.give_back(fault.to);
+            self.claim(fault.to, reason);
+            self.claim(fault.from, fault.reason.clone());
+            return None;
+        }
+        if let Some(change) = change {
+            self.claim(change.event.at, reason);
+            return self.leave_for(change);
+        }
+        // What has happened after the outage does not count.
+        let first = Repeats { count: 0, last_since: since };
+        let repeats = self.leg.repeats.entry((node, interval.name)).or_insert(first);
+        repeats.count += usize::from(since < self.now);
+        let Repeats { count, last_since } = *repeats;
+        match (count > REPEATS_MAX, self.scene.is_client(node)) {
+            (true, true) => {
+                let span = Window { from: since, to: self.now };
+                let of_server =
+                    standstill::of_attempt(self, span).filter(|it| it.kind == Kind::Wait);
+                self.claim(since, of_server.unwrap_or_else(Reason::failing));
+            }
+            (true, false) if interval.kind == WaitKind::Pause => {
+                // Periodic work has gone on all the time, so only its last pause has held it up.
+                self.give_back(last_since);
+                return None;
+            }
+            // An attempt that has led to no success has another reason, if one is known.
+            (false, true) if self.leg.is_guess || count > 1 => {
+                let span = Window { from: since, to: self.now };
+                self.claim(since, standstill::of_attempt(self, span).unwrap_or(reason));
+            }
+            _ => self.claim(since, reason),
+        }
+        interval.begin
+    }
+
+    pub(super) fn leave_for(&mut self, change: Change<'a>) -> Option<&'a TraceEvent> {
+        self.give_back(change.event.at);
+        self.begin_leg(change.event.at);
+        if ended_rule(self.scene, change.event).is_none() {
+            self.passed.insert(change.event.id);
+        }
+        Some(change.event)
+    }
+
+    /// The last change since the begin of an interval that the attempt after it may have needed.
+    /// What the node itself does from the end of the interval on is that attempt.
+    pub(super) fn latest_change(&self, node: NodeId, interval: Window) -> Option<Change<'a>> {
+        let changes = &self.landmarks.changes;
+        let end = changes.partition_point(|change| change.event.at <= self.leg.began_at);
+        let recent =
+            changes[..end].iter().rev().take_while(|change| change.event.at > interval.from);
+        let matters = |change: &&Change<'a>| {
+            let is_asked =
+                |hop: &Hop| hop.to == change.node && (hop.from == node || change.is_new_leader);
+            if change.node == node {
+                change.event.at < interval.to
+            } else {
+                self.leg.hops.iter().any(is_asked)
+            }
+        };
+        recent.filter(|change| !self.passed.contains(&change.event.id)).find(matters).copied()
+    }
+
+    /// The last fault that has ended since a time, and was in the way of the attempt. Beside a new
+    /// leader, only the way to that one counts: other nodes may have taken part by chance.
+    fn latest_repair(
+        &self,
+        node: NodeId,
+        since: Instant,
+        change: Option<Change<'_>>,
+    ) -> Option<&'s Hindrance<'a>> {
+        let has_leader = change.is_some_and(|change| change.is_new_leader);
+        let needed = self.leg.hops.iter().filter(|hop| !has_leader || hop.from == node);
+        let ended = self.landmarks.hindrances.iter().filter(|fault| {
+            since < fault.to && fault.to <= self.leg.began_at && fault.from < self.now
+        });
+        ended.filter(|fault| needed.clone().any(|hop| fault.stops(*hop))).max_by_key(|it| it.to)
+    }
+}

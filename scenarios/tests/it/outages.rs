@@ -1,0 +1,145 @@
+//! The reasons of outages are checked by experiment: a wait shrinks with its setting.
+
+#![expect(clippy::unwrap_used, reason = "a test that cannot be set up must fail")]
+
+use std::ops::Range;
+
+use serde_json::{Value, json};
+
+use crate::folder::Folder;
+
+const CHAOS: [&str; 6] =
+    ["raft-chaos", "zab-chaos", "sentinel-chaos", "redis-cluster-chaos", "kafka-chaos", "es-chaos"];
+
+/// The outages of some runs, as `outcome.json` has them.
+struct Outages(Vec<Value>);
+
+impl Outages {
+    fn of(scenario: &str, changes: &[String], seeds: Range<u64>) -> Self {
+        let folder = Folder::new("outages");
+        let of_seed = |seed| {
+            let words = format!("{scenario} --seed {seed} --no-files --format json");
+            let options = changes.iter().flat_map(|change| ["--set", change]);
+            let output = folder.command(&words).args(options).output().unwrap();
+            let outcome: Value = serde_json::from_slice(&output.stdout)
+                .unwrap_or_else(|_| panic!("{}", String::from_utf8_lossy(&output.stderr)));
+            outcome[0]["outages"].as_array().unwrap().clone()
+        };
+        Self(seeds.flat_map(of_seed).collect())
+    }
+
+    fn parts(&self) -> impl Iterator<Item = &Value> {
+        self.0.iter().flat_map(|outage| outage["parts"].as_array().unwrap())
+    }
+
+    fn millis(&self, fits: impl Fn(&Value) -> bool) -> f64 {
+        self.parts().filter(|part| fits(part)).map(|part| part["length_ms"].as_f64().unwrap()).sum()
+    }
+
+    fn share(&self, fits: impl Fn(&Value) -> bool) -> f64 {
+        self.millis(fits) / self.millis(|_| true)
+    }
+}
+
+/// The value of a setting, if a part is a wait for it.
+fn value_of<'p>(part: &'p Value, setting: &str) -> Option<&'p str> {
+    let (name, value) = part["setting"].as_str()?.split_once(' ')?;
+    (name == setting && part["kind"] == "wait").then_some(value)
+}
+
+/// Half of `400`, `2s` or `150ms..300ms`, for `--set`.
+fn half(value: &str) -> Value {
+    if let Some((min, max)) = value.split_once("..") {
+        return json!({ "min": half(min), "max": half(max) });
+    }
+    let digits = value.trim_end_matches(char::is_alphabetic);
+    let number: u64 = digits.parse().unwrap();
+    match &value[digits.len()..] {
+        "" => json!(number / 2),
+        "s" => json!(format!("{}ms", number * 500)),
+        unit => json!(format!("{}{unit}", number / 2)),
+    }
+}
+
+/// Replaces the random faults of a chaos scenario, and its workload by one client that writes.
+fn scripted(steps: &Value) -> Vec<String> {
+    let workload = json!([
+        { "clients": "c1", "from": "1s", "every": "20ms", "keys": ["x", "b"], "mix": { "write": 1 } }
+    ]);
+    let fixed = ["chaos=null", "duration=12s"].map(str::to_owned);
+    fixed.into_iter().chain([format!("workload={workload}"), format!("steps={steps}")]).collect()
+}
+
+/// An experiment with `steps` must shorten the wait and the outages. One without them keeps the
+/// random faults, which another setting changes, so only its mean wait is compared.
+#[test]
+#[cfg_attr(unoptimized, ignore = "many seeds: cargo test --release")]
+fn each_wait_shrinks_if_its_setting_is_halved() {
+    let experiments: Vec<Value> =
+        serde_json::from_str(include_str!("../testdata/waits.json")).unwrap();
+    let mut wrong = Vec::new();
+    for experiment in &experiments {
+        let scenario = experiment["scenario"].as_str().unwrap();
+        let is_scripted = experiment["steps"].is_array();
+        let mut changes = if is_scripted { scripted(&experiment["steps"]) } else { Vec::new() };
+        let config = experiment["config"].as_object().into_iter().flatten();
+        changes.extend(config.map(|(name, value)| format!("config.{name}={value}")));
+        let seeds = if is_scripted { 0..4 } else { 0..16 };
+        let before = Outages::of(scenario, &changes, seeds.clone());
+        for setting in experiment["settings"].as_array().unwrap() {
+            let setting = setting.as_str().unwrap();
+            let Some(value) = before.parts().find_map(|part| value_of(part, setting)) else {
+                wrong.push(format!("{scenario}: no wait for {setting}"));
+                continue;
+            };
+            let halved = [&changes[..], &[format!("config.{setting}={}", half(value))]].concat();
+            let after = Outages::of(scenario, &halved, seeds.clone());
+            let is_wait = |part: &Value| value_of(part, setting).is_some();
+            let [wait, shorter] = [&before, &after].map(|outages| {
+                let count = outages.parts().filter(|part| is_wait(part)).count().max(1);
+                let divisor = if is_scripted { 1 } else { u32::try_from(count).unwrap() };
+                outages.millis(is_wait) / f64::from(divisor)
+            });
+            let [whole, rest] = [&before, &after].map(|outages| outages.millis(|_| true));
+            if shorter > 0.8 * wait || (is_scripted && rest >= whole) {
+                wrong.push(format!("{scenario} {setting}: {wait} → {shorter}, {whole} → {rest}"));
+            }
+        }
+    }
+    assert!(wrong.is_empty(), "{wrong:#?}");
+}
+
+#[test]
+#[cfg_attr(unoptimized, ignore = "many seeds: cargo test --release")]
+fn random_faults_leave_little_unexplained() {
+    for scenario in CHAOS {
+        let outages = Outages::of(scenario, &[], 0..12);
+        for outage in &outages.0 {
+            let parts = Outages(vec![outage.clone()]).millis(|_| true);
+            assert!((parts - outage["length_ms"].as_f64().unwrap()).abs() < 0.01, "{outage}");
+        }
+        let unknown = outages.share(|part| part["kind"] == "unknown");
+        let work = outages.share(|part| part["kind"] == "work");
+        assert!(unknown < 0.05 && work < 0.2, "{scenario}: {unknown}, {work}");
+    }
+}
+
+#[test]
+fn elections_that_a_fault_dooms_count_for_the_fault() {
+    let steps = json!([{ "at": "2s", "do": { "cut": { "from": "server" } }, "lasts": "3s" }]);
+    let outages = Outages::of("raft-chaos", &scripted(&steps), 0..2);
+    let share = outages.share(|part| part["kind"] == "fault");
+    assert!(share > 0.8, "{share}");
+}
+
+#[test]
+fn an_outage_without_an_end_names_the_voters_that_are_found() {
+    let steps = json!([{ "at": "2s", "do": { "crash": { "nodes": ["n1", "n2", "n3"] } } }]);
+    for scenario in ["raft-chaos", "zab-chaos", "es-chaos"] {
+        let outages = Outages::of(scenario, &scripted(&steps), 0..1);
+        let lack = "needs a majority of the voters n1, n2, n3, n4, n5, and finds n4, n5";
+        let share = outages.share(|part| part["why"].as_str().unwrap().ends_with(lack));
+        assert!(share > 0.7, "{scenario}: {:#?}", outages.0);
+        assert_eq!(outages.0.last().unwrap()["has_ended"], false);
+    }
+}
