@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use sim_engine::{Detail, EventId, EventKind, Trace, TraceEvent};
+use sim_engine::{Detail, EventId, EventKind, NodeId, Trace, TraceEvent};
 
 use super::draft::{Draft, Kind};
 use super::{Scene, words};
@@ -27,6 +27,13 @@ pub(super) fn thin_out(scene: &Scene<'_>, drafts: &mut Vec<Draft>) {
     };
     let is_fact = |draft: &Draft| matches!(draft.kind, Kind::Fact(_)) && draft.at >= first_fault;
     drafts.retain(|draft| !matches!(draft.kind, Kind::Fact(_)) || !is_routine(draft));
+    // The outages tell how long the operations of a client have kept failing.
+    let mut failures: BTreeMap<Option<NodeId>, usize> = BTreeMap::new();
+    drafts.retain(|draft| {
+        let count = failures.entry(draft.node).or_default();
+        *count += usize::from(draft.kind == Kind::Operation);
+        draft.kind != Kind::Operation || *count == 1 || !scene.has_workload()
+    });
     let mut cycles: BTreeMap<_, Vec<Vec<&TraceEvent>>> = BTreeMap::new();
     for draft in drafts.iter().filter(|draft| is_fact(draft)) {
         let Some(fact) = scene.causes.get(&draft.event).copied() else { continue };

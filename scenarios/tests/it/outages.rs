@@ -62,9 +62,10 @@ fn half(value: &str) -> Value {
 }
 
 /// Replaces the random faults of a chaos scenario, and its workload by one client that writes.
-fn scripted(steps: &Value) -> Vec<String> {
+fn scripted(steps: &Value, keys: Option<&Value>) -> Vec<String> {
+    let keys = keys.cloned().unwrap_or_else(|| json!(["x", "y"]));
     let workload = json!([
-        { "clients": "c1", "from": "1s", "every": "20ms", "keys": ["x", "b"], "mix": { "write": 1 } }
+        { "clients": "c1", "from": "1s", "every": "20ms", "keys": keys, "mix": { "write": 1 } }
     ]);
     let fixed = ["chaos=null", "duration=12s"].map(str::to_owned);
     fixed.into_iter().chain([format!("workload={workload}"), format!("steps={steps}")]).collect()
@@ -81,7 +82,8 @@ fn each_wait_shrinks_if_its_setting_is_halved() {
     for experiment in &experiments {
         let scenario = experiment["scenario"].as_str().unwrap();
         let is_scripted = experiment["steps"].is_array();
-        let mut changes = if is_scripted { scripted(&experiment["steps"]) } else { Vec::new() };
+        let script = experiment.get("steps").map(|steps| scripted(steps, experiment.get("keys")));
+        let mut changes = script.unwrap_or_default();
         let config = experiment["config"].as_object().into_iter().flatten();
         changes.extend(config.map(|(name, value)| format!("config.{name}={value}")));
         let seeds = if is_scripted { 0..4 } else { 0..16 };
@@ -127,7 +129,7 @@ fn random_faults_leave_little_unexplained() {
 #[test]
 fn elections_that_a_fault_dooms_count_for_the_fault() {
     let steps = json!([{ "at": "2s", "do": { "cut": { "from": "server" } }, "lasts": "3s" }]);
-    let outages = Outages::of("raft-chaos", &scripted(&steps), 0..2);
+    let outages = Outages::of("raft-chaos", &scripted(&steps, None), 0..2);
     let share = outages.share(|part| part["kind"] == "fault");
     assert!(share > 0.8, "{share}");
 }
@@ -136,7 +138,7 @@ fn elections_that_a_fault_dooms_count_for_the_fault() {
 fn an_outage_without_an_end_names_the_voters_that_are_found() {
     let steps = json!([{ "at": "2s", "do": { "crash": { "nodes": ["n1", "n2", "n3"] } } }]);
     for scenario in ["raft-chaos", "zab-chaos", "es-chaos"] {
-        let outages = Outages::of(scenario, &scripted(&steps), 0..1);
+        let outages = Outages::of(scenario, &scripted(&steps, None), 0..1);
         let lack = "needs a majority of the voters n1, n2, n3, n4, n5, and finds n4, n5";
         let share = outages.share(|part| part["why"].as_str().unwrap().ends_with(lack));
         assert!(share > 0.7, "{scenario}: {:#?}", outages.0);

@@ -33,6 +33,8 @@ pub struct Leadership {
     pub(super) idle_at: sim_engine::Instant,
     /// The last tick that the leader has missed because it waited for its disk.
     pub(super) missed_tick_at: Option<sim_engine::Instant>,
+    /// The commit index at the last heartbeat, and since when later entries wait behind it.
+    pub(super) stall: Option<(u64, sim_engine::Instant)>,
 }
 
 /// The replication progress of a peer.
@@ -85,6 +87,7 @@ impl Leadership {
             is_saving: false,
             idle_at: sim_engine::Instant::ZERO,
             missed_tick_at: None,
+            stall: None,
         };
         leadership.set_members(me, members, last_index);
         // The first CheckQuorum counts only replies to this leader.

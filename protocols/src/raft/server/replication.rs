@@ -54,6 +54,7 @@ impl Server {
     }
 
     pub(super) fn on_heartbeat_timeout(&mut self, cx: &mut Cx<'_>, out: &mut Out) {
+        self.explain_stall(cx, out);
         let Some(mut leader) = self.as_leader() else { return };
         leader.renew_lease(cx);
         leader.send_heartbeats(cx, out);

@@ -2,7 +2,7 @@
 
 use sim_engine::{NodeId, Wait, WaitKind};
 
-use super::{Cx, Role, Server};
+use super::{Cx, Out, Role, Server};
 use crate::kit::{caption, lack_of_voters};
 use crate::raft::config::Profile;
 use crate::raft::roles::Alarm;
@@ -46,6 +46,21 @@ impl Server {
             (_, None) => Wait::new(WaitKind::Attempt, caption!("{node} waits for a leader")),
         };
         by_election_timeout(cx, wait)
+    }
+
+    /// A leader that has committed nothing for an election timeout names those that follow it.
+    pub(super) fn explain_stall(&mut self, cx: &Cx<'_>, out: &mut Out) {
+        let Role::Leader(leadership) = &mut self.role else { return };
+        let is_behind = self.commit < self.durable.log.last_index();
+        let earlier = leadership.stall.filter(|(commit, _)| *commit == self.commit);
+        leadership.stall = is_behind.then(|| earlier.unwrap_or((self.commit, cx.monotonic())));
+        out.explain_wait(|| {
+            let Role::Leader(leadership) = &self.role else { return None };
+            let (_, since) = leadership.stall?;
+            let follows = |id| id == self.id || leadership.matched(self.id, id) > self.commit;
+            let is_long = cx.monotonic().since(since) >= cx.config().election_timeout.min;
+            (is_long && !self.members.is_quorum(follows)).then(|| self.lack_of_voters(follows))
+        });
     }
 
     pub(super) fn lack_of_voters(&self, takes_part: impl Fn(NodeId) -> bool) -> Wait {

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use sim_engine::{EventKind, Meaning, NodeId, TraceEvent, Wait, WaitKind};
+use sim_engine::{EventKind, Meaning, NodeId, RoleClass, TraceEvent, Wait, WaitKind};
 
 use super::faults::{self, Hindrance};
 use crate::sort::Sort;
@@ -28,6 +28,8 @@ pub(super) struct Change<'a> {
     pub(super) node: NodeId,
     /// Otherwise it matters only to the node and to those that ask it.
     pub(super) is_new_leader: bool,
+    /// A node that begins to campaign lets no attempt succeed.
+    pub(super) is_candidacy: bool,
 }
 
 impl<'a> Landmarks<'a> {
@@ -50,7 +52,9 @@ impl<'a> Landmarks<'a> {
                 _ => continue,
             };
             if !matches!(event.what, EventKind::Crashed { .. }) {
-                changes.push(Change { event, node, is_new_leader });
+                let is_candidacy = matches!(&event.what, EventKind::StateChanged(standing)
+                    if standing.class == RoleClass::Candidate && !standing.leads);
+                changes.push(Change { event, node, is_new_leader, is_candidacy });
             }
         }
         let arrivals = scene.messages.iter().filter_map(|message| match message.fate {

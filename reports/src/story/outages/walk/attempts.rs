@@ -132,7 +132,12 @@ impl<'s, 'a> Walk<'s, 'a> {
 
     pub(super) fn leave_for(&mut self, change: Change<'a>) -> Option<&'a TraceEvent> {
         self.give_back(change.event.at);
+        let hops = std::mem::take(&mut self.leg.hops);
         self.begin_leg(change.event.at);
+        if !change.is_new_leader {
+            // The same attempt needs these messages, too.
+            self.leg.hops = hops;
+        }
         if ended_rule(self.scene, change.event).is_none() {
             self.passed.insert(change.event.id);
         }
@@ -152,7 +157,7 @@ impl<'s, 'a> Walk<'s, 'a> {
             if change.node == node {
                 change.event.at < interval.to
             } else {
-                self.leg.hops.iter().any(is_asked)
+                !change.is_candidacy && self.leg.hops.iter().any(is_asked)
             }
         };
         recent.filter(|change| !self.passed.contains(&change.event.id)).find(matters).copied()
