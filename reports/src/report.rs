@@ -141,7 +141,8 @@ impl Report {
 
     /// The changed values and the mutant, if there are any.
     /// A value that is an object or a list is left to the command.
-    pub(crate) fn changes_text(&self) -> Option<String> {
+    #[doc(hidden)]
+    pub fn changes_text(&self) -> Option<String> {
         let brief = |change: &String| match change.split_once('=') {
             Some((path, json)) if json.starts_with(['{', '[']) => format!("another {path}"),
             _ => change.clone(),

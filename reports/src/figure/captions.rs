@@ -235,7 +235,7 @@ pub(super) fn description(frame: &Frame<'_>) -> String {
     let mut text = format!("Space-time diagram of {} nodes.", words::number(nodes));
     for step in &frame.story.steps {
         text.push(' ');
-        text.push_str(&step.sentence);
+        text.push_str(&words::full_stop(&step.sentence));
     }
     let is_told = |event| frame.story.steps.iter().any(|step| step.tells(event));
     let violations: Vec<_> = report::violations(scene.trace).map(|(event, _)| event).collect();

@@ -9,7 +9,7 @@ pub(crate) fn name(node_list: &NodeList<()>, id: NodeId) -> String {
 }
 
 /// Adds a missing full stop.
-pub(super) fn full_stop(text: &str) -> String {
+pub(crate) fn full_stop(text: &str) -> String {
     let text = text.trim();
     if text.ends_with(['.', '!', '?', '…', '。', '！', '？']) {
         text.to_owned()

@@ -40,7 +40,7 @@ fn unknown_columns(report: &Report) -> String {
     let meanings = trace.events.first().map_or(&[][..], |first| trace.meanings(first));
     let mut notes = String::new();
     for meaning in meanings {
-        let Meaning::Columns(columns) = meaning else { continue };
+        let (Meaning::Columns(columns) | Meaning::Tags(columns)) = meaning else { continue };
         let rows = trace.events.iter().flat_map(|event| match &event.what {
             EventKind::Viewed(view) => &view.rows[..],
             _ => &[],

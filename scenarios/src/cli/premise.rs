@@ -64,9 +64,8 @@ fn remove_fields(value: &mut Value, names: &[&str]) {
 
 /// Names the run by its changes, and leaves its captions to the protocol.
 pub(super) fn withdraw(report: &mut Report) {
-    let mutant = report.mutant.iter().map(|mutant| format!("mutant {mutant}"));
-    let changes: Vec<String> = report.changes.iter().cloned().chain(mutant).collect();
-    report.title = format!("{} with {}", report.scenario, changes.join(", "));
+    report.title =
+        format!("{} with {}", report.scenario, report.changes_text().unwrap_or_default());
     report.lesson.clear();
     for event in &mut report.trace.events {
         if let EventKind::Step { say, .. } = &mut event.what {
@@ -92,6 +91,7 @@ const fn is_of_lesson(meaning: &Meaning) -> bool {
             | Meaning::Measures { .. }
             | Meaning::Lanes(_)
             | Meaning::Columns(_)
+            | Meaning::Tags(_)
             | Meaning::Omits(_)
     )
 }

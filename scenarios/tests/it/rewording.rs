@@ -129,7 +129,9 @@ impl Words<'_> {
         match &mut meaning {
             Meaning::AboutMessages(name) | Meaning::AboutFacts(name) => self.rewrite(name),
             Meaning::Omits(kind) if kind.starts_with(char::is_uppercase) => self.rewrite(kind),
-            Meaning::Columns(names) => names.iter_mut().for_each(|name| self.rewrite(name)),
+            Meaning::Columns(names) | Meaning::Tags(names) => {
+                names.iter_mut().for_each(|name| self.rewrite(name))
+            }
             Meaning::Decisive { caption: Some(caption) } => {
                 *caption = format!("{} {FILLER}", self.backwards(caption));
             }

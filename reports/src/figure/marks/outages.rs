@@ -6,6 +6,7 @@ use super::sources::BELOW;
 use super::strips::{self, Colors, HEIGHT};
 use crate::figure::choose::Chosen;
 use crate::figure::layout::{Frame, Label, Mark, Rank, Room, Shape, Tag};
+use crate::lang::fragment;
 use crate::sort::Sort;
 use crate::story::outages::{Explained, Kind, Reason};
 use crate::story::{Scene, Window, words};
@@ -100,7 +101,9 @@ pub(super) fn marks(frame: &Frame<'_>) -> Vec<Mark> {
 fn note_below(stretch: &Stretch<'_>, rect: Rect) -> Option<Label> {
     let [_, _, shortest, length] = texts(stretch);
     let fits = |text: &str| Font::SMALL.width(text) + 60 < rect.w;
-    let tag = Tag::new(option(stretch).unwrap_or(&stretch.reason.clause), Font::SMALL, Token::Ink);
+    // The name of a setting is never translated.
+    let text = option(stretch).map_or(stretch.reason.clause.clone(), |name| fragment(name.into()));
+    let tag = Tag::new(text, Font::SMALL, Token::Ink);
     let lefts = [rect.x, rect.x + 150, rect.mid_x() - tag.rect.w / 2, rect.right() - tag.rect.w];
     let spots = lefts.map(|left| (left, rect.bottom() + 80, i64::from((left - rect.x).abs() / 20)));
     (fits(&length) && !fits(&shortest)).then(|| Label::new(Rank::Wait).form(tag, spots, 300))
