@@ -102,3 +102,19 @@ pub(super) fn for_successor(peer: NodeId, length: Duration) -> Wait {
 pub(super) fn for_end_of_pause() -> Wait {
     Wait::new(WaitKind::Deadline, caption!("{node} postpones commands after CLIENT PAUSE"))
 }
+
+pub(super) fn lack_of_replicas(replicas: Vec<NodeId>) -> Wait {
+    let what = if replicas.is_empty() {
+        caption!("{node} needs a replica to promote, and knows none")
+    } else {
+        caption!("{node} needs a replica to promote, and none of {replicas} qualifies", replicas)
+    };
+    Wait::new(WaitKind::Lack, what)
+}
+
+pub(super) fn lack_of_master(slot: u64, shard: Vec<NodeId>) -> Wait {
+    Wait::new(
+        WaitKind::Lack,
+        caption!("slot {slot} needs one of {shard} as its master", slot, shard),
+    )
+}

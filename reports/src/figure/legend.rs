@@ -110,7 +110,8 @@ fn bars(frame: &Frame<'_>, layout: &Layout) -> Vec<(LegendMark, String)> {
     } else if !epochs.is_empty() && !lexicon.epoch_sign.is_empty() {
         marks.push(hues(&epochs, lexicon.epoch));
     }
-    if let Some((name, sign)) = frame.scene.second_epoch().filter(|_| !epochs.is_empty()) {
+    let has_logs = !is_by_rows(frame.scene) && !epochs.is_empty();
+    if let Some((name, sign)) = frame.scene.second_epoch().filter(|_| has_logs) {
         let both = format!("{}: {}, {sign}: {name}", lexicon.epoch_sign, lexicon.epoch);
         marks.push((LegendMark::Nothing, both));
     }

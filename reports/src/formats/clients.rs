@@ -2,17 +2,19 @@
 
 use std::cmp::Reverse;
 
-use sim_engine::{Duration, Meaning, Outage};
+use sim_engine::{Duration, Instant, Meaning, Outage};
 
 use super::incident::most;
 use crate::preset::Detail;
 use crate::report::{Report, violations};
 use crate::sort::Sort;
 use crate::story::outages::{self, Explained};
-use crate::story::words;
+use crate::story::{faults, words};
 
-/// The most outages without `--detail full`. Random faults cause many.
+/// The most outages without `--detail full`.
 const OUTAGES_MAX: usize = 8;
+/// The most begins and ends of faults in a run whose outages are all explained.
+const FAULTS_MAX: usize = 14;
 /// The most reasons for one outage, and the share of it below which one is not told.
 const CAUSES_MAX: usize = 5;
 const SHARE_DIVISOR: u64 = 50;
@@ -39,11 +41,19 @@ impl Seen {
     }
 }
 
+/// Returns `true` if a run has so many faults that only its longest outage is explained.
+pub(super) fn is_brief(report: &Report) -> bool {
+    let mut times: Vec<Instant> = faults::all(&report.trace).iter().map(|fault| fault.at).collect();
+    times.dedup();
+    times.len() > most(report, FAULTS_MAX)
+}
+
 /// The outages, and the lost writes.
 pub(super) fn seen(report: &Report) -> Vec<Seen> {
     let mut outages = outages::of(report);
     outages.order_by(|found| Reverse(found.outage.length()));
-    let shorter = outages.split_off(outages.len().min(most(report, OUTAGES_MAX)));
+    let listed = if is_brief(report) { 1 } else { most(report, OUTAGES_MAX) };
+    let shorter = outages.split_off(outages.len().min(listed));
     outages.order_by(|found| found.outage.time.start);
     let seen = |found: &Explained| Seen {
         sentence: tell(report, &found.outage),

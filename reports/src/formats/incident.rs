@@ -77,7 +77,9 @@ fn fold_cycles(trace: &Trace, lines: &mut Vec<Line>) {
             return line.number.is_some();
         }
         counted.push(fact);
-        line.sentence = format!("{} {count}", line.sentence);
+        if !line.sentence.ends_with(&count) {
+            line.sentence = format!("{} {count}", line.sentence);
+        }
         true
     });
 }

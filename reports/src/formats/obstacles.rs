@@ -102,7 +102,9 @@ pub(super) fn all(report: &Report) -> Vec<Obstacle<'_>> {
     let is_followed = |lack: &Obstacle<'_>| {
         all.iter().any(|later| later.first_at > lack.first_at && later.nodes == lack.nodes)
     };
-    obstacles.retain(|own| !own.is_lack || !(is_told(&explained, own) || is_followed(own)));
+    let is_brief = super::clients::is_brief(report);
+    obstacles
+        .retain(|own| !own.is_lack || !(is_brief || is_told(&explained, own) || is_followed(own)));
     obstacles
 }
 

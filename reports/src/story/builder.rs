@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use sim_engine::{EventId, EventKind, Instant, NodeId, RoleClass, TraceEvent};
+use sim_engine::{EventId, EventKind, Instant, Meaning, NodeId, RoleClass, TraceEvent};
 
 use super::holdings::Holding;
 use super::lookup::ByNode;
@@ -103,6 +103,7 @@ impl<'a> Builder<'_, 'a> {
             }
             (Some(node), what) if node.index() < n => {
                 self.add_message(event, node, what);
+                self.add_new_master(event, node);
                 self.add_state(event, node, what);
             }
             (Some(_) | None, _) => {}
@@ -160,6 +161,23 @@ impl<'a> Builder<'_, 'a> {
         if let Some(i) = self.scene.message_indexes.get(&message) {
             let sent = &mut self.scene.messages[*i];
             sent.fate = fate(sent.sent_at);
+        }
+    }
+
+    /// A replica that turns to another leader begins a new state, although its role stays.
+    fn add_new_master(&mut self, step: &TraceEvent, node: NodeId) {
+        let is_master = |meaning: &&Meaning| matches!(meaning, Meaning::Replicates { .. });
+        let Some(master) = self.scene.trace.meanings(step).iter().find(is_master) else { return };
+        let open = self.scene.states.iter().rfind(|state| state.node == node);
+        let Some(mut state) = open.filter(|state| state.to == Instant::NEVER).cloned() else {
+            return;
+        };
+        let is_state = matches!(step.what, EventKind::StateChanged(_));
+        let old = state.meanings.iter_mut().find(|meaning| is_master(&&**meaning));
+        if let Some(old) = old.filter(|old| *old != master && !is_state) {
+            *old = master.clone();
+            self.leave(node, step.at);
+            self.scene.states.push(StateSpan { from: step.at, ..state });
         }
     }
 

@@ -1,6 +1,6 @@
 //! What happens again and again, which a story tells once, with its count.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use sim_engine::{Detail, EventId, EventKind, NodeId, Trace, TraceEvent};
 
@@ -13,27 +13,35 @@ const COUNT_MIN: usize = 3;
 /// A kind of fact is routine if it occurs this often before the first fault.
 const ROUTINE_MIN: usize = 8;
 
+/// Keeps the first failure of each client with a workload, and those that witness a violation. The
+/// outages tell how long its operations have kept failing.
+pub(super) fn keep_first_failures(scene: &Scene<'_>, drafts: &mut Vec<Draft>) {
+    let mut has_failed: BTreeSet<Option<NodeId>> = BTreeSet::new();
+    drafts.retain(|draft| {
+        let is_repeat = draft.kind == Kind::Operation && !has_failed.insert(draft.node);
+        !is_repeat || !scene.has_workload() || scene.chain.witness.contains(&draft.event)
+    });
+}
+
 /// Removes the captions of routine, and the later rounds of each cycle.
 pub(super) fn thin_out(scene: &Scene<'_>, drafts: &mut Vec<Draft>) {
     let Some(first_fault) = scene.first_fault() else { return };
     let mut usual: BTreeMap<Kind, usize> = BTreeMap::new();
-    for draft in drafts.iter().filter(|draft| draft.at < first_fault) {
-        *usual.entry(draft.kind).or_default() += 1;
+    let mut all: BTreeMap<Kind, usize> = BTreeMap::new();
+    for draft in drafts.iter() {
+        *usual.entry(draft.kind).or_default() += usize::from(draft.at < first_fault);
+        *all.entry(draft.kind).or_default() += 1;
     }
     // Facts of many nodes at the start of a run are no routine.
     let is_routine = |draft: &Draft| {
         let least = ROUTINE_MIN.max(scene.trace.node_list.len() + 1);
-        scene.has_workload() && usual.get(&draft.kind).is_some_and(|count| *count >= least)
+        let follows_operations = all[&draft.kind] >= least.max(scene.ops.len() / 2);
+        let is_usual =
+            usual[&draft.kind] >= least || (usual[&draft.kind] > 0 && follows_operations);
+        scene.has_workload() && is_usual
     };
     let is_fact = |draft: &Draft| matches!(draft.kind, Kind::Fact(_)) && draft.at >= first_fault;
     drafts.retain(|draft| !matches!(draft.kind, Kind::Fact(_)) || !is_routine(draft));
-    // The outages tell how long the operations of a client have kept failing.
-    let mut failures: BTreeMap<Option<NodeId>, usize> = BTreeMap::new();
-    drafts.retain(|draft| {
-        let count = failures.entry(draft.node).or_default();
-        *count += usize::from(draft.kind == Kind::Operation);
-        draft.kind != Kind::Operation || *count == 1 || !scene.has_workload()
-    });
     let mut cycles: BTreeMap<_, Vec<Vec<&TraceEvent>>> = BTreeMap::new();
     for draft in drafts.iter().filter(|draft| is_fact(draft)) {
         let Some(fact) = scene.causes.get(&draft.event).copied() else { continue };
@@ -47,6 +55,16 @@ pub(super) fn thin_out(scene: &Scene<'_>, drafts: &mut Vec<Draft>) {
     let repeated = cycles.into_values().flatten().filter(|cycle| cycle.len() >= COUNT_MIN);
     let later = repeated.flat_map(|cycle| cycle.into_iter().skip(1)).map(|fact| fact.id).into_set();
     drafts.retain(|draft| !is_fact(draft) || !later.contains(&draft.event));
+}
+
+/// Adds its count to the caption of each cycle, unless a violation is the subject.
+pub(super) fn add_counts(scene: &Scene<'_>, drafts: &mut [Draft]) {
+    let single = drafts.iter_mut().filter(|draft| draft.sources == [draft.event]);
+    for draft in single.filter(|_| scene.violation.is_none() && scene.first_fault().is_some()) {
+        if let Some((_, count)) = of(scene.trace, draft.event) {
+            draft.sentence = format!("{} {count}", words::full_stop(&draft.sentence));
+        }
+    }
 }
 
 /// Returns `true` if two facts of a node differ only in their numbers and times.
@@ -69,7 +87,7 @@ pub(crate) fn are_alike(one: &TraceEvent, two: &TraceEvent) -> bool {
 pub(crate) fn of(trace: &Trace, id: EventId) -> Option<(&TraceEvent, String)> {
     let is_fact = |event: &&TraceEvent| event.id == id && matches!(event.what, EventKind::Fact(_));
     let fact = trace.events.iter().find(is_fact)?;
-    let alike = trace.events.iter().filter(|other| are_alike(fact, other));
+    let alike = trace.events.iter().filter(|other| other.id >= id && are_alike(fact, other));
     let count = alike.clone().count();
     let last = words::moment(alike.last()?.at);
     (count >= COUNT_MIN).then(|| (fact, format!("This happens {count} times, last at {last}.")))

@@ -6,6 +6,8 @@ use super::words;
 
 /// The smallest group. Two nodes keep their own numbers in the figure.
 const NODES_MIN: usize = 3;
+/// With more captions of faults, two nodes share one, too.
+const FAULTS_MAX: usize = 5;
 
 /// An event that several nodes can have in common.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -27,6 +29,8 @@ impl Shared {
 
 /// Replaces each group by its first caption, so that the limit of steps hides none of its nodes.
 pub(super) fn merge(scene: &Scene<'_>, drafts: &mut Vec<Draft>) {
+    let faults = drafts.iter().filter(|draft| draft.sign.is_some()).count();
+    let is_crowded = faults > FAULTS_MAX && !scene.lesson.is_declared();
     let mut index = 0;
     while let Some(next) = drafts[index..].iter().position(|draft| draft.shared.is_some()) {
         index += next;
@@ -36,7 +40,7 @@ pub(super) fn merge(scene: &Scene<'_>, drafts: &mut Vec<Draft>) {
         let nodes: Vec<_> =
             members().filter(|draft| is_member(draft)).filter_map(|draft| draft.node).collect();
         let is_minor = scene.lesson.is_declared() && first.shared == Some(Shared::Restart);
-        let least = if is_minor { 2 } else { NODES_MIN };
+        let least = if is_minor || is_crowded { 2 } else { NODES_MIN };
         if let Some(shared) = first.shared.filter(|_| nodes.len() >= least) {
             let names = words::and_list(&words::names(&scene.trace.node_list, &nodes));
             let others = members().filter(|draft| is_member(draft)).skip(1);

@@ -184,6 +184,9 @@ impl Story {
         let untold = outside + drafts.len().saturating_sub(most);
         drafts.truncate(most);
         drafts.order_by(Draft::order);
+        if limit.is_some() && !scene.lesson.is_declared() && !scene.has_captions() {
+            cycles::add_counts(scene, &mut drafts);
+        }
         let steps = drafts.into_iter().zip(1..).map(|(draft, number)| StoryStep {
             number,
             at: draft.at,

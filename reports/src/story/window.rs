@@ -143,6 +143,8 @@ fn marks(scene: &Scene<'_>) -> Vec<(Instant, Mark)> {
     let downs = scene.downs.iter().map(|down| (down.from, Mark::Fault));
     let mut marks: Vec<_> = changes.chain(faults).chain(downs).collect();
     marks.order();
+    // Nodes that crash together are one fault.
+    marks.dedup_by(|later, earlier| later == earlier && later.1 == Mark::Fault);
     marks
 }
 

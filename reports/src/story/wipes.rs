@@ -1,7 +1,7 @@
 //! The disks that were erased. A wipe is no lasting fault: only its step is in the trace.
 
 use sim_engine::faults::DiskCondition;
-use sim_engine::{EventKind, NodeId, TraceEvent};
+use sim_engine::{EventKind, Instant, NodeId, TraceEvent};
 
 use super::scene::Scene;
 
@@ -21,7 +21,7 @@ pub(super) fn erased_by(event: &TraceEvent, scene: &Scene<'_>) -> Vec<NodeId> {
 
 /// True if the disk of a node is erased between this crash and its restart.
 pub(super) fn follows(crash: &TraceEvent, node: NodeId, scene: &Scene<'_>) -> bool {
-    let later = scene.events().filter(|other| other.id > crash.id);
+    let later = scene.events_between(crash.at, Instant::NEVER).filter(|other| other.id > crash.id);
     let mut while_down = later.take_while(|other| !begins_or_ends(other, node));
     while_down.any(|other| erased_by(other, scene).contains(&node))
 }

@@ -76,6 +76,11 @@ pub(crate) fn direction(
     }
 }
 
+/// The reason for an unknown outcome, without the remark that it is unknown.
+pub(super) fn without_outcome(why: &str) -> &str {
+    why.trim_end_matches(", outcome unknown")
+}
+
 /// Abbreviates three or more consecutive names: `n1–n3`, `n5`.
 pub(crate) fn ranges(names: &[String]) -> Vec<String> {
     let parts = |name: &str| {

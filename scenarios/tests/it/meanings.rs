@@ -188,7 +188,7 @@ fn faults_describe_their_begin_and_end() {
         (r#"{"delay": {"takes": "45ms"}}"#, "Messages take 45 ms.", "The delay of 45 ms ends."),
         (
             r#"{"delay": {"from": "n1", "takes": "45ms"}}"#,
-            "On some links, messages take 45 ms.",
+            "On the links from n1, messages take 45 ms.",
             "The delay of 45 ms ends.",
         ),
         (

@@ -77,7 +77,7 @@ fn scripted(steps: &Value, keys: Option<&Value>) -> Vec<String> {
 #[cfg_attr(unoptimized, ignore = "many seeds: cargo test --release")]
 fn each_wait_shrinks_if_its_setting_is_halved() {
     let experiments: Vec<Value> =
-        serde_json::from_str(include_str!("../testdata/waits.json")).unwrap();
+        serde_json::from_str(include_str!("../testdata/outages/waits.json")).unwrap();
     let mut wrong = Vec::new();
     for experiment in &experiments {
         let scenario = experiment["scenario"].as_str().unwrap();
@@ -144,4 +144,27 @@ fn an_outage_without_an_end_names_the_voters_that_are_found() {
         assert!(share > 0.7, "{scenario}: {:#?}", outages.0);
         assert_eq!(outages.0.last().unwrap()["has_ended"], false);
     }
+}
+
+#[test]
+fn incidents_are_put_down_to_their_causes() {
+    let mut wrong = Vec::new();
+    for (name, cause, least) in [
+        ("kafka-all-lose-power", "A is down", 0.7),
+        ("kafka-client-cut-off", "TCP pauses before it repeats a lost packet to A", 0.05),
+        ("kafka-last-member-gone", "p0 needs A as its leader", 0.8),
+        ("cluster-master-loses-power", "waits for a pong of n1", 0.8),
+        ("cluster-shard-gone", "slot 5461 needs one of n2, n5 as its master", 0.9),
+        ("sentinel-no-replica", "none of r2, r3 qualifies", 0.9),
+        ("sentinel-quorum-gone", "s1 waits for a reply of the master r1", 0.29),
+        ("es-slow-replica", "d2 has a disk fault", 0.9),
+        ("es-both-copies-gone", "it needs a copy of d1", 0.95),
+        ("etcd-all-down", "e1, e2 and e3 are down", 0.95),
+    ] {
+        let file = format!("{}/tests/testdata/outages/{name}.json", env!("CARGO_MANIFEST_DIR"));
+        let outages = Outages::of(&file, &[], 42..43);
+        let share = outages.share(|part| part["why"].as_str().unwrap().contains(cause));
+        wrong.extend((share < least).then(|| format!("{name}: {:?}", outages.0)));
+    }
+    assert!(wrong.is_empty(), "{wrong:#?}");
 }

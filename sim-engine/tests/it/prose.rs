@@ -45,7 +45,10 @@ const ALLOWED: [(&str, &str); 23] = [
     ("figure/tables/owners.rs", "table"),
     ("story/fault_words.rs", "declared"),
     ("story/why.rs", "fact"),
-    ("story/words.rs", "first_clauses fmt full_stop has_verb_of ranges rounded serialize two"),
+    (
+        "story/words.rs",
+        "first_clauses fmt full_stop has_verb_of ranges rounded serialize two without_outcome",
+    ),
     // `nodes_in` finds the nodes that a caption names, and `is_about` the invariant
     // that an unmet expectation names. Both are identifiers from the scenario.
     ("story/draft/mod.rs", "nodes_in predicate_of"),

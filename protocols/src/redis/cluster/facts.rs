@@ -88,6 +88,7 @@ pub enum ClusterFact {
     /// Another node has found that majority.
     #[fact(name = "fail", weight = 30, topics = FAILURES)]
     #[fact(means = Meaning::DeclaresFailed { peer: *peer, reporters: Vec::new() })]
+    #[fact(means = Meaning::Unblocks)]
     FailReceived { peer: NodeId, by: &'static str, from: NodeId },
     /// A failed node has replied.
     #[fact(weight = 40, topics = FAILURES)]

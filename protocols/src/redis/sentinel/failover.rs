@@ -181,6 +181,10 @@ impl Sentinel {
             let why = self.exclusions(cx);
             out.emit(Fact::Sentinel(SentinelEvent::NoGoodSlave { of, why }));
             self.explain_exclusions(cx, out);
+            out.explain_wait(|| {
+                let replicas = self.replicas.iter().map(|replica| replica.instance.node);
+                Some(waits::lack_of_replicas(replicas.collect()))
+            });
             self.abort_failover(cx, now, out);
             return;
         };

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use sim_engine::NodeId;
+use sim_engine::{Meaning, NodeId};
 
 use super::full_sync::new_id;
 use super::{MasterLink, Server};
@@ -68,6 +68,7 @@ impl Server {
             self.trim_pings(cx);
         }
         self.master = Some(link);
+        out.explain(|| Meaning::Replicates { leader: to });
         let is_demotion = was_master && self.backlog.is_some();
         out.emit(if is_demotion { Fact::Demoted { to } } else { Fact::ReplicaOf { master: to } });
         self.connect(cx, out);

@@ -17,7 +17,9 @@ pub(super) fn hops(scene: &Scene<'_>, drawn: &[usize], window: Window) -> Vec<us
         has_lanes && !is_omitted && !message.routine && window.holds(message.sent_at)
     };
     let mut missing = Vec::new();
-    for last in drawn.iter().map(|index| &scene.messages[*index]) {
+    // A reply that becomes the second head of its request would lose its label.
+    let has_no_label = |message: &&Message<'_>| scene.lesson.label_of_message(message.id).is_none();
+    for last in drawn.iter().map(|index| &scene.messages[*index]).filter(has_no_label) {
         let causes = std::iter::successors(scene.received(last.id), |hop| scene.received(hop.id));
         let mut gap = Vec::new();
         for hop in causes.take(HOPS_MAX + 1).take_while(|hop| has_room(hop)) {

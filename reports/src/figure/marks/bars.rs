@@ -62,7 +62,7 @@ fn shown_states(frame: &Frame<'_>, node: sim_engine::NodeId) -> Vec<StateSpan> {
             continue;
         }
         match shown.last_mut() {
-            Some(last) if last.standing == state.standing && last.to == state.from => {
+            Some(last) if is_continued(last, &state) => {
                 last.to = state.to;
             }
             Some(_) | None => shown.push(state),
@@ -79,6 +79,10 @@ fn shown_states(frame: &Frame<'_>, node: sim_engine::NodeId) -> Vec<StateSpan> {
         }
     }
     shown
+}
+
+fn is_continued(last: &StateSpan, next: &StateSpan) -> bool {
+    last.to == next.from && (last.standing, last.replicated()) == (next.standing, next.replicated())
 }
 
 /// What the epoch of a bar is called, and the epoch with its sign.
@@ -106,10 +110,7 @@ fn pill_text(frame: &Frame<'_>, states: &[StateSpan], bar: &Bar, is_known: bool)
     let (state, next, width) = (&states[0], states.get(1), bar.rect.w);
     let role = state.label();
     let is_hatched = bar.style == BarStyle::Hatched;
-    let followed = state.meanings.iter().find_map(|meaning| match meaning {
-        Meaning::Replicates { leader } => Some(format!("replica of {}", frame.name(*leader))),
-        _ => None,
-    });
+    let followed = state.replicated().map(|leader| format!("replica of {}", frame.name(leader)));
     if let Some(text) = followed.filter(|text| width > Font::PILL.width(text) + 400) {
         return Some(text);
     }

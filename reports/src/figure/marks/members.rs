@@ -38,6 +38,10 @@ fn rosters<'a>(scene: &Scene<'a>) -> Vec<Roster<'a>> {
             }
             let mut next = Roster { at: event.at, ..rosters[rosters.len() - 1].clone() };
             let old = std::mem::replace(&mut next.sets[place].1, now);
+            if !before.is_empty() && old != before.as_slice() {
+                // Two leaders keep sets of their own, and no band is true for both.
+                return Vec::new();
+            }
             if old != now.as_slice() {
                 has_changed |= !old.is_empty();
                 rosters.pop_if(|last| last.at == next.at);
@@ -55,23 +59,7 @@ pub(super) fn marks(frame: &Frame<'_>) -> Vec<Mark> {
     let rosters = rosters(frame.scene);
     let mut marks = Vec::new();
     for lane in &frame.lanes.list {
-        // A set that the bar of the node shows as its role is not repeated.
-        let has_role = |name: &&str| {
-            let mut states = frame.scene.states.iter();
-            states.any(|state| state.node == lane.node && state.standing.role == *name)
-        };
-        let roles: Vec<&str> = rosters
-            .iter()
-            .take(1)
-            .flat_map(|first| &first.sets)
-            .map(|set| set.0)
-            .filter(has_role)
-            .collect();
-        let sets = |roster: &Roster<'_>| {
-            let mut sets = roster.sets_of(lane.node);
-            sets.retain(|name| !roles.contains(name));
-            sets
-        };
+        let sets = |roster: &Roster<'_>| roster.sets_of(lane.node);
         let mut spells = rosters.chunk_by(|one, two| sets(one) == sets(two)).peekable();
         while let Some([first, ..]) = spells.next() {
             let until = spells.peek().map(|next| next[0].at);

@@ -2,7 +2,7 @@
 
 use std::cmp::Reverse;
 
-use super::sources::BELOW;
+use super::sources::{self, BELOW};
 use super::strips::{self, Colors, HEIGHT};
 use crate::figure::choose::Chosen;
 use crate::figure::layout::{Frame, Label, Mark, Rank, Room, Shape, Tag};
@@ -30,6 +30,9 @@ struct Stretch<'s> {
 /// The longest outages in the figure. A lesson draws its operations one by one, unless it has many.
 fn shown<'s>(scene: &'s Scene<'_>, chosen: &Chosen) -> Vec<&'s Explained> {
     if scene.lesson.omits("waits") || scene.has_captions() && !scene.has_workload() {
+        return Vec::new();
+    }
+    if sources::is_below_clients(scene) {
         return Vec::new();
     }
     let is_shown = |found: &&Explained| {
@@ -106,7 +109,9 @@ fn note_below(stretch: &Stretch<'_>, rect: Rect) -> Option<Label> {
     let tag = Tag::new(text, Font::SMALL, Token::Ink);
     let lefts = [rect.x, rect.x + 150, rect.mid_x() - tag.rect.w / 2, rect.right() - tag.rect.w];
     let spots = lefts.map(|left| (left, rect.bottom() + 80, i64::from((left - rect.x).abs() / 20)));
-    (fits(&length) && !fits(&shortest)).then(|| Label::new(Rank::Wait).form(tag, spots, 300))
+    // A longer note would stand below the next part.
+    (fits(&length) && !fits(&shortest) && tag.rect.w < 3 * rect.w / 2)
+        .then(|| Label::new(Rank::Wait).form(tag, spots, 300))
 }
 
 /// The name of its setting.

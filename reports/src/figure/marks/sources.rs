@@ -5,7 +5,7 @@ use sim_engine::{Instant, Meaning, NodeId};
 use super::strips::{self, Colors, HEIGHT};
 use crate::figure::layout::{Frame, Mark};
 use crate::story::facts::{self, Fact};
-use crate::story::words;
+use crate::story::{Scene, words};
 use crate::svg::{Px, Rect, Token};
 
 /// The distance of the top of the strip from the center of the lane.
@@ -45,6 +45,17 @@ pub(super) fn marks(frame: &Frame<'_>) -> Vec<Mark> {
         }
     }
     marks
+}
+
+/// Returns `true` if the place below the lanes of clients is taken.
+pub(super) fn is_below_clients(scene: &Scene<'_>) -> bool {
+    facts::all(scene).any(|fact| {
+        fact.meanings.iter().any(|meaning| match meaning {
+            Meaning::RoutesTo { .. } | Meaning::Lists { .. } => scene.is_client(fact.of),
+            Meaning::Snapshot { .. } => true,
+            _ => false,
+        })
+    })
 }
 
 fn source(frame: &Frame<'_>, fact: Fact<'_>) -> Option<Source> {

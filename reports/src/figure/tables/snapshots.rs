@@ -194,7 +194,7 @@ pub(super) fn during(scene: &Scene<'_>, at: Instant) -> String {
     let down: Vec<NodeId> = scene
         .downs
         .iter()
-        .filter(|down| covers(down.from, down.to))
+        .filter(|down| down.from <= at && down.to.is_none_or(|to| at < to))
         .map(|down| down.node)
         .collect();
     match down.as_slice() {

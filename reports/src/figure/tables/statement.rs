@@ -45,7 +45,9 @@ pub(super) fn sentence(
         if let Some(index) = shortest.filter(|_| gone.is_empty()) {
             return format!("The {word} agree up to {}.", positions.words(index));
         }
+        let is_empty = logs.iter().all(|log| log.is_empty()) && shot.snapshots.is_empty();
         return match (gone.as_slice(), logs.len()) {
+            ([], 2..) if is_empty => format!("The {word} are empty."),
             ([], 1) => format!("Only one of the {word} is available."),
             ([], 2) => format!("Both {word} agree."),
             ([], n) => format!("All {} {word} agree.", words::number(n)),

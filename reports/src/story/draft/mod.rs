@@ -236,6 +236,7 @@ impl<'a> Drafts<'_, 'a> {
     fn keep_decisions(&mut self) {
         const DECISION: i32 = 97;
         let scene = self.scene;
+        cycles::keep_first_failures(scene, &mut self.list);
         let Some(violation) = scene.violation else {
             return cycles::thin_out(scene, &mut self.list);
         };

@@ -105,7 +105,10 @@ impl Hindrance<'_> {
         let has = |nodes: &Option<Vec<NodeId>>, node: NodeId| {
             nodes.as_ref().is_none_or(|nodes| nodes.contains(&node))
         };
-        let is_on_link = |meaning: &Meaning| matches!(meaning, Meaning::HoldsUp { from, to } if has(from, hop.from) && has(to, hop.to));
+        let is_on_link = |meaning: &Meaning| match meaning {
+            Meaning::HoldsUp { from, to } => has(from, hop.from) && has(to, hop.to),
+            _ => false,
+        };
         meanings.iter().any(is_on_link) || self.affects(hop.to, NodePart::Processor)
     }
 }

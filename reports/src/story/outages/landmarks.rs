@@ -1,8 +1,8 @@
 //! What the way back from the end of an outage can meet: changes of nodes, waits and faults.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
-use sim_engine::{EventKind, Meaning, NodeId, RoleClass, TraceEvent, Wait, WaitKind};
+use sim_engine::{EventId, EventKind, Meaning, NodeId, RoleClass, TraceEvent, Wait, WaitKind};
 
 use super::faults::{self, Hindrance};
 use crate::sort::Sort;
@@ -17,6 +17,8 @@ pub(super) struct Landmarks<'a> {
     /// By time.
     pub(super) changes: Vec<Change<'a>>,
     pub(super) hindrances: Vec<Hindrance<'a>>,
+    /// For each sync, the oldest write that it has stored.
+    pub(super) first_writes: BTreeMap<EventId, &'a TraceEvent>,
     /// The longest time in nanoseconds that a message takes without being late.
     pub(super) transit_max: u64,
 }
@@ -64,8 +66,36 @@ impl<'a> Landmarks<'a> {
         let mut transits: Vec<u64> = arrivals.collect();
         transits.order();
         let median = transits.get(transits.len() / 2).copied().unwrap_or(0);
-        Self { changes, hindrances: faults::all(scene), transit_max: median * LATE_FACTOR }
+        Self {
+            changes,
+            hindrances: faults::all(scene),
+            first_writes: first_writes(scene),
+            transit_max: median * LATE_FACTOR,
+        }
     }
+}
+
+fn first_writes<'a>(scene: &Scene<'a>) -> BTreeMap<EventId, &'a TraceEvent> {
+    let mut disks: BTreeMap<NodeId, (u64, VecDeque<&TraceEvent>)> = BTreeMap::new();
+    let mut first_writes = BTreeMap::new();
+    for event in scene.events() {
+        let Some(node) = event.node else { continue };
+        match event.what {
+            EventKind::Written { .. } => disks.entry(node).or_default().1.push_back(event),
+            EventKind::Synced { writes } => {
+                let (stored, pending) = disks.entry(node).or_default();
+                let new = writes.checked_sub(std::mem::replace(stored, writes));
+                let new = new.and_then(|new| usize::try_from(new).ok()).unwrap_or(usize::MAX);
+                let first = pending.drain(..new.min(pending.len())).next();
+                first_writes.extend(first.map(|write| (event.id, write)));
+            }
+            EventKind::Crashed { .. } | EventKind::DiskFailed { .. } => {
+                disks.entry(node).or_default().1.clear();
+            }
+            _ => {}
+        }
+    }
+    first_writes
 }
 
 pub(super) fn waits<'a>(

@@ -2,11 +2,13 @@
 
 use sim_engine::{EventKind, Instant, Meaning, NodeId, TraceEvent, Wait, WaitKind};
 
-use super::faults::Hop;
+use super::Part;
+use super::faults::{Hindrance, Hop};
 use super::landmarks::ended_rule;
 use super::reason::{Kind, Reason};
 use super::walk::Walk;
-use crate::story::{Scene, Window};
+use crate::sort::Sort;
+use crate::story::{Scene, Window, words};
 
 /// The changes of a server after an attempt among which the end of its wait is looked for.
 const RULES_MAX: usize = 8;
@@ -15,9 +17,11 @@ const RULES_MAX: usize = 8;
 /// first, and then that obstacle.
 pub(super) fn explain_end(walk: &mut Walk<'_, '_>) {
     let span = walk.rest();
-    let Some((reason, first)) = obstacle(walk.scene, span, span) else {
-        if let Some((reason, from)) = fault(walk, span) {
-            walk.claim(from, reason);
+    let found = obstacle(walk.scene, span, span);
+    let Some((reason, first)) = found.or_else(|| obstacle_before(walk, span)) else {
+        if let Some(fault) = fault(walk, span) {
+            let reason = all_down(walk.scene, fault).unwrap_or_else(|| fault.reason.clone());
+            walk.claim(fault.from, reason);
         }
         return walk.follow(None);
     };
@@ -28,8 +32,79 @@ pub(super) fn explain_end(walk: &mut Walk<'_, '_>) {
             walk.claim(lack.from, reason.clone());
         }
     }
-    walk.claim(first.at, reason);
-    walk.follow(Some(first));
+    walk.claim(first.at, reason.clone());
+    let (reason, first) = earlier_lacks(walk, reason, first);
+    // A node reports its lack some time after the wait that has revealed it.
+    let changes = walk.landmarks.changes.iter().rev().map(|change| change.event);
+    let mut own = changes.filter(|event| event.node == first.node && event.id <= first.id);
+    let is_rule = |event: &&TraceEvent| ended_rule(walk.scene, event).is_some();
+    let is_periodic = matches!(first.what, EventKind::TimerFired { .. });
+    let rule = own.find(is_rule).filter(|rule| is_periodic && rule.at > span.from);
+    let begin = rule.unwrap_or(first);
+    walk.claim(begin.at, reason);
+    walk.follow(Some(begin));
+}
+
+/// Gives the time before a step the other things that its node has lacked. Returns the first.
+fn earlier_lacks<'a>(
+    walk: &mut Walk<'_, 'a>,
+    reason: Reason,
+    step: &'a TraceEvent,
+) -> (Reason, &'a TraceEvent) {
+    let mut first = (reason, step);
+    let rest = walk.rest();
+    let earlier = walk.scene.events_back_from(rest.to).take_while(|event| event.at >= rest.from);
+    for event in earlier.filter(|event| event.node == step.node && event.id < step.id) {
+        if let Some(lack) = obstacles_of(walk.scene, event).find(|found| found.is_lack()) {
+            first = (lack.reason(walk.scene), event);
+            walk.claim(event.at, first.0.clone());
+        }
+    }
+    first
+}
+
+/// What a node has found between the begin of a fault that still lasts and the outage. A client
+/// notices it only with its next operation.
+fn obstacle_before<'a>(walk: &Walk<'_, 'a>, span: Window) -> Option<(Reason, &'a TraceEvent)> {
+    let lasting = walk.landmarks.hindrances.iter().filter(|it| it.overlaps(span.from, span.to));
+    let from = lasting.map(|fault| fault.from).filter(|from| *from <= span.from).max()?;
+    obstacle(walk.scene, Window { from, to: span.from }, span)
+}
+
+/// If a server is down for good, so may others be that the client needs as much.
+fn all_down(scene: &Scene<'_>, fault: &Hindrance<'_>) -> Option<Reason> {
+    let for_good = scene.downs.iter().filter(|down| down.to.is_none() && down.from <= fault.from);
+    let mut nodes: Vec<NodeId> = for_good.map(|down| down.node).collect();
+    nodes.retain(|node| !scene.is_client(*node));
+    nodes.order();
+    let names = words::and_list(&words::names(&scene.trace.node_list, &nodes));
+    let is_among = nodes.len() > 1 && nodes.iter().any(|node| fault.is_down(*node));
+    is_among.then(|| Reason::new(Kind::Fault, format!("{names} are down")))
+}
+
+/// A reason, and the time from which it no longer holds.
+#[derive(Clone, Debug)]
+pub(super) struct Found {
+    pub(super) reason: Reason,
+    pub(super) until: Instant,
+}
+
+impl Found {
+    const fn lasting(reason: Reason) -> Self {
+        Self { reason, until: Instant::NEVER }
+    }
+
+    /// Replaces the reason of a part for as long as this one holds.
+    pub(super) fn parts(self, part: Part) -> Vec<Part> {
+        let until = self.until.clamp(part.span.from, part.span.to);
+        let own = Part { span: Window { to: until, ..part.span }, reason: self.reason };
+        let clause = "the client still waits for an attempt that a fault has stopped";
+        let rest = Part {
+            span: Window { from: until, ..part.span },
+            reason: Reason::new(Kind::Wait, clause),
+        };
+        [own, rest].into_iter().filter(|part| part.span.nanos() > 0).collect()
+    }
 }
 
 /// The last rule that has undone the progress of nodes after they had what they lacked.
@@ -69,12 +144,13 @@ fn obstacles_of<'a>(scene: &Scene<'a>, step: &'a TraceEvent) -> impl Iterator<It
 }
 
 /// Why the attempts in `span` have failed. A rule may have said so only once, earlier in `outage`.
-pub(super) fn reason_in(walk: &Walk<'_, '_>, span: Window, outage: Window) -> Option<Reason> {
+pub(super) fn reason_in(walk: &Walk<'_, '_>, span: Window, outage: Window) -> Option<Found> {
     let so_far = Window { from: outage.from, to: span.to };
+    let earlier = || obstacle(walk.scene, so_far, span).or_else(|| obstacle_before(walk, so_far));
     obstacle(walk.scene, span, span)
-        .map(|(reason, _)| reason)
+        .map(|(reason, _)| Found::lasting(reason))
         .or_else(|| of_attempt(walk, span))
-        .or_else(|| obstacle(walk.scene, so_far, span).map(|(reason, _)| reason))
+        .or_else(|| earlier().map(|(reason, _)| Found::lasting(reason)))
 }
 
 /// The last thing that a node has lacked in `searched`, or else the last rule that has refused,
@@ -133,7 +209,7 @@ impl<'a> Obstacle<'a> {
 
 /// What has stopped the last attempt of the client in `span`: a fault, or else a rule for which its
 /// server was waiting at that time.
-pub(super) fn of_attempt(walk: &Walk<'_, '_>, span: Window) -> Option<Reason> {
+pub(super) fn of_attempt(walk: &Walk<'_, '_>, span: Window) -> Option<Found> {
     let waiting_server = || {
         let (at, server) = attempts(walk, span).last()?;
         let changes = &walk.landmarks.changes;
@@ -142,10 +218,11 @@ pub(super) fn of_attempt(walk: &Walk<'_, '_>, span: Window) -> Option<Reason> {
         own.find_map(|change| {
             let rule = ended_rule(walk.scene, change.event)?;
             let has_begun = change.event.at.since(at) <= rule.length?;
-            has_begun.then(|| Reason::declared(walk.scene, server, rule))
+            has_begun.then(|| Found::lasting(Reason::declared(walk.scene, server, rule)))
         })
     };
-    fault(walk, span).map(|(reason, _)| reason).or_else(waiting_server)
+    let found = |fault: &Hindrance<'_>| Found { reason: fault.reason.clone(), until: fault.to };
+    fault(walk, span).map(found).or_else(waiting_server)
 }
 
 /// The times at which the client has turned to a server.
@@ -157,12 +234,12 @@ fn attempts(walk: &Walk<'_, '_>, span: Window) -> impl Iterator<Item = (Instant,
     })
 }
 
-/// The fault that has stopped the last attempt of the client in `span`, and its begin.
-fn fault(walk: &Walk<'_, '_>, span: Window) -> Option<(Reason, Instant)> {
+/// The fault that has stopped the last attempt of the client in `span`.
+fn fault<'s, 'a>(walk: &Walk<'s, 'a>, span: Window) -> Option<&'s Hindrance<'a>> {
     let stopped = attempts(walk, span).filter_map(|(at, to)| {
         let there = Hop { from: walk.client, to };
         let mut active = walk.landmarks.hindrances.iter().filter(|it| it.from <= at && at < it.to);
         active.find(|fault| fault.stops(there) || fault.stops(there.back()))
     });
-    stopped.last().map(|fault| (fault.reason.clone(), fault.from))
+    stopped.last()
 }

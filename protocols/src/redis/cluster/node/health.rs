@@ -63,6 +63,11 @@ impl Member {
                 }
                 Health::Uncovered(slot) => {
                     out.explain(|| Obstacle::Uncovered.meaning(cx.config()));
+                    out.explain_wait(|| {
+                        let owner = self.conf().map.owner(slot)?;
+                        let shard = [owner].into_iter().chain(self.replicas_of(owner));
+                        Some(waits::lack_of_master(slot.into(), shard.collect()))
+                    });
                     ClusterFact::Uncovered { slot: slot.into(), is_master }
                 }
                 Health::Minority(reachable) => {

@@ -112,8 +112,8 @@ impl<'s, 'a> Walk<'s, 'a> {
             (true, true) => {
                 let span = Window { from: since, to: self.now };
                 let of_server =
-                    standstill::of_attempt(self, span).filter(|it| it.kind == Kind::Wait);
-                self.claim(since, of_server.unwrap_or_else(Reason::failing));
+                    standstill::of_attempt(self, span).filter(|it| it.reason.kind == Kind::Wait);
+                self.claim(since, of_server.map_or_else(Reason::failing, |found| found.reason));
             }
             (true, false) if interval.kind == WaitKind::Pause => {
                 // Periodic work has gone on all the time, so only its last pause has held it up.
@@ -123,7 +123,9 @@ impl<'s, 'a> Walk<'s, 'a> {
             // An attempt that has led to no success has another reason, if one is known.
             (false, true) if self.leg.is_guess || count > 1 => {
                 let span = Window { from: since, to: self.now };
-                self.claim(since, standstill::of_attempt(self, span).unwrap_or(reason));
+                let found = standstill::of_attempt(self, span);
+                self.claim(found.as_ref().map_or(since, |found| found.until), reason.clone());
+                self.claim(since, found.map_or(reason, |found| found.reason));
             }
             _ => self.claim(since, reason),
         }

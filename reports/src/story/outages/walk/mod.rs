@@ -106,7 +106,10 @@ impl<'s, 'a> Walk<'s, 'a> {
 
     /// The end of the operation that is open now, or else the begin of the next one.
     fn activity_of_client(&self) -> Option<&'a TraceEvent> {
-        let own = self.scene.ops.iter().filter(|op| op.client == self.client);
+        let ops = &self.scene.ops;
+        let begun = ops.partition_point(|op| op.from < self.now);
+        let open = ops[..begun].iter().rposition(|op| op.client == self.client).unwrap_or(begun);
+        let own = ops[open..].iter().filter(|op| op.client == self.client);
         let events = own.flat_map(|op| [Some((op.from, op.invoked)), op.end.map(|e| (e.0, e.1))]);
         let (_, event) = events.flatten().find(|(at, _)| *at >= self.now)?;
         self.scene.causes.get(&event).copied()
@@ -125,11 +128,15 @@ impl<'s, 'a> Walk<'s, 'a> {
             }
         }
         join_equal(&mut parts);
-        for part in parts.iter_mut().filter(|part| part.reason == Reason::failing()) {
-            if let Some(reason) = standstill::reason_in(&self, part.span, self.outage) {
-                part.reason = reason;
+        let resolve = |part: Part| {
+            let is_open = part.reason == Reason::failing();
+            let found = is_open.then(|| standstill::reason_in(&self, part.span, self.outage));
+            match found.flatten() {
+                Some(found) => found.parts(part),
+                None => vec![part],
             }
-        }
+        };
+        let mut parts: Vec<Part> = parts.into_iter().flat_map(resolve).collect();
         join_equal(&mut parts);
         parts
     }
@@ -165,7 +172,7 @@ impl<'s, 'a> Walk<'s, 'a> {
                 match cause.node.filter(|sender| *sender != node) {
                     Some(from) => self.on_hop(Hop { from, to: node }, cause, event),
                     None => {
-                        self.on_disk(node, cause.at, event.at);
+                        self.on_own_cause(node, cause, event);
                         Some(cause)
                     }
                 }
@@ -173,21 +180,35 @@ impl<'s, 'a> Walk<'s, 'a> {
         }
     }
 
-    /// The first write since the previous sync, or else that sync.
+    /// The write that a sync has taken longest to store, if a fault of the disk has held it up.
+    /// Otherwise the last one.
     fn begin_of_sync(&self, node: NodeId, synced: &TraceEvent) -> Option<&'a TraceEvent> {
-        let earlier = self.scene.events_back_from(synced.at);
-        let mut first_write = None;
-        for event in earlier.filter(|event| event.node == Some(node) && event.id < synced.id) {
-            match event.what {
-                EventKind::Written { forced, .. } if forced || first_write.is_none() => {
-                    first_write = Some(event);
-                }
-                EventKind::Synced { .. } => return first_write.or(Some(event)),
-                EventKind::Started { .. } => break,
-                _ => {}
-            }
+        let is_slow = |write: &&TraceEvent| {
+            let mut faults = self.landmarks.hindrances.iter();
+            faults.any(|it| it.affects(node, NodePart::Disk) && it.overlaps(write.at, synced.at))
+        };
+        let is_write = |event: &TraceEvent| matches!(event.what, EventKind::Written { .. });
+        let first = self.landmarks.first_writes.get(&synced.id).copied().filter(is_slow);
+        first.or_else(|| self.last_of(node, synced.at, synced.id, is_write))
+    }
+
+    /// A connection comes up or is reset because of what the node itself has sent. Anything else
+    /// has waited for its disk.
+    fn on_own_cause(&mut self, node: NodeId, cause: &TraceEvent, event: &TraceEvent) {
+        let (EventKind::Sent { to, .. } | EventKind::Dialed { to, .. }) = cause.what else {
+            return self.on_disk(node, cause.at, event.at);
+        };
+        let hop = Hop { from: node, to };
+        let span = Window { from: cause.at, to: event.at };
+        let peer = words::name(&self.scene.trace.node_list, to);
+        let pause = format!("TCP pauses before it repeats a lost packet to {peer}");
+        let pause = Reason::new(Kind::Fault, pause);
+        let stops = |fault: &Hindrance<'_>| fault.stops(hop) || fault.stops(hop.back());
+        let delays = |fault: &Hindrance<'_>| fault.may_delay(hop) || fault.may_delay(hop.back());
+        if span.nanos() > 2 * self.landmarks.transit_max {
+            let _ = self.blame(span, stops, pause.clone()) || self.blame(span, delays, pause);
         }
-        first_write
+        self.claim(span.from, Reason::work());
     }
 
     fn last_of(
