@@ -14,7 +14,7 @@ use crate::story::{faults, words};
 /// The most outages without `--detail full`.
 const OUTAGES_MAX: usize = 8;
 /// The most begins and ends of faults in a run whose outages are all explained.
-const FAULTS_MAX: usize = 14;
+const FAULTS_MAX: usize = 10;
 /// The most reasons for one outage, and the share of it below which one is not told.
 const CAUSES_MAX: usize = 5;
 const SHARE_DIVISOR: u64 = 50;

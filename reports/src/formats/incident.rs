@@ -123,7 +123,9 @@ fn add_roles(report: &Report, faults: &mut [faults::Told]) {
     for fault in faults {
         for restart in fault.events.iter().filter_map(|id| scene.causes.get(id)) {
             if let Some((node, role)) = restart.node.zip(returns::role_after(&scene, restart)) {
-                let name = words::name(&report.trace.node_list, node);
+                let is_alone = fault.events.len() == 1;
+                let name =
+                    if is_alone { "It".into() } else { words::name(&scene.trace.node_list, node) };
                 fault.sentence = format!("{} {name} returns as {role}.", fault.sentence);
             }
         }
@@ -196,11 +198,13 @@ fn new_leaders(report: &Report) -> impl Iterator<Item = (&TraceEvent, String)> {
     let trace = &report.trace;
     let first_fault = faults::all(trace).first().map(|fault| fault.id);
     let mut leaders = BTreeSet::new();
+    let mut starts = BTreeMap::new();
     trace.events.iter().filter_map(move |event| {
         let node = event.node.filter(|node| !trace.node_list.node_spec(*node).is_client)?;
         let role = match &event.what {
             EventKind::StateChanged(standing) => standing.leads.then_some(standing.role),
             EventKind::Crashed { .. } => None,
+            EventKind::Started { .. } => return starts.insert(node, event.at).and(None),
             _ => return None,
         };
         let Some(role) = role else {
@@ -208,6 +212,9 @@ fn new_leaders(report: &Report) -> impl Iterator<Item = (&TraceEvent, String)> {
             return None;
         };
         let is_new = leaders.insert(node) && first_fault.is_some_and(|fault| fault < event.id);
-        is_new.then(|| (event, format!("{} is now {role}.", words::name(&trace.node_list, node))))
+        // Its restart tells that.
+        let returns = starts.get(&node) == Some(&event.at);
+        (is_new && !returns)
+            .then(|| (event, format!("{} is now {role}.", words::name(&trace.node_list, node))))
     })
 }

@@ -16,6 +16,7 @@ pub(super) fn hops(scene: &Scene<'_>, drawn: &[usize], window: Window) -> Vec<us
         let is_omitted = scene.lesson.omits(message.kind);
         has_lanes && !is_omitted && !message.routine && window.holds(message.sent_at)
     };
+    let has_requests = !scene.lesson.omits("messages");
     let mut missing = Vec::new();
     // A reply that becomes the second head of its request would lose its label.
     let has_no_label = |message: &&Message<'_>| scene.lesson.label_of_message(message.id).is_none();
@@ -26,7 +27,7 @@ pub(super) fn hops(scene: &Scene<'_>, drawn: &[usize], window: Window) -> Vec<us
             let Some(index) = index_of(hop) else { break };
             let is_drawn = drawn.contains(&index) || missing.contains(&index);
             gap.extend((!is_drawn).then_some(index));
-            let is_request = hop.from == last.to && scene.is_client(hop.from);
+            let is_request = hop.from == last.to && scene.is_client(hop.from) && has_requests;
             if is_drawn || is_request {
                 if missing.len() + gap.len() <= ARROWS_MAX {
                     missing.append(&mut gap);

@@ -9,7 +9,7 @@ use crate::figure::layout::{Frame, Label, Mark, Rank, Room, Shape, Tag};
 use crate::lang::fragment;
 use crate::sort::Sort;
 use crate::story::outages::{Explained, Kind, Reason};
-use crate::story::{Scene, Window, words};
+use crate::story::{Scene, Window, episode, words};
 use crate::svg::{Font, Rect, Token};
 
 /// The most outages of a figure, and the most parts of them for which the axis makes room.
@@ -32,7 +32,9 @@ fn shown<'s>(scene: &'s Scene<'_>, chosen: &Chosen) -> Vec<&'s Explained> {
     if scene.lesson.omits("waits") || scene.has_captions() && !scene.has_workload() {
         return Vec::new();
     }
-    if sources::is_below_clients(scene) {
+    // A violation among many faults needs all the room.
+    let is_crowded = scene.violation.is_some() && episode::is_needed(scene);
+    if is_crowded || sources::is_below_clients(scene) {
         return Vec::new();
     }
     let is_shown = |found: &&Explained| {

@@ -16,6 +16,7 @@ mod plan;
 pub(crate) mod replay;
 pub(crate) mod run;
 mod run_files;
+mod runs;
 pub(crate) mod show;
 pub(crate) mod shrink;
 mod summaries;

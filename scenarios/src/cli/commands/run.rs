@@ -9,22 +9,15 @@ use reports::comparison::{Compared, Comparison};
 use reports::lang::translate;
 use reports::{Report, Story};
 
-use crate::cli::answer::{Answer, MET, UNDECIDED, UNMET, io_problem};
+use crate::cli::answer::{Answer, MET, UNDECIDED, UNMET};
 use crate::cli::args::{Detail, Format as Printed, Preset, RunArguments};
-use crate::cli::chart_figure::Charted;
 use crate::cli::commands::contrast::contrast;
-use crate::cli::commands::run_files::{
-    locate_engine, name_files, name_logs, other_files, write_files,
-};
-use crate::cli::exports::{
-    Kind, choose_picture, draft_exports, draft_pictures, exports, light_figure,
-};
-use crate::cli::program::localize;
+use crate::cli::commands::run_files::locate_engine;
+use crate::cli::commands::runs::Runs;
+use crate::cli::exports::{Kind, draft_exports, exports};
 use crate::cli::{
-    captions, charts, command, comparison, engine, files, folder, input, output, panic, premise,
-    progress,
+    captions, command, comparison, engine, folder, input, output, panic, premise, progress,
 };
-use crate::compare::compared;
 #[cfg(unix)]
 use crate::external::results as program_results;
 use crate::scenario::Scenario;
@@ -51,73 +44,28 @@ pub(super) fn answer_for(
 ) -> Result<Answer, Problem> {
     let exports = exports(&arguments.exports, arguments.format)?;
     let _language = arguments.language.load()?.enter(Some(scenario));
-    let seed = arguments.seed.unwrap_or(scenario.seed());
-    let systems = prepared(scenario, seed, arguments)?;
-    let has_pictures = check_exports(&exports, &systems, arguments)?;
-    let folder = (!arguments.no_files).then(|| folder(arguments, scenario, seed)).transpose()?;
-    crate::cli::advice::before_run_of(systems.iter().map(node_count).max().unwrap_or(0));
-    let mut reports = reports(scenario, &systems, seed, arguments)?;
-    if !has_texts {
-        reports.iter_mut().for_each(premise::withdraw);
-    }
-    if let Some(folder) = &folder {
-        name_files(&mut reports, folder);
-        name_logs(&mut reports, &systems, folder);
-    }
-    let is_changed =
-        !arguments.sets.is_empty() || arguments.randomize || arguments.mutant.is_some();
-    let declared = charts::of_run(&systems, seed, is_changed)?;
-    let is_drawn = folder.is_some() || !exports.is_empty();
-    let charted = Charted::of(&systems[0].scenario, if is_drawn { &reports } else { &[] })?;
-    let is_measured = arguments.charts || (reports.len() > 1 && declared.is_empty());
+    let mut runs = Runs::simulate(scenario, arguments, has_texts, &exports)?;
     // The exports are drafted first: no file is left behind if one of them fails.
-    let (exported, mut drafts) = draft_exports(&exports, &reports, charted.as_ref())?;
-    locate_engine(&mut reports);
-    let measured = compared(scenario, if is_measured { &reports } else { &[] });
+    let (exported, mut drafts) = draft_exports(&exports, &runs.reports, runs.charted.as_ref())?;
+    locate_engine(&mut runs.reports);
+    let measured = runs.measure();
     let too_long = if measured.is_none() { comparison::TOO_LONG } else { "" };
     let measured = measured.unwrap_or_default();
-    let code = code(&reports);
-    let mut others = files::Files::default();
-    if folder.is_some() || has_pictures {
-        others = other_files(scenario, &systems, &reports, &measured, &declared, charted.as_ref());
-    }
-    if has_pictures {
-        let has_own_figure = reports.len() == 1 || charted.is_some();
-        let svg = match choose_picture(arguments.picture.as_deref(), &others, has_own_figure)? {
-            Some(svg) => svg,
-            None => light_figure(&reports, charted.as_ref())?,
-        };
-        draft_pictures(&exports, &svg, &mut drafts)?;
-    }
-    let written = folder.as_ref().map_or(Ok(Vec::new()), |it| write_files(&reports, others, it));
-    let keep = |stories| {
-        drafts.keep().map(|()| stories).map_err(|(path, error)| io_problem(&path, &error))
-    };
-    let stories = match written.and_then(keep) {
+    let others = runs.draw(&measured, &exports, &mut drafts)?;
+    let code = code(&runs.reports);
+    let stories = match runs.write(others, drafts) {
         Ok(stories) => stories,
-        Err(problem) if code == UNMET => {
-            return Ok(unwritten(&reports, &problem));
-        }
+        Err(problem) if code == UNMET => return Ok(unwritten(&runs.reports, &problem)),
         Err(problem) => return Err(problem),
     };
-    let out = match (exported, arguments.format) {
-        (Some(exported), _) => exported,
-        (None, Printed::Json) if measured.is_empty() => output::outcomes(&reports),
-        (None, Printed::Json) => comparison::json(&measured),
-        (None, Printed::Text) if !declared.is_empty() => {
-            localize(&charts::text(&declared, &reports, folder.as_deref()))
-        }
-        (None, Printed::Text) => {
-            localize(&text(scenario, &reports, &stories, &measured, folder.as_deref()))
-        }
-    };
-    let notes = drawn(&systems) + &notes(&reports, arguments) + too_long;
-    let notes = notes + &advice(scenario, &reports, arguments, has_texts);
-    Ok(with_results(Answer { out, notes, code }, &systems, arguments))
+    let out = exported.unwrap_or_else(|| runs.print(&stories, &measured));
+    let notes = drawn(&runs.systems) + &notes(&runs.reports, arguments) + too_long;
+    let notes = notes + &advice(scenario, &runs.reports, arguments, has_texts);
+    Ok(with_results(Answer { out, notes, code }, &runs.systems, arguments))
 }
 
 /// Checks that the exports fit the systems. Returns true if one of them is a picture.
-fn check_exports(
+pub(super) fn check_exports(
     exports: &[(Kind, String)],
     systems: &[Randomized],
     arguments: &RunArguments,
@@ -133,7 +81,7 @@ fn check_exports(
     Ok(pictures > 0)
 }
 
-fn node_count(system: &Randomized) -> usize {
+pub(super) fn node_count(system: &Randomized) -> usize {
     let file = &system.scenario.file;
     let index = file.systems.iter().position(|own| own.name == system.prepared.system);
     index.and_then(|index| partitura::check::nodes_of(file, index).ok()).map_or(0, |all| all.len())
@@ -155,7 +103,7 @@ fn advice(
     }
 }
 
-fn reports(
+pub(super) fn reports(
     scenario: &Scenario,
     systems: &[Randomized],
     seed: u64,
@@ -200,7 +148,7 @@ fn unwritten(reports: &[Report], problem: &Problem) -> Answer {
 }
 
 /// The reports and their comparison. Of lost writes, holders and lists, only the latter is printed.
-fn text(
+pub(super) fn text(
     scenario: &Scenario,
     reports: &[Report],
     stories: &[Option<Story>],
@@ -256,7 +204,7 @@ fn drawn(systems: &[Randomized]) -> String {
     out
 }
 
-fn prepared(
+pub(super) fn prepared(
     scenario: &Scenario,
     seed: u64,
     arguments: &RunArguments,
@@ -318,7 +266,11 @@ const fn page(preset: Preset) -> reports::figure::Preset {
     }
 }
 
-fn folder(arguments: &RunArguments, scenario: &Scenario, seed: u64) -> Result<PathBuf, Problem> {
+pub(super) fn folder(
+    arguments: &RunArguments,
+    scenario: &Scenario,
+    seed: u64,
+) -> Result<PathBuf, Problem> {
     let name = format!("{}-{seed}", folder::scenario_name(scenario));
     let name = folder::randomized(name, arguments.randomize);
     let usual = folder::of_run(&name, &arguments.sets, arguments.mutant.as_deref());
