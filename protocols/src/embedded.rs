@@ -56,7 +56,9 @@ impl<N: Node> Embedded<N> {
 /// Returns the nodes with their roles in an embedded protocol.
 pub(crate) fn converted<H, R: Role>(node_list: &NodeList<H>, convert: fn(&H) -> R) -> NodeList<R> {
     let node_specs = node_list.iter().map(|(_, host)| {
-        let (name, place, role) = (host.name.clone(), host.place.clone(), convert(&host.role));
+        let name = host.name.clone();
+        let place = host.place.clone();
+        let role = convert(&host.role);
         NodeSpec { name, place, kind: role.kind().to_owned(), is_client: role.is_client(), role }
     });
     NodeList::new(node_specs.collect())

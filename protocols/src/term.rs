@@ -21,7 +21,8 @@ impl Term {
 
     /// Declares the term on the monotonic clock.
     pub(crate) const fn meaning(self, name: &'static str, holder: Option<NodeId>) -> Meaning {
-        let (since, length) = (self.since, Some(self.length));
+        let since = self.since;
+        let length = Some(self.length);
         Meaning::Term { name, holder, since, length, is_by_time_of_day: false }
     }
 
@@ -31,13 +32,15 @@ impl Term {
         name: &'static str,
         holder: Option<NodeId>,
     ) -> Meaning {
-        let (since, length) = (self.since, Some(self.length));
+        let since = self.since;
+        let length = Some(self.length);
         Meaning::Term { name, holder, since, length, is_by_time_of_day: true }
     }
 
     /// Declares something that no clock ends.
     pub(crate) const fn endless(name: &'static str, holder: NodeId) -> Meaning {
-        let (holder, since) = (Some(holder), Instant::ZERO);
+        let holder = Some(holder);
+        let since = Instant::ZERO;
         Meaning::Term { name, holder, since, length: None, is_by_time_of_day: false }
     }
 

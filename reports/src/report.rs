@@ -246,7 +246,9 @@ mod tests {
     fn an_unexpected_violation_is_the_headline() {
         let mut report = sample::split_brain();
         let mut violate = |index: usize, event, why: &str| {
-            let (at, why, witness) = (ms(event), why.to_owned(), vec![]);
+            let at = ms(event);
+            let why = why.to_owned();
+            let witness = vec![];
             report.outcome.invariants[index].violation =
                 Some(ViolationRecord { at, event: EventId(event), why, witness, exemption: None });
         };

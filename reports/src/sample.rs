@@ -105,7 +105,8 @@ impl Script {
             Some(rest) => (true, rest),
             None => (false, label),
         };
-        let (from, to) = (self.id(from), self.id(to));
+        let from = self.id(from);
+        let to = self.id(to);
         let epoch = (epoch > 0).then_some(epoch);
         let what = EventKind::Sent {
             to,
@@ -261,7 +262,8 @@ fn outcome(trace: &Trace) -> Outcome {
     };
     let violation = |event: &TraceEvent| {
         let EventKind::Violated { why, witness, .. } = &event.what else { return None };
-        let (why, witness) = (why.clone(), witness.clone());
+        let why = why.clone();
+        let witness = witness.clone();
         Some(ViolationRecord { at: event.at, event: event.id, why, witness, exemption: None })
     };
     let violated = trace.events.iter().find_map(violation);

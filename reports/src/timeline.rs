@@ -34,7 +34,8 @@ pub(crate) struct Message {
 impl Item<'_> {
     /// The description without its node: `sends Vote to n2`.
     pub(crate) fn words(&self, nodes: &NodeList<()>) -> String {
-        let (text, name) = (&self.text, |id| words::name(nodes, id));
+        let text = &self.text;
+        let name = |id| words::name(nodes, id);
         match self.kind {
             Kind::Sent(message) => format!("sends {text} to {}", name(message.to)),
             Kind::Delivered(message) => format!("receives {text} from {}", name(message.from)),

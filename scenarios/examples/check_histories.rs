@@ -29,7 +29,8 @@ fn files(folder: &Path, found: &mut Vec<PathBuf>) {
 
 /// The verdict, the number of partitions and the shortest time of repeated checks.
 fn measure(model: Model, history: &ClientHistory) -> (Verdict, usize, Duration) {
-    let (mut shortest, first_start) = (Duration::MAX, Instant::now());
+    let mut shortest = Duration::MAX;
+    let first_start = Instant::now();
     loop {
         let start = Instant::now();
         let mut check = Linearizability::new(model, history).unwrap();
@@ -53,7 +54,8 @@ fn main() {
         let recorded = read(&text, None, model).unwrap();
         let (verdict, partitions, shortest) = measure(model, &recorded.history);
         let name = path.file_stem().unwrap().to_string_lossy().into_owned();
-        let (operations, micros) = (recorded.history.operations.len(), shortest.as_nanos() / 100);
+        let operations = recorded.history.operations.len();
+        let micros = shortest.as_nanos() / 100;
         println!(
             "{name}\t{operations}\t{partitions}\t{}\t{}.{}",
             verdict.word(),

@@ -26,7 +26,10 @@ fn main() -> ExitCode {
         return ExitCode::from(2);
     };
     let start = Instant::now();
-    let (mut tried, mut usable, mut panicked, mut longest) = (0_u64, 0_u64, 0_u64, Duration::ZERO);
+    let mut tried = 0_u64;
+    let mut usable = 0_u64;
+    let mut panicked = 0_u64;
+    let mut longest = Duration::ZERO;
     for number in from..to {
         if start.elapsed() > limit {
             break;

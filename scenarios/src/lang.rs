@@ -36,7 +36,8 @@ pub struct Translations {
 impl Translations {
     /// The files of the program and those at `paths`, which replace files of the same name.
     pub fn load(lang: Lang, paths: &[String]) -> Result<Self, Problem> {
-        let (mut files, mut added) = (Vec::new(), Vec::new());
+        let mut files = Vec::new();
+        let mut added = Vec::new();
         for (name, text) in chinese().filter(|_| lang == Lang::Zh) {
             files.push((name.to_owned(), parse(name, text)?));
         }

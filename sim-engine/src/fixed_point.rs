@@ -49,7 +49,8 @@ const ROOTS_OF_TWO: [u64; 32] = [
 /// Returns the fractional part of `log2(n)`. `n` must not be 0.
 fn log2_fraction(n: u64) -> u64 {
     let mut mantissa = u128::from(n) << n.leading_zeros();
-    let (mut fraction, mut bit) = (0_u64, 1_u64 << 31);
+    let mut fraction = 0_u64;
+    let mut bit = 1_u64 << 31;
     while bit > 0 {
         mantissa = (mantissa * mantissa) >> 63;
         if mantissa >> 64 != 0 {
@@ -76,7 +77,8 @@ pub(crate) fn negative_ln(u: u64) -> u64 {
 
 /// Returns `base * 2^exponent`, rounded down and saturating.
 fn scale(base: u64, exponent: i128) -> u64 {
-    let (shift, fraction) = (exponent >> 32, exponent & i128::from(ONE - 1));
+    let shift = exponent >> 32;
+    let fraction = exponent & i128::from(ONE - 1);
     let mut mantissa = 1_u128 << 63;
     for (root, bit) in ROOTS_OF_TWO.into_iter().zip((0..32).rev()) {
         if fraction >> bit & 1 == 1 {
@@ -111,7 +113,8 @@ pub(crate) fn pareto(min: u64, p99: u64, exponential: u64) -> u64 {
 /// Marsaglia's polar method. `None` if the point is not inside the unit circle or is its center.
 pub(crate) fn normal(x: u32, y: u32) -> Option<i64> {
     let center = |n: u32| i64::from(n) - (1 << 31);
-    let (x, y) = (center(x), center(y));
+    let x = center(x);
+    let y = center(y);
     let square = (x * x).unsigned_abs() + (y * y).unsigned_abs();
     // The radius of the circle is 2^31, so its square is 2^62.
     let s = square >> 9;
@@ -149,7 +152,8 @@ mod tests {
 
     #[test]
     fn log_normal_matches_known_quantiles() {
-        let (median, p99) = (5_000_000, 80_000_000);
+        let median = 5_000_000;
+        let p99 = 80_000_000;
         let unit = i64::try_from(ONE).unwrap();
         assert_eq!(log_normal(median, p99, 0), median);
         // 5 ms * 16^(1 / 2.3263) and 5 ms * 16^(-1 / 2.3263), from a table of logarithms.
@@ -163,7 +167,8 @@ mod tests {
 
     #[test]
     fn pareto_matches_known_quantiles() {
-        let (min, p99) = (1_000_000, 100_000_000);
+        let min = 1_000_000;
+        let p99 = 100_000_000;
         assert_eq!(pareto(min, p99, 0), min);
         // ln 10: one draw in ten is longer than 10 ms.
         assert!(pareto(min, p99, 9_889_527_670).abs_diff(10_000_000) < 10);

@@ -57,7 +57,8 @@ fn read_percent(text: &str) -> Option<u32> {
 
 impl fmt::Display for PerMillion {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let (whole, rest) = (self.0 / 10_000, self.0 % 10_000);
+        let whole = self.0 / 10_000;
+        let rest = self.0 % 10_000;
         let decimals = format!(".{rest:04}");
         write!(f, "{whole}{} %", decimals.trim_end_matches('0').trim_end_matches('.'))
     }

@@ -92,6 +92,7 @@ fn bytes(nodes: u16) -> usize {
 
 #[test]
 fn memory_grows_linearly_with_the_number_of_nodes() {
-    let (few, many) = (bytes(250), bytes(1_000));
+    let few = bytes(250);
+    let many = bytes(1_000);
     assert!(many < 6 * few, "{few} bytes for 250 nodes, {many} for 1,000");
 }

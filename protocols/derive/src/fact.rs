@@ -12,8 +12,10 @@ const ARGUMENTS: &[&str] = &[
 ];
 
 pub(crate) fn derive(input: &DeriveInput) -> syn::Result<TokenStream> {
-    let (name, variants) = (&input.ident, variants(input, "fact", ARGUMENTS)?);
-    let (names, detail_names) = (joined(variants.iter().map(names)), detail_names(&variants)?);
+    let name = &input.ident;
+    let variants = variants(input, "fact", ARGUMENTS)?;
+    let names = joined(variants.iter().map(names));
+    let detail_names = detail_names(&variants)?;
     let about = about(&variants);
     let arms = |method: TokenStream, own: &dyn Fn(&Variant<'_>) -> syn::Result<TokenStream>| {
         let arm = |variant: &Variant<'_>| {
@@ -91,9 +93,11 @@ fn listed_names(details: &TokenStream) -> Option<Vec<String>> {
 
 /// The method `detail_names`. Details that a function returns are unknown.
 fn detail_names(variants: &[Variant<'_>]) -> syn::Result<TokenStream> {
-    let (mut rows, mut inner) = (Vec::new(), Vec::new());
+    let mut rows = Vec::new();
+    let mut inner = Vec::new();
     for variant in variants {
-        let (names, fields) = (names(variant), variant.fields()?);
+        let names = names(variant);
+        let fields = variant.fields()?;
         let shown = fields.iter().filter(|(_, is_hidden)| !is_hidden).map(|it| it.0.to_string());
         let shown = variant.value("details").map_or_else(|| Some(shown.collect()), listed_names);
         match (variant.only_field(), shown) {
@@ -117,9 +121,11 @@ fn detail_names(variants: &[Variant<'_>]) -> syn::Result<TokenStream> {
 
 /// The method `about`.
 fn about(variants: &[Variant<'_>]) -> TokenStream {
-    let (mut rows, mut inner) = (Vec::new(), Vec::new());
+    let mut rows = Vec::new();
+    let mut inner = Vec::new();
     for variant in variants {
-        let (names, about) = (names(variant), variant.about());
+        let names = names(variant);
+        let about = variant.about();
         match variant.only_field() {
             Some(field) if variant.has("inner") => inner.push(&field.ty),
             _ if about.is_empty() => {}

@@ -12,7 +12,8 @@ const ARGUMENTS: &[&str] = &[
 ];
 
 pub(crate) fn derive(input: &DeriveInput) -> syn::Result<TokenStream> {
-    let (name, variants) = (&input.ident, variants(input, "message", ARGUMENTS)?);
+    let name = &input.ident;
+    let variants = variants(input, "message", ARGUMENTS)?;
     let kinds = joined(variants.iter().map(|variant| {
         let kind = variant.name.to_string();
         variant.value("kinds").map_or(quote!(&[#kind]), Clone::clone)

@@ -7,9 +7,11 @@ use syn::DeriveInput;
 use crate::variant::{Variant, meanings, variants};
 
 pub(crate) fn derive(input: &DeriveInput) -> syn::Result<TokenStream> {
-    let (name, variants) = (&input.ident, variants(input, "timer", &["means"])?);
+    let name = &input.ident;
+    let variants = variants(input, "timer", &["means"])?;
     let names: Vec<String> = variants.iter().map(Variant::kebab).collect();
-    let (mut plain, mut keyed) = (0_u16, 0_u16);
+    let mut plain = 0_u16;
+    let mut keyed = 0_u16;
     let slots: TokenStream = variants
         .iter()
         .map(|variant| {
@@ -24,8 +26,8 @@ pub(crate) fn derive(input: &DeriveInput) -> syn::Result<TokenStream> {
     let name_arms: TokenStream =
         variants.iter().zip(&names).map(|(variant, name)| variant.arm(quote!(#name))).collect();
     let timers = variants.iter().zip(&names).map(|(variant, name)| {
-        let (timer, key) =
-            (variant.name, variant.only_field().map(|_| quote!((Default::default()))));
+        let timer = variant.name;
+        let key = variant.only_field().map(|_| quote!((Default::default())));
         quote!(#name => Some(Self::#timer #key),)
     });
     let meanings = meanings(&variants, &quote!(self));

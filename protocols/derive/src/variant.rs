@@ -16,7 +16,8 @@ struct Argument {
 impl Parse for Argument {
     fn parse(input: ParseStream<'_>) -> syn::Result<Self> {
         let name = input.parse()?;
-        let (mut value, mut list) = (None, Vec::new());
+        let mut value = None;
+        let mut list = Vec::new();
         if input.peek(syn::token::Paren) {
             let content;
             syn::parenthesized!(content in input);
@@ -152,7 +153,8 @@ impl Variant<'_> {
 
     /// One arm of a `match` on `self`. Binds the fields that `body` uses.
     pub(crate) fn arm(&self, body: impl ToTokens) -> TokenStream {
-        let (name, body) = (self.name, body.to_token_stream());
+        let name = self.name;
+        let body = body.to_token_stream();
         let mut used = Vec::new();
         words(&body, &mut used);
         let bound = self.fields.iter().filter_map(|field| field.ident.as_ref());

@@ -37,8 +37,8 @@ impl Sizes {
     pub(crate) fn expected_availability(self, needed: u64) -> Share {
         let down_tenths = 10 - UP_TENTHS;
         let case = |up: u64| {
-            let (up_power, down_power) =
-                (power(UP_TENTHS, up), power(down_tenths, self.replicas - up));
+            let up_power = power(UP_TENTHS, up);
+            let down_power = power(down_tenths, self.replicas - up);
             choose(self.replicas, up) * up_power * down_power
         };
         Share { count: (needed..=self.replicas).map(case).sum(), of: power(10, self.replicas) }

@@ -57,7 +57,8 @@ impl<S: Service> Client<S> {
         let next = match event {
             Event::Command { op, command } => {
                 self.seq += 1;
-                let (session, seq) = (self.session, self.seq);
+                let session = self.session;
+                let seq = self.seq;
                 let request = Request { session, seq, operation: command.into() };
                 let pending = self.pending.insert(Pending { op, request });
                 self.router.begin(pending);

@@ -120,7 +120,8 @@ macro_rules! caption {
 
 /// Returns the number of names in all lists.
 pub const fn count(lists: &[&[&str]]) -> usize {
-    let (mut list, mut n) = (0, 0);
+    let mut list = 0;
+    let mut n = 0;
     while list < lists.len() {
         n += lists[list].len();
         list += 1;
@@ -131,7 +132,8 @@ pub const fn count(lists: &[&[&str]]) -> usize {
 /// Returns the names of all lists; `N` is their [`count`].
 pub const fn joined<const N: usize>(lists: &[&[&'static str]]) -> [&'static str; N] {
     let mut names = [""; N];
-    let (mut list, mut n) = (0, 0);
+    let mut list = 0;
+    let mut n = 0;
     while list < lists.len() {
         let mut name = 0;
         while name < lists[list].len() {
@@ -146,7 +148,8 @@ pub const fn joined<const N: usize>(lists: &[&[&'static str]]) -> [&'static str;
 /// Returns the `N` names of `all` that are not in `omitted`.
 pub const fn without<const N: usize>(all: &[&'static str], omitted: &[&str]) -> [&'static str; N] {
     let mut names = [""; N];
-    let (mut name, mut n) = (0, 0);
+    let mut name = 0;
+    let mut n = 0;
     while name < all.len() {
         let mut other = 0;
         while other < omitted.len() && !all[name].eq_ignore_ascii_case(omitted[other]) {

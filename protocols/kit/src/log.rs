@@ -273,7 +273,8 @@ mod tests {
 
     #[test]
     fn equal_digests_mean_equal_prefixes() {
-        let (mine, theirs) = (log(&[1, 1, 2]), log(&[1, 1, 3]));
+        let mine = log(&[1, 1, 2]);
+        let theirs = log(&[1, 1, 3]);
         assert_eq!(mine.digest_at(2), theirs.digest_at(2));
         assert_ne!(mine.digest_at(3), theirs.digest_at(3));
         assert_eq!(mine.digest_at(4), None);

@@ -24,7 +24,8 @@ const STACK_VOTERS_MAX: usize = 9;
 
 /// Returns the highest index that a majority of `voters` has; `u64::MAX` without voters.
 pub fn majority_index(voters: &[NodeId], matched: impl Fn(NodeId) -> u64) -> u64 {
-    let (mut few, mut many) = ([0; STACK_VOTERS_MAX], Vec::new());
+    let mut few = [0; STACK_VOTERS_MAX];
+    let mut many = Vec::new();
     let indices = if let Some(few) = few.get_mut(..voters.len()) {
         few
     } else {

@@ -56,7 +56,8 @@ mod tests {
 
     #[test]
     fn each_server_counts_once_in_a_phase() {
-        let (one, two) = (NodeId::new(1), NodeId::new(2));
+        let one = NodeId::new(1);
+        let two = NodeId::new(2);
         let mut round = Round::new(7);
         assert!(round.record(7, one, 'a') && !round.record(7, one, 'b'));
         assert!(!round.record(6, two, 'b') && round.record(7, two, 'b'));

@@ -106,7 +106,8 @@ impl Servers {
     /// Follows a redirect from `from` to `to`. Returns `false` for duplicates, for redirects from
     /// other servers and for those over the limit.
     pub fn redirect(&mut self, from: NodeId, to: NodeId) -> bool {
-        let (contacted, next) = (position(&self.all, from), position(&self.all, to));
+        let contacted = position(&self.all, from);
+        let next = position(&self.all, to);
         let (Some(contacted), Some(next)) = (contacted, next) else { return false };
         if contacted != self.target || next == self.target || self.redirects == 0 {
             return false;

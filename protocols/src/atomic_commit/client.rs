@@ -45,7 +45,8 @@ impl Router<Server> for Contacts {
     }
 
     fn send(&mut self, cx: &mut Cx<'_>, pending: &Pending, out: &mut Out) {
-        let (op, operation) = (pending.op, pending.request.operation);
+        let op = pending.op;
+        let operation = pending.request.operation;
         let (to, message) = match operation {
             Operation::Read { key } if !cx.config().reads_are_transactions => {
                 (self.read_target(key), Message::Read { op, key })

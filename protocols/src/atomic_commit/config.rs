@@ -193,7 +193,8 @@ impl Config {
                 ));
             }
         }
-        let (commit, abort) = (usize::from(self.commit_quorum), usize::from(self.abort_quorum));
+        let commit = usize::from(self.commit_quorum);
+        let abort = usize::from(self.abort_quorum);
         if commit == 0 || abort == 0 || commit + abort == participants + 1 {
             return Ok(());
         }

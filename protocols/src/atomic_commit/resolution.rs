@@ -77,7 +77,8 @@ impl Inquiry {
     /// Skeen's T3 and T4, where a node that does not reply is down. A node commits only when all
     /// that are up are pre-committed, so if none is, none has committed.
     fn skeen(&self) -> Resolution {
-        let (delta, undecided) = (self.count(State::PreCommitted), self.count(State::Uncertain));
+        let delta = self.count(State::PreCommitted);
+        let undecided = self.count(State::Uncertain);
         let why = Reason::SomePreCommitted(self.in_state(State::PreCommitted));
         match (delta, undecided) {
             // All participants are down or have restarted. The last to fail may have decided.
@@ -93,8 +94,8 @@ impl Inquiry {
     /// No participant pre-commits and pre-aborts, and every two opposite quorums intersect: so at
     /// most one of them is reached.
     fn quorum(&self, (to_commit, to_abort): (usize, usize)) -> Resolution {
-        let (committing, aborting) =
-            (self.count(State::PreCommitted), self.count(State::PreAborted));
+        let committing = self.count(State::PreCommitted);
+        let aborting = self.count(State::PreAborted);
         let undecided = self.count(State::Uncertain);
         if committing >= to_commit {
             Resolution::Decide(Decision::Commit, Reason::Quorum)

@@ -24,7 +24,8 @@ pub struct ChordConfig {
 
 impl Default for ChordConfig {
     fn default() -> Self {
-        let (stabilize_interval, timeout) = (Duration::millis(100), Duration::millis(150));
+        let stabilize_interval = Duration::millis(100);
+        let timeout = Duration::millis(150);
         Self { bits: 32, fingers: true, successors: 3, stabilize_interval, timeout }
     }
 }

@@ -73,7 +73,8 @@ impl Protocol for Chord {
         nodes: &NodeList<Role>,
         _: &[()],
     ) -> Result<(), SetupError> {
-        let (mut previous, size) = (None, config.size());
+        let mut previous = None;
+        let size = config.size();
         for Peer { id, node } in state::Ring::of(config, nodes, |_| true).0 {
             if id >= size || previous.replace(id) == Some(id) {
                 let name = nodes.name(node);

@@ -45,7 +45,8 @@ impl Node for Server {
     type Fact = Fact;
 
     fn boot(cx: &Cx<'_>, (): &()) -> Self {
-        let (config, nodes) = (cx.config(), cx.node_list());
+        let config = cx.config();
+        let nodes = cx.node_list();
         let is_initial = |id| matches!(nodes.node_spec(id).role, Role::Server { joins: false, .. });
         let has_tables = is_initial(cx.id()) && cx.incarnation() == 0;
         let ring = Ring::of(config, nodes, |id| has_tables && is_initial(*id));
@@ -129,7 +130,8 @@ impl Server {
     }
 
     fn receive(&mut self, cx: &Cx<'_>, from: Peer, message: Message, out: &mut Out) {
-        let (own, config) = (self.own, cx.config());
+        let own = self.own;
+        let config = cx.config();
         match message {
             Message::FindSuccessor { lookup, is_last: false } => self.route(cx, lookup, out),
             Message::FindSuccessor { mut lookup, is_last: true } => {
@@ -146,7 +148,8 @@ impl Server {
                     self.predecessor = Some(from);
                     out.set_timer(Alarm::Predecessor, config.stabilize_interval + config.timeout);
                 }
-                let (predecessor, successors) = (self.predecessor, self.successors.clone());
+                let predecessor = self.predecessor;
+                let successors = self.successors.clone();
                 out.send(from.node, Message::Neighbors { predecessor, successors });
                 self.consider(cx, from, out);
             }
@@ -171,7 +174,9 @@ impl Server {
 
     /// Forwards a lookup to the closest preceding finger. Without one, the successor is the owner.
     fn route(&mut self, cx: &Cx<'_>, mut lookup: Lookup, out: &mut Out) {
-        let (own, key, successor) = (self.own, lookup.key, self.successor());
+        let own = self.own;
+        let key = lookup.key;
+        let successor = self.successor();
         if successor == own && own.node != CONTACT {
             return;
         }
@@ -228,9 +233,11 @@ impl Server {
 
     /// Refreshes the next fingers, up to the first one that needs a lookup.
     fn fix_fingers(&mut self, cx: &Cx<'_>, out: &mut Out) {
-        let (own, successor) = (self.own, self.successor());
+        let own = self.own;
+        let successor = self.successor();
         for _ in 0..self.fingers.len() {
-            let (finger, key) = (self.next_finger, finger_start(cx, own, self.next_finger));
+            let finger = self.next_finger;
+            let key = finger_start(cx, own, self.next_finger);
             self.next_finger = (finger + 1) % cx.config().bits;
             if own.order(key) > own.order(successor.id) {
                 let lookup = Lookup { key, purpose: Purpose::Finger(finger), path: Vec::new() };
@@ -259,7 +266,8 @@ impl Server {
     }
 
     fn drop_successor(&mut self, cx: &Cx<'_>, out: &mut Out) {
-        let (own, failed) = (self.own, self.successor());
+        let own = self.own;
+        let failed = self.successor();
         self.successors.retain(|peer| *peer != failed);
         self.fingers.iter_mut().filter(|peer| **peer == failed).for_each(|peer| *peer = own);
         self.awaits_successor = false;

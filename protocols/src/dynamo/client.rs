@@ -33,7 +33,8 @@ impl Router<Server> for Contexts {
 
     fn send(&mut self, cx: &mut Cx<'_, Server>, pending: &Pending, out: &mut Out<Server>) {
         let Some(server) = self.servers.target() else { return };
-        let (id, key) = (pending.request.id(cx.id()), pending.request.key());
+        let id = pending.request.id(cx.id());
+        let key = pending.request.key();
         let message = match pending.request.operation {
             Operation::Write { value, .. } => {
                 let context = self.seen.get(&key).cloned().unwrap_or_default();

@@ -76,7 +76,8 @@ impl Default for DynamoConfig {
 impl DynamoConfig {
     /// The timeouts of clients.
     pub const fn client_times(&self) -> ClientTimes {
-        let (client_retry, client_give_up) = (self.client_retry, self.client_give_up);
+        let client_retry = self.client_retry;
+        let client_give_up = self.client_give_up;
         ClientTimes { client_retry, client_give_up }
     }
 

@@ -88,7 +88,8 @@ pub(super) const LOCK: &str = "lock";
 
 impl Request {
     pub(super) fn command(self, owner: Owner) -> Command {
-        let (lock, value) = (key(LOCK), Value::from(owner.0.cast_signed()));
+        let lock = key(LOCK);
+        let value = Value::from(owner.0.cast_signed());
         match self {
             Self::Create(expires) => Command::Set { key: lock, value, if_absent: true, expires },
             Self::Token => {

@@ -67,7 +67,8 @@ impl Router<Server> for RouteCache {
 
     fn send(&mut self, _: &mut Cx<'_>, pending: &Pending, out: &mut Out) {
         let kit::Request { session, seq, operation } = pending.request;
-        let (group, epoch) = (self.group(pending), self.map.epoch);
+        let group = self.group(pending);
+        let epoch = self.map.epoch;
         if let Some(server) = self.routes[group.index()].target() {
             out.send(server, Message::Request(Request { group, epoch, session, seq, operation }));
         }
@@ -99,7 +100,8 @@ impl Router<Server> for RouteCache {
             {
                 self.map.clone_from(&map);
                 let Some(pending) = pending else { return Next::Wait };
-                let (key, group) = (pending.request.key(), self.group(pending));
+                let key = pending.request.key();
+                let group = self.group(pending);
                 out.emit(Fact::MapRefreshed { from, epoch: map.epoch, key, group });
                 if seq != pending.request.seq {
                     return Next::Wait;

@@ -73,7 +73,8 @@ impl MultiRaftConfig {
         if let Some(old) = &self.old_map {
             old.check(self.groups.len()).map_err(|why| format!("old_map: {why}"))?;
             if old.epoch >= self.map.epoch {
-                let (old, new) = (old.epoch, self.map.epoch);
+                let old = old.epoch;
+                let new = self.map.epoch;
                 return Err(format!(
                     "old_map: epoch must be less than {new}, the epoch of map; found {old}"
                 ));

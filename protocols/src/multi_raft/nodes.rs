@@ -48,7 +48,8 @@ fn check_disk(durable: &Durable, config: &MultiRaftConfig) -> Result<(), String>
             return Err(format!("groups: unknown group {group}; there are {n}"));
         }
         for write in state.initial_writes() {
-            let (key, owner) = (write.key, config.map.group_of(write.key));
+            let key = write.key;
+            let owner = config.map.group_of(write.key);
             if owner != *group {
                 return Err(format!(
                     "groups.{group}: the log writes `{key}`, a key of {owner}; give each entry a \

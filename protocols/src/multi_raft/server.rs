@@ -117,7 +117,8 @@ impl Service for Server {
 
     fn standing(&self) -> Standing {
         if let Some(longest) = self.led.first() {
-            let (role, epoch) = (standing::leads(&self.led), longest.number());
+            let role = standing::leads(&self.led);
+            let epoch = longest.number();
             return Standing { role, class: RoleClass::Leader, leads: false, epoch };
         }
         let class = |replica: &Replica| replica.raft.standing().class;

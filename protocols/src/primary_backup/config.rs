@@ -92,7 +92,8 @@ pub enum Shipping {
 
 impl Default for BackupConfig {
     fn default() -> Self {
-        let (term, times) = (LeaseTerm::default(), ClientTimes::default());
+        let term = LeaseTerm::default();
+        let times = ClientTimes::default();
         Self {
             acknowledgment: Acknowledgment::SemiSync,
             wait_count: 1,

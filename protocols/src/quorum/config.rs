@@ -94,13 +94,15 @@ impl QuorumConfig {
     /// Returns the sizes of quorums of `replicas` replicas.
     pub fn quorums(&self, replicas: u64) -> Quorums {
         let majority = replicas / 2 + 1;
-        let (write, read) = (self.write_quorum, self.read_quorum);
+        let write = self.write_quorum;
+        let read = self.read_quorum;
         Quorums { replicas, write: write.unwrap_or(majority), read: read.unwrap_or(majority) }
     }
 
     /// The timeouts of clients.
     pub const fn client_times(&self) -> ClientTimes {
-        let (client_retry, client_give_up) = (self.client_retry, self.client_give_up);
+        let client_retry = self.client_retry;
+        let client_give_up = self.client_give_up;
         ClientTimes { client_retry, client_give_up }
     }
 }

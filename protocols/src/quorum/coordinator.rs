@@ -71,7 +71,8 @@ impl Router<Replica> for Coordinator {
             self.enter(cx, first);
         }
         assert_ne!(self.phase, Phase::Idle, "a request belongs to a phase");
-        let (round, key) = (self.round.number(), pending.request.key());
+        let round = self.round.number();
+        let key = pending.request.key();
         let (receivers, message) = match self.phase {
             Phase::Write(register) => (&self.replicas, Message::Write { round, register }),
             Phase::Version => (&self.replicas, Message::Read { round, key }),

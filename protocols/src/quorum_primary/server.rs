@@ -216,7 +216,8 @@ impl Server {
         if !is_new || !quorum::is_majority(&self.servers, |id| round.has_reply(id)) {
             return;
         }
-        let (mut chosen, replies) = (Copies::default(), round.count(|_| true));
+        let mut chosen = Copies::default();
+        let replies = round.count(|_| true);
         for (_, copies) in round.replies() {
             chosen.merge(copies);
         }
@@ -310,7 +311,8 @@ impl Server {
         let epoch = self.disk.epoch;
         for server in primary.replicas.iter().copied() {
             for pending in primary.pending.iter().filter(|it| !it.round.has_reply(server)) {
-                let (round, copies) = (pending.round.number(), pending.copies.clone());
+                let round = pending.round.number();
+                let copies = pending.copies.clone();
                 out.send(server, Message::Write { epoch, round, copies });
             }
             if primary.pending.is_empty() {
@@ -327,7 +329,8 @@ impl Server {
         request: &Request,
         out: &mut Out<Self>,
     ) {
-        let (id, key) = (request.id(client), request.key());
+        let id = request.id(client);
+        let key = request.key();
         let State::Primary(Primary { serves: true, complete, pending, .. }) = &self.state else {
             let other = self.primary.filter(|primary| *primary != self.id);
             out.send(client, Message::Response(request.respond(Answer::Redirect(other))));

@@ -51,7 +51,8 @@ impl Scripted for Raft {
         let words = match message {
             Message::RequestVote(request) | Message::PreVote(request) => {
                 let transfer = if request.transfer { " transfer" } else { "" };
-                let (term, last) = (request.last_term, request.last_index);
+                let term = request.last_term;
+                let last = request.last_index;
                 format!("term={} last={term}/{last}{transfer}", request.term)
             }
             Message::RequestVoteReply(vote) | Message::PreVoteReply(vote) => {
@@ -105,7 +106,8 @@ impl Scripted for Raft {
         let role = node.standing().role;
         match node {
             RaftNode::Server(server) => {
-                let (term, log) = (server.durable.term, entries(server.durable.log.entries()));
+                let term = server.durable.term;
+                let log = entries(server.durable.log.entries());
                 let start = server.durable.log.start();
                 let start = match start.index {
                     0 => String::new(),

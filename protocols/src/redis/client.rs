@@ -155,8 +155,8 @@ impl SingleConnection {
         let is_write = matches!(ending, Ending::Ok(_))
             && !matches!(pending.request.operation, Operation::Read { .. });
         if let (Some(wait), Some(connection), true) = (self.wait, &mut self.connection, is_write) {
-            let (number, command) =
-                (pending.request.seq, Command::Wait(wait.replicas, wait.timeout));
+            let number = pending.request.seq;
+            let command = Command::Wait(wait.replicas, wait.timeout);
             connection.send(Message::Command { number, command }, out);
             self.written = Some(ending);
             return Next::Wait;

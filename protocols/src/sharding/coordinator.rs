@@ -66,7 +66,8 @@ impl Coordinator {
     }
 
     fn create_map(&mut self, cx: &mut Cx<'_>, out: &mut Out) {
-        let (salt, members) = (cx.choose(u64::MAX), first_members(cx.node_list()));
+        let salt = cx.choose(u64::MAX);
+        let members = first_members(cx.node_list());
         let new = Arc::new(Map::new(cx.config(), salt, members, &|id| position(cx, id)));
         let stage = Stage { version: 1, is_committed: true };
         let plan = Plan { stage, old: new.clone(), new, failed: Vec::new(), sent: Vec::new() };
@@ -96,7 +97,8 @@ impl Coordinator {
         out: &mut Out,
     ) -> Result<(), &'static str> {
         let (Admin::Add(names) | Admin::Remove(names) | Admin::WriteOff(names)) = command;
-        let (nodes, is_failure) = (cx.node_list(), matches!(command, Admin::WriteOff(_)));
+        let nodes = cx.node_list();
+        let is_failure = matches!(command, Admin::WriteOff(_));
         let is_server = |id: &NodeId| matches!(nodes.node_spec(*id).role, Role::Server { .. });
         let servers: Option<Vec<_>> =
             names.iter().map(|it| nodes.find(it).filter(is_server)).collect();
@@ -129,11 +131,13 @@ impl Coordinator {
             self.adopt(cx, &plan, out);
         } else if self.is_idle() {
             out.cancel_timer(Alarm::Resend);
-            let (keys, most) = (self.done.values().sum(), self.done.values().max().unwrap_or(&0));
+            let keys = self.done.values().sum();
+            let most = self.done.values().max().unwrap_or(&0);
             let peak = percent(most * to_u64(plan.new.members.len()), keys);
             out.emit(Fact::MapInstalled { shards: to_u64(plan.new.shards()), peak });
             if plan.old.members != plan.new.members {
-                let (moved, donors) = (plan.sent.iter().sum(), to_u64(plan.sent.len()));
+                let moved = plan.sent.iter().sum();
+                let donors = to_u64(plan.sent.len());
                 out.emit(Fact::Rebalanced { moved, keys, percent: percent(moved, keys), donors });
             }
         }

@@ -110,7 +110,8 @@ impl Protocol for Sharding {
         nodes: &NodeList<Role>,
         _: &[Disk],
     ) -> Result<(), SetupError> {
-        let (n, members) = (roles::coordinators(nodes).count(), roles::first_members(nodes).len());
+        let n = roles::coordinators(nodes).count();
+        let members = roles::first_members(nodes).len();
         if n != 1 {
             let what = format!("`nodes` must contain one coordinator; found {n}");
             return Err(SetupError::new(SetupPart::NodeList, what));

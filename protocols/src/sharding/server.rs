@@ -126,7 +126,8 @@ impl Server {
     }
 
     fn queue_transfer(&mut self, cx: &Cx<'_>, transfer: (NodeId, Records), out: &mut Out) {
-        let (from, first) = (transfer.0, transfer.1[0].0);
+        let from = transfer.0;
+        let first = transfer.1[0].0;
         if self.disk.keys.contains_key(&first) {
             self.acknowledge(from, first, out);
         } else if !self.incoming.contains(&transfer) {
@@ -141,7 +142,9 @@ impl Server {
 
     fn store_transfer(&mut self, cx: &Cx<'_>, out: &mut Out) {
         let Some((from, records)) = self.incoming.pop_front() else { return };
-        let (first, keys, which) = (records[0].0, to_u64(records.len()), label(&records));
+        let first = records[0].0;
+        let keys = to_u64(records.len());
+        let which = label(&records);
         out.persist(&mut self.disk, Change::Store(records));
         out.emit(Fact::KeysReceived { from, keys, which });
         self.acknowledge(from, first, out);
@@ -186,7 +189,8 @@ impl Server {
     /// Requests a split if the range of `key` is too large.
     fn request_split(&self, cx: &Cx<'_>, key: Key, out: &mut Out) {
         let (Some(plan), Scheme::Ranges) = (&self.disk.plan, cx.config().scheme) else { return };
-        let (shard, all) = (plan.new.shard(key), self.disk.keys.keys().copied());
+        let shard = plan.new.shard(key);
+        let all = self.disk.keys.keys().copied();
         let mut keys: Vec<Key> = all.filter(|it| plan.new.shard(*it) == shard).collect();
         if keys.len() > cx.config().split_size.into() {
             keys.sort_by_key(|it| rank(*it));

@@ -22,7 +22,8 @@ impl Scripted for Zab {
         let Some(server) = node.server() else { return role.to_owned() };
         let zxids =
             server.durable.log.entries().iter().map(|entry| entry.payload().zxid.to_string());
-        let (log, epoch) = (zxids.collect::<Vec<_>>().join(" "), server.durable.current_epoch);
+        let log = zxids.collect::<Vec<_>>().join(" ");
+        let epoch = server.durable.current_epoch;
         format!("{role:15}  epoch={epoch} log=[{log}] committed={}", server.committed)
     }
 }

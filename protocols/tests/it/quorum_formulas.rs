@@ -40,7 +40,8 @@ fn availability_is_the_probability_that_a_quorum_is_up() {
 #[test]
 fn reads_miss_the_last_write_only_if_quorums_do_not_overlap() {
     for sizes in all_sizes() {
-        let (measured, expected) = (sizes.measured_stale_reads(RUNS), sizes.expected_stale_reads());
+        let measured = sizes.measured_stale_reads(RUNS);
+        let expected = sizes.expected_stale_reads();
         assert!(fits(measured, expected), "{sizes:?}: {measured:?}, expected {expected:?}");
         assert_eq!(expected.count == 0, sizes.write + sizes.read > sizes.replicas);
     }

@@ -20,7 +20,8 @@ fn rejoin(seed: u64, mutant: Option<Mutant>) -> InvariantResult {
     let at = |ms| Instant::ZERO + Duration::millis(ms);
     let last = vec![Selector::Node(NodeId::new(4))];
     let partition = Fault::Partition(Partition { groups: vec![last] });
-    let (nodes, within) = (vec![Selector::AllNodes], Some(Duration::millis(1_900)));
+    let nodes = vec![Selector::AllNodes];
+    let within = Some(Duration::millis(1_900));
     let recover = Fault::Recover(Recover { nodes, within });
     spec.steps = vec![
         Step::at(at(1_000), Action::Fault(partition)),
@@ -174,7 +175,8 @@ fn liveness_is_suspended_with_a_reason_if_requirements_are_not_met() {
         "only 2 of 5 servers recovered, not a majority"
     );
     let slow = why(elect_after_recovery(&[0, 1, 2], |spec| {
-        let (min, max) = (Duration::millis(1), Duration::millis(140));
+        let min = Duration::millis(1);
+        let max = Duration::millis(140);
         spec.link.delay = sim_engine::Delay::Uniform { min, max };
     }));
     assert_eq!(slow, "a reply can take 288 ms, but the minimum election timeout is 150 ms");

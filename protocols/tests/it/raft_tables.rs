@@ -14,7 +14,8 @@ type Answer = Result<String, String>;
 
 /// Checks a table. Returns the number of rows and a description of the failed ones.
 fn check_table(table: &str, answer: impl Fn(&str, &str) -> Answer) -> (usize, String) {
-    let (mut rows, mut wrong) = (0, String::new());
+    let mut rows = 0;
+    let mut wrong = String::new();
     for (number, line) in (1..).zip(table.lines()) {
         if line.trim().is_empty() || line.starts_with('#') {
             continue;
@@ -67,7 +68,8 @@ fn servers(words: &str) -> Result<Vec<NodeId>, String> {
 /// Parses `(1 2 3)`, `(1 2 3) learners (4)` and `(3 4 5)&(1 2 3)`.
 fn members(words: &str) -> Result<Membership, String> {
     if let Some((new, old)) = words.split_once('&') {
-        let (new, old) = (servers(new)?, servers(old)?);
+        let new = servers(new)?;
+        let old = servers(old)?;
         let gone = old.iter().filter(|id| !new.contains(id)).map(|id| Change::Remove(*id));
         let changes: Vec<Change> = new.iter().map(|id| Change::AddVoter(*id)).chain(gone).collect();
         return Membership::new(old.iter().copied(), [])

@@ -51,7 +51,8 @@ fn request(
 
 #[test]
 fn first_candidate_of_an_epoch_gets_the_vote() {
-    let (mut harness, mut disk) = (harness(), Disk::default());
+    let mut harness = harness();
+    let mut disk = Disk::default();
     let mut node = harness.boot(&disk);
     let mut ask = |of| request(&mut harness, &mut node, &mut disk, of);
     assert_eq!(ask((FIRST, 1)), Some((FIRST, 1)));
@@ -62,7 +63,8 @@ fn first_candidate_of_an_epoch_gets_the_vote() {
 
 #[test]
 fn restarted_sentinel_does_not_vote_again_in_the_same_epoch() {
-    let (mut harness, mut disk) = (harness(), Disk::default());
+    let mut harness = harness();
+    let mut disk = Disk::default();
     let mut node = harness.boot(&disk);
     assert_eq!(request(&mut harness, &mut node, &mut disk, (FIRST, 1)), Some((FIRST, 1)));
     let mut node = harness.boot(&disk.clone());

@@ -62,7 +62,8 @@ fn histograms(
                 // A single write stays visible.
                 let y = share(count(equal.iter()), count(times.iter())).max(20);
                 row.marks.push(([Mark::Bar, Mark::Outline][part](x, y), HUES[part]));
-                let (from, to) = (millis(from), millis(to));
+                let from = millis(from);
+                let to = millis(to);
                 chart.data.push(series.record(&[&PARTS[part], &from, &to, &equal.len()]));
             }
             let values = [50, 95, 99].map(|percent| time(percentile(times, percent).unwrap_or(0)));
@@ -87,7 +88,8 @@ pub(super) fn messages(all: &[Series]) -> Chart {
         for (seed, it) in series.runs.iter().map(|run| (run.seed, &run.costs[part])) {
             let Some(value) = it.tenths_each(it.messages) else { continue };
             values.push(value);
-            let (n, forced) = (it.operations, it.forced_writes);
+            let n = it.operations;
+            let forced = it.forced_writes;
             let record =
                 series.record(&[&PARTS[part], &seed, &n, &it.messages, &it.bytes, &forced]);
             chart.data.push(record);

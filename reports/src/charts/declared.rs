@@ -87,7 +87,8 @@ impl Series<Points> {
     /// The mean, and the number of runs that it covers if some have no value.
     fn mean_text(&self) -> String {
         let mean = or_dash(self.mean().map(decimal));
-        let (n, runs) = (self.values().len(), self.runs.len());
+        let n = self.values().len();
+        let runs = self.runs.len();
         if (1..runs).contains(&n) { format!("{mean} in {n} of {runs} runs") } else { mean }
     }
 }
@@ -119,7 +120,8 @@ impl Declared {
             Shape::Growth => self.curves(),
             Shape::Timeline => self.timeline(),
         };
-        let (title, axis) = (self.title.clone(), self.axis.clone());
+        let title = self.title.clone();
+        let axis = self.axis.clone();
         Chart { title, axis, data: self.data(), ..chart }.files(&self.name, subtitle)
     }
 
@@ -163,7 +165,8 @@ impl Declared {
         let end = theories.fold(self.extent(usize::MAX).1.max(100), u64::max);
         let end = end.checked_next_multiple_of(round_up(end / 6)).unwrap_or(end);
         let row = |(series, theory): &(Series<Points>, Option<u64>)| {
-            let (values, mean) = (series.values(), series.mean());
+            let values = series.values();
+            let mean = series.mean();
             let at = |value| (share(value, end), FULL / 2);
             let range = [5, 95].into_iter().filter_map(|p| percentile(&values, p)).map(at);
             let bar = Mark::Bar(0..at(mean.unwrap_or(0)).0, FULL);
@@ -189,7 +192,8 @@ impl Declared {
     }
 
     fn columns(&self) -> Chart {
-        let ((last, top), has_nodes) = (self.extent(1), self.shape == Shape::Nodes);
+        let (last, top) = self.extent(1);
+        let has_nodes = self.shape == Shape::Nodes;
         let n = last + 1;
         let at = |x: u64, tenth: u64| share(x * 10 + tenth, n * 10);
         let label = |x| (at(x, 5), if has_nodes { self.node(x) } else { x.to_string() });

@@ -92,7 +92,9 @@ pub(super) fn election_time(all: &[Series]) -> Chart {
         ..Chart::default()
     };
     for (series, times) in all.iter().zip(&samples).filter(|(_, times)| !times.is_empty()) {
-        let (n, mut done, mut line) = (count(times.iter()), 0, vec![(0, 0)]);
+        let n = count(times.iter());
+        let mut done = 0;
+        let mut line = vec![(0, 0)];
         for x in times.iter().filter(|it| **it < u64::MAX).map(|it| scale.at(*it)) {
             line.extend([(x, share(done, n)), (x, share(done + 1, n))]);
             done += 1;
@@ -145,7 +147,8 @@ pub(super) fn tradeoff(all: &[Series]) -> Chart {
             let others = others.iter().map(|it| shortened(it));
             [what, system.as_str()].into_iter().chain(others).map(str::to_owned).collect()
         };
-        let (slow, wrong) = (row(&curve, &median, time), row(&curve, &rate, |n| n.to_string()));
+        let slow = row(&curve, &median, time);
+        let wrong = row(&curve, &rate, |n| n.to_string());
         chart.rows.push(Row { labels: labels("median failover time"), ..slow });
         chart.rows.push(Row { labels: labels("false failovers per 100 runs"), ..wrong });
     }
@@ -168,7 +171,8 @@ fn row(curve: &[&Series], value: &dyn Fn(&Series) -> Option<u64>, text: fn(u64) 
     let values: Vec<_> = (0..).zip(curve).filter_map(|(i, it)| Some((i, value(it)?))).collect();
     let highest = values.iter().map(|(_, it)| *it).filter(|it| *it < u64::MAX).max();
     let top = round_up(highest.unwrap_or(0));
-    let (mut marks, mut line) = (Vec::new(), Vec::new());
+    let mut marks = Vec::new();
+    let mut line = Vec::new();
     for (index, value) in values {
         let at = (x(index, curve), share(value, top));
         line.extend((value < u64::MAX).then_some(at));

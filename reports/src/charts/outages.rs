@@ -45,7 +45,8 @@ impl Client<'_> {
 pub(super) fn availability(all: &[Series]) -> Chart {
     let ends = all.iter().flat_map(|it| &it.runs).map(|run| run.window.end.nanos());
     let end = ends.max().unwrap_or(0);
-    let (step, mut medians) = (round_up(end / 300), Vec::new());
+    let step = round_up(end / 300);
+    let mut medians = Vec::new();
     let mut chart = Chart {
         key: "Height: share of runs in which the client's writes are acknowledged; red: then lost; \
               gray: during the first fault",
@@ -56,7 +57,8 @@ pub(super) fn availability(all: &[Series]) -> Chart {
         ..Chart::default()
     };
     for client in all.iter().flat_map(clients) {
-        let (n, mut row) = (count(client.runs.iter()), client.row());
+        let n = count(client.runs.iter());
+        let mut row = client.row();
         row.marks = fault_band(client.series, end, chart.rows.is_empty());
         let mut samples = Vec::new();
         for at in (0..end / step).map(|index| index * step) {

@@ -73,7 +73,8 @@ impl Chart {
 
     pub(super) fn svg(&self, subtitle: &str) -> String {
         let bottom = TOP + count_px(self.rows.len()) * (self.row_height + GAP);
-        let (height, mut svg) = (bottom + 40, String::new());
+        let height = bottom + 40;
+        let mut svg = String::new();
         {
             let size = (WIDTH.unsigned_abs(), height.unsigned_abs());
             let area = SVGBackend::with_string(&mut svg, size).into_drawing_area();
@@ -104,7 +105,8 @@ impl Chart {
     }
 
     fn draw_row(&self, area: &Area<'_>, row: &Row, top: i32) -> Drawn {
-        let (height, bottom) = (self.row_height, top + self.row_height);
+        let height = self.row_height;
+        let bottom = top + self.row_height;
         for (x, room, lines) in [(MARGIN, 2_150, &row.labels), (RIGHT + 16, 1_840, &row.notes)] {
             let first = top + height / 2 - 8 * (count_px(lines.len()) - 1);
             for (index, line) in (0..).zip(lines) {

@@ -74,7 +74,8 @@ impl Log {
             return NEVER;
         }
         let nanos = nanos.max(10_u64.pow(self.first));
-        let ((from, to), step) = (bin(nanos), u64::try_from(position(nanos).1).unwrap_or(0));
+        let (from, to) = bin(nanos);
+        let step = u64::try_from(position(nanos).1).unwrap_or(0);
         let bins = u64::from(nanos.ilog10() - self.first) * 10 + step;
         let hundredths = bins * 100 + (nanos - from) * 100 / (to - from);
         share(hundredths, u64::from(self.last - self.first) * 1_000) * LOG_END / FULL

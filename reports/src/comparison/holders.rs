@@ -97,7 +97,8 @@ impl Comparison<'_> {
                 let [one, two] = clients.map(|id| report.trace.node_list.name(id));
                 let [at, lasts] = [time.start - Instant::ZERO, time.end - time.start].map(length);
                 let fault = holders.faults.iter().rfind(|(at, _)| *at <= time.start);
-                let (system, fault) = (&report.system, fault.map_or("none", |(_, words)| words));
+                let system = &report.system;
+                let fault = fault.map_or("none", |(_, words)| words);
                 let text =
                     format!("{one} and {two} hold it for {lasts} at {at}; last fault: {fault}");
                 let _infallible = write!(out, "\n  {system}: {}", translate(&text));
@@ -108,7 +109,8 @@ impl Comparison<'_> {
 
     pub(super) fn holders_svg(&self) -> String {
         let end = self.systems.iter().map(|it| it.report.trace.end).max().unwrap_or_default();
-        let (mut svg, axis) = (Svg::default(), Axis::until(end, 2_250..7_850));
+        let mut svg = Svg::default();
+        let axis = Axis::until(end, 2_250..7_850);
         let mut y = self.draw_headline(&mut svg) + 360;
         for ((above, below, _), x) in COLUMNS.iter().zip(EDGES) {
             let [above, below] = &heading([above, below]);
@@ -154,7 +156,8 @@ fn draw_numbers(svg: &mut Svg, system: &Compared<'_>, top: Px) {
 /// Draws a line of bars for each client. Returns their height.
 fn draw_holders(svg: &mut Svg, axis: &Axis, system: &Compared<'_>, all: &Holders, top: Px) -> Px {
     let clients = all.holds.iter().map(|(client, _)| *client).into_set();
-    let (y, h) = (top + 90, count_px(clients.len().max(2)) * PITCH - 30);
+    let y = top + 90;
+    let h = count_px(clients.len().max(2)) * PITCH - 30;
     let area = |time: &Range<Instant>, y, h| {
         let area = axis.area(Instant::ZERO, time, y, h);
         Rect { w: area.w.max(10), ..area }
@@ -168,7 +171,8 @@ fn draw_holders(svg: &mut Svg, axis: &Axis, system: &Compared<'_>, all: &Holders
         );
     }
     for (row, client) in (0_u16..).zip(clients) {
-        let (y, hue) = (y + Px::from(row) * PITCH, u64::from(row) + 1);
+        let y = y + Px::from(row) * PITCH;
+        let hue = u64::from(row) + 1;
         let name = cut(system.report.trace.node_list.name(client), Font::KIND, 250);
         write(svg, &name, (axis.x.start - 20, y + 100), (Font::KIND, Token::of_epoch(hue), "end"));
         for (_, time) in all.holds.iter().filter(|(holder, _)| *holder == client) {
@@ -178,7 +182,8 @@ fn draw_holders(svg: &mut Svg, axis: &Axis, system: &Compared<'_>, all: &Holders
     }
     let mut free = 0;
     for (_, time) in all.overlaps() {
-        let (both, label) = (area(&time, y, h), length(time.end - time.start));
+        let both = area(&time, y, h);
+        let label = length(time.end - time.start);
         svg.put(&rect(both).fill(Token::Fault));
         if both.x >= free {
             write(svg, &label, (both.x, y + h + 150), (Font::PILL, Token::Fault, "start"));

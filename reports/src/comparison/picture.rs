@@ -37,7 +37,8 @@ impl Comparison<'_> {
         if self.has_listings() {
             return self.listings_svg();
         }
-        let (mut svg, axis) = (Svg::default(), Axis::new(&self.systems, 2_700..7_550));
+        let mut svg = Svg::default();
+        let axis = Axis::new(&self.systems, 2_700..7_550);
         let mut y = self.draw_headline(&mut svg);
         for (index, group) in self.groups().enumerate() {
             left(&mut svg, &heading(group), y + 380, Font::new(160, 700));
@@ -56,7 +57,8 @@ impl Comparison<'_> {
 
     /// Draws title and lesson. Returns the last baseline.
     pub(super) fn draw_headline(&self, svg: &mut Svg) -> Px {
-        let ((title, lesson), room) = (self.headline(), WIDTH - 2 * MARGIN);
+        let (title, lesson) = self.headline();
+        let room = WIDTH - 2 * MARGIN;
         let mut y = 360;
         left(svg, &cut(&title, Font::TITLE, room), y, Font::TITLE);
         y += 50;
@@ -84,8 +86,11 @@ impl Comparison<'_> {
 
     /// The picture of the first client, as wide as a README.
     pub fn small_svg(&self) -> String {
-        let (mut svg, axis) = (Svg::default(), Axis::new(&self.systems, 2_400..7_400));
-        let (first, right, font) = (self.systems[0], SMALL_WIDTH - MARGIN, Font::new(170, 700));
+        let mut svg = Svg::default();
+        let axis = Axis::new(&self.systems, 2_400..7_400);
+        let first = self.systems[0];
+        let right = SMALL_WIDTH - MARGIN;
+        let font = Font::new(170, 700);
         left(&mut svg, &cut(&self.headline().0, font, right - MARGIN), 320, font);
         left(&mut svg, &viewpoint(first), 550, TEXT);
         let verdict = if self.unmet().is_empty() { "met" } else { "not met" };
@@ -100,7 +105,8 @@ impl Comparison<'_> {
             left(&mut svg, result(group), y + BASELINE, TEXT);
             y += 300;
             for (row, system) in group.iter().enumerate() {
-                let ((name, details), measured) = (system.names(), &system.measured);
+                let (name, details) = system.names();
+                let measured = &system.measured;
                 left(&mut svg, &cut(name, BOLD, 2_050), y + BASELINE, BOLD);
                 if self.systems.iter().filter(|it| it.names().0 == name).count() > 1 {
                     let x = MARGIN + BOLD.width(name) + 40;
@@ -185,8 +191,10 @@ fn viewpoint(system: &Compared<'_>) -> String {
 
 /// Draws the strips and the numbers of a system. Returns their height.
 fn draw_system(svg: &mut Svg, axis: &Axis, system: &Compared<'_>, top: Px, explains: bool) -> Px {
-    let ((name, details), measured) = (system.names(), &system.measured);
-    let (height, y) = (count_px(measured.clients.len().max(2)) * PITCH + 20, top + 110);
+    let (name, details) = system.names();
+    let measured = &system.measured;
+    let height = count_px(measured.clients.len().max(2)) * PITCH + 20;
+    let y = top + 110;
     axis.draw_shade(svg, measured, top, height);
     left(svg, &cut(name, Font::LANE, 1_600), y + BASELINE, Font::LANE);
     left(svg, &cut(details, TEXT, 2_300), y + BASELINE + 200, TEXT);

@@ -167,7 +167,8 @@ pub(super) fn look(state: WriteState, area: Rect) -> (Element, Font, Token) {
 
 /// The labels of a period, the longest first.
 fn labels(period: &Period) -> Vec<String> {
-    let (n, time) = (grouped(period.writes), length(period.time.end - period.time.start));
+    let n = grouped(period.writes);
+    let time = length(period.time.end - period.time.start);
     match period.state {
         WriteState::Acknowledged => vec!["writes acknowledged".to_owned()],
         WriteState::Lost => vec![format!("{n} acknowledged, then lost"), format!("{n} lost"), n],

@@ -28,7 +28,8 @@ pub(super) fn subtitle(frame: &Frame<'_>, layout: &Layout) -> Vec<String> {
     let end = frame.scene.trace.end;
     let rest = end.since(frame.chosen.to).as_nanos();
     if rest > 50_000_000 || frame.chosen.from > Instant::ZERO {
-        let (from, to) = (words::moment(frame.chosen.from), words::moment(frame.chosen.to));
+        let from = words::moment(frame.chosen.from);
+        let to = words::moment(frame.chosen.to);
         let from = from.trim_end_matches(" ms");
         sentences.push(format!("Shown: {from} to {to} of {}.", words::moment(end)));
     }

@@ -58,7 +58,8 @@ fn enlarged<'a>(
     density: Density,
     delay: u64,
 ) -> Option<Panel<'a>> {
-    let (run, edges) = (panel.run, panel.axis.edges());
+    let run = panel.run;
+    let edges = panel.axis.edges();
     let part = lens::find(&run.scene, &run.story, &panel.chosen, delay)?;
     let mut chosen = ranking.enlarged(part, density);
     let cut = |chosen: &Chosen| {
@@ -89,14 +90,16 @@ fn enlarged<'a>(
 /// The plot of a lens below its overview, which has this axis.
 pub(super) fn below(overview: &Plot, axis: &Axis, lens: &mut Panel<'_>) -> Lens {
     let (top, bottom) = overview.axis.grid;
-    let (plot, part) = (lens.plot(bottom + 780, &[]), lens.chosen.window());
+    let plot = lens.plot(bottom + 780, &[]);
+    let part = lens.chosen.window();
     let shared = overview.lanes.iter().find(|lane| plot.lanes.iter().any(|l| l.node == lane.node));
     let top = shared.map_or(top, |lane| lane.y - 150);
     let width = axis.width(part.nanos()).max(1);
     let frame = Rect::new(axis.x(part.from), top, width.max(40), bottom - top);
     let factor = (lens.axis.width(part.nanos()) + width / 2) / width;
     let limit = if lens.axis.breaks().next().is_some() { "up to " } else { "" };
-    let (scene, length) = (&lens.run.scene, words::length(part.nanos()));
+    let scene = &lens.run.scene;
+    let length = words::length(part.nanos());
     let words = match &scene.detection {
         Some(detection) if lens.axis.is_of_steps => {
             let suspect = words::name(&scene.trace.node_list, detection.suspect);

@@ -39,7 +39,8 @@ fn stacked(
     preset: Preset,
     has_insets: bool,
 ) -> Layout {
-    let (width, shots) = (preset.width(), shots(panel, preset));
+    let width = preset.width();
+    let shots = shots(panel, preset);
     let title = wrap(title, Font::TITLE, width - 2 * MARGIN, 2);
     // A slide has room only for the name of a mutant.
     let mutant =

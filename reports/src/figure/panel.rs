@@ -76,7 +76,8 @@ pub(super) fn panels<'a>(
 ) -> Vec<Panel<'a>> {
     let from = selections.iter().map(|chosen| chosen.from).min().unwrap_or_default();
     let to = selections.iter().map(|chosen| chosen.to).max().unwrap_or_default();
-    let (mut times, mut rooms) = (Vec::new(), Vec::new());
+    let mut times = Vec::new();
+    let mut rooms = Vec::new();
     for (run, chosen) in runs.iter().zip(&mut selections) {
         (chosen.from, chosen.to) = (from, to);
         times.extend(moments::moments(&run.scene, &run.story, chosen));
@@ -130,7 +131,8 @@ impl Panel<'_> {
             let first = &scene.messages[round[0]];
             let nodes = round.iter().map(|i| scene.messages[*i].to).chain([first.from]);
             let ys = nodes.filter_map(|node| lanes.y(node));
-            let (top, bottom) = (ys.clone().min().unwrap_or(0), ys.max().unwrap_or(0));
+            let top = ys.clone().min().unwrap_or(0);
+            let bottom = ys.max().unwrap_or(0);
             let rect =
                 Rect::new(self.axis.x(first.sent_at), top + 1, ARROWS_APART, bottom - top - 2);
             let keys = [(first.from, first.sent_at), scene.exchange_of(first)];
@@ -148,7 +150,8 @@ impl Panel<'_> {
 
     /// The frame with the axis at height `top` and the lanes below it.
     pub(super) fn frame(&self, top: Px) -> Frame<'_> {
-        let (Run { report, scene, story, pace, .. }, chosen) = (self.run, &self.chosen);
+        let Run { report, scene, story, pace, .. } = self.run;
+        let chosen = &self.chosen;
         let lanes = lanes::arrange(scene, story, chosen, self.air);
         let mut frame = Frame { report, scene, story, pace, chosen, axis: &self.axis, top, lanes };
         let shift = 200 + marks::last_bracket(&frame).unwrap_or(top);

@@ -31,7 +31,8 @@ fn try_densities(runs: &[Run<'_>], preset: Preset) -> Vec<Layout> {
     let titles = titles(&reports);
     let mut best: Option<(usize, Vec<Layout>)> = None;
     for density in preset.densities().iter().copied() {
-        let (mut layouts, mut total) = (Vec::new(), 0);
+        let mut layouts = Vec::new();
+        let mut total = 0;
         let selections = rankings.iter().map(|ranking| ranking.choose(density)).collect();
         let wholes = panels(runs, selections, preset, density).into_iter().zip(&rankings);
         let mut divided: Vec<_> =

@@ -49,8 +49,10 @@ fn place_captions(layout: &mut Layout, frame: &Frame<'_>, (left, top): (Px, Px))
 /// Places for each step its text and the state of the nodes after it, and the legend.
 pub(super) fn place_stages(layout: &mut Layout, frame: &Frame<'_>) {
     let top = begin(layout, frame);
-    let (steps, width) = (&frame.story.steps, layout.width);
-    let (above, below) = (layout.plot.axis.y + 230, frame.lanes.bottom + 20);
+    let steps = &frame.story.steps;
+    let width = layout.width;
+    let above = layout.plot.axis.y + 230;
+    let below = frame.lanes.bottom + 20;
     let mut left = MARGIN;
     for step in steps {
         let is_last = step.number == steps.len();

@@ -24,7 +24,8 @@ pub fn facts(report: &Report) -> String {
     let mut first_write = scene.first_fault().and_then(|fault| first_write(&scene, fault));
     for event in scene.events() {
         if first_write == Some(event.id) {
-            let (t_ms, source) = (Millis::between(origin, event.at), "driver".to_owned());
+            let t_ms = Millis::between(origin, event.at);
+            let source = "driver".to_owned();
             let line = Line { t_ms, source, event: "first-write", details: String::new() };
             push(&mut out, &line);
             first_write = None;

@@ -104,7 +104,8 @@ fn further_faults(report: &Report, story: &Story) -> Vec<Line> {
     }
     match omitted.last().filter(|_| omitted.len() > most(report, FAULTS_MAX)) {
         Some(last) => {
-            let (count, hint) = (omitted.len(), "`--detail full` lists them");
+            let count = omitted.len();
+            let hint = "`--detail full` lists them";
             vec![Line::new(last.at, last.events[0], format!("Further faults: {count}; {hint}."))]
         }
         None => omitted

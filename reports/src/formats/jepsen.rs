@@ -99,7 +99,8 @@ pub(super) fn transactions(report: &Report) -> String {
         _ => None,
     });
     let lists = lists.into_set();
-    let (mut lines, mut omitted) = (Vec::new(), 0);
+    let mut lines = Vec::new();
+    let mut omitted = 0;
     for (record, process) in records.iter().zip(processes(report)) {
         let function = match record.operation {
             Operation::Append { .. } => "append",
@@ -140,7 +141,8 @@ fn with_faults(report: &Report, mut lines: Vec<(EventId, Line)>) -> String {
     lines.order_by(|(event, _)| *event);
     let mut out = String::new();
     for (index, (_, line)) in lines.iter().enumerate() {
-        let (text, nanos) = (&line.text, line.at.nanos());
+        let text = &line.text;
+        let nanos = line.at.nanos();
         let _infallible = writeln!(out, "{{:index {index}, :time {nanos}, {text}}}");
     }
     out

@@ -157,7 +157,9 @@ mod tests {
     #[test]
     fn a_themed_figure_has_only_the_colors_of_its_theme() {
         let report = sample::split_brain();
-        let (both, light, dark) = (svg(&report), svg_light(&report), svg_dark(&report));
+        let both = svg(&report);
+        let light = svg_light(&report);
+        let dark = svg_dark(&report);
         assert!(both.contains("prefers-color-scheme") && both.contains("fill=\"#FFFFFF\""));
         for (one, ground, others) in [
             (&light, "#FFFFFF", ["#E6EDF3", "#6CB2F7"]),

@@ -48,7 +48,8 @@ fn micros(nanos: u64) -> Value {
 impl Writer {
     fn add(&mut self, track: Track, nanos: u64, mut event: Value) {
         // Threads and processes share one range of numbers.
-        let (pid, next) = (track.0, 100_000 + self.threads.len());
+        let pid = track.0;
+        let next = 100_000 + self.threads.len();
         let tid = *self.threads.entry(track).or_insert_with_key(|(_, name)| {
             self.events.push(json!({
                 "ph": "M", "name": "thread_name", "pid": pid, "tid": next, "args": { "name": name },
@@ -98,14 +99,16 @@ impl Writer {
         let mut free = BTreeMap::<Option<NodeId>, u64>::new();
         let mut starts: Vec<u64> = Vec::new();
         for item in items {
-            let (node, id) = (item.event.node, item.event.id.0);
+            let node = item.event.node;
+            let id = item.event.id.0;
             let message = if let Kind::Delivered(it) = item.kind { Some(it) } else { None };
             let free = free.entry(node).or_default();
             let earliest = message.map_or(0, |it| starts[it.sent] + 1).max(*free);
             let start = item.event.at.nanos().max(earliest);
             *free = start + 1;
             starts.push(start);
-            let (name, args) = (item.words(&run.node_list), json!({ "id": id }));
+            let name = item.words(&run.node_list);
+            let args = json!({ "id": id });
             let slice = json!({ "ph": "X", "name": name, "dur": micros(1), "args": args });
             self.add(track(node), start, slice);
             if let Some(message) = message {

@@ -31,7 +31,8 @@ pub(super) fn draw(picture: &Picture, report: &HistoryReport) -> String {
 }
 
 fn open(svg: &mut Svg, picture: &Picture, report: &HistoryReport) {
-    let (w, h) = (picture.width, picture.height);
+    let w = picture.width;
+    let h = picture.height;
     let root = Element::new("svg")
         .attr("xmlns", "http://www.w3.org/2000/svg")
         .attr("viewBox", &format!("0 0 {} {}", px(w), px(h)))
@@ -73,7 +74,10 @@ fn draw_box(svg: &mut Svg, op: &OpBox) {
         Look::Unknown => (Token::Neutral, Token::Warn, 14),
         Look::Refused => (Token::FaultTint, Token::Fault, 26),
     };
-    let (x, y, right, bottom) = (op.rect.x, op.rect.y, op.rect.right(), op.rect.bottom());
+    let x = op.rect.x;
+    let y = op.rect.y;
+    let right = op.rect.right();
+    let bottom = op.rect.bottom();
     let shape = if op.look == Look::Unknown {
         // A torn edge: the end is unknown.
         let torn = [(0, 0), (-50, 52), (0, 104), (-50, 156), (0, 208), (-50, 260)];

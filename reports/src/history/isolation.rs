@@ -134,7 +134,8 @@ impl IsolationReport {
         y = paragraph(&mut svg, &about, (MARGIN, y), (Font::SUBTITLE, Token::Muted));
         let mut boxes = Vec::new();
         for witness in &self.witnesses {
-            let (left, top) = (MARGIN + ARROW, y + ARROW);
+            let left = MARGIN + ARROW;
+            let top = y + ARROW;
             y = 100 + paragraph(&mut svg, witness, (left + 140, top + 100), (Font::OP, Token::Ink));
             let frame = Rect::new(left, top, WIDTH - MARGIN - left, y - top);
             svg.put(&rect(frame).attr("rx", "4").attr("fill", "none").stroke(Token::Muted, 14));
@@ -165,13 +166,16 @@ fn draw_cycle(svg: &mut Svg, boxes: &[Rect]) {
     let (Some(first), Some(last)) = (boxes.first(), boxes.last()) else { return };
     let shape = |points: &[(Px, Px)], closed| Element::new("path").attr("d", &path(points, closed));
     for pair in boxes.windows(2) {
-        let (x, tip) = (first.x + ARROW, pair[1].y);
+        let x = first.x + ARROW;
+        let tip = pair[1].y;
         svg.put(&line((x, pair[0].bottom()), (x, tip - 60)).stroke(Token::Fault, 20));
         svg.put(
             &shape(&[(x, tip), (x - 55, tip - 110), (x + 55, tip - 110)], true).fill(Token::Fault),
         );
     }
-    let (x, from, to) = (first.x, last.mid_y(), first.mid_y());
+    let x = first.x;
+    let from = last.mid_y();
+    let to = first.mid_y();
     let back = shape(&[(x, from), (MARGIN, from), (MARGIN, to), (x - 60, to)], false);
     svg.put(&back.attr("fill", "none").stroke(Token::Fault, 20));
     svg.put(&shape(&[(x, to), (x - 110, to - 55), (x - 110, to + 55)], true).fill(Token::Fault));

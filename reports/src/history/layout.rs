@@ -141,7 +141,8 @@ impl Axis {
         moments.order();
         let mut axis =
             Self { from: BTreeMap::new(), to: BTreeMap::new(), notes: Vec::new(), width: 0 };
-        let (mut x, mut note_ends) = (0, 0);
+        let mut x = 0;
+        let mut note_ends = 0;
         for (_, moment) in moments {
             x += GAP;
             match moment {

@@ -24,7 +24,8 @@ pub fn padded(text: &str, width: usize) -> String {
 pub(crate) fn pieces(text: &str) -> Vec<String> {
     let mut pieces = Vec::new();
     for word in text.split_whitespace() {
-        let (mut from, mut space) = (0, " ");
+        let mut from = 0;
+        let mut space = " ";
         for (to, _) in linebreaks(word) {
             let (before, after) = word.split_at(to);
             if after.is_empty() || before.ends_with(is_wide) || after.starts_with(is_wide) {

@@ -38,7 +38,8 @@ impl Table {
 
     /// Adds a translation, or replaces it.
     fn add(&mut self, english: &str, translation: &str) -> Result<(), String> {
-        let (from, to) = (Template::of(english), Template::of(translation));
+        let from = Template::of(english);
+        let to = Template::of(translation);
         let [ours, theirs] = [&from, &to].map(|it| it.names().collect::<BTreeSet<_>>());
         if let Some(name) = ours.symmetric_difference(&theirs).next() {
             return Err(format!("`{{{name}}}` must occur in both the text and its translation"));
@@ -158,7 +159,8 @@ fn capture(
 /// Joins two texts, with a space between a Chinese and a Latin word, and none elsewhere beside a
 /// wide character.
 pub(super) fn join(left: &str, right: &str) -> String {
-    let (before, after) = (left.trim_end(), right.trim_start());
+    let before = left.trim_end();
+    let after = right.trim_start();
     let Some((a, b)) = before.chars().next_back().zip(after.chars().next()) else {
         return [left, right].concat();
     };

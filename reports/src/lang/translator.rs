@@ -41,7 +41,8 @@ impl Translator {
 
     /// Translates as many sentences of a text as possible.
     pub(super) fn text(&mut self, text: &str) -> String {
-        let (mut out, mut rest) = (String::new(), text);
+        let mut out = String::new();
+        let mut rest = text;
         while !rest.is_empty() {
             let ends = rest.match_indices(' ').map(|(at, _)| at);
             let ends = ends.filter(|at| rest[..*at].ends_with(['.', '。'])).take(SENTENCES_MAX);

@@ -53,7 +53,9 @@ impl Holders {
     }
 
     fn add_periods(&mut self, trace: &Trace) {
-        let (mut waiting, mut holding, mut stalled) = (BTreeMap::new(), BTreeMap::new(), None);
+        let mut waiting = BTreeMap::new();
+        let mut holding = BTreeMap::new();
+        let mut stalled = None;
         for event in &trace.events {
             let is_change =
                 matches!(event.what, EventKind::StateChanged(_) | EventKind::Crashed { .. });

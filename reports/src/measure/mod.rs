@@ -200,7 +200,8 @@ fn fault_at(events: &[TraceEvent]) -> Option<FirstFault> {
         Some(FaultView::Node { part: NodePart::Pause, .. }) => "pause",
         Some(FaultView::Network { words } | FaultView::Node { words, .. }) => words,
     };
-    let (from, until) = (first.at, end.map(|event| event.at));
+    let from = first.at;
+    let until = end.map(|event| event.at);
     Some(FirstFault { name: name.to_owned(), from, until, view: view.cloned() })
 }
 

@@ -22,7 +22,8 @@ pub(super) fn lost(
 ) -> Option<BTreeSet<OpId>> {
     let found = checks.iter().filter_map(|it| read(it).map(|(key, value)| (key, (value, it))));
     let found: BTreeMap<_, _> = found.collect();
-    let (mut keys, mut lost) = (BTreeSet::new(), BTreeSet::new());
+    let mut keys = BTreeSet::new();
+    let mut lost = BTreeSet::new();
     for write in workload.iter().filter(|it| is_write(it)) {
         let Operation::Write { key, value } = write.operation else { return None };
         if !keys.insert(key) {

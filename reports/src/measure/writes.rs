@@ -58,7 +58,8 @@ impl ClientWrites {
         for record in workload.iter().filter(|record| record.client == id) {
             while let Some(outage) = outages.next_if(|next| next.time.start <= record.invoked_at) {
                 client.end_outage(previous.replace(outage));
-                let (time, refusal) = (outage.time.clone(), outage.error);
+                let time = outage.time.clone();
+                let refusal = outage.error;
                 served_from = time.end;
                 client.push(Period { state: WriteState::Unavailable, time, writes: 0, refusal });
             }

@@ -182,7 +182,8 @@ struct Builder<'t> {
 
 impl<'t> Builder<'t> {
     fn new(trace: &'t Trace, graph: &'t CauseGraph) -> Self {
-        let (events, now) = (Events::default(), Instant::ZERO);
+        let events = Events::default();
+        let now = Instant::ZERO;
         let (open, views) = Default::default();
         let labels = EventMap::new(trace);
         let mut builder = Self { trace, graph, events, now, open, views, labels };

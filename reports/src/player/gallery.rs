@@ -31,13 +31,16 @@ pub fn gallery(exhibits: &[Exhibit]) -> String {
             groups.push(&exhibit.group);
         }
     }
-    let (mut links, mut sections) = (String::new(), String::new());
+    let mut links = String::new();
+    let mut sections = String::new();
     for group in groups {
         let members: Vec<_> = exhibits.iter().filter(|one| one.group == group).collect();
         let scenarios =
             members.chunk_by(|a, b| a.name.split('@').next() == b.name.split('@').next());
         let cards: Vec<String> = scenarios.map(|all| card(all[0], &all[1..])).collect();
-        let (group, count, cards) = (escaped(group), cards.len(), cards.concat());
+        let group = escaped(group);
+        let count = cards.len();
+        let cards = cards.concat();
         let id = group.to_lowercase().replace(' ', "-");
         let _ = writeln!(links, "<a href=\"#{id}\">{group} ({count})</a>");
         let _ = writeln!(sections, "<h2 id=\"{id}\">{group}</h2>\n<div>\n{cards}</div>");
@@ -56,7 +59,8 @@ pub fn gallery(exhibits: &[Exhibit]) -> String {
 fn card(scenario: &Exhibit, variants: &[&Exhibit]) -> String {
     let mut card = format!("<article>\n<h3>{}</h3>\n{}", escaped(&scenario.title), body(scenario));
     for variant in variants {
-        let (title, body) = (escaped(&variant.title), body(variant));
+        let title = escaped(&variant.title);
+        let body = body(variant);
         let _ = writeln!(card, "<details><summary>{title}</summary>\n{body}</details>");
     }
     card + "</article>\n"

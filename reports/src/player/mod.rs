@@ -88,7 +88,8 @@ pub(crate) fn html_with(report: &Report, drawing: &figure::Drawing) -> String {
 }
 
 fn page_of(report: &Report, runs_json: &str) -> String {
-    let (words, notice) = (page::words(), page::translated("The player needs JavaScript."));
+    let words = page::words();
+    let notice = page::translated("The player needs JavaScript.");
     let runs = compress_to_vec_zlib(runs_json.as_bytes(), COMPRESSION_LEVEL);
     let runs = BASE64_STANDARD.encode(runs);
     let engine = report.source.as_ref().map(|source| engine_element(source, runs.len()));

@@ -6,8 +6,9 @@ use crate::svg::page_style;
 
 /// A complete document.
 pub(super) fn page(title: &str, style: &str, body: &str) -> String {
-    let (title, colors, common) =
-        (translated(title), page_style(), include_str!("../../web/page.css"));
+    let title = translated(title);
+    let colors = page_style();
+    let common = include_str!("../../web/page.css");
     let language = lang::current().map_or("en", |language| language.tag);
     format!(
         "<!doctype html>\n<html lang=\"{language}\">\n<meta charset=\"utf-8\">\n\

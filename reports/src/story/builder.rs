@@ -203,7 +203,8 @@ impl<'a> Builder<'_, 'a> {
         } else if let EventKind::Started { incarnation } = what {
             let is_late = *incarnation == 0 && event.at > Instant::ZERO;
             if is_late && self.scene.trace.forgotten == 0 {
-                let (from, to) = (Instant::ZERO, Some(event.at));
+                let from = Instant::ZERO;
+                let to = Some(event.at);
                 let disk_view = None;
                 self.scene.downs.push(Down { node, from, to, is_crash: false, disk_view });
             }
@@ -227,7 +228,8 @@ impl<'a> Builder<'_, 'a> {
                 open.end = Some((event.at.max(open.from), event.id, ending));
             }
         } else if let EventKind::TimerFired { timer, waited } = what {
-            let (at, waited) = (event.at, *waited);
+            let at = event.at;
+            let waited = *waited;
             self.scene.fired.push(Fired { event: event.id, node, timer, at, waited });
         } else if let EventKind::Viewed(view) = what
             && let Some(down) = self.scene.downs.iter_mut().rfind(|down| down.node == node)

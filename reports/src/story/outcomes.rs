@@ -9,7 +9,8 @@ use crate::report::Report;
 
 /// In a workload, a refusal such as that of a `cas` is an ordinary result and has no caption.
 pub(super) fn of_operation(report: &Report, scene: &Scene<'_>, op: &Op<'_>) -> Option<Draft> {
-    let (name, operation) = (words::name(&scene.trace.node_list, op.client), op.operation);
+    let name = words::name(&scene.trace.node_list, op.client);
+    let operation = op.operation;
     let is_ordinary = |why| scene.has_workload() && report.refusals.contains(why);
     let (at, event, sentence, score) = match op.end {
         Some((_, _, Ending::Ok(_))) => return None,

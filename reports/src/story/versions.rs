@@ -62,8 +62,10 @@ pub(super) fn of<'a>(scene: &Scene<'a>) -> Vec<Content<'a>> {
     }
     let mut contents: Vec<Content<'a>> = Vec::new();
     for (holding, to) in scene.trace.node_list.ids().flat_map(|node| scene.holdings_of(node)) {
-        let (node, from) = (holding.node, holding.at);
-        let (mut versions, mut homes) = (Vec::new(), Vec::new());
+        let node = holding.node;
+        let from = holding.at;
+        let mut versions = Vec::new();
+        let mut homes = Vec::new();
         for meaning in holding.meanings {
             if let Meaning::Version { key, value, dot, seen, hint_for } = meaning {
                 let version = Version { key, value: value.as_deref(), dot: *dot, seen };

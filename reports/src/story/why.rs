@@ -105,7 +105,8 @@ impl Narrator<'_> {
 
     /// Describes a link, with the event that dates it.
     fn link(&self, link: &ChainLink) -> Option<(EventId, Reason)> {
-        let (from, to) = (self.events.get(&link.from)?, self.events.get(&link.to)?);
+        let from = self.events.get(&link.from)?;
+        let to = self.events.get(&link.to)?;
         let (dated, words) = match link.how {
             How::Message => (from, self.message(from, to)?),
             How::Timer => (to, self.timer(to)?),
@@ -185,7 +186,8 @@ impl Narrator<'_> {
             words::fill(caption, node, node_list).trim_end_matches('.').to_owned()
         } else {
             let details = fact.details_text(node_list);
-            let (node, name) = (self.name(Some(node)), fact.name.replace('-', " "));
+            let node = self.name(Some(node));
+            let name = fact.name.replace('-', " ");
             format!("{node}: {name} {details}").trim_end().to_owned()
         };
         Some(Reason { at: event.at, words })

@@ -132,7 +132,8 @@ fn is_large(scene: &Scene<'_>) -> bool {
 /// Changes of states and begins of faults, in order. In a large cluster, all changes to the same
 /// role within a second count as one.
 fn marks(scene: &Scene<'_>) -> Vec<(Instant, Mark)> {
-    let (is_large, mut seen) = (is_large(scene), BTreeSet::new());
+    let is_large = is_large(scene);
+    let mut seen = BTreeSet::new();
     let changes = scene
         .states
         .iter()

@@ -80,15 +80,18 @@ impl Segment {
 
     /// The length, rounded down, at least 1.
     pub(crate) fn length(self) -> i64 {
-        let (dx, dy) = (i64::from(self.x2 - self.x1), i64::from(self.y2 - self.y1));
+        let dx = i64::from(self.x2 - self.x1);
+        let dy = i64::from(self.y2 - self.y1);
         (dx * dx + dy * dy).isqrt().max(1)
     }
 
     /// The point at a distance `back` from the end, shifted by `aside` to the left.
     pub(crate) fn near_end(self, back: Px, aside: Px) -> (Px, Px) {
         let length = self.length();
-        let (dx, dy) = (i64::from(self.x2 - self.x1), i64::from(self.y2 - self.y1));
-        let (back, aside) = (i64::from(back), i64::from(aside));
+        let dx = i64::from(self.x2 - self.x1);
+        let dy = i64::from(self.y2 - self.y1);
+        let back = i64::from(back);
+        let aside = i64::from(aside);
         let x = i64::from(self.x2) - round_div(dx * back + dy * aside, length);
         let y = i64::from(self.y2) - round_div(dy * back - dx * aside, length);
         (clamp_px(x), clamp_px(y))
@@ -96,13 +99,16 @@ impl Segment {
 
     /// True if the line crosses the rectangle.
     pub(crate) fn crosses(self, rect: Rect) -> bool {
-        let (left, right) = (self.x1.min(self.x2), self.x1.max(self.x2));
-        let (top, bottom) = (self.y1.min(self.y2), self.y1.max(self.y2));
+        let left = self.x1.min(self.x2);
+        let right = self.x1.max(self.x2);
+        let top = self.y1.min(self.y2);
+        let bottom = self.y1.max(self.y2);
         if right < rect.x || left > rect.right() || bottom < rect.y || top > rect.bottom() {
             return false;
         }
         let side = |x: Px, y: Px| {
-            let (dx, dy) = (i64::from(self.x2 - self.x1), i64::from(self.y2 - self.y1));
+            let dx = i64::from(self.x2 - self.x1);
+            let dy = i64::from(self.y2 - self.y1);
             dx * i64::from(y - self.y1) - dy * i64::from(x - self.x1)
         };
         let corners = [

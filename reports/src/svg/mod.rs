@@ -132,7 +132,8 @@ impl Svg {
 /// Formats a length: `12`, `12.5`, `-0.5`.
 pub(crate) fn px(value: Px) -> String {
     let sign = if value < 0 { "-" } else { "" };
-    let (whole, tenth) = (value.unsigned_abs() / 10, value.unsigned_abs() % 10);
+    let whole = value.unsigned_abs() / 10;
+    let tenth = value.unsigned_abs() % 10;
     if tenth == 0 { format!("{sign}{whole}") } else { format!("{sign}{whole}.{tenth}") }
 }
 

@@ -155,7 +155,8 @@ mod tests {
             }
             let base = (scaled + ONE * 55 / 1_000) * 1_000 / 1_055;
             // base^2.4 by bisection: r^5 = base^12.
-            let (mut low, mut high) = (0, ONE + 1);
+            let mut low = 0;
+            let mut high = ONE + 1;
             while low + 1 < high {
                 let middle = u128::midpoint(low, high);
                 if power(middle, 5) <= power(base, 12) { low = middle } else { high = middle }
@@ -168,7 +169,8 @@ mod tests {
 
     /// The contrast of two colors in hundredths.
     fn contrast(a: &str, b: &str) -> u64 {
-        let (a, b) = (luminance(a), luminance(b));
+        let a = luminance(a);
+        let b = luminance(b);
         (a.max(b) + 50_000) * 100 / (a.min(b) + 50_000)
     }
 
@@ -209,7 +211,8 @@ mod tests {
             pairs.push((Token::Onfill, Token::Epoch(hue)));
         }
         for (text, ground) in pairs {
-            let (text, ground) = (text.row(), ground.row());
+            let text = text.row();
+            let ground = ground.row();
             for (text, ground, theme) in [(text.2, ground.2, "light"), (text.3, ground.3, "dark")] {
                 let contrast = contrast(text, ground);
                 assert!(contrast >= 450, "{text} on {ground}, {theme}: {contrast}");

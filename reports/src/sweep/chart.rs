@@ -27,8 +27,8 @@ pub fn chart(sweep: &SweepSummary) -> String {
     let columns = columns(sweep);
     let rows = i32::try_from(sweep.invariants.len()).unwrap_or(0);
     let n = i32::try_from(columns.len()).unwrap_or(0);
-    let (width, height) =
-        ((LEFT + n * CELL.0 + MARGIN).max(WIDTH_MIN), TOP + rows * CELL.1 + BOTTOM);
+    let width = (LEFT + n * CELL.0 + MARGIN).max(WIDTH_MIN);
+    let height = TOP + rows * CELL.1 + BOTTOM;
     let mut svg = String::new();
     {
         let size = (u32::try_from(width).unwrap_or(0), u32::try_from(height).unwrap_or(0));

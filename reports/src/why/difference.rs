@@ -31,7 +31,8 @@ impl Difference {
         let (one, other) =
             events(mutated).zip(events(correct)).find(|(one, other)| one != other)?;
         let at = one.into_iter().chain(other).map(|event| event.at).min()?;
-        let (with, without) = (texts(mutated, at), texts(correct, at));
+        let with = texts(mutated, at);
+        let without = texts(correct, at);
         Some(Self { at, added: surplus(&with, &without), removed: surplus(&without, &with) })
     }
 

@@ -150,7 +150,8 @@ impl Curve {
     /// figure may show only a part of the run.
     pub fn svg(&self, report: &Report) -> String {
         let layout = figure::lay_out(report, report.preset);
-        let (width, mut svg) = (layout.width, Svg::default());
+        let width = layout.width;
+        let mut svg = Svg::default();
         let below = format!("translate(0 {})", px(layout.height));
         svg.open(&Element::new("g").attr("transform", &below));
         svg.put(&line((MARGIN, 0), (width - MARGIN, 0)).stroke(Token::Grid, 10));
@@ -164,7 +165,8 @@ impl Curve {
         };
         text(&self.finding(report), 320, Font::LANE, Token::Ink);
         text(&format!("{} Time is not to scale.", self.method()), 520, Font::LEGEND, Token::Muted);
-        let (notes, first) = (self.notes(report), BOTTOM + 620);
+        let notes = self.notes(report);
+        let first = BOTTOM + 620;
         for (note, row) in notes.iter().zip(0..) {
             text(note, first + row * LEADING, Font::CAPTION, Token::Ink);
         }
@@ -181,7 +183,8 @@ impl Curve {
     fn x(&self, at: Instant, width: Px) -> Px {
         let gap = (width - INDENT - MARGIN) / count_px(self.points.len() - 1);
         let parts = self.points.windows(2).map(|pair| {
-            let (from, to) = (pair[0].0.nanos(), pair[1].0.nanos());
+            let from = pair[0].0.nanos();
+            let to = pair[1].0.nanos();
             scaled(at.nanos().clamp(from, to) - from, to - from, gap)
         });
         INDENT + parts.sum::<Px>()
@@ -196,7 +199,8 @@ impl Curve {
             write(svg, "steepest rise", at, (Font::AXIS, Token::Ink, "middle"));
         }
         for percent in [0, 50, 100] {
-            let (y, style) = (y(percent, 100), (Font::AXIS, Token::Muted, "end"));
+            let y = y(percent, 100);
+            let style = (Font::AXIS, Token::Muted, "end");
             svg.put(&line((INDENT, y), (width - MARGIN, y)).stroke(Token::Grid, 10));
             write(svg, &format!("{percent} %"), (INDENT - 100, y + 40), style);
         }
@@ -236,7 +240,8 @@ impl Curve {
         let is_shown = |at| self.points.last().is_some_and(|(end, _)| at <= *end);
         let mut center = width;
         for step in steps.iter().rev().filter(|step| is_shown(step.at)) {
-            let (x, y) = (self.x(step.at, width), TOP - 260);
+            let x = self.x(step.at, width);
+            let y = TOP - 260;
             center = x.max(MARGIN + 210 * count_px(step.number)).min(center - 210);
             svg.put(&line((center, y + 90), (x, TOP)).stroke(Token::Lane, 10));
             svg.put(&circle((center, y), 90).fill(Token::Ink));

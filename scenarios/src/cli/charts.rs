@@ -40,7 +40,8 @@ pub(super) fn text(charts: &[Declared], reports: &[Report], folder: Option<&Path
     let parts =
         shown.map(|(_, it)| output::text(it)).chain(charts.iter().filter_map(Declared::text));
     let mut text = parts.collect::<Vec<_>>().join("\n") + "\n";
-    let (met, n) = (reports.iter().filter(|report| report.is_met()).count(), reports.len());
+    let met = reports.iter().filter(|report| report.is_met()).count();
+    let n = reports.len();
     if n > 1 {
         let verdict = format!("Expectation met by {met} of {n} systems");
         let _infallible = writeln!(text, "{}", translate(&verdict));
@@ -67,11 +68,13 @@ pub(super) fn write_sweeps(
 ) -> Result<String, Problem> {
     let is_aborted = |it: &SweepSummary| it.panicked.is_some() || it.timed_out.is_some();
     let seeds = summaries.iter().map(|it| if is_aborted(it) { 0 } else { it.seeds.run });
-    let (n, mut notes) = (seeds.min().unwrap_or(0).min(SEEDS_MAX), String::new());
+    let n = seeds.min().unwrap_or(0).min(SEEDS_MAX);
+    let mut notes = String::new();
     let groups = sweeps.chunk_by(|one, next| one.0.scenario.label() == next.0.scenario.label());
     for group in groups.filter(|group| n > 0 && !group[0].0.scenario.file.charts.is_empty()) {
         let (first, varied) = &group[0];
-        let (seeds, mut series) = (first.from..first.from + n, Vec::new());
+        let seeds = first.from..first.from + n;
+        let mut series = Vec::new();
         for (sweep, varied) in group {
             let one = |(): &(), seed| {
                 (
@@ -90,12 +93,14 @@ pub(super) fn write_sweeps(
         let mut words = vec![format!("Seeds {seeds:?} of {}", first.scenario.label())];
         let is_common = |change: &&String| varied.iter().all(|it| !change.contains(it));
         words.extend(first.changes.iter().filter(is_common).cloned());
-        let (mut files, mut path) = (Files::default(), Path::new(FOLDER).to_owned());
+        let mut files = Files::default();
+        let mut path = Path::new(FOLDER).to_owned();
         path.extend((group.len() < sweeps.len()).then(|| folder::scenario_name(&scenario)));
         add_files(&charts, &words.join(" "), &path, &mut files);
         files.write(folder).map_err(|error| io_problem(folder, &error))?;
         notes.extend(charts.iter().filter_map(Declared::text));
-        let (seeds, path) = (count(n, "seed"), folder.join(path));
+        let seeds = count(n, "seed");
+        let path = folder.join(path);
         let _infallible = writeln!(notes, "charts of {seeds}: {}", path.display());
     }
     Ok(notes)

@@ -17,7 +17,8 @@ pub(super) enum Purpose {
 impl Purpose {
     /// That of a scenario. Its variants share it.
     pub(super) fn of(scenario: &Scenario) -> Self {
-        let (file, family) = (&scenario.file, scenario.family());
+        let file = &scenario.file;
+        let family = scenario.family();
         let position = |name: &str| CHAPTERS.iter().position(|chapter| chapter.name == name);
         let chapter = position(family).or_else(|| position(&file.systems.first()?.protocol));
         match chapter.filter(|_| file.has_figure() || family == COMPARISON) {

@@ -150,7 +150,8 @@ mod tests {
     fn long_and_odd_names_are_cut_and_stay_different() {
         for (a, b) in [("x=a/b".to_owned(), "x=a:b".to_owned()), ("a".repeat(500), "a".repeat(501))]
         {
-            let (a, b) = (file_name(&a), file_name(&b));
+            let a = file_name(&a);
+            let b = file_name(&b);
             assert_ne!(a, b);
             assert!(a.len() <= LENGTH_MAX && !a.contains(['/', ':']), "{a}");
         }

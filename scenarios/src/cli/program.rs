@@ -32,7 +32,8 @@ fn replace(text: &str, called: &str) -> String {
     let mut out = String::with_capacity(text.len());
     let mut rest = text;
     while let Some(at) = rest.find(NAME) {
-        let (before, after) = (&rest[..at], &rest[at + NAME.len()..]);
+        let before = &rest[..at];
+        let after = &rest[at + NAME.len()..];
         let is_part = before.ends_with(|c: char| c.is_alphanumeric() || "-_/.".contains(c));
         let is_command = !is_part && after.starts_with(' ');
         out.push_str(before);

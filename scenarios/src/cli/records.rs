@@ -37,7 +37,8 @@ pub(super) fn name(suffix: &str) -> String {
 
 impl Records {
     pub(super) fn create(folder: &Path, suffix: &str) -> Result<Self, Problem> {
-        let (path, mut draft) = (folder.join(name(suffix)), Drafts::default());
+        let path = folder.join(name(suffix));
+        let mut draft = Drafts::default();
         let file = std::fs::create_dir_all(folder).and_then(|()| draft.create(&path));
         let file = BufWriter::new(file.map_err(|error| io_problem(folder, &error))?);
         Ok(Self { path, file, draft })
@@ -76,7 +77,9 @@ impl Records {
 
     /// Omits a truncated last line, which would also corrupt the next record.
     fn copy(&mut self, path: &Path) -> io::Result<u64> {
-        let (mut file, mut line, mut n) = (BufReader::new(File::open(path)?), Vec::new(), 0);
+        let mut file = BufReader::new(File::open(path)?);
+        let mut line = Vec::new();
+        let mut n = 0;
         while file.read_until(b'\n', &mut line)? > 0 && line.ends_with(b"\n") {
             self.file.write_all(&line)?;
             line.clear();

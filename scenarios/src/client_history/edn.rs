@@ -241,7 +241,8 @@ impl<'t> Reader<'t> {
     }
 
     fn atom(&mut self) -> Result<Edn, Fault> {
-        let (at, rest) = (self.at, self.rest());
+        let at = self.at;
+        let rest = self.rest();
         let ends = |c: char| {
             c.is_whitespace() || matches!(c, ',' | ';' | '(' | ')' | '[' | ']' | '{' | '}' | '"')
         };

@@ -91,7 +91,10 @@ impl Evidence {
 /// True if the values are pairs of a key and a value, as in Jepsen's `independent`. A read can be
 /// invoked without its key.
 pub(super) fn is_keyed(pairs: &[Pair<'_>], remarks: &mut Remarks) -> bool {
-    let (mut keyed, mut keyed_reads, mut late, mut bare) = (0, 0, 0, 0);
+    let mut keyed = 0;
+    let mut keyed_reads = 0;
+    let mut late = 0;
+    let mut bare = 0;
     let mut has_compound_keys = false;
     for pair in pairs.iter().filter(|pair| pair.invocation.f != "transfer") {
         let event = pair.invocation;

@@ -161,8 +161,10 @@ fn compare_with_times(pairs: &mut [Pair<'_>], recorded: &mut Recorded, remarks: 
     let mut completed: Vec<&Pair<'_>> = pairs.iter().filter(|pair| pair.ended > 0).collect();
     completed.sort_by_key(|pair| pair.ended);
     let mut earlier = completed.into_iter().peekable();
-    let (mut last_begin, mut last_end) = (None, None);
-    let (mut reversed, mut overlapping) = (0, 0);
+    let mut last_begin = None;
+    let mut last_end = None;
+    let mut reversed = 0;
+    let mut overlapping = 0;
     for pair in pairs.iter() {
         while let Some(before) = earlier.next_if(|before| before.ended < pair.invoked) {
             last_begin = last_begin.max(before.invocation.time);

@@ -143,8 +143,10 @@ fn one_line(text: &str) -> String {
     if !text.bytes().any(|byte| matches!(byte, b'\n' | b'\r')) {
         return text.to_owned();
     }
-    let (mut line, mut is_text, mut is_comment, mut is_escaped) =
-        (String::new(), false, false, false);
+    let mut line = String::new();
+    let mut is_text = false;
+    let mut is_comment = false;
+    let mut is_escaped = false;
     for c in text.chars() {
         match c {
             '\n' if is_text => line.push_str("\\n"),

@@ -40,7 +40,8 @@ fn values(chart: &ChartFile, run: &Run, path: &Path) -> Result<Values, Complaint
     let Some(name) = &chart.fact else {
         return Ok(vec![(NodeId::new(0), run.outcome.messages.sent)]);
     };
-    let (from, mut values) = (Instant::ZERO + chart.from, Vec::new());
+    let from = Instant::ZERO + chart.from;
+    let mut values = Vec::new();
     for event in run.trace.events.iter().filter(|event| event.at >= from) {
         if let (EventKind::Fact(fact), Some(node)) = (&event.what, event.node)
             && fact.name == name

@@ -25,7 +25,8 @@ pub(super) fn violation(
         let mut causes = observed.events.iter().filter(|seen| seen.kind == edge.from);
         !causes.any(|cause| cause.at <= effect.at + TOLERANCE && fits(cause, effect, edge))
     })?;
-    let (from, to) = (edge.from, edge.to);
+    let from = edge.from;
+    let to = edge.to;
     Some(format!("{} has `{to}` at {} without `{from}` before it", effect.source, effect.at))
 }
 

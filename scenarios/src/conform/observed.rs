@@ -166,7 +166,8 @@ impl Observed {
 pub(super) fn recorded_events(recording: &Recording) -> Vec<Seen> {
     let events = recording.file.events.iter().filter_map(|event| {
         let kind = recording.table.kinds.iter().find(|kind| **kind == event.event)?;
-        let (source, details) = (event.source.clone(), event.details.clone());
+        let source = event.source.clone();
+        let details = event.details.clone();
         Some(Seen { at: event.at, source, kind, details })
     });
     events.collect()

@@ -73,7 +73,8 @@ fn recorded_run(script: &Value, seed: u64) -> Value {
     // Events before the first fault are omitted, as in later rounds: clocks start at other times.
     let counted = observed.events.iter().filter(|one| one.at >= Micros::ZERO);
     let facts = counted.map(|one| {
-        let (source, event) = (&one.source, one.kind);
+        let source = &one.source;
+        let event = one.kind;
         let line = json!({
             "t_ms": one.at, "source": source, "event": event, "details": one.details
         });
@@ -107,7 +108,8 @@ fn conforms_to_itself(what: &str, settings: &[bool], actions: &[DriverAction<'_>
         let seed = if pre_vote { 1_000_002 } else { 1_000_001 };
         let recording = recorded_run(&script(pre_vote, actions), seed);
         let one = compared(&recording.to_string(), 100, None);
-        let (orders, what) = (&differences(&one), format!("{what}, PreVote {pre_vote}"));
+        let orders = &differences(&one);
+        let what = format!("{what}, PreVote {pre_vote}");
         assert!(one.conforms, "{what}: {orders:#?}");
         assert!(one.windows.len() >= 3, "{what}");
     }

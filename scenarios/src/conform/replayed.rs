@@ -162,7 +162,8 @@ impl Observed {
         if recording.table.replay.is_none() {
             return self;
         }
-        let (states, mut writes) = (self.take(STATE), self.take(CLIENT_REPLY));
+        let states = self.take(STATE);
+        let mut writes = self.take(CLIENT_REPLY);
         let end = states.first().map(|state| state.at);
         writes.retain(|seen| Some(seen.at) <= end);
         let acked = recording.file.observations.get("acked").and_then(Value::as_u64);
@@ -299,7 +300,8 @@ fn texts(recorded: &Observed, runs: &[Observed], replay: &Replay) -> Vec<ResultL
     }
     let kinds: BTreeSet<&str> = recorded.events.iter().map(|seen| seen.kind).collect();
     let line = |kind: &str| {
-        let (wanted, simulated) = (of(std::slice::from_ref(recorded), kind), of(runs, kind));
+        let wanted = of(std::slice::from_ref(recorded), kind);
+        let simulated = of(runs, kind);
         let missing = wanted.difference(&simulated).next();
         ResultLine {
             what: format!("text of {kind}"),

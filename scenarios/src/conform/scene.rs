@@ -42,7 +42,8 @@ impl Stage<'_> {
     /// The prepared scenario.
     pub(super) fn prepared(&self, mutant: Option<&str>) -> Result<Prepared, Problem> {
         let table = self.recording.table;
-        let (mut node_list, mut operations) = (self.members(), Vec::new());
+        let mut node_list = self.members();
+        let mut operations = Vec::new();
         for (index, client) in (1..).zip(self.driver.clients()) {
             node_list.push(client.node_spec(index, table));
             operations.push(client.sample(index, self.key));
@@ -97,7 +98,8 @@ impl Stage<'_> {
         let table = self.recording.table;
         let names = self.recording.names();
         let member = |node: &MemberFile| {
-            let (name, role) = (node.name.as_str(), role(self.recording, node));
+            let name = node.name.as_str();
+            let role = role(self.recording, node);
             let is_late = self.driver.starts_late(name);
             let disk = read(&fill_disk(table.disk, names.len()));
             json!({"name": name, "role": role, "durable": disk, "late": is_late})
@@ -108,7 +110,8 @@ impl Stage<'_> {
     /// All steps in order, each with its time.
     pub(super) fn steps_with_cues(&self) -> Vec<(Cue, Value)> {
         let fire = |node: &str, timer: &str| json!({"fire": {"node": node, "timer": timer}});
-        let (recording, table) = (self.recording, self.recording.table);
+        let recording = self.recording;
+        let table = self.recording.table;
         let mut steps = Vec::new();
         if let Some((timer, option)) = table.ticks_by {
             let length = recording.file.config.get(option).and_then(Value::as_i64);

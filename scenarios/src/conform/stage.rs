@@ -130,7 +130,8 @@ impl<'r> Stage<'r> {
             None => STANDS_AT + elected + self.led_for(&mut rng),
         };
         let written = first_write.time();
-        let (mut actions, mut moments) = (Vec::new(), Vec::new());
+        let mut actions = Vec::new();
+        let mut moments = Vec::new();
         for action in &self.driver.actions {
             let is_typed = matches!(action.what, EventKind::Command { .. }) && replayed.is_none();
             let later = if is_typed { drawn(&mut rng, COMMAND_TAKES) } else { Micros::ZERO };

@@ -156,7 +156,8 @@ fn a_fresh_read_from_an_isolated_member_does_not_conform() {
             }
         })
     };
-    let (from, to) = (r#"{"count": null, "rev": "4"}"#, r#"{"count": "1", "rev": "5"}"#);
+    let from = r#"{"count": null, "rev": "4"}"#;
+    let to = r#"{"count": "1", "rev": "5"}"#;
     let why = newest("partition-leader-n3-prevote-1", from, to);
     assert!(why.contains("serializable read: the newest value"), "{why}");
     let older = r#"{"count": null, "rev": "2"}"#;

@@ -204,7 +204,8 @@ fn processes(
 impl Stage<'_> {
     /// What is compared.
     pub(super) fn subject(&self) -> Subject<'_> {
-        let (names, actions) = (self.recording.names(), self.driver.actions.iter());
+        let names = self.recording.names();
+        let actions = self.driver.actions.iter();
         Subject {
             recording: self.recording,
             members: names.into_iter().map(|name| (name, self.situation_of(name))).collect(),
@@ -260,7 +261,8 @@ fn line(name: &str, wanted: &Order, found: &Match, kinds: &[&str]) -> ProcessLin
                 Some(_) => format!("after {}", word(before)),
                 None => "at the beginning".to_owned(),
             };
-            let (has, runs) = (word(wanted.get(*at).copied()), word(*instead));
+            let has = word(wanted.get(*at).copied());
+            let runs = word(*instead);
             let what = format!(
                 "{after} (number {at}) the recording has {has}, but no run does; the most \
                  similar runs have {runs}"

@@ -101,7 +101,8 @@ impl Spread {
         let at = |per_mille: usize| times[(last * per_mille + 500) / 1000];
         // The ends are quantiles, too: more seeds must not widen the range.
         let rare = last / 1000;
-        let (min, max) = (times[rare], times[last - rare]);
+        let min = times[rare];
+        let max = times[last - rare];
         Some(Self { min, p5: at(50), p50: at(500), p95: at(950), max })
     }
 

@@ -298,7 +298,8 @@ fn triple(part: &MicroOp) -> Value {
 fn complete_reads(parts: &mut [MicroOp], reply: &Value) -> Option<()> {
     let results = reply.as_array().filter(|results| results.len() == parts.len())?;
     for (part, result) in parts.iter_mut().zip(results) {
-        let (requested, value) = (triple(part), result[2].clone());
+        let requested = triple(part);
+        let value = result[2].clone();
         match part {
             _ if requested[0] != result[0] || requested[1] != result[1] => return None,
             MicroOp::Read(_, seen) => *seen = serde_json::from_value(value).ok()?,

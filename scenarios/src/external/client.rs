@@ -98,7 +98,8 @@ impl Client {
         op: OpId,
         operation: Operation,
     ) {
-        let (config, now) = (step.cx.config(), step.cx.monotonic());
+        let config = step.cx.config();
+        let now = step.cx.monotonic();
         let is_final = config.is_final(now);
         let is_planned = self.planned.front().is_some_and(|next| next.operation == operation);
         let planned = if is_planned { self.planned.pop_front() } else { None };
@@ -205,7 +206,8 @@ impl Client {
             }
         }
         step.out.cancel_timer(Timer::Timeout);
-        let (request, reply) = (operation.to_string(), reply.to_string());
+        let request = operation.to_string();
+        let reply = reply.to_string();
         step.out.emit(Fact::Answered { server, request, reply });
         step.out.finish(op, ending);
         Ok(())

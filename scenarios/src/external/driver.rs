@@ -28,7 +28,9 @@ pub(crate) fn drive(
 ) -> (Outcome, Trace, Vec<(String, Vec<u8>)>) {
     let shared = SharedSession::default();
     spec.config.session = shared.clone();
-    let (until, clock, servers) = (spec.until, spec.config.clock, servers(&spec.node_list));
+    let until = spec.until;
+    let clock = spec.config.clock;
+    let servers = servers(&spec.node_list);
     let reported = invariants::reported(&spec.config);
     let mut unused = invariants::ALL.to_vec();
     unused.retain(|info| !reported.contains(info));
@@ -46,7 +48,8 @@ pub(crate) fn drive(
         apply_faults(&mut session, &simulation, &servers);
         let is_paced = session.servers.values().any(|server| server.needs_wall_clock(clock));
         let mut due = session.pace.due;
-        let (wall, lag) = (time::Instant::now(), due.elapsed());
+        let wall = time::Instant::now();
+        let lag = due.elapsed();
         if is_paced {
             due += WALL_SLICE + lag.saturating_sub(LAG_MAX);
             std::thread::sleep(due.saturating_duration_since(wall));

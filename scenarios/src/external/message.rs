@@ -47,9 +47,11 @@ impl Message {
             Some(Value::String(name)) => Ok(name),
             _ => Err(missing(format!("a string `{field}`"))),
         };
-        let (src, dest) = (name("src")?, name("dest")?);
+        let src = name("src")?;
+        let dest = name("dest")?;
         let body = fields.remove("body").ok_or_else(|| missing("`body`".to_owned()))?;
-        let (line, has_id) = (line.trim().to_owned(), fields.contains_key("id"));
+        let line = line.trim().to_owned();
+        let has_id = fields.contains_key("id");
         Ok(Self { src, dest, body, nonce: 0, line, has_id })
     }
 

@@ -48,7 +48,8 @@ pub(super) fn text(session: &Session, history: &History) -> String {
             let hundredths = (messages * 100 + operations / 2) / operations;
             format!("{}.{:02}", hundredths / 100, hundredths % 100)
         };
-        let (servers, all) = (each(server_messages), each(server_messages + client_messages));
+        let servers = each(server_messages);
+        let all = each(server_messages + client_messages);
         let _infallible = writeln!(
             text,
             "messages per operation: servers {servers}, all {all} \

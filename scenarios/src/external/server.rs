@@ -53,7 +53,9 @@ pub(super) struct Server {
 
 impl Server {
     pub(super) fn start(step: &mut Step<'_, '_>, launcher: &mut Launcher) -> Result<Self, String> {
-        let (config, nodes, name) = (step.cx.config(), step.cx.node_list(), step.name());
+        let config = step.cx.config();
+        let nodes = step.cx.node_list();
+        let name = step.name();
         let process = launcher.start(&config.bin, &config.args, name, step.cx.choose(1 << 31));
         let names: Vec<&str> = servers(nodes).into_iter().map(|id| nodes.name(id)).collect();
         let init = json!({ "type": "init", "msg_id": 1, "node_id": name, "node_ids": names });
@@ -260,7 +262,8 @@ impl Server {
             self.serve_clock(step, &message);
         } else if SERVICES.contains(&message.dest.as_str()) {
             let Some(reply) = services.execute(step, &message) else { return };
-            let (request, service) = (message.to_string(), message.dest);
+            let request = message.to_string();
+            let service = message.dest;
             step.out.emit(Fact::Served { service, request, reply: reply.to_string() });
             if let Some(reply) = self.transit.enter(step, reply) {
                 self.send(step, services, reply);

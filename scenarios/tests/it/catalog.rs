@@ -88,7 +88,8 @@ fn captions_name_nodes_and_numbers_only_by_placeholders() {
 fn recording_changes_nothing_and_shows_every_caption() {
     let mut missing = String::new();
     for (scenario, prepared) in sampled_systems() {
-        let (name, seed) = (scenario.label(), scenario.seed());
+        let name = scenario.label();
+        let seed = scenario.seed();
         let Run { outcome, trace, .. } = run(&prepared, seed, Recording::Everything);
         for recording in [Recording::Nothing, Recording::Ring(100)] {
             assert_eq!(run(&prepared, seed, recording).outcome, outcome, "{name} {recording:?}");
@@ -124,7 +125,8 @@ fn generated_digests_are_those_of_runs_that_meet_their_expectation() {
     let mut failures = String::new();
     let mut digests = String::new();
     for (scenario, prepared) in sampled_systems() {
-        let (name, seed) = (scenario.label(), scenario.seed());
+        let name = scenario.label();
+        let seed = scenario.seed();
         let Run { outcome, unmet, .. } = run(&prepared, seed, Recording::Nothing);
         writeln!(digests, "{name} {} {seed} {}", prepared.system, outcome.digest).unwrap();
         for why in unmet {

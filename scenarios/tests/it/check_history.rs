@@ -51,7 +51,8 @@ fn folder(name: &str) -> PathBuf {
 #[test]
 fn test_histories_have_their_verdicts_and_exit_codes() {
     let table = std::fs::read_to_string(histories().join("verdicts.tsv")).unwrap();
-    let (mut legal, mut illegal) = (0, 0);
+    let mut legal = 0;
+    let mut illegal = 0;
     for line in table.lines().skip(1) {
         let [file, model, level, verdict] = line.split('\t').collect::<Vec<_>>()[..] else {
             panic!("{line}");
@@ -262,7 +263,8 @@ fn words(history: &ClientHistory) -> Vec<String> {
     moments.sort_unstable();
     let rank = |moment| moments.partition_point(|other| *other < moment);
     let word = |(at, op): (usize, &history_checkers::ClientOperation)| {
-        let (from, to) = (rank(op.invoked), ended(op).map(rank));
+        let from = rank(op.invoked);
+        let to = ended(op).map(rank);
         format!("{} {from}..{to:?} {}", history.process_name(op.process), history.describe(at))
     };
     history.operations.iter().enumerate().map(word).collect()
@@ -270,7 +272,8 @@ fn words(history: &ClientHistory) -> Vec<String> {
 
 #[test]
 fn the_exported_history_of_a_run_is_read_back_unchanged() {
-    let (mut operations, mut notes) = (0, 0);
+    let mut operations = 0;
+    let mut notes = 0;
     for name in ["split-brain", "raft-chaos", "raft-crash-leader", "txn2-cross-shard-transfer"] {
         let folder = folder(name);
         let words_typed = format!("{name} --no-files --seed 5 --export jepsen=h.edn");

@@ -7,7 +7,8 @@ use scenarios::{Problem, Scenario, charts, prepare, run, sample};
 use sim_engine::{EventKind, Recording};
 
 fn charts_of(name: &str, sets: &[&str], seeds: u64) -> Result<Vec<Declared>, Problem> {
-    let (scenario, mut all) = (Scenario::load(name)?.with_sets(sets)?, Vec::new());
+    let scenario = Scenario::load(name)?.with_sets(sets)?;
+    let mut all = Vec::new();
     for system in scenario.systems() {
         let prepared = prepare(&scenario, system, None)?;
         let runs: Result<_, _> =
@@ -44,7 +45,8 @@ fn means_are_close_to_the_theory() {
         let mut compared = 0;
         for chart in charts_of(name, &[], seeds).unwrap() {
             for (series, theory) in chart.rows.iter().filter_map(|it| Some((&it.0, it.1?))) {
-                let (mean, system) = (series.mean().unwrap(), &series.system);
+                let mean = series.mean().unwrap();
+                let system = &series.system;
                 let is_close = mean.abs_diff(theory) * 100 <= theory * percent;
                 assert!(is_close, "{name}, {}, {system}: {mean}, not {theory}", chart.name);
                 compared += 1;

@@ -23,9 +23,11 @@ pub(crate) fn report_of(prepared: &Prepared, run: scenarios::Run) -> Report {
 /// One test, because recording the runs takes longer than all checks.
 #[test]
 fn figures_and_reports_are_complete_readable_and_reproducible() {
-    let (mut failures, mut violations) = (String::new(), 0);
+    let mut failures = String::new();
+    let mut violations = 0;
     for (scenario, prepared) in sampled_systems() {
-        let (name, report) = (scenario.label(), report(&prepared, scenario.seed()));
+        let name = scenario.label();
+        let report = report(&prepared, scenario.seed());
         let figure = render(&report, &Options::default());
         // Variants are drawn by the same code.
         if scenario.variant.is_none() {
@@ -118,7 +120,8 @@ fn all_presets_are_complete_and_have_their_size() {
     let mut failures = String::new();
     // Variants have the same layout.
     for (scenario, prepared) in sampled_systems().filter(|(it, _)| !it.label().contains('@')) {
-        let (name, mut report) = (scenario.label(), report(&prepared, scenario.seed()));
+        let name = scenario.label();
+        let mut report = report(&prepared, scenario.seed());
         for (preset, width) in sizes {
             report.contrast = None;
             if preset == Preset::Poster {

@@ -72,7 +72,8 @@ fn violated(outcome: &Outcome) -> Vec<&'static str> {
 fn mvcc_answers_and_waits_as_postgresql() {
     for (case, level) in cases().iter().flat_map(|case| LEVELS.map(|level| (case, level))) {
         let outcome = play(case, level, None);
-        let (steps, records) = (case["steps"].as_array().unwrap(), &outcome.history.operations);
+        let steps = case["steps"].as_array().unwrap();
+        let records = &outcome.history.operations;
         let name = format!("{} at {level}", case["name"]);
         assert_eq!((records.len(), violated(&outcome)), (steps.len() + 2, vec![]), "{name}");
         for ((step, record), index) in steps.iter().zip(records).zip(0..) {

@@ -59,7 +59,8 @@ fn titles_lessons_captions_and_invariants_are_translated() {
 
 #[test]
 fn the_first_scenario_of_each_protocol_and_all_lessons_are_translated_and_fit() {
-    let (chinese, mut protocols) = (chinese(), BTreeSet::new());
+    let chinese = chinese();
+    let mut protocols = BTreeSet::new();
     let mut defects = Vec::new();
     for scenario in translated(&chinese) {
         let prepared = &systems(scenario)[0];

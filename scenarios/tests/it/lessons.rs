@@ -79,7 +79,8 @@ fn missing(report: &Report, event: &TraceEvent, svg: &str) -> Option<String> {
 fn each_teaching_scenario_has_a_lesson_and_its_figure_shows_it() {
     let mut failures = Vec::new();
     for scenario in sample().filter(|scenario| !scenario.label().contains('@')) {
-        let (name, file) = (scenario.label(), file_of(&scenario.label()));
+        let name = scenario.label();
+        let file = file_of(&scenario.label());
         let has_timeline =
             scenario.file.chart_figure().is_none() && !scenario.file.has_comparison_figure();
         if !is_teaching(&file) || !has_timeline {

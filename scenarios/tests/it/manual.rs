@@ -96,7 +96,8 @@ impl Page {
 
 #[test]
 fn links_lead_to_files_and_headings() {
-    let (pages, mut broken) = (all_pages(), Vec::new());
+    let pages = all_pages();
+    let mut broken = Vec::new();
     for page in &pages {
         for link in page.links() {
             let (file, anchor) = link.split_once('#').unwrap_or((link, ""));
@@ -120,7 +121,8 @@ fn links_lead_to_files_and_headings() {
 fn the_readme_is_short_and_links_every_page_in_both_languages() {
     let pages = pages_in("");
     let readme = |name: &str| pages.iter().find(|page| page.path == Path::new(name)).unwrap();
-    let (english, chinese) = (readme("README.md"), readme("README.zh-CN.md"));
+    let english = readme("README.md");
+    let chinese = readme("README.zh-CN.md");
     let without_comments = |page: &Page| -> Vec<String> {
         page.commands()
             .iter()
@@ -144,7 +146,8 @@ fn the_course_has_each_lesson_once_and_in_the_order_of_the_catalog() {
         entry.family == "comparison" || Scenario::load(entry.name).unwrap().file.has_figure()
     };
     let all: Vec<&str> = catalog::ALL.iter().filter(is_lesson).map(|entry| entry.name).collect();
-    let (chapters, mut listed) = (chapters(), Vec::new());
+    let chapters = chapters();
+    let mut listed = Vec::new();
     for chapter in &chapters {
         let lessons = chapter.lessons();
         let in_order: Vec<&str> =
@@ -177,7 +180,8 @@ fn stated_code(command: &str) -> i32 {
 #[cfg(unix)]
 #[cfg_attr(unoptimized, ignore = "runs a hundred commands: cargo test --release")]
 fn the_commands_of_the_pages_run() {
-    let (mut failures, mut count) = (Vec::new(), 0);
+    let mut failures = Vec::new();
+    let mut count = 0;
     // The Chinese README has the commands of the English one.
     for page in all_pages().iter().filter(|page| !page.path.ends_with("README.zh-CN.md")) {
         let folder = Folder::new("manual");

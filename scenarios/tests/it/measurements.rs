@@ -47,7 +47,8 @@ fn calls(run: &Run, over: Instant) -> Vec<Call> {
         };
         match &event.what {
             &EventKind::Invoked { operation, .. } => {
-                let (client, sent) = (event.node.unwrap(), event.at);
+                let client = event.node.unwrap();
+                let sent = event.at;
                 calls.push(Call {
                     client,
                     operation,
@@ -201,7 +202,8 @@ fn count(items: impl Iterator) -> u64 {
 fn check_run(scenario: &Scenario, prepared: &Prepared, run: &Run) {
     let name = format!("{} {}", prepared.scenario, prepared.system);
     let duration = Instant::ZERO + scenario.file.duration;
-    let (outcome, calls) = (&run.outcome, calls(run, duration));
+    let outcome = &run.outcome;
+    let calls = calls(run, duration);
     let own = &outcome.measurements;
     let ok = count(calls.iter().filter(|call| call.is_ok()));
     let failed = count(calls.iter().filter(|call| matches!(call.ending, Some(Ending::Failed(_)))));

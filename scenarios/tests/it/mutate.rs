@@ -7,7 +7,8 @@ const FILES: u64 = crate::selection::scaled(300, 3_000);
 
 #[test]
 fn changed_file_does_not_cause_a_panic() {
-    let (mut usable, mut refused) = (0, std::collections::BTreeSet::new());
+    let mut usable = 0;
+    let mut refused = std::collections::BTreeSet::new();
     for number in 0..FILES {
         match answer(&file(number)) {
             Answer::Usable => usable += 1,

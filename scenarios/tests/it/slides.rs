@@ -67,7 +67,8 @@ fn the_slide_of_a_ring_is_the_ring() {
 fn a_slide_has_no_message_that_is_sent_after_its_step() {
     for name in ["split-brain", "paxos-hidden-choice"] {
         let report = report(name);
-        let (slides, story) = (steps(&report), reports::Story::of(&report));
+        let slides = steps(&report);
+        let story = reports::Story::of(&report);
         let mut arrows = 0;
         // The last slide is the whole figure.
         for (svg, step) in slides.iter().zip(&story.steps).take(slides.len() - 1) {

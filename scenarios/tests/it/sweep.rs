@@ -196,7 +196,8 @@ fn replay_reports_whether_the_violation_occurs_again() {
     let (_, summary) = folder.summary(&format!("{VIOLATING} --out there --junit there.xml"));
     let violation = &summary["violated"][0];
     let name = violation["failure"].as_str().unwrap();
-    let (seed, invariant) = (violation["first_seed"].as_str().unwrap(), "leader-completeness");
+    let seed = violation["first_seed"].as_str().unwrap();
+    let invariant = "leader-completeness";
     assert_eq!(name, format!("failures/chaos-raft-{seed}-{invariant}.json"));
     assert!(folder.read(&format!("there/{}", name.replace(".json", ".svg"))).starts_with("<svg"));
     let junit = folder.read("there.xml");

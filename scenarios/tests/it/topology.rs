@@ -143,7 +143,8 @@ fn invalid_rooms_are_rejected_with_position_and_hint() {
 
 #[test]
 fn link_between_rooms_requires_a_topology() {
-    let (start, end) = (RIGHT.find(r#"  "topology""#), RIGHT.find(r#"  "nodes""#));
+    let start = RIGHT.find(r#"  "topology""#);
+    let end = RIGHT.find(r#"  "nodes""#);
     let text = format!("{}{}", &RIGHT[..start.unwrap()], &RIGHT[end.unwrap()..]);
     let scenario = Scenario::parse("f.json", &text).unwrap();
     let problem = prepare(&scenario, "raft", None).unwrap_err().to_string();

@@ -245,7 +245,9 @@ pub(crate) fn heartbeat(seconds: u64, how: (u64, Recording)) -> Outcome {
 /// Returns the same after faults of all links in the first 250 ms, which measures the cost of
 /// faults that have ended.
 pub(crate) fn recovered(seconds: u64, how: (u64, Recording)) -> Outcome {
-    let (from, to, per_million) = (None, None, 100_000);
+    let from = None;
+    let to = None;
+    let per_million = 100_000;
     let slow = Delay::Fixed(Duration::millis(20));
     let faults = [
         Fault::Partition(Partition { groups: vec![vec![Selector::Node(NodeId::new(0))]] }),

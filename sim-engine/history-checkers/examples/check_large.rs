@@ -22,7 +22,8 @@ const STEPS: u64 = 1_000_000;
 const BATCH: u64 = 100;
 
 fn measure(model: Model, size: Size, flaw: Flaw, seeds: u64) {
-    let (mut micros, mut most_steps) = (Vec::new(), 0);
+    let mut micros = Vec::new();
+    let mut most_steps = 0;
     let mut verdicts = [0_u32; 3];
     for seed in 0..seeds {
         let history = large::history(model, seed, size, flaw);

@@ -56,7 +56,8 @@ impl Exclusion {
         for (acquired, operation) in history.operations.iter().enumerate() {
             if operation.call == Call::Acquire && matches!(operation.answer, Answer::Ok(_)) {
                 let to = releases.after(operation);
-                let (from, process) = (operation.ended, operation.process);
+                let from = operation.ended;
+                let process = operation.process;
                 if from < to {
                     let hold = Hold { from, to, process, acquired };
                     holds.entry(operation.key).or_default().push(hold);

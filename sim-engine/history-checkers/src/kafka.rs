@@ -135,7 +135,8 @@ impl Log<'_> {
 
     /// Returns the known messages by offset, unless two operations disagree.
     fn records(&self) -> Result<BTreeMap<i64, Record>, Anomaly> {
-        let (mut by_offset, mut by_message) = (BTreeMap::new(), BTreeMap::new());
+        let mut by_offset = BTreeMap::new();
+        let mut by_message = BTreeMap::new();
         for record in self.acknowledged.iter().chain(self.polled()) {
             for (name, known) in [
                 ("inconsistent-offsets", by_offset.entry(record.offset).or_insert(*record)),

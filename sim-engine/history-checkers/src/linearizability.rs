@@ -132,7 +132,10 @@ impl<'h> Linearizability<'h> {
         let partitions: Vec<Partition> = partitions(history).into_iter().map(partition).collect();
         let this_round = (0..partitions.len()).rev().collect();
         let next_round = Vec::new();
-        let (turn, illegal, is_out_of_memory, bytes) = (FIRST_TURN, None, false, 0);
+        let turn = FIRST_TURN;
+        let illegal = None;
+        let is_out_of_memory = false;
+        let bytes = 0;
         Ok(Self {
             model,
             history,

@@ -47,7 +47,8 @@ impl<'h> Sequential<'h> {
         let all: Vec<u32> = (0..to_u32(history.operations.len())).collect();
         let search = ProgramOrderSearch::new(model, history, &partition_of, &all);
         let strict_steps = STRICT_STEPS + STRICT_STEPS_EACH * u64::from(to_u32(all.len()));
-        let (is_illegal, order) = (false, None);
+        let is_illegal = false;
+        let order = None;
         Ok(Self { model, history, partition_of, strict, strict_steps, search, is_illegal, order })
     }
 
@@ -118,7 +119,8 @@ impl<'h> Sequential<'h> {
         let all: Vec<u32> = (0..to_u32(self.history.operations.len())).collect();
         let candidates =
             all.into_iter().filter(|at| self.partition_of[index(*at)].is_some()).collect();
-        let (subject, rule) = ((self.model, self.history), Rule::Program(&self.partition_of));
+        let subject = (self.model, self.history);
+        let rule = Rule::Program(&self.partition_of);
         let mut minimizer = Minimizer::new(subject, rule, (candidates, refused), budget);
         let is_minimal = minimizer.minimize();
         let why = format!(

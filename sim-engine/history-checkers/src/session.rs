@@ -267,7 +267,9 @@ impl<'h> KeyHistory<'h> {
 }
 
 fn finding(minimal: Vec<usize>, refused: usize, why: String) -> Finding {
-    let (prefix, state, longest_prefix) = (Vec::new(), String::new(), 0);
+    let prefix = Vec::new();
+    let state = String::new();
+    let longest_prefix = 0;
     Finding { prefix, longest_prefix, refused, state, why, minimal, is_minimal: true }
 }
 

@@ -59,7 +59,8 @@ fn any_cycle(constraints: &[Constraint], among: &BTreeMap<Version, usize>) -> Op
     let incoming = constraints.iter().enumerate().filter(is_among);
     let incoming: BTreeMap<Version, usize> =
         incoming.map(|(at, constraint)| (constraint.to, at)).collect();
-    let (mut path, mut visited) = (Vec::new(), BTreeMap::new());
+    let mut path = Vec::new();
+    let mut visited = BTreeMap::new();
     let mut version = *among.keys().next()?;
     while !visited.contains_key(&version) {
         visited.insert(version, path.len());
@@ -121,7 +122,8 @@ fn path(
             break;
         }
     }
-    let (mut path, mut at) = (Vec::new(), to);
+    let mut path = Vec::new();
+    let mut at = to;
     while at != from {
         let by = *reached_by.get(&at)?;
         path.push(by);

@@ -105,7 +105,8 @@ impl<N: Node> Simulation<N> {
         client: NodeId,
         operation: Operation,
     ) -> Result<(), String> {
-        let (client_spec, host) = (self.node_list.node_spec(client), &self.hosts[client.index()]);
+        let client_spec = self.node_list.node_spec(client);
+        let host = &self.hosts[client.index()];
         if !client_spec.is_client {
             return Err(format!("{} is not a client", client_spec.name));
         }

@@ -42,7 +42,9 @@ impl<N: Node> Simulation<N> {
         link: Option<LinkView>,
     ) {
         let label = if self.sink.is_full() { message.to_string() } else { String::new() };
-        let (kind, epoch, routine) = (message.kind(), message.epoch(), message.is_routine());
+        let kind = message.kind();
+        let epoch = message.epoch();
+        let routine = message.is_routine();
         let sent =
             EventKind::Sent { to, kind, label, epoch, routine, bytes: message.bytes(), link };
         self.record(event, from, Some(cause), |_| sent);
@@ -64,7 +66,9 @@ impl<N: Node> Simulation<N> {
 
     #[inline]
     pub(super) fn apply_fate(&mut self, envelope: Envelope<N::Message>, fate: Fate) {
-        let (from, to, id) = (envelope.from, envelope.to, envelope.id);
+        let from = envelope.from;
+        let to = envelope.to;
+        let id = envelope.id;
         match fate {
             Fate::Arrives(after) => self.queue_mail(envelope, after),
             Fate::Duplicated(after, copy_after) => {
@@ -194,7 +198,9 @@ impl<N: Node> Simulation<N> {
     #[cold]
     #[inline(never)]
     fn arrive_through_faults(&mut self, envelope: Envelope<N::Message>, kind: Kind) {
-        let (from, to, id) = (envelope.from, envelope.to, envelope.id);
+        let from = envelope.from;
+        let to = envelope.to;
+        let id = envelope.id;
         if let Some(why) = self.network.drop_cause(from, to) {
             self.count(to, code::DROP);
             return self.drop_message(from, to, id, why);

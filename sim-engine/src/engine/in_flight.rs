@@ -54,7 +54,8 @@ impl<M> Mail<M> {
         if self.free == u32::MAX {
             self.grow()?;
         }
-        let (index, Envelope { from, to, id, message }) = (self.free, envelope);
+        let index = self.free;
+        let Envelope { from, to, id, message } = envelope;
         let slot = self.slots.get_mut(to_usize(index))?;
         self.free = slot.next;
         (slot.from, slot.to, slot.id) = (from, to, id);
@@ -67,7 +68,8 @@ impl<M> Mail<M> {
     #[inline(never)]
     fn grow(&mut self) -> Option<()> {
         let index = u32::try_from(self.slots.len()).ok().filter(|index| *index < INDEX_LIMIT)?;
-        let (no_node, next) = (NodeId::new(0), self.free);
+        let no_node = NodeId::new(0);
+        let next = self.free;
         self.slots.push(Detail { message: None, id: EventId(0), from: no_node, to: no_node, next });
         self.free = index;
         Some(())

@@ -131,7 +131,8 @@ mod tests {
     #[test]
     fn spans_of_one_name_add_up_over_nodes_and_keys() {
         let span = |key, is_on| FactSpan { name: "blocked_ms", key, is_on };
-        let (one, two) = (NodeId::new(1), NodeId::new(2));
+        let one = NodeId::new(1);
+        let two = NodeId::new(2);
         let mut meter = Meter::default();
         meter.span(at(10), one, span(7, true));
         meter.span(at(15), one, span(7, true));

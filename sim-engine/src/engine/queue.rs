@@ -130,7 +130,9 @@ const NO_KEY: u32 = u32::MAX;
 
 impl Default for Page {
     fn default() -> Self {
-        let (newest, keys, free) = (Vec::new(), Vec::new(), NO_KEY);
+        let newest = Vec::new();
+        let keys = Vec::new();
+        let free = NO_KEY;
         Self { start: 0, end: 0, shift: 0, newest, keys, free, next: 0 }
     }
 }
@@ -390,8 +392,10 @@ mod tests {
     #[test]
     fn queue_has_the_order_of_a_heap() {
         let mut rng = crate::rng::Rng::new(5, crate::rng::RngPurpose::Chaos, 0);
-        let (mut queue, mut heap) = (Queue::default(), BinaryHeap::new());
-        let (mut now, mut sequence) = (0, 0);
+        let mut queue = Queue::default();
+        let mut heap = BinaryHeap::new();
+        let mut now = 0;
+        let mut sequence = 0;
         for wanted in [0, 3, 40, 100, 3_000, 20, 300, 0] {
             for _ in 0..6_000 {
                 let far = [0, 1, 10, 1_000, 1_000_000, u64::MAX - now]

@@ -165,7 +165,8 @@ impl<N: Node> Simulation<N> {
     pub(super) fn apply_effect(&mut self, id: NodeId, cause: EventId, index: usize) -> usize {
         match self.effects.get(index) {
             Some(Effect::SetTimer { timer, after }) => {
-                let (timer, after) = (*timer, *after);
+                let timer = *timer;
+                let after = *after;
                 self.effects.remove(index);
                 self.set_timer(id, cause, timer, after);
                 index
@@ -245,7 +246,8 @@ impl<N: Node> Simulation<N> {
     #[inline(always)]
     #[expect(clippy::inline_always, reason = "a call for each timer slows every run")]
     pub(super) fn draw_timer_length(&mut self, id: NodeId, span: Span) -> Duration {
-        let (min, max) = (span.min.as_nanos(), span.max.as_nanos());
+        let min = span.min.as_nanos();
+        let max = span.max.as_nanos();
         if min == max {
             return span.min;
         }
@@ -332,8 +334,10 @@ impl<N: Node> Simulation<N> {
                     self.meter.span(self.now, id, span);
                 }
                 if self.sink.takes_fact(name) {
-                    let (at, what) = (self.now, EventKind::Fact(fact_view(&fact)));
-                    let (node, cause) = (Some(id), Some(cause));
+                    let at = self.now;
+                    let what = EventKind::Fact(fact_view(&fact));
+                    let node = Some(id);
+                    let cause = Some(cause);
                     self.sink.push(TraceEvent { id: event, at, node, cause, what });
                     self.sink.declare(event, fact.meanings());
                 }

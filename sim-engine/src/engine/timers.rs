@@ -157,7 +157,8 @@ impl<T: Timer> Timers<T> {
             return Due::Later(entry.deadline);
         }
         entry.deadline = Instant::NEVER;
-        let (node, set_at) = (entry.node, entry.set_at);
+        let node = entry.node;
+        let set_at = entry.set_at;
         let Some(timer) = entry.timer else { return Due::Stale };
         self.retire(index);
         Due::Fire { node, timer, set_at }

@@ -40,7 +40,8 @@ impl Rooms {
 
     /// The rooms of two nodes, if they differ.
     fn rooms(&self, from: NodeId, to: NodeId) -> Option<(u16, u16)> {
-        let (a, b) = (self.room_of[from.index()]?, self.room_of[to.index()]?);
+        let a = self.room_of[from.index()]?;
+        let b = self.room_of[to.index()]?;
         (a != b).then_some((a, b))
     }
 

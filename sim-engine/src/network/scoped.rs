@@ -34,7 +34,8 @@ impl Scope {
     /// The links of this set in a network with this number of nodes.
     pub(crate) fn links(&self, node_count: u16) -> Vec<(NodeId, NodeId)> {
         let all: Vec<NodeId> = (0..node_count).map(NodeId::new).collect();
-        let (from, to) = (self.from.as_ref().unwrap_or(&all), self.to.as_ref().unwrap_or(&all));
+        let from = self.from.as_ref().unwrap_or(&all);
+        let to = self.to.as_ref().unwrap_or(&all);
         let pairs = from.iter().flat_map(|from| to.iter().map(|to| (*from, *to)));
         pairs.filter(|(from, to)| from != to).collect()
     }

@@ -199,7 +199,8 @@ impl Topology {
 
     /// Returns the links on the path.
     pub(crate) fn walk(&self, routes: &Routes, from: u16, to: u16) -> Option<Vec<u16>> {
-        let (mut current, mut links) = (from, Vec::new());
+        let mut current = from;
+        let mut links = Vec::new();
         while current != to {
             let (link, room) = self.next(routes, current, to)?;
             links.push(link);

@@ -130,7 +130,8 @@ impl Add for Duration {
 
 /// Writes milliseconds with at most three decimals and no trailing zeros.
 fn write_millis(nanos: u64, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-    let (whole, micros) = (nanos / 1_000_000, nanos / 1_000 % 1_000);
+    let whole = nanos / 1_000_000;
+    let micros = nanos / 1_000 % 1_000;
     if micros == 0 {
         return write!(f, "{whole} ms");
     }

@@ -62,7 +62,8 @@ impl LostWrites {
         // A known limit must not hide another cause.
         let first = lost.iter().min_by_key(|write| write.limit.is_some());
         let Some(&Lost { key, value, reply, limit }) = first else { return Ok(()) };
-        let (n, all) = (lost.len(), self.acknowledged);
+        let n = lost.len();
+        let all = self.acknowledged;
         let more = if n > 1 { format!(" and {} more", n - 1) } else { String::new() };
         let why = format!("{holder} lacks {n} of {all} acknowledged writes: {key}={value}{more}");
         Err(Violation { exemption: limit, ..Violation::new(why, [reply]) })

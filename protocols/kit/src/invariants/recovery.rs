@@ -128,7 +128,8 @@ pub fn connection_fault<N: Node>(recovery: &Recovery<'_, N>, all: &[NodeId]) -> 
     let node_list = recovery.node_list();
     let pairs = all.iter().flat_map(|one| all.iter().map(move |two| (*one, *two)));
     let (one, two) = pairs.into_iter().find(|(one, two)| !recovery.are_connected(*one, *two))?;
-    let (one, two) = (node_list.name(one), node_list.name(two));
+    let one = node_list.name(one);
+    let two = node_list.name(two);
     Some(format!("the connection of {one} and {two} is impaired"))
 }
 
@@ -177,7 +178,8 @@ impl<N: Recovers> Invariant<N> for RequestsAnswered<N> {
         if !self.watch.is_due(recovery) {
             return Ok(());
         }
-        let (since, until) = (recovery.window.since, recovery.window.until);
+        let since = recovery.window.since;
+        let until = recovery.window.until;
         let most = reply_limit(recovery);
         let mut waited = vec![None; recovery.node_list().len()];
         for record in &recovery.history.operations {

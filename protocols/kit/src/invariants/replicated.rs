@@ -150,7 +150,8 @@ impl ElectionSafety {
     ) -> Checked {
         let (first, earlier) = *self.leaders.entry(epoch).or_insert((look.node, event));
         if first != look.node {
-            let (one, two) = (look.node_list().name(first), look.node_list().name(look.node));
+            let one = look.node_list().name(first);
+            let two = look.node_list().name(look.node);
             let why = format!("{one} and {two} both became leader in {term} {epoch}");
             return Err(Violation::new(why, [earlier, event]));
         }
@@ -212,7 +213,8 @@ impl<N: Replicated> FactInvariant<N> for LeaderCompleteness {
         let Some(last) = self.committed[..earlier].last() else { return Ok(false) };
         let index = length(&self.committed[..earlier]);
         if !N::covers(log, index, last.digest) {
-            let (name, term) = (look.node_list().name(look.node), N::EPOCH);
+            let name = look.node_list().name(look.node);
+            let term = N::EPOCH;
             let why = format!(
                 "{name} became leader of {term} {epoch}, but its log lacks a committed entry at or \
                  before log index {index}"
@@ -253,7 +255,8 @@ impl<N: Replicated> FactInvariant<N> for StateMachineSafety {
         let (first, node, earlier) =
             *self.applied[position].get_or_insert((state, look.node, event));
         if first != state {
-            let (one, two) = (look.node_list().name(node), look.node_list().name(look.node));
+            let one = look.node_list().name(node);
+            let two = look.node_list().name(look.node);
             let why =
                 format!("{one} and {two} have different states after applying log index {index}");
             return Err(Violation::new(why, [earlier, event]));

@@ -19,7 +19,8 @@ pub fn unsettled<N: Node>(
     what: &str,
     need: Duration,
 ) -> Option<String> {
-    let (window, node_list) = (recovery.window, recovery.node_list());
+    let window = recovery.window;
+    let node_list = recovery.node_list();
     let outsider = node_list.ids().find(|id| recovery.is_up(*id) && !window.core.contains(id));
     outsider
         .map(|id| format!("{} is up but has not recovered", node_list.name(id)))

@@ -109,7 +109,8 @@ impl Coordinator {
             Decision::Abort => Verdict::Aborted("the transaction was aborted"),
         };
         self.served.note(active.plan.client, txn, Some(result));
-        let (op, incarnation) = (txn.op(), cx.incarnation());
+        let op = txn.op();
+        let incarnation = cx.incarnation();
         out.send(active.plan.client, Message::Outcome { op, result, incarnation });
     }
 

@@ -192,7 +192,8 @@ impl Coordinator {
         let plan = match planned {
             Ok(plan) => plan,
             Err(why) => {
-                let (result, incarnation) = (Verdict::Aborted(why), cx.incarnation());
+                let result = Verdict::Aborted(why);
+                let incarnation = cx.incarnation();
                 return out.send(client, Message::Outcome { op, result, incarnation });
             }
         };
@@ -227,7 +228,8 @@ impl Coordinator {
     }
 
     fn begin(&mut self, cx: &mut Cx<'_>, plan: Arc<Plan>, out: &mut Out) {
-        let (config, txn) = (cx.config(), plan.txn);
+        let config = cx.config();
+        let txn = plan.txn;
         assert!(!self.active.contains(txn), "a copy of a request starts no second transaction");
         if plan.is_left_to_one() {
             self.served.note(plan.client, txn, None);

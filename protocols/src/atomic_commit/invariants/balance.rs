@@ -154,7 +154,8 @@ impl TotalBalance {
         let logs: Vec<&Log> = node_list.ids().map(|id| final_log(end, id)).collect();
         // A node can crash after its record is on disk and before it emits the fact.
         let mut committed = BTreeSet::new();
-        let (mut expected, mut found) = (0_i64, 0_i64);
+        let mut expected = 0_i64;
+        let mut found = 0_i64;
         for known in &self.transactions {
             let Some(plan) = known.plan.as_deref() else { continue };
             let is_written = |log: &&Log| log.decision(plan.txn) == Some(Decision::Commit);

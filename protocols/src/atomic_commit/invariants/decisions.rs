@@ -56,7 +56,8 @@ impl FactInvariant<CommitNode> for Agreement {
             return Ok(false);
         };
         if first.decision != decision {
-            let (one, two) = (look.node_list().name(first.by), look.node_list().name(look.node));
+            let one = look.node_list().name(first.by);
+            let two = look.node_list().name(look.node);
             let why = format!(
                 "{one} decided to {} {txn}, but {two} decided to {decision} it",
                 first.decision

@@ -32,7 +32,8 @@ impl Invariant<CommitNode> for StrictTwoPhaseLocking {
             self.exercised += 1;
             let mut changes = doubt.prepared.changes.iter();
             if let Some(open) = changes.find(|change| !participant.locks.holds(change.key, txn)) {
-                let (name, key) = (look.node_list().name(look.node), open.key);
+                let name = look.node_list().name(look.node);
+                let key = open.key;
                 let why = format!("{name} is in doubt about {txn} but holds no lock on {key}");
                 return Err(Violation::new(why, [look.event]));
             }
@@ -152,7 +153,8 @@ impl Termination {
         if doubt.is_recovering() && !plan.participants().any(can_decide) {
             return Ok(());
         }
-        let (name, waited) = (end.node_list().name(id), end.at - doubt.since);
+        let name = end.node_list().name(id);
+        let waited = end.at - doubt.since;
         let why =
             format!("{name} has been in doubt about {txn} for {waited}, although all nodes are up");
         Err(Violation::new(why, []))
@@ -198,7 +200,8 @@ impl Invariant<CommitNode> for Termination {
     }
 
     fn recovery(&mut self, recovery: &Recovery<'_, CommitNode>) -> Result<(), Violation> {
-        let (link, disk) = (recovery.usual_link(), recovery.usual_disk());
+        let link = recovery.usual_link();
+        let disk = recovery.usual_disk();
         self.long_enough = decision_time(recovery.config(), recovery.node_list(), link, disk);
         self.reply_time = link.delay.longest().times(2) + disk.sync.longest();
         if self.recovered != recovery.window.since {

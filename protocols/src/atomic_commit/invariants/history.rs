@@ -95,7 +95,8 @@ impl LinearizableTransactions {
         history: &mut History,
         end: &End<'_, CommitNode>,
     ) -> Option<&'static str> {
-        let (commits, aborts) = (self.last(Decision::Commit), self.last(Decision::Abort));
+        let commits = self.last(Decision::Commit);
+        let aborts = self.last(Decision::Abort);
         let mut first = None;
         let mut damaged = BTreeMap::new();
         for record in &history.operations {

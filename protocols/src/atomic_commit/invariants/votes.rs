@@ -74,8 +74,8 @@ impl Invariant<CommitNode> for CommitValidity {
                     || is_agent && look.durable(id).decision(*txn) == Some(Decision::Commit)
             };
             if let Some(missing) = plan.participants().find(|id| !has_agreed(*id)) {
-                let (name, missing) =
-                    (look.node_list().name(look.node), look.node_list().name(missing));
+                let name = look.node_list().name(look.node);
+                let missing = look.node_list().name(missing);
                 let why =
                     format!("{name} decided to commit {txn}, but {missing} had not voted yes");
                 return Err(Violation::new(why, [*began, event]));

@@ -31,7 +31,8 @@ impl Participant {
 
     /// The decision has not arrived in time.
     pub(super) fn on_doubt(&mut self, cx: &mut Cx<'_>, txn: Txn, out: &mut Out) {
-        let (config, now) = (cx.config(), cx.monotonic());
+        let config = cx.config();
+        let now = cx.monotonic();
         if let Some(pending) = self.pending.get(txn).filter(|pending| pending.said_yes) {
             // In the popular variant a yes does not bind: the participant may abort.
             let by = Source::Timeout(now - pending.since);
@@ -83,7 +84,9 @@ impl Participant {
             return;
         };
         let own = self.state(txn);
-        let (config, plan, me) = (cx.config(), &prepared.plan, self.id);
+        let config = cx.config();
+        let plan = &prepared.plan;
+        let me = self.id;
         let Some(doubt) = self.doubts.get_mut(txn) else { return };
         if cx.mutant(NEVER_ASK) {
             return;
@@ -196,7 +199,8 @@ impl Participant {
         };
         let plan = &prepared.plan;
         let Some(doubt) = self.doubts.get_mut(txn) else { return };
-        let (config, recovering) = (cx.config(), doubt.recovering);
+        let config = cx.config();
+        let recovering = doubt.recovering;
         let Some(inquiry) = doubt.inquiry.as_mut() else { return };
         // Without quorums, the state of a restarted participant proves nothing: the others may have
         // decided while it was down (Bernstein et al. §7.5).

@@ -190,8 +190,10 @@ impl Participant {
     ) {
         assert!(!self.pending.contains(plan.txn), "a copy of a request is not executed");
         assert!(self.log.outcomes.of(plan.txn).is_none(), "a decided part is not executed");
-        let (txn, since) = (plan.txn, cx.monotonic());
-        let (plan, waits) = (Arc::clone(plan), false);
+        let txn = plan.txn;
+        let since = cx.monotonic();
+        let plan = Arc::clone(plan);
+        let waits = false;
         let pending = PendingTxn { plan, said_yes, pre_commit, waits, since };
         self.pending.insert(txn, pending);
         self.resume(cx, txn, out);

@@ -39,7 +39,8 @@ impl Participant {
         if let Vote::No(why) = vote {
             return out.emit(Fact::VotedNo { txn, why });
         }
-        let (plan, since) = (Arc::clone(plan), cx.monotonic());
+        let plan = Arc::clone(plan);
+        let since = cx.monotonic();
         self.pending.insert(
             txn,
             PendingTxn { plan, said_yes: true, pre_commit: false, waits: false, since },
@@ -71,7 +72,8 @@ impl Participant {
             Some(_) => {}
             // A crash has erased its yes, which was not on disk: it cannot commit.
             None => {
-                let (to, done) = (Decision::Commit, false);
+                let to = Decision::Commit;
+                let done = false;
                 out.send(from, Message::PreAck { txn, to, done });
             }
         }

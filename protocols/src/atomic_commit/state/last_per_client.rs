@@ -39,7 +39,8 @@ mod tests {
     #[test]
     fn an_earlier_transaction_does_not_replace_a_later_one() {
         let mut latest = LastPerClient::default();
-        let (one, two) = (NodeId::new(1), NodeId::new(2));
+        let one = NodeId::new(1);
+        let two = NodeId::new(2);
         latest.note(two, Txn(4), 'a');
         latest.note(two, Txn(3), 'b');
         assert_eq!((latest.of(two), latest.of(one)), (Some((Txn(4), 'a')), None));

@@ -136,7 +136,8 @@ mod tests {
     #[test]
     fn a_release_grants_all_leading_readers_and_one_writer() {
         let mut locks = Locks::default();
-        let (x, reader) = (key("x"), (NodeId::new(9), OpId(7)));
+        let x = key("x");
+        let reader = (NodeId::new(9), OpId(7));
         assert_eq!(locks.take(x, Txn(1)), Ok(()));
         assert_eq!(locks.take(x, Txn(1)), Ok(()), "it holds the lock already");
         assert_eq!(locks.may_read(x, reader), Err(Txn(1)));

@@ -37,7 +37,8 @@ impl FactInvariant<Server> for LookupEndsAtOwner {
 
     fn check(&mut self, fact: &Fact, event: EventId, look: &Look<'_, Server>) -> Checked {
         let Fact::LookupResolved { key, owner } = *fact else { return Ok(false) };
-        let (config, nodes) = (look.config(), look.node_list());
+        let config = look.config();
+        let nodes = look.node_list();
         let all = self.all.get_or_insert_with(|| Ring::of(config, nodes, |_| true));
         let owner_of = |key| all.clockwise(key).find(|peer| look.memory(peer.node).is_some());
         let next = owner_of(Peer::of(look.node, config, nodes).id + 1);
@@ -45,7 +46,8 @@ impl FactInvariant<Server> for LookupEndsAtOwner {
             return Ok(false);
         }
         let Some(right) = owner_of(key).filter(|it| it.node != owner) else { return Ok(true) };
-        let (found, right) = (nodes.name(owner), nodes.name(right.node));
+        let found = nodes.name(owner);
+        let right = nodes.name(right.node);
         let why = format!("the lookup of key {key} ends at {found}, but {right} owns it");
         Err(Violation::new(why, [event]))
     }

@@ -75,7 +75,8 @@ impl FactInvariant<DynamoNode> for HintedHandoff {
         let stored = look.durable(*home).keys.get(key);
         let is_stored = |dot| stored.is_some_and(|stored| stored.covers(dot));
         if let Some(version) = siblings.iter().find(|version| !is_stored(version.dot)) {
-            let (name, home) = (look.node_list().name(look.node), look.node_list().name(*home));
+            let name = look.node_list().name(look.node);
+            let home = look.node_list().name(*home);
             let why =
                 format!("{name} deleted the hint {key}={version}, but {home} has not stored it");
             return Err(Violation::new(why, [event]));

@@ -89,7 +89,8 @@ impl Server {
         out: &mut Out<Self>,
     ) {
         let Some(Coordination { key, put, .. }) = self.coordinations.get(&round) else { return };
-        let (key, put) = (*key, put.clone());
+        let key = *key;
+        let put = put.clone();
         match put {
             Some(version) if server == self.id => {
                 self.store(cx, (home, key), &Siblings::from(version), out);
@@ -141,7 +142,8 @@ impl Server {
         if !coordination.round.record(number, from, siblings) {
             return;
         }
-        let (config, replies) = (cx.config(), coordination.round.count(|_| true));
+        let config = cx.config();
+        let replies = coordination.round.count(|_| true);
         let Some(version) = coordination.put.clone() else {
             if replies >= config.read_quorum {
                 self.complete_get(cx, number, out);
@@ -150,7 +152,8 @@ impl Server {
         };
         if replies >= config.write_quorum && !coordination.is_complete {
             coordination.is_complete = true;
-            let (key, context) = (coordination.key, version.clock());
+            let key = coordination.key;
+            let context = version.clock();
             if let Some(id) = coordination.request {
                 out.send(id.client, Message::PutReply { id, context });
             }
@@ -163,7 +166,8 @@ impl Server {
     /// replies only lead to repairs.
     fn complete_get(&mut self, cx: &Cx<'_, Self>, number: u64, out: &mut Out<Self>) {
         let Some(coordination) = self.coordinations.get_mut(&number) else { return };
-        let (key, replies) = (coordination.key, coordination.round.replies().to_vec());
+        let key = coordination.key;
+        let replies = coordination.round.replies().to_vec();
         let mut siblings = Siblings::default();
         for (_, reply) in &replies {
             siblings.merge(reply, cx.config().versions);
@@ -175,7 +179,8 @@ impl Server {
         } else if let Some(id) = coordination.request {
             coordination.is_complete = true;
             out.send(id.client, Message::GetReply { id, siblings: siblings.clone() });
-            let (siblings, client) = (siblings.clone(), id.client);
+            let siblings = siblings.clone();
+            let client = id.client;
             out.emit(Fact::GetCompleted { round: number, key, siblings, client });
         }
         outdated.retain(|(server, _)| self.homes.contains(server) && cx.config().read_repair);

@@ -56,7 +56,8 @@ impl Service for Server {
     fn boot(cx: &Cx<'_, Self>, disk: &Disk) -> Self {
         let homes = cx.config().homes(cx.node_list());
         let others = servers(cx.node_list()).filter(|id| !homes.contains(id)).collect();
-        let (coordinations, tombstone_grace) = (VecMap::new(), cx.config().tombstone_grace);
+        let coordinations = VecMap::new();
+        let tombstone_grace = cx.config().tombstone_grace;
         Self { id: cx.id(), disk: disk.clone(), homes, others, coordinations, tombstone_grace }
     }
 

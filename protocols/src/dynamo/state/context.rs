@@ -143,7 +143,8 @@ mod tests {
 
     #[test]
     fn a_vector_clock_ignores_gaps() {
-        let (mut one, mut two) = (Context::default(), Context::default());
+        let mut one = Context::default();
+        let mut two = Context::default();
         one.add(dot(1, 1));
         two.add(dot(1, 2));
         assert!(two.descends_from(&one) && !one.descends_from(&two) && !two.covers(dot(1, 1)));

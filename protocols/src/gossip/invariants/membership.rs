@@ -92,7 +92,8 @@ impl RecoveryInvariant<Member> for MembershipConvergence {
         for node in nodes.ids() {
             let Some(Member { swim: Some(swim), .. }) = recovery.memory(node) else { continue };
             if let Some(id) = nodes.ids().find(|id| swim.status(*id).health != truth(*id).0) {
-                let (node, member) = (nodes.name(node), nodes.name(id));
+                let node = nodes.name(node);
+                let member = nodes.name(id);
                 let why = format!("{node} does not list {member} as {}", truth(id).1);
                 return Err(Violation::new(why, [recovery.event]));
             }

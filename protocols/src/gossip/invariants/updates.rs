@@ -65,7 +65,8 @@ impl RecoveryInvariant<Member> for Dissemination {
         for (origin, version) in &self.due {
             let missed = running(recovery).filter(|it| it.get(origin) < Some(version)).count();
             if missed > 0 {
-                let (origin, n) = (recovery.node_list().name(*origin), recovery.window.core.len());
+                let origin = recovery.node_list().name(*origin);
+                let n = recovery.window.core.len();
                 let why = format!("the update of {origin} has missed {missed} of {n} nodes");
                 return Err(Violation::new(why, [recovery.event]));
             }

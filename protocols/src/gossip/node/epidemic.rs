@@ -25,7 +25,8 @@ pub(crate) struct Epidemic {
 
 /// Sends a message to `fanout` different random peers.
 fn spread(cx: &mut Cx<'_>, message: &Message, out: &mut Out) {
-    let (n, mut chosen) = (cx.node_list().len(), BTreeSet::from([cx.id()]));
+    let n = cx.node_list().len();
+    let mut chosen = BTreeSet::from([cx.id()]);
     while chosen.len() < n.min(usize::from(cx.config().fanout) + 1) {
         let peer = NodeId::new(u16::try_from(cx.choose(to_u64(n))).unwrap_or(0));
         if chosen.insert(peer) {
@@ -76,8 +77,8 @@ impl Epidemic {
         }
         match *message {
             Message::Pull { ref digest } | Message::PushPull { versions: ref digest } => {
-                let (mut versions, compares) =
-                    (self.offered.clone(), !cx.mutant(DIGEST_WITHOUT_VERSIONS));
+                let mut versions = self.offered.clone();
+                let compares = !cx.mutant(DIGEST_WITHOUT_VERSIONS);
                 versions.retain(|id, own| digest.get(id).is_none_or(|it| compares && *it < *own));
                 if !versions.is_empty() {
                     out.send(from, Message::Push { versions });

@@ -104,7 +104,8 @@ impl Swim {
 
     fn probe_indirectly(&mut self, cx: &mut Cx<'_>, out: &mut Out) {
         let Some(open) = self.open else { return };
-        let (probe, mut others) = (Probe { is_indirect: true, ..open }, peers(cx));
+        let probe = Probe { is_indirect: true, ..open };
+        let mut others = peers(cx);
         others.retain(|id| *id != probe.target && self.status(*id).health != Health::Dead);
         let helpers = sample(cx, others, cx.config().indirect_probes.into());
         for helper in &helpers {
@@ -174,7 +175,8 @@ impl Swim {
     }
 
     fn merge(&mut self, cx: &Cx<'_>, member: NodeId, status: Status, out: &mut Out) {
-        let (known, Status { incarnation, health }) = (self.status(member), status);
+        let known = self.status(member);
+        let Status { incarnation, health } = status;
         let is_tie =
             health == Health::Alive && known == Status { health: Health::Suspect, ..status };
         if status <= known && !(is_tie && cx.mutant(NO_INCARNATION)) {
@@ -182,7 +184,8 @@ impl Swim {
         }
         self.members.insert(member, status);
         self.recent.insert(member, 0);
-        let (timer, config) = (Alarm::Suspicion(member.number()), cx.config());
+        let timer = Alarm::Suspicion(member.number());
+        let config = cx.config();
         if health == Health::Suspect {
             out.set_timer(timer, config.round.times(config.suspicion_rounds.into()));
         } else if !cx.mutant(KEEP_TIMER) {

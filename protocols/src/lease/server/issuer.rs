@@ -131,7 +131,8 @@ impl Issuer {
                 self.writes.push(write);
             } else if self.machine.answered(&request).is_none() {
                 out.persist(&mut self.machine, request);
-                let (item, waited) = (self.item(request.key()), cx.monotonic() - since);
+                let item = self.item(request.key());
+                let waited = cx.monotonic() - since;
                 out.emit(Fact::Written { item, waited });
                 respond(client, &request, Reply::Done, out);
             }

@@ -119,7 +119,8 @@ impl Client {
     }
 
     fn schedule_job(&self, cx: &Cx<'_>, out: &mut Out) {
-        let (first, now) = (Instant::ZERO + self.jobs.at, cx.monotonic());
+        let first = Instant::ZERO + self.jobs.at;
+        let now = cx.monotonic();
         let wait = match self.jobs.every.map(Duration::as_nanos) {
             _ if self.job == 0 && now <= first => first.since(now),
             Some(every) => Duration::nanos(every - now.since(first).as_nanos() % every),

@@ -34,7 +34,8 @@ fn execute(
     let is_own = disk.row.is_some_and(|row| row.owner == owner);
     let (row, fact) = match request {
         Request::Create(ttl) if disk.row.is_none() || is_own && cx.config().recognizes_own => {
-            let (id, expires) = (disk.last_id + 1, ttl.map(|ttl| cx.local_now() + ttl));
+            let id = disk.last_id + 1;
+            let expires = ttl.map(|ttl| cx.local_now() + ttl);
             (Some(LockRow { id, owner, client: by, expires }), Fact::LockStored { owner: by })
         }
         Request::Create(_) => return None,

@@ -132,10 +132,8 @@ impl GroupsIndependent {
             let end = record.ended.as_ref().map_or(until, |ended| ended.at);
             let waited = end.since(record.invoked_at.max(since));
             if is_own == Some(group) && end > since && waited > limit {
-                let (leader, client) = (
-                    recovery.node_list().name(stable.leader),
-                    recovery.node_list().name(record.client),
-                );
+                let leader = recovery.node_list().name(stable.leader);
+                let client = recovery.node_list().name(record.client);
                 let why = format!(
                     "{group}: {client} waited {waited} for {}, although {leader} led a majority \
                      all the time",
@@ -151,7 +149,8 @@ impl GroupsIndependent {
 /// Returns the maximum duration of a command: the client may contact every silent replica first.
 /// `None` if the network is too slow to tell.
 fn command_limit(recovery: &Recovery<'_, MultiRaftNode>, stable: &StableGroup) -> Option<Duration> {
-    let (config, link) = (&recovery.config().raft, recovery.usual_link());
+    let config = &recovery.config().raft;
+    let link = recovery.usual_link();
     let clients = recovery.node_list().iter().filter_map(|(_, node_spec)| match &node_spec.role {
         MultiRaftRole::Client(settings) => settings.retry,
         MultiRaftRole::Server {} => None,
@@ -256,7 +255,9 @@ impl Invariant<MultiRaftNode> for GroupsIndependent {
             let has_ended = look.node == stable.leader && !leads(server);
             if server.standing().epoch > stable.term || has_ended {
                 let name = |id| look.node_list().name(id);
-                let (node, leader, term) = (name(look.node), name(stable.leader), stable.term);
+                let node = name(look.node);
+                let leader = name(stable.leader);
+                let term = stable.term;
                 let why = format!(
                     "{group}: {node} left term {term}, although the group had no fault: \
                      {leader} was in contact with a majority all the time"

@@ -83,7 +83,8 @@ impl RecoveryInvariant<PaxosNode> for Termination {
             return Ok(u64::from(!self.0.is_empty()));
         };
         let ballots = recovered(recovery, PaxosRole::proposes).map(|(_, it)| it.disk.tried);
-        let (name, ballot) = (recovery.node_list().name(id), ballots.max().unwrap_or(0));
+        let name = recovery.node_list().name(id);
+        let ballot = ballots.max().unwrap_or(0);
         let why = format!("{name} has learned no value by ballot {ballot}");
         Err(Violation::new(why, [recovery.event]))
     }
@@ -137,7 +138,8 @@ impl Invariant<PaxosNode> for LearnersCatchUp {
         let target = self.target;
         let behind = learners().find(|(_, server)| server.applied < target);
         let Some((id, server)) = behind else { return Ok(()) };
-        let (name, missing) = (recovery.node_list().name(id), server.applied + 1);
+        let name = recovery.node_list().name(id);
+        let missing = server.applied + 1;
         let why = format!("slot {target} is chosen, but {name} still waits for slot {missing}");
         Err(Violation::new(why, [recovery.event]))
     }

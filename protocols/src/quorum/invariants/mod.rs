@@ -124,7 +124,8 @@ pub(super) fn replies(config: &QuorumConfig, delays: Delays) -> Replies {
 /// Progress requires that quorums of both kinds run and reach the clients.
 impl RecoveringService for Replica {
     fn suspension(recovery: &Recovery<'_, QuorumNode>) -> Option<String> {
-        let (core, replicas) = (recovered(recovery), replicas(recovery.node_list()).count());
+        let core = recovered(recovery);
+        let replicas = replicas(recovery.node_list()).count();
         let quorums = recovery.config().quorums(u64::try_from(replicas).unwrap_or(u64::MAX));
         let needed = quorums.write.max(quorums.read).max(quorums.version());
         if u64::try_from(core.len()).is_ok_and(|recovered| recovered < needed) {
@@ -186,7 +187,8 @@ impl RecoveryInvariant<QuorumNode> for Convergence {
 /// Returns `true` if a read began and ended in the first half of the recovery, which leaves time
 /// for repairs.
 fn was_read(recovery: &Recovery<'_, QuorumNode>, key: Key) -> bool {
-    let (since, until) = (recovery.window.since, recovery.window.until);
+    let since = recovery.window.since;
+    let until = recovery.window.until;
     let half = since + Duration::nanos(until.since(since).as_nanos() / 2);
     let is_ok = |ended: &Ended| ended.at <= half && matches!(ended.ending, Ending::Ok(_));
     recovery.history.operations.iter().any(|record| {

@@ -63,7 +63,8 @@ impl FactInvariant<PrimaryNode> for PrimaryUniqueness {
         let Fact::BecamePrimary { epoch } = fact else { return Ok(false) };
         let (first, earlier) = *self.primaries.entry(*epoch).or_insert((look.node, event));
         if first != look.node {
-            let (one, two) = (look.node_list().name(first), look.node_list().name(look.node));
+            let one = look.node_list().name(first);
+            let two = look.node_list().name(look.node);
             let why = format!("{one} and {two} both became primary of epoch {epoch}");
             return Err(Violation::new(why, [earlier, event]));
         }
@@ -90,7 +91,8 @@ impl FactInvariant<PrimaryNode> for VersionUniqueness {
         let Fact::Stored { key, value, version } = fact else { return Ok(false) };
         let first = *self.values.entry((*key, *version)).or_insert((*value, event));
         if first.0 != *value {
-            let (name, other) = (look.node_list().name(look.node), first.0);
+            let name = look.node_list().name(look.node);
+            let other = first.0;
             let why = format!("{name} stored {key}={value} with the version of {key}={other}");
             return Err(Violation::new(why, [first.1, event]));
         }

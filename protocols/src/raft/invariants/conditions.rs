@@ -185,7 +185,8 @@ fn disturbance(recovery: &Recovery<'_>, voters: &[NodeId]) -> Option<String> {
     let (core, others): (Vec<NodeId>, Vec<NodeId>) =
         voters.iter().partition(|id| recovery.window.core.contains(id));
     if core.len() * 2 <= voters.len() {
-        let (n, of) = (core.len(), voters.len());
+        let n = core.len();
+        let of = voters.len();
         return Some(format!("only {n} of {of} servers recovered, not a majority"));
     }
     if let Some(why) = impairment(recovery, &core) {

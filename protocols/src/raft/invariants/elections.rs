@@ -44,7 +44,9 @@ impl Invariant<RaftNode> for VoteUniqueness {
                 *self.votes.entry((look.node, term)).or_insert((candidate, event));
             if first != candidate {
                 let name = |id| look.node_list().name(id);
-                let (voter, one, two) = (name(look.node), name(first), name(candidate));
+                let voter = name(look.node);
+                let one = name(first);
+                let two = name(candidate);
                 let why = format!("{voter} voted for {one} and for {two} in term {term}");
                 return Err(Violation::new(why, [earlier, event]));
             }
@@ -105,8 +107,8 @@ impl Invariant<RaftNode> for VoteGranting {
             }
             self.exercised += 1;
             if matches!(fact, Fact::VoteRejected(_)) && !Self::has_reason(decision) {
-                let (voter, candidate) =
-                    (look.node_list().name(look.node), look.node_list().name(decision.candidate));
+                let voter = look.node_list().name(look.node);
+                let candidate = look.node_list().name(decision.candidate);
                 let why = format!(
                     "{voter} rejected the vote for eligible candidate {candidate} in term {}",
                     decision.term

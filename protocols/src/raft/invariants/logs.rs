@@ -47,7 +47,8 @@ impl Invariant<RaftNode> for LeaderAppendOnly {
             return Ok(());
         };
         let log = &leader.durable.log;
-        let (term, last) = (leader.durable.term, log.last_index());
+        let term = leader.durable.term;
+        let last = log.last_index();
         let now =
             LeaderTerm { term, last, digest: log.digest_at(last).unwrap_or(0), event: look.event };
         let Some(earlier) = before.replace(now).filter(|earlier| earlier.term == term) else {
@@ -126,8 +127,8 @@ impl LogMatching {
                 self.first(index, Seen { term, digest, node: look.node, event: look.event });
             self.exercised += u64::from(first.node != look.node);
             if first.digest != digest {
-                let (one, two) =
-                    (look.node_list().name(first.node), look.node_list().name(look.node));
+                let one = look.node_list().name(first.node);
+                let two = look.node_list().name(look.node);
                 let why = format!(
                     "{one} and {two} both have an entry of term {term} at log index {index}, but \
                      their logs differ before it"
@@ -167,7 +168,8 @@ impl Invariant<RaftNode> for LogMatching {
                 | Delta::Commit(_) => {}
             }
         }
-        let (start, last) = (log.start().index, log.last_index());
+        let start = log.start().index;
+        let last = log.last_index();
         if restarted {
             // Includes the last entry of the snapshot.
             return self.check(look, log, start.max(1)..=last);
@@ -221,7 +223,8 @@ impl CommittedLogAppendOnly {
 
     /// Records the committed entries on a server's disk. Returns whether there are new ones.
     fn note_held(&mut self, disk: &Durable, id: NodeId) -> bool {
-        let (log, held) = (&disk.log, entry_mut(&mut self.held, id));
+        let log = &disk.log;
+        let held = entry_mut(&mut self.held, id);
         let before = *held;
         if log.last_index() <= before {
             return false;
@@ -260,7 +263,8 @@ impl Invariant<RaftNode> for CommittedLogAppendOnly {
             && server.commit > server.durable.log.last_index()
         {
             let name = look.node_list().name(look.node);
-            let (commit, last) = (server.commit, server.durable.log.last_index());
+            let commit = server.commit;
+            let last = server.durable.log.last_index();
             let why = format!("{name} has commit index {commit}, but its log ends at index {last}");
             return Err(Violation::new(why, [look.event]));
         }

@@ -84,7 +84,8 @@ fn find_uncommitted_pair(look: &Look<'_, RaftNode>, committed: u64) -> Option<St
 /// Describes two servers that can both be elected by disjoint majorities, if so.
 fn find_disjoint_quorums(look: &Look<'_, RaftNode>, one: NodeId, two: NodeId) -> Option<String> {
     let members = |id| server(look, id).map(|server| &server.members);
-    let (first, second) = (members(one)?, members(two)?);
+    let first = members(one)?;
+    let second = members(two)?;
     if first == second || !first.is_voter(one) || !second.is_voter(two) {
         return None;
     }
@@ -93,7 +94,8 @@ fn find_disjoint_quorums(look: &Look<'_, RaftNode>, one: NodeId, two: NodeId) ->
     });
     is_disjoint.then(|| {
         let name = |id| look.node_list().name(id);
-        let (one, two) = (name(one), name(two));
+        let one = name(one);
+        let two = name(two);
         format!(
             "{one} with configuration {first} and {two} with {second} can be elected by disjoint \
              majorities"
@@ -122,7 +124,8 @@ fn are_disjoint(
     let for_two: Vec<&NodeId> = theirs.iter().filter(|id| would_vote(**id, two)).collect();
     let shared = for_one.iter().filter(|id| for_two.contains(id)).count();
     let missing = |all: &[NodeId], votes: usize| (all.len() / 2 + 1).saturating_sub(votes - shared);
-    let (lack_one, lack_two) = (missing(ours, for_one.len()), missing(theirs, for_two.len()));
+    let lack_one = missing(ours, for_one.len());
+    let lack_two = missing(theirs, for_two.len());
     for_one.len() > ours.len() / 2
         && for_two.len() > theirs.len() / 2
         && lack_one + lack_two <= shared

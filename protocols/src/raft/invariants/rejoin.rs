@@ -52,7 +52,8 @@ impl NoDisruptiveRejoin {
         let leads =
             |server: &Server| matches!(server.role, Role::Leader(_)) && server.durable.term == term;
         let leader = *voters.iter().find(|id| memory(**id).is_some_and(leads))?;
-        let (now, config) = (recovery.at, recovery.config());
+        let now = recovery.at;
+        let config = recovery.config();
         let follows = |id: &NodeId| {
             let contact = self.contacts.of(*id, term);
             *id == leader || contact.is_some_and(|contact| contact.has_heard(now, now, config))

@@ -97,7 +97,8 @@ impl Server {
         }
         let is_stale = heartbeat.term < self.durable.term;
         if is_stale && cx.config().profile == Profile::Etcd {
-            let (term, context) = (self.durable.term, heartbeat.context);
+            let term = self.durable.term;
+            let context = heartbeat.context;
             let reply = AppendReply { term, result: AppendResult::Stale, context };
             return out.send(from, Message::AppendEntriesReply(reply));
         }

@@ -69,7 +69,8 @@ impl Server {
             return self.campaign(cx, false, out);
         }
         let log = self.log_end();
-        let (last_index, last_term) = (log.index, log.term);
+        let last_index = log.index;
+        let last_term = log.term;
         // The next term is only named: an isolated server must not raise it (dissertation §9.6).
         let request = VoteRequest { term: term + 1, last_index, last_term, transfer: false };
         for peer in self.other_voters() {
@@ -97,7 +98,8 @@ impl Server {
             return self.persist_own_vote(cx, out);
         }
         let log = self.log_end();
-        let (last_index, last_term) = (log.index, log.term);
+        let last_index = log.index;
+        let last_term = log.term;
         let request = VoteRequest { term, last_index, last_term, transfer };
         for peer in self.other_voters() {
             out.send(peer, Message::RequestVote(request));

@@ -110,7 +110,8 @@ impl Server {
         self.commit = last.index;
         self.applied = last.index;
         self.awaiting_apply.clear();
-        let (LogStart { index, term, .. }, state) = (last, self.machine.state_digest());
+        let LogStart { index, term, .. } = last;
+        let state = self.machine.state_digest();
         out.emit(Fact::Upkeep(Upkeep::SnapshotInstalled { from: leader, index, term, state }));
         self.reload_members(cx, out);
         self.answer_confirmed_reads(out);

@@ -339,8 +339,8 @@ impl Server {
             let Some(entry) = self.durable.log.entry(self.applied + 1) else { break };
             self.applied += 1;
             let index = self.applied;
-            let (term, changes_members) =
-                (entry.term(), matches!(entry.payload(), Payload::Members(_)));
+            let term = entry.term();
+            let changes_members = matches!(entry.payload(), Payload::Members(_));
             let executed = apply(&mut self.machine, entry, cx);
             let state = self.machine.state_digest();
             out.emit_now(Fact::Applied { index, term, state, executed });

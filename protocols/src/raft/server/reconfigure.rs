@@ -126,7 +126,8 @@ impl Server {
         }
         self.members = Arc::clone(&members);
         out.emit(Fact::Upkeep(Upkeep::MembersChanged { members: Arc::clone(&members) }));
-        let (me, last) = (self.id, self.durable.log.last_index());
+        let me = self.id;
+        let last = self.durable.log.last_index();
         if let Role::Leader(leadership) = &mut self.role {
             leadership.set_members(me, &members, last);
         }
@@ -245,7 +246,8 @@ impl Server {
         let entry = Entry::new(self.durable.term, Payload::Members(members));
         let value = entry.payload().clone();
         self.append_own(cx, entry, out);
-        let (index, term) = (self.durable.log.last_index(), self.durable.term);
+        let index = self.durable.log.last_index();
+        let term = self.durable.term;
         out.emit(Fact::EntryAppended { index, term, value });
     }
 

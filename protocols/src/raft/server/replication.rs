@@ -183,7 +183,8 @@ impl Server {
             return;
         }
         let copies = counted.count_voters(|id| leadership.matched(self.id, id) >= index);
-        let (term, value) = (self.durable.term, entry.payload().clone());
+        let term = self.durable.term;
+        let value = entry.payload().clone();
         out.emit_now(Fact::Committed { index, term, value, copies });
         self.raise_commit(cx, index, out);
         if cx.config().profile == Profile::Etcd
@@ -254,7 +255,8 @@ impl Leader<'_> {
         if cx.mutant(MATCH_FROM_SENT) {
             progress.matched = progress.matched.max(last_sent);
         }
-        let (term, commit) = (self.durable.term, self.commit);
+        let term = self.durable.term;
+        let commit = self.commit;
         let append = AppendRequest { term, prev_index, prev_term, entries, commit, context: read };
         // The leader counts its own copy only after the sync, so it can send before.
         let peer = progress.peer;
@@ -310,7 +312,9 @@ impl Leader<'_> {
 
     /// Sends the new commit index without waiting for the next heartbeat, as etcd does.
     fn send_commit(&self, out: &mut Out) {
-        let (term, commit, context) = (self.durable.term, self.commit, self.state.reads.context());
+        let term = self.durable.term;
+        let commit = self.commit;
+        let context = self.state.reads.context();
         for progress in
             self.state.progress.iter().filter(|peer| peer.state == ProgressState::Replicate)
         {

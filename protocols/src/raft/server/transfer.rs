@@ -93,7 +93,8 @@ impl Server {
 impl Leader<'_> {
     /// Sends `TimeoutNow` to the target of a transfer once it has the whole log.
     pub(super) fn send_timeout_now_if_ready(&mut self, peer: NodeId, out: &mut Out) {
-        let (term, last) = (self.durable.term, self.durable.log.last_index());
+        let term = self.durable.term;
+        let last = self.durable.log.last_index();
         // With a shorter log, the target could lose the election (§5.4.1).
         let is_ready = self.state.transfer == Some((peer, false))
             && self.state.progress.iter().any(|other| other.peer == peer && other.matched == last);

@@ -56,7 +56,8 @@ impl Snapshot {
     /// Returns a part with at most `max` records from `offset` on.
     pub(in crate::raft) fn chunk(self: &Arc<Self>, term: u64, offset: u32, max: u32) -> Chunk {
         let position = |n: u32| usize::try_from(n).unwrap_or(usize::MAX).min(self.records.len());
-        let (from, until) = (position(offset), position(offset.saturating_add(max)));
+        let from = position(offset);
+        let until = position(offset.saturating_add(max));
         Chunk {
             term,
             last: self.last,

@@ -147,7 +147,8 @@ impl ClusterConnections {
     /// `MOVED` names the owner of the slot. `ASK` applies to one command.
     fn follow(&mut self, cx: &Cx<'_>, last: Attempt, redirect: &Redirect, out: &mut Out) -> Next {
         let Redirect { is_ask, slot, to, .. } = *redirect;
-        let (from, is_new) = (last.to, self.map.owner(slot) != Some(to));
+        let from = last.to;
+        let is_new = self.map.owner(slot) != Some(to);
         if !is_ask || cx.mutant(ASK_UPDATES_MAP) {
             self.map.assign(&Slots::one(slot), Some(to));
         }

@@ -59,7 +59,8 @@ impl Resharding {
             }
             Step::MoveKeys(keys, replaces) => {
                 let keys = keys.iter().filter_map(|key| key.to_string().parse().ok()).collect();
-                let (timeout, replaces) = (TIMEOUT, *replaces);
+                let timeout = TIMEOUT;
+                let replaces = *replaces;
                 (
                     4,
                     self.source,

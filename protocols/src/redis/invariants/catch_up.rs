@@ -25,7 +25,8 @@ impl RecoveryInvariant<RedisNode> for ReplicasCatchUp {
         if let Some(why) = extremes.flapping() {
             return Some(why.to_owned());
         }
-        let (time, need) = (recovery.window.length(), time_to_catch_up(&extremes.longest));
+        let time = recovery.window.length();
+        let need = time_to_catch_up(&extremes.longest);
         if time < need {
             return Some(format!("a replica may need {need}, but the time limit is {time}"));
         }

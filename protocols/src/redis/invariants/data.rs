@@ -44,7 +44,8 @@ impl Invariant<RedisNode> for EqualData {
         if same == digest {
             return Ok(());
         }
-        let (name, other) = (look.node_list().name(look.node), look.node_list().name(other));
+        let name = look.node_list().name(look.node);
+        let other = look.node_list().name(other);
         let why = format!("{name} has other data than {other} at offset {}", position.offset);
         Err(Violation::new(why, [earlier, look.event]))
     }

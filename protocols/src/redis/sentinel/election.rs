@@ -169,7 +169,8 @@ impl Sentinel {
             if !cx.mutant(FORGET_VOTE) {
                 self.save(out);
             }
-            let (now, leader) = (cx.local_now(), candidate);
+            let now = cx.local_now();
+            let leader = candidate;
             out.emit(Fact::Sentinel(SentinelEvent::VoteForLeader { now, leader, epoch }));
             // An own attempt would have a greater epoch and compete with that of the candidate.
             if candidate != self.id {

@@ -148,9 +148,12 @@ impl Sentinel {
 
     fn wait_for_votes(&mut self, cx: &mut Cx<'_>, now: Instant, out: &mut Out) {
         let result = self.count_votes(cx, out);
-        let (votes, known, needed) = (result.votes, result.known, result.needed);
+        let votes = result.votes;
+        let known = result.known;
+        let needed = result.needed;
         let of = self.master.subject(self.master.node);
-        let (epoch, is_forced) = (self.failover.epoch, self.failover.is_forced);
+        let epoch = self.failover.epoch;
+        let is_forced = self.failover.is_forced;
         // `SENTINEL FAILOVER` needs no votes, so its epoch can have a second leader
         // (`sentinelFailoverWaitStart`).
         if is_forced || result.first == self.id && votes >= needed {
@@ -250,7 +253,8 @@ impl Sentinel {
         self.enter(Phase::ReconfSlaves, now);
         // A restart ends the failover, but must not bring back the old master.
         self.save(out);
-        let (of, epoch) = (self.slave(node), self.failover.epoch);
+        let of = self.slave(node);
+        let epoch = self.failover.epoch;
         out.emit(Fact::Sentinel(SentinelEvent::PromotedSlave { of, epoch }));
         let of = self.master.subject(self.master.node);
         out.emit(about("+failover-state-reconf-slaves", of));

@@ -102,7 +102,8 @@ impl Sentinel {
     /// Monitors another master. The old one and all replicas become its replicas. The answers of
     /// other Sentinels remain, so that the new master can be ODOWN early.
     pub(super) fn switch_master(&mut self, cx: &Cx<'_>, to: NodeId, address: u32, out: &mut Out) {
-        let (from, epoch) = (self.master.node, self.config_epoch);
+        let from = self.master.node;
+        let epoch = self.config_epoch;
         // The old master returns as a master. It is converted only if it is still monitored
         // (`sentinelResetMasterAndChangeAddress`).
         let old_master = if cx.mutant(FORGET_OLD_MASTER) { None } else { Some(&self.master) };

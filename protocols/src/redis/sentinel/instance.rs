@@ -124,7 +124,8 @@ impl Monitored {
 
     /// Does the periodic work for the instance.
     pub(super) fn on_tick(&mut self, tick: &Tick<'_>, out: &mut Out) {
-        let (now, down_after) = (tick.now, tick.config.down_after);
+        let now = tick.now;
+        let down_after = tick.config.down_after;
         self.link.reconnect(tick, out);
         self.link.send_periodic(tick, self.is_info_due(tick), out);
         if !tick.is_tilt {
@@ -142,7 +143,8 @@ impl Monitored {
         out: &mut Out,
     ) {
         let is_master_up = self.kind == SubjectKind::Master && !self.is_down();
-        let (of, silent) = (self.subject(self.node), tenths(self.link.silent_for(now)));
+        let of = self.subject(self.node);
+        let silent = tenths(self.link.silent_for(now));
         match reply {
             Reply::Pong => {
                 (self.rebooted_at, self.loading_since) = (None, None);
@@ -175,7 +177,8 @@ impl Monitored {
 
     /// Forms the opinion of this Sentinel: SDOWN.
     fn check_down(&mut self, tick: &Tick<'_>, out: &mut Out) {
-        let (now, down_after) = (tick.now, tick.config.down_after);
+        let now = tick.now;
+        let down_after = tick.config.down_after;
         let silent = self.link.silent_for(now);
         // A master that has become a replica replies to pings, but accepts no writes
         // (`sentinelCheckSubjectivelyDown`).

@@ -48,7 +48,8 @@ impl Sentinel {
     /// Notes the reply, and reports what changed.
     fn note(&mut self, cx: &Cx<'_>, from: NodeId, info: &Info, out: &mut Out) {
         let now = cx.local_now();
-        let (master, down_after) = (self.master.node, cx.config().sentinel.down_after);
+        let master = self.master.node;
+        let down_after = cx.config().sentinel.down_after;
         let Some(instance) = self.instance_mut(from) else { return };
         let of = instance.subject(master);
         let report = &mut instance.info;
@@ -116,7 +117,8 @@ impl Sentinel {
     /// Corrects a replica that has followed another master for a long time.
     fn check_master(&mut self, cx: &Cx<'_>, node: NodeId, follows: NodeId, out: &mut Out) {
         let now = cx.local_now();
-        let (master, delay) = (self.master.node, cx.config().sentinel.failover_timeout);
+        let master = self.master.node;
+        let delay = cx.config().sentinel.failover_timeout;
         // The delay is that of a whole failover: its leader may be moving the replicas one by one.
         if follows == master || !self.is_master_sane(now) {
             return;
@@ -138,7 +140,8 @@ impl Sentinel {
         is_link_up: bool,
         out: &mut Out,
     ) {
-        let (master, promoted) = (self.master.node, self.failover.promoted);
+        let master = self.master.node;
+        let promoted = self.failover.promoted;
         let Some(replica) = self.replicas.iter_mut().find(|it| it.instance.node == node) else {
             return;
         };

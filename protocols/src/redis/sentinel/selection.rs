@@ -49,7 +49,8 @@ impl Sentinel {
 
     /// Returns why a replica may not become the master.
     fn exclusion(&self, cx: &Cx<'_>, replica: &Monitored) -> Option<&'static str> {
-        let (now, info) = (cx.local_now(), &replica.info);
+        let now = cx.local_now();
+        let info = &replica.info;
         let down_for = self.master.down_since.map(|since| now.since(since));
         let info_age = if down_for.is_some() { INFO_AGE_DOWN } else { INFO_AGE };
         // Each replica loses its link when the master fails, so that time does not count against it

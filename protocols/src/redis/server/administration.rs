@@ -195,7 +195,8 @@ impl Server {
         // A key that would be too long is left out.
         let nth = |n| if is_numbered { format!("{key}{n}").parse().ok() } else { Some(key) };
         let value = Value::padded(i64::from(number), value_bytes);
-        let (mut acked, mut last) = (0, Reply::Nil);
+        let mut acked = 0;
+        let mut last = Reply::Nil;
         for key in (first..first.saturating_add(u64::from(count))).filter_map(nth) {
             let set = Command::Set { key, value, if_absent: false, expires: None };
             let reply =

@@ -76,7 +76,8 @@ impl Server {
 
     /// Drops replicas without acknowledgements. Those that wait for a snapshot get a sign of life.
     fn check_replicas(&mut self, cx: &Cx<'_>, out: &mut Out) {
-        let (now, timeout) = (cx.local_now(), seconds_of(cx.config().repl_timeout));
+        let now = cx.local_now();
+        let timeout = seconds_of(cx.config().repl_timeout);
         let is_silent = |it: &Replica| it.is_online() && it.lag(now) > timeout;
         for replica in &self.replicas {
             if matches!(replica.state, ReplicaState::WaitBgsave | ReplicaState::SendBulk(_)) {
@@ -91,7 +92,8 @@ impl Server {
     /// A master without replicas frees its backlog after some time. Its later writes are in no
     /// stream, so it needs a new ID: replicas of the old one could not notice that they lack them.
     fn free_backlog(&mut self, cx: &mut Cx<'_>, out: &mut Out) {
-        let (now, ttl) = (cx.local_now(), cx.config().repl_backlog_ttl);
+        let now = cx.local_now();
+        let ttl = cx.config().repl_backlog_ttl;
         if !self.replicas.is_empty() {
             self.last_replica = now;
         }
@@ -101,7 +103,9 @@ impl Server {
             let before = self.position;
             self.position.id = replid;
             self.earlier = None;
-            let (replid2, second_offset, cause) = (None, None, "no-replicas");
+            let replid2 = None;
+            let second_offset = None;
+            let cause = "no-replicas";
             out.emit(Fact::IdChange { replid, replid2, second_offset, cause, before });
         }
     }
@@ -109,7 +113,8 @@ impl Server {
     /// Counts the replicas that acknowledged the stream recently. Writes use this number, which is
     /// up to a second old.
     pub(super) fn count_good_replicas(&mut self, cx: &Cx<'_>) {
-        let (now, max) = (cx.local_now(), seconds_of(cx.config().min_replicas_max_lag));
+        let now = cx.local_now();
+        let max = seconds_of(cx.config().min_replicas_max_lag);
         let is_good =
             |it: &&Replica| it.is_online() && (it.lag(now) <= max || cx.mutant(IGNORE_LAG));
         let good = self.replicas.iter().filter(is_good).count();

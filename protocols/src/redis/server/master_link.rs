@@ -172,7 +172,8 @@ impl Server {
     /// The link is down. The replica keeps its data and its own replicas, and connects again.
     pub(super) fn on_master_lost(&mut self, cx: &Cx<'_>, why: Disconnection, out: &mut Out) {
         let Some(master) = &mut self.master else { return };
-        let (node, partial) = (master.node, std::mem::take(&mut master.partial));
+        let node = master.node;
+        let partial = std::mem::take(&mut master.partial);
         let state = std::mem::replace(&mut master.state, LinkState::Connect);
         match state {
             LinkState::Connected => {
@@ -235,7 +236,8 @@ impl Server {
             Message::Continue(id) => self.on_continue(cx, id, out),
             Message::FullResync(position) => {
                 master.state = LinkState::Transfer(position);
-                let (from, Position { id: replid, offset }) = (master.node, position);
+                let from = master.node;
+                let Position { id: replid, offset } = position;
                 self.report_psync("full", out);
                 out.emit(Fact::FullResyncBegan { from, replid, offset });
                 self.failover = None;
@@ -295,8 +297,8 @@ impl Server {
         self.earlier = Some((before.id, next));
         self.position.id = replid;
         // Only the server that begins a history reports where.
-        let (replid2, second_offset) =
-            (Some(before.id), Some(next).filter(|_| cause != "continue"));
+        let replid2 = Some(before.id);
+        let second_offset = Some(next).filter(|_| cause != "continue");
         out.emit(Fact::IdChange { replid, replid2, second_offset, cause, before });
     }
 

@@ -36,7 +36,8 @@ impl Server {
         match self.resume(cx, next) {
             Ok(id) => self.resume_replica(cx, from, (next, id), out),
             Err((reason, why)) => {
-                let (asked, offset) = (next.map(|next| next.id), next.map(|next| next.offset));
+                let asked = next.map(|next| next.id);
+                let offset = next.map(|next| next.offset);
                 out.emit(Fact::FullResync { to: from, reason, why, asked, offset });
                 self.begin_full_sync(cx, from, out);
             }

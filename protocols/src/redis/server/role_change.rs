@@ -23,7 +23,8 @@ impl Server {
         if cx.mutant(FLUSH_ON_PROMOTION) {
             self.keyspace = Arc::default();
         }
-        let (replid2, offset) = (self.position.id, self.position.offset);
+        let replid2 = self.position.id;
+        let offset = self.position.offset;
         let replid = new_id(cx);
         self.change_id(cx, replid, "promotion", out);
         self.drop_replicas(cx, out, |_| true);

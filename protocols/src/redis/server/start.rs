@@ -130,8 +130,10 @@ impl Server {
             let log = ProcessFact::AofLoaded { keys }.into();
             out.emit(if has_log { log } else { Fact::RdbLoaded { keys } });
             if let (Some(before), None) = (rdb.position, saved) {
-                let (replid, cause) = (self.position.id, "restart");
-                let (replid2, second_offset) = (None, None);
+                let replid = self.position.id;
+                let cause = "restart";
+                let replid2 = None;
+                let second_offset = None;
                 out.emit(Fact::IdChange { replid, replid2, second_offset, cause, before });
             }
         }

@@ -41,11 +41,13 @@ impl FactInvariant<ShardingNode> for MinimalMovement {
     );
 
     fn check(&mut self, fact: &Fact, event: EventId, look: &Look<'_, ShardingNode>) -> Checked {
-        let (to, disk) = (look.node, look.durable(look.node));
+        let to = look.node;
+        let disk = look.durable(look.node);
         let (Fact::KeysReceived { from, .. }, Some(plan)) = (fact, &disk.plan) else {
             return Ok(false);
         };
-        let (old, new) = (&plan.old, &plan.new);
+        let old = &plan.old;
+        let new = &plan.new;
         // A split moves keys on purpose, and a failure can replace a change that is under way.
         let includes = |all: &[NodeId], some: &[NodeId]| some.iter().all(|id| all.contains(id));
         if includes(&old.members, &new.members) == includes(&new.members, &old.members) {

@@ -67,7 +67,8 @@ impl Plan {
     /// Returns the servers to which `source` copies a key. An owner that loses the key is preferred
     /// as the source.
     pub(super) fn targets(&self, source: NodeId, key: Key) -> Vec<NodeId> {
-        let (mut old, mut new) = (self.old.owners(key), self.new.owners(key));
+        let mut old = self.old.owners(key);
+        let mut new = self.new.owners(key);
         old.retain(|id| !self.failed.contains(id));
         let loser = old.iter().copied().find(|id| !new.contains(id));
         let is_source = loser.or_else(|| self.old.select(key, &old)) == Some(source);

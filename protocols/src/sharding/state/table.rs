@@ -97,7 +97,8 @@ impl Table {
 
     /// Inserts a shard on the least loaded members.
     pub(super) fn insert(&mut self, shard: usize, members: &[NodeId]) {
-        let (loads, mut members) = (self.loads(members), members.to_vec());
+        let loads = self.loads(members);
+        let mut members = members.to_vec();
         members.sort_by_key(|id| loads[id]);
         let at = shard * self.replicas;
         self.owners.splice(at..at, members.into_iter().take(self.replicas));

@@ -133,7 +133,8 @@ impl Invariant<VrrpNode> for TakeoverOnTime {
         let Some(own) = self.priorities.get(&delivery.to).copied().or(base) else { return };
         let wait = if priority == RESIGNS { Wait::Skew } else { Wait::DownTime };
         bounds.latest = Start { at: delivery.at, event: delivery.event, wait };
-        let (config, clock) = (delivery.config(), delivery.machine(delivery.to).monotonic);
+        let config = delivery.config();
+        let clock = delivery.machine(delivery.to).monotonic;
         let is_binding = if priority == RESIGNS {
             true
         } else if priority >= own {

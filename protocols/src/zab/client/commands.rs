@@ -66,7 +66,8 @@ impl Connector {
                     }
                     return next;
                 }
-                let (call, result) = (command.to_string(), "unknown server".to_owned());
+                let call = command.to_string();
+                let result = "unknown server".to_owned();
                 out.emit_now(Fact::ClientReply { call, result });
             }
         }

@@ -63,7 +63,8 @@ impl SequentialConsistency {
     fn order_by_zxid(&mut self, history: &mut ClientHistory) -> Result<(), usize> {
         let foreign = self.foreign_keys(history);
         for (index, it) in history.operations.iter_mut().enumerate() {
-            let (seen, own) = (self.reply_before(it.invoked).1, self.reply_before(it.ended).0);
+            let seen = self.reply_before(it.invoked).1;
+            let own = self.reply_before(it.ended).0;
             let is_answered = matches!(it.answer, Answer::Ok(_) | Answer::Refused);
             it.invoked = match it.call {
                 _ if !is_answered => time(seen) + 4,
@@ -119,7 +120,8 @@ impl Invariant<ZabNode> for SequentialConsistency {
         let early = self.order_by_zxid(&mut history).err();
         let Some(index) = early.or_else(|| self.contradiction(&history)) else { return Ok(()) };
         let record = &end.history.operations[index];
-        let (what, client) = (history.describe(index), end.node_list().name(record.client));
+        let what = history.describe(index);
+        let client = end.node_list().name(record.client);
         let why = format!("the order of the zxids does not explain `{what}` of {client}");
         let ended = record.ended.as_ref().map(|ended| ended.event);
         Err(Violation::new(why, std::iter::once(record.invoked).chain(ended)))

@@ -33,7 +33,8 @@ impl FactInvariant<ZabNode> for EpochOrder {
 
     fn check(&mut self, _: &Fact, event: EventId, look: &Look<'_, ZabNode>) -> Checked {
         let disk = look.durable(look.node);
-        let (accepted, current) = (disk.accepted_epoch, disk.current_epoch);
+        let accepted = disk.accepted_epoch;
+        let current = disk.current_epoch;
         let logged = disk.log.last_term();
         let seen = self.seen.insert(look.node, (accepted, current, event));
         let name = look.node_list().name(look.node);

@@ -40,7 +40,8 @@ impl FactInvariant<ZabNode> for HistoryPrefix {
         let is_complete = log.last_index() >= server.committed;
         if !is_complete || !leader.durable.log.covers(log.last_index(), digest) {
             let node_list = look.node_list();
-            let (name, leader) = (node_list.name(look.node), node_list.name(leader.id));
+            let name = node_list.name(look.node);
+            let leader = node_list.name(leader.id);
             let why = format!("{name} serves clients, but its log differs from that of {leader}");
             return Err(Violation::new(why, [event]));
         }

@@ -22,7 +22,8 @@ impl RecoveringService for Server {
     /// A quorum must run, with working disks and connections, and no other server may reach only a
     /// part of it.
     fn suspension(recovery: &Recovery<'_, ZabNode>) -> Option<String> {
-        let (node_list, config) = (recovery.node_list(), recovery.config());
+        let node_list = recovery.node_list();
+        let config = recovery.config();
         let ensemble = Ensemble::of(node_list);
         let (core, others): (Vec<NodeId>, Vec<NodeId>) =
             ensemble.servers().partition(|id| recovery.window.core.contains(id));

@@ -89,7 +89,8 @@ impl FactInvariant<ZabNode> for EphemeralLifetime {
                 if !self.ended.contains(&(*client, *session)) =>
             {
                 let node_list = look.node_list();
-                let (name, client) = (node_list.name(look.node), node_list.name(*client));
+                let name = node_list.name(look.node);
+                let client = node_list.name(*client);
                 let why =
                     format!("{name} deleted {path}, although the session of {client} is open");
                 Err(Violation::new(why, [event]))

@@ -149,7 +149,8 @@ impl Server {
         let from = std::mem::replace(&mut self.committed, index);
         for index in from + 1..=index {
             let Some(entry) = self.durable.log.entry(index) else { break };
-            let (zxid, change) = (entry.payload().zxid, entry.payload().change);
+            let zxid = entry.payload().zxid;
+            let change = entry.payload().change;
             let copies = voters.iter().filter(|id| acked(**id) >= index).count();
             let [copies, voters] =
                 [copies, voters.len()].map(|n| u64::try_from(n).unwrap_or(u64::MAX));

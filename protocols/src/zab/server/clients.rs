@@ -88,7 +88,8 @@ impl Server {
             && let (Role::Learner(_), Some(session)) =
                 (&self.role, connection.and_then(|it| it.session))
         {
-            let (zxid, change) = (self.applied_zxid(), Change::CloseSession);
+            let zxid = self.applied_zxid();
+            let change = Change::CloseSession;
             self.remove_ephemerals(session, zxid, out);
             self.tree.apply(&Txn { zxid, session: Some(session), seq: 0, change });
         }

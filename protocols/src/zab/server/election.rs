@@ -56,7 +56,8 @@ impl Server {
         self.election.outside.clear();
         self.election.patience = PATIENCE;
         self.election.is_finalizing = false;
-        let (zxid, round) = (self.election.vote.zxid, self.election.round);
+        let zxid = self.election.vote.zxid;
+        let round = self.election.round;
         out.emit_now(Fact::Looking { zxid, round });
         self.broadcast_vote(cx, out);
         self.wait_for_votes(out);

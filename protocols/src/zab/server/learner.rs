@@ -59,7 +59,8 @@ impl Server {
     /// Gives up the leader.
     pub(super) fn leave_leader(&mut self, cx: &mut Cx<'_>, out: &mut Out) {
         let Role::Learner(learner) = &mut self.role else { return };
-        let (leader, is_partial) = (learner.leader, learner.snapshot.is_some());
+        let leader = learner.leader;
+        let is_partial = learner.snapshot.is_some();
         out.close(LinkId::dialed(leader, Port::Quorum));
         // A learner that serves ends its loop without an exception after a disk error.
         if self.after_error.is_none() || learner.phase != Phase::Broadcast {
@@ -200,7 +201,8 @@ impl Server {
         assert_ne!(learner.phase, Phase::Discovery, "NEWLEADER follows LEADERINFO");
         let ack = Message::Ack { zxid: Zxid::new(epoch, 0) };
         let link = LinkId::dialed(learner.leader, Port::Quorum);
-        let (snapshot, received) = (learner.snapshot.take(), std::mem::take(&mut learner.received));
+        let snapshot = learner.snapshot.take();
+        let received = std::mem::take(&mut learner.received);
         learner.has_history = true;
         learner.has_snapshot_to_write = snapshot.is_some();
         if cx.mutant(ACK_NEWLEADER_UNLOGGED) {

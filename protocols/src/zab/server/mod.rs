@@ -98,7 +98,8 @@ impl Phase {
 
 impl Server {
     pub(in crate::zab) fn boot(cx: &Cx<'_>, durable: &Durable) -> Self {
-        let (id, ensemble) = (cx.id(), Ensemble::of(cx.node_list()));
+        let id = cx.id();
+        let ensemble = Ensemble::of(cx.node_list());
         Self {
             id,
             durable: durable.clone(),
@@ -276,7 +277,9 @@ impl Server {
                 self.remove_ephemerals(session, txn.zxid, out);
             }
             let answer = self.tree.apply(&txn);
-            let (zxid, index, state) = (txn.zxid, self.applied, self.tree.digest());
+            let zxid = txn.zxid;
+            let index = self.applied;
+            let state = self.tree.digest();
             out.emit_now(Fact::Applied { zxid, index, state });
             self.answer(cx, &txn, answer, out);
         }

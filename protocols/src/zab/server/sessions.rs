@@ -159,7 +159,8 @@ impl Server {
     /// A `sync` of a learner waits for the proposals before it. Without any it is answered at once,
     /// which needs no quorum.
     pub(super) fn on_sync_request(&mut self, from: NodeId, client: NodeId, out: &mut Out) {
-        let (last, committed) = (self.durable.log.last_index(), self.committed);
+        let last = self.durable.log.last_index();
+        let committed = self.committed;
         let Role::Leader(leader) = &mut self.role else { return };
         if last > committed {
             leader.syncs.push_back((last, from, client));

@@ -34,7 +34,8 @@ impl Server {
             &mut self.snapshots.due,
             self.applied + half + cx.choose(half.max(1)) + 1,
         ) == 0;
-        let (index, log) = (self.applied, &self.durable.log);
+        let index = self.applied;
+        let log = &self.durable.log;
         if let (false, Some(term), Some(digest)) =
             (is_first, log.term_at(index), log.digest_at(index))
         {

@@ -18,7 +18,8 @@ use crate::zab::state::{CommittedLog, Entry, Snapshot, SyncKind, Zxid, decide};
 impl Server {
     /// Sends a learner what it lacks, and then NEWLEADER.
     pub(super) fn synchronize(&mut self, cx: &Cx<'_>, to: NodeId, out: &mut Out) {
-        let (is_voter, applied) = (self.ensemble.is_voter(to), self.applied);
+        let is_voter = self.ensemble.is_voter(to);
+        let applied = self.applied;
         let last = self.applied_zxid();
         let Role::Leader(leader) = &mut self.role else { return };
         let Some(handler) = leader.learners.get_mut(&to) else { return };
@@ -52,8 +53,10 @@ impl Server {
             SyncKind::Diff => Message::Diff(sync),
             SyncKind::Trunc(keep) => Message::Trunc { keep, sync },
             SyncKind::Snap => {
-                let (term, digest) = (log.term_at(applied), log.digest_at(applied));
-                let (term, digest) = (term.unwrap_or_default(), digest.unwrap_or_default());
+                let term = log.term_at(applied);
+                let digest = log.digest_at(applied);
+                let term = term.unwrap_or_default();
+                let digest = digest.unwrap_or_default();
                 let start = LogStart { index: applied, term, digest };
                 let snapshot = Snapshot { last: start, zxid: last, tree: self.tree.clone() };
                 Message::Snap { snapshot: Arc::new(snapshot), sync }
@@ -94,7 +97,8 @@ impl Server {
         if supporters.len() < crate::kit::quorum::majority(self.ensemble.voters.len()) {
             return;
         }
-        let (epoch, index) = (leader.epoch, leader.inherited);
+        let epoch = leader.epoch;
+        let index = leader.inherited;
         assert_eq!(index, self.durable.log.last_index(), "no proposal precedes the broadcast");
         leader.phase = Phase::Broadcast;
         leader.last = Zxid::new(epoch, cx.config().initial_counter);
@@ -122,7 +126,9 @@ impl Server {
     /// Reports that clients are served from now on.
     pub(super) fn serve(&self, out: &mut Out) {
         assert!(self.is_serving(), "clients are served only in the broadcast phase");
-        let (zxid, index, state) = (self.applied_zxid(), self.applied, self.tree.digest());
+        let zxid = self.applied_zxid();
+        let index = self.applied;
+        let state = self.tree.digest();
         out.emit_now(Fact::Serving { zxid, index, state });
     }
 }

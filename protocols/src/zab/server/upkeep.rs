@@ -45,7 +45,8 @@ impl Server {
         if self.has_disk_error() {
             return self.stop_leading(cx, "it cannot write its log", out);
         }
-        let (now, patience) = (cx.monotonic(), cx.config().sync_time());
+        let now = cx.monotonic();
+        let patience = cx.config().sync_time();
         let Role::Leader(leader) = &mut self.role else { return };
         set_tick(cx, out);
         leader.half_ticks += 1;

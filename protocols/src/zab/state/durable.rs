@@ -120,7 +120,8 @@ impl Initial {
         let mut zxids: Vec<Zxid> = Vec::new();
         for part in &self.log {
             let (first, last) = part.split_once('-').unwrap_or((part, part));
-            let (first, last): (Zxid, Zxid) = (first.parse()?, last.parse()?);
+            let first: Zxid = first.parse()?;
+            let last: Zxid = last.parse()?;
             let is_range = first.epoch == last.epoch && (1..=last.counter).contains(&first.counter);
             if !is_range || first <= zxids.last().copied().unwrap_or_default() {
                 return Err(format!("`log`: `{part}` must increase, and its counters start at 1"));
@@ -173,7 +174,8 @@ impl sim_engine::Durable for Durable {
         let last = durable.log.last_term();
         durable.current_epoch = initial.current_epoch.unwrap_or(last);
         durable.accepted_epoch = initial.accepted_epoch.unwrap_or(durable.current_epoch);
-        let (accepted, current) = (durable.accepted_epoch, durable.current_epoch);
+        let accepted = durable.accepted_epoch;
+        let current = durable.current_epoch;
         if accepted < current || current < last || accepted > EPOCH_MAX {
             return Err(format!(
                 "`accepted_epoch` ({accepted}) must be at least `current_epoch` ({current}), which \

@@ -166,7 +166,8 @@ fn operations(seed: u64, first_client: u16, participants: u16) -> Vec<PlannedOpe
         1 => Operation::Increment { key: key("day") },
         2 => Operation::Write { key: key("day"), value: i64::from(n) },
         _ => {
-            let (from, to) = (account(rng), account(rng));
+            let from = account(rng);
+            let to = account(rng);
             Operation::Transfer { from, to, amount: 1 + i64::from(n % 3) }
         }
     };

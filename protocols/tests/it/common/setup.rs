@@ -203,7 +203,8 @@ fn admin_actions(seed: u64, setup: &ChaosSetup) -> Vec<Step<Admin>> {
 
 fn admin_step(action: AdminAction, setup: &ChaosSetup, rng: &mut Rng) -> Action<Admin> {
     let mut server = || format!("n{}", 1 + rng.below(u64::from(setup.servers + setup.spares)));
-    let (one, two) = (server(), server());
+    let one = server();
+    let two = server();
     let command = match (action, rng.below(5)) {
         (AdminAction::Transfer, _) => Admin::Transfer { to: one },
         (AdminAction::Snapshot | AdminAction::LateAcks, _) => Admin::Snapshot {},

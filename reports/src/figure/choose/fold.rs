@@ -114,7 +114,8 @@ pub(crate) struct Ranking<'s, 'a> {
 
 impl<'s, 'a> Ranking<'s, 'a> {
     pub(crate) fn of(report: &Report, scene: &'s Scene<'a>, story: &'s Story) -> Self {
-        let (window, detail) = (Window::of(scene), report.detail);
+        let window = Window::of(scene);
+        let detail = report.detail;
         let mut base = Chosen { detail, bursts: bursts::find(scene, window), ..Chosen::default() };
         if detail == Detail::Lesson {
             base.streams = streams::find(scene, window);
@@ -160,7 +161,8 @@ impl<'s, 'a> Ranking<'s, 'a> {
         base.timers.dedup();
         rounds.retain(|round| round.score >= SCORE_MIN);
         rounds.order_by(|round| (-round.score, round.at, round.sender));
-        let (mut chain, recovered) = (on_the_chain(scene, window), recovery::end(scene, window));
+        let mut chain = on_the_chain(scene, window);
+        let recovered = recovery::end(scene, window);
         if detail == Detail::Lesson && lesson::is_crowded(scene) {
             chain = lesson::last_exchanges(scene, &chain);
         }
@@ -303,7 +305,8 @@ fn on_the_chain(scene: &Scene<'_>, window: Window) -> Vec<usize> {
 
 /// False for messages of a client whose operation is not drawn.
 fn has_box(scene: &Scene<'_>, ops: &[usize], i: usize) -> bool {
-    let (message, mut moments) = (&scene.messages[i], moments_of(scene, i));
+    let message = &scene.messages[i];
+    let mut moments = moments_of(scene, i);
     let Some(client) = [message.from, message.to].into_iter().find(|id| scene.is_client(*id))
     else {
         return true;

@@ -27,7 +27,8 @@ pub(crate) fn find(scene: &Scene<'_>, story: &Story, whole: &Chosen, delay: u64)
         .collect();
     let runs = (STEPS_MIN..=steps.len()).flat_map(|n| steps.windows(n));
     let parts = runs.filter_map(|run| {
-        let (first, last) = (run[0], run[run.len() - 1]);
+        let first = run[0];
+        let last = run[run.len() - 1];
         let part = Window { from: first.at, to: last.at };
         // Most of an election is a wait, which the lens compresses.
         let is_election =

@@ -17,7 +17,8 @@ pub(super) fn timers_of(scene: &Scene<'_>, story: &Story) -> Vec<usize> {
             steps.flat_map(|step| pick::causes_of(scene, step.event).into_iter().take(most));
         causes.map(|(id, _)| id).into_set()
     };
-    let (direct, indirect) = (causes(1), causes(usize::MAX));
+    let direct = causes(1);
+    let indirect = causes(usize::MAX);
     let clocks = clocks_of(scene);
     let fired = scene.fired.iter().enumerate().filter(|(i, _)| !clocks.contains(i));
     let fired =
@@ -61,7 +62,8 @@ fn clocks_of(scene: &Scene<'_>) -> BTreeSet<usize> {
         by_timer.entry((fired.node, fired.timer)).or_default().push(i);
     }
     let follows = |a: &usize, b: &usize| {
-        let (a, b) = (&scene.fired[*a], &scene.fired[*b]);
+        let a = &scene.fired[*a];
+        let b = &scene.fired[*b];
         a.waited == b.waited && b.at - a.at == b.waited
     };
     let mut clocks = BTreeSet::new();

@@ -28,7 +28,8 @@ pub(crate) fn find(scene: &Scene<'_>, chosen: &Chosen) -> Vec<Wait> {
     waits.retain(|Wait { span, .. }| span.nanos() >= NANOS_MIN && !scene.lesson.omits("waits"));
     let decisive = scene.lesson.measures.iter().filter_map(|measure| {
         let span = Window { from: measure.since, to: measure.event.at };
-        let (words, short) = (measure.text.to_owned(), measure.text.to_owned());
+        let words = measure.text.to_owned();
+        let short = measure.text.to_owned();
         Some(Wait { node: measure.event.node?, span, words, short, is_decisive: true })
     });
     waits.splice(..0, decisive);
@@ -38,7 +39,8 @@ pub(crate) fn find(scene: &Scene<'_>, chosen: &Chosen) -> Vec<Wait> {
 
 fn wait(state: &StateSpan, span: Window, what: &str, short: Option<&str>) -> Wait {
     let label = |what: &str| format!("{} {what}", words::length(span.nanos()));
-    let (words, short) = (label(what), label(short.unwrap_or(what)));
+    let words = label(what);
+    let short = label(short.unwrap_or(what));
     Wait { node: state.node, span, words, short, is_decisive: false }
 }
 
@@ -94,7 +96,8 @@ fn after_faults(scene: &Scene<'_>) -> Vec<Wait> {
     let edges = faults.flat_map(|fault| [Some(fault.from), fault.to]);
     let edges = edges.chain(downs.flat_map(|down| [Some(down.from), down.to]));
     let edges: BTreeSet<Instant> = edges.flatten().into_set();
-    let (mut latest, mut waits) = (BTreeMap::new(), BTreeMap::new());
+    let mut latest = BTreeMap::new();
+    let mut waits = BTreeMap::new();
     for state in scene.states.iter().filter(|state| state.from < state.to) {
         let Some(earlier) = latest.insert(state.node, state) else { continue };
         let old = earlier.standing;
@@ -116,7 +119,8 @@ fn after_faults(scene: &Scene<'_>) -> Vec<Wait> {
     // Of two waits that end almost together, the more important one is enough.
     let mut distinct: Vec<Wait> = Vec::new();
     for wait in waits.into_values() {
-        let (from, nanos) = (wait.span.from, wait.span.nanos());
+        let from = wait.span.from;
+        let nanos = wait.span.nanos();
         if !distinct
             .iter()
             .any(|Wait { span, .. }| span.from == from && span.nanos().abs_diff(nanos) < nanos / 20)

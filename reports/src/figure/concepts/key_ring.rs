@@ -149,7 +149,8 @@ impl Ring<'_> {
             let names: Vec<String> = keys.iter().map(|key| key.key.to_owned()).collect();
             words::ranges(&names).join(", ")
         };
-        let (now, earlier) = (self.phase.at_end.keys(), self.earlier.keys());
+        let now = self.phase.at_end.keys();
+        let earlier = self.earlier.keys();
         let mut moved = now;
         moved.retain(|key| key.has_moved(&earlier));
         let old_holders = |key: &Stored<'_>| key.among(&earlier).map(|old| old.holders.clone());

@@ -125,7 +125,8 @@ impl Column {
     }
 
     fn heading(&self) -> String {
-        let (first, last) = (self.positions.start(), self.positions.end());
+        let first = self.positions.start();
+        let last = self.positions.end();
         if first == last { first.to_string() } else { format!("{first}–{last}") }
     }
 

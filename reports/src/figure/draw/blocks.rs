@@ -35,7 +35,8 @@ impl Pen<'_> {
     fn table(&mut self, shot: &Snapshot) {
         let title = format!("{}: {}", shot.title, shot.sentence.join(" "));
         self.group(&format!("snapshot-{}", shot.letter), "snapshot", &title);
-        let (x, y) = (shot.x, shot.y);
+        let x = shot.x;
+        let y = shot.y;
         self.ring((x + 110, y), shot.letter);
         self.write(&shot.title, (x + 300, y + 48), (Font::TABLE, Token::Ink), "start");
         if let Some(table) = &shot.table {
@@ -109,7 +110,8 @@ impl Pen<'_> {
     }
 
     pub(super) fn cell_box(&mut self, rect: Rect, epoch: u64, committed: bool) {
-        let (hue, tint) = (Token::of_epoch(epoch), Token::tint_of_epoch(epoch));
+        let hue = Token::of_epoch(epoch);
+        let tint = Token::tint_of_epoch(epoch);
         let shape = rect_element(rect).attr("rx", "2.5");
         let shape = if committed {
             shape.fill(tint).stroke(hue, 15)
@@ -120,7 +122,8 @@ impl Pen<'_> {
     }
 
     fn legend(&mut self, item: &LegendItem) {
-        let (x, y) = (item.x, item.y - 45);
+        let x = item.x;
+        let y = item.y - 45;
         match &item.mark {
             LegendMark::Bar(style) => self.role((x, y), *style, 0),
             LegendMark::Role(style, epoch) => self.role((x, y), *style, *epoch),
@@ -175,7 +178,8 @@ impl Pen<'_> {
             }
             LegendMark::Compressed => {
                 for shift in [0, 60] {
-                    let (from, to) = ((x + shift, y + 60), (x + shift + 60, y - 60));
+                    let from = (x + shift, y + 60);
+                    let to = (x + shift + 60, y - 60);
                     self.line(from, to, (Token::Muted, 13), "");
                 }
             }

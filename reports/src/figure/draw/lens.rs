@@ -8,7 +8,8 @@ impl Pen<'_> {
     pub(super) fn funnel(&mut self) {
         let is_overview = self.plot.axis.y == self.layout.plot.axis.y;
         let Some(lens) = self.layout.lens.as_ref().filter(|_| is_overview) else { return };
-        let (frame, axis) = (lens.frame, &lens.plot.axis);
+        let frame = lens.frame;
+        let axis = &lens.plot.axis;
         let y = axis.y - 240;
         let corners = [
             (axis.left, y),
@@ -41,7 +42,8 @@ impl Pen<'_> {
 
     pub(super) fn waits(&mut self) {
         for wait in &self.plot.waits {
-            let (y, ink) = (wait.y1, (Token::Muted, 12));
+            let y = wait.y1;
+            let ink = (Token::Muted, 12);
             self.line((wait.x1, y), (wait.x2, y), ink, "");
             for (from, to) in [(wait.x1, wait.x2), (wait.x2, wait.x1)] {
                 self.line((to, y - 50), (to, y + 50), ink, "");

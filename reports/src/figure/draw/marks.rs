@@ -11,7 +11,8 @@ fn around_words(plot: &Plot, x: Px, (top, bottom): (Px, Px)) -> Vec<(Px, Px)> {
     let words = words.filter(|rect| rect.x <= x && x <= rect.right());
     let mut taken: Vec<(Px, Px)> = words.map(|rect| (rect.y, rect.bottom())).collect();
     taken.order();
-    let (mut parts, mut from) = (Vec::new(), top);
+    let mut parts = Vec::new();
+    let mut from = top;
     for (upper, lower) in taken {
         if upper > from {
             parts.push((from, upper.min(bottom)));
@@ -28,7 +29,9 @@ impl Pen<'_> {
     pub(super) fn timers(&mut self) {
         for timer in &self.plot.timers {
             self.group(&timer.id, "timer", &timer.title);
-            let (from, to, y) = (timer.from, timer.to, timer.y);
+            let from = timer.from;
+            let to = timer.to;
+            let y = timer.y;
             self.line((from, y), (to, y), (Token::Muted, 14), "1.5 3");
             if !timer.is_cut {
                 self.line((from, y - 40), (from, y + 40), (Token::Muted, 14), "");
@@ -67,7 +70,8 @@ impl Pen<'_> {
             let rect = ballot.rect();
             self.group(&format!("ballot-{}-{}", rect.x, rect.y), "ballot", &ballot.words);
             self.svg.put(&rect_element(rect).attr("rx", "2").fill(Token::Bg));
-            let (mut x, y) = (rect.x + 15, rect.mid_y());
+            let mut x = rect.x + 15;
+            let y = rect.mid_y();
             for (name, vote) in &ballot.boxes {
                 self.vote((x, y), name, *vote, ballot.token);
                 x += Ballot::PITCH;
@@ -93,7 +97,8 @@ impl Pen<'_> {
     pub(super) fn violations(&mut self) {
         for violation in &self.plot.violations {
             self.group(&violation.id, "violation", &violation.title);
-            let (x, y) = (violation.x, violation.culprit);
+            let x = violation.x;
+            let y = violation.culprit;
             let parts = around_words(self.plot, x, (violation.top, violation.bottom));
             for (from, to) in parts.into_iter().filter(|_| violation.has_line) {
                 self.line((x, from), (x, to), (Token::Fault, 16), "");
@@ -109,7 +114,8 @@ impl Pen<'_> {
 
     pub(super) fn snapshot_lines(&mut self) {
         for shot in &self.plot.snapshot_lines {
-            let (x, ink) = (shot.line.x1, (Token::Ink, 10));
+            let x = shot.line.x1;
+            let ink = (Token::Ink, 10);
             for (from, to) in around_words(self.plot, x, (shot.line.y1, shot.line.y2)) {
                 self.line((x, from), (x, to), ink, "1 3.5");
             }

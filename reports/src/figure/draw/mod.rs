@@ -68,7 +68,10 @@ impl Pen<'_> {
         let layout = self.layout;
         let view = view_box(layout, height);
         let size = if layout.is_slide { SLIDE } else { (view.w, view.h) };
-        let (x, y, w, h) = (px(view.x), px(view.y), px(view.w), px(view.h));
+        let x = px(view.x);
+        let y = px(view.y);
+        let w = px(view.w);
+        let h = px(view.h);
         let hidden: u64 = pages.iter().flat_map(|(page, _)| page.losses_hidden.values()).sum();
         let root = Element::new("svg")
             .attr("xmlns", "http://www.w3.org/2000/svg")

@@ -25,7 +25,8 @@ impl Pen<'_> {
     }
 
     fn node_fault(&mut self, node_fault: &NodeFault) {
-        let (x, right) = (node_fault.rect.x, node_fault.rect.right());
+        let x = node_fault.rect.x;
+        let right = node_fault.rect.right();
         if node_fault.part == NodePart::Pause {
             // The bar stays visible under a translucent cover.
             let mist = rect_element(node_fault.rect).attr("fill-opacity", "0.65");
@@ -36,7 +37,8 @@ impl Pen<'_> {
         self.line((x, node_fault.line), (right, node_fault.line), (Token::Fault, 14), "1.5 3");
         if node_fault.part == NodePart::Disk {
             self.cylinder((x, node_fault.line + 90), Token::Fault, "");
-            let (from, to) = ((x - 80, node_fault.line + 180), (x + 80, node_fault.line));
+            let from = (x - 80, node_fault.line + 180);
+            let to = (x + 80, node_fault.line);
             self.line(from, to, (Token::Fault, 16), "");
         } else {
             self.clock((x, node_fault.line + 90));
@@ -65,8 +67,10 @@ impl Pen<'_> {
 
     /// The mark of a disk, 10 wide and 14 high.
     pub(super) fn cylinder(&mut self, (x, y): (Px, Px), token: Token, dash: &str) {
-        let (left, right) = (crate::svg::px(x - 50), crate::svg::px(x + 50));
-        let (top, bottom) = (crate::svg::px(y - 50), crate::svg::px(y + 50));
+        let left = crate::svg::px(x - 50);
+        let right = crate::svg::px(x + 50);
+        let top = crate::svg::px(y - 50);
+        let bottom = crate::svg::px(y + 50);
         let body = format!(
             "M{left} {top} L{left} {bottom} A5 2 0 0 0 {right} {bottom} L{right} {top} \
              A5 2 0 0 0 {left} {top} A5 2 0 0 0 {right} {top}"

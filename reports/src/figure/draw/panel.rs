@@ -6,7 +6,8 @@ use crate::svg::{Element, px};
 impl Pen<'_> {
     /// Draws the plot in a group of the class `panel`.
     pub(super) fn panel(&mut self) {
-        let (axis, lanes) = (&self.plot.axis, &self.plot.lanes);
+        let axis = &self.plot.axis;
+        let lanes = &self.plot.lanes;
         if axis.knots.is_empty() {
             return self.plot();
         }

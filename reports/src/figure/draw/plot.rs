@@ -96,7 +96,8 @@ impl Pen<'_> {
             let gap = Rect::new(x - 30, axis.y - 20, 60, 40);
             self.svg.put(&rect_element(gap).fill(Token::Bg));
             for shift in [-60, 0] {
-                let (low, high) = ((x + shift, axis.y + 70), (x + shift + 60, axis.y - 70));
+                let low = (x + shift, axis.y + 70);
+                let high = (x + shift + 60, axis.y - 70);
                 self.line(low, high, (Token::Muted, 13), "");
             }
         }
@@ -104,7 +105,8 @@ impl Pen<'_> {
     }
 
     fn lanes(&mut self) {
-        let (left, right) = (self.plot.axis.left, self.plot.axis.right);
+        let left = self.plot.axis.left;
+        let right = self.plot.axis.right;
         for (index, lane) in self.plot.lanes.iter().enumerate() {
             // In an inset, a node can have several lanes.
             let is_repeated = self.plot.lanes[..index].iter().any(|other| other.node == lane.node);
@@ -114,7 +116,8 @@ impl Pen<'_> {
             let dash = if lane.is_client { "2 4" } else { "" };
             self.line((left, lane.y), (right, lane.y), (Token::Lane, 10), dash);
             // Long names get a smaller font first, then they are shortened.
-            let (x, room) = (left - 280, left - BESIDE_NAMES);
+            let x = left - 280;
+            let room = left - BESIDE_NAMES;
             let mut font = if lane.is_small { Font::CELL } else { Font::LANE };
             while font.width(&lane.name) > room.max(800) && font.size > Font::LANE_LEAST.size {
                 font.size -= 10;
@@ -163,7 +166,8 @@ impl Pen<'_> {
     }
 
     pub(super) fn bar_shape(&mut self, rect: Rect, style: BarStyle, epoch: u64) {
-        let (hue, tint) = (Token::of_epoch(epoch), Token::tint_of_epoch(epoch));
+        let hue = Token::of_epoch(epoch);
+        let tint = Token::tint_of_epoch(epoch);
         match style {
             BarStyle::Solid => self.svg.put(&rect_element(rect).attr("rx", "3").fill(hue)),
             BarStyle::Hatched => {
@@ -209,7 +213,10 @@ impl Pen<'_> {
             let head = Element::new("path").attr("d", &path(&points, true));
             self.svg.put(&head.fill(Token::Bg).stroke(Token::Fault, 12));
         }
-        let (x1, x2, y1, y2) = (wall.span.x, wall.span.right(), wall.span.y, wall.span.bottom());
+        let x1 = wall.span.x;
+        let x2 = wall.span.right();
+        let y1 = wall.span.y;
+        let y2 = wall.span.bottom();
         if !wall.is_ongoing {
             self.line((x1, y1), (x1, y2), (Token::Fault, 12), "4 3");
         }
@@ -240,7 +247,8 @@ impl Pen<'_> {
         for bracket in &self.plot.brackets {
             self.group(&bracket.id, "fault network", &bracket.title);
             let rect = bracket.rect;
-            let (y, ink) = (rect.mid_y(), (Token::Fault, 14));
+            let y = rect.mid_y();
+            let ink = (Token::Fault, 14);
             self.line((rect.x, y), (rect.right(), y), ink, "");
             self.line((rect.x, rect.y), (rect.x, rect.bottom()), ink, "");
             if !bracket.is_open {
@@ -254,7 +262,10 @@ impl Pen<'_> {
         self.group(&op.id, "op", &op.title);
         let rect = op.rect;
         let token = op.end.token();
-        let (x, y, right, bottom) = (rect.x, rect.y, rect.right(), rect.bottom());
+        let x = rect.x;
+        let y = rect.y;
+        let right = rect.right();
+        let bottom = rect.bottom();
         let shape = match op.end {
             OpEnd::Ok | OpEnd::Wrong | OpEnd::Failed => rect_element(rect).attr("rx", "3"),
             OpEnd::Unknown => {

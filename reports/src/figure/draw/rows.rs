@@ -10,7 +10,8 @@ use crate::svg::{Font, Px, Rect, Token};
 impl Pen<'_> {
     /// Draws the header and a line for each node.
     pub(super) fn rows(&mut self, shot: &Snapshot, table: &RowTable) {
-        let (x, y) = (shot.x, shot.y + 300);
+        let x = shot.x;
+        let y = shot.y + 300;
         let first = x + shot.name_width + 200;
         self.write(table.corner, (x, y), (Font::LEGEND, Token::Muted), "start");
         let mut column = first;

@@ -76,7 +76,8 @@ impl Plot {
             writeln!(f, "{} {from} to {to} {token} {:?} {:?}", arrow.id, arrow.style, arrow.head)?;
         }
         for line in &self.chain {
-            let (from, to) = ((px(line.x1), px(line.y1)), (px(line.x2), px(line.y2)));
+            let from = (px(line.x1), px(line.y1));
+            let to = (px(line.x2), px(line.y2));
             writeln!(f, "chain {},{} to {},{}", from.0, from.1, to.0, to.1)?;
         }
         for diamond in &self.diamonds {

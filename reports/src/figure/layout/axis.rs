@@ -88,7 +88,8 @@ impl Axis {
     /// An axis with one column for each of some times, which lie within `window` in order.
     pub(crate) fn of_steps(window: Window, times: &[Instant], (left, right): (Px, Px)) -> Self {
         let mut axis = Self { is_of_steps: true, ..Self::linear(window, (left, right)) };
-        let (first, pitch) = (left + 160, (right - left - 300) / count_px(times.len().max(1)));
+        let first = left + 160;
+        let pitch = (right - left - 300) / count_px(times.len().max(1));
         axis.knots
             .splice(1..1, times.iter().zip(0..).map(|(at, n)| (at.nanos(), first + pitch * n)));
         axis

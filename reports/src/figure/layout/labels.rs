@@ -152,7 +152,8 @@ pub(crate) fn beside(line: Segment, tag: &Tag) -> Vec<Spot> {
     let lean = (line.x2 - line.x1).abs() * tag.rect.h / 2 / (line.y2 - line.y1).abs().max(1);
     let gap = 40 + lean.min(2_000);
     let sides = |fraction: i64, gap: Px, cost: i64| {
-        let ((x, y), cost) = (line.at(fraction), cost + (fraction - 500).abs() / 50);
+        let (x, y) = line.at(fraction);
+        let cost = cost + (fraction - 500).abs() / 50;
         [(x + gap, y, cost), (x - gap - tag.rect.w, y, cost + 1)]
     };
     // A larger distance is better than covering two arrows.

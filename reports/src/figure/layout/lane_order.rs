@@ -39,7 +39,8 @@ pub(super) fn client_order(
     nodes: &[NodeId],
     partition: Option<&Vec<Vec<NodeId>>>,
 ) -> (Vec<NodeId>, Vec<NodeId>) {
-    let (mut above, mut below) = (Vec::new(), Vec::new());
+    let mut above = Vec::new();
+    let mut below = Vec::new();
     for client in scene.trace.node_list.ids().filter(|id| scene.is_client(*id)) {
         let has_op = chosen.ops.iter().any(|i| scene.ops[*i].client == client)
             || chosen.streams.iter().any(|stream| stream.client == client);

@@ -244,7 +244,8 @@ fn keep_most_active(
 
 fn lane(scene: &Scene<'_>, node: NodeId, y: Px) -> Lane {
     let node_spec = scene.trace.node_list.node_spec(node);
-    let (name, is_client) = (words::name(&scene.trace.node_list, node), node_spec.is_client);
+    let name = words::name(&scene.trace.node_list, node);
+    let is_client = node_spec.is_client;
     Lane { node, name, kind: kind(scene, node), place: None, is_client, is_small: false, y }
 }
 

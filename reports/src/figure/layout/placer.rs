@@ -103,7 +103,8 @@ impl Placer {
             let note = note_beside(form.mark.area(spot).0, note.clone());
             self.cheapest(&note, None).map_or(NOTE_COST, |(_, cost)| cost / 2)
         };
-        let (mut best, mut least) = (None, form.limit);
+        let mut best = None;
+        let mut least = form.limit;
         for &spot in &form.spots {
             if spot.2 < least
                 && let Some(cost) = self.cost(&form.mark, spot).map(|cost| cost + note_cost(spot))
@@ -136,7 +137,8 @@ impl Placer {
     /// Adds a mark to the plot. Returns its area.
     fn put(&mut self, mark: Movable, spot: Spot) -> Rect {
         let (rect, _) = mark.area(spot);
-        let (x, y) = (rect.mid_x(), spot.1);
+        let x = rect.mid_x();
+        let y = spot.1;
         match mark {
             Movable::Tag(tag) => self.put_tag(Tag { rect, ..tag }),
             Movable::Disc(disc) => self.plot.discs.push(Disc { x, y, ..disc }),

@@ -45,7 +45,8 @@ impl Tag {
     pub(crate) fn new(text: impl Into<String>, font: Font, ink: Token) -> Self {
         let text = text.into();
         let rect = Rect::new(0, 0, font.width(&text) + 40, 150);
-        let (home, anchor) = (Home::Free, Anchor::Middle);
+        let home = Home::Free;
+        let anchor = Anchor::Middle;
         Self { home, rect, text, font, ink, ground: None, edge: None, anchor, event: None }
     }
 

@@ -22,7 +22,8 @@ pub(crate) fn ticks(axis: &Axis) -> Vec<(Px, String)> {
         if axis.ends().1.nanos() >= 3 * SECOND { (SECOND, " s") } else { (MILLI, " ms") };
     let mut ticks: Vec<(Px, String)> = Vec::new();
     for stretch in axis.stretches() {
-        let (from, to) = (stretch.from.nanos(), stretch.to.nanos());
+        let from = stretch.from.nanos();
+        let to = stretch.to.nanos();
         let mut times: Vec<_> =
             (from.div_ceil(step)..=to / step).map(|n| (n * step, step)).collect();
         if times.is_empty() {

@@ -41,7 +41,8 @@ pub(super) fn marks(frame: &Frame<'_>) -> Vec<Mark> {
 /// The bar of a state; `number` counts the bars of its lane.
 pub(super) fn bar(frame: &Frame<'_>, state: &StateSpan, y: Px, number: usize) -> Bar {
     let (from, to) = frame.across(state.from, Some(state.to));
-    let (name, style) = (frame.name(state.node), BarStyle::of(state));
+    let name = frame.name(state.node);
+    let style = BarStyle::of(state);
     Bar {
         id: format!("role-{name}-{number}"),
         rect: Rect::new(from, y - style.half(), to - from, 2 * style.half()),
@@ -101,13 +102,16 @@ fn title(frame: &Frame<'_>, state: &StateSpan, name: &str) -> String {
     let (word, sign) = epoch_of(frame.scene, state);
     let epoch =
         if sign.is_empty() { String::new() } else { format!(", {word} {}", state.standing.epoch) };
-    let (from, to) = (words::moment(state.from), words::moment(state.to));
+    let from = words::moment(state.from);
+    let to = words::moment(state.to);
     format!("{name} is {}{epoch}, {from} to {to}", state.standing.role)
 }
 
 /// The text on the bar of the first of `states`. `is_known`: its epoch is labeled further left.
 fn pill_text(frame: &Frame<'_>, states: &[StateSpan], bar: &Bar, is_known: bool) -> Option<String> {
-    let (state, next, width) = (&states[0], states.get(1), bar.rect.w);
+    let state = &states[0];
+    let next = states.get(1);
+    let width = bar.rect.w;
     let role = state.label();
     let is_hatched = bar.style == BarStyle::Hatched;
     let followed = state.replicated().map(|leader| format!("replica of {}", frame.name(leader)));
@@ -161,7 +165,8 @@ fn is_labeled_next(frame: &Frame<'_>, state: &StateSpan, next: Option<&StateSpan
 
 /// The text in a solid bar. It is repeated where another node has taken over.
 pub(super) fn inscriptions(frame: &Frame<'_>, state: &StateSpan, bar: Rect) -> Vec<Mark> {
-    let (scene, Standing { role, epoch, .. }) = (frame.scene, state.standing);
+    let scene = frame.scene;
+    let Standing { role, epoch, .. } = state.standing;
     let (word, sign) = epoch_of(scene, state);
     let with_epoch = |text: &str| match sign.as_str() {
         "" => text.to_owned(),
@@ -224,7 +229,9 @@ fn spots_inside(frame: &Frame<'_>, state: &StateSpan, (from, bar): (Px, Rect), w
 
 /// A pill at the begin of a bar; above or below it if the bar is too short.
 fn pill(frame: &Frame<'_>, text: String, bar: &Bar) -> Label {
-    let (x, y, width) = (bar.rect.x, bar.rect.mid_y(), bar.rect.w);
+    let x = bar.rect.x;
+    let y = bar.rect.mid_y();
+    let width = bar.rect.w;
     let tag = Tag::new(text, Font::PILL, Token::of_epoch(bar.epoch));
     let tag = if bar.style == BarStyle::Dashed { tag } else { tag.outlined() };
     let shifts = [80_i32, 120, 160, 200, 260, 320, 400, 500, 30, 700, 1_000, 1_500].into_iter();

@@ -12,7 +12,8 @@ const BELOW: i32 = 150;
 
 /// The lines that highlight the drawn parts of the chain.
 pub(super) fn highlights(frame: &Frame<'_>, plot: &Plot) -> Vec<Segment> {
-    let (scene, chain) = (frame.scene, frame.scene.chain.links.iter());
+    let scene = frame.scene;
+    let chain = frame.scene.chain.links.iter();
     let lines = chain.filter_map(|link| match link.how {
         How::Message | How::Lost => arrow(frame, plot, link),
         How::Kept => kept(frame, link),
@@ -36,7 +37,8 @@ fn fault(frame: &Frame<'_>, event: &TraceEvent) -> Option<Segment> {
     let x = frame.shows(event.at).then(|| frame.axis.x(event.at))?;
     let is_hit = |lane: &&Lane| event.node.map_or(!lane.is_client, |node| lane.node == node);
     let lanes = frame.lanes.list.iter().filter(is_hit).map(|lane| lane.y);
-    let (top, bottom) = (lanes.clone().min()? - DOWN_HALF, lanes.max()? + DOWN_HALF);
+    let top = lanes.clone().min()? - DOWN_HALF;
+    let bottom = lanes.max()? + DOWN_HALF;
     Some(Segment::new((x, top), (x, bottom)))
 }
 
@@ -45,7 +47,8 @@ fn last_event(frame: &Frame<'_>) -> Option<Segment> {
     let scene = frame.scene;
     let events = scene.chain.links.iter().rev().filter_map(|link| scene.causes.get(&link.to));
     events.filter(|event| frame.shows(event.at)).find_map(|event| {
-        let (x, y) = (frame.axis.x(event.at), frame.lanes.y(event.node?)? + BELOW);
+        let x = frame.axis.x(event.at);
+        let y = frame.lanes.y(event.node?)? + BELOW;
         Some(Segment::new((x - 60, y), (x, y)))
     })
 }
@@ -57,9 +60,11 @@ fn arrow(frame: &Frame<'_>, plot: &Plot, link: &ChainLink) -> Option<Segment> {
 
 /// An interval on a lane.
 fn kept(frame: &Frame<'_>, link: &ChainLink) -> Option<Segment> {
-    let (from, to) = (frame.scene.causes.get(&link.from)?, frame.scene.causes.get(&link.to)?);
+    let from = frame.scene.causes.get(&link.from)?;
+    let to = frame.scene.causes.get(&link.to)?;
     let y = frame.lanes.y(to.node?)? + BELOW;
-    let (x1, x2) = (frame.axis.x(from.at), frame.axis.x(to.at));
+    let x1 = frame.axis.x(from.at);
+    let x2 = frame.axis.x(to.at);
     (x2 > x1 + 40).then(|| Segment::new((x1, y), (x2, y)))
 }
 

@@ -12,7 +12,8 @@ use crate::svg::{Font, Px, Rect, Token, cut};
 
 /// The boxes of the selected operations, with their text.
 pub(super) fn marks(frame: &Frame<'_>) -> Vec<Mark> {
-    let (scene, mut marks) = (frame.scene, Vec::new());
+    let scene = frame.scene;
+    let mut marks = Vec::new();
     let wrong: Vec<EventId> =
         violations(scene.trace).filter_map(|(event, _)| wrong_completion(scene, event)).collect();
     let lost = lost_writes(scene);
@@ -104,13 +105,15 @@ fn labels(
         (!tag.text.is_empty()).then(|| Label::new(Rank::Interval).form(tag, spots, 1_000))
     };
     let name = tag(&op.operation.to_string(), Token::Ink);
-    let (left, right) = (rect.x + 70, rect.right() - if end == OpEnd::Unknown { 90 } else { 60 });
+    let left = rect.x + 70;
+    let right = rect.right() - if end == OpEnd::Unknown { 90 } else { 60 };
     let glyph: String = short.chars().take(1).collect();
     // The value that a read returns is never left out.
     let value = read_value(op).filter(|_| matches!(end, OpEnd::Ok | OpEnd::Wrong));
     let least = if value.is_some() { short } else { &glyph };
     for outcome in [long, short, least].map(|text| tag(text, end.token())) {
-        let (from, to) = (left + name.rect.w, right - outcome.rect.w);
+        let from = left + name.rect.w;
+        let to = right - outcome.rect.w;
         if from + 50 <= to {
             let labels = [inside(name, [left, left + 100]), inside(outcome, [to, to - 100])];
             return (labels.into_iter().flatten().collect(), Some((from + 40, to - 40)));
@@ -154,7 +157,8 @@ fn outside(op: &Op<'_>, value: Option<&str>, rect: Rect) -> Label {
 fn wait(frame: &Frame<'_>, op: &Op<'_>, free: (Px, Px), y: Px) -> Option<((Px, Px), Label)> {
     let (at, node, what) = wait_of(frame.scene, op)?;
     let (from, to) = frame.across(at, answered(frame.scene, op, node).filter(|to| *to > at));
-    let (from, to) = (from.max(free.0), to.min(free.1));
+    let from = from.max(free.0);
+    let to = to.min(free.1);
     let text = format!("waits for {what} at {}", frame.name(node));
     let tag = Tag::new(text, Font::SMALL, Token::Warn).filled(Token::Neutral).on(Home::Op);
     let spots = along((from + 80, to - 80), y, tag.rect.w);

@@ -30,7 +30,8 @@ fn opinion(frame: &Frame<'_>, detection: &Detection<'_>, lane: &Lane) -> Vec<Mar
     let [suspicion, verdict] = [&detection.suspicions, &detection.verdicts]
         .map(|facts| facts.iter().find(|it| it.of == lane.node && it.at < frame.chosen.to));
     let bar = |(word, style, ink): (&str, _, _), at: Instant, to: Px| {
-        let (from, suspect) = (frame.axis.x(at), frame.name(detection.suspect));
+        let from = frame.axis.x(at);
+        let suspect = frame.name(detection.suspect);
         let rect = Rect::new(from, lane.y - HALF, to - from, 2 * HALF);
         let title = format!("{} marks {suspect} {word} at {}", lane.name, words::moment(at));
         let tag = Tag::new(word, Font::LABEL, ink).on(Home::Bar);
@@ -59,7 +60,8 @@ fn opinion(frame: &Frame<'_>, detection: &Detection<'_>, lane: &Lane) -> Vec<Mar
 
 /// The reports that lead to the first FAIL, the count after each, and the message to all nodes.
 fn count(frame: &Frame<'_>, detection: &Detection<'_>) -> Vec<Mark> {
-    let (verdict, mut marks) = (detection.verdict, Vec::new());
+    let verdict = detection.verdict;
+    let mut marks = Vec::new();
     let own = detection.suspicions.iter().find(|it| it.of == verdict.of).map(|it| (it.at, it.of));
     let reports = detection.reports.iter().map(|report| (report.sent_at, report.from));
     let changes: Vec<(Instant, NodeId)> = reports.chain(own).collect();
@@ -93,7 +95,8 @@ fn count(frame: &Frame<'_>, detection: &Detection<'_>) -> Vec<Mark> {
 
 /// The wait of the candidate, its votes, and its new role.
 fn election(frame: &Frame<'_>, detection: &Detection<'_>, election: &Election<'_>) -> Vec<Mark> {
-    let (node, mut marks) = (election.won.of, Vec::new());
+    let node = election.won.of;
+    let mut marks = Vec::new();
     let Some(y) = frame.lanes.y(node) else { return marks };
     let span = Window { from: election.started, to: election.won.at };
     let states = frame.scene.states.iter().filter(|it| it.node == node && span.holds(it.from));
@@ -130,7 +133,8 @@ fn ballot(
     counted: &[NodeId],
     token: Token,
 ) -> Option<Mark> {
-    let ((from, to), y) = (frame.across(span.from, Some(span.to)), frame.lanes.y(node)?);
+    let (from, to) = frame.across(span.from, Some(span.to));
+    let y = frame.lanes.y(node)?;
     let ballot =
         majorities::ballot(frame, &detection.masters, counted, |id| id == detection.suspect);
     let forms = [ballot.words.clone(), String::new()].map(|words| Ballot {
@@ -154,9 +158,11 @@ fn vertical(
     (text, head): (&str, Head),
 ) -> Vec<Mark> {
     let arrows = all.iter().filter_map(|message| {
-        let (from, to) = (frame.lanes.y(message.from)?, frame.lanes.y(message.to)?);
+        let from = frame.lanes.y(message.from)?;
+        let to = frame.lanes.y(message.to)?;
         // A vote comes from a thin tail.
-        let (start, sign) = (if head == Head::Both { 20 } else { HALF }, (to - from).signum());
+        let start = if head == Head::Both { 20 } else { HALF };
+        let sign = (to - from).signum();
         let line = Segment::new((x, from + sign * start), (x, to - sign * HALF));
         Some(messages::arrow(frame, message, (line, Line::Solid, head), &[message]))
     });

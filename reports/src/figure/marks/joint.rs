@@ -9,7 +9,8 @@ use crate::svg::Px;
 
 /// The votes that each candidate has at the end of its election: old above, new below its lane.
 pub(super) fn marks(frame: &Frame<'_>) -> Vec<Mark> {
-    let (scene, mut marks) = (frame.scene, Vec::new());
+    let scene = frame.scene;
+    let mut marks = Vec::new();
     let Some(joint) = scene.joint else { return marks };
     let elections = scene.states.iter().filter(|state| {
         state.means(&Meaning::Campaigns)

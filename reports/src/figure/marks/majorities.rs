@@ -37,7 +37,8 @@ pub(super) fn diamond(frame: &Frame<'_>, fact: Fact<'_>) -> Option<Diamond> {
         || fact.view.name.to_owned(),
         |caption| words::fill(caption, fact.of, &frame.scene.trace.node_list),
     );
-    let (x, y) = (frame.axis.x(fact.at), frame.lanes.y(fact.of)?);
+    let x = frame.axis.x(fact.at);
+    let y = frame.lanes.y(fact.of)?;
     Some(Diamond { x, y, token: frame.hue(fact.of, fact.at), title })
 }
 

@@ -176,7 +176,8 @@ fn is_overtaken(frame: &Frame<'_>, message: &Message<'_>) -> bool {
 /// The number of routine rounds within the figure that a drawn one stands for.
 pub(super) fn repetitions(frame: &Frame<'_>, fold: &Fold) -> Option<Label> {
     let is_drawn = fold.messages.iter().any(|i| frame.chosen.messages.contains(i));
-    let (x, y) = (frame.axis.x(fold.at), frame.lanes.y(fold.sender).filter(|_| is_drawn)?);
+    let x = frame.axis.x(fold.at);
+    let y = frame.lanes.y(fold.sender).filter(|_| is_drawn)?;
     let plural = if fold.word.contains(' ') || fold.word.ends_with('s') { "" } else { "s" };
     let text = match fold.rounds.iter().filter(|at| frame.chosen.shows(**at)).count() {
         0 | 1 => fold.word.clone(),

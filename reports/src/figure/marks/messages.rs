@@ -20,7 +20,8 @@ pub(super) fn marks(frame: &Frame<'_>) -> Vec<Mark> {
     for message in frame.chosen.messages.iter().map(|i| &frame.scene.messages[*i]) {
         rounds.entry((message.sent_at, message.from, message.kind)).or_default().push(message);
     }
-    let (mut arrows, mut texts) = (Vec::new(), Vec::new());
+    let mut arrows = Vec::new();
+    let mut texts = Vec::new();
     // Labels compete for room in this order, which must not depend on the names of the kinds.
     let mut rounds: Vec<_> = rounds.into_values().collect();
     rounds.order_by(|round| (round[0].sent_at, round[0].from, round[0].id));
@@ -102,7 +103,8 @@ fn is_coarse(frame: &Frame<'_>) -> bool {
 
 /// The start of an arrow; a reply starts slightly later.
 fn start(frame: &Frame<'_>, message: &Message<'_>) -> Option<(Px, Px)> {
-    let (from, to) = (frame.lanes.y(message.from)?, frame.lanes.y(message.to)?);
+    let from = frame.lanes.y(message.from)?;
+    let to = frame.lanes.y(message.to)?;
     let half = frame.half(message.from, message.sent_at);
     let answers =
         message.cause.and_then(|cause| frame.scene.causes.get(&cause)).is_some_and(|cause| {
@@ -254,7 +256,8 @@ pub(super) fn arrow(
 ) -> Arrow {
     let scene = frame.scene;
     let name = |id| words::name(&scene.trace.node_list, id);
-    let (from, to) = (name(message.from), all.iter().map(|m| name(m.to)).collect::<Vec<_>>());
+    let from = name(message.from);
+    let to = all.iter().map(|m| name(m.to)).collect::<Vec<_>>();
     let what = if message.label.is_empty() || message.label == message.kind {
         message.kind.to_owned()
     } else {

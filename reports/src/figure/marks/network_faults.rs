@@ -10,7 +10,9 @@ use crate::svg::{Font, Px, Rect, Token};
 pub(super) fn marks(frame: &Frame<'_>) -> Vec<Mark> {
     let marks = brackets(frame).into_iter().flat_map(|(bracket, text)| {
         let tag = Tag::new(text, Font::SMALL, Token::Fault);
-        let (rect, y, w) = (bracket.rect, bracket.rect.mid_y(), tag.rect.w);
+        let rect = bracket.rect;
+        let y = bracket.rect.mid_y();
+        let w = tag.rect.w;
         let label = Label::new(Rank::Interval)
             .form(tag.clone().on(Home::Rule), along((rect.x + 60, rect.right() - 60), y, w), 300)
             .form(tag, [(rect.right() + 30, y, 0), (rect.x - 30 - w, y, 1)], 300);

@@ -12,7 +12,8 @@ const BELOW: Px = 140;
 /// The faults of the nodes that have a lane, with their labels.
 pub(super) fn marks(frame: &Frame<'_>) -> Vec<Mark> {
     let mut marks = Vec::new();
-    let (scene, chosen) = (frame.scene, frame.chosen);
+    let scene = frame.scene;
+    let chosen = frame.chosen;
     for (i, condition) in scene.conditions.iter().enumerate() {
         let FaultView::Node { node, part, words } = condition.view else { continue };
         let Some(y) = frame.lanes.y(*node) else { continue };
@@ -43,7 +44,8 @@ fn statement(part: NodePart, words: &str, lasted: Option<u64>) -> String {
 
 /// Names a fault near its begin; a pause on its bar, if there is room.
 fn label(fault: &NodeFault) -> Label {
-    let (x, y) = (fault.rect.x, fault.rect.mid_y());
+    let x = fault.rect.x;
+    let y = fault.rect.mid_y();
     let mut label = Label::new(Rank::Fault).needed_by([]);
     if fault.part == NodePart::Pause {
         let tag = Tag::new(&fault.words, Font::SMALL, Token::Fault).outlined().on(Home::Bar);

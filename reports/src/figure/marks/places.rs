@@ -16,7 +16,8 @@ pub(super) fn marks(frame: &Frame<'_>) -> Vec<Mark> {
     let mut free = frame.top;
     for lanes in frame.lanes.list.chunk_by(|a, b| a.place == b.place) {
         let Lane { place: Some(place), y: first, .. } = &lanes[0] else { continue };
-        let (top, bottom) = ((first - ABOVE).max(free), lanes[lanes.len() - 1].y + BELOW);
+        let top = (first - ABOVE).max(free);
+        let bottom = lanes[lanes.len() - 1].y + BELOW;
         free = bottom + 40;
         let rect = Rect::new(LEFT, top, right - LEFT, bottom - top);
         marks.push(Mark::Shape(Shape::Backdrop(rect, Token::Surf, Token::Lane)));

@@ -35,8 +35,8 @@ pub(super) fn marks(frame: &Frame<'_>) -> Vec<Mark> {
         let (left, right) = frame.across(source.at, until);
         if frame.chosen.shows_span(source.at, until) && left < right {
             let rect = Rect::new(left, y + BELOW, right - left, HEIGHT);
-            let (ground, edge) =
-                (Token::tint_of_epoch(source.color), Token::of_epoch(source.color));
+            let ground = Token::tint_of_epoch(source.color);
+            let edge = Token::of_epoch(source.color);
             marks.extend(strips::part(
                 rect,
                 texts.clone(),

@@ -13,7 +13,8 @@ const RADIUS: Px = 105;
 
 /// The numbers of the steps that this panel explains.
 pub(super) fn marks(frame: &Frame<'_>) -> Vec<Mark> {
-    let (chosen, suspect) = (frame.chosen, frame.scene.detection.as_ref().map(|it| it.suspect));
+    let chosen = frame.chosen;
+    let suspect = frame.scene.detection.as_ref().map(|it| it.suspect);
     let steps = frame.story.steps.iter().filter(|step| {
         // The steps of clients and of a suspect stay in the overview, which has their lanes.
         if step.node.is_some_and(|node| frame.scene.is_client(node) || Some(node) == suspect) {
@@ -26,7 +27,8 @@ pub(super) fn marks(frame: &Frame<'_>) -> Vec<Mark> {
 }
 
 fn number(frame: &Frame<'_>, step: &StoryStep) -> Label {
-    let (x, (y, below)) = (frame.axis.x(step.at), heights(frame, step));
+    let x = frame.axis.x(step.at);
+    let (y, below) = heights(frame, step);
     // A number leaves room for the next one at the same place.
     let next = frame.story.steps.get(step.number).filter(|next| next.node == step.node);
     let is_shared = next.is_some_and(|next| frame.axis.x(next.at) - x < RADIUS);

@@ -93,7 +93,9 @@ fn moments(frame: &Frame<'_>) -> Vec<Moment> {
 /// A cylinder above or below the lane. One that the story needs names its write.
 fn cylinder(frame: &Frame<'_>, moment: &Moment) -> Option<Mark> {
     let &Moment { node, at, is_lost, .. } = moment;
-    let (x, y, name) = (frame.axis.x(at), frame.lanes.y(node)?, frame.name(node));
+    let x = frame.axis.x(at);
+    let y = frame.lanes.y(node)?;
+    let name = frame.name(node);
     let what = if moment.label.is_empty() { "a write" } else { moment.label.as_str() };
     let (fate, state) = if is_lost { ("lost", "not synced") } else { ("synced", "on disk") };
     let title = format!("{name}: {what} {fate} at {}", words::moment(at));

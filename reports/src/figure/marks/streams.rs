@@ -10,7 +10,8 @@ use crate::svg::{Font, Rect, Token};
 /// The streams, each with the longest label that fits.
 pub(super) fn marks(frame: &Frame<'_>) -> Vec<Mark> {
     let mut marks = Vec::new();
-    let (scene, chosen) = (frame.scene, frame.chosen);
+    let scene = frame.scene;
+    let chosen = frame.chosen;
     for stream in &chosen.streams {
         let ops = stream.ops.iter().map(|i| &scene.ops[*i]);
         let ops: Vec<&Op<'_>> = ops.filter(|op| chosen.shows(op.from)).collect();
@@ -26,8 +27,8 @@ pub(super) fn marks(frame: &Frame<'_>) -> Vec<Mark> {
         };
         let labels = labels(scene, &ops, stream.outcome);
         let name = words::name(&scene.trace.node_list, stream.client);
-        let (id, title) =
-            (format!("op-{name}-{}", ops[0].id.0 + 1), format!("{name}: {}", labels[0]));
+        let id = format!("op-{name}-{}", ops[0].id.0 + 1);
+        let title = format!("{name}: {}", labels[0]);
         marks.push(Mark::Op(OpBox { id, rect, end, is_stream: ops.len() > 1, waits: None, title }));
         let label = labels.into_iter().fold(Label::new(Rank::Interval), |label, text| {
             let tag = Tag::new(text, Font::LABEL, ink).filled(Token::Neutral).on(Home::Op);

@@ -132,7 +132,8 @@ fn overlaps(scene: &Scene<'_>, terms: &[Term]) -> Vec<Span> {
     times.dedup();
     let mut spans: Vec<Span> = Vec::new();
     for pair in times.windows(2) {
-        let (from, to) = (pair[0], pair[1]);
+        let from = pair[0];
+        let to = pair[1];
         if held.clone().filter(|term| term.known <= from && to <= term.end()).count() < 2 {
             continue;
         }
@@ -175,7 +176,8 @@ fn span_marks(frame: &Frame<'_>, span: Span, last: Px) -> [Mark; 2] {
     let top = frame.lanes.list[0].y - 2 * HALF;
     let column = Rect::new(left, top, (right - left).max(10), frame.lanes.bottom - top);
     let tag = Tag::new(text, Font::LABEL, ink);
-    let (y, width) = (last + BELOW, tag.rect.w);
+    let y = last + BELOW;
+    let width = tag.rect.w;
     let beside = [(right + 30, y, 20), (left - 30 - width, y, 21)];
     let spots: Vec<_> = along((left, right), y, width).chain(beside).collect();
     let label = Label::new(Rank::Interval).form(tag, spots, 1_000);
@@ -184,8 +186,10 @@ fn span_marks(frame: &Frame<'_>, span: Span, last: Px) -> [Mark; 2] {
 
 /// The bars of a row. Terms that were renewed are pale, and only the first wide one has a label.
 fn row_marks(frame: &Frame<'_>, row: &Row) -> Vec<Mark> {
-    let (mut marks, y) = (Vec::new(), row.lane.y);
-    let (mut free, mut is_chain_labeled) = (Instant::ZERO, false);
+    let mut marks = Vec::new();
+    let y = row.lane.y;
+    let mut free = Instant::ZERO;
+    let mut is_chain_labeled = false;
     for (index, term) in row.terms.iter().enumerate() {
         // A holder counts from its request, so a renewal begins before it arrives.
         let begin = |term: &Term| if term.is_held() { term.since } else { term.known };
@@ -273,7 +277,8 @@ fn texts(frame: &Frame<'_>, term: &Term) -> Vec<String> {
 
 /// The first text that fits into a bar; else, unless it is a remark, one beside the bar.
 fn label(texts: Vec<String>, bar: &Bar, rank: Rank) -> Label {
-    let (rect, hue) = (bar.rect, Token::of_epoch(bar.epoch));
+    let rect = bar.rect;
+    let hue = Token::of_epoch(bar.epoch);
     let y = rect.mid_y();
     let mut label = Label::new(rank);
     for text in &texts {
@@ -291,7 +296,8 @@ fn label(texts: Vec<String>, bar: &Bar, rank: Rank) -> Label {
     for text in texts.into_iter().filter(|_| rank != Rank::Remark && bar.style != BarStyle::Hatched)
     {
         let tag = Tag::new(text, Font::LABEL, hue);
-        let (before, width) = (rect.x - 30 - tag.rect.w, tag.rect.w);
+        let before = rect.x - 30 - tag.rect.w;
+        let width = tag.rect.w;
         let above = [rect.x, rect.right() - width].map(|x| (x, y - 190, 50));
         label = label.form(
             tag,

@@ -14,19 +14,22 @@ const TIMER_DROP: Px = 200;
 
 /// The selected timers, and the waits that do not end with one of them.
 pub(super) fn marks(frame: &Frame<'_>) -> Vec<Mark> {
-    let (mut lines, mut labels) = (Vec::<TimerLine>::new(), Vec::new());
+    let mut lines = Vec::<TimerLine>::new();
+    let mut labels = Vec::new();
     for fired in frame.chosen.timers.iter().map(|i| &frame.scene.fired[*i]) {
         let Some(lane) = frame.lanes.y(fired.node).filter(|_| frame.shows(fired.at)) else {
             continue;
         };
         let set = before(fired.at, fired.waited);
-        let ((from, to), y) = (frame.across(set, Some(fired.at)), lane + TIMER_DROP);
+        let (from, to) = frame.across(set, Some(fired.at));
+        let y = lane + TIMER_DROP;
         // Concurrent timers of a lane are drawn below each other.
         let is_taken = lines.iter().any(|it| it.y == y && it.from + 20 < to && from + 20 < it.to);
         let y = if is_taken { y + 150 } else { y };
         let text = timer_words(frame.scene, fired);
         let title = format!("{text}: fires at {}", words::moment(fired.at));
-        let (id, is_cut) = (timer_id(frame, fired), set < frame.chosen.from);
+        let id = timer_id(frame, fired);
+        let is_cut = set < frame.chosen.from;
         lines.push(TimerLine { id, from, to, y, is_cut, title });
         let texts = [text, length_words(frame.scene, fired)];
         labels.push(timer_label(texts, (from, to), y).needed_by([fired.event]));

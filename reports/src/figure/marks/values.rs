@@ -14,7 +14,8 @@ pub(super) fn marks(frame: &Frame<'_>) -> Vec<Mark> {
         if left == right {
             continue;
         }
-        let (name, texts) = (frame.name(content.node), texts(frame.scene, content));
+        let name = frame.name(content.node);
+        let texts = texts(frame.scene, content);
         let is_deleted = content.versions.iter().all(|version| version.value.is_none());
         let (style, epoch, ink) = match content.number {
             hue if !content.hint_for.is_empty() => (BarStyle::Dashed, hue, Token::of_epoch(hue)),

@@ -38,7 +38,9 @@ pub(crate) fn inset(scene: &Scene<'_>, (left, right): (Px, Px), top: Px) -> Opti
         return None;
     }
     let rows = count_px(columns.iter().map(Vec::len).max()?);
-    let (first, mut plot, mut placed) = (top + 170, Plot::default(), Vec::new());
+    let first = top + 170;
+    let mut plot = Plot::default();
+    let mut placed = Vec::new();
     for (column, index) in columns.iter().zip(0..) {
         let x = left + (width + gap) * index;
         let upper = first + (rows - count_px(column.len())) * ROW / 2;
@@ -124,7 +126,8 @@ fn arrows_to(later: &Placed<'_>, all: &[Placed<'_>]) -> Vec<Shape> {
     let seen = all.iter().filter(|other| later.version.has_seen(&other.version));
     let last = seen.clone().filter(|one| !seen.clone().any(|it| it.version.has_seen(&one.version)));
     let arrow = |earlier: &Placed<'_>| {
-        let (from, to) = (earlier.rect, later.rect);
+        let from = earlier.rect;
+        let to = later.rect;
         // Arrows from different rows end apart.
         let end = to.mid_y() + (from.mid_y() - to.mid_y()) / 5;
         Shape::Pointer(Segment::new((from.right(), from.mid_y()), (to.x - 10, end)))

@@ -16,15 +16,17 @@ const APART: Px = 340;
 /// The explained violation and the first others. In a lesson, these need a step and have no line.
 pub(super) fn marks(frame: &Frame<'_>) -> Vec<Mark> {
     let explained = frame.scene.violation;
-    let (top, bottom) = (frame.top + 60, frame.lanes.bottom);
-    let (mut marks, mut taken) = (Vec::new(), Vec::<Px>::new());
+    let top = frame.top + 60;
+    let bottom = frame.lanes.bottom;
+    let mut marks = Vec::new();
+    let mut taken = Vec::<Px>::new();
     for event in explained.into_iter().chain(frame.scene.events()) {
         let EventKind::Violated { invariant, why, .. } = &event.what else { continue };
         let is_explained = explained.is_some_and(|it| it.id == event.id);
         let shown = frame.scene.failure.filter(|_| is_explained);
         let shown = shown.or_else(|| shows_at(frame.scene.trace, event)).unwrap_or(event);
-        let (x, has_line) =
-            (frame.axis.x(shown.at), is_explained || frame.chosen.detail == Detail::Full);
+        let x = frame.axis.x(shown.at);
+        let has_line = is_explained || frame.chosen.detail == Detail::Full;
         let is_step =
             frame.story.steps.iter().any(|step| [event.id, shown.id].contains(&step.event));
         let has_room =
@@ -51,7 +53,9 @@ fn label(frame: &Frame<'_>, event: &TraceEvent, invariant: &str, line: &Violatio
     });
     let text = lost.unwrap_or_else(|| format!("violates {invariant}"));
     let tag = Tag::new(text, Font::PILL, Token::Onfill).filled(Token::Fault);
-    let (top, bottom, w) = (line.top + 145, line.bottom - 95, tag.rect.w);
+    let top = line.top + 145;
+    let bottom = line.bottom - 95;
+    let w = tag.rect.w;
     let best = [line.culprit - 335, line.culprit + 335, top, top + 180, bottom, top + 360];
     let rows = best.into_iter().zip(0..).chain((top..bottom).step_by(90).map(|y| (y, 150)));
     let spots = rows.flat_map(|(y, cost)| {

@@ -26,7 +26,8 @@ pub(super) fn marks(frame: &Frame<'_>) -> Vec<Mark> {
 
 /// The visible partitions with their sides.
 fn shown<'a>(frame: &Frame<'a>) -> Vec<(&'a Condition<'a>, Sides)> {
-    let (scene, chosen) = (frame.scene, frame.chosen);
+    let scene = frame.scene;
+    let chosen = frame.chosen;
     let conditions = scene.conditions.iter().filter(|t| chosen.shows_span(t.from, t.to));
     // A lens omits a partition that lasts throughout and separates none of its lanes.
     let conditions = conditions.filter(|t| {
@@ -106,7 +107,8 @@ fn heads(frame: &Frame<'_>, sides: &Sides, walls: &[Rect]) -> Vec<(Px, Px, bool)
     let is_down = height(1) > height(0);
     let along = |wall: &Rect| {
         let n = wall.w / 600;
-        let (x, y) = (wall.x, wall.mid_y());
+        let x = wall.x;
+        let y = wall.mid_y();
         (0..=n).map(move |i| (x + 300 + 600 * i, y, is_down)).collect::<Vec<_>>()
     };
     let heads = walls.iter().flat_map(along);
@@ -115,7 +117,8 @@ fn heads(frame: &Frame<'_>, sides: &Sides, walls: &[Rect]) -> Vec<(Px, Px, bool)
 
 /// The letter of a stripe, repeated along it.
 fn letters(stripe: &Stripe) -> impl Iterator<Item = Label> {
-    let (rect, end) = (stripe.rect, stripe.rect.right() - 160);
+    let rect = stripe.rect;
+    let end = stripe.rect.right() - 160;
     (rect.x + 60..end).step_by(LETTERS_APART).map(move |from| {
         let tag = Tag::new(stripe.letter, Font::PILL, Token::Fault).on(Home::Wall);
         let spots = (from..end).step_by(150).take(8).map(|x| (x, rect.mid_y() - 15, 0));
@@ -128,7 +131,8 @@ fn label(frame: &Frame<'_>, wall: &Wall, sides: &Sides) -> Label {
     let groups =
         if wall.stripes.is_empty() { named(frame.scene, sides) } else { lettered(frame, sides) };
     let kind = if sides.is_one_way { "ONE-WAY CUT" } else { "NETWORK PARTITION" };
-    let (long, short) = (format!("{kind}  {groups}"), short_sides(frame, sides));
+    let long = format!("{kind}  {groups}");
+    let short = short_sides(frame, sides);
     let on: Vec<Px> = wall.walls.iter().map(|part| part.mid_y()).collect();
     let near = on.iter().flat_map(|y| [y - 160, y + 160]).chain([wall.span.bottom() - 95]);
     let near: Vec<Px> = near.collect();

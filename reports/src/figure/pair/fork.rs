@@ -157,8 +157,10 @@ impl<'s> Fork<'s> {
 
     /// Places the events from the first fault to the fork. Returns where the panel ends.
     fn place_common(&self, layout: &mut Layout, fault: Instant, y: Px, steps: &[StoryStep]) -> Px {
-        let (scene, fork) = (&self.pair.scenes[0], self.pair.fork.0);
-        let (left, right) = (MARGIN + self.names, MARGIN + self.names + COMMON);
+        let scene = &self.pair.scenes[0];
+        let fork = self.pair.fork.0;
+        let left = MARGIN + self.names;
+        let right = MARGIN + self.names + COMMON;
         let op = scene.ops.iter().rfind(|op| (fault..fork).contains(&op.from));
         let replication = phases::replication(scene, fault, fork).into_iter().take(1);
         let fans: Vec<_> = replication.map(|fan| (fan, left + 560)).collect();
@@ -234,7 +236,8 @@ impl<'s> Fork<'s> {
 fn place_times(layout: &mut Layout, panel: &Panel<'_>, times: impl Iterator<Item = Instant>) {
     let area = panel.area();
     for at in times {
-        let (x, style) = (panel.x(at), (Font::AXIS, Token::Muted));
+        let x = panel.x(at);
+        let style = (Font::AXIS, Token::Muted);
         let time = text(&words::moment(at), (x, area.y - 110), Anchor::Middle, style);
         if layout.plot.tags.iter().all(|tag| !tag.rect.overlaps(time.rect.grown(20, 0))) {
             layout.plot.tags.push(time);

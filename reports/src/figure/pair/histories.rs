@@ -75,11 +75,13 @@ impl Histories {
     pub(super) fn place(&self, layout: &mut Layout, panel: &Panel<'_>, at: Instant, left: Px) {
         let committed = committed(panel.scene, at);
         for &(node, y) in &panel.lanes {
-            let (log, mut x) = (log(panel.scene, node, at), left);
+            let log = log(panel.scene, node, at);
+            let mut x = left;
             for column in &self.columns {
                 let rect = Rect::new(x, y - 95, width(column) - 40, 190);
                 x += width(column);
-                let (is_subject, hue) = (*column == self.subject, Token::of_epoch(column.2));
+                let is_subject = *column == self.subject;
+                let hue = Token::of_epoch(column.2);
                 let held = log.iter().find(|entry| is_same(entry, column));
                 let (state, ink) =
                     match (held.is_some(), held.is_some_and(|it| committed.contains(it))) {

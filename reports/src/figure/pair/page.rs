@@ -87,7 +87,8 @@ pub(super) fn finish(
     let mut bottom = top;
     let mut description = Vec::new();
     for ((steps, head), n) in captions.iter().zip(["Both runs", "Run 1", "Run 2"]).zip(0..) {
-        let (x, mut y) = (MARGIN + column * n, top + 470);
+        let x = MARGIN + column * n;
+        let mut y = top + 470;
         if !steps.is_empty() {
             layout.plot.tags.push(text(head, (x, top + 180), Anchor::Start, HEADING));
             description.push(format!("{head}:"));

@@ -57,14 +57,17 @@ impl<'s> Panel<'s> {
 
     /// The area of the lanes.
     pub(super) fn area(&self) -> Rect {
-        let (left, right) = (self.x(Instant::ZERO), self.x(Instant::NEVER));
-        let (top, bottom) = (self.lanes[0].1, self.lanes[self.lanes.len() - 1].1);
+        let left = self.x(Instant::ZERO);
+        let right = self.x(Instant::NEVER);
+        let top = self.lanes[0].1;
+        let bottom = self.lanes[self.lanes.len() - 1].1;
         Rect::new(left, top, right - left, bottom - top).grown(0, 160)
     }
 
     /// The box of an interval, if it is visible.
     fn span(&self, from: Instant, to: Option<Instant>, y: Px, half: Px) -> Option<Rect> {
-        let (left, right) = (self.x(from), self.x(to.unwrap_or(Instant::NEVER)));
+        let left = self.x(from);
+        let right = self.x(to.unwrap_or(Instant::NEVER));
         (left < right).then(|| Rect::new(left, y - half, right - left, 2 * half))
     }
 
@@ -119,7 +122,8 @@ impl<'s> Panel<'s> {
             });
             let label = pill("DOWN".to_owned(), rect.mid_x() - 250, y, Font::PILL);
             if rect.holds(label.rect.grown(100, 0)) {
-                let (ink, edge) = (Token::Fault, Some(Token::Fault));
+                let ink = Token::Fault;
+                let edge = Some(Token::Fault);
                 layout.plot.tags.push(Tag { home: Home::Band, ink, edge, ..label });
             }
         }
@@ -157,7 +161,8 @@ impl<'s> Panel<'s> {
     /// Places a vertical line with a head at each receiver. Messages that do not get through end in
     /// a cross before the nearest of their receivers, or at each one if the line goes on.
     pub(super) fn place_fan(&self, layout: &mut Layout, fan: &Fan<'_>, x: Px, label: &str) {
-        let (first, settled) = (fan.first(), fan.settled(self.scene));
+        let first = fan.first();
+        let settled = fan.settled(self.scene);
         let Some(start) = self.y(first.from) else { return };
         let own = self.scene.standing(first.from, first.sent_at).map(|standing| standing.epoch);
         let hue = Token::of_epoch(first.epoch.or(own).unwrap_or(0));
@@ -166,7 +171,8 @@ impl<'s> Panel<'s> {
             let edge = start + sign * self.half(first.from, first.sent_at);
             Segment::new((x, edge), (x, y - sign * short))
         };
-        let (mut missed, mut reach) = (Vec::new(), (start, start));
+        let mut missed = Vec::new();
+        let mut reach = (start, start);
         for message in fan.0.iter().filter(|it| !self.scene.is_down(it.to, it.sent_at)) {
             let Some(y) = self.y(message.to) else { continue };
             reach = (reach.0.min(y), reach.1.max(y));
@@ -249,7 +255,8 @@ impl<'s> Panel<'s> {
 
 /// Moves a label from the middle of a vertical line to its side, at one of these heights.
 fn place_beside(layout: &mut Layout, label: &Tag, heights: &[Px]) {
-    let (rect, aside) = (label.rect, label.rect.w / 2 + 60);
+    let rect = label.rect;
+    let aside = label.rect.w / 2 + 60;
     let positions = heights.iter().flat_map(|y| {
         [aside, -aside].map(|dx| Rect::around(rect.mid_x() + dx, *y, rect.w, rect.h))
     });

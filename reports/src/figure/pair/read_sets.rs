@@ -66,7 +66,8 @@ pub(super) fn place(
         servers.filter_map(|id| Some((id, scene.standing(id, read.from)?.epoch))).collect();
     let sets = subsets(&replicas, actual.len());
     let table = Table { panel, replicas, sets, actual, reader: panel.name(read.client), newest };
-    let (left, top) = (panel.area().x, panel.area().bottom() + 330);
+    let left = panel.area().x;
+    let top = panel.area().bottom() + 330;
     layout.plot.tags.push(text(&table.heading(), (left, top), Anchor::Start, HEADING));
     if table.sets.len() <= DRAWN_MAX {
         table.place_sets(layout, top + 310)
@@ -94,7 +95,8 @@ impl Table<'_> {
             (some, all) => format!("{some} of {all} read sets miss it"),
         };
         let sign = epoch_sign(self.panel.scene, self.newest);
-        let (copies, all) = (self.copies(&self.replicas), self.replicas.len());
+        let copies = self.copies(&self.replicas);
+        let all = self.replicas.len();
         format!("{sign} on {copies} of {all} when {} reads: {result}", self.reader)
     }
 
@@ -135,7 +137,8 @@ impl Table<'_> {
             }
             let dots: Vec<_> = set.iter().map(|(id, version)| (y(*id), *version)).collect();
             place_replies(layout, (x, dots[0].0), &dots, self.newest);
-            let (sign, hue) = (epoch_sign(self.panel.scene, result), Token::of_epoch(result));
+            let sign = epoch_sign(self.panel.scene, result);
+            let hue = Token::of_epoch(result);
             layout.plot.tags.push(text(&sign, (x, results), Anchor::Middle, (Font::CELL, hue)));
         }
         results + 450
@@ -143,11 +146,14 @@ impl Table<'_> {
 
     /// One row for each number of copies that a set can have.
     fn place_counts(&self, layout: &mut Layout, top: Px) -> Px {
-        let (left, size, mut y) = (self.panel.area().x + 90, self.actual.len(), top);
+        let left = self.panel.area().x + 90;
+        let size = self.actual.len();
+        let mut y = top;
         let older = self.replicas.iter().map(|it| it.1).filter(|it| *it < self.newest).max();
         for copies in (0..=size).rev().filter(|copies| self.with(*copies) > 0) {
             for n in 0..size {
-                let (at, is_newest) = ((left + 200 * count_px(n), y), n < copies);
+                let at = (left + 200 * count_px(n), y);
+                let is_newest = n < copies;
                 let epoch = if is_newest { self.newest } else { older.unwrap_or(0) };
                 layout.plot.shapes.push(Shape::Reply { at, epoch, is_newest });
             }

@@ -112,13 +112,15 @@ pub(super) fn lay_out(pair: &Pair<'_>) -> Option<Layout> {
     });
     let names = lanes.iter().map(|(id, _)| pair.scenes[0].trace.node_list.name(*id));
     let names = names.map(|name| Font::LANE.width(name)).fold(330, Px::max) + 110;
-    let (half, mut bottom) = (layout.width / 2 - 100, top);
+    let half = layout.width / 2 - 100;
+    let mut bottom = top;
     for (run, (accesses, scene)) in runs.iter().zip(&pair.scenes).enumerate() {
         let x = MARGIN + half * count_px(run);
         let across = (x + names, x + half - 600);
         let panel = place_run(&mut layout, scene, accesses, lanes.clone(), across);
         let last = accesses.last()?;
-        let (reader, result) = (panel.name(last.op.client), epoch_sign(scene, last.version(scene)));
+        let reader = panel.name(last.op.client);
+        let result = epoch_sign(scene, last.version(scene));
         let result = if result.is_empty() { "nothing" } else { &result };
         page::name_run(&mut layout, pair, run, (x, top), &format!("{reader} returns {result}"));
         panel.place_discs(&mut layout, &captions[0]);
@@ -127,7 +129,8 @@ pub(super) fn lay_out(pair: &Pair<'_>) -> Option<Layout> {
         bottom = bottom.max(below);
     }
     let older = layout.plot.bars.iter().map(|bar| bar.epoch).filter(|epoch| *epoch < newest).max();
-    let (older, word) = (older.unwrap_or(0), pair.scenes[0].trace.lexicon.epoch);
+    let older = older.unwrap_or(0);
+    let word = pair.scenes[0].trace.lexicon.epoch;
     let marks = vec![
         (LegendMark::Role(BarStyle::Solid, newest), format!("has {sign}")),
         (LegendMark::Role(BarStyle::Thin, older), format!("has an older {word}")),

@@ -214,7 +214,8 @@ fn row(
     shown: impl Fn(&Cell) -> SnapshotCell,
 ) -> Vec<SnapshotCell> {
     let last = log.last().map_or(0, |cell| cell.index).max(snapshot);
-    let (mut row, mut previous) = (Vec::new(), 0);
+    let mut row = Vec::new();
+    let mut previous = 0;
     for index in indices {
         if last < index.unwrap_or(previous + 1) {
             break;

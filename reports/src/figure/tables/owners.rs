@@ -60,7 +60,8 @@ fn holders<'a>(scene: &Scene<'a>, at: Instant, range: &str, are_owners: bool) ->
 
 /// The ranges, and lines with their masters and replicas and the rooms of these.
 pub(super) fn table(scene: &Scene<'_>, at: Instant) -> (Vec<String>, Vec<RowLine>) {
-    let (ranges, nodes) = (ranges(&claims(scene, at)), &scene.trace.node_list);
+    let ranges = ranges(&claims(scene, at));
+    let nodes = &scene.trace.node_list;
     let with_room = |(id, _): &Claim<'_>| match &nodes.node_spec(*id).place {
         Some(room) => format!("{} · {}", nodes.name(*id), room.trim_start_matches("room-")),
         None => nodes.name(*id).to_owned(),
@@ -88,7 +89,8 @@ pub(super) fn table(scene: &Scene<'_>, at: Instant) -> (Vec<String>, Vec<RowLine
 
 /// Names the ranges that do not have exactly one owner, and the owners that do not serve.
 pub(super) fn sentence(scene: &Scene<'_>, at: Instant) -> String {
-    let (mut sentences, mut refusing) = (Vec::new(), Vec::new());
+    let mut sentences = Vec::new();
+    let mut refusing = Vec::new();
     for range in ranges(&claims(scene, at)) {
         let owners = holders(scene, at, &range, true);
         match owners.len() {

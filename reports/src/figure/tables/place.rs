@@ -22,7 +22,8 @@ fn letters(frame: &Frame<'_>) -> impl Iterator<Item = char> + use<> {
 
 /// The vertical lines of the snapshots. Rings that would overlap are moved apart.
 pub(crate) fn lines(frame: &Frame<'_>, shots: &[Shot]) -> Vec<SnapshotLine> {
-    let (bottom, mut lines) = (frame.lanes.bottom, Vec::<SnapshotLine>::new());
+    let bottom = frame.lanes.bottom;
+    let mut lines = Vec::<SnapshotLine>::new();
     for (shot, letter) in shots.iter().zip(letters(frame)) {
         let x = frame.axis.x(shot.at).min(frame.axis.edges().1 - 60);
         let mut ring = (x, bottom + 130);
@@ -69,7 +70,9 @@ pub(crate) fn tables(
             break;
         }
     }
-    let (mut x, mut y, mut bottom) = (left, top, top);
+    let mut x = left;
+    let mut y = top;
+    let mut bottom = top;
     for (which, table) in tables.iter_mut().enumerate() {
         if x > left && x + width(table) > right {
             (x, y) = (left, bottom + GAP.0);

@@ -74,7 +74,8 @@ fn section(
     baseline: &[SweepSummary],
     is_alone: bool,
 ) -> String {
-    let (timing, (_, class)) = (sweep.timing, sweep.expectation.words());
+    let timing = sweep.timing;
+    let (_, class) = sweep.expectation.words();
     let mut heading = heading(sweep.expectation, &sweep.label());
     let seeds = count(sweep.seeds.run, "seed");
     let cost = if sweep.is_reused() {

@@ -24,7 +24,8 @@ pub(super) fn card(
     is_open: bool,
 ) -> String {
     let Violated { invariant, first_seed, at, why, command, .. } = violated;
-    let (name, seeds) = (escaped(invariant), count(violated.seeds, "seed"));
+    let name = escaped(invariant);
+    let seeds = count(violated.seeds, "seed");
     let expected = match (violated.expected, sweep.expect.violates.contains(invariant)) {
         (false, _) => "",
         (true, true) => ", as expected",
@@ -44,8 +45,9 @@ pub(super) fn card(
 }
 
 fn figure(shown: &ShownFailure, invariant: &str) -> String {
-    let (stem, note, violation) =
-        (escaped(&shown.stem), prose(&shown.note), prose(&shown.violation));
+    let stem = escaped(&shown.stem);
+    let note = prose(&shown.note);
+    let violation = prose(&shown.violation);
     format!(
         "<p>{note}</p>\n<p>{violation}</p>\n\
          <p><a href=\"./{stem}.html\">Player</a> · <a href=\"./{stem}.json\">Failure file</a> \

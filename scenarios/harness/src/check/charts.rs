@@ -63,7 +63,8 @@ pub(super) fn check_figure(file: &ScenarioFile) -> Result<(), Complaint> {
 
 /// Returns a field that has no meaning together with the others, and the reason.
 fn conflict(chart: &ChartFile) -> Option<(&'static str, &'static str)> {
-    let (lacks_fact, is_bar) = (chart.fact.is_none(), matches!(chart.plot, Plot::Bar));
+    let lacks_fact = chart.fact.is_none();
+    let is_bar = matches!(chart.plot, Plot::Bar);
     let needs_value = matches!(chart.plot, Plot::Histogram | Plot::Growth | Plot::Timeline);
     let rules = [
         (lacks_fact && chart.value.is_some(), "value", "`value` requires a `fact`"),

@@ -94,7 +94,8 @@ fn ends(names: &[String; 2], rooms: &[Room], path: &Path) -> Result<(u16, u16), 
         let found = (0_u16..).zip(rooms).find(|(_, room)| room.name == name);
         found.map(|(index, _)| index).ok_or_else(|| unknown_room(name, rooms, &path.index(end)))
     };
-    let (a, b) = (find(0)?, find(1)?);
+    let a = find(0)?;
+    let b = find(1)?;
     if a == b {
         let what = "`between` must name two different rooms";
         return Err(Complaint::new(path, what)

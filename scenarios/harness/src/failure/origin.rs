@@ -194,7 +194,8 @@ impl Failure {
         let scenario = known.iter().find(|scenario| is_own(scenario)).cloned();
         let scenario = scenario.or_else(|| self.registry.load(&origin.file).ok().filter(is_own));
         let Some(today) = scenario.and_then(|scenario| settings_of(&scenario, &self.system)) else {
-            let (system, scenario) = (&self.system, &self.scenario);
+            let system = &self.system;
+            let scenario = &self.scenario;
             let why = format!(
                 "it runs as stored: there is no system `{system}` in a scenario `{scenario}`"
             );

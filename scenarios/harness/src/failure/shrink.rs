@@ -52,7 +52,8 @@ pub fn shrink_until(
     let Some(violation) = failure.find_violation()? else {
         return Err(Problem::new(format!("this run does not violate `{}`", failure.invariant)));
     };
-    let (best, needs_mutant) = (failure.clone(), failure.needs_mutant());
+    let best = failure.clone();
+    let needs_mutant = failure.needs_mutant();
     let mut shrinker = Shrinker { workers, deadline, best, violation, needs_mutant, runs: 1 };
     shrinker.remove_parts()?;
     for _ in 0..ROUNDS_MAX {
@@ -95,7 +96,8 @@ impl Shrinker<'_> {
         apply: impl Fn(&Value, &C) -> Value + Sync,
     ) -> Result<Option<usize>, Problem> {
         let n = u64::try_from(changes.len()).unwrap_or(u64::MAX);
-        let (best, exemption) = (&self.best, self.violation.exemption);
+        let best = &self.best;
+        let exemption = self.violation.exemption;
         let test = |n: u64| {
             let run = apply(&best.run, changes.get(usize::try_from(n).ok()?)?);
             let candidate = Failure { run, ..best.clone() };

@@ -53,7 +53,8 @@ pub fn curve(
 /// points would be wasted: most of a minimized run is idle.
 fn next_time(points: &[(Instant, u64)], times: &BTreeSet<Instant>) -> Option<Instant> {
     let middles = points.windows(2).filter_map(|pair| {
-        let ((from, before), (to, after)) = (pair[0], pair[1]);
+        let (from, before) = pair[0];
+        let (to, after) = pair[1];
         let mut between = times.range(from..to).filter(|at| **at != from);
         let n = between.clone().count();
         Some((before.abs_diff(after), n, *between.nth(n / 2)?))

@@ -61,7 +61,8 @@ pub(super) fn final_states(_: &mut SchemaGenerator) -> Schema {
 pub(super) fn bounds(_: &mut SchemaGenerator) -> Schema {
     let amount = json_schema!({ "type": ["integer", "string"] });
     let bound = |about: &str| json_schema!({ "description": about, "type": ["integer", "string"] });
-    let (min, max) = (bound("The smallest accepted value."), bound("The largest accepted value."));
+    let min = bound("The smallest accepted value.");
+    let max = bound("The largest accepted value.");
     let range = json_schema!({
         "type": "object",
         "properties": { "min": min, "max": max },

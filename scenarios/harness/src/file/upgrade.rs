@@ -271,7 +271,8 @@ impl<'t> Upgrade<'t> {
             self.replace(found.value.clone(), "null".to_owned());
             return;
         }
-        let (before, after) = (&self.text[..found.key.start], &self.text[found.value.end..]);
+        let before = &self.text[..found.key.start];
+        let after = &self.text[found.value.end..];
         let next = found.value.end + leading_space(after);
         let previous = before.trim_end().len();
         let range = if self.text[next..].starts_with(',') {

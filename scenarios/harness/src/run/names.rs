@@ -146,7 +146,8 @@ impl<'n> Names<'n> {
 
     /// Checks the event of a step: a message, a timer or another occasion.
     pub(crate) fn occasion(&self, name: &str, path: &Path) -> Result<(), Complaint> {
-        let (messages, timers) = (self.entry.messages, self.entry.timers);
+        let messages = self.entry.messages;
+        let timers = self.entry.timers;
         let table: Vec<&'static str> =
             [messages, timers, &CRASH_STEPS].into_iter().flatten().copied().collect();
         self.message(name, path)

@@ -14,7 +14,8 @@ pub(crate) fn subtitle<P: Protocol>(
     config: &Config<P>,
     node_list: &NodeList<<P::Node as Node>::Role>,
 ) -> Vec<String> {
-    let (file, topology) = (draft.file, draft.topology);
+    let file = draft.file;
+    let topology = draft.topology;
     let nodes = node_list.iter().filter(|(_, node_spec)| !node_spec.is_client).count();
     let mut words = Vec::from_iter((!P::TITLE.is_empty()).then(|| P::TITLE.to_owned()));
     words.push(format!("{nodes} node{}", if nodes == 1 { "" } else { "s" }));

@@ -193,7 +193,8 @@ impl Targets<'_> {
         let kind = self.kind(release.kind.as_ref(), release.count, path)?;
         let from = self.maybe(release.from.as_ref(), &path.key("from"))?;
         let to = self.maybe(release.to.as_ref(), &path.key("to"))?;
-        let (count, drop) = (release.count, release.drop);
+        let count = release.count;
+        let drop = release.drop;
         Ok(Action::Release(Release { kind, from, to, count, drop }))
     }
 

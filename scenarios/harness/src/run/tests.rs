@@ -58,7 +58,9 @@ fn n1() -> Vec<Selector> {
 fn faults() -> Vec<Fault<Selector>> {
     let n2 = || vec![Selector::Node(NodeId::new(1))];
     let delay = Delay::Fixed(Duration::nanos(1_234_567));
-    let (from, to, per_million) = (Some(n1()), None, 123_456);
+    let from = Some(n1());
+    let to = None;
+    let per_million = 123_456;
     let mut faults = vec![
         Fault::Partition(Partition { groups: vec![n1(), vec![Selector::Rest]] }),
         Fault::Heal,

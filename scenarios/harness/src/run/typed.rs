@@ -170,13 +170,15 @@ impl<P: Protocol> Runner for Typed<P> {
         steps[step].action = Action::Mark;
         steps[step].lasts = None;
         steps.extend(self.chaos(seed));
-        let (operations, invariants) = (self.workloads.draw(seed), P::invariants());
+        let operations = self.workloads.draw(seed);
+        let invariants = P::invariants();
         let spec = Spec { steps, operations, invariants, ..self.spec(seed, self.until) };
         (self.execute)(spec, None).0
     }
 
     fn forked(&self, seed: u64, fork: Fork<'_>) -> Outcome {
-        let (mut steps, mut operations) = (self.steps.clone(), self.workloads.draw(seed));
+        let mut steps = self.steps.clone();
+        let mut operations = self.workloads.draw(seed);
         for step in &mut steps {
             if let Trigger::At(at) = &mut step.trigger
                 && !matches!(step.action, Action::Fault(Fault::Recover(_)))

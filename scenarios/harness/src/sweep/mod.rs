@@ -139,7 +139,8 @@ impl Sweep<'_> {
         workers: &Workers,
         progress: &(dyn Fn(u64) + Sync),
     ) -> Result<Block, Problem> {
-        let (expect, before) = (prepared.expectation.expected(), workers::cpu_time());
+        let expect = prepared.expectation.expected();
+        let before = workers::cpu_time();
         let done = workers.each(seeds.clone(), self.deadline, &|| runner(self), &|run, seed| {
             let began = Clock::now();
             let result = run(seed);

@@ -40,7 +40,8 @@ pub(super) fn runner(sweep: &Sweep<'_>) -> Result<Runner, Problem> {
 /// A step that never returns cannot be interrupted. Seeds therefore run in another thread, which is
 /// abandoned after a timeout and ends with the process.
 fn limited(source: Source, limit: Duration) -> Result<Runner, Problem> {
-    let ((requests, seeds), (replies, results)) = (channel(), channel());
+    let (requests, seeds) = channel();
+    let (replies, results) = channel();
     let thread = std::thread::Builder::new().spawn(move || source.serve(&seeds, &replies));
     thread.map_err(|error| Problem::new(format!("cannot start a thread: {error}")))?;
     Ok(Box::new(move |seed| {

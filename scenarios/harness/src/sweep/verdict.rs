@@ -46,7 +46,8 @@ pub(super) fn is_complete(sweep: &SweepSummary) -> bool {
 
 /// The seeds that were not run. A sweep that has failed may have stopped because of that.
 fn not_run(sweep: &SweepSummary, has_failed: bool) -> Vec<String> {
-    let (mut sentences, mut all) = (Vec::new(), sweep.seeds.to - sweep.seeds.from);
+    let mut sentences = Vec::new();
+    let mut all = sweep.seeds.to - sweep.seeds.from;
     for gap in &sweep.missing {
         sentences
             .push(format!("seeds {}..{} are missing: run their shard again", gap.from, gap.to));
@@ -79,7 +80,8 @@ fn in_every_seed(sweep: &SweepSummary) -> Vec<String> {
     let run = count(sweep.seeds.run, "seed");
     let mut unmet = Vec::new();
     if let Some(panic) = &sweep.panicked {
-        let (n, seed) = (panic.seeds, panic.first_seed);
+        let n = panic.seeds;
+        let seed = panic.first_seed;
         unmet.push(format!(
             "{n} of {run} panicked because of a bug in Partitura, first seed {seed}"
         ));
@@ -88,7 +90,9 @@ fn in_every_seed(sweep: &SweepSummary) -> Vec<String> {
         unmet.push(format!("seed {} {}", timeout.first_seed, timeout.message));
     }
     for violation in sweep.violated.iter().filter(|violation| !violation.expected) {
-        let (name, n, seed) = (&violation.invariant, violation.seeds, violation.first_seed);
+        let name = &violation.invariant;
+        let n = violation.seeds;
+        let seed = violation.first_seed;
         unmet.push(format!("`{name}` was violated in {n} of {run}, first in seed {seed}"));
     }
     for fact in &sweep.expect.never {

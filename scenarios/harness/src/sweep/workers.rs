@@ -49,7 +49,8 @@ impl Workers {
         work: &(dyn Fn(&P, u64) -> Step<R> + Sync),
     ) -> Result<Done<R>, Problem> {
         let count = numbers.end.saturating_sub(numbers.start);
-        let (next, last) = (AtomicU64::new(0), AtomicU64::new(u64::MAX));
+        let next = AtomicU64::new(0);
+        let last = AtomicU64::new(u64::MAX);
         let one_thread = || {
             let prepared = prepare()?;
             let mut done = Vec::new();

@@ -58,7 +58,9 @@ pub(crate) fn answer(arguments: &BenchArguments) -> Result<Answer, Problem> {
 
 fn bench(scenario: &Scenario, system: &Prepared, length: Duration) -> Bench {
     panic::now_running(&format!("partitura bench {}", scenario.argument()));
-    let (mut seeds, mut messages, mut events) = (0_u64, 0_u64, 0_u64);
+    let mut seeds = 0_u64;
+    let mut messages = 0_u64;
+    let mut events = 0_u64;
     let begun = Clock::now();
     let cpu_before = cpu_time();
     loop {

@@ -119,7 +119,8 @@ fn text(one: &Conformity) -> String {
         let _infallible = writeln!(out, "  {cross} `{}` before `{}`: {why}", edge.from, edge.to);
     }
     for line in one.results.iter().filter(|line| !line.ok) {
-        let (what, recorded) = (&line.what, &line.recorded);
+        let what = &line.what;
+        let recorded = &line.recorded;
         let simulated = line.simulated.join(", ");
         let _infallible =
             writeln!(out, "  {cross} {what}: {system} {recorded}; simulator {simulated}");

@@ -49,7 +49,8 @@ pub(crate) fn answer(arguments: &GalleryArguments) -> Result<Answer, Problem> {
     matching.sort_by_key(|found| found.purpose);
     // A figure with its player costs about as much as twenty runs.
     advice::before_runs(u64::try_from(20 * matching.len()).unwrap_or(u64::MAX));
-    let (mut exhibits, mut notes) = (Vec::new(), String::new());
+    let mut exhibits = Vec::new();
+    let mut notes = String::new();
     let _language = translations.enter(None);
     let bar = ProgressBar::new(u64::try_from(matching.len()).unwrap_or(u64::MAX));
     for found in matching.iter().progress_with(crate::cli::progress::add(bar)) {
@@ -73,8 +74,11 @@ pub(crate) fn answer(arguments: &GalleryArguments) -> Result<Answer, Problem> {
 /// Writes the figure and the player of each system. Unless the figure is a chart, several systems
 /// are shown by their first chart, or else by their comparison.
 fn write_exhibit(scenario: &Scenario, group: &str, gallery: &Path) -> Result<Exhibit, Problem> {
-    let (name, command) = (scenario.label(), command::command(scenario, &[]));
-    let (mut files, mut systems, mut reports) = (Files::default(), Vec::new(), Vec::new());
+    let name = scenario.label();
+    let command = command::command(scenario, &[]);
+    let mut files = Files::default();
+    let mut systems = Vec::new();
+    let mut reports = Vec::new();
     for system in scenario.systems() {
         let prepared = prepare(scenario, system, None)?;
         reports.push(report(&prepared, scenario.seed(), command.clone()));

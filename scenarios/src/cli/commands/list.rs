@@ -60,7 +60,8 @@ fn overview(all: &[Indexed]) -> String {
             |one: &&Indexed| one.purpose == Purpose::Lesson(position) && !one.name.contains('@');
         let lessons: Vec<&Indexed> = all.iter().filter(is_lesson).collect();
         let count = format!("{} lessons", lessons.len());
-        let (title, count) = (translate(chapter.title), translate(&count));
+        let title = translate(chapter.title);
+        let count = translate(&count);
         let _infallible = writeln!(out, "{title} (--family {}): {count}", chapter.name);
         if let Some(lesson) = lessons.first() {
             let line = format!("  {:32}  {}", lesson.name, translate(&lesson.title));

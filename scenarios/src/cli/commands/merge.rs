@@ -67,7 +67,8 @@ pub(crate) fn answer(arguments: &MergeArguments) -> Result<Answer, Problem> {
         let notes = "undecided: no shard has left a summary\n".to_owned();
         return Ok(Answer { notes, code: UNDECIDED, ..Answer::default() });
     }
-    let (mut sums, mut files) = (Vec::new(), Vec::new());
+    let mut sums = Vec::new();
+    let mut files = Vec::new();
     for file in &arguments.files {
         let parts = read_summaries(file)?;
         let failing: u64 = parts.iter().map(failing_min).sum();
@@ -120,7 +121,8 @@ fn failing_min(part: &SweepSummary) -> u64 {
 
 /// Adds a part to the sum of its sweep.
 fn add(sums: &mut Vec<Sum>, mut part: SweepSummary) -> Result<(), Problem> {
-    let (label, range) = (part.label(), (part.seeds.from, part.seeds.to));
+    let label = part.label();
+    let range = (part.seeds.from, part.seeds.to);
     let demands_gaps = demands_gaps(&part);
     if let Some(all) = part.whole.take() {
         (part.seeds.from, part.seeds.to) = (range.0.min(all.from), range.1.max(all.to));

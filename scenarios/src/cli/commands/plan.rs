@@ -73,7 +73,8 @@ pub(super) struct Case {
 impl Case {
     /// All systems of a scenario, without changes.
     pub(super) fn new(scenario: Scenario, randomizes: bool) -> Self {
-        let (sets, varied) = (Vec::new(), Vec::new());
+        let sets = Vec::new();
+        let varied = Vec::new();
         Self { scenario, system: None, mutant: None, sets, varied, randomizes }
     }
 }
@@ -97,13 +98,15 @@ impl Plan<'_> {
         baseline: &[SweepSummary],
         mishaps: &mut Mishaps,
     ) -> Result<Vec<SweepSummary>, Problem> {
-        let (sweeps, suffix, is_whole) =
-            (sweeps(self)?, self.limits.suffix(), self.limits.is_whole());
+        let sweeps = sweeps(self)?;
+        let suffix = self.limits.suffix();
+        let is_whole = self.limits.is_whole();
         advice::before_runs(seed_count(&sweeps));
         for case in self.cases.iter().filter(|case| case.randomizes) {
             mishaps.note(&advice::on_random_settings(&case.scenario));
         }
-        let (workers, bar) = (Workers::new(self.limits.jobs), progress(&sweeps));
+        let workers = Workers::new(self.limits.jobs);
+        let bar = progress(&sweeps);
         let mut records = folder.and_then(|folder| {
             let removed = remove_results(folder, &suffix);
             mishaps.keep(removed.and_then(|()| Records::create(folder, &suffix)))
@@ -193,9 +196,11 @@ pub(super) fn sweeps<'c>(plan: &Plan<'c>) -> Result<Vec<(Sweep<'c>, &'c [String]
         Some(shard) => shard.part_of(plan.seeds)?,
         None => (plan.seeds.from, plan.seeds.to),
     };
-    let (mut sweeps, mut labels) = (Vec::new(), BTreeMap::new());
+    let mut sweeps = Vec::new();
+    let mut labels = BTreeMap::new();
     for case in plan.cases {
-        let (system, mutant) = (case.system.as_deref(), case.mutant.as_deref());
+        let system = case.system.as_deref();
+        let mutant = case.mutant.as_deref();
         let systems = system.map_or_else(|| case.scenario.systems(), |system| vec![system]);
         for system in systems {
             let randomize = case.randomizes.then(|| "--randomize".to_owned());
@@ -203,7 +208,8 @@ pub(super) fn sweeps<'c>(plan: &Plan<'c>) -> Result<Vec<(Sweep<'c>, &'c [String]
                 let changes = command::changes(system, &case.sets, mutant);
                 changes.into_iter().chain(randomize.clone()).collect::<Vec<_>>()
             };
-            let (changes, typed) = (with(None), with(Some(system)));
+            let changes = with(None);
+            let typed = with(Some(system));
             let sweep = Sweep {
                 scenario: &case.scenario,
                 system,
@@ -218,7 +224,8 @@ pub(super) fn sweeps<'c>(plan: &Plan<'c>) -> Result<Vec<(Sweep<'c>, &'c [String]
                 deadline: plan.limits.budget.and_then(|budget| began.checked_add(budget)),
             };
             // Summaries and failure files are identified by this name.
-            let (label, own) = (label(&sweep), case.scenario.argument());
+            let label = label(&sweep);
+            let own = case.scenario.argument();
             if let Some(other) = labels.insert(label.clone(), own) {
                 return Err(Problem::new(format!("`{other}` and `{own}` are both named {label}"))
                     .hint("each scenario needs a `name` of its own".to_owned()));

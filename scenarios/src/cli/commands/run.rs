@@ -240,7 +240,8 @@ pub(super) fn report(
 }
 
 fn command_of(scenario: &Scenario, seed: u64, arguments: &RunArguments) -> String {
-    let (system, mutant) = (arguments.system.as_deref(), arguments.mutant.as_deref());
+    let system = arguments.system.as_deref();
+    let mutant = arguments.mutant.as_deref();
     let mut changes = vec![format!("--seed {seed}")];
     changes.extend(command::changes(system, &arguments.sets, mutant));
     changes.extend(arguments.randomize.then(|| "--randomize".to_owned()));

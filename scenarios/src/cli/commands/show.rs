@@ -121,7 +121,8 @@ fn settings(scenario: &Scenario) -> Vec<(&'static str, String)> {
     for load in &file.workload {
         let until = load.until.unwrap_or(file.duration);
         let mix = comma(load.mix.iter().map(|(kind, weight)| format!("{kind} {weight}")));
-        let (who, every) = (load.clients.0.join(", "), load.every.words());
+        let who = load.clients.0.join(", ");
+        let every = load.every.words();
         lines.push(("workload", format!("{who}: {mix}; {} to {until}, every {every}", load.from)));
     }
     if let Some(chaos) = &file.chaos {

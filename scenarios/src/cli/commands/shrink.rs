@@ -214,13 +214,15 @@ fn needs(failure: &Failure, scenario: &Scenario) -> String {
 
 fn in_words(failure: &Failure, time: &str, file: Option<&Path>) -> Result<String, Problem> {
     let scenario = Scenario::from(failure.scenario()?);
-    let (Failure { invariant, at, why, .. }, needs) = (failure, needs(failure, &scenario));
+    let Failure { invariant, at, why, .. } = failure;
+    let needs = needs(failure, &scenario);
     let mut out = format!("`{invariant}` is violated at {at}: {why}\nIt fails with {needs}.\n\n");
     for (index, step) in scenario.file.steps.iter().enumerate() {
         let _infallible = writeln!(out, "  {index:>2}  {}: {}", when(step), action(&step.action));
     }
     for operation in &scenario.file.operations {
-        let (at, client) = (operation.at, &operation.client);
+        let at = operation.at;
+        let client = &operation.client;
         let _infallible = writeln!(out, "      at {at}: {client}: {}", operation.operation);
     }
     if let Some(Shrunk { before, after }) = failure.shrunk {

@@ -105,8 +105,10 @@ fn cases(arguments: &SweepArguments) -> Result<Vec<Case>, Problem> {
         for values in &variations {
             let scenario = base.clone().with_sets(values)?;
             let sets = arguments.sets.iter().chain(values).cloned().collect();
-            let (system, mutant) = (arguments.system.clone(), arguments.mutant.clone());
-            let (varied, randomizes) = (values.clone(), arguments.randomize);
+            let system = arguments.system.clone();
+            let mutant = arguments.mutant.clone();
+            let varied = values.clone();
+            let randomizes = arguments.randomize;
             cases.push(Case { scenario, system, mutant, sets, varied, randomizes });
         }
     }

@@ -30,7 +30,8 @@ pub(super) fn write_report(
     mishaps: &mut Mishaps,
 ) {
     let deadline = Clock::now() + SHRINK_TIME;
-    let (mut pictures, mut notes) = (Vec::new(), String::new());
+    let mut pictures = Vec::new();
+    let mut notes = String::new();
     for (index, summary) in summaries.iter().enumerate() {
         let failures = summary.violated.iter().map(|violated| {
             let deadline = (!violated.expected).then_some(deadline);

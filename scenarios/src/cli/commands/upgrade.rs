@@ -24,7 +24,8 @@ pub(crate) struct UpgradeArguments {
 
 /// Rewrites all files, or none if one of them cannot be read or written.
 pub(crate) fn answer(arguments: &UpgradeArguments) -> Result<Answer, Problem> {
-    let (mut drafts, mut permissions) = (Drafts::default(), Vec::new());
+    let mut drafts = Drafts::default();
+    let mut permissions = Vec::new();
     let mut out = String::new();
     for file in &arguments.files {
         if file == STDIN && arguments.files.len() == 1 {

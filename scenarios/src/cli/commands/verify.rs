@@ -225,7 +225,8 @@ impl Pair<'_> {
 
 /// The first line that differs.
 fn first_difference(ours: &str, theirs: &str) -> Option<Event> {
-    let (mut ours, mut theirs) = (ours.lines(), theirs.lines());
+    let mut ours = ours.lines();
+    let mut theirs = theirs.lines();
     for line in 1.. {
         let records = [ours.next(), theirs.next()];
         if records == [None, None] {

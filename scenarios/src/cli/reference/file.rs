@@ -68,6 +68,7 @@ pub(super) fn faults(schema: &Schema) -> Page {
                  `{\"at\": \"1s\", \"do\": {\"crash\": {\"node\": \"leader\"}}, \
                  \"lasts\": \"500ms\"}`. \
                  Nodes are given by [selectors](selectors.md).";
-    let (title, intro) = ("Faults".to_owned(), intro.to_owned());
+    let title = "Faults".to_owned();
+    let intro = intro.to_owned();
     Page { name: "faults", title, intro, sections: vec![section] }
 }

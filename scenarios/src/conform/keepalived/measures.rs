@@ -61,7 +61,8 @@ impl<'p> Course<'p> {
             let silence = Reach { at: seen.at + PROBE_INTERVAL, router: None };
             [Reach { at: seen.at, router: Some(seen.source) }, silence]
         });
-        let (steps, end) = (times.steps.clone(), times.end - PROBE_INTERVAL);
+        let steps = times.steps.clone();
+        let end = times.end - PROBE_INTERVAL;
         Self { plan, events, steps, reaches: reaches.collect(), end }
     }
 
@@ -103,7 +104,8 @@ impl<'p> Course<'p> {
         let own = self.events.iter().filter(is_own).filter(|seen| seen.kind != "advert");
         let own: Vec<&Seen> = own.collect();
         for (index, seen) in own.iter().enumerate() {
-            let (kind, before) = (seen.kind, &own[..index]);
+            let kind = seen.kind;
+            let before = &own[..index];
             if kind == "master-down" {
                 let start = self.timer_start(router, seen.at);
                 note(&mut observed.timers, &format!("timer of {router}"), seen, start);

@@ -99,7 +99,8 @@ impl<'r> Plan<'r> {
     }
 
     fn add(&mut self, action: &DriverActionFile, path: &Path) -> Result<(), Complaint> {
-        let (at, kind) = (action.at, action.action.as_str());
+        let at = action.at;
+        let kind = action.action.as_str();
         if !ACTIONS.contains(&kind) {
             return Err(Complaint::unknown(&path.key("action"), "action", kind, ACTIONS));
         }
@@ -192,7 +193,8 @@ impl<'r> Plan<'r> {
         let begin = self.steps.first().map_or(Micros::ZERO, |step| step.at.min(Micros::ZERO));
         let first_delay = draw();
         let zero = first_delay - begin;
-        let (mut delay, mut previous) = (Micros::ZERO, Micros::ZERO);
+        let mut delay = Micros::ZERO;
+        let mut previous = Micros::ZERO;
         let mut steps = Vec::new();
         for step in &self.steps {
             if step.at > previous + ONE_FAULT {

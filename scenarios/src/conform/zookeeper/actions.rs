@@ -48,7 +48,8 @@ impl Plan<'_> {
             let known = FAULTS.into_iter().chain(["write", "read"]);
             return Err(Complaint::unknown(&path.key("action"), "action", &action.action, known));
         };
-        let (when, says) = (When::Recorded(action.at), |word| action.details.contains(word));
+        let when = When::Recorded(action.at);
+        let says = |word| action.details.contains(word);
         if !kind.ends_with("start") {
             self.actions.push((action.at, kind));
         }
@@ -117,7 +118,8 @@ impl Plan<'_> {
 
     /// Writes at a server: in a session of their own, unless the server can no longer open one.
     fn add_writes(&mut self, action: &DriverActionFile) -> bool {
-        let (when, text) = (When::Recorded(action.at), &action.details);
+        let when = When::Recorded(action.at);
+        let text = &action.details;
         if !self.servers.contains(&action.target.as_str()) {
             return text.contains("until one succeeds");
         }

@@ -82,7 +82,8 @@ impl Plan<'_> {
             }
             self.client(when, name, &self.settings_of(name));
         }
-        let (lines, given) = (self.lines.clone(), self.commands.clone());
+        let lines = self.lines.clone();
+        let given = self.commands.clone();
         let mut polled: Vec<&Line> = Vec::new();
         for line in &lines {
             let is_given = given.iter().any(|(at, client, command)| {

@@ -42,7 +42,8 @@ impl Decision {
         let Self { peer, min, max, last, .. } = self;
         let known = [min, max].into_iter().chain(self.in_history.then_some(peer));
         let zxids: BTreeSet<Zxid> = known.filter(|zxid| !zxid.is_new_epoch()).collect();
-        let (mut log, mut committed) = (Log::default(), CommittedLog { first: 1, last: 0 });
+        let mut log = Log::default();
+        let mut committed = CommittedLog { first: 1, last: 0 };
         for zxid in zxids {
             let txn = Txn { zxid, session: None, seq: 0, change: Change::CloseSession };
             log.append(&[Entry::new(zxid.epoch, txn)]);

@@ -179,7 +179,9 @@ impl<'r> Plan<'r> {
             Micros::whole(i64::try_from(rng.below(1 << 40)).unwrap_or(0)).within(length)
         };
         let tick = self.tick();
-        let (begin, clients, phase) = (draw(tick), CREATED + draw(STARTS), draw(tick));
+        let begin = draw(tick);
+        let clients = CREATED + draw(STARTS);
+        let phase = draw(tick);
         // The leader counts its ticks from the begin of its service.
         let serving = self.events.iter().rfind(|seen| {
             seen.at < Micros::ZERO && seen.kind == "serving" && seen.detail("as") == Some("leader")

@@ -50,7 +50,8 @@ impl Plan<'_> {
     }
 
     pub(super) fn add_servers(&mut self) {
-        let (leader, zxid) = (self.recording.leader(), self.initial_zxid());
+        let leader = self.recording.leader();
+        let zxid = self.initial_zxid();
         let file = &self.recording.file;
         let mut start = Micros::ZERO;
         for node in file.nodes.iter().filter(|node| node.role.as_deref() != Some("client")) {
@@ -58,7 +59,8 @@ impl Plan<'_> {
             let first = file.faults.iter().find(|action| action.target == name);
             let joins =
                 first.is_some_and(|it| it.action.ends_with("start") && it.at >= Micros::ZERO);
-            let (runs, leads) = (leader.is_some() && !joins, leader == Some(name));
+            let runs = leader.is_some() && !joins;
+            let leads = leader == Some(name);
             // The longest history wins the election; without any, the highest id that runs.
             let log = (runs && zxid.epoch > 1)
                 .then(|| format!("{0}.1-{0}.{1}", zxid.epoch - 1, 1 + u8::from(leads)));

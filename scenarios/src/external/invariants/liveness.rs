@@ -27,7 +27,8 @@ pub(super) fn progress(run: &Observed<'_>) -> Judged {
         let errors = operations.iter().map(|operation| operation.error());
         match errors.collect::<Option<Vec<_>>>().as_deref() {
             Some([first, _, ..]) => {
-                let (count, since) = (operations.len(), operations[0].record.invoked_at);
+                let count = operations.len();
+                let since = operations[0].record.invoked_at;
                 let why = format!(
                     "none of {count} requests to {server} since {since} succeeded, although no \
                      fault was active; the first ended with: {first}"

@@ -235,7 +235,8 @@ impl Invariant<Proxy> for AtEnd {
 }
 
 fn suspension(recovery: &Recovery<'_, Proxy>) -> Option<String> {
-    let (need, limit) = (round_trip(recovery).times(4), recovery.config().client_give_up);
+    let need = round_trip(recovery).times(4);
+    let limit = recovery.config().client_give_up;
     impairment(recovery, &recovery.node_list().ids().collect::<Vec<_>>())
         .or_else(|| (recovery.usual_link().loss > 0).then(|| "messages are lost".to_owned()))
         .or_else(|| too_slow("an operation", need, limit))

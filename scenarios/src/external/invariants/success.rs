@@ -26,7 +26,8 @@ pub(super) fn each_type(run: &Observed<'_>) -> Judged {
             judged = None;
             continue;
         };
-        let (count, error) = (operations.len(), witness.error().unwrap_or_default());
+        let count = operations.len();
+        let error = witness.error().unwrap_or_default();
         let why = format!("none of {count} `{name}` requests succeeded; one ended with: {error}");
         return Err(violation(why, &[*witness]));
     }

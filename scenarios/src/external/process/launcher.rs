@@ -196,7 +196,8 @@ impl Launcher {
         let current = limit.current.map(|now| now.max(limit.maximum.unwrap_or(FILES).min(FILES)));
         let _ignored = setrlimit(Resource::Nofile, Rlimit { current, ..limit });
         loop {
-            let (process, run) = (std::process::id(), RUNS.fetch_add(1, Ordering::Relaxed));
+            let process = std::process::id();
+            let run = RUNS.fetch_add(1, Ordering::Relaxed);
             self.folder = std::env::temp_dir().join(format!("partitura-data-{process}-{run}"));
             match DirBuilder::new().mode(0o700).create(&self.folder) {
                 Err(error) if error.kind() == io::ErrorKind::AlreadyExists => {}

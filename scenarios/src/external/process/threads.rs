@@ -62,7 +62,8 @@ impl Entry {
 
 impl Threads {
     pub(super) fn of(root: u32) -> Self {
-        let (mut processes, mut all) = (vec![root], Vec::new());
+        let mut processes = vec![root];
+        let mut all = Vec::new();
         for index in 0..PROCESSES_MAX {
             let Some(&process) = processes.get(index) else { break };
             let tasks = fs::read_dir(format!("/proc/{process}/task"));

@@ -113,7 +113,8 @@ impl Set {
         reads.sort_by_key(|(at, members)| (members.len(), operations[*at].invoked));
         let mut first_read = vec![reads.len(); self.members.len()];
         let mut points = Vec::new();
-        let (mut now, mut seen) = (0, 0);
+        let mut now = 0;
+        let mut seen = 0;
         for (rank, (at, members)) in reads.iter().enumerate() {
             for member in members.iter().map(|member| index(*member)) {
                 if first_read[member] > rank {
@@ -218,7 +219,8 @@ mod tests {
 
     #[test]
     fn the_direct_verdict_equals_that_of_a_search() {
-        let (mut legal, mut illegal) = (0, 0);
+        let mut legal = 0;
+        let mut illegal = 0;
         for seed in 0..20_000 {
             let history = random(seed);
             let sources: Vec<u32> = (0..to_u32(history.operations.len())).collect();

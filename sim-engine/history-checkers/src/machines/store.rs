@@ -125,7 +125,8 @@ impl Store {
 
     /// Changes an entry. Returns false if the response is impossible.
     fn change(&self, entry: &mut Entry, operation: &ClientOperation) -> bool {
-        let (answer, owner) = (operation.answer, operation.process.cast_signed() + 1);
+        let answer = operation.answer;
+        let owner = operation.process.cast_signed() + 1;
         let is_refused = answer == Answer::Refused;
         match operation.call {
             Call::Read => return self.read(entry, answer),

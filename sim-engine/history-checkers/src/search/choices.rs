@@ -79,7 +79,8 @@ fn list_hidden(
     if pending.effect(next) != Effect::ReadOnly || !pending.can_hide(next) {
         return 0;
     }
-    let (from, mut examined) = (choices.len(), 0);
+    let from = choices.len();
+    let mut examined = 0;
     let mut choose = |at: u32| {
         examined += 1;
         if pending.effect(at) != Effect::Overwrites || !pending.can_hide(at) {

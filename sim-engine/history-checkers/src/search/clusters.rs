@@ -106,7 +106,8 @@ fn zone(operations: &[ClientOperation], cluster: Cluster) -> Option<Zone> {
         order.push((2 * count, operations[index(read)].invoked, read));
     }
     order.sort_unstable();
-    let (mut last_invocation, mut first_response) = (0, u64::MAX);
+    let mut last_invocation = 0;
+    let mut first_response = u64::MAX;
     for (.., at) in &order {
         let operation = &operations[index(*at)];
         // Time 0 is reserved for the initial state.
@@ -176,7 +177,8 @@ mod tests {
 
     #[test]
     fn the_verdict_equals_that_of_a_search() {
-        let (mut legal, mut illegal) = (0, 0);
+        let mut legal = 0;
+        let mut illegal = 0;
         for seed in 0..20_000 {
             let history = random(seed);
             let sources: Vec<u32> = (0..to_u32(history.operations.len())).collect();

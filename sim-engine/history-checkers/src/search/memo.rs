@@ -40,7 +40,8 @@ struct Table {
 
 impl Memo {
     pub(crate) fn new(equal: usize, subset: usize) -> Self {
-        let (latest, older) = (Table::new(8), Table::new(2));
+        let latest = Table::new(8);
+        let older = Table::new(2);
         Self { words: Vec::new(), equal, subset, before: Vec::new(), latest, older, work: 0 }
     }
 
@@ -56,7 +57,8 @@ impl Memo {
         let is_equal = |entry| &self.entry(entry)[..self.equal] == equal;
         let slot = self.latest.find(hash(equal), is_equal);
         let mut next = self.latest.slots[slot];
-        let (mut compared, mut oldest) = (0, 0);
+        let mut compared = 0;
+        let mut oldest = 0;
         while let Some(entry) = next.checked_sub(1)
             && compared < COMPARED
         {
@@ -75,7 +77,9 @@ impl Memo {
         self.words.extend_from_slice(configuration);
         self.latest.slots[slot] = to_u32(self.before.len());
         if latest == 0 {
-            let (words, equal, width) = (&self.words, self.equal, self.equal + self.subset);
+            let words = &self.words;
+            let equal = self.equal;
+            let width = self.equal + self.subset;
             self.latest.count(|entry| hash(&words[entry * width..entry * width + equal]));
         }
         true
@@ -92,7 +96,8 @@ impl Memo {
         let slot = self.older.find(hash(retired), |entry| self.entry(entry) == retired);
         if self.older.slots[slot] == 0 {
             self.older.slots[slot] = to_u32(oldest + 1);
-            let (words, width) = (&self.words, self.equal + self.subset);
+            let words = &self.words;
+            let width = self.equal + self.subset;
             self.older.count(|entry| hash(&words[entry * width..(entry + 1) * width]));
         }
         true

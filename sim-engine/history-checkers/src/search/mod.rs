@@ -124,12 +124,14 @@ impl Search {
 
     /// Enters the initial configuration with an empty memo.
     fn begin(&mut self) {
-        let (slots, used) = (self.pending.changed.len(), self.pending.used.len());
+        let slots = self.pending.changed.len();
+        let used = self.pending.used.len();
         self.waiting = vec![0; if self.tracks_hidden { 2 * slots } else { slots }];
         let counts = usize::from(self.counts_open());
         self.work += self.memo.work();
         self.memo = Memo::new(1 + slots + counts, self.waiting.len() + used + counts);
-        let (first, before) = (self.machine.initial(), self.before());
+        let first = self.machine.initial();
+        let before = self.before();
         self.enter(first, before, Unread::Never);
     }
 
@@ -166,7 +168,8 @@ impl Search {
             }
             match self.next_choice() {
                 Some(choice) => {
-                    let (before, unread) = (self.before(), self.unread(choice));
+                    let before = self.before();
+                    let unread = self.unread(choice);
                     self.linearize(choice);
                     self.enter(choice.state, before, unread);
                 }

@@ -54,7 +54,8 @@ fn roots(history: &ClientHistory) -> Vec<usize> {
 
 fn join(root: &mut [usize], a: usize, b: usize) {
     let last = root.len() - 1;
-    let (a, b) = (find(root, a.min(last)), find(root, b.min(last)));
+    let a = find(root, a.min(last));
+    let b = find(root, b.min(last));
     root[a.max(b)] = a.min(b);
 }
 

@@ -60,7 +60,8 @@ pub(crate) struct Group {
 impl Pending {
     /// `operations` is sorted by invocation; `sources` has their indices in the history.
     pub(crate) fn new(operations: &[ClientOperation], sources: &[u32]) -> Self {
-        let (mut order, mut open) = (Vec::with_capacity(operations.len()), Vec::new());
+        let mut order = Vec::with_capacity(operations.len());
+        let mut open = Vec::new();
         for (at, operation) in (0..).zip(operations) {
             let list = if is_open(operation) { &mut open } else { &mut order };
             list.push(at);
@@ -97,7 +98,9 @@ impl Pending {
         for (id, at) in (0..).zip(order) {
             by_invocation[index(*at)] = id;
         }
-        let (mut last, mut returned, mut slots) = (self.answered, 0, 0);
+        let mut last = self.answered;
+        let mut returned = 0;
+        let mut slots = 0;
         let mut free: Vec<u32> = Vec::new();
         for id in by_invocation.into_iter().filter(|id| *id < self.answered) {
             (self.next[index(last)], self.previous[index(id)], last) = (id, last, id);
@@ -214,7 +217,8 @@ impl Pending {
 
     /// True if two operations have equal calls and responses.
     pub(crate) fn are_equivalent(&self, one: u32, other: u32) -> bool {
-        let (one, other) = (&self.operations[index(one)], &self.operations[index(other)]);
+        let one = &self.operations[index(one)];
+        let other = &self.operations[index(other)];
         one.answer == other.answer && call_key(one) == call_key(other)
     }
 
@@ -244,7 +248,8 @@ impl Pending {
             self.toggle_open(id, true);
             return;
         }
-        let (next, previous) = (self.next[index(id)], self.previous[index(id)]);
+        let next = self.next[index(id)];
+        let previous = self.previous[index(id)];
         (self.next[index(previous)], self.previous[index(next)]) = (next, previous);
         self.toggle(id);
     }
@@ -265,7 +270,8 @@ impl Pending {
         }
         self.is_linearized[index(id)] = false;
         self.toggle(id);
-        let (next, previous) = (self.next[index(id)], self.previous[index(id)]);
+        let next = self.next[index(id)];
+        let previous = self.previous[index(id)];
         (self.next[index(previous)], self.previous[index(next)]) = (id, id);
     }
 

@@ -124,7 +124,8 @@ impl ProgramOrderSearch {
         items: Vec<Item>,
         processes: impl Iterator<Item = Vec<u32>>,
     ) -> Self {
-        let (mut sequences, mut open) = (Vec::new(), Vec::new());
+        let mut sequences = Vec::new();
+        let mut open = Vec::new();
         let mut positions = vec![0; items.len()];
         for (sequence, process) in processes.enumerate() {
             let mut answered = Vec::new();
@@ -200,7 +201,8 @@ impl ProgramOrderSearch {
 
     fn current(&self) -> LongestOrder {
         let order = self.order.iter().map(|(id, _)| self.items[*id].source).collect();
-        let (done, states) = (self.done.clone(), self.states.clone());
+        let done = self.done.clone();
+        let states = self.states.clone();
         LongestOrder { order, answers: self.explained, done, states }
     }
 
@@ -289,7 +291,8 @@ impl ProgramOrderSearch {
         let Item { partition, index, operation, .. } = self.items[id];
         let before = self.states[partition];
         let machine = &mut self.machines[partition];
-        let (work, bytes) = (machine.work(), machine.bytes());
+        let work = machine.work();
+        let bytes = machine.bytes();
         let after = machine.step(before, index);
         self.work += machine.work() - work;
         self.bytes += machine.bytes() - bytes;

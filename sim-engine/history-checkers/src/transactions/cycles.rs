@@ -63,7 +63,8 @@ fn restrict(graph: &Graph, level: Isolation) -> Forbidden {
             _ if kind.weakest_level() <= level => vec![(0, 0)],
             _ => Vec::new(),
         };
-        let (txn, target) = (edge.source().index(), edge.target().index());
+        let txn = edge.source().index();
+        let target = edge.target().index();
         offsets.into_iter().map(move |(from, to)| {
             (NodeIndex::new(txn + from), NodeIndex::new(target + to), Step { txn, kind, key })
         })

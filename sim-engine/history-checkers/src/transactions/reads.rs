@@ -32,7 +32,8 @@ struct Reads<'a> {
 
 impl Reads<'_> {
     fn anomaly(&self, name: &'static str, read: &Read<'_>, other: usize, rest: &str) -> Anomaly {
-        let (txn, seen) = (read.txn, self.key.show(read.seen));
+        let txn = read.txn;
+        let seen = self.key.show(read.seen);
         let mut witnesses = vec![txn, other];
         witnesses.dedup();
         Anomaly {

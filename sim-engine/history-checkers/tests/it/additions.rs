@@ -17,11 +17,13 @@ fn history(seed: u64) -> ClientHistory {
         }
     }
     planned.sort_unstable();
-    let (mut history, mut held) = (ClientHistory::default(), None);
+    let mut history = ClientHistory::default();
+    let mut held = None;
     let key = history.key("x");
     for (_, (process, invoked, ended)) in planned {
         let mut small = || i64::try_from(rng.below(3)).unwrap();
-        let (one, other) = (small(), small());
+        let one = small();
+        let other = small();
         let done = Answer::Ok(ValueId::NIL);
         let (call, after, answer) = match rng.below(5) {
             0 => (Call::Write(history.value(one)), Some(one), done),
@@ -57,7 +59,8 @@ fn history(seed: u64) -> ClientHistory {
 
 #[test]
 fn registers_and_stores_have_the_same_verdicts() {
-    let (mut legal, mut illegal) = (0, 0);
+    let mut legal = 0;
+    let mut illegal = 0;
     for seed in 0..5_000 {
         let mut history = history(seed);
         let verdict = linearizable(Model::Store, &history, 1_000_000).unwrap();

@@ -11,7 +11,8 @@ fn grown(count: i64, call: fn(ValueId) -> Call) -> ClientHistory {
     let mut history = ClientHistory::default();
     let key = history.key("x");
     for n in 0..count {
-        let (call, at) = (call(history.value(n)), n.cast_unsigned());
+        let call = call(history.value(n));
+        let at = n.cast_unsigned();
         history.push(at % 5, key, call, (at / 5 * 2, at / 5 * 2 + 1, DONE));
     }
     history
@@ -43,7 +44,8 @@ fn a_lost_element_is_named_among_many_unknown_insertions() {
     let mut history = grown(2_000, Call::Insert);
     history.operations.iter_mut().step_by(10).for_each(|op| op.answer = Answer::Unknown);
     let seen = (0..2_000).filter(|n| n % 20 != 0 && *n != 777).map(Value::Int).collect();
-    let (key, seen) = (history.key("x"), history.value(Value::List(seen)));
+    let key = history.key("x");
+    let seen = history.value(Value::List(seen));
     history.push(9, key, Call::Read, (5_000, 5_001, Answer::Ok(seen)));
     let mut check = Linearizability::new(Model::Set, &history).unwrap();
     assert_eq!(check.advance(2_000_000), Verdict::Illegal);
@@ -55,7 +57,9 @@ fn a_lost_element_is_named_among_many_unknown_insertions() {
 #[test]
 fn partitions_take_turns_even_if_each_call_has_few_steps() {
     let mut history = grown(200, Call::Enqueue);
-    let (hard, easy, stranger) = (history.key("x"), history.key("y"), history.value(-1));
+    let hard = history.key("x");
+    let easy = history.key("y");
+    let stranger = history.value(-1);
     for key in [hard, easy] {
         history.push(9, key, Call::Dequeue, (5_000, 5_001, Answer::Ok(stranger)));
     }

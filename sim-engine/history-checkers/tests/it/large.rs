@@ -98,14 +98,16 @@ fn plan(
             }
         } else {
             let mut value = || history.value(i64::try_from(rng.below(5)).unwrap());
-            let (one, other) = (value(), value());
+            let one = value();
+            let other = value();
             match rng.below(3) {
                 0 => Call::Write(one),
                 1 => Call::Cas { from: one, to: other },
                 _ => Call::Read,
             }
         };
-        let (before, after) = (1 + rng.below(1_000), 1 + rng.below(1_000));
+        let before = 1 + rng.below(1_000);
+        let after = 1 + rng.below(1_000);
         let is_unknown = rng.below(100) < size.lost;
         let invoked = free[client];
         let late = if is_unknown { rng.below(20_000) } else { 0 };

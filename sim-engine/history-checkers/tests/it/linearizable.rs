@@ -128,7 +128,8 @@ fn oracle(model: Model, history: &ClientHistory) -> bool {
 
 #[test]
 fn verdicts_equal_those_of_the_oracle() {
-    let (mut legal, mut illegal) = (0, 0);
+    let mut legal = 0;
+    let mut illegal = 0;
     for model in Model::ALL.into_iter().filter(|model| *model != Model::Store) {
         let seeds = if model == Model::Bank { 150 } else { 1_500 };
         for seed in 0..seeds {

@@ -48,7 +48,8 @@ fn the_contradiction_in_a_large_history_is_small() {
 fn is_explained(history: &ClientHistory) -> bool {
     let all = &history.operations;
     let is_open = |at: usize| all[at].answer == Answer::Unknown;
-    let (mut seen, mut waiting) = (BTreeSet::new(), vec![(0_u64, ValueId::NIL)]);
+    let mut seen = BTreeSet::new();
+    let mut waiting = vec![(0_u64, ValueId::NIL)];
     while let Some((done, state)) = waiting.pop() {
         let left: Vec<usize> = (0..all.len()).filter(|at| done >> at & 1 == 0).collect();
         let ends = left.iter().filter(|at| !is_open(**at)).map(|at| all[*at].ended);
@@ -72,9 +73,11 @@ fn is_explained(history: &ClientHistory) -> bool {
 
 #[test]
 fn verdicts_equal_those_of_an_exhaustive_search() {
-    let (mut legal, mut illegal) = (0, 0);
+    let mut legal = 0;
+    let mut illegal = 0;
     for seed in 0..SEEDS {
-        let (operations, clients) = (4 + usize::try_from(seed % 22).unwrap(), 2 + seed % 6);
+        let operations = 4 + usize::try_from(seed % 22).unwrap();
+        let clients = 2 + seed % 6;
         let size = Size { clients, operations, keys: 1, lost: seed % 4 * 12 };
         let flaw = if seed % 5 == 0 { Flaw::None } else { Flaw::Noise };
         let history = history(Model::CasRegister, seed, size, flaw);
@@ -92,7 +95,8 @@ fn verdicts_equal_those_of_an_exhaustive_search() {
 #[test]
 fn histories_of_a_correct_register_are_legal() {
     for seed in 0..1_000 {
-        let (operations, clients) = (4 + usize::try_from(seed % 60).unwrap(), 2 + seed % 7);
+        let operations = 4 + usize::try_from(seed % 60).unwrap();
+        let clients = 2 + seed % 7;
         let size = Size { clients, operations, keys: 1, lost: seed % 3 * 15 };
         let history = history(Model::CasRegister, seed, size, Flaw::None);
         let mut check = Linearizability::new(Model::CasRegister, &history).unwrap();

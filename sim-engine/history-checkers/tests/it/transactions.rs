@@ -128,11 +128,14 @@ fn random_history(seed: u64, lists: bool) -> Vec<Transaction> {
     let mut rng = Rng::new(seed, RngPurpose::Workload, 0);
     let read = |key| if lists { ReadList(key, Vec::new()) } else { Read(key, None) };
     let write = if lists { Append } else { Write };
-    let (mut history, mut committed, mut values) = (Vec::new(), Vec::<Writes>::new(), 0..);
+    let mut history = Vec::new();
+    let mut committed = Vec::<Writes>::new();
+    let mut values = 0..;
     for time in 0..4 {
         let mut operations = Vec::new();
         for _ in 0..rng.between(1, 3) {
-            let (key, value) = (rng.below(2).try_into().unwrap(), values.next().unwrap());
+            let key = rng.below(2).try_into().unwrap();
+            let value = values.next().unwrap();
             operations.push(if rng.below(2) == 0 { read(key) } else { write(key, value) });
         }
         let snapshot = committed.len().saturating_sub(rng.below(3).try_into().unwrap());
@@ -156,7 +159,8 @@ fn random_history(seed: u64, lists: bool) -> Vec<Transaction> {
 fn verdicts_are_sound_and_exact_for_lists_that_are_read_at_the_end() {
     let mut violations = [0; 3];
     for seed in 0..6_000 {
-        let (lists, final_read) = (seed % 2 == 0, seed % 3 != 0);
+        let lists = seed % 2 == 0;
+        let final_read = seed % 3 != 0;
         let history = &random_history(seed, lists)[..4 + usize::from(final_read)];
         assert_eq!(check_transactions(history, ReadCommitted), Ok(()), "{history:?}");
         for ((_, level), count) in Isolation::ALL[2..].iter().zip(&mut violations) {

@@ -60,7 +60,9 @@ fn in_program_order(one: &ClientOperation, other: &ClientOperation) -> bool {
 
 #[test]
 fn sequential_verdicts_equal_those_of_the_oracle() {
-    let (mut legal, mut illegal, mut weaker) = (0, 0, 0);
+    let mut legal = 0;
+    let mut illegal = 0;
+    let mut weaker = 0;
     for model in Model::ALL {
         if matches!(model, Model::Store | Model::Bank) {
             continue;
@@ -161,7 +163,8 @@ fn a_read_with_several_writers_is_ambiguous() {
 /// Sequential consistency implies all session guarantees.
 #[test]
 fn sequential_consistency_implies_all_session_guarantees() {
-    let (mut kept, mut violation) = (0, 0);
+    let mut kept = 0;
+    let mut violation = 0;
     for seed in 0..3_000 {
         let history = random::history(Model::Register, seed, 4);
         let check = Sessions::new(&Guarantee::ALL, Model::Register, &history).unwrap();

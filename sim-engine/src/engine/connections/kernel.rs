@@ -32,7 +32,8 @@ impl<N: Node> Simulation<N> {
     /// Queues a segment in the sender's kernel and tries to send it.
     pub(super) fn send_segment(&mut self, id: StreamId, content: Content, cause: EventId) {
         let Some(stream) = self.stream(id) else { return };
-        let (is_blocked, is_first) = (stream.is_blocked(), stream.is_empty());
+        let is_blocked = stream.is_blocked();
+        let is_first = stream.is_empty();
         stream.push(content, cause);
         let attempt = if is_blocked { Attempt::Blocked } else { Attempt::First };
         let passage = self.attempt(id, content, attempt);
@@ -89,7 +90,8 @@ impl<N: Node> Simulation<N> {
 
     /// Handles what is due on a stream.
     pub(in crate::engine) fn on_link(&mut self, index: u32) {
-        let (id, now) = (StreamId(index), self.now);
+        let id = StreamId(index);
+        let now = self.now;
         match self.stream(id).map(|stream| stream.due(now)) {
             Some(Due::Arrival) => self.segment_arrives(id),
             Some(Due::Attempt) => self.send_again(id),

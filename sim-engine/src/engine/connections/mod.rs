@@ -224,7 +224,8 @@ impl<N: Node> Simulation<N> {
     }
 
     fn deliver_segment_now(&mut self, stream: StreamId, segment: Segment) {
-        let (index, end) = (stream.connection(), stream.receiver());
+        let index = stream.connection();
+        let end = stream.receiver();
         match segment.content {
             Content::SynAck | Content::Ack => self.deliver_link_up(index, end, segment.cause),
             Content::Mail(mail) => {
@@ -245,7 +246,8 @@ impl<N: Node> Simulation<N> {
         }
         let Some(connections) = &mut self.connections else { return };
         let Some(connection) = connections.get(index) else { return };
-        let (id, link) = (connection.nodes[end], connection.link(end));
+        let id = connection.nodes[end];
+        let link = connection.link(end);
         if end == ACCEPTOR && !connections.accept(index) {
             // Its handshake was overtaken by that of a later dial.
             return self.close_end(index, end, Closing::ByPeer(Disconnection::Superseded), cause);
@@ -275,7 +277,8 @@ impl<N: Node> Simulation<N> {
         }
         let Some(connections) = &mut self.connections else { return };
         let Some(connection) = connections.get(index) else { return };
-        let (id, link) = (connection.nodes[end], connection.link(end));
+        let id = connection.nodes[end];
+        let link = connection.link(end);
         let event = self.next_id();
         self.close_end(index, end, Closing::ByPeer(why), event);
         self.hosts[id.index()].disk.forget_link(link);
@@ -288,7 +291,8 @@ impl<N: Node> Simulation<N> {
     fn deliver_link_message(&mut self, index: u32, end: usize, mail: u32, is_corrupted: bool) {
         let Some(connections) = &mut self.connections else { return };
         let Some(connection) = connections.get(index) else { return };
-        let (state, link) = (connection.ends[end], connection.link(end));
+        let state = connection.ends[end];
+        let link = connection.link(end);
         let Some(mut envelope) = self.mail.take(mail) else { return };
         let Envelope { from, to, id, .. } = envelope;
         if let End::Closed(why) = state {

@@ -168,7 +168,8 @@ impl<P: Copy + Ord> Connections<P> {
     /// Binds the link of a node to this connection. Returns the previous one.
     pub(super) fn bind_link(&mut self, index: u32, end: usize) -> Option<u32> {
         let connection = self.get(index)?;
-        let (node, link) = (connection.nodes[end], connection.link(end));
+        let node = connection.nodes[end];
+        let link = connection.link(end);
         self.links.insert((node, link), index)
     }
 

@@ -73,7 +73,8 @@ impl<N: Node> Simulation<N> {
 
     /// Declares the begin or the end of a change, with what the clocks show now.
     fn declare_clocks(&mut self, id: NodeId, change: ClockChange, event: EventId) {
-        let (now, clock) = (self.now, self.rare(id).clock.observed());
+        let now = self.now;
+        let clock = self.rare(id).clock.observed();
         self.declare(event, |_| {
             let mut meanings = change.meanings();
             meanings.push(Meaning::Clocks {
@@ -122,7 +123,8 @@ impl<N: Node> Simulation<N> {
             self.rare(id).clock_fault_ended = Some(self.now);
             self.meter.note_change(self.now);
             let event = self.next_id();
-            let (began, fault) = (*began, view(id, *ended));
+            let began = *began;
+            let fault = view(id, *ended);
             self.record(event, id, Some(cause), |_| EventKind::FaultEnded { began, fault });
             ends.push((*ended, event));
         }

@@ -112,7 +112,8 @@ impl<N: Node> Simulation<N> {
     ) -> bool {
         let counted: Vec<bool> =
             self.effects.released().iter().map(|it| is_observable(&it.effect)).collect();
-        let (mut left, mut next) = (usize::try_from(pending_crash.after).unwrap_or(usize::MAX), 0);
+        let mut left = usize::try_from(pending_crash.after).unwrap_or(usize::MAX);
+        let mut next = 0;
         let enough = counted.iter().filter(|is_counted| **is_counted).count() >= left;
         if !enough {
             return false;

@@ -301,7 +301,9 @@ impl<N: Node> Simulation<N> {
         kind: Kind,
         envelope: Envelope<N::Message>,
     ) {
-        let (from, to, id) = (envelope.from, envelope.to, envelope.id);
+        let from = envelope.from;
+        let to = envelope.to;
+        let id = envelope.id;
         if !self.hosts[to.index()].is_up() {
             self.count(to, code::DROP);
             return self.drop_message(from, to, id, DropCause::Down);

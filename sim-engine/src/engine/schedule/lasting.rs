@@ -93,7 +93,8 @@ impl<N: Node> Simulation<N> {
         fits: impl Fn(EventId) -> bool,
     ) -> u64 {
         let Some(rare) = &self.hosts[id.index()].rare else { return 0 };
-        let (paused, slow) = (rare.processor.paused_by(), rare.processor.slowed_by());
+        let paused = rare.processor.paused_by();
+        let slow = rare.processor.slowed_by();
         // The clock first, because a resumed node reads it.
         let mut ended = self.end_clock_changes(id, cause, |_, began| fits(began));
         if paused.is_some_and(&fits) {

@@ -367,7 +367,9 @@ impl<N: Node> Simulation<N> {
         }
         // Later messages are not held, either.
         if release.count.is_none() {
-            let (kind, from, to) = (release.kind.as_deref(), from.as_deref(), to.as_deref());
+            let kind = release.kind.as_deref();
+            let from = from.as_deref();
+            let to = to.as_deref();
             n += self.network.end_holds(kind, from, to);
         }
         n

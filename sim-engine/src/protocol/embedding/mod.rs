@@ -196,7 +196,8 @@ pub fn boot<H: Node, G: Node>(
     // `Node::boot` has only shared access to the context and cannot draw random numbers.
     let mut choices = Rng::new(0, RngPurpose::Choice, cx.id.number());
     let mut nonces = 0;
-    let (choices, nonces) = (&mut choices, &mut nonces);
+    let choices = &mut choices;
+    let nonces = &mut nonces;
     let StepContext { id, now, clock, incarnation, mutant, .. } = *cx;
     G::boot(
         &StepContext { id, config, node_list, now, clock, incarnation, mutant, choices, nonces },

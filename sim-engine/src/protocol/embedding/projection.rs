@@ -138,7 +138,8 @@ impl<P: Projection> Check<P> {
             Some(Released { id: released.id, cause: released.cause, effect })
         });
         let synced = look.synced.iter().filter_map(|delta| self.projection.delta(delta));
-        let (released, synced): (Vec<_>, Vec<_>) = (released.collect(), synced.collect());
+        let released: Vec<_> = released.collect();
+        let synced: Vec<_> = synced.collect();
         let host = look.memory(look.node);
         let is_idle = look.moment == Moment::Step
             && released.is_empty()

@@ -65,7 +65,8 @@ impl<'a, N: Node> StepContext<'a, N> {
         node_list: &'b NodeList<G::Role>,
     ) -> StepContext<'b, G> {
         let Self { id, now, clock, incarnation, mutant, .. } = *self;
-        let (choices, nonces) = (&mut *self.choices, &mut *self.nonces);
+        let choices = &mut *self.choices;
+        let nonces = &mut *self.nonces;
         StepContext { id, config, node_list, now, clock, incarnation, mutant, choices, nonces }
     }
 

@@ -45,7 +45,8 @@ impl<S> Bandwidth<S> {
 
 impl Bandwidth<NodeId> {
     pub(super) fn apply(&self, network: &mut Network) {
-        let (bytes_per_second, queue_bytes) = (self.bytes_per_second, self.queue_bytes);
+        let bytes_per_second = self.bytes_per_second;
+        let queue_bytes = self.queue_bytes;
         network.limit_bandwidth(self.scope(), BandwidthLimit { bytes_per_second, queue_bytes });
     }
 

@@ -72,7 +72,8 @@ impl ClockChange {
         if Self::DRIFT.contains(&ppm) {
             return Ok(());
         }
-        let (least, greatest) = (Self::DRIFT.start(), Self::DRIFT.end());
+        let least = Self::DRIFT.start();
+        let greatest = Self::DRIFT.end();
         let what = format!("`ppm` must be between {least} and {greatest}; found {ppm}");
         Err(InvalidOption { field: Some("ppm"), what, hint: None })
     }

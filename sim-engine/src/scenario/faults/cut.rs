@@ -71,7 +71,8 @@ impl<S> TryFrom<Form<S>> for Links<S> {
         let names_nodes = from.is_some() || to.is_some() || both;
         match (place, between) {
             (None, None) => {
-                let (from, to) = (from.map(|from| from.0), to.map(|to| to.0));
+                let from = from.map(|from| from.0);
+                let to = to.map(|to| to.0);
                 Ok(Self::Nodes { from, to, both })
             }
             (Some(place), None) if !names_nodes => Ok(Self::Rooms(RoomLinks::Around(place))),

@@ -34,7 +34,8 @@ pub trait Scripted: Protocol {
 
     /// Returns a message in one line: its kind and all relevant fields.
     fn message(message: &<Self::Node as Node>::Message) -> String {
-        let (kind, label) = (message.kind(), message.to_string());
+        let kind = message.kind();
+        let label = message.to_string();
         match label.strip_prefix(kind) {
             Some(rest) => format!("{kind}{rest}"),
             None => format!("{kind} {label}"),

@@ -24,9 +24,13 @@ fn faults_without_effect_do_not_change_random_draws() {
     let baseline = deliveries(None);
     let from = Some(vec![whom("n1")]);
     let unrelated_cut = Fault::Cut(Cut { from, to: None, both: false });
-    let (from, to, by) = (None, None, Delay::Fixed(Duration::ZERO));
+    let from = None;
+    let to = None;
+    let by = Delay::Fixed(Duration::ZERO);
     let no_delay = Fault::Reorder(Reordering { from, to, per_million: 1_000_000, by });
-    let (from, to, mode) = (None, None, CorruptionMode::Checksum);
+    let from = None;
+    let to = None;
+    let mode = CorruptionMode::Checksum;
     let no_corruption = Fault::Corrupt(Corruption { from, to, per_million: 0, mode });
     for fault in [unrelated_cut, no_delay, no_corruption] {
         assert_eq!(deliveries(Some(fault.clone())), baseline, "{fault:?}");
@@ -36,14 +40,18 @@ fn faults_without_effect_do_not_change_random_draws() {
 #[test]
 fn reordering_and_corruption_do_not_affect_other_messages() {
     let baseline = deliveries(None);
-    let (from, to, by) = (None, None, Delay::Fixed(Duration::secs(3_600)));
+    let from = None;
+    let to = None;
+    let by = Delay::Fixed(Duration::secs(3_600));
     let reordering = Fault::Reorder(Reordering { from, to, per_million: 300_000, by });
     let rest = deliveries(Some(reordering));
     assert!(
         rest.len() < baseline.len() && rest.iter().all(|line| baseline.contains(line)),
         "{rest:?}"
     );
-    let (from, to, mode) = (None, None, CorruptionMode::Checksum);
+    let from = None;
+    let to = None;
+    let mode = CorruptionMode::Checksum;
     let corruption = Fault::Corrupt(Corruption { from, to, per_million: 300_000, mode });
     let rest = deliveries(Some(corruption));
     let is_expected = |line: &&String| baseline.contains(line) || line.ends_with("corrupted");
@@ -63,14 +71,16 @@ fn any_fault(state: &mut u64) -> Fault<Selector> {
         let n = usize::try_from(next(state, 4)).unwrap();
         (n > 0).then(|| names[..n].iter().map(|name| whom(name)).collect::<Vec<_>>())
     };
-    let (from, to) = (some(state), some(state));
+    let from = some(state);
+    let to = some(state);
     let both = next(state, 2) == 0;
     let per_million = u32::try_from(next(state, 1_000_001)).unwrap();
     match next(state, 9) {
         0 => Fault::Cut(Cut { from, to, both }),
         1 => Fault::HealLinks(HealLinks { from, to, both }),
         2 => {
-            let (min, p99) = (Duration::nanos(1 + next(state, 1_000)), Duration::secs(1_000));
+            let min = Duration::nanos(1 + next(state, 1_000));
+            let p99 = Duration::secs(1_000);
             Fault::Reorder(Reordering { from, to, per_million, by: Delay::Pareto { min, p99 } })
         }
         3 => {

@@ -144,7 +144,8 @@ fn knobs_set_duration_rate_and_number_of_nodes() {
         knobs: [(ChaosKind::Loss, loss), (ChaosKind::SlowDisk, slow)].into(),
         ..chaos()
     };
-    let (mut rates, mut most) = (std::collections::BTreeSet::new(), 0);
+    let mut rates = std::collections::BTreeSet::new();
+    let mut most = 0;
     for seed in 0..100 {
         let drawn = faults(seed, &chaos);
         for (begins, end, fault) in &drawn {
@@ -169,7 +170,8 @@ fn all_faults_end_in_time() {
         let steps = draw(seed);
         assert!(steps.is_sorted_by_key(time_of));
         for step in &steps {
-            let (begins, ends) = (time_of(step), time_of(step) + step.lasts.unwrap_or_default());
+            let begins = time_of(step);
+            let ends = time_of(step) + step.lasts.unwrap_or_default();
             assert!(at(50) <= begins && ends <= at(800), "seed {seed}: {step:?}");
         }
         let [.., last] = steps.as_slice() else { panic!("at least the recovery") };

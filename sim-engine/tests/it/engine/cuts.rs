@@ -20,7 +20,8 @@ fn heal_links(ms: u64, from: Names<'_>, to: Names<'_>, both: bool) -> Step<Do> {
 }
 
 fn corrupt(ms: u64) -> Step<Do> {
-    let (per_million, mode) = (1_000_000, CorruptionMode::Checksum);
+    let per_million = 1_000_000;
+    let mode = CorruptionMode::Checksum;
     inject(ms, Fault::Corrupt(Corruption { from: None, to: None, per_million, mode }))
 }
 

@@ -324,11 +324,15 @@ fn full_disk_refuses_writes_until_cleared() {
         assert_eq!(fault_count(&outcome, "full-disk"), (1, 2));
         lines(&trace)
     };
-    let (crash, boot) = ("100 n0 crashes and loses 0", "110 n0 woke [1, 4]");
-    let (told, lost, failed) = ("20 n0 told 2", "20 n0 has lost 1", "20 n0 disk-failed ");
+    let crash = "100 n0 crashes and loses 0";
+    let boot = "110 n0 woke [1, 4]";
+    let told = "20 n0 told 2";
+    let lost = "20 n0 has lost 1";
+    let failed = "20 n0 disk-failed ";
     assert_eq!(run(0), ["10 n0 told 1", told, lost, failed, "60 n0 told 4", crash, boot]);
     // Effects before the refused write wait for the running sync and are then released.
-    let (told, failed) = ("30 n0 told 2", "30 n0 disk-failed ");
+    let told = "30 n0 told 2";
+    let failed = "30 n0 disk-failed ";
     let before = "30 n0 told 1";
     assert_eq!(run(20), [lost, before, told, failed, "80 n0 told 4", crash, boot]);
 }

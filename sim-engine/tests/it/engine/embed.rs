@@ -138,7 +138,8 @@ impl Pair {
         out: &mut Effects<Self>,
     ) {
         self.last_stepped = member;
-        let (config, node_list) = (cx.config(), cx.node_list());
+        let config = cx.config();
+        let node_list = cx.node_list();
         let puppet = &mut self.puppets[usize::from(member)];
         let tickets =
             embed::step(&Member(member), puppet, &mut cx.nested(config, node_list), event, out);

@@ -29,7 +29,8 @@ fn delay(ms: u64) -> Delay {
 
 /// All link faults, each strong enough to affect every message of `n0`.
 fn link_faults() -> Vec<Fault<Selector>> {
-    let (to, per_million) = (None, 1_000_000);
+    let to = None;
+    let per_million = 1_000_000;
     vec![
         Fault::Partition(Partition { groups: vec![vec![whom("n0")], vec![whom("n1")]] }),
         from_n0(|from| Fault::Cut(Cut { from, to: None, both: false })),
@@ -39,7 +40,8 @@ fn link_faults() -> Vec<Fault<Selector>> {
         from_n0(|from| Fault::Reorder(Reordering { from, to: None, per_million, by: delay(50) })),
         Fault::Corrupt(Corruption { from: None, to, per_million, mode: CorruptionMode::Checksum }),
         from_n0(|from| {
-            let (bytes_per_second, queue_bytes) = (1_000, None);
+            let bytes_per_second = 1_000;
+            let queue_bytes = None;
             Fault::Bandwidth(Bandwidth { from, to: None, bytes_per_second, queue_bytes })
         }),
     ]

@@ -220,7 +220,8 @@ fn newest_bandwidth_limit_applies() {
 
 #[test]
 fn log_normal_and_pareto_delays_apply_to_messages() {
-    let (least, p99) = (Duration::millis(5), Duration::millis(50));
+    let least = Duration::millis(5);
+    let p99 = Duration::millis(50);
     for (delay, earliest) in
         [(Delay::LogNormal { median: least, p99 }, 0), (Delay::Pareto { min: least, p99 }, 5)]
     {
@@ -255,7 +256,8 @@ fn losses(trace: &Trace) -> Vec<bool> {
 
 #[test]
 fn messages_are_lost_in_bursts() {
-    let (per_million, burst) = (500_000, NonZeroU32::new(10).unwrap());
+    let per_million = 500_000;
+    let burst = NonZeroU32::new(10).unwrap();
     let changes = |fault| {
         let (outcome, trace) = chatter(vec![inject(5, fault)]);
         let lost = losses(&trace);

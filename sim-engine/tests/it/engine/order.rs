@@ -146,7 +146,8 @@ fn reseeding_changes_only_later_events() {
         simulation.reseed_after(time, seed);
         simulation.run().1.events
     };
-    let (original, forked) = (new().run().1.events, reseeded(at(25), 8));
+    let original = new().run().1.events;
+    let forked = reseeded(at(25), 8);
     let (first, _) = original.iter().zip(&forked).find(|(one, other)| one != other).unwrap();
     assert!(at(25) < first.at && first.at < at(35), "{first:?}");
     let other = Simulation::new(random_run(8, Recording::Everything)).run().1.events;

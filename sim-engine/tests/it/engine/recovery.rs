@@ -24,7 +24,8 @@ fn link_faults() -> Vec<Fault<Selector>> {
     let per_million = 1_000_000;
     let fixed = Delay::Fixed(Duration::millis(50));
     let mode = CorruptionMode::Checksum;
-    let (bytes_per_second, queue_bytes) = (1_000, None);
+    let bytes_per_second = 1_000;
+    let queue_bytes = None;
     let each = |name: &str| vec![whom(name)];
     vec![
         Fault::Partition(Partition { groups: vec![each("n0"), each("n1"), each("n2")] }),
@@ -47,7 +48,8 @@ fn arrivals(steps: impl IntoIterator<Item = Step<Do>>) -> Vec<String> {
     let lines = lines(&play(3, 0, all).1);
     let all = [(0, 1), (0, 2), (1, 0), (1, 2), (2, 0), (2, 1)];
     let is_usual = |from: i32, to: i32| {
-        let (word, copy) = (format!("105 n{to} gets Word 1 from n{from}"), "gets a copy");
+        let word = format!("105 n{to} gets Word 1 from n{from}");
+        let copy = "gets a copy";
         lines.contains(&word) && !lines.contains(&format!("105 n{to} {copy} from n{from}"))
     };
     let usual = all.into_iter().filter(|(from, to)| is_usual(*from, *to));
@@ -266,7 +268,8 @@ fn liveness_tolerates_silent_nodes_but_not_half_connected_ones() {
     assert_eq!(status([crash(50, "n2"), window(), word()]), Status::Held);
     assert_eq!(status([partition(50, &[&["n2"]]), window(), word()]), Status::Held);
     let one_way = |from: &str, to: &str| {
-        let (from, to) = (Some(vec![whom(from)]), Some(vec![whom(to)]));
+        let from = Some(vec![whom(from)]);
+        let to = Some(vec![whom(to)]);
         inject(50, Fault::Cut(Cut { from, to, both: false }))
     };
     assert_eq!(status([one_way("n2", "n0"), window(), word()]), Status::Held);

@@ -80,7 +80,8 @@ pub(super) struct Gate<'a> {
 impl<'a> Gate<'a> {
     pub(super) fn new<'c: 'a>(cx: &Cx<'c>, conf: &'a NodesConf, is_ok: bool) -> Self {
         let slot_of = if cx.mutant(LAST_BRACE) { slot_by_last_brace } else { slot_of };
-        let (config, node_list) = (cx.config(), cx.node_list());
+        let config = cx.config();
+        let node_list = cx.node_list();
         Self {
             id: cx.id(),
             now: cx.local_now(),

@@ -61,7 +61,8 @@ impl Member {
             }
             return;
         }
-        let (now, timeout) = (cx.monotonic(), node_timeout(cx).times(2).max(Duration::secs(2)));
+        let now = cx.monotonic();
+        let timeout = node_timeout(cx).times(2).max(Duration::secs(2));
         if cx.mutant(REUSE_VOTES) && self.election.is_won {
             self.election.starts_at = Some(now);
         }
@@ -84,7 +85,8 @@ impl Member {
                 self.election.starts_at.map(|at| at + Duration::secs(more.into()));
         }
         let Some(start) = self.election.starts_at.filter(|at| now >= *at) else { return };
-        let (votes, masters) = (count(&self.election.votes), self.electorate(cx));
+        let votes = count(&self.election.votes);
+        let masters = self.electorate(cx);
         match self.election.epoch {
             _ if now.since(start) > timeout => {
                 if std::mem::take(&mut self.election.is_open) {
@@ -165,7 +167,8 @@ impl Member {
         let starts_at = Some(cx.monotonic() + Duration::millis(delay_ms));
         self.election =
             Election { scheduled_at: cx.monotonic(), starts_at, rank, ..Election::default() };
-        let (offset, rivals) = (self.server.cluster_offset(), self.rivals(cx, master));
+        let offset = self.server.cluster_offset();
+        let rivals = self.rivals(cx, master);
         ClusterFact::ElectionScheduled { delay_ms, rank, offset, rivals, is_manual }.emit(out);
         // The other replicas need this offset for their own ranks (`clusterGetSlaveRank`).
         self.announce(cx, self.replicas_of(master).filter(|it| *it != self.id).collect(), out);
@@ -272,7 +275,8 @@ impl Member {
         // A late vote of an earlier attempt does not count (`clusterProcessPacket`).
         if self.is_voter(cx, from) && self.election.epoch.is_some_and(|own| epoch >= own) {
             self.election.votes.insert(from);
-            let (votes, masters) = (count(&self.election.votes), self.conf().size);
+            let votes = count(&self.election.votes);
+            let masters = self.conf().size;
             ClusterFact::VoteReceived { from, votes, masters }.emit(out);
             self.run_election(cx, out);
         }
@@ -287,7 +291,8 @@ impl Member {
         if !std::mem::replace(&mut self.election.is_won, true) {
             self.set_config_epoch(epoch);
         }
-        let (votes, masters) = (count(&self.election.votes), self.electorate(cx));
+        let votes = count(&self.election.votes);
+        let masters = self.electorate(cx);
         let slots = self.claim.slots.clone();
         self.take_slots();
         // The new owner is on disk before it accepts a write (`clusterFailoverReplaceYourMaster`).

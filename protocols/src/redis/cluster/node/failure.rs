@@ -31,7 +31,8 @@ impl Member {
                     let silent = cx.monotonic().since(ping.silent_since);
                     self.conf().has_slots(peer).then(|| waits::for_pong(cx.config(), peer, silent))
                 });
-                let (agree, masters) = (self.agreement(peer), self.conf().size);
+                let agree = self.agreement(peer);
+                let masters = self.conf().size;
                 let fact = if self.is_master() {
                     ClusterFact::Pfail {
                         peer,
@@ -82,7 +83,8 @@ impl Member {
                 ClusterFact::FailReportWithdrawn { peer, from }.emit(out);
             }
             for peer in added {
-                let (agree, masters) = (self.agreement(peer), self.conf().size);
+                let agree = self.agreement(peer);
+                let masters = self.conf().size;
                 let is_open = self.pfail.contains(&peer) && !self.has_quorum(cx, peer);
                 ClusterFact::FailReport { peer, from, agree, masters, is_open }.emit(out);
             }

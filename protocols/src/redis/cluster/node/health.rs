@@ -48,7 +48,9 @@ impl Member {
         }
         let health = self.health.unwrap_or_else(|| self.assess(cx));
         self.health = Some(health);
-        let (now, masters, is_master) = (cx.monotonic(), self.conf().size, self.is_master());
+        let now = cx.monotonic();
+        let masters = self.conf().size;
+        let is_master = self.is_master();
         // The delay lets a master learn that it was replaced before it accepts writes.
         if matches!(health, Health::Minority(_)) && masters > 0 && !cx.mutant(NO_REJOIN_DELAY) {
             self.writable_at = self.writable_at.max(now + cx.config().cluster.rejoin_delay());

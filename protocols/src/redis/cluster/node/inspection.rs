@@ -141,7 +141,8 @@ impl Member {
     }
 
     pub(super) fn inspect(&self, cx: &Cx<'_>, series: Key) -> Fact {
-        let (series, slots) = (series.to_string(), self.claim.slots.to_string().replace('–', "-"));
+        let series = series.to_string();
+        let slots = self.claim.slots.to_string().replace('–', "-");
         let (keys, role) = match self.master() {
             Some(master) => (0, format!("replica of {}", cx.node_list().name(master))),
             None if !self.conf().has_slots(self.id) => (0, "master, no slots".to_owned()),

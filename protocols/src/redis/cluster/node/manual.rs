@@ -54,7 +54,8 @@ impl Member {
         let phase = match mode {
             FailoverMode::Takeover => {
                 // There are no votes, so this works in a minority, and the epoch may not be unique.
-                let (epoch, slots) = (self.bumped_epoch(), self.claim.slots.clone());
+                let epoch = self.bumped_epoch();
+                let slots = self.claim.slots.clone();
                 self.take_slots();
                 self.bump_epoch(Some(ClusterFact::Takeover { epoch, slots }), out);
                 self.replace_master(cx, out);

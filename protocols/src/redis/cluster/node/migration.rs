@@ -78,8 +78,8 @@ impl Member {
         assert!(self.is_master(), "only a master executes `SETSLOT`");
         let slots = Slots::one(slot);
         let gives_away = self.claim.slots.contains(slot) && owner != self.id;
-        let (has_keys, is_importing) =
-            (!self.keys_in(&slots).is_empty(), self.conf().is_importing(slot));
+        let has_keys = !self.keys_in(&slots).is_empty();
+        let is_importing = self.conf().is_importing(slot);
         if gives_away && has_keys {
             return Err(format!(
                 "Can't assign hashslot {slot} to a different node while I still hold keys for \

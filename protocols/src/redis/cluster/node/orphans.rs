@@ -15,7 +15,9 @@ const DELAY: Duration = Duration::secs(5);
 impl Member {
     /// Of the replicas of the masters with the most replicas, the one with the smallest ID moves.
     pub(super) fn migrate_to_orphan(&mut self, cx: &mut Cx<'_>, out: &mut Out) {
-        let (config, conf, now) = (&cx.config().cluster, &self.disk.nodes, cx.monotonic());
+        let config = &cx.config().cluster;
+        let conf = &self.disk.nodes;
+        let now = cx.monotonic();
         // The check reads all nodes, so a large cluster does it only once a second.
         let is_due = self.is_small() || self.ticks.is_multiple_of(10);
         let is_allowed = is_due && self.is_ok && config.allow_replica_migration;

@@ -40,7 +40,8 @@ impl Member {
         header: &Header,
         out: &mut Out,
     ) {
-        let (claim, conf) = (&header.claim, self.conf());
+        let claim = &header.claim;
+        let conf = self.conf();
         if conf.slot_count(claim.owner) == claim.slots.len()
             && conf.map.owners(&claim.slots).all(|owner| owner == Some(claim.owner))
         {
@@ -79,7 +80,9 @@ impl Member {
     }
 
     fn adopt(&mut self, cx: &mut Cx<'_>, claim: &Claim, out: &mut Out) {
-        let (conf, owner, own) = (&self.disk.nodes, claim.owner, self.claim.owner);
+        let conf = &self.disk.nodes;
+        let owner = claim.owner;
+        let own = self.claim.owner;
         if !cx.mutant(KEEP_UNCLAIMED) {
             // A slot that its owner no longer claims stays assigned: a gap would stop the cluster.
             let before = conf.map.slots(owner);
@@ -166,7 +169,8 @@ impl Member {
     }
 
     pub(super) fn follow_owner(&mut self, cx: &mut Cx<'_>, peer: NodeId, out: &mut Out) {
-        let (epoch, was_master) = (self.conf().config_epoch(peer), self.is_master());
+        let epoch = self.conf().config_epoch(peer);
+        let was_master = self.is_master();
         ClusterFact::BecameReplicaOf { peer, epoch, was_master }.emit(out);
         self.follow(cx, peer, out);
     }
@@ -205,7 +209,8 @@ impl Member {
         // Equal epochs cannot order two claims of one slot. They arise without an election, as
         // after a migration (`clusterHandleConfigEpochCollision`).
         if collides && node_id(cx, self.id) < node_id(cx, peer) && !cx.mutant(KEEP_COLLISION) {
-            let (old, epoch) = (self.claim.epoch, self.conf().current_epoch + 1);
+            let old = self.claim.epoch;
+            let epoch = self.conf().current_epoch + 1;
             self.set_config_epoch(epoch);
             self.save(out);
             ClusterFact::EpochCollision { peer, old, epoch }.emit(out);
@@ -214,7 +219,8 @@ impl Member {
 
     /// The epoch that a node takes without votes: a new one, unless its own one is the greatest.
     pub(super) fn bumped_epoch(&self) -> u32 {
-        let (own, current) = (self.conf().config_epoch(self.id), self.conf().current_epoch);
+        let own = self.conf().config_epoch(self.id);
+        let current = self.conf().current_epoch;
         // Another node can take the same epoch meanwhile; `resolve_collision` repairs that
         // (`clusterBumpConfigEpochWithoutConsensus`).
         if own == current && own > 0 { own } else { current + 1 }

@@ -71,7 +71,8 @@ impl Member {
 
     /// Dials missing links, and closes those that were silent for half of the node timeout.
     fn redial(&mut self, cx: &Cx<'_>, out: &mut Out) {
-        let (now, timeout) = (cx.monotonic(), node_timeout(cx));
+        let now = cx.monotonic();
+        let timeout = node_timeout(cx);
         for &peer in self.nodes.iter().chain(self.handshakes.keys()).filter(|it| **it != self.id) {
             let is_met = self.handshakes.contains_key(&peer);
             if !is_met && self.conf().identity(peer).address.is_none() {

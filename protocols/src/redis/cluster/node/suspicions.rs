@@ -53,7 +53,8 @@ impl Reports {
         for nodes in nodes.chunk_by(|one, two| group(*one) == group(*two)) {
             let key = |at| (group(nodes[0]), from, at);
             let new = nodes.iter().fold(0, |bits, node| bits | bit(*node));
-            let (mut old, mut empty) = (0, Vec::new());
+            let mut old = 0;
+            let mut empty = Vec::new();
             for (key, bits) in self.bits.range_mut(key(Instant::default())..key(END)) {
                 old |= *bits;
                 *bits &= !new;

@@ -70,7 +70,8 @@ const COUNT: usize = OWN.len() + invariants::INFO.len();
 
 /// All invariants.
 pub const INFO: &[InvariantInfo] = &{
-    let (mut all, inherited) = ([OWN[0]; COUNT], invariants::INFO.len());
+    let mut all = [OWN[0]; COUNT];
+    let inherited = invariants::INFO.len();
     let mut n = 0;
     while n < COUNT {
         all[n] = if n < inherited { invariants::INFO[n] } else { OWN[n - inherited] };

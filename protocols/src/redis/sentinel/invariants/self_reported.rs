@@ -88,7 +88,8 @@ impl FactInvariant<RedisNode> for ReplicaSelection {
             return Err(Violation::new(why, [event]));
         }
         let better = replicas().find(|it| {
-            let (one, two) = (&it.info, &selected.info);
+            let one = &it.info;
+            let two = &selected.info;
             let order = one.priority.cmp(&two.priority);
             let order = order.then(two.offset.cmp(&one.offset)).then(one.run_id.cmp(&two.run_id));
             let is_up = !it.is_down() && it.link.is_available(now) && !has_returned(look, it.node);

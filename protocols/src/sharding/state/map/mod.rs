@@ -43,7 +43,9 @@ impl Map {
         members: Vec<NodeId>,
         position: Position<'_>,
     ) -> Self {
-        let (mut ring, mut starts, replicas) = (Vec::new(), Vec::new(), config.replicas.into());
+        let mut ring = Vec::new();
+        let mut starts = Vec::new();
+        let replicas = config.replicas.into();
         let in_blocks = |shards| Table::in_blocks(shards, replicas, &members);
         let table = match config.scheme {
             Scheme::Modulo => in_blocks(members.len()),
@@ -87,7 +89,8 @@ impl Map {
 
     /// Returns the map with a new range that begins at `key`.
     pub(crate) fn split(&self, key: Key) -> Self {
-        let (mut map, shard) = (self.clone(), self.shard(key));
+        let mut map = self.clone();
+        let shard = self.shard(key);
         map.starts.insert(shard, key);
         map.table.insert(shard + 1, &self.members);
         map
@@ -105,7 +108,8 @@ impl Map {
     }
 
     pub(crate) fn shard(&self, key: Key) -> usize {
-        let (hash, n) = (self.hash(key), self.shards());
+        let hash = self.hash(key);
+        let n = self.shards();
         match self.config.scheme {
             Scheme::Modulo | Scheme::Buckets | Scheme::Chunks => wrapped(hash, n),
             Scheme::Slots => key_slot(key.as_str()).into(),
@@ -117,7 +121,8 @@ impl Map {
 
     /// Returns the servers of a key. A ring skips further virtual nodes of the same server.
     pub(crate) fn owners(&self, key: Key) -> Vec<NodeId> {
-        let (mut shard, n) = (self.shard(key), self.ring.len());
+        let mut shard = self.shard(key);
+        let n = self.ring.len();
         if n == 0 {
             return self.table.owners(shard).to_vec();
         }

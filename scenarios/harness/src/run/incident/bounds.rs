@@ -136,7 +136,8 @@ fn measurements(
     observed: &Observed,
     read_back: Option<Instant>,
 ) -> BTreeMap<&'static str, Amount> {
-    let (own, history) = (&outcome.measurements, &outcome.history);
+    let own = &outcome.measurements;
+    let history = &outcome.history;
     let has_operations = !history.operations.is_empty();
     let common = [
         ("unavailable", has_operations.then_some(Amount::Time(own.unavailable))),

@@ -145,7 +145,8 @@ impl Draw<'_> {
 
     /// The size of each group of nodes without names. Returns the names of all but the clients.
     fn nodes(&mut self) -> Vec<String> {
-        let (file, system) = (self.scenario.value(), self.system);
+        let file = self.scenario.value();
+        let system = self.system;
         let mut servers = Vec::new();
         let own = &file["systems"][system]["nodes"];
         let (path, groups) = if own.is_array() {

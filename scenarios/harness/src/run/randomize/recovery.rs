@@ -43,7 +43,8 @@ impl Draw<'_> {
 
     /// The drawn delays, then those with more and more values of the file, then a fast network.
     fn faster_delays(&self, drawn: &Scenario) -> Vec<Delays> {
-        let (slowest, own) = (Delays::of(&drawn.file), Delays::of(&self.scenario.file));
+        let slowest = Delays::of(&drawn.file);
+        let own = Delays::of(&self.scenario.file);
         let mut all = vec![slowest, Delays { message: own.message, ..slowest }];
         // A random `slow-disk` would replace the lasting one, and leave a fast disk behind.
         let kinds = drawn.file.chaos.iter().flat_map(|chaos| &chaos.kinds);
@@ -78,7 +79,8 @@ impl Draw<'_> {
 
     /// Sets the time for liveness properties: at least that of the file.
     fn allow(&mut self, need: Duration) {
-        let (until, duration) = (self.times.until, self.scenario.file.duration);
+        let until = self.times.until;
+        let duration = self.scenario.file.duration;
         let rest = Duration::nanos(duration.as_nanos().saturating_sub(until.as_nanos()));
         if rest == Duration::ZERO {
             return;
@@ -97,7 +99,8 @@ impl Draw<'_> {
     /// Keeps clients busy for the same share of a longer recovery. Otherwise one that is stuck
     /// would run out of operations before it has waited too long.
     fn stretch_workloads(&mut self, rest: Duration, within: Duration) {
-        let (file, recovery) = (&self.scenario.file, self.times.until);
+        let file = &self.scenario.file;
+        let recovery = self.times.until;
         // The final reads have a time of their own.
         if file.read_back().is_some() {
             return;

@@ -114,7 +114,8 @@ impl Draw<'_> {
             steps.push(step(cut + self.rng.between(1, lasts / 2), &command));
         }
         if parts.crashes {
-            let (healed, end) = (cut + lasts, begin + length - 1);
+            let healed = cut + lasts;
+            let end = begin + length - 1;
             steps.extend(self.crash_in_step().iter().map(|it| lasting(healed, end - healed, it)));
         }
         steps
@@ -123,7 +124,8 @@ impl Draw<'_> {
     /// A crash of the target while it handles a kind of message, which can tear its last write.
     fn crash_in_step(&mut self) -> Vec<Value> {
         let of = if self.is(67) { "process" } else { "machine" };
-        let (on, after) = (self.pick(self.entry.messages), if self.is(75) { 1 } else { 2 });
+        let on = self.pick(self.entry.messages);
+        let after = if self.is(75) { 1 } else { 2 };
         let crash = json!({ "node": "target", "of": of, "on": on, "after": after });
         let tears = of == "machine" && self.entry.survives.contains(&"torn-write") && self.is(50);
         let tear = tears.then(|| json!({ "torn-write": { "node": "target" } }));

@@ -198,7 +198,8 @@ impl Case<'_> {
                 Completion::Failed => "failed",
                 Completion::Unknown => "unknown",
             };
-            let (process, line) = (&transactions.processes[*at], transactions.lines[*at]);
+            let process = &transactions.processes[*at];
+            let line = transactions.lines[*at];
             format!(
                 "T{at} (process {process}, line {line}): {} -> {outcome}",
                 transactions.describe(*at)

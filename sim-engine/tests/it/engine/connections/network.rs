@@ -137,7 +137,8 @@ fn delayed_message_delays_later_ones() {
 
 #[test]
 fn full_queue_causes_retransmission() {
-    let (from, to_all) = (None, None);
+    let from = None;
+    let to_all = None;
     let limit = Bandwidth { from, to: to_all, bytes_per_second: 800, queue_bytes: Some(16) };
     let (outcome, lines) = connected(vec![
         inject(28, Fault::Bandwidth(limit)),
@@ -198,7 +199,8 @@ fn loss_does_not_change_later_delays() {
         ];
         lines(&Simulation::new(spec).run().1)
     };
-    let (baseline, lossy) = (run(1), run(1_000_000));
+    let baseline = run(1);
+    let lossy = run(1_000_000);
     assert_ne!(baseline[2], lossy[2]);
     assert_eq!(baseline[4], lossy[4], "{baseline:?} {lossy:?}");
 }

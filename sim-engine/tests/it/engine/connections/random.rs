@@ -50,7 +50,8 @@ fn any_acts(state: &mut u64) -> Vec<Act> {
 
 fn any_fault(state: &mut u64) -> Fault<Selector> {
     let some = |state: &mut u64| (next(state, 2) == 0).then(|| vec![whom(any_node(state).1)]);
-    let (from, to) = (some(state), some(state));
+    let from = some(state);
+    let to = some(state);
     let per_million = u32::try_from(next(state, 500_000)).unwrap();
     let one = vec![whom(any_node(state).1)];
     match next(state, 13) {
@@ -66,7 +67,8 @@ fn any_fault(state: &mut u64) -> Fault<Selector> {
             Fault::Corrupt(Corruption { from, to, per_million, mode })
         }
         6 => {
-            let (bytes_per_second, queue_bytes) = (200 + next(state, 3_000), Some(64));
+            let bytes_per_second = 200 + next(state, 3_000);
+            let queue_bytes = Some(64);
             Fault::Bandwidth(Bandwidth { from, to, bytes_per_second, queue_bytes })
         }
         7 => Fault::Crash(Crash { nodes: one, of: CrashOf::Machine }),
@@ -78,7 +80,9 @@ fn any_fault(state: &mut u64) -> Fault<Selector> {
 }
 
 fn any_directive(state: &mut u64) -> Action<Do> {
-    let (kind, from, to) = (None, None, None);
+    let kind = None;
+    let from = None;
+    let to = None;
     let count = Some(1 + u32::try_from(next(state, 4)).unwrap());
     match next(state, 5) {
         0 => Action::Direct(Direct { action: FilterAction::Hold, kind, from, to, count }),
@@ -180,7 +184,8 @@ impl LinkHistory {
             assert!(sent.starts_with(got), "over {dial:?} {got:?} received; transmitted: {sent:?}");
         }
         for dial in &self.closed {
-            let (sent, got) = (self.sent.get(dial), self.got.get(dial));
+            let sent = self.sent.get(dial);
+            let got = self.got.get(dial);
             assert_eq!(sent, got, "{dial:?} was closed before all messages arrived");
         }
         let all: Vec<_> = self.got.values().flatten().collect();
@@ -201,7 +206,8 @@ fn run(seed: u64) -> (sim_engine::Outcome, Trace) {
 fn links_keep_order_and_account_for_every_message() {
     let mut downs = BTreeMap::new();
     let mut lost = BTreeMap::new();
-    let (mut closed_with_bytes, mut got) = (0, 0);
+    let mut closed_with_bytes = 0;
+    let mut got = 0;
     for seed in 0..150 {
         let (outcome, trace) = run(seed);
         let counts = outcome.messages;
@@ -238,7 +244,8 @@ fn links_keep_order_and_account_for_every_message() {
 #[test]
 fn same_seed_gives_same_run() {
     for seed in 0..10 {
-        let ((one, _), (other, _)) = (run(seed), run(seed));
+        let (one, _) = run(seed);
+        let (other, _) = run(seed);
         assert_eq!(one, other);
     }
 }

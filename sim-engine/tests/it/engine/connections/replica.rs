@@ -253,7 +253,8 @@ fn digest_includes_messages_of_links() {
         let config = Settings { first, entries: 3 };
         Simulation::new(Spec::<Member>::new(1, config, node_list(2), Duration::secs(1))).run().0
     };
-    let (one, other) = (run(0), run(7));
+    let one = run(0);
+    let other = run(7);
     assert_eq!(one.messages, other.messages, "only the content differs");
     assert_ne!(one.digest, other.digest);
 }

@@ -9,12 +9,16 @@ use super::{connected, transmit};
 use crate::common::{at, crash, inject, partition, step, whom};
 
 fn direct(ms: u64, action: FilterAction, count: Option<u32>) -> Step<Do> {
-    let (kind, from, to) = (None, None, None);
+    let kind = None;
+    let from = None;
+    let to = None;
     step(Trigger::At(at(ms)), Action::Direct(Direct { action, kind, from, to, count }))
 }
 
 fn release(ms: u64, count: Option<u32>, drop: bool) -> Step<Do> {
-    let (kind, from, to) = (None, None, None);
+    let kind = None;
+    let from = None;
+    let to = None;
     step(Trigger::At(at(ms)), Action::Release(Release { kind, from, to, count, drop }))
 }
 
