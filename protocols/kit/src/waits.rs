@@ -1,5 +1,7 @@
 //! Waits that many protocols share.
 
+#![expect(clippy::needless_pass_by_value, reason = "callers collect nodes only for a caption")]
+
 use sim_engine::{NodeId, Wait, WaitKind};
 
 use crate::caption;

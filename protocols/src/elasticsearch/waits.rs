@@ -1,5 +1,7 @@
 //! What nodes wait for, with the options behind it, for the explanation of outages.
 
+#![expect(clippy::needless_pass_by_value, reason = "callers collect nodes only for a caption")]
+
 use sim_engine::{NodeId, Wait, WaitKind};
 
 use super::config::ElasticsearchConfig;

@@ -21,6 +21,7 @@ const ZOOKEEPER_SESSION_MIN: Duration = Duration::millis(18);
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, default)]
 #[non_exhaustive]
+#[expect(clippy::struct_excessive_bools, reason = "the options are independent")]
 pub struct KafkaConfig {
     /// What the nodes with the role `quorum` are. Default: `kraft`.
     pub(super) mode: Mode,

@@ -1,6 +1,8 @@
 //! What Sentinels and the nodes of a cluster wait for, for the explanation of outages. They do all
 //! their work in one tick, so each rule names the wait that it ends.
 
+#![expect(clippy::needless_pass_by_value, reason = "callers collect nodes only for a caption")]
+
 use sim_engine::{Caption, Duration, NodeId, Wait, WaitKind};
 
 use super::RedisConfig;

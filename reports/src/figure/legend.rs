@@ -143,13 +143,8 @@ fn marks(frame: &Frame<'_>, layout: &Layout) -> Vec<(LegendMark, String)> {
     let has_stored = |is_lost: bool| {
         layout.plots().flat_map(|plot| &plot.stored).any(|stored| stored.is_lost == is_lost)
     };
-    let is_paused = |paused: bool| {
-        layout
-            .plot
-            .node_faults
-            .iter()
-            .any(|node_fault| (node_fault.part == NodePart::Pause) == paused)
-    };
+    let faults = || layout.plot.node_faults.iter();
+    let is_paused = |paused: bool| faults().any(|fault| (fault.part == NodePart::Pause) == paused);
     let [settled, open] = words_of_entries(frame);
     let mut rows = layout.snapshots.iter().flat_map(|shot| &shot.rows);
     let has_commit_line = has_later_logs || rows.any(|row| row.commit_line.is_some());

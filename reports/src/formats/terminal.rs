@@ -138,10 +138,10 @@ impl Writer {
         let Some(setting) = &cause.setting else {
             return self.wrapped(&first, INDENT, &cause.clause);
         };
-        let clause = translate(&cause.clause);
+        let words = translate(&cause.clause);
         let room = (WIDTH - INDENT).saturating_sub(setting.len() + 2);
         let setting = self.paint(Style::Bold, setting);
-        if wrap_columns(&clause, room).len() == 1 && room > 0 {
+        if wrap_columns(&words, room).len() == 1 && room > 0 {
             self.line(&format!("{first}{}  {setting}", padded(&cause.clause, room)));
         } else {
             self.wrapped(&first, INDENT, &cause.clause);

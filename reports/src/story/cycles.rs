@@ -87,8 +87,8 @@ pub(crate) fn are_alike(one: &TraceEvent, two: &TraceEvent) -> bool {
 pub(crate) fn of(trace: &Trace, id: EventId) -> Option<(&TraceEvent, String)> {
     let is_fact = |event: &&TraceEvent| event.id == id && matches!(event.what, EventKind::Fact(_));
     let fact = trace.events.iter().find(is_fact)?;
-    let alike = trace.events.iter().filter(|other| other.id >= id && are_alike(fact, other));
+    let mut alike = trace.events.iter().filter(|other| other.id >= id && are_alike(fact, other));
     let count = alike.clone().count();
-    let last = words::moment(alike.last()?.at);
+    let last = words::moment(alike.next_back()?.at);
     (count >= COUNT_MIN).then(|| (fact, format!("This happens {count} times, last at {last}.")))
 }

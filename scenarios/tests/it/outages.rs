@@ -1,6 +1,7 @@
 //! The reasons of outages are checked by experiment: a wait shrinks with its setting.
 
 #![expect(clippy::unwrap_used, reason = "a test that cannot be set up must fail")]
+#![expect(clippy::float_arithmetic, reason = "lengths in JSON have fractions of milliseconds")]
 
 use std::ops::Range;
 

@@ -130,7 +130,9 @@ impl Words<'_> {
             Meaning::AboutMessages(name) | Meaning::AboutFacts(name) => self.rewrite(name),
             Meaning::Omits(kind) if kind.starts_with(char::is_uppercase) => self.rewrite(kind),
             Meaning::Columns(names) | Meaning::Tags(names) => {
-                names.iter_mut().for_each(|name| self.rewrite(name))
+                for name in names {
+                    self.rewrite(name);
+                }
             }
             Meaning::Decisive { caption: Some(caption) } => {
                 *caption = format!("{} {FILLER}", self.backwards(caption));

@@ -74,6 +74,7 @@ struct MessageInfo {
 
 /// The state of the network.
 #[derive(Clone, Debug)]
+#[expect(clippy::struct_excessive_bools, reason = "each one skips other checks of a message")]
 pub(crate) struct Network {
     /// The default link of the scenario.
     base: Link,

@@ -54,8 +54,8 @@ impl Findings {
             let is_red = routing.primary().is_none() && !routing.in_sync.is_empty();
             if is_red && asked().all(|it| it.is_answered) && routing.in_sync.iter().all(is_absent) {
                 io.out.explain_wait(|| {
-                    let stale = asked().filter_map(|inquiry| Some(inquiry.copy?.node));
-                    Some(waits::lack_of_copies(shard, routing.in_sync_nodes(), stale.collect()))
+                    let found = asked().filter_map(|inquiry| Some(inquiry.copy?.node));
+                    Some(waits::lack_of_copies(shard, routing.in_sync_nodes(), found.collect()))
                 });
             }
         }

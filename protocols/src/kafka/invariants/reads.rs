@@ -6,7 +6,7 @@ use sim_engine::{
 
 use super::{Delivery, Look, broker};
 use crate::kafka::config::Acks;
-use crate::kafka::disk::Log;
+use crate::kafka::disk::{Entry, Log};
 use crate::kafka::message::{Api, Receipt};
 use crate::kafka::topic::Partition;
 use crate::kafka::{KafkaConfig, KafkaNode};
@@ -87,7 +87,7 @@ impl ReadsMatchLog {
 /// Returns `true` if the records of the key before the end of the receipt lead to this reply.
 fn is_supported(reply: &Reply, receipt: &Receipt, log: &Log) -> bool {
     let records = (1..=receipt.end.offset).rev().filter_map(|index| log.entry(index));
-    let own = records.map(|entry| entry.payload()).filter(|own| own.key() == receipt.request.key());
+    let own = records.map(Entry::payload).filter(|own| own.key() == receipt.request.key());
     let mut latest_first = own.map(|record| record.operation);
     let appended = |operation| match operation {
         Operation::Append { value, .. } => Some(value),

@@ -30,7 +30,7 @@ impl Server {
                 cx,
                 Wait::new(WaitKind::Deadline, caption!("{node} waits for replies of a majority")),
             )),
-            _ => None,
+            Alarm::Heartbeat | Alarm::Transfer | Alarm::Retry | Alarm::GiveUp => None,
         }
     }
 

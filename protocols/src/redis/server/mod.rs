@@ -191,7 +191,8 @@ impl Server {
                 }
             }
             Message::Ping => {
-                if !self.postpone_handshake(link) {
+                let is_postponed = self.postpone_handshake(link);
+                if !is_postponed {
                     out.transmit(link, Message::Pong);
                 }
             }

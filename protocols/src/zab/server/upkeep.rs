@@ -66,9 +66,9 @@ impl Server {
         let silent = leader.learners.iter().filter(|(_, handler)| is_silent(handler));
         for learner in silent.map(|(id, _)| *id).collect::<Vec<_>>() {
             out.close(LinkId::accepted(learner, Port::Quorum));
-            let lost = leader.learners.remove(&learner);
+            let handler = leader.learners.remove(&learner);
             out.explain_wait(|| {
-                let silent = now.since(lost?.silent_since());
+                let silent = now.since(handler?.silent_since());
                 Some(waits::for_followers(cx.config(), learner, silent))
             });
             out.emit_now(Fact::LearnerLost { learner });

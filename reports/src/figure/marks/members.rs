@@ -34,7 +34,9 @@ fn rosters<'a>(scene: &Scene<'a>) -> Vec<Roster<'a>> {
             let known = rosters[0].sets.iter().position(|(other, _)| other == name);
             let place = known.unwrap_or(rosters[0].sets.len());
             if known.is_none() {
-                rosters.iter_mut().for_each(|roster| roster.sets.push((name, before)));
+                for roster in &mut rosters {
+                    roster.sets.push((name, before));
+                }
             }
             let mut next = Roster { at: event.at, ..rosters[rosters.len() - 1].clone() };
             let old = std::mem::replace(&mut next.sets[place].1, now);

@@ -50,11 +50,11 @@ fn shown<'s>(scene: &'s Scene<'_>, chosen: &Chosen) -> Vec<&'s Explained> {
 
 /// The parts that are large enough for a label. Each takes up the short ones that interrupt it.
 fn visible(explained: &Explained) -> Vec<Stretch<'_>> {
-    let least = explained.outage.length().as_nanos() / SHARE_DIVISOR;
+    let shortest = explained.outage.length().as_nanos() / SHARE_DIVISOR;
     let mut stretches: Vec<Stretch<'_>> = Vec::new();
-    for part in explained.parts.iter().filter(|part| part.span.nanos() >= least) {
+    for part in explained.parts.iter().filter(|part| part.span.nanos() >= shortest) {
         let is_near =
-            |last: &Stretch<'_>| part.span.from.since(last.span.to).as_nanos() < 2 * least;
+            |last: &Stretch<'_>| part.span.from.since(last.span.to).as_nanos() < 2 * shortest;
         match stretches.last_mut() {
             Some(last) if *last.reason == part.reason && is_near(last) => {
                 last.span.to = part.span.to;

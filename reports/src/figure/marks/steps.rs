@@ -79,8 +79,8 @@ fn note(frame: &Frame<'_>, step: &StoryStep) -> Option<Tag> {
 
 /// The best height of a number, and a lower one.
 fn heights(frame: &Frame<'_>, step: &StoryStep) -> (Px, Px) {
-    let nodes = [step.subject(frame.scene), step.node].into_iter().flatten();
-    let Some((node, y)) = nodes.filter_map(|node| Some((node, frame.lanes.y(node)?))).next() else {
+    let mut nodes = [step.subject(frame.scene), step.node].into_iter().flatten();
+    let Some((node, y)) = nodes.find_map(|node| Some((node, frame.lanes.y(node)?))) else {
         let y = network_height(frame, step);
         return (y, y + 225);
     };

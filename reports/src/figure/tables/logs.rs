@@ -99,12 +99,9 @@ pub(super) fn fill(
             parts.extend((!note.is_empty()).then(|| translate(&note).into_owned()));
             fragment(parts.join(", "))
         };
+        let name = words::name(&scene.trace.node_list, *id);
         SnapshotRow {
-            name: cut(
-                &words::name(&scene.trace.node_list, *id),
-                Font::OP,
-                Font::OP.scaled(NAME_MAX),
-            ),
+            name: cut(&name, Font::OP, Font::OP.scaled(NAME_MAX)),
             cells: row(log.as_deref().unwrap_or_default(), snapshot, &indices, shown),
             commit_line: scene.commit_line().and_then(|_| commit_line(log.as_deref()?, &indices)),
             note,

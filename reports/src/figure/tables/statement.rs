@@ -35,29 +35,7 @@ pub(super) fn sentence(
         let names = words::and_list(&words::names(&scene.trace.node_list, &holders));
         return format!("{} was committed and is lost on {names}.", lost.1);
     }
-    let Some(index) = shot.difference else {
-        let ends = shot.nodes.iter().filter_map(|(node, log)| {
-            let last = log.as_ref()?.last().map(|cell| cell.index);
-            Some(last.max(shot.snapshots.get(node).copied()).unwrap_or(0))
-        });
-        // Only entries in snapshots can be missing here: those in logs would be a difference.
-        let shortest = ends.clone().min().filter(|shortest| Some(*shortest) < ends.max());
-        if let Some(index) = shortest.filter(|_| gone.is_empty()) {
-            return format!("The {word} agree up to {}.", positions.words(index));
-        }
-        let is_empty = logs.iter().all(|log| log.is_empty()) && shot.snapshots.is_empty();
-        return match (gone.as_slice(), logs.len()) {
-            ([], 2..) if is_empty => format!("The {word} are empty."),
-            ([], 1) => format!("Only one of the {word} is available."),
-            ([], 2) => format!("Both {word} agree."),
-            ([], n) => format!("All {} {word} agree.", words::number(n)),
-            ([one], _) => {
-                let one = name_of_removed(scene, shot, one);
-                format!("{one} was never committed: no committed entry is lost.")
-            }
-            _ => format!("The {word} agree. None of the removed entries was committed."),
-        };
-    };
+    let Some(index) = shot.difference else { return agreement(scene, shot, &gone) };
     if is_tangled(&logs) {
         return format!("The {word} conflict from {} on.", positions.words(index));
     }
@@ -94,6 +72,34 @@ pub(super) fn sentence(
     });
     let parts = parts.collect::<Vec<_>>().join(", ");
     format!("{} differs: {parts}.", words::capital(&positions.words(index)))
+}
+
+/// The sentence about logs without a difference. `gone` are the entries that they have removed.
+fn agreement(scene: &Scene<'_>, shot: &Shot, gone: &[Entry]) -> String {
+    let logs = shot.logs();
+    let word = scene.trace.lexicon.cells.to_lowercase();
+    let positions = Positions::of(scene.trace);
+    let ends = shot.nodes.iter().filter_map(|(node, log)| {
+        let last = log.as_ref()?.last().map(|cell| cell.index);
+        Some(last.max(shot.snapshots.get(node).copied()).unwrap_or(0))
+    });
+    // Only entries in snapshots can be missing here: those in logs would be a difference.
+    let shortest = ends.clone().min().filter(|shortest| Some(*shortest) < ends.max());
+    if let Some(index) = shortest.filter(|_| gone.is_empty()) {
+        return format!("The {word} agree up to {}.", positions.words(index));
+    }
+    let is_empty = logs.iter().all(|log| log.is_empty()) && shot.snapshots.is_empty();
+    match (gone, logs.len()) {
+        ([], 2..) if is_empty => format!("The {word} are empty."),
+        ([], 1) => format!("Only one of the {word} is available."),
+        ([], 2) => format!("Both {word} agree."),
+        ([], n) => format!("All {} {word} agree.", words::number(n)),
+        ([one], _) => {
+            let one = name_of_removed(scene, shot, one);
+            format!("{one} was never committed: no committed entry is lost.")
+        }
+        _ => format!("The {word} agree. None of the removed entries was committed."),
+    }
 }
 
 /// The value of a removed entry, with its epoch if the logs have another entry with that value.

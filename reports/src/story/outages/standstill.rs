@@ -94,15 +94,13 @@ impl Found {
         Self { reason, until: Instant::NEVER }
     }
 
-    /// Replaces the reason of a part for as long as this one holds.
-    pub(super) fn parts(self, part: Part) -> Vec<Part> {
-        let until = self.until.clamp(part.span.from, part.span.to);
-        let own = Part { span: Window { to: until, ..part.span }, reason: self.reason };
+    /// The parts of an interval: this reason for as long as it holds, and then the rest.
+    pub(super) fn parts(self, span: Window) -> Vec<Part> {
+        let until = self.until.clamp(span.from, span.to);
+        let own = Part { span: Window { to: until, ..span }, reason: self.reason };
         let clause = "the client still waits for an attempt that a fault has stopped";
-        let rest = Part {
-            span: Window { from: until, ..part.span },
-            reason: Reason::new(Kind::Wait, clause),
-        };
+        let rest =
+            Part { span: Window { from: until, ..span }, reason: Reason::new(Kind::Wait, clause) };
         [own, rest].into_iter().filter(|part| part.span.nanos() > 0).collect()
     }
 }

@@ -53,7 +53,7 @@ pub(super) fn answer_for(
     let measured = measured.unwrap_or_default();
     let others = runs.draw(&measured, &exports, &mut drafts)?;
     let code = code(&runs.reports);
-    let stories = match runs.write(others, drafts) {
+    let stories = match runs.write(others, &drafts) {
         Ok(stories) => stories,
         Err(problem) if code == UNMET => return Ok(unwritten(&runs.reports, &problem)),
         Err(problem) => return Err(problem),

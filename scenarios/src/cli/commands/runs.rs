@@ -97,7 +97,7 @@ impl<'a> Runs<'a> {
     pub(super) fn write(
         &self,
         others: Files,
-        drafts: Drafts,
+        drafts: &Drafts,
     ) -> Result<Vec<Option<Story>>, Problem> {
         let stories = match &self.folder {
             Some(folder) => write_files(&self.reports, others, folder)?,

@@ -91,9 +91,9 @@ impl Member {
             _ if now.since(start) > timeout => {
                 if std::mem::take(&mut self.election.is_open) {
                     out.explain_wait(|| {
-                        let voters = self.conf().nodes().filter(|node| self.is_voter(cx, *node));
+                        let all = self.conf().nodes().filter(|node| self.is_voter(cx, *node));
                         let has_voted = |node| self.election.votes.contains(&node);
-                        Some(lack_of_voters(voters.collect(), has_voted))
+                        Some(lack_of_voters(all.collect(), has_voted))
                     });
                     ClusterFact::ElectionExpired { votes, masters, timeout }.emit(out);
                 }

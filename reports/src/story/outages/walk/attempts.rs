@@ -51,14 +51,13 @@ impl<'s, 'a> Walk<'s, 'a> {
         let is_set =
             |it: &TraceEvent| matches!(it.what, EventKind::TimerSet { timer, .. } if timer == name);
         let begin = self.last_of(node, since, fired.id, is_set);
-        let (kind, reason) = match waits(self.scene, fired).find(|wait| wait.length.is_none()) {
-            Some(wait) => (wait.kind, Reason::declared(self.scene, node, wait)),
-            None => {
-                let owner = words::name(&self.scene.trace.node_list, node);
-                let clause = format!("{owner} waits for its {name} timer");
-                (WaitKind::Pause, Reason::new(Kind::Unknown, clause))
-            }
+        let declared = waits(self.scene, fired).find(|wait| wait.length.is_none());
+        let kind = declared.map_or(WaitKind::Pause, |wait| wait.kind);
+        let unknown = || {
+            let owner = words::name(&self.scene.trace.node_list, node);
+            Reason::new(Kind::Unknown, format!("{owner} waits for its {name} timer"))
         };
+        let reason = declared.map_or_else(unknown, |wait| Reason::declared(self.scene, node, wait));
         if kind == WaitKind::Deadline {
             self.claim(since, reason);
             return begin;
@@ -101,7 +100,7 @@ impl<'s, 'a> Walk<'s, 'a> {
         }
         if let Some(change) = change {
             self.claim(change.event.at, reason);
-            return self.leave_for(change);
+            return Some(self.leave_for(change));
         }
         // What has happened after the outage does not count.
         let first = Repeats { count: 0, last_since: since };
@@ -132,7 +131,7 @@ impl<'s, 'a> Walk<'s, 'a> {
         interval.begin
     }
 
-    pub(super) fn leave_for(&mut self, change: Change<'a>) -> Option<&'a TraceEvent> {
+    pub(super) fn leave_for(&mut self, change: Change<'a>) -> &'a TraceEvent {
         self.give_back(change.event.at);
         let hops = std::mem::take(&mut self.leg.hops);
         self.begin_leg(change.event.at);
@@ -143,7 +142,7 @@ impl<'s, 'a> Walk<'s, 'a> {
         if ended_rule(self.scene, change.event).is_none() {
             self.passed.insert(change.event.id);
         }
-        Some(change.event)
+        change.event
     }
 
     /// The last change since the begin of an interval that the attempt after it may have needed.

@@ -132,7 +132,7 @@ impl<'s, 'a> Walk<'s, 'a> {
             let is_open = part.reason == Reason::failing();
             let found = is_open.then(|| standstill::reason_in(&self, part.span, self.outage));
             match found.flatten() {
-                Some(found) => found.parts(part),
+                Some(found) => found.parts(part.span),
                 None => vec![part],
             }
         };
@@ -169,13 +169,11 @@ impl<'s, 'a> Walk<'s, 'a> {
             }
             _ => {
                 let cause = *self.scene.causes.get(&event.cause?).filter(|it| it.id < event.id)?;
-                match cause.node.filter(|sender| *sender != node) {
-                    Some(from) => self.on_hop(Hop { from, to: node }, cause, event),
-                    None => {
-                        self.on_own_cause(node, cause, event);
-                        Some(cause)
-                    }
+                if let Some(from) = cause.node.filter(|sender| *sender != node) {
+                    return Some(self.on_hop(Hop { from, to: node }, cause, event));
                 }
+                self.on_own_cause(node, cause, event);
+                Some(cause)
             }
         }
     }
@@ -271,12 +269,7 @@ impl<'s, 'a> Walk<'s, 'a> {
         self.claim(from, Reason::work());
     }
 
-    fn on_hop(
-        &mut self,
-        hop: Hop,
-        sent: &'a TraceEvent,
-        arrival: &TraceEvent,
-    ) -> Option<&'a TraceEvent> {
+    fn on_hop(&mut self, hop: Hop, sent: &'a TraceEvent, arrival: &TraceEvent) -> &'a TraceEvent {
         let span = Window { from: sent.at, to: arrival.at };
         if !self.leg.hops.contains(&hop) {
             self.leg.hops.push(hop);
@@ -299,7 +292,7 @@ impl<'s, 'a> Walk<'s, 'a> {
             }
         }
         self.claim(span.from, Reason::work());
-        Some(sent)
+        sent
     }
 
     /// A connection delivers in order, so a message waits for an earlier one that was lost in a
