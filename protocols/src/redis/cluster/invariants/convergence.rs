@@ -74,7 +74,7 @@ impl Condition for ViewsConverge {
                 let parts = || slots.ranges().flat_map(|range| conf.map.parts(range));
                 let agreed = parts().filter(|(_, owner)| *owner == Some(*id));
                 if conf.slot_count(*id) > agreed.map(|(part, _)| part.len()).sum() {
-                    let surplus = conf.map.slots(*id).filter(|slot| !slots.contains(slot));
+                    let surplus = conf.map.slots(*id).without(&slots);
                     let is_imported =
                         surplus.ranges().flatten().all(|slot| conf.is_importing(slot));
                     findings.extend([wrong("slots").exempt_if(is_imported, IMPORTING)]);

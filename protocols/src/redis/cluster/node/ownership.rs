@@ -56,7 +56,9 @@ impl Member {
         let newer = self.conf().newer_owner(&self.contested(claim));
         if let Some(about) = newer.filter(|owner| *owner != from) {
             let mut newer = self.conf().claim(about);
-            newer.slots = newer.slots.filter(|slot| self.unclaimed.owner(slot).is_none());
+            newer.slots = newer
+                .slots
+                .filter(self.unclaimed.edges(), |slot| self.unclaimed.owner(slot).is_none());
             ClusterFact::UpdateSent { to: from, about }.emit(out);
             self.send(from, Message::Update(newer), out);
         }
@@ -87,9 +89,11 @@ impl Member {
             // A slot that its owner no longer claims stays assigned: a gap would stop the cluster.
             let before = conf.map.slots(owner);
             self.unclaimed.assign(&before, None);
-            self.unclaimed.assign(&before.filter(|slot| !claim.slots.contains(slot)), Some(owner));
+            self.unclaimed.assign(&before.without(&claim.slots), Some(owner));
         }
-        let won = claim.slots.filter(|slot| {
+        let open = conf.open.keys().flat_map(|slot| [*slot, slot + 1]);
+        let edges = conf.map.edges().chain(self.unclaimed.edges()).chain(open);
+        let won = claim.slots.filter(edges, |slot| {
             // The greater epoch wins, so the order in which claims arrive does not matter.
             let is_weaker =
                 |old| conf.config_epoch(old) < claim.epoch || self.unclaimed.owner(slot).is_some();
@@ -97,7 +101,7 @@ impl Member {
             !conf.is_importing(slot)
                 && conf.map.owner(slot).is_none_or(|old| old != owner && is_weaker(old))
         });
-        let lost = won.filter(|slot| self.claim.slots.contains(slot));
+        let lost = won.within(&self.claim.slots);
         if won.len() > 0 {
             ClusterFact::SlotOwner { slots: won.clone(), owner, epoch: claim.epoch }.emit(out);
             self.edit(&Edit::Assign(won, Some(owner)));

@@ -66,9 +66,38 @@ impl Slots {
         self.ranges().any(|range| range.contains(&slot))
     }
 
-    /// Returns the slots that meet a condition.
-    pub(crate) fn filter(&self, keeps: impl Fn(u16) -> bool) -> Self {
-        self.ranges().flatten().filter(|slot| keeps(*slot)).map(|slot| slot..slot + 1).collect()
+    /// The first slot of each range, and the one after it.
+    fn edges(&self) -> impl Iterator<Item = u16> {
+        self.ranges().flat_map(|range| [range.start, range.end])
+    }
+
+    /// Returns the slots that meet a condition, which can change only at these edges. So it is
+    /// tested once for each piece, instead of 16,384 times.
+    pub(crate) fn filter(
+        &self,
+        edges: impl Iterator<Item = u16>,
+        keeps: impl Fn(u16) -> bool,
+    ) -> Self {
+        let mut edges: Vec<u16> = edges.collect();
+        edges.sort_unstable();
+        let mut pieces = Vec::new();
+        for Range { mut start, end } in self.ranges() {
+            while start < end {
+                let next = edges.get(edges.partition_point(|edge| *edge <= start));
+                let piece = start..next.map_or(end, |edge| end.min(*edge));
+                start = piece.end;
+                pieces.extend(keeps(piece.start).then_some(piece));
+            }
+        }
+        pieces.into_iter().collect()
+    }
+
+    pub(crate) fn without(&self, others: &Self) -> Self {
+        self.filter(others.edges(), |slot| !others.contains(slot))
+    }
+
+    pub(crate) fn within(&self, others: &Self) -> Self {
+        self.filter(others.edges(), |slot| others.contains(slot))
     }
 }
 
@@ -130,6 +159,11 @@ impl SlotMap {
         self.0[self.position(slot)].1
     }
 
+    /// The slots at which the owner changes.
+    pub(crate) fn edges(&self) -> impl Iterator<Item = u16> {
+        self.0.iter().map(|(first, _)| *first)
+    }
+
     /// Divides a range by owners.
     pub(crate) fn parts(
         &self,
@@ -160,5 +194,25 @@ impl SlotMap {
             self.0.splice(from..=to, [(range.start, owner)].into_iter().chain(rest));
         }
         self.0.dedup_by_key(|(_, owner)| *owner);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn pieces_give_the_same_slots_as_a_test_of_each() {
+        let slots = |text: &str| Slots::try_from(text.to_owned()).unwrap();
+        let own = slots("9000-16383,0-99,101");
+        for others in ["0", "16383", "50-9000", "101,99,9001-9002", "0-16383", "100"].map(slots) {
+            let each = |is_wanted: bool| -> Slots {
+                let all = own.ranges().flatten();
+                let wanted = all.filter(|slot| others.contains(*slot) == is_wanted);
+                wanted.map(|slot| slot..slot + 1).collect()
+            };
+            assert_eq!(own.within(&others), each(true));
+            assert_eq!(own.without(&others), each(false));
+        }
     }
 }
