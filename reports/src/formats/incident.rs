@@ -37,8 +37,10 @@ pub(super) struct Line {
 pub(super) fn lines(report: &Report, story: &Story, is_incident: bool) -> Vec<Line> {
     let mut lines = if is_incident {
         let mut lines = further_faults(report, story);
-        // Faults come first, and other events take the room that they leave.
-        let room = most(report, FURTHER_MAX.min(LINES_MAX.saturating_sub(lines.len())));
+        // Faults come first, and other events take the room that they leave. Among many faults,
+        // the reasons of the longest outage need a part of it.
+        let taken = lines.len() + usize::from(super::clients::is_brief(report));
+        let room = most(report, FURTHER_MAX.min(LINES_MAX.saturating_sub(taken)));
         lines.extend(further_events(report, story, room));
         lines.extend(further_replies(report, story));
         lines
