@@ -152,7 +152,6 @@ interface EngineAnswer {
   scenario: string;
   file: string;
   isIdle: boolean;
-  /** What the changes have done, in one sentence. */
   difference: string;
   shortened: Shortened[];
   /** The answer to `digest`. */

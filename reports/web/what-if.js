@@ -25,8 +25,7 @@ class WhatIf {
     this.isAvailable = runs.every(({ data }) => data.scenario);
     this.hint = runs[0].data.clients.length ? WORDS.whatIf.hint : WORDS.whatIf.hintWithoutRequests;
     this.added.append(this.hint);
-    this.skips.addEventListener("change", () =>
-      this.change(this.faults, player.time, this.skips.checked));
+    this.skips.addEventListener("change", () => this.change(this.faults, player.time, this.skips.checked));
   }
 
   /** The run of the page that the next change applies to. */
@@ -96,8 +95,7 @@ class WhatIf {
 
   /** @param {unknown} error */
   report(error) {
-    const { message } = /** @type {Error} */ (error);
-    this.player.notice.textContent = fill(WORDS.whatIf.failed, message);
+    this.player.notice.textContent = fill(WORDS.whatIf.failed, /** @type {Error} */ (error).message);
   }
 
   /** @param {Fault[]} faults @param {number} base @param {boolean} skipsLaterSteps */

@@ -198,6 +198,7 @@ test("the keyboard adds and removes a fault; both futures have the same past", a
   const pasts = await page.evaluate(() =>
     player.views.map(({ run }) => run.times.filter((time) => time < whatIf.faults[0].at)));
   assert.deepEqual(pasts[0], pasts[1]);
+  assert.match(await page.textContent("#difference"), /^\S.+\.$/);
   await page.press("#added button", "Enter");
   await waitForFaults(0);
   assert.equal((await digests()).length, 1);

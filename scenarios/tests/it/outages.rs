@@ -136,6 +136,18 @@ fn elections_that_a_fault_dooms_count_for_the_fault() {
 }
 
 #[test]
+fn a_late_message_is_no_work_if_several_faults_overlap_it() {
+    let stall = json!([
+        { "at": "2s", "do": { "delay": { "takes": "60ms" } }, "lasts": "1s" },
+        { "at": "2s", "do": { "loss": { "rate": "0.1%" } }, "lasts": "5ms",
+          "repeat": { "every": "50ms", "times": 20 } },
+    ]);
+    let outages = Outages::of("kafka-chaos", &scripted(&stall, None), 0..2);
+    let work = outages.share(|part| part["kind"] == "work");
+    assert!(work < 0.2, "{:?}", outages.0);
+}
+
+#[test]
 fn an_outage_without_an_end_names_the_voters_that_are_found() {
     let steps = json!([{ "at": "2s", "do": { "crash": { "nodes": ["n1", "n2", "n3"] } } }]);
     for scenario in ["raft-chaos", "zab-chaos", "es-chaos"] {

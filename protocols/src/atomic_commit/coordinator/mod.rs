@@ -238,7 +238,7 @@ impl Coordinator {
             return self.hand_over(cx, txn, out);
         }
         match (config.phases, config.presumption) {
-            // A transaction without a record is presumed aborted, so a crash may erase this one.
+            // No record: what a crash makes the coordinator forget is presumed aborted.
             (Phases::Two, Presumption::Abort) => {}
             // A restart would abort a logged transaction although the client may have got the reply
             // that it committed. Nothing has to be recovered, so no record is needed.

@@ -165,7 +165,7 @@ impl Sentinel {
         if is_free && self.current_epoch <= epoch || accepts_old {
             (self.vote, self.leader_epoch) = (Some(candidate), epoch);
             assert!(self.leader_epoch <= self.current_epoch, "a vote is for a known epoch");
-            // The reply waits for this write, so a restart cannot free the vote.
+            // The reply waits for this write: a restart frees the vote only if the write fails.
             if !cx.mutant(FORGET_VOTE) {
                 self.save(out);
             }

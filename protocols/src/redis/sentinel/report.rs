@@ -118,8 +118,8 @@ impl Sentinel {
     fn check_master(&mut self, cx: &Cx<'_>, node: NodeId, follows: NodeId, out: &mut Out) {
         let now = cx.local_now();
         let master = self.master.node;
-        let delay = cx.config().sentinel.failover_timeout;
         // The delay is that of a whole failover: its leader may be moving the replicas one by one.
+        let delay = cx.config().sentinel.failover_timeout;
         if follows == master || !self.is_master_sane(now) {
             return;
         }

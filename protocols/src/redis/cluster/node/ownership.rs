@@ -94,7 +94,7 @@ impl Member {
         let open = conf.open.keys().flat_map(|slot| [*slot, slot + 1]);
         let edges = conf.map.edges().chain(self.unclaimed.edges()).chain(open);
         let won = claim.slots.filter(edges, |slot| {
-            // The greater epoch wins, so the order in which claims arrive does not matter.
+            // The greater epoch wins. A slot that its owner no longer claims goes to any claim.
             let is_weaker =
                 |old| conf.config_epoch(old) < claim.epoch || self.unclaimed.owner(slot).is_some();
             // An import is left to the administrator, who ends it with `SETSLOT`.

@@ -47,7 +47,7 @@ impl<'s, 'a> Walk<'s, 'a> {
         // A paused node acts on its timers when it resumes.
         let is_resumed =
             |it: &Hindrance<'_>| it.affects(node, NodePart::Pause) && it.to == fired.at;
-        self.blame(Window { from: since, to: fired.at }, is_resumed, Reason::work());
+        self.blame(Window { from: since, to: fired.at }, is_resumed, &Reason::work());
         let is_set =
             |it: &TraceEvent| matches!(it.what, EventKind::TimerSet { timer, .. } if timer == name);
         let begin = self.last_of(node, since, fired.id, is_set);

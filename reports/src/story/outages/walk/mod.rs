@@ -2,6 +2,7 @@
 
 mod attempts;
 
+use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
 use sim_engine::{Duration, EventId, EventKind, Instant, NodeId, NodePart, Outage, TraceEvent};
@@ -204,7 +205,9 @@ impl<'s, 'a> Walk<'s, 'a> {
         let stops = |fault: &Hindrance<'_>| fault.stops(hop) || fault.stops(hop.back());
         let delays = |fault: &Hindrance<'_>| fault.may_delay(hop) || fault.may_delay(hop.back());
         if span.nanos() > 2 * self.landmarks.transit_max {
-            let _ = self.blame(span, stops, pause.clone()) || self.blame(span, delays, pause);
+            self.blame(span, stops, &pause);
+            self.blame(Window { to: self.now.min(span.to), ..span }, delays, &pause);
+            self.blame_earlier_loss(hop, span, pause);
         }
         self.claim(span.from, Reason::work());
     }
@@ -238,23 +241,19 @@ impl<'s, 'a> Walk<'s, 'a> {
         })
     }
 
-    /// Gives the latest fault that fits its share of an interval. `after` is the reason for the
-    /// time after its end. Returns `false` if there is none.
-    fn blame(
-        &mut self,
-        span: Window,
-        fits: impl Fn(&Hindrance<'_>) -> bool,
-        after: Reason,
-    ) -> bool {
-        let overlapping =
-            self.landmarks.hindrances.iter().filter(|it| it.overlaps(span.from, span.to));
-        let Some(fault) = overlapping.filter(|it| fits(it)).max_by_key(|it| it.to.min(span.to))
-        else {
-            return false;
-        };
-        self.claim(fault.to, after);
-        self.claim(fault.from.max(span.from), fault.reason.clone());
-        true
+    /// Gives the faults that fit their shares of an interval, the latest one first. `after` is the
+    /// reason for the time after the end of each. The time before the first one stays open.
+    fn blame(&mut self, span: Window, fits: impl Fn(&Hindrance<'_>) -> bool, after: &Reason) {
+        let mut until = span.to;
+        while until > span.from {
+            let faults = self.landmarks.hindrances.iter();
+            let fitting = faults.filter(|fault| fault.overlaps(span.from, until) && fits(fault));
+            let latest = fitting.max_by_key(|fault| (fault.to.min(until), Reverse(fault.from)));
+            let Some(fault) = latest else { return };
+            until = fault.from.max(span.from);
+            self.claim(fault.to, after.clone());
+            self.claim(until, fault.reason.clone());
+        }
     }
 
     fn on_disk(&mut self, node: NodeId, from: Instant, to: Instant) {
@@ -264,7 +263,7 @@ impl<'s, 'a> Walk<'s, 'a> {
             };
             let name = words::name(&self.scene.trace.node_list, node);
             let rest = Reason::new(Kind::Fault, format!("{name} completes a slow sync"));
-            self.blame(Window { from, to }, slows, rest);
+            self.blame(Window { from, to }, slows, &rest);
         }
         self.claim(from, Reason::work());
     }
@@ -282,10 +281,11 @@ impl<'s, 'a> Walk<'s, 'a> {
             let change = self.latest_change(hop.to, span).filter(|it| it.is_new_leader);
             let cut = change.filter(|_| !matches!(arrival.what, EventKind::Delivered { .. }));
             let span = Window { from: cut.map_or(span.from, |it| it.event.at), ..span };
-            let _ = self.blame(span, |fault| fault.stops(hop), late.clone())
-                || self.blame(span, |fault| fault.may_delay(hop), late.clone())
-                || self.blame(span, |fault| fault.stops(hop.back()), late.clone())
-                || self.blame_earlier_loss(hop, span, late);
+            let rest = |walk: &Self| Window { to: walk.now.min(span.to), ..span };
+            self.blame(span, |fault| fault.stops(hop), &late);
+            self.blame(rest(self), |fault| fault.may_delay(hop), &late);
+            self.blame(rest(self), |fault| fault.stops(hop.back()), &late);
+            self.blame_earlier_loss(hop, span, late);
             if let Some(change) = cut {
                 self.claim(span.from, Reason::work());
                 return self.leave_for(change);
@@ -297,7 +297,10 @@ impl<'s, 'a> Walk<'s, 'a> {
 
     /// A connection delivers in order, so a message waits for an earlier one that was lost in a
     /// fault, and is repeated only after that has ended.
-    fn blame_earlier_loss(&mut self, hop: Hop, span: Window, late: Reason) -> bool {
+    fn blame_earlier_loss(&mut self, hop: Hop, span: Window, late: Reason) {
+        if self.now.since(span.from).as_nanos() <= self.landmarks.transit_max {
+            return;
+        }
         let mut faults = self.landmarks.hindrances.iter();
         let is_behind = faults.any(|fault| {
             let is_recent = fault.to <= span.from && span.from.since(fault.to) < RESEND_MAX;
@@ -306,7 +309,6 @@ impl<'s, 'a> Walk<'s, 'a> {
         if is_behind {
             self.claim(span.from, late);
         }
-        is_behind
     }
 }
 

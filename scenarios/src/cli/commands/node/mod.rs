@@ -76,7 +76,8 @@ pub(crate) struct NodeArguments {
     /// Number of keys in use at a time [default: 3, for transactions 4]
     #[arg(long, value_name = "N", value_parser = value_parser!(u32).range(1..=999))]
     key_count: Option<u32>,
-    /// Writes after which a key is replaced [default: 16; 200 for the first log of kafka]
+    /// Writes after which a key is replaced [default: 16 for transactions and kafka; 200 for the
+    /// first log of kafka]
     #[arg(long, value_name = "N", value_parser = value_parser!(u32).range(1..))]
     max_writes_per_key: Option<u32>,
     /// Limit of the reads and writes in a transaction, which never has more than 4
