@@ -91,7 +91,9 @@ impl Invariant<RedisNode> for BoundedLag {
         let now = look.machine(look.node).time_of_day;
         let connected = server.replicas().iter();
         let contacts = connected.filter_map(|replica| activity.contacts.get(&replica.node()));
-        let recent = contacts.filter(|contact| now.since(**contact) <= limit);
+        // On a slow CPU, the next count waits behind earlier input.
+        let backlog = machine.waiting_since().map_or(Duration::ZERO, |at| look.at.since(at));
+        let recent = contacts.filter(|contact| now.since(**contact) <= limit + backlog);
         let needed = usize::try_from(config.min_replicas_to_write).unwrap_or(usize::MAX);
         if recent.count() >= needed {
             return Ok(());
