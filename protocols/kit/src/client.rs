@@ -93,6 +93,9 @@ impl<S: Service> Client<S> {
 
     pub(super) fn wait(&self, cx: &Cx<'_, S>, timer: S::Timer) -> Option<Wait> {
         let for_reply = || match self.router.addressee() {
+            _ if self.router.is_refused() => {
+                Wait::new(WaitKind::Attempt, crate::wait_to_retry().what)
+            }
             Some(server) => crate::wait_for_reply(server),
             None => Wait::new(WaitKind::Attempt, crate::caption!("{node} waits for a reply")),
         };

@@ -50,6 +50,11 @@ pub trait Router<S: Service>: Data {
         None
     }
 
+    /// Returns `true` if that server has replied without a result, so that no reply is to come.
+    fn is_refused(&self) -> bool {
+        false
+    }
+
     /// Returns what the client has waited for when a timer fires. Without an answer, the timers of
     /// the kit have waits of their own.
     fn wait(&self, _cx: &Cx<'_, S>, _timer: S::Timer) -> Option<sim_engine::Wait> {
@@ -75,6 +80,8 @@ pub struct Servers {
     preferred: Option<u64>,
     /// Remaining redirects until the next timeout.
     redirects: u8,
+    /// Whether the server of the last request has replied that it is not responsible.
+    is_refused: bool,
 }
 
 impl Servers {
@@ -82,7 +89,7 @@ impl Servers {
     pub fn new(servers: Vec<NodeId>, contact: Option<NodeId>, keeps_contact: bool) -> Self {
         let target = contact.and_then(|id| position(&servers, id)).unwrap_or(0);
         let preferred = keeps_contact.then_some(target);
-        Self { all: servers, target, preferred, redirects: REDIRECTS_MAX }
+        Self { all: servers, target, preferred, redirects: REDIRECTS_MAX, is_refused: false }
     }
 
     /// The server for the next request; `None` if there are no servers.
@@ -136,6 +143,7 @@ where
     }
 
     fn send(&mut self, _: &mut Cx<'_, S>, pending: &Pending, out: &mut Out<S>) {
+        self.is_refused = false;
         if let Some(server) = self.target() {
             out.send(server, S::Message::request(pending.request));
         }
@@ -147,6 +155,10 @@ where
 
     fn addressee(&self) -> Option<NodeId> {
         self.target()
+    }
+
+    fn is_refused(&self) -> bool {
+        self.is_refused
     }
 
     fn on_event(
@@ -166,7 +178,10 @@ where
                 Answer::Refused(why) => Next::Finish(Ending::Failed(why)),
                 Answer::Unknown(why) => Next::Finish(Ending::Unknown(why)),
                 Answer::Redirect(Some(server)) if self.redirect(from, server) => Next::Send,
-                Answer::Redirect(_) => Next::Wait,
+                Answer::Redirect(_) => {
+                    self.is_refused |= self.target() == Some(from);
+                    Next::Wait
+                }
             },
             Some(_) | None => Next::Wait,
         }

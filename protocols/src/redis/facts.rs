@@ -119,7 +119,7 @@ pub enum Fact {
         name = "full-resync",
         topics = SYNC,
         weight = 80,
-        caption = "{node} sends {to} a snapshot of all data: {why}."
+        caption = "{node} decides to send {to} a snapshot of all data: {why}."
     )]
     FullResync {
         /// The replica.

@@ -91,6 +91,10 @@ pub(super) fn all(report: &Report) -> Vec<Obstacle<'_>> {
         let Some(repair) = faults.last().filter(|_| have_ended) else { return Vec::new() };
         let mut obstacles = between(report, repair.at, Instant::NEVER);
         obstacles.retain(|obstacle| obstacle.count >= REPEATS_MIN && !obstacle.is_lack);
+        for earlier in between(report, faults[0].at, repair.at) {
+            let same = obstacles.iter_mut().filter(|own| own.template == earlier.template);
+            same.for_each(|own| own.first_at = earlier.first_at);
+        }
         return obstacles;
     };
     // Nodes that are starting are not blocked.

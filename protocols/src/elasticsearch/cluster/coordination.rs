@@ -143,7 +143,9 @@ impl Coordination {
                     self.peers.contains_key(&voter.node) && Voter::of(nodes, voter.node) == *voter
                 };
                 let lacks = |voters: &&Vec<Voter>| {
-                    voters.iter().filter(|voter| is_found(voter)).count() * 2 <= voters.len()
+                    let found = voters.iter().filter(|voter| is_found(voter)).count();
+                    // A wiped node knows no voters.
+                    !voters.is_empty() && found * 2 <= voters.len()
                 };
                 let voters = [&state.voters, &state.committed_voters].into_iter().find(lacks)?;
                 let has = |node| voters.iter().any(|voter| voter.node == node && is_found(voter));

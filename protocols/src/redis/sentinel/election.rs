@@ -54,7 +54,10 @@ impl Sentinel {
         let is_odown = suspect.is_some() && agree >= quorum;
         // Until then the others may only be late.
         let is_overdue = |since| cx.local_now().since(since) > ANSWER_VALIDITY;
-        if !is_odown && self.master.down_since.is_some_and(is_overdue) {
+        if !is_odown
+            && self.failover.phase == Phase::None
+            && self.master.down_since.is_some_and(is_overdue)
+        {
             out.explain(|| Obstacle::NoQuorum.meaning(cx.config()));
             out.explain_wait(|| {
                 let found = self.sentinels_that(|peer| peer.says_down);

@@ -203,6 +203,9 @@ fn indices(shot: &Shot, replaced: &BTreeSet<u64>, fit: usize) -> Vec<Option<u64>
     shown
 }
 
+/// No protocol shortens the view of a log to fewer cells.
+const VIEW_CELLS_MIN: usize = 6;
+
 /// The cells of a log, up to its last entry.
 fn row(
     log: &[Cell],
@@ -221,6 +224,10 @@ fn row(
             (None, _) => SnapshotCell::Gap,
             (Some(_), Some(cell)) => shown(cell),
             (Some(index), None) if *index <= snapshot => SnapshotCell::InSnapshot,
+            // A long log shows only its end.
+            (Some(index), None) if log.len() >= VIEW_CELLS_MIN && *index < log[1].index => {
+                SnapshotCell::Gap
+            }
             (Some(_), None) => SnapshotCell::Missing,
         });
         previous = index.unwrap_or(previous);

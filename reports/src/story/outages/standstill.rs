@@ -32,7 +32,7 @@ pub(super) fn explain_end(walk: &mut Walk<'_, '_>) {
             walk.claim(lack.from, reason.clone());
         }
     }
-    walk.claim(first.at, reason.clone());
+    let reason = claim_since(walk, reason, first);
     let (reason, first) = earlier_lacks(walk, reason, first);
     // A node reports its lack some time after the wait that has revealed it.
     let changes = walk.landmarks.changes.iter().rev().map(|change| change.event);
@@ -43,6 +43,26 @@ pub(super) fn explain_end(walk: &mut Walk<'_, '_>) {
     let begin = rule.unwrap_or(first);
     walk.claim(begin.at, reason);
     walk.follow(Some(begin));
+}
+
+/// Gives the time since a step to a reason. If another node has lacked the same first, the time
+/// until the last one reports it has the words of the first. Returns the earliest reason.
+fn claim_since<'a>(walk: &mut Walk<'_, 'a>, last: Reason, first: &'a TraceEvent) -> Reason {
+    let scene = walk.scene;
+    let lacks = |event| {
+        obstacles_of(scene, event).filter(|found| found.is_lack()).map(|lack| lack.reason(scene))
+    };
+    let mut later = scene.events_between(first.at, walk.rest().to);
+    let reported = later.find(|event| lacks(*event).any(|lack| lack == last));
+    let earliest = match (reported, lacks(first).next()) {
+        (Some(reported), Some(lack)) if reported.node != first.node => {
+            walk.claim(reported.at, last);
+            lack
+        }
+        _ => last,
+    };
+    walk.claim(first.at, earliest.clone());
+    earliest
 }
 
 /// Gives the time before a step the other things that its node has lacked. Returns the first.
