@@ -3,6 +3,7 @@
 //! It iterates, compares and hashes like a B-tree, and compiles to far less code. Insertion and
 //! removal are linear, so a map that grows with the keys or operations of a run stays a B-tree.
 
+use std::cmp::Ordering;
 use std::fmt;
 
 /// A map that is sorted by key.
@@ -56,7 +57,12 @@ impl<K, V> VecMap<K, V> {
 impl<K: Ord, V> VecMap<K, V> {
     /// The index of `key`, or the index at which to insert it.
     fn index_of(&self, key: &K) -> Result<usize, usize> {
-        self.0.binary_search_by(|(known, _)| known.cmp(key))
+        // Keys that arrive in order are at the end.
+        match self.0.last().map(|(last, _)| last.cmp(key)) {
+            None | Some(Ordering::Less) => Err(self.0.len()),
+            Some(Ordering::Equal) => Ok(self.0.len() - 1),
+            Some(Ordering::Greater) => self.0.binary_search_by(|(known, _)| known.cmp(key)),
+        }
     }
 
     pub(crate) fn contains_key(&self, key: &K) -> bool {

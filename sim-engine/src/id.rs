@@ -8,16 +8,19 @@ pub struct NodeId(u16);
 
 impl NodeId {
     /// Returns the node with this index.
+    #[inline]
     pub const fn new(index: u16) -> Self {
         Self(index)
     }
 
     /// Returns the index as `usize`.
+    #[inline]
     pub fn index(self) -> usize {
         usize::from(self.0)
     }
 
     /// Returns the index as `u16`.
+    #[inline]
     pub const fn number(self) -> u16 {
         self.0
     }

@@ -36,6 +36,9 @@ pub(super) fn subtitle(frame: &Frame<'_>, layout: &Layout) -> Vec<String> {
     if frame.scene.trace.forgotten > 0 {
         sentences.push("The beginning was not recorded.".to_owned());
     }
+    if frame.scene.is_outlined(frame.chosen.from, frame.chosen.to) {
+        sentences.push("Messages were recorded only in parts of this long run.".to_owned());
+    }
     let text = sentences.join(" ");
     wrap(&text, Font::SUBTITLE, layout.width - 2 * MARGIN, subtitle_lines(report, layout.width))
 }

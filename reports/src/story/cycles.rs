@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use sim_engine::{Detail, EventId, EventKind, NodeId, Trace, TraceEvent};
+use sim_engine::{Caption, Detail, EventId, EventKind, NodeId, Trace, TraceEvent};
 
 use super::draft::{Draft, Kind};
 use super::{Scene, words};
@@ -89,6 +89,17 @@ pub(crate) fn of(trace: &Trace, id: EventId) -> Option<(&TraceEvent, String)> {
     let fact = trace.events.iter().find(is_fact)?;
     let mut alike = trace.events.iter().filter(|other| other.id >= id && are_alike(fact, other));
     let count = alike.clone().count();
+    let is_same = alike.clone().all(|other| caption(other) == caption(fact));
     let last = words::moment(alike.next_back()?.at);
-    (count >= COUNT_MIN).then(|| (fact, format!("This happens {count} times, last at {last}.")))
+    let sentence = if is_same {
+        format!("This happens {count} times, last at {last}.")
+    } else {
+        format!("With other numbers, this happens {count} times in all, last at {last}.")
+    };
+    (count >= COUNT_MIN && trace.has_all_like(fact)).then_some((fact, sentence))
+}
+
+const fn caption(event: &TraceEvent) -> Option<&Caption> {
+    let EventKind::Fact(fact) = &event.what else { return None };
+    fact.caption.as_ref()
 }

@@ -59,7 +59,10 @@ pub(super) fn best(scene: &Scene<'_>) -> Option<Window> {
     });
     let Window { from, to } = episodes.min_by_key(|episode| {
         let apart = faults.iter().filter(|f| f.to < episode.from || episode.to < f.from);
-        Reverse(score(scene, *episode) + FAULT_COST * apart.count())
+        (
+            scene.is_outlined(episode.from, episode.to),
+            Reverse(score(scene, *episode) + FAULT_COST * apart.count()),
+        )
     })?;
     Some(Window { from: before(from, Duration::nanos((to - from).as_nanos() / 10)), to })
 }

@@ -18,6 +18,7 @@ mod lookup;
 mod losses;
 pub(crate) mod outages;
 mod outcomes;
+mod outline;
 mod positions;
 mod preferred;
 pub(crate) mod recovery;

@@ -33,7 +33,7 @@ impl Window {
                 Self { from: from.min(lesson.from), to: to.max(lesson.to) }
             }
             Some(lesson) => lesson,
-            None => Self::of_events(scene),
+            None => scene.detailed_part(Self::of_events(scene)),
         }
     }
 

@@ -5,6 +5,7 @@ use std::fmt::Write;
 use reports::Report;
 use reports::formats::trace_lines;
 use serde_json::json;
+use sim_engine::Instant;
 
 /// The most bytes that the traces of one run take together.
 pub(super) const BYTES_MAX: usize = 18 << 20;
@@ -14,7 +15,10 @@ pub(super) const BYTES_MAX: usize = 18 << 20;
 pub(super) fn cut_trace(report: &Report, bytes_max: usize) -> String {
     let mut out = String::new();
     let mut missing = report.trace.events.len();
-    for line in trace_lines(report) {
+    // An outline would look like a run without messages.
+    let end = report.trace.outlined().first().map_or(Instant::NEVER, |period| period.start);
+    let whole = report.trace.events.partition_point(|event| event.at < end);
+    for line in trace_lines(report).take(whole) {
         if out.len() + line.len() > bytes_max {
             break;
         }

@@ -85,7 +85,9 @@ impl<N: Node> Simulation<N> {
         node_list.declared = self.sink.take_declared();
         let internals = std::mem::take(&mut self.sink.internals).into();
         let two_leaders = leaders.overlaps;
-        let notes = RunNotes { stall: self.stall, shards, changes, until, two_leaders, internals };
+        let omitted = self.sink.outline.take_omitted();
+        let notes =
+            RunNotes { stall: self.stall, shards, changes, until, two_leaders, omitted, internals };
         node_list.notes = Some(Box::new(notes));
         let (events, forgotten) = self.sink.into_parts();
         let trace = Trace { node_list, lexicon: self.lexicon, end: self.now, events, forgotten };

@@ -7,7 +7,7 @@ use crate::id::{EventId, NodeId};
 use crate::protocol::invariants::{
     Bits, Delivery, Invariant, Look, Moment, Reads, Violation, known, there_is,
 };
-use crate::protocol::node::Node;
+use crate::protocol::node::{Node, NodeList};
 use crate::time::Instant;
 use crate::trace::{EventKind, InvariantResult, ViolationRecord};
 
@@ -26,10 +26,16 @@ pub(super) struct InvariantChecks<N: Node> {
     readers: Box<[u64; Reads::PARTS]>,
     /// The invariants that read deliveries.
     delivery_readers: Bits,
+    /// For each node, the invariants that read its role.
+    node_readers: Vec<u64>,
 }
 
 impl<N: Node> InvariantChecks<N> {
-    pub(super) fn new(invariants: Vec<Box<dyn Invariant<N>>>, config: &N::Config) -> Self {
+    pub(super) fn new(
+        invariants: Vec<Box<dyn Invariant<N>>>,
+        config: &N::Config,
+        node_list: &NodeList<N::Role>,
+    ) -> Self {
         assert!(
             invariants.len() <= INVARIANTS_MAX,
             "a run has at most {INVARIANTS_MAX} invariants"
@@ -44,7 +50,20 @@ impl<N: Node> InvariantChecks<N> {
                 readers[part] |= 1 << index;
             }
         }
-        Self { violated: vec![None; invariants.len()], invariants, readers, delivery_readers }
+        let readers_of = |role| {
+            let all = invariants.iter().enumerate();
+            all.fold(0, |bits, (index, invariant)| {
+                bits | u64::from(invariant.reads_role(role)) << index
+            })
+        };
+        let node_readers = node_list.iter().map(|(_, node)| readers_of(&node.role)).collect();
+        Self {
+            violated: vec![None; invariants.len()],
+            invariants,
+            readers,
+            delivery_readers,
+            node_readers,
+        }
     }
 
     pub(super) fn is_empty(&self) -> bool {
@@ -56,10 +75,11 @@ impl<N: Node> InvariantChecks<N> {
         !self.delivery_readers.is_empty()
     }
 
-    /// The invariants that read any of these parts.
+    /// The invariants that read any of these parts of a step of this node.
     #[inline]
-    fn readers(&self, there_is: Reads) -> Bits {
-        Bits(there_is.parts().fold(0, |readers, part| readers | self.readers[part]))
+    fn readers(&self, node: NodeId, there_is: Reads) -> Bits {
+        let readers = there_is.parts().fold(0, |readers, part| readers | self.readers[part]);
+        Bits(readers & self.node_readers[node.index()])
     }
 
     /// Checks these invariants after a step. Returns those now violated.
@@ -149,7 +169,7 @@ impl<N: Node> Simulation<N> {
         // The content of the disk may have changed since the last check.
         let known = known(moment, !self.synced.is_empty(), std::mem::take(&mut self.has_written));
         let there_is = there_is(known, self.effects.released());
-        let readers = self.invariants.readers(there_is);
+        let readers = self.invariants.readers(id, there_is);
         if readers.is_empty() {
             return;
         }
@@ -160,6 +180,7 @@ impl<N: Node> Simulation<N> {
             moment,
             released: self.effects.released(),
             synced: &self.synced,
+            own: self.hosts[id.index()].memory(),
             nodes: &self.hosts,
             node_list: &self.node_list,
             config: &self.config,
@@ -190,7 +211,9 @@ impl<N: Node> Simulation<N> {
             node_list: &self.node_list,
             config: &self.config,
         };
-        for index in self.invariants.delivery_readers.clone() {
+        for index in
+            Bits(self.invariants.delivery_readers.0 & self.invariants.node_readers[to.index()])
+        {
             self.invariants.invariants[index].delivered(&delivery);
         }
     }

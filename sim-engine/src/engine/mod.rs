@@ -10,6 +10,7 @@ mod invariants;
 mod leaders;
 mod measure;
 mod nodes;
+mod outline;
 mod paced;
 mod queue;
 mod recorded_timers;
@@ -192,7 +193,7 @@ impl<N: Node> Simulation<N> {
             meter: Meter::default(),
             leaders: Leaders::default(),
             stall,
-            invariants: InvariantChecks::new(spec.invariants, &spec.config),
+            invariants: InvariantChecks::new(spec.invariants, &spec.config, &spec.node_list),
             config: spec.config,
             node_list: spec.node_list,
             lexicon: spec.lexicon,
@@ -228,7 +229,10 @@ impl<N: Node> Simulation<N> {
 
     /// Runs to the end.
     pub fn run(mut self) -> (Outcome, Trace) {
-        self.process_events();
+        match self.node_list.detailed.take().filter(|_| self.sink.is_full()) {
+            Some(detailed) => self.process_in_outline(&detailed),
+            None => self.process_events(),
+        }
         self.finish()
     }
 
@@ -245,19 +249,25 @@ impl<N: Node> Simulation<N> {
     /// Runs up to and including `at`, then replaces all random streams by those of `seed`.
     /// Messages in flight and running timers keep their times. The outcome has the new seed.
     pub fn reseed_after(&mut self, at: Instant, seed: u64) {
-        let until = self.until;
-        self.until = at.min(until);
-        self.process_events();
-        (self.until, self.seed) = (until, seed);
-        if self.stopped == Stopped::Time {
-            self.stopped = Stopped::Quiet;
-        }
+        self.process_until(at);
+        self.seed = seed;
         let rng_set = RngSet::new(seed);
         self.network.reseed(&rng_set);
         for id in self.node_list.ids() {
             let rng = &mut self.rng[id.index()];
             *rng = NodeRngs { nonces: rng.nonces, ..NodeRngs::new(id.number(), &rng_set) };
             self.hosts[id.index()].reseed(id.number(), &rng_set);
+        }
+    }
+
+    /// Runs up to and including `at`, so that the run can go on.
+    fn process_until(&mut self, at: Instant) {
+        let until = self.until;
+        self.until = at.min(until);
+        self.process_events();
+        self.until = until;
+        if self.stopped == Stopped::Time {
+            self.stopped = Stopped::Quiet;
         }
     }
 

@@ -167,13 +167,13 @@ impl<N: Node> Simulation<N> {
             Some(Effect::SetTimer { timer, after }) => {
                 let timer = *timer;
                 let after = *after;
-                self.effects.remove(index);
+                self.effects.discard(index);
                 self.set_timer(id, cause, timer, after);
                 index
             }
             Some(Effect::CancelTimer(timer)) => {
                 let timer = *timer;
-                self.effects.remove(index);
+                self.effects.discard(index);
                 self.timers.cancel(id, timer);
                 index
             }
@@ -219,7 +219,7 @@ impl<N: Node> Simulation<N> {
 
     #[inline]
     pub(super) fn set_timer(&mut self, id: NodeId, cause: EventId, timer: N::Timer, after: Span) {
-        if self.sink.is_on() {
+        if self.sink.takes_routine() {
             return self.set_recorded_timer(id, cause, timer, after);
         }
         self.start_timer(id, timer, after);
@@ -289,18 +289,20 @@ impl<N: Node> Simulation<N> {
             Effect::Send { to, message } | Effect::SendNow { to, message } => {
                 self.digest.tag(code::SEND << 32 | u64::from(to.number()));
                 message.hash(&mut self.digest);
-                if self.sink.is_on() {
+                if self.sink.takes_routine() {
                     self.record_sent((id, to), (event, cause), &message, None);
                 }
                 self.send_datagram(id, to, event, message);
             }
-            effect @ (Effect::Transmit { .. }
-            | Effect::TransmitNow { .. }
-            | Effect::Dial { .. }
+            Effect::Transmit { link, message } | Effect::TransmitNow { link, message } => {
+                self.transmit(id, link, (event, cause), message);
+            }
+            Effect::Emit(ref fact) | Effect::EmitNow(ref fact) => {
+                self.emit(id, (event, cause), fact);
+            }
+            effect @ (Effect::Dial { .. }
             | Effect::Close(_)
             | Effect::Finish { .. }
-            | Effect::Emit(_)
-            | Effect::EmitNow(_)
             | Effect::Halt
             | Effect::SetTimer { .. }
             | Effect::CancelTimer(_)
@@ -310,14 +312,32 @@ impl<N: Node> Simulation<N> {
         }
     }
 
-    /// Dispatches all effects other than datagrams.
+    /// Counts and records a fact.
+    #[inline(never)]
+    fn emit(&mut self, id: NodeId, (event, cause): (EventId, EventId), fact: &N::Fact) {
+        self.digest.word(code::FACT);
+        fact.hash(&mut self.digest);
+        let name = fact.name();
+        self.milestones.count(name);
+        if let Some(span) = fact.span() {
+            self.meter.span(self.now, id, span);
+        }
+        if self.sink.takes_fact(name) {
+            let at = self.now;
+            let what = EventKind::Fact(fact_view(fact));
+            let node = Some(id);
+            let cause = Some(cause);
+            self.sink.push(TraceEvent { id: event, at, node, cause, what });
+            self.sink.declare(event, fact.meanings());
+        }
+        self.match_fact(id, fact);
+    }
+
+    /// Dispatches all effects other than messages and facts.
     #[inline(never)]
     fn dispatch_other_effect(&mut self, id: NodeId, released: Released<N>) {
         let Released { id: event, cause, effect } = released;
         match effect {
-            Effect::Transmit { link, message } | Effect::TransmitNow { link, message } => {
-                self.transmit(id, link, (event, cause), message);
-            }
             Effect::Dial { to, port } => self.dial(id, (to, port), (event, cause)),
             Effect::Close(link) => self.close_link(id, link, (event, cause)),
             Effect::Finish { op, ending } => {
@@ -325,33 +345,19 @@ impl<N: Node> Simulation<N> {
                 ending.hash(&mut self.digest);
                 self.finish_operation(id, op, ending, (event, cause));
             }
-            Effect::Emit(fact) | Effect::EmitNow(fact) => {
-                self.digest.word(code::FACT);
-                fact.hash(&mut self.digest);
-                let name = fact.name();
-                self.milestones.count(name);
-                if let Some(span) = fact.span() {
-                    self.meter.span(self.now, id, span);
-                }
-                if self.sink.takes_fact(name) {
-                    let at = self.now;
-                    let what = EventKind::Fact(fact_view(&fact));
-                    let node = Some(id);
-                    let cause = Some(cause);
-                    self.sink.push(TraceEvent { id: event, at, node, cause, what });
-                    self.sink.declare(event, fact.meanings());
-                }
-                self.match_fact(id, &fact);
-            }
             Effect::Halt => {
                 self.crash(id, CrashCause::Halt, cause);
             }
             Effect::Send { .. }
             | Effect::SendNow { .. }
+            | Effect::Transmit { .. }
+            | Effect::TransmitNow { .. }
+            | Effect::Emit(_)
+            | Effect::EmitNow(_)
             | Effect::SetTimer { .. }
             | Effect::CancelTimer(_)
             | Effect::Persist { .. } => {
-                unreachable!("only visible effects other than datagrams get here")
+                unreachable!("only visible effects other than messages and facts get here")
             }
         }
     }

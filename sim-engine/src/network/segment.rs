@@ -1,8 +1,6 @@
 //! Segments of connections. The sender's kernel retransmits lost and corrupted segments, so these
 //! faults only cause delay.
 
-use std::collections::BTreeMap;
-
 use super::Network;
 use super::filter::FilterAction;
 use super::impairments::{CorruptionMode, Impairment};
@@ -50,11 +48,21 @@ pub(crate) enum Passage {
 /// they do not change first attempts.
 #[derive(Clone, Debug, Default)]
 pub(super) struct SegmentRng {
-    first: BTreeMap<NodeId, Rng>,
-    again: BTreeMap<NodeId, Rng>,
+    first: Vec<Option<Box<Rng>>>,
+    again: Vec<Option<Box<Rng>>>,
 }
 
 impl Network {
+    /// The delay of a first attempt; `None` unless the fast path applies.
+    #[inline]
+    pub(crate) fn send_segment_unimpaired(&mut self, from: NodeId) -> Option<Duration> {
+        if !self.is_unimpaired {
+            return None;
+        }
+        let rng = self.segment_rng.stream(&self.impairments.rng_set, from, Attempt::First);
+        Some(self.usual.delay.draw(rng))
+    }
+
     /// Determines what happens to a segment sent now.
     pub(crate) fn send_segment(&mut self, now: Instant, outgoing: &Outgoing) -> Passage {
         let Outgoing { from, to, kind, bytes, attempt } = *outgoing;
@@ -98,11 +106,15 @@ impl Network {
 }
 
 impl SegmentRng {
+    #[inline]
     fn stream(&mut self, rng_set: &RngSet, from: NodeId, attempt: Attempt) -> &mut Rng {
         let (streams, concern) = match attempt {
             Attempt::First | Attempt::Blocked => (&mut self.first, RngPurpose::Links),
             Attempt::Retry | Attempt::Released => (&mut self.again, RngPurpose::Retransmission),
         };
-        streams.entry(from).or_insert_with(|| rng_set.stream(concern, from.number()))
+        if streams.len() <= from.index() {
+            streams.resize(from.index() + 1, None);
+        }
+        streams[from.index()].get_or_insert_with(|| rng_set.stream(concern, from.number()).into())
     }
 }

@@ -8,6 +8,7 @@ mod internals;
 mod meanings;
 mod outages;
 mod outcome;
+mod outline;
 mod recorder;
 
 pub use causes::{CauseEdge, CauseGraph};

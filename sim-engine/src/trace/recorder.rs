@@ -1,8 +1,10 @@
 //! Storage of trace events: none, a ring buffer, or a list.
 
 use super::events::TraceEvent;
+use super::outline::Outline;
 use crate::id::{EventId, NodeId};
 use crate::protocol::node::{Declared, Internals, Meaning, Subject};
+use crate::time::Instant;
 
 /// How much of a run is recorded. The digest is always computed.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -23,6 +25,9 @@ pub enum Recording {
 pub(crate) struct Sink {
     is_on: bool,
     is_full: bool,
+    /// Whether sent messages, timers and writes are recorded.
+    takes_routine: bool,
+    pub(crate) outline: Outline,
     /// The names of facts that are recorded even if `is_on` is false.
     facts: &'static [&'static str],
     events: Vec<TraceEvent>,
@@ -48,6 +53,8 @@ impl Sink {
         Self {
             is_on,
             is_full,
+            takes_routine: is_on,
+            outline: Outline::default(),
             facts,
             events: Vec::new(),
             declared: Declared::default(),
@@ -66,8 +73,30 @@ impl Sink {
 
     /// Returns `true` if facts with this name are recorded.
     #[inline]
-    pub(crate) fn takes_fact(&self, name: &str) -> bool {
-        self.is_on || self.facts.contains(&name)
+    pub(crate) fn takes_fact(&mut self, name: &'static str) -> bool {
+        if self.is_on {
+            self.takes_routine || self.outline.takes_fact(name)
+        } else {
+            self.facts.contains(&name)
+        }
+    }
+
+    #[inline]
+    pub(crate) fn takes_routine(&self) -> bool {
+        self.takes_routine
+    }
+
+    /// Turns a recording of everything into one of an outline, after this event.
+    pub(crate) fn begin_outline(&mut self, now: Instant, after: EventId) {
+        self.is_full = false;
+        self.takes_routine = false;
+        self.outline.begin(now, after);
+    }
+
+    pub(crate) fn end_outline(&mut self, now: Instant) {
+        self.is_full = true;
+        self.takes_routine = true;
+        self.outline.end(now);
     }
 
     /// Returns `true` if labels and snapshots are recorded, too.
@@ -78,6 +107,9 @@ impl Sink {
 
     #[inline]
     pub(crate) fn push(&mut self, event: TraceEvent) {
+        if self.outline.omits(&event.what) {
+            return;
+        }
         if self.events.len() >= self.capacity {
             return self.replace_oldest(event);
         }
@@ -112,7 +144,9 @@ impl Sink {
 
     /// Stores the meanings of the event that was just pushed.
     pub(crate) fn declare(&mut self, event: EventId, meanings: Vec<Meaning>) {
-        if !meanings.is_empty() && self.capacity > 0 {
+        let is_omitted =
+            self.outline.is_on() && self.events.last().is_none_or(|last| last.id != event);
+        if !meanings.is_empty() && self.capacity > 0 && !is_omitted {
             self.declared.set(Subject { event, snapshot_of: None }, meanings);
         }
     }

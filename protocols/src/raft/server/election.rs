@@ -41,8 +41,7 @@ impl Server {
     /// Says so if an election has timed out because too few voters have replied.
     fn explain_failed_election(&self, out: &mut Out) {
         let (Role::PreCandidate(votes) | Role::Candidate(votes)) = &self.role else { return };
-        let takes_part =
-            |id| id == self.id || votes.granted.contains(&id) || votes.rejected.contains(&id);
+        let takes_part = |id| id == self.id || votes.of(id).is_some();
         if self.members.is_quorum(takes_part) {
             return;
         }
@@ -322,7 +321,13 @@ impl Server {
     fn tally(&self, cx: &Cx<'_>) -> Tally {
         match &self.role {
             Role::Candidate(votes) | Role::PreCandidate(votes) => {
-                self.quorum_members(cx).tally(|id| votes.of(id))
+                let members = self.quorum_members(cx);
+                // A shortcut: fewer than half of the voters can neither elect nor refuse.
+                let replies = votes.granted.len() + votes.rejected.len();
+                if !members.is_joint() && replies < members.voters().len() / 2 {
+                    return Tally::Pending;
+                }
+                members.tally(|id| votes.of(id))
             }
             Role::Follower | Role::Leader(_) => Tally::Pending,
         }
@@ -373,17 +378,17 @@ impl Server {
 
 impl Votes {
     fn of(&self, id: NodeId) -> Option<bool> {
-        if self.granted.contains(&id) {
+        if self.granted.binary_search(&id).is_ok() {
             return Some(true);
         }
-        self.rejected.contains(&id).then_some(false)
+        self.rejected.binary_search(&id).is_ok().then_some(false)
     }
 
     fn count(&mut self, from: NodeId, granted: bool) {
         let list = if granted { &mut self.granted } else { &mut self.rejected };
         // The network can duplicate a reply.
-        if !list.contains(&from) {
-            list.push(from);
+        if let Err(position) = list.binary_search(&from) {
+            list.insert(position, from);
         }
     }
 

@@ -107,6 +107,7 @@ pub enum Role {
 pub struct Votes {
     /// The write of the server's own vote, if the election depends on it alone.
     pub(super) own: Option<Ticket>,
+    /// Both are sorted.
     pub(super) granted: Vec<NodeId>,
     pub(super) rejected: Vec<NodeId>,
 }

@@ -117,6 +117,13 @@ impl Leadership {
     /// The position of a peer in `progress`.
     pub(super) fn position_of(&self, peer: NodeId) -> Option<usize> {
         if self.progress.len() > LINEAR_SEARCH_MAX {
+            // Members usually have consecutive IDs, of which only that of the leader is missing.
+            let is_peer =
+                |at: &usize| self.progress.get(*at).is_some_and(|known| known.peer == peer);
+            if let Some(at) = [peer.index(), peer.index().wrapping_sub(1)].into_iter().find(is_peer)
+            {
+                return Some(at);
+            }
             return self.progress.binary_search_by_key(&peer, |progress| progress.peer).ok();
         }
         self.progress.iter().position(|progress| progress.peer == peer)

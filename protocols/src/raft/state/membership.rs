@@ -64,9 +64,9 @@ impl Membership {
         learners: impl IntoIterator<Item = NodeId>,
     ) -> Self {
         let mut members = Self::default();
-        for id in voters {
-            insert(&mut members.voters, id);
-        }
+        members.voters.extend(voters);
+        members.voters.sort_unstable();
+        members.voters.dedup();
         for id in learners {
             insert(&mut members.learners, id);
         }
@@ -100,7 +100,7 @@ impl Membership {
 
     /// Returns true if the server is a voter of the new or the old configuration.
     pub fn is_voter(&self, id: NodeId) -> bool {
-        self.voters.contains(&id) || self.outgoing.contains(&id)
+        self.voters.binary_search(&id).is_ok() || self.outgoing.contains(&id)
     }
 
     /// Returns true if the server is a voter or a learner.

@@ -13,6 +13,7 @@ use super::{server, slot, stepped};
 use crate::redis::config::RedisConfig;
 use crate::redis::facts::Fact;
 use crate::redis::message::Message;
+use crate::redis::roles::RedisRole;
 use crate::redis::server::{Replica, Server};
 use crate::redis::state::{Command, Entry, Position, ReplicaState, Reply};
 use crate::redis::{MasterLink, RedisNode};
@@ -102,6 +103,10 @@ impl Invariant<RedisNode> for AcknowledgedWrites {
             }
             _ => {}
         }
+    }
+
+    fn reads_role(&self, role: &RedisRole) -> bool {
+        !matches!(role, RedisRole::Sentinel(_))
     }
 
     fn look(&mut self, look: &Look<'_, RedisNode>) -> Result<(), Violation> {

@@ -1,19 +1,19 @@
 //! Replicas have the data of their masters.
 
-use std::collections::BTreeMap;
-
 use sim_engine::{EventId, Invariant, Look, NodeId, Reads, Violation};
 
 use super::{slot, stepped};
 use crate::redis::RedisNode;
 use crate::redis::config::RedisConfig;
-use crate::redis::state::Position;
+use crate::redis::roles::RedisRole;
+use crate::redis::state::{Position, ReplicationId};
+use crate::vec_map::VecMap;
 
 /// Servers at the same position have the same data.
 #[derive(Clone, Debug, Default)]
 pub struct EqualData {
     /// The digest of the data at each position, with the server and the event.
-    known: BTreeMap<Position, (u64, NodeId, EventId)>,
+    known: VecMap<ReplicationId, VecMap<u64, (u64, NodeId, EventId)>>,
     /// The last position and digest of each server.
     last: Vec<Option<(Position, u64)>>,
     exercised: u64,
@@ -28,6 +28,10 @@ impl Invariant<RedisNode> for EqualData {
         Reads::STEPS
     }
 
+    fn reads_role(&self, role: &RedisRole) -> bool {
+        matches!(role, RedisRole::Server(_))
+    }
+
     fn look(&mut self, look: &Look<'_, RedisNode>) -> Result<(), Violation> {
         // Without a backlog the data is not described by the offset.
         let Some(server) = stepped(look).filter(|server| server.backlog().is_some()) else {
@@ -38,7 +42,8 @@ impl Invariant<RedisNode> for EqualData {
             return Ok(());
         }
         let (position, digest) = now;
-        let known = self.known.entry(position).or_insert((digest, look.node, look.event));
+        let history = self.known.entry(position.id).or_default();
+        let known = history.entry(position.offset).or_insert((digest, look.node, look.event));
         let (same, other, earlier) = *known;
         self.exercised += u64::from(other != look.node);
         if same == digest {

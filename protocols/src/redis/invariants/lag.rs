@@ -6,6 +6,7 @@ use super::{own_config, slot, stepped};
 use crate::redis::RedisNode;
 use crate::redis::config::RedisConfig;
 use crate::redis::message::Message;
+use crate::redis::roles::RedisRole;
 use crate::redis::state::Reply;
 use crate::vec_map::VecMap;
 
@@ -50,6 +51,10 @@ impl Invariant<RedisNode> for BoundedLag {
             let now = delivery.machine(delivery.to).time_of_day;
             slot(&mut self.activity, delivery.to).contacts.insert(delivery.from, now);
         }
+    }
+
+    fn reads_role(&self, role: &RedisRole) -> bool {
+        matches!(role, RedisRole::Server(_))
     }
 
     fn look(&mut self, look: &Look<'_, RedisNode>) -> Result<(), Violation> {

@@ -5,6 +5,7 @@ use sim_engine::{Invariant, Look, Moment, Reads, Violation};
 use super::{slot, stepped};
 use crate::redis::RedisNode;
 use crate::redis::config::RedisConfig;
+use crate::redis::roles::RedisRole;
 
 /// The offset of a process decreases only when it loads a snapshot.
 #[derive(Clone, Debug, Default)]
@@ -21,6 +22,10 @@ impl Invariant<RedisNode> for OffsetMonotonicity {
 
     fn reads(&self, _: &RedisConfig) -> Reads {
         Reads::STEPS
+    }
+
+    fn reads_role(&self, role: &RedisRole) -> bool {
+        matches!(role, RedisRole::Server(_))
     }
 
     fn look(&mut self, look: &Look<'_, RedisNode>) -> Result<(), Violation> {

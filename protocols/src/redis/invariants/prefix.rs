@@ -9,6 +9,7 @@ use crate::redis::RedisNode;
 use crate::redis::config::RedisConfig;
 use crate::redis::facts::Fact;
 use crate::redis::message::Message;
+use crate::redis::roles::RedisRole;
 use crate::redis::server::Server;
 use crate::redis::state::{Entry, Position, ReplicationId};
 use crate::vec_map::VecMap;
@@ -59,6 +60,10 @@ impl Stream {
 
     /// Returns the command that contains an offset, with the offset of its last byte.
     fn command_at(&self, offset: u64) -> Option<&(u64, Entry)> {
+        // Most replicas are at the last command.
+        if let Some(last) = self.commands.last().filter(|(end, _)| *end == offset) {
+            return Some(last);
+        }
         let index = self.commands.partition_point(|(end, _)| *end < offset);
         self.commands
             .get(index)
@@ -134,6 +139,10 @@ impl Invariant<RedisNode> for ReplicationPrefix {
 
     fn reads(&self, _: &RedisConfig) -> Reads {
         Reads::STEPS
+    }
+
+    fn reads_role(&self, role: &RedisRole) -> bool {
+        matches!(role, RedisRole::Server(_))
     }
 
     fn look(&mut self, look: &Look<'_, RedisNode>) -> Result<(), Violation> {

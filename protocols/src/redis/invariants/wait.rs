@@ -7,6 +7,7 @@ use sim_engine::{
 use super::{server, slot, stepped};
 use crate::redis::RedisNode;
 use crate::redis::message::Message;
+use crate::redis::roles::RedisRole;
 use crate::redis::server::Server;
 use crate::redis::state::{Command, Position, ReplicationId, Reply};
 use crate::vec_map::VecMap;
@@ -130,6 +131,10 @@ impl Invariant<RedisNode> for WaitReplies {
             }
             _ => {}
         }
+    }
+
+    fn reads_role(&self, role: &RedisRole) -> bool {
+        matches!(role, RedisRole::Server(_))
     }
 
     fn look(&mut self, look: &Look<'_, RedisNode>) -> Result<(), Violation> {

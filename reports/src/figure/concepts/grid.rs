@@ -97,7 +97,7 @@ impl<'s> Spread<'s> {
     /// `None` unless the run has one update, which no crash can take from a node.
     fn of(scene: &'s Scene<'s>) -> Option<Self> {
         let count = scene.trace.node_list.len();
-        if count > NODES_MAX || !scene.downs.is_empty() || scene.trace.forgotten > 0 {
+        if count > NODES_MAX || !scene.downs.is_empty() || !scene.is_whole() {
             return None;
         }
         let mut rounds = vec![None; count];

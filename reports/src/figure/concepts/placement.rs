@@ -221,7 +221,7 @@ pub(super) fn phases<'a>(scene: &Scene<'a>) -> Option<Vec<Phase<'a>>> {
 }
 
 fn all_phases<'a>(scene: &Scene<'a>) -> Option<Vec<Phase<'a>>> {
-    if scene.trace.node_list.len() > NODES_MAX || scene.trace.forgotten > 0 {
+    if scene.trace.node_list.len() > NODES_MAX || !scene.is_whole() {
         return None;
     }
     let mut phases: Vec<Phase<'a>> = Vec::new();

@@ -64,6 +64,12 @@ pub(super) fn explain(scene: &Scene<'_>, mut outages: Vec<Outage>) -> Vec<Explai
     outages.order_by(|outage| outage.time.start);
     let landmarks = Landmarks::of(scene);
     let explained = |outage: Outage| {
+        let span = Window { from: outage.time.start, to: outage.time.end };
+        if scene.is_outlined(span.from, span.to) {
+            let clause = "this part of the run was recorded only in outline";
+            let parts = vec![Part { span, reason: Reason::new(Kind::Unknown, clause) }];
+            return Explained { outage, parts };
+        }
         let mut walk = Walk::new(scene, &landmarks, &outage);
         match first_served(scene, &outage) {
             Some(reply) => walk.follow(Some(reply)),

@@ -11,6 +11,7 @@ mod judge;
 mod lesson;
 mod names;
 mod needed;
+mod outline;
 mod prepared;
 mod protocol;
 mod randomize;
@@ -30,6 +31,7 @@ mod workload;
 pub use judge::{Expectation, judge};
 #[doc(hidden)]
 pub use judge::{LAG_MS, UNSERVED_CHECKS};
+pub use outline::abridged;
 pub(crate) use prepared::run_with_deviations;
 pub use prepared::{Prepared, Run, prepare, run};
 pub(crate) use protocol::Fork;

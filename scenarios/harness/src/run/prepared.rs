@@ -10,7 +10,9 @@ use sim_engine::{
 use super::incident::{Deviation, Incident, Observer};
 use super::judge::{Expectation, judge_outcome};
 use super::lesson::Lesson;
-use super::protocol::{Built, Delays, Draft, Drawn, Entry, Facts, Fork, Logs, Runner, Timetable};
+use super::protocol::{
+    Built, Delays, Draft, Drawn, Entry, Extent, Facts, Fork, Logs, Runner, Timetable,
+};
 use super::subjects;
 use crate::check::{Scenario, nodes_of, topology};
 use crate::document::{Complaint, Path, Problem, suggest};
@@ -213,10 +215,12 @@ pub fn run(prepared: &Prepared, seed: u64, recording: Recording) -> Run {
 pub(crate) fn run_with_deviations(
     prepared: &Prepared,
     seed: u64,
-    recording: Recording,
+    extent: impl Into<Extent>,
 ) -> (Run, Vec<Deviation>) {
+    let extent = extent.into();
+    let recording = extent.recording;
     let (observer, receiver) = prepared.incident.needs_observer().then(Observer::new).unzip();
-    let (mut outcome, mut trace) = prepared.runner.run(seed, recording, observer);
+    let (mut outcome, mut trace) = prepared.runner.run(seed, extent, observer);
     let evidence = receiver.and_then(|receiver| receiver.try_recv().ok());
     if evidence.is_some() {
         outcome.invariants.pop();

@@ -1,5 +1,6 @@
 //! A protocol without its types.
 
+use std::ops::Range;
 use std::sync::{Arc, Mutex};
 
 use schemars::{JsonSchema, Schema, SchemaGenerator};
@@ -62,7 +63,7 @@ impl Words {
 /// A system without the types of its protocol.
 pub(crate) trait Runner: std::fmt::Debug {
     /// Runs with all invariants. The observer is the last one of the outcome.
-    fn run(&self, seed: u64, recording: Recording, observer: Option<Observer>) -> (Outcome, Trace);
+    fn run(&self, seed: u64, extent: Extent, observer: Option<Observer>) -> (Outcome, Trace);
     /// Runs with other times. Records only `facts`.
     fn emitted(&self, seed: u64, facts: Facts, timetable: &Timetable) -> (Outcome, Trace);
     fn drawn(&self, seed: u64) -> Drawn;
@@ -74,6 +75,20 @@ pub(crate) trait Runner: std::fmt::Debug {
     fn forked(&self, seed: u64, fork: Fork<'_>) -> Outcome;
     /// [`Protocol::recovery_time`] with these durations of messages and syncs.
     fn recovery_time(&self, delays: Delays) -> Result<Duration, &'static str>;
+}
+
+/// What is recorded of a run.
+#[derive(Clone, Debug)]
+pub(crate) struct Extent {
+    pub(crate) recording: Recording,
+    /// If present, the rest of a long run is recorded only in outline.
+    pub(crate) detailed: Option<Vec<Range<Instant>>>,
+}
+
+impl From<Recording> for Extent {
+    fn from(recording: Recording) -> Self {
+        Self { recording, detailed: None }
+    }
 }
 
 /// How long messages and disk syncs take without faults.

@@ -6,7 +6,7 @@ use sim_engine::{Meaning, Outcome, Recording, Stopped};
 use super::prepared::{Prepared, Run, run};
 
 /// Of longer runs only the last events are recorded, without their labels.
-const RECORDED_MAX: u64 = 1_000_000;
+pub(super) const RECORDED_MAX: u64 = 1_000_000;
 /// The same for a run that a limit has stopped: its finding is the limit.
 const RECORDED_AT_LIMIT_MAX: u64 = 100_000;
 

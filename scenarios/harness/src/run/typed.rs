@@ -8,7 +8,7 @@ use sim_engine::{
 
 use super::incident::{Observer, Spelling};
 use super::names::Names;
-use super::protocol::{Built, Delays, Draft, Drawn, Facts, Fork, Runner, Timetable};
+use super::protocol::{Built, Delays, Draft, Drawn, Extent, Facts, Fork, Runner, Timetable};
 use super::steps::{AdminFile, Planned, add_timer_limits, moving_steps, plan_chaos, plan_steps};
 use super::workload::Workloads;
 use crate::check::{NodeFile, nodes_path};
@@ -119,20 +119,21 @@ impl<P: Protocol> std::fmt::Debug for Typed<P> {
 }
 
 impl<P: Protocol> Runner for Typed<P> {
-    fn run(&self, seed: u64, recording: Recording, observer: Option<Observer>) -> (Outcome, Trace) {
+    fn run(&self, seed: u64, extent: Extent, observer: Option<Observer>) -> (Outcome, Trace) {
         let mut steps = self.steps.clone();
         steps.extend(self.chaos(seed));
         let mut invariants = P::invariants();
         if let Some(observer) = observer {
             invariants.push(Box::new(observer.with_spellings(self.spellings.clone())));
         }
-        let spec = Spec {
+        let mut spec = Spec {
             steps,
             operations: self.workloads.draw(seed),
             invariants,
-            recording,
+            recording: extent.recording,
             ..self.spec(seed, self.until)
         };
+        spec.node_list.detailed = extent.detailed;
         (self.execute)(spec, None)
     }
 

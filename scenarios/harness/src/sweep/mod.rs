@@ -25,7 +25,7 @@ pub use seed::{FailingSeed, Reason};
 pub use vary::variations;
 pub use verdict::Extent;
 pub(crate) use verdict::WHY_UNDECIDED;
-pub use workers::{Clock, Done, Workers};
+pub use workers::{Clock, Done, Workers, cpu_time};
 
 use std::ops::Range;
 use std::time::Duration;
@@ -140,7 +140,7 @@ impl Sweep<'_> {
         progress: &(dyn Fn(u64) + Sync),
     ) -> Result<Block, Problem> {
         let expect = prepared.expectation.expected();
-        let before = workers::cpu_time();
+        let before = cpu_time();
         let done = workers.each(seeds.clone(), self.deadline, &|| runner(self), &|run, seed| {
             let began = Clock::now();
             let result = run(seed);
@@ -154,7 +154,7 @@ impl Sweep<'_> {
         let (results, failing): (Vec<_>, Vec<_>) = done.results.into_iter().unzip();
         let mut summary = tally::of_seeds(self, prepared, &results);
         (summary.seeds.from, summary.seeds.to) = (seeds.start, seeds.end);
-        summary.timing.cpu_s.0 = workers::cpu_time().saturating_sub(before);
+        summary.timing.cpu_s.0 = cpu_time().saturating_sub(before);
         Ok(Block {
             summary,
             command: self.command.clone(),

@@ -100,12 +100,12 @@ fn resume_panic<R>(panic: Box<dyn Any + Send>) -> R {
 }
 
 /// The CPU time of this process; 0 if the system does not report it.
-pub(super) fn cpu_time() -> Duration {
-    // proc(5): `utime` and `stime` are the fields 12 and 13 after the name, in units of 10 ms.
-    let text = std::fs::read_to_string("/proc/self/stat").unwrap_or_default();
-    let fields = text.rsplit(')').next().unwrap_or_default().split_whitespace();
-    let ticks: u64 = fields.skip(11).take(2).filter_map(|word| word.parse::<u64>().ok()).sum();
-    Duration::from_millis(10 * ticks)
+pub fn cpu_time() -> Duration {
+    #[cfg(any(unix, windows))]
+    if let Ok(time) = cpu_time::ProcessTime::try_now() {
+        return time.as_duration();
+    }
+    Duration::ZERO
 }
 
 #[cfg(test)]

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use partitura::document::Problem;
 use partitura::run::{Prepared, prepare, run};
+use partitura::sweep::cpu_time;
 use reports::sweep::count;
 use serde::Serialize;
 use sim_engine::Recording;
@@ -73,10 +74,7 @@ fn bench(scenario: &Scenario, system: &Prepared, length: Duration) -> Bench {
         }
     }
     let wall = begun.elapsed();
-    let cpu = match (cpu_before, cpu_time()) {
-        (Some(before), Some(after)) => after.saturating_sub(before),
-        (None, _) | (_, None) => wall,
-    };
+    let cpu = cpu_time().saturating_sub(cpu_before);
     let rate = |n: u64| {
         let nanos = cpu.as_nanos().max(1);
         u64::try_from(u128::from(n) * 1_000_000_000 / nanos).unwrap_or(u64::MAX)
@@ -117,12 +115,6 @@ fn text(bench: &Bench) -> String {
         bench.cpu_ms,
         bench.invariants,
     )
-}
-
-/// The CPU time of this process, if the operating system provides it.
-fn cpu_time() -> Option<Duration> {
-    let text = std::fs::read_to_string("/proc/self/schedstat").ok()?;
-    text.split_whitespace().next()?.parse().ok().map(Duration::from_nanos)
 }
 
 /// The peak memory of this process, if the operating system provides it.

@@ -4,10 +4,11 @@ use std::fmt::Write;
 use std::path::{Path, PathBuf};
 
 use partitura::document::Problem;
-use partitura::run::{Prepared, prepare, recorded};
+use partitura::run::{Prepared, abridged, prepare, recorded};
 use reports::comparison::{Compared, Comparison};
 use reports::lang::translate;
 use reports::{Report, Story};
+use sim_engine::Stopped;
 
 use crate::cli::answer::{Answer, MET, UNDECIDED, UNMET};
 use crate::cli::args::{Detail, Format as Printed, Preset, RunArguments};
@@ -60,7 +61,8 @@ pub(super) fn answer_for(
     };
     let out = exported.unwrap_or_else(|| runs.print(&stories, &measured));
     let notes = drawn(&runs.systems) + &notes(&runs.reports, arguments) + too_long;
-    let notes = notes + &advice(scenario, &runs.reports, arguments, has_texts);
+    let mut notes = notes + &advice(scenario, &runs.reports, arguments, has_texts);
+    notes.extend(runs.reports.iter().map(|report| on_long_run(scenario, report)));
     Ok(with_results(Answer { out, notes, code }, &runs.systems, arguments))
 }
 
@@ -231,12 +233,45 @@ pub(super) fn report(
     seed: u64,
     arguments: &RunArguments,
 ) -> Report {
-    let report = report_of(prepared, seed, command_of(scenario, seed, arguments));
+    let record = if needs_all_events(scenario, arguments) { recorded } else { abridged };
+    let report = report_with(record, prepared, seed, command_of(scenario, seed, arguments));
     let detail = match arguments.detail {
         Detail::Lesson => reports::figure::Detail::Lesson,
         Detail::Full => reports::figure::Detail::Full,
     };
     Report { preset: page(arguments.preset), detail, changes: arguments.sets.clone(), ..report }
+}
+
+/// Returns `true` if an output counts or lists the events of the whole run.
+fn needs_all_events(scenario: &Scenario, arguments: &RunArguments) -> bool {
+    let is_summary = |export: &String| {
+        ["svg", "png", "pdf", "html", "outcome", "text", "captions"]
+            .iter()
+            .any(|kind| export.starts_with(kind))
+    };
+    let is_comparison = arguments.system.is_none() && scenario.systems().len() > 1;
+    is_comparison
+        || arguments.charts
+        || arguments.detail == Detail::Full
+        || arguments.preset == Preset::Poster
+        || !arguments.exports.iter().all(is_summary)
+}
+
+/// How to get what a limit or an outline has left out.
+fn on_long_run(scenario: &Scenario, report: &Report) -> String {
+    let outcome = &report.outcome;
+    if outcome.stopped == Stopped::EventLimit {
+        let factor =
+            scenario.file.duration.as_nanos().div_ceil(outcome.simulated.as_nanos().max(1));
+        let events = outcome.events.saturating_mul(factor);
+        format!("note: at its rate so far, the whole run needs `--set events_max={events}`\n")
+    } else if report.trace.outlined().is_empty() {
+        String::new()
+    } else {
+        "note: most of this long run is recorded in outline; `--detail full` records up to a \
+         million events, at 2 kB each\n"
+            .to_owned()
+    }
 }
 
 fn command_of(scenario: &Scenario, seed: u64, arguments: &RunArguments) -> String {
@@ -250,9 +285,18 @@ fn command_of(scenario: &Scenario, seed: u64, arguments: &RunArguments) -> Strin
 
 /// Runs one seed and records it. `command` repeats the run.
 pub(super) fn report_of(prepared: &Prepared, seed: u64, command: String) -> Report {
+    report_with(recorded, prepared, seed, command)
+}
+
+fn report_with(
+    record: fn(&Prepared, u64, String) -> Report,
+    prepared: &Prepared,
+    seed: u64,
+    command: String,
+) -> Report {
     panic::now_running(&command);
     progress::stage("simulating");
-    let report = recorded(prepared, seed, command);
+    let report = record(prepared, seed, command);
     progress::stage("working");
     Report { source: engine::source(prepared, seed), ..report }
 }

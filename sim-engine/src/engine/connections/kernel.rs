@@ -15,11 +15,13 @@ use crate::trace::{DropCause, EventKind};
 const HEADERS: u32 = 40;
 
 impl<N: Node> Simulation<N> {
+    #[inline]
     fn stream(&mut self, id: StreamId) -> Option<&mut Stream> {
         self.connections.as_mut()?.stream(id)
     }
 
     /// Sender and receiver.
+    #[inline]
     fn route(&mut self, id: StreamId) -> Option<(NodeId, NodeId)> {
         let connection = self.connections.as_mut()?.get(id.connection())?;
         Some((connection.nodes[id.sender()], connection.nodes[id.receiver()]))
@@ -31,9 +33,24 @@ impl<N: Node> Simulation<N> {
 
     /// Queues a segment in the sender's kernel and tries to send it.
     pub(super) fn send_segment(&mut self, id: StreamId, content: Content, cause: EventId) {
-        let Some(stream) = self.stream(id) else { return };
+        let Some(connections) = &mut self.connections else { return };
+        let Some(connection) = connections.get(id.connection()) else { return };
+        let from = connection.nodes[id.sender()];
+        let is_remote = from != connection.nodes[id.receiver()];
+        let stream = &mut connection.streams[id.sender()];
         let is_blocked = stream.is_blocked();
         let is_first = stream.is_empty();
+        // Most segments meet no fault.
+        if is_remote
+            && !is_blocked
+            && let Some(after) = self.network.send_segment_unimpaired(from)
+        {
+            stream.push_in_flight(content, cause, self.now + after);
+            if is_first {
+                self.queue.push_now(self.now + after, Kind::Link, id.0);
+            }
+            return;
+        }
         stream.push(content, cause);
         let attempt = if is_blocked { Attempt::Blocked } else { Attempt::First };
         let passage = self.attempt(id, content, attempt);

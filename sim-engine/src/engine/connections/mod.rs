@@ -121,7 +121,7 @@ impl<N: Node> Simulation<N> {
         let to = link.peer;
         self.digest.word(code::TRANSMIT << 32 | u64::from(to.number()));
         (link, &message).hash(&mut self.digest);
-        if self.sink.is_on() {
+        if self.sink.takes_routine() {
             self.record_sent((from, to), (id, cause), &message, Some(link.view()));
         }
         self.messages.sent += 1;

@@ -90,12 +90,14 @@ impl Stream {
         Self { segments: VecDeque::new(), retry_at: Instant::NEVER, losses: 0, has_ended: false }
     }
 
+    #[inline]
     pub(super) fn is_empty(&self) -> bool {
         self.segments.is_empty()
     }
 
     /// What is due on this stream now. Events of an earlier connection in the same slot find
     /// nothing.
+    #[inline]
     pub(super) fn due(&mut self, now: Instant) -> Due {
         if self.first_due().is_some_and(|due| due <= now) {
             Due::Arrival
@@ -108,6 +110,7 @@ impl Stream {
     }
 
     /// When the first segment arrives, if it is in flight.
+    #[inline]
     pub(super) fn first_due(&self) -> Option<Instant> {
         match self.segments.front()?.state {
             SegmentState::InFlight(due) => Some(due),
@@ -121,12 +124,20 @@ impl Stream {
     }
 
     /// True if a new segment must wait for an earlier one.
+    #[inline]
     pub(super) fn is_blocked(&self) -> bool {
         self.segments.back().is_some_and(|last| !matches!(last.state, SegmentState::InFlight(_)))
     }
 
     pub(super) fn push(&mut self, content: Content, cause: EventId) {
         let state = SegmentState::Queued;
+        self.segments.push_back(Segment { content, cause, state, is_corrupted: false });
+    }
+
+    /// Adds a segment that has left at once. The stream must not be blocked.
+    #[inline]
+    pub(super) fn push_in_flight(&mut self, content: Content, cause: EventId, due: Instant) {
+        let state = SegmentState::InFlight(due);
         self.segments.push_back(Segment { content, cause, state, is_corrupted: false });
     }
 
@@ -175,6 +186,7 @@ impl Stream {
     }
 
     /// Removes the first segment, which has arrived.
+    #[inline]
     pub(super) fn take_first(&mut self) -> Option<Segment> {
         self.losses = 0;
         self.segments.pop_front()

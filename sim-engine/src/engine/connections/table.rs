@@ -18,20 +18,24 @@ pub(super) const ACCEPTOR: usize = 1;
 pub(crate) struct StreamId(pub(super) u32);
 
 impl StreamId {
+    #[inline]
     pub(super) fn new(connection: u32, sender: usize) -> Self {
         Self(connection << 1 | u32::from(sender == ACCEPTOR))
     }
 
+    #[inline]
     pub(super) fn connection(self) -> u32 {
         self.0 >> 1
     }
 
     /// The sending end.
+    #[inline]
     pub(super) fn sender(self) -> usize {
         if self.0 & 1 == 0 { DIALER } else { ACCEPTOR }
     }
 
     /// The receiving end.
+    #[inline]
     pub(super) fn receiver(self) -> usize {
         1 - self.sender()
     }
@@ -80,6 +84,7 @@ impl<P: Copy> Connection<P> {
         matches!(self.ends[end], End::Closed(_))
     }
 
+    #[inline]
     fn can_be_removed(&self) -> bool {
         self.undelivered == 0
             && self.is_closed(DIALER)
@@ -93,8 +98,8 @@ impl<P: Copy> Connection<P> {
 pub(crate) struct Connections<P> {
     slots: Vec<Option<Connection<P>>>,
     free: Vec<u32>,
-    /// The current connection of each link.
-    links: BTreeMap<(NodeId, LinkId<P>), u32>,
+    /// For each node, its links with their current connections, sorted by peer.
+    links: Vec<Vec<(LinkId<P>, u32)>>,
     /// The serial of the newest connection that has been accepted for each link, open or not.
     accepted: BTreeMap<(NodeId, LinkId<P>), u64>,
     dials: u64,
@@ -105,7 +110,7 @@ impl<P: Copy + Ord> Connections<P> {
         Self {
             slots: Vec::new(),
             free: Vec::new(),
-            links: BTreeMap::new(),
+            links: Vec::new(),
             accepted: BTreeMap::new(),
             dials: 0,
         }
@@ -127,19 +132,23 @@ impl<P: Copy + Ord> Connections<P> {
         Some(index)
     }
 
+    #[inline]
     fn slot(&mut self, index: u32) -> Option<&mut Option<Connection<P>>> {
         self.slots.get_mut(usize::try_from(index).ok()?)
     }
 
+    #[inline]
     pub(super) fn get(&mut self, index: u32) -> Option<&mut Connection<P>> {
         self.slot(index)?.as_mut()
     }
 
+    #[inline]
     pub(super) fn stream(&mut self, id: StreamId) -> Option<&mut Stream> {
         self.get(id.connection()).map(|connection| &mut connection.streams[id.sender()])
     }
 
     /// Removes a connection that is closed at both ends and has nothing in flight.
+    #[inline]
     pub(super) fn remove_if_closed(&mut self, index: u32) {
         if let Some(slot) = self.slot(index)
             && slot.as_ref().is_some_and(Connection::can_be_removed)
@@ -150,9 +159,11 @@ impl<P: Copy + Ord> Connections<P> {
     }
 
     /// The connection of a link, and the node's end of it.
+    #[inline]
     pub(super) fn find(&self, node: NodeId, link: LinkId<P>) -> Option<(u32, usize)> {
         let end = if link.is_dialed() { DIALER } else { ACCEPTOR };
-        self.links.get(&(node, link)).map(|index| (*index, end))
+        let links = self.links.get(node.index())?;
+        position(links, link).ok().map(|position| (links[position].1, end))
     }
 
     /// Notes that a connection is accepted. Returns false if a newer one of its link has been.
@@ -170,15 +181,24 @@ impl<P: Copy + Ord> Connections<P> {
         let connection = self.get(index)?;
         let node = connection.nodes[end];
         let link = connection.link(end);
-        self.links.insert((node, link), index)
+        self.links.resize_with(self.links.len().max(node.index() + 1), Vec::new);
+        let links = &mut self.links[node.index()];
+        match position(links, link) {
+            Ok(position) => Some(std::mem::replace(&mut links[position].1, index)),
+            Err(position) => {
+                links.insert(position, (link, index));
+                None
+            }
+        }
     }
 
     /// Removes the link of a node if it is bound to this connection.
     pub(super) fn unbind_link(&mut self, index: u32, end: usize) {
         let Some(connection) = self.get(index) else { return };
-        let key = (connection.nodes[end], connection.link(end));
-        if self.links.get(&key) == Some(&index) {
-            self.links.remove(&key);
+        let node = connection.nodes[end];
+        let binding = (connection.link(end), index);
+        if let Some(links) = self.links.get_mut(node.index()) {
+            links.retain(|other| *other != binding);
         }
     }
 
@@ -231,4 +251,12 @@ impl<P: Copy + Ord> Connections<P> {
             Some(StreamId::new(index, sender))
         })
     }
+}
+
+/// The position of a link in a list that is sorted by peer, or where to insert it.
+#[inline]
+fn position<P: Copy + Ord>(links: &[(LinkId<P>, u32)], link: LinkId<P>) -> Result<usize, usize> {
+    let first = links.partition_point(|(other, _)| other.peer < link.peer);
+    let mut to_peer = links[first..].iter().take_while(|(other, _)| other.peer == link.peer);
+    to_peer.position(|(other, _)| *other == link).map(|offset| first + offset).ok_or(first)
 }

@@ -30,7 +30,7 @@ impl<N: Node> Simulation<N> {
             self.meter.forced_write();
         }
         let event = self.next_id();
-        if self.sink.is_on() {
+        if self.sink.takes_routine() {
             let label = if self.sink.is_full() { delta.to_string() } else { String::new() };
             self.record(event, id, Some(cause), |_| EventKind::Written { label, forced });
         }

@@ -169,6 +169,7 @@ impl<P: Projection> Check<P> {
             moment: look.moment,
             released: &part.released,
             synced: &part.synced,
+            own: projected.memory(look.node),
             nodes: &projected,
             node_list: self.projection.node_list(),
             config,

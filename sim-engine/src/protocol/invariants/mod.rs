@@ -49,6 +49,12 @@ pub trait Invariant<N: Node>: Debug {
         Reads::STEPS
     }
 
+    /// Returns `false` if the steps of nodes with this role, and deliveries to them, do not matter.
+    /// The engine may then skip them.
+    fn reads_role(&self, _role: &N::Role) -> bool {
+        true
+    }
+
     /// Returns `true` if [`delivered`](Self::delivered) is to be called.
     fn reads_deliveries(&self) -> bool {
         false
@@ -155,6 +161,8 @@ pub struct Look<'a, N: Node> {
     pub released: &'a [Released<N>],
     /// The writes of the node that became durable in this step.
     pub synced: &'a [<N::Durable as Durable>::Delta],
+    /// The memory of `node`, which most invariants read.
+    pub(crate) own: Option<&'a N>,
     pub(crate) nodes: &'a dyn Nodes<N>,
     pub(crate) node_list: &'a NodeList<N::Role>,
     pub(crate) config: &'a N::Config,
@@ -166,8 +174,9 @@ pub struct Look<'a, N: Node> {
 
 impl<'a, N: Node> Look<'a, N> {
     /// Returns the memory of a node; `None` while it is down.
+    #[inline]
     pub fn memory(&self, id: NodeId) -> Option<&'a N> {
-        self.nodes.memory(id)
+        if id == self.node { self.own } else { self.nodes.memory(id) }
     }
 
     /// Returns the durable state of a node, even if its disk has reported more writes as durable.

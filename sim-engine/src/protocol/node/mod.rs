@@ -35,7 +35,7 @@ pub use links::{Dialer, Disconnection, LinkId, LinkView, Port};
 pub use meaning::{Health, Meaning};
 pub use never::Never;
 pub use node_list::{NodeList, NodeSpec};
-pub(crate) use node_list::{RunNotes, TimerLimit};
+pub(crate) use node_list::{Omitted, RunNotes, TimerLimit};
 pub use operation::{ClientCommand, Ending, Key, Operation, Reply};
 pub(crate) use outage::CLIENT_CRASHED;
 pub use outage::Outage;

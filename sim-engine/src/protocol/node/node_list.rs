@@ -44,6 +44,10 @@ pub struct NodeList<R> {
     pub moving_steps: Vec<u32>,
     /// The steps that shorten timers. They are here for the same reason.
     pub(crate) timer_limits: Vec<TimerLimit>,
+    /// If present, a recording of everything has only an outline after its first events, except in
+    /// these periods, which are in order.
+    #[doc(hidden)]
+    pub detailed: Option<Vec<Range<Instant>>>,
     /// The addresses that have changed.
     pub(crate) addresses: BTreeMap<NodeId, u32>,
     /// How often the disks of nodes were wiped.
@@ -62,6 +66,15 @@ pub(crate) struct TimerLimit {
     pub(crate) span: Span,
 }
 
+/// What the outline of a long run lacks.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Omitted {
+    /// The periods without messages, timers, writes and snapshots, in order.
+    pub(crate) periods: Vec<Range<Instant>>,
+    /// The names of the facts that were too frequent in them.
+    pub(crate) facts: Vec<&'static str>,
+}
+
 /// What measurements need to know of a run, whatever events were recorded.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct RunNotes {
@@ -76,6 +89,7 @@ pub(crate) struct RunNotes {
     pub(crate) until: Instant,
     /// The periods with two leaders.
     pub(crate) two_leaders: Vec<Range<Instant>>,
+    pub(crate) omitted: Omitted,
     /// Empty unless everything was recorded.
     pub(crate) internals: Arc<Internals>,
 }
@@ -115,6 +129,7 @@ impl<R> NodeList<R> {
             notes: None,
             moving_steps: Vec::new(),
             timer_limits: Vec::new(),
+            detailed: None,
             addresses: BTreeMap::new(),
             wipes: BTreeMap::new(),
             disk_errors: BTreeSet::new(),
@@ -148,6 +163,7 @@ impl<R> NodeList<R> {
 
     /// Returns the number of restarts of a node with a new address. The engine delivers by id: a
     /// protocol that remembers an earlier number must not send to the node.
+    #[inline]
     pub fn address(&self, id: NodeId) -> u32 {
         self.addresses.get(&id).copied().unwrap_or(0)
     }

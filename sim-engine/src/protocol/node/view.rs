@@ -60,6 +60,8 @@ pub struct NodeView {
 impl NodeView {
     /// Inserts the names of nodes.
     pub(crate) fn with_names<R>(mut self, node_list: &super::node_list::NodeList<R>) -> Self {
+        // A recording keeps many views.
+        self.cells.shrink_to_fit();
         for row in &mut self.rows {
             if let Some(node) = row.of.take() {
                 row.value.insert_str(0, node_list.name(node));

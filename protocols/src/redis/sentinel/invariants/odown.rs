@@ -13,6 +13,7 @@ use crate::redis::events::{OPINIONS, SentinelEvent};
 use crate::redis::facts::Fact;
 use crate::redis::invariants::{has_waited, own_config, slot};
 use crate::redis::message::Message;
+use crate::redis::roles::RedisRole;
 use crate::redis::state::{Reply, Subject, SubjectKind};
 use crate::vec_map::VecMap;
 
@@ -131,6 +132,10 @@ impl Invariant<RedisNode> for OdownAnswers {
         } else {
             agreeing.remove(&delivery.from);
         }
+    }
+
+    fn reads_role(&self, role: &RedisRole) -> bool {
+        matches!(role, RedisRole::Sentinel(_))
     }
 
     fn look(&mut self, look: &Look<'_, RedisNode>) -> Result<(), Violation> {

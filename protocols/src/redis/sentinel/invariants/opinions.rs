@@ -8,6 +8,7 @@ use crate::redis::events::SentinelEvent;
 use crate::redis::facts::Fact;
 use crate::redis::invariants::{has_waited, slot};
 use crate::redis::message::Message;
+use crate::redis::roles::RedisRole;
 use crate::redis::state::Reply;
 
 /// The longest time between two ticks without TILT.
@@ -25,6 +26,10 @@ pub struct TiltDecidesNothing {
 impl Invariant<RedisNode> for TiltDecidesNothing {
     fn name(&self) -> &'static str {
         "tilt-decides-nothing"
+    }
+
+    fn reads_role(&self, role: &RedisRole) -> bool {
+        matches!(role, RedisRole::Sentinel(_))
     }
 
     fn look(&mut self, look: &Look<'_, RedisNode>) -> Result<(), Violation> {

@@ -36,6 +36,16 @@ impl<N: Node> Effects<N> {
         self.list.remove(index).effect
     }
 
+    /// Removes the effect at this index without copying it.
+    #[inline]
+    pub(crate) fn discard(&mut self, index: usize) {
+        if index + 1 == self.list.len() {
+            self.list.truncate(index);
+        } else {
+            self.list.drain(index..=index);
+        }
+    }
+
     /// Marks the effect at this index as released.
     #[inline]
     pub(crate) fn release(&mut self, index: usize, id: EventId, cause: EventId) {
@@ -81,7 +91,9 @@ impl<N: Node> Effects<N> {
     /// Reverses the list, so that [`take`](Self::take) returns the effects in order.
     #[inline]
     pub(crate) fn turn(&mut self) {
-        self.list.reverse();
+        if self.list.len() > 1 {
+            self.list.reverse();
+        }
     }
 
     /// Removes and returns the next effect of a reversed list. The capacity is kept.

@@ -203,6 +203,10 @@ impl<N: Node> Effects<N> {
         self.meanings = Some(Vec::new());
     }
 
+    pub(crate) fn drop_meanings(&mut self) {
+        self.meanings = None;
+    }
+
     pub(crate) fn take_meanings(&mut self) -> Vec<Meaning> {
         self.meanings.as_mut().map(std::mem::take).unwrap_or_default()
     }

@@ -1,0 +1,121 @@
+//! Records a long run in outline, and in full around its violations, outages and faults.
+
+use std::cmp::Reverse;
+use std::ops::Range;
+
+use reports::Report;
+use sim_engine::{Duration, EventKind, Instant, Recording, Stopped, TraceEvent};
+
+use super::prepared::{Prepared, Run, run, run_with_deviations};
+use super::protocol::Extent;
+use super::report::{RECORDED_MAX, recorded, report};
+
+/// The events of a run that are recorded in full: up to 2 kB each.
+const DETAILED_MAX: u64 = 200_000;
+/// The events before and after something that matters.
+const MARGIN_EVENTS: u64 = 10_000;
+/// A shorter margin shows too little of a fault to be worth a second run.
+const MARGIN_MIN: Duration = Duration::millis(300);
+
+/// Like [`recorded`], in bounded memory. The trace of a long run lacks most of its routine.
+pub fn abridged(prepared: &Prepared, seed: u64, command: String) -> Report {
+    if prepared.is_external() {
+        return recorded(prepared, seed, command);
+    }
+    let first = in_outline(prepared, seed, Vec::new());
+    // The decisive events of a lesson can be anywhere.
+    let has_lesson = !prepared.value["figure"]["shows"].is_null();
+    let is_short = first.outcome.events <= if has_lesson { RECORDED_MAX } else { DETAILED_MAX };
+    let periods = detailed_periods(prepared, &first);
+    if !is_short && periods.is_empty() {
+        return report(prepared, first, command);
+    }
+    let Run { outcome, trace, .. } = first;
+    drop(trace);
+    let mut second = if is_short {
+        run(prepared, seed, Recording::Everything)
+    } else {
+        in_outline(prepared, seed, periods)
+    };
+    assert_eq!(outcome, second.outcome, "recording must not change a run");
+    super::needed::declare(prepared, seed, &mut second);
+    report(prepared, second, command)
+}
+
+fn in_outline(prepared: &Prepared, seed: u64, detailed: Vec<Range<Instant>>) -> Run {
+    let extent = Extent { recording: Recording::Everything, detailed: Some(detailed) };
+    run_with_deviations(prepared, seed, extent).0
+}
+
+/// The periods around what matters most, as far as they fit at the mean rate of events.
+fn detailed_periods(prepared: &Prepared, run: &Run) -> Vec<Range<Instant>> {
+    let nanos_per_event = run.outcome.simulated.as_nanos() / run.outcome.events.max(1);
+    let margin = Duration::nanos(nanos_per_event).times(MARGIN_EVENTS);
+    let budget = nanos_per_event.saturating_mul(DETAILED_MAX);
+    let mut subjects = violations(run, margin);
+    // The finding of a run that a limit has stopped is the limit.
+    if margin >= MARGIN_MIN && matches!(run.outcome.stopped, Stopped::Time | Stopped::Quiet) {
+        let mut outages = run.outcome.outages(&run.trace, prepared.refusals);
+        outages.sort_by_key(|outage| Reverse(outage.length()));
+        subjects.extend(outages.into_iter().map(|outage| outage.time));
+        let first_omitted =
+            run.trace.outlined().first().map_or(Instant::NEVER, |period| period.start);
+        let changes = run.trace.events.iter().filter(|event| is_change(event, first_omitted));
+        subjects.extend(changes.map(|event| event.at..event.at));
+    }
+    let mut periods = Vec::new();
+    for subject in subjects {
+        let more = with_period(&periods, before(subject.start, margin)..subject.end + margin);
+        let nanos: u64 = more.iter().map(|period| (period.end - period.start).as_nanos()).sum();
+        if nanos <= budget {
+            periods = more;
+        }
+    }
+    periods
+}
+
+/// The times of the violations, each followed by those of its witnesses.
+fn violations(run: &Run, margin: Duration) -> Vec<Range<Instant>> {
+    let events = &run.trace.events;
+    let mut found: Vec<_> =
+        run.outcome.invariants.iter().flat_map(|result| &result.violation).collect();
+    found.sort_by_key(|violation| (violation.exemption.is_some(), violation.at));
+    let mut times = Vec::new();
+    for violation in found {
+        times.push(before(violation.at, margin.times(4))..violation.at);
+        // A witness that the outline lacks lies between two of its events.
+        for witness in &violation.witness {
+            let next = events.partition_point(|event| event.id < *witness);
+            let from = events[next.saturating_sub(1)].at;
+            times.push(from..events.get(next).map_or(violation.at, |event| event.at));
+        }
+    }
+    times
+}
+
+fn is_change(event: &TraceEvent, first_omitted: Instant) -> bool {
+    match &event.what {
+        EventKind::StateChanged(standing) => standing.leads && event.at >= first_omitted,
+        EventKind::Started { .. } => event.at >= first_omitted,
+        EventKind::Step { .. } | EventKind::Crashed { .. } | EventKind::FaultEnded { .. } => true,
+        _ => false,
+    }
+}
+
+const fn before(at: Instant, length: Duration) -> Instant {
+    Instant::from_nanos(at.nanos().saturating_sub(length.as_nanos()))
+}
+
+/// Adds a period to those that are in order and apart.
+fn with_period(periods: &[Range<Instant>], mut new: Range<Instant>) -> Vec<Range<Instant>> {
+    let mut all = Vec::new();
+    for period in periods {
+        if period.end < new.start || new.end < period.start {
+            all.push(period.clone());
+        } else {
+            new = period.start.min(new.start)..period.end.max(new.end);
+        }
+    }
+    all.insert(all.partition_point(|period| period.start < new.start), new);
+    all
+}
