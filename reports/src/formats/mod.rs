@@ -8,6 +8,7 @@ mod jepsen;
 mod obstacles;
 mod outcome_json;
 mod perfetto;
+mod reasons;
 mod sequence;
 mod shiviz;
 mod terminal;
@@ -18,6 +19,8 @@ pub use causes_dot::causes_dot;
 pub use facts::facts;
 pub use jepsen::jepsen;
 pub use outcome_json::{OutcomeJson, outcome_json};
+#[doc(hidden)]
+pub use reasons::{OutageReason, outage_reasons};
 pub use terminal::{terminal, terminal_with};
 pub use topology_dot::topology_dot;
 pub use trace_jsonl::{trace_jsonl, trace_lines};

@@ -16,6 +16,8 @@ mod sweep;
 pub use difference::difference;
 pub use gallery::{Exhibit, gallery};
 pub use sweep::{ShownFailure, SweepPictures, sweep_page};
+#[doc(hidden)]
+pub use {page::page, sweep::html::prose};
 
 use std::collections::BTreeSet;
 
@@ -99,7 +101,7 @@ fn page_of(report: &Report, runs_json: &str) -> String {
          <script id=\"runs\" type=\"application/zlib\">{runs}</script>\n\
          {engine}<script>\n\"use strict\";\n{words}{SCRIPT}</script>\n"
     );
-    page::page(&report.headline(), include_str!("../../web/player.css"), &body)
+    page(&report.headline(), include_str!("../../web/player.css"), &body)
 }
 
 fn engine_element(source: &Source, other_bytes: usize) -> String {

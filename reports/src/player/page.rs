@@ -5,7 +5,7 @@ pub(super) use crate::svg::escaped;
 use crate::svg::page_style;
 
 /// A complete document.
-pub(super) fn page(title: &str, style: &str, body: &str) -> String {
+pub fn page(title: &str, style: &str, body: &str) -> String {
     let title = translated(title);
     let colors = page_style();
     let common = include_str!("../../web/page.css");

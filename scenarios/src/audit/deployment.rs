@@ -64,9 +64,13 @@ pub(crate) type Settings = BTreeMap<&'static str, String>;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Role {
     /// Only a master of a cluster has slots. They are sorted, and adjacent ranges are joined.
-    Master { slots: Vec<RangeInclusive<u16>> },
+    Master {
+        slots: Vec<RangeInclusive<u16>>,
+    },
     /// Its master is a process of the same system.
-    Replica { master: Address },
+    Replica {
+        master: Address,
+    },
     Sentinel,
     /// A voting member of ZooKeeper or etcd.
     Voter,
@@ -85,5 +89,84 @@ impl fmt::Display for Address {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Self { host, port } = self;
         if host.contains(':') { write!(f, "[{host}]:{port}") } else { write!(f, "{host}:{port}") }
+    }
+}
+
+impl Kind {
+    /// The name of the protocol that models it.
+    pub(crate) const fn protocol(self) -> &'static str {
+        match self {
+            Self::Replication => "redis-replication",
+            Self::Sentinel => "redis-sentinel",
+            Self::Cluster => "redis-cluster",
+            Self::ZooKeeper => "zab",
+            Self::Etcd => "raft",
+        }
+    }
+
+    pub(crate) const fn title(self) -> &'static str {
+        match self {
+            Self::Replication => "Redis without failover",
+            Self::Sentinel => "Redis Sentinel",
+            Self::Cluster => "Redis Cluster",
+            Self::ZooKeeper => "ZooKeeper",
+            Self::Etcd => "etcd",
+        }
+    }
+
+    pub(crate) const fn is_ensemble(self) -> bool {
+        matches!(self, Self::ZooKeeper | Self::Etcd)
+    }
+}
+
+impl System {
+    pub(crate) const fn is_large(&self) -> bool {
+        self.processes.len() > 12
+    }
+
+    pub(crate) fn find(&self, address: &Address) -> Option<&Process> {
+        self.processes.iter().find(|process| process.address == *address)
+    }
+
+    pub(crate) fn replicas_of(&self, master: &Address) -> impl Iterator<Item = &Process> {
+        self.processes.iter().filter(move |process| process.master() == Some(master))
+    }
+}
+
+impl Process {
+    pub(crate) const fn master(&self) -> Option<&Address> {
+        let Role::Replica { master } = &self.role else { return None };
+        Some(master)
+    }
+
+    pub(crate) fn slots(&self) -> &[RangeInclusive<u16>] {
+        let Role::Master { slots } = &self.role else { return &[] };
+        slots
+    }
+
+    /// `0-5460,7000`.
+    pub(crate) fn slots_text(&self) -> String {
+        let text = |range: &RangeInclusive<u16>| match range.len() {
+            1 => range.start().to_string(),
+            _ => format!("{}-{}", range.start(), range.end()),
+        };
+        self.slots().iter().map(text).collect::<Vec<_>>().join(",")
+    }
+
+    /// The value of an option that is a number.
+    pub(crate) fn number(&self, option: &str) -> Option<u64> {
+        self.settings.get(option)?.parse().ok()
+    }
+}
+
+impl Role {
+    pub(crate) const fn word(&self) -> &'static str {
+        match self {
+            Self::Master { .. } => "master",
+            Self::Replica { .. } => "replica",
+            Self::Sentinel => "sentinel",
+            Self::Voter => "voter",
+            Self::Observer => "observer",
+        }
     }
 }

@@ -4,6 +4,7 @@ use std::path::PathBuf;
 
 use clap::{Args, Parser, Subcommand, ValueEnum};
 
+use super::commands::audit::AuditArguments;
 use super::language::LanguageArguments;
 use super::manual::{CompletionsArguments, ManArguments};
 use super::names::{MutantName, ScenarioName};
@@ -80,6 +81,8 @@ pub(super) enum Command {
     Why(WhyArguments),
     /// Check that each mutant violates an invariant
     Mutants(MutantsArguments),
+    /// Try every failure of a Redis, ZooKeeper or etcd deployment, from its files
+    Audit(Box<AuditArguments>),
     /// Check the consistency of a client history
     CheckHistory(CheckHistoryArguments),
     /// Compare simulated runs with recordings of a real system

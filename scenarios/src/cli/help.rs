@@ -8,7 +8,7 @@ const GROUPS: [(&str, &[&str]); 5] = [
     ("Learn and teach", &["run", "list", "show", "explain", "gallery"]),
     ("Write scenarios", &["new", "schema", "upgrade", "untranslated"]),
     ("Find bugs", &["test", "sweep", "merge", "shrink", "replay", "why", "mutants"]),
-    ("Check real systems", &["node", "check-history", "conform"]),
+    ("Check real systems", &["audit", "node", "check-history", "conform"]),
     ("Other commands", &["verify", "bench", "completions", "man"]),
 ];
 

@@ -176,6 +176,7 @@ fn answer(arguments: Arguments) -> Result<Answer, Problem> {
         Some(Command::Why(why)) => commands::why::answer(&why),
         Some(Command::Verify(verify)) => commands::verify::answer(&verify),
         Some(Command::Bench(bench)) => commands::bench::answer(&bench),
+        Some(Command::Audit(audit)) => commands::audit::answer(&audit),
         Some(Command::Conform(conform)) => commands::conform::answer(&conform),
         Some(Command::CheckHistory(check)) => commands::check_history::answer(&check),
         Some(Command::Completions(completions)) => Ok(manual::completions(&completions)),

@@ -25,7 +25,7 @@ pub(super) fn paragraph(text: &str) -> String {
 }
 
 /// Escapes a text. Parts between backticks become code.
-pub(super) fn prose(text: &str) -> String {
+pub fn prose(text: &str) -> String {
     let parts = text.split('`').map(escaped).zip([false, true].into_iter().cycle());
     parts
         .map(|(part, is_code)| if is_code { format!("<code>{part}</code>") } else { part })

@@ -2,7 +2,7 @@
 //! baseline.
 
 mod baseline;
-mod html;
+pub(super) mod html;
 mod violation;
 
 pub use violation::ShownFailure;

@@ -4,7 +4,8 @@ use std::collections::BTreeSet;
 
 use serde_json::Value;
 use sim_engine::{
-    Duration, Exemption, InvariantInfo, Meaning, Mutant, Outcome, Recording, Topology, Trace,
+    Duration, Exemption, History, InvariantInfo, Meaning, Mutant, Outcome, Recording, Topology,
+    Trace,
 };
 
 use super::incident::{Deviation, Incident, Observer};
@@ -192,6 +193,12 @@ impl Prepared {
     /// How long a recovery takes with these delays, or why progress is not guaranteed.
     pub(crate) fn recovery_time(&self, delays: Delays) -> Result<Duration, &'static str> {
         self.runner.recovery_time(delays)
+    }
+
+    /// What the clients see in the run of `seed`. No invariant is checked.
+    #[doc(hidden)]
+    pub fn history(&self, seed: u64) -> History {
+        self.runner.history(seed)
     }
 
     /// Runs `seed` with another continuation.

@@ -5,8 +5,9 @@ use std::sync::{Arc, Mutex};
 
 use schemars::{JsonSchema, Schema, SchemaGenerator};
 use sim_engine::{
-    Delay, Durable, Duration, Exemption, Instant, InvariantInfo, Meaning, Mutant, MutantInfo, Node,
-    Operation, Outcome, PlannedOperation, Protocol, Recorded, Recording, Setting, Topology, Trace,
+    Delay, Durable, Duration, Exemption, History, Instant, InvariantInfo, Meaning, Mutant,
+    MutantInfo, Node, Operation, Outcome, PlannedOperation, Protocol, Recorded, Recording, Setting,
+    Topology, Trace,
 };
 
 use super::incident::Observer;
@@ -66,6 +67,9 @@ pub(crate) trait Runner: std::fmt::Debug {
     fn run(&self, seed: u64, extent: Extent, observer: Option<Observer>) -> (Outcome, Trace);
     /// Runs with other times. Records only `facts`.
     fn emitted(&self, seed: u64, facts: Facts, timetable: &Timetable) -> (Outcome, Trace);
+    /// Runs without invariants.
+    fn history(&self, seed: u64) -> History;
+
     fn drawn(&self, seed: u64) -> Drawn;
     /// The indexes of the steps of the file that inject or end a fault.
     fn fault_steps(&self) -> Vec<usize>;

@@ -1,9 +1,9 @@
 //! The generic part. It is small because it is compiled for each protocol.
 
 use sim_engine::{
-    Action, Chaos, DiskSpec, Durable, Duration, Fault, FilterAction, Instant, Link, Mutant, Node,
-    NodeId, NodeList, NodeSpec, Outcome, PlannedOperation, Protocol, Recording, Role, SetupError,
-    SetupPart, Simulation, Spec, Step, Topology, Trace, Trigger,
+    Action, Chaos, DiskSpec, Durable, Duration, Fault, FilterAction, History, Instant, Link,
+    Mutant, Node, NodeId, NodeList, NodeSpec, Outcome, PlannedOperation, Protocol, Recording, Role,
+    SetupError, SetupPart, Simulation, Spec, Step, Topology, Trace, Trigger,
 };
 
 use super::incident::{Observer, Spelling};
@@ -120,19 +120,11 @@ impl<P: Protocol> std::fmt::Debug for Typed<P> {
 
 impl<P: Protocol> Runner for Typed<P> {
     fn run(&self, seed: u64, extent: Extent, observer: Option<Observer>) -> (Outcome, Trace) {
-        let mut steps = self.steps.clone();
-        steps.extend(self.chaos(seed));
         let mut invariants = P::invariants();
         if let Some(observer) = observer {
             invariants.push(Box::new(observer.with_spellings(self.spellings.clone())));
         }
-        let mut spec = Spec {
-            steps,
-            operations: self.workloads.draw(seed),
-            invariants,
-            recording: extent.recording,
-            ..self.spec(seed, self.until)
-        };
+        let mut spec = Spec { invariants, recording: extent.recording, ..self.scheduled(seed) };
         spec.node_list.detailed = extent.detailed;
         (self.execute)(spec, None)
     }
@@ -155,6 +147,10 @@ impl<P: Protocol> Runner for Typed<P> {
             ..self.spec(seed, timetable.until)
         };
         (self.execute)(spec, None)
+    }
+
+    fn history(&self, seed: u64) -> History {
+        (self.execute)(self.scheduled(seed), None).0.history
     }
 
     fn fault_steps(&self) -> Vec<usize> {
@@ -235,6 +231,13 @@ impl<P: Protocol> Typed<P> {
             events_max: self.events_max,
             ..Spec::new(seed, self.config.clone(), self.node_list.clone(), until - Instant::ZERO)
         }
+    }
+
+    /// The run of one seed without invariants.
+    fn scheduled(&self, seed: u64) -> Spec<P::Node> {
+        let mut steps = self.steps.clone();
+        steps.extend(self.chaos(seed));
+        Spec { steps, operations: self.workloads.draw(seed), ..self.spec(seed, self.until) }
     }
 
     /// The random faults of one seed.

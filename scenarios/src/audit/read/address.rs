@@ -8,20 +8,29 @@ use super::line::{Line, is_digits, is_name};
 use crate::audit::deployment::Address;
 
 /// An IP address in its canonical form, or a name in lower case.
-pub(super) fn host(at: Line<'_>, text: &str) -> Result<String, Problem> {
+pub(in crate::audit) fn valid_host(text: &str) -> Option<String> {
     let bare = text.trim_start_matches('[').trim_end_matches(']');
     let unscoped = match bare.split_once('%') {
         Some((ip, _)) if ip.contains(':') => ip,
         _ => bare,
     };
     if let Ok(ip) = unscoped.parse::<IpAddr>() {
-        return Ok(ip.to_canonical().to_string());
+        return Some(ip.to_canonical().to_string());
     }
     let name = text.trim_end_matches('.');
     if !is_name(name) || name.starts_with(['-', '.', '_']) || name.split('.').all(is_digits) {
-        return Err(at.invalid("a host must be an IP address or a host name"));
+        return None;
     }
-    Ok(name.to_ascii_lowercase())
+    Some(name.to_ascii_lowercase())
+}
+
+pub(in crate::audit) fn valid_address(text: &str) -> Option<Address> {
+    let (name, number) = text.rsplit_once(':')?;
+    Some(Address { host: valid_host(name)?, port: number.parse().ok()? })
+}
+
+pub(super) fn host(at: Line<'_>, text: &str) -> Result<String, Problem> {
+    valid_host(text).ok_or_else(|| at.invalid("a host must be an IP address or a host name"))
 }
 
 pub(super) fn port(at: Line<'_>, text: &str) -> Result<u16, Problem> {

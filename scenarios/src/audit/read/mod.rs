@@ -23,9 +23,10 @@ use std::collections::BTreeSet;
 
 use partitura::Problem;
 
+pub(super) use self::address::{valid_address, valid_host};
 use self::files::Input;
 use self::notes::Notes;
-pub(crate) use self::options::setting;
+pub(super) use self::options::{is_of_sentinel, setting};
 use self::version::Versions;
 use super::deployment::{Deployment, Kind, Process, System};
 

@@ -98,12 +98,7 @@ pub(super) fn canonical(name: &str) -> String {
 }
 
 fn spelling(kind: Kind, name: &str) -> Option<&'static Spelling> {
-    let protocol = match kind {
-        Kind::Replication | Kind::Sentinel | Kind::Cluster => "redis-sentinel",
-        Kind::ZooKeeper => "zab",
-        Kind::Etcd => "raft",
-    };
-    let table = crate::registry::find(protocol)?.spellings;
+    let table = crate::registry::find(kind.protocol())?.spellings;
     let path = table.find(&canonical(name))?.setting;
     if (path.starts_with("cluster.") && kind != Kind::Cluster)
         || (path.starts_with("sentinel.") && kind != Kind::Sentinel)
@@ -126,7 +121,7 @@ pub(super) fn is_same(kind: Kind, name: &str, one: &str, other: &str) -> bool {
         || spelling(kind, name).is_none_or(|known| meaning(known, one) == meaning(known, other))
 }
 
-pub(super) fn is_of_sentinel(name: &str) -> bool {
+pub(crate) fn is_of_sentinel(name: &str) -> bool {
     spelling(Kind::Sentinel, name).is_some_and(|known| known.setting.starts_with("sentinel."))
 }
 

@@ -1,0 +1,164 @@
+//! Simulates remedies for the worst failures, and keeps those that help.
+
+mod remedies;
+
+use std::collections::BTreeSet;
+
+use partitura::Problem;
+use sim_engine::Duration;
+
+use super::case::Case;
+use super::deployment::System;
+use super::effect::{Loss, Summary, Writes};
+use super::failure::{self, Failure, Fault, Zones};
+use super::study::{Seeds, Studies};
+use super::{Finding, words};
+use remedies::Remedy;
+
+/// The number of stops of a system for which remedies are tried.
+const STOPS_MAX: usize = 3;
+const SEEDS: Seeds = Seeds { least: 3, most: 3 };
+/// A smaller loss is the usual price of asynchronous replication.
+const LOSS_MIN: Loss = Loss::Of(Duration::secs(1));
+
+#[derive(Clone, Debug)]
+pub(super) struct Advice {
+    pub(super) remedy: Remedy,
+    /// What the simulation shows with it.
+    pub(super) result: String,
+}
+
+struct Adviser<'a> {
+    systems: &'a [System],
+    zones: &'a Zones,
+    studies: &'a mut Studies,
+}
+
+/// A group that stops: the host or zone that is down, and the position of the system.
+type Stop = (String, usize, String);
+
+/// `findings` are in the order of their severity.
+pub(super) fn for_findings(
+    findings: &[Finding],
+    systems: &[System],
+    zones: &Zones,
+    studies: &mut Studies,
+) -> Result<Vec<Advice>, Problem> {
+    let mut adviser = Adviser { systems, zones, studies };
+    let stops = adviser.stops(systems)?;
+    let mut all: Vec<Advice> = Vec::new();
+    for flaw in flaws(findings) {
+        let system = &systems[flaw.system];
+        let kinds = match flaw.failure.fault {
+            Fault::Down => remedies::for_stop(system, &flaw.failure.target),
+            _ => remedies::for_loss(system, &flaw.failure),
+        };
+        for alternatives in kinds {
+            for remedy in alternatives {
+                if all.iter().any(|advice| advice.remedy.changes == remedy.changes) {
+                    break;
+                }
+                if let Some(advice) = adviser.try_remedy(flaw, remedy, &stops)? {
+                    all.push(advice);
+                    break;
+                }
+            }
+        }
+    }
+    Ok(all)
+}
+
+/// Of each system, the first stops and the worst loss of each kind.
+fn flaws(findings: &[Finding]) -> Vec<&Finding> {
+    let mut flaws: Vec<&Finding> = Vec::new();
+    for finding in findings.iter().filter(|finding| finding.failure.second.is_none()) {
+        let fault = finding.failure.fault;
+        let room = match fault {
+            Fault::Down if finding.worst().writes == Writes::Stop => STOPS_MAX,
+            Fault::Cut | Fault::Restart if finding.worst().loss >= LOSS_MIN => 1,
+            _ => 0,
+        };
+        let alike = flaws
+            .iter()
+            .filter(|flaw| flaw.system == finding.system && flaw.failure.fault == fault);
+        if alike.count() < room {
+            flaws.push(finding);
+        }
+    }
+    flaws
+}
+
+impl Adviser<'_> {
+    /// The groups of a system under a failure, by name.
+    fn summaries(
+        &mut self,
+        system: &System,
+        failure: &Failure,
+    ) -> Result<Vec<(String, Summary)>, Problem> {
+        let case = Case::new(system, failure);
+        let study = self.studies.of(&case, SEEDS)?;
+        let summaries = &self.studies.all[study].summaries;
+        Ok(case.groups.into_iter().map(|group| (group.name, summaries[group.probe])).collect())
+    }
+
+    fn stops(&mut self, systems: &[System]) -> Result<BTreeSet<Stop>, Problem> {
+        let mut stops = BTreeSet::new();
+        for failure in failure::of_machines(Fault::Down, systems, self.zones) {
+            for (position, system) in systems.iter().enumerate() {
+                let groups = self.summaries(system, &failure)?.into_iter();
+                let stopped = groups.filter(|(_, summary)| summary.writes == Writes::Stop);
+                stops.extend(stopped.map(|(group, _)| (failure.targets(), position, group)));
+            }
+        }
+        Ok(stops)
+    }
+
+    /// A remedy helps if it lessens the flaw, and no other failure of a host then stops writes.
+    fn try_remedy(
+        &mut self,
+        flaw: &Finding,
+        remedy: Remedy,
+        stops: &BTreeSet<Stop>,
+    ) -> Result<Option<Advice>, Problem> {
+        let mut changed = self.systems.to_vec();
+        if remedy.changes.iter().any(|change| change.apply(&mut changed).is_err()) {
+            return Ok(None);
+        }
+        let after = self.summaries(&changed[flaw.system], &flaw.failure)?;
+        let after: Vec<Summary> = after.into_iter().map(|(_, summary)| summary).collect();
+        let Some(gain) = gain(flaw, &after) else { return Ok(None) };
+        let is_safe = self.stops(&changed)?.is_subset(stops);
+        Ok(is_safe.then(|| Advice { remedy, result: format!("if {}, {gain}", flaw.failure) }))
+    }
+}
+
+/// What has become better, if anything.
+fn gain(flaw: &Finding, after: &[Summary]) -> Option<String> {
+    let stopped_before = flaw.rows.iter().filter(|row| row.summary.writes == Writes::Stop).count();
+    let stopped = after.iter().filter(|summary| summary.writes == Writes::Stop).count();
+    if flaw.failure.fault == Fault::Down {
+        let longest = after
+            .iter()
+            .filter_map(|summary| summary.accepted_again_ms)
+            .map(|times| times.p50)
+            .max();
+        return (stopped < stopped_before).then(|| match (stopped, longest) {
+            (0, None) => "writes are unaffected".to_owned(),
+            (0, Some(time)) => format!("writes resume after {}", words::seconds(time)),
+            _ => format!(
+                "writes stop in {stopped} of {} shards instead of {stopped_before}",
+                after.len()
+            ),
+        });
+    }
+    match (after.iter().map(|summary| summary.loss).max()?, flaw.worst().loss) {
+        _ if stopped > stopped_before => None,
+        (Loss::None, _) => Some("no write is lost".to_owned()),
+        (Loss::Of(time), before) if Loss::Of(time.times(2)) <= before => Some(format!(
+            "the writes of {} are lost instead of {}",
+            words::loss(Loss::Of(time)),
+            words::loss(before)
+        )),
+        _ => None,
+    }
+}
