@@ -146,3 +146,10 @@ fn promotion_that_a_restart_reverts_is_a_known_limit() {
     scenario["steps"].as_array_mut().unwrap().remove(0);
     assert_result(&with_limits(scenario), "s.json", 0, "held sentinels-agree");
 }
+
+#[test]
+fn a_replica_that_has_just_crashed_is_no_rival_in_a_selection() {
+    let folder = Folder::new("verdicts-redis");
+    folder.file("s.json", &regression("sentinel-rival-has-crashed").to_string());
+    assert_result(&folder, "s.json", 0, "held replica-selection");
+}

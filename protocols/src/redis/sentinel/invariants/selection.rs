@@ -13,7 +13,6 @@ use crate::redis::RedisNode;
 use crate::redis::events::SentinelEvent;
 use crate::redis::facts::Fact;
 use crate::redis::invariants::{has_waited, own_config, slot};
-use crate::redis::roles::RedisRole;
 use crate::redis::roles::{Port, servers};
 use crate::redis::state::Subject;
 use crate::vec_map::VecMap;
@@ -191,10 +190,6 @@ impl Invariant<RedisNode> for SelectedReplicas {
 
     fn delivered(&mut self, delivery: &Delivery<'_, RedisNode>) {
         self.replies.note(delivery);
-    }
-
-    fn reads_role(&self, role: &RedisRole) -> bool {
-        matches!(role, RedisRole::Sentinel(_))
     }
 
     fn look(&mut self, look: &Look<'_, RedisNode>) -> Result<(), Violation> {
