@@ -74,7 +74,7 @@ pub(super) fn for_pong(config: &RedisConfig, peer: NodeId, silent: Duration) -> 
 }
 
 pub(super) fn for_reports(config: &RedisConfig, peer: NodeId, length: Duration) -> Wait {
-    let what = caption!("{node} waits until a majority of the masters suspects {peer}", peer);
+    let what = caption!("{node} waits for gossip that confirms the failure of {peer}", peer);
     by_node_timeout(rule(what, length), config)
 }
 
@@ -92,9 +92,20 @@ pub(super) fn for_rejoin(config: &RedisConfig) -> Wait {
     by_node_timeout(rule(what, config.cluster.rejoin_delay()), config)
 }
 
-pub(super) fn for_end_of_fail(config: &RedisConfig, peer: NodeId, length: Duration) -> Wait {
+pub(super) fn for_start(length: Duration) -> Wait {
+    rule(caption!("{node} refuses commands for a while after its start"), length)
+}
+
+/// A peer that is up replies in each half of a node timeout. If FAIL has lasted longer than that
+/// beyond its two timeouts, the node has waited for the peer and not for this rule.
+pub(super) fn for_end_of_fail(
+    config: &RedisConfig,
+    peer: NodeId,
+    length: Duration,
+) -> Option<Wait> {
+    let longest = Duration::nanos(config.cluster.node_timeout.as_nanos() / 2).times(5) + SLACK;
     let what = caption!("{node} keeps {peer} marked as failed, in case of a failover", peer);
-    by_node_timeout(rule(what, length), config)
+    (length <= longest).then(|| by_node_timeout(rule(what, length), config))
 }
 
 pub(super) fn for_successor(peer: NodeId, length: Duration) -> Wait {

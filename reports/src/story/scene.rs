@@ -259,7 +259,7 @@ impl<'a> Scene<'a> {
     }
 
     /// The events up to and including a time, the latest one first, without views.
-    pub(super) fn events_back_from(&self, at: Instant) -> impl Iterator<Item = &'a TraceEvent> {
+    pub(crate) fn events_back_from(&self, at: Instant) -> impl Iterator<Item = &'a TraceEvent> {
         let end = self.by_time.partition_point(|event| event.at <= at);
         self.by_time[..end].iter().rev().copied()
     }

@@ -168,6 +168,8 @@ fn incidents_are_put_down_to_their_causes() {
         ("kafka-last-member-gone", "p0 needs A as its leader", 0.8),
         ("cluster-master-loses-power", "waits for a pong of n1", 0.8),
         ("cluster-shard-gone", "slot 5461 needs one of n2, n5 as its master", 0.9),
+        ("cluster-successor-restarts", "node4 is down", 0.55),
+        ("cluster-successor-restarts", "refuses commands for a while after its start", 0.05),
         ("sentinel-no-replica", "none of r2, r3 qualifies", 0.9),
         ("sentinel-quorum-gone", "s1 waits for a reply of the master r1", 0.29),
         ("es-slow-replica", "d2 has a disk fault", 0.9),
@@ -180,4 +182,13 @@ fn incidents_are_put_down_to_their_causes() {
         wrong.extend((share < least).then(|| format!("{name}: {:?}", outages.0)));
     }
     assert!(wrong.is_empty(), "{wrong:#?}");
+}
+
+/// `sentinel3` decides the same 2 ms later, but its connection closes before the command arrives.
+#[test]
+fn lost_writes_are_put_down_to_the_sentinel_whose_command_arrived() {
+    let folder = Folder::new("outages");
+    folder.file("cut.json", include_str!("../testdata/outages/sentinel-master-cut-off.json"));
+    let (_, out, _) = folder.texts("cut.json --no-files");
+    assert!(out.contains("sentinel2 has known for 10000 ms"), "{out}");
 }

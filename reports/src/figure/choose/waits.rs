@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use sim_engine::{FaultView, Instant, Meaning, NodeId, RoleClass};
+use sim_engine::{Action, FaultView, Instant, Meaning, NodeId, RoleClass, Selector};
 
 use super::Chosen;
 use crate::sort::IntoSet;
@@ -96,6 +96,9 @@ fn after_faults(scene: &Scene<'_>) -> Vec<Wait> {
     let edges = faults.flat_map(|fault| [Some(fault.from), fault.to]);
     let edges = edges.chain(downs.flat_map(|down| [Some(down.from), down.to]));
     let edges: BTreeSet<Instant> = edges.flatten().into_set();
+    let any_command = Action::Admin { nodes: Selector::Node(NodeId::new(0)), command: () };
+    let commands: BTreeSet<Instant> =
+        scene.steps_with(&any_command).map(|event| event.at).into_set();
     let mut latest = BTreeMap::new();
     let mut waits = BTreeMap::new();
     for state in scene.states.iter().filter(|state| state.from < state.to) {
@@ -104,6 +107,8 @@ fn after_faults(scene: &Scene<'_>) -> Vec<Wait> {
         let Some(from) = edges.range(..=state.from).next_back().copied() else { continue };
         let rank = match (old.leads, state.standing.leads, state.standing.class) {
             _ if old.role == state.standing.role => continue,
+            // A change that follows a later command has not waited since the fault.
+            _ if commands.range(..=state.from).next_back() > Some(&from) => continue,
             // The work of a client begins and ends independently of faults.
             _ if [old.class, state.standing.class].contains(&RoleClass::Client) => continue,
             (false, true, _) => 0,

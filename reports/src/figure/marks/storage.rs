@@ -2,12 +2,12 @@
 
 use std::collections::BTreeSet;
 
-use sim_engine::{EventId, EventKind, Instant, NodeId};
+use sim_engine::{EventId, EventKind, Instant, NodeId, TraceEvent};
 
 use crate::figure::layout::{Frame, Label, Mark, Movable, Rank, Stored, Tag};
 use crate::preset::Detail;
 use crate::sort::{IntoSet, Sort};
-use crate::story::words;
+use crate::story::{Scene, words};
 use crate::svg::{Font, Px, Token, cut};
 
 /// The maximum number of cylinders.
@@ -70,7 +70,8 @@ fn moments(frame: &Frame<'_>) -> Vec<Moment> {
             continue;
         }
         let last = written.iter().find(|(other, ..)| *other == node);
-        let Some((_, began, label)) = last else { continue };
+        let last = lost_write(scene, event).or(last.map(|(_, began, label)| (*began, *label)));
+        let Some((began, label)) = last else { continue };
         let here = (node, event.at);
         let relevance = if is_lost {
             4
@@ -82,12 +83,25 @@ fn moments(frame: &Frame<'_>) -> Vec<Moment> {
             u8::from(is_full && drawn.contains(&here))
         };
         // A sync without delay is not shown.
-        if relevance > 0 && *began < event.at {
-            let label = (*label).to_owned();
+        if relevance > 0 && began < event.at {
+            let label = label.to_owned();
             moments.push(Moment { event: event.id, node, at: event.at, label, is_lost, relevance });
         }
     }
     moments
+}
+
+/// Of the writes that a crash loses, the last forced one, or else the last one.
+fn lost_write<'a>(scene: &Scene<'a>, crash: &TraceEvent) -> Option<(Instant, &'a str)> {
+    let EventKind::Crashed { writes_lost, .. } = crash.what else { return None };
+    let earlier = scene.events_back_from(crash.at);
+    let own = earlier.filter(|event| event.node == crash.node && event.id < crash.id);
+    let writes = own.filter_map(|event| match &event.what {
+        EventKind::Written { label, forced } => Some((*forced, event.at, label.as_str())),
+        _ => None,
+    });
+    let lost = writes.take(usize::try_from(writes_lost).ok()?);
+    lost.min_by_key(|(forced, ..)| !forced).map(|(_, at, label)| (at, label))
 }
 
 /// A cylinder above or below the lane. One that the story needs names its write.

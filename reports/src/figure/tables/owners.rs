@@ -40,10 +40,14 @@ pub(super) fn take(scene: &Scene<'_>, chosen: &Chosen) -> Option<Vec<Shot>> {
             && holding.slots().is_some_and(Slots::is_owner)
     })?;
     let during = Instant::from_nanos(takeover.at.nanos().saturating_sub(1));
+    // A later crash would show its own result.
+    let later = scene.downs.iter().map(|down| down.from).filter(|from| *from > takeover.at);
+    let after =
+        later.map(|from| Instant::from_nanos(from.nanos() - 1)).fold(chosen.end_shot, Instant::min);
     let shots = [
         (before, format!("Before the {}", first_fault_word(scene))),
         (during, "Just before the failover".to_owned()),
-        (chosen.end_shot, "After the failover".to_owned()),
+        (after, "After the failover".to_owned()),
     ];
     let shot = |(at, title)| Shot { at, title, of_owners: true, ..Shot::default() };
     (1..=RANGES_MAX).contains(&ranges(&initial).len()).then(|| shots.map(shot).into())

@@ -3,7 +3,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use sim_engine::{Cell, Duration, Instant, NodeId, NodeView, Row};
+use sim_engine::{
+    Cell, CrashCause, Duration, EventKind, Instant, NodeId, NodeView, Row, TraceEvent,
+};
 
 use super::statement::sentence;
 use super::{owners, rows};
@@ -177,9 +179,14 @@ fn holds_cells(scene: &Scene<'_>, id: NodeId) -> bool {
 pub(super) fn first_fault_word(scene: &Scene<'_>) -> &'static str {
     let first = scene.first_fault();
     let condition = scene.conditions.iter().find(|condition| Some(condition.from) == first);
+    let is_first_exit = |event: &TraceEvent| {
+        Some(event.at) == first
+            && matches!(event.what, EventKind::Crashed { death: CrashCause::Halt, .. })
+    };
     match condition {
         Some(condition) if sides(scene, condition.view).is_some() => "partition",
         Some(_) => "fault",
+        None if scene.events().any(is_first_exit) => "exit",
         None => "crash",
     }
 }

@@ -187,7 +187,7 @@ impl Member {
             "master without slots is reachable again"
         } else if cx.monotonic().since(*since) > node_timeout(cx).times(2) {
             let length = cx.monotonic().since(*since);
-            out.explain_wait(|| Some(waits::for_end_of_fail(cx.config(), peer, length)));
+            out.explain_wait(|| waits::for_end_of_fail(cx.config(), peer, length));
             "master is reachable again and was not replaced"
         } else {
             return;

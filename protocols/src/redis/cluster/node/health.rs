@@ -1,5 +1,8 @@
 //! Whether a node serves commands: `clusterUpdateState`.
 
+use sim_engine::Wait;
+
+use super::start::WRITABLE_DELAY;
 use super::{Member, count};
 use crate::kit::lack_of_voters;
 use crate::redis::cluster::facts::ClusterFact;
@@ -42,6 +45,14 @@ impl Member {
         gap.map_or(Health::Good, |(slots, _)| Health::Uncovered(slots.start))
     }
 
+    fn wait_until_writable(&self, cx: &Cx<'_>) -> Wait {
+        if self.rejoins_at > self.start_ends_at {
+            waits::for_rejoin(cx.config())
+        } else {
+            waits::for_start(WRITABLE_DELAY)
+        }
+    }
+
     pub(super) fn update_state(&mut self, cx: &Cx<'_>, out: &mut Out) {
         if self.is_ok && self.health.is_some() {
             return;
@@ -53,14 +64,15 @@ impl Member {
         let is_master = self.is_master();
         // The delay lets a master learn that it was replaced before it accepts writes.
         if matches!(health, Health::Minority(_)) && masters > 0 && !cx.mutant(NO_REJOIN_DELAY) {
-            self.writable_at = self.writable_at.max(now + cx.config().cluster.rejoin_delay());
+            self.rejoins_at = self.rejoins_at.max(now + cx.config().cluster.rejoin_delay());
         }
-        let is_ok = health == Health::Good && (self.is_ok || !is_master || now >= self.writable_at);
+        let writable_at = self.start_ends_at.max(self.rejoins_at);
+        let is_ok = health == Health::Good && (self.is_ok || !is_master || now >= writable_at);
         if std::mem::replace(&mut self.is_ok, is_ok) != is_ok {
             let fact = match health {
                 Health::Good => {
-                    let has_waited = is_master && now <= self.writable_at + waits::SLACK;
-                    out.explain_wait(|| has_waited.then(|| waits::for_rejoin(cx.config())));
+                    let has_waited = is_master && now <= writable_at + waits::SLACK;
+                    out.explain_wait(|| has_waited.then(|| self.wait_until_writable(cx)));
                     ClusterFact::ClusterStateOk
                 }
                 Health::Uncovered(slot) => {

@@ -76,8 +76,9 @@ pub struct Member {
     pub(super) health: Option<Health>,
     /// `cluster_state`.
     pub(super) is_ok: bool,
-    /// A master refuses commands until then, after a start or a time in a minority.
-    writable_at: Instant,
+    /// A master refuses commands until both times: after its start, and after a time in a minority.
+    start_ends_at: Instant,
+    rejoins_at: Instant,
     /// The offsets of the other replicas of the same master.
     offsets: BTreeMap<NodeId, u64>,
     /// `repl_down_since`: when this replica last lost the stream of a master. `None` if it has

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
-use sim_engine::{Duration, Event, LinkId};
+use sim_engine::{Duration, Event, Instant, LinkId};
 
 use super::election::Election;
 use super::gossip::Pongs;
@@ -18,7 +18,7 @@ use crate::redis::state::cluster::{Edit, Identity, NodesConf, SlotMap};
 use crate::redis::{Cx, Out};
 
 /// The time for which a master refuses commands after its start.
-const WRITABLE_DELAY: Duration = Duration::secs(2);
+pub(super) const WRITABLE_DELAY: Duration = Duration::secs(2);
 
 impl Member {
     /// Creates a node from its disk. At the first start it is part of a running cluster, unless it
@@ -63,7 +63,9 @@ impl Member {
             unclaimed: SlotMap::default(),
             health: None,
             is_ok: is_running,
-            writable_at: cx.monotonic() + if is_running { Duration::ZERO } else { WRITABLE_DELAY },
+            start_ends_at: cx.monotonic()
+                + if is_running { Duration::ZERO } else { WRITABLE_DELAY },
+            rejoins_at: Instant::ZERO,
             offsets: BTreeMap::new(),
             stream_lost_at: None,
             election: Election::default(),
@@ -108,7 +110,8 @@ impl Member {
             out.close(LinkId::accepted(peer, Port::Bus));
         }
         if !self.is_ok {
-            self.writable_at = cx.monotonic() + WRITABLE_DELAY;
+            self.start_ends_at = cx.monotonic() + WRITABLE_DELAY;
+            self.rejoins_at = Instant::ZERO;
         }
         self.verify_slots(out);
     }

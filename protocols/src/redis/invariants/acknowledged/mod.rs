@@ -1,5 +1,7 @@
 //! Acknowledged writes, and what becomes of them. Redis does not guarantee that they survive.
 
+mod administrator;
+
 use sim_engine::{
     Delivery, Effect, End, Ending, EventId, Invariant, Look, Meaning, Moment, NodeId, Reads,
     Released, Violation,
@@ -284,17 +286,6 @@ impl AcknowledgedWrites {
         Record { writes: &mut self.writes, histories: &self.histories, server, version }
     }
 
-    fn on_administrator(&mut self, look: &Look<'_, RedisNode>, server: &Server) {
-        let all = server.administered();
-        let known =
-            std::mem::replace(&mut slot(&mut self.sessions, look.node).administered, all.len());
-        for write in all.iter().skip(known) {
-            let version = self.histories.latest(write.position);
-            let index = self.add(look, version, write.entry.clone());
-            slot(&mut self.sessions, look.node).unconfirmed.push(index);
-        }
-    }
-
     /// Notes a reply or a move of keys. Returns the request of a client if the reply confirms its
     /// write, which is then the last one.
     fn on_released(
@@ -337,22 +328,6 @@ impl AcknowledgedWrites {
             operation.write = Some(index);
         }
         Some(request)
-    }
-
-    fn confirm_to_administrator(
-        &mut self,
-        look: &Look<'_, RedisNode>,
-        reply: &Released<RedisNode>,
-    ) {
-        slot(&mut self.sessions, look.node).unconfirmed.retain(|index| {
-            let write = &mut self.writes[*index];
-            if write.event == reply.cause {
-                write.event = reply.id;
-                write.is_acknowledged = true;
-                self.acknowledged += 1;
-            }
-            !write.is_acknowledged
-        });
     }
 
     /// A master executes a write and sends it to its replicas before it replies.
