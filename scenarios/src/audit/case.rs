@@ -2,12 +2,15 @@
 //! [`Shape`] have the same runs, apart from names and slots.
 
 use std::collections::BTreeSet;
+use std::net::Ipv4Addr;
 
-use super::deployment::{Kind, Process, Role, Settings, System};
+use super::deployment::{Address, Kind, Process, Role, Settings, System};
 use super::failure::{Failure, Fault, Order};
 
 /// The longest name of a node in a scenario.
 const NAME_MAX: usize = 24;
+/// A figure cuts the end of a longer name, which is the part in which addresses differ.
+const LABEL_MAX: usize = 12;
 
 #[derive(Clone, Debug)]
 pub(super) struct Case<'d> {
@@ -117,7 +120,7 @@ impl<'d> Case<'d> {
         let mut names = BTreeSet::new();
         let node = |process: &&'d Process| Node {
             process,
-            name: unused_name(process, &mut names),
+            name: unused_name(process, system, &mut names),
             master: processes.iter().position(|other| Some(&other.address) == process.master()),
             fails: fails(process, failure),
         };
@@ -165,8 +168,31 @@ impl<'d> Case<'d> {
     }
 }
 
-/// The address in the letters that a scenario allows: `10.0.3.31_6379`.
-fn unused_name(process: &Process, used: &mut BTreeSet<String>) -> String {
+/// `10.0.3.31` for the only process of its host, or else `3.31_6379`.
+fn short_name(address: &Address, system: &System) -> Option<String> {
+    let Address { host, port } = address;
+    let all = system.processes.iter().map(|process| &process.address);
+    let is_alone = all.clone().all(|other| other.host != *host || other == address);
+    if host.parse::<Ipv4Addr>().is_err() {
+        let label = host.split('.').next()?;
+        // Without a digit, it could be a selector or a word of a reason. Clients are `app1`.
+        let stem = label.trim_end_matches(char::is_numeric);
+        let is_distinct = label.contains(char::is_numeric) && !matches!(stem, "" | "app" | "local");
+        let is_valid = label.len() <= NAME_MAX && !label.contains(':');
+        return (is_alone && is_distinct && is_valid).then(|| label.to_owned());
+    }
+    if is_alone && host.len() <= LABEL_MAX {
+        return Some(host.clone());
+    }
+    let (dot, _) = host.match_indices('.').nth(1)?;
+    let end = &host[dot..];
+    let is_long = address.to_string().len() > LABEL_MAX;
+    let is_unique = all.filter(|other| other.host.ends_with(end)).all(|other| other.host == *host);
+    (is_long && is_unique).then(|| format!("{}_{port}", &end[1..]))
+}
+
+/// A short name, or the address in the letters that a scenario allows: `10.0.3.31_6379`.
+fn unused_name(process: &Process, system: &System, used: &mut BTreeSet<String>) -> String {
     let host = process.address.host.replace(|c: char| !c.is_ascii_alphanumeric() && c != '.', "-");
     let port = process.address.port;
     let names = (1..=used.len() + 1).map(|number| {
@@ -175,8 +201,8 @@ fn unused_name(process: &Process, used: &mut BTreeSet<String>) -> String {
         let label = host.split('.').next().filter(|_| host.len() > room).unwrap_or(&host);
         format!("{}{end}", &label[..room.min(label.len())])
     });
-    let name =
-        { names }.find(|name| !used.contains(name)).expect("there are more names than nodes");
+    let mut names = short_name(&process.address, system).into_iter().chain(names);
+    let name = names.find(|name| !used.contains(name)).expect("there are more names than nodes");
     used.insert(name.clone());
     name
 }

@@ -46,6 +46,12 @@ impl Change {
         })
     }
 
+    /// Whether it states the host of a process.
+    pub(super) fn moves(&self, process: &Address) -> bool {
+        let address = self.scope.as_deref().and_then(read::valid_address);
+        self.name == "host" && address.as_ref() == Some(process)
+    }
+
     /// An error never contains the value, which could be a password.
     pub(super) fn apply(&self, systems: &mut [System]) -> Result<(), Problem> {
         let refusal = |what: &str| Problem {
@@ -124,14 +130,20 @@ impl Change {
 
 /// The first address on a host, from this port on, that the system does not use.
 pub(super) fn free_address(system: &System, host: &str, port: u16) -> Address {
+    // A member also has the next ports, such as 2380 for the peers of etcd.
+    let distance = if system.kind.is_ensemble() { 10 } else { 1 };
+    let is_free = |address: &Address| {
+        let mut used = system.processes.iter().map(|process| &process.address);
+        used.all(|other| other.host != host || other.port.abs_diff(address.port) >= distance)
+    };
     let mut all =
         (port..=u16::MAX).chain(1..port).map(|port| Address { host: host.to_owned(), port });
-    all.find(|address| system.find(address).is_none()).expect("there are more ports than processes")
+    all.find(is_free).expect("there are more ports than processes")
 }
 
 fn move_process(system: &mut System, from: &Address, host: &str) -> Result<bool, String> {
     let host = read::valid_host(host).ok_or("the value must be a host")?;
-    let to = free_address(system, &host, from.port);
+    let to = if host == from.host { from.clone() } else { free_address(system, &host, from.port) };
     let is_known = system.find(from).is_some();
     for process in &mut system.processes {
         if process.address == *from {
@@ -171,6 +183,7 @@ fn set_role(system: &mut System, address: Address, role: Role) -> Result<bool, S
         _ => system.kind.is_ensemble() || peer.role == role,
     });
     let settings = peer.map_or_else(Settings::new, |peer| peer.settings.clone());
-    system.processes.push(Process { address, role, settings, is_down: false });
+    let rejects_promotion = peer.is_some_and(|peer| peer.rejects_promotion);
+    system.processes.push(Process { rejects_promotion, ..Process::new(address, role, settings) });
     Ok(true)
 }

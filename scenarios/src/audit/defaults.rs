@@ -49,6 +49,10 @@ pub(super) fn add_defaults(system: &mut System) {
         for (option, value) in lists.concat() {
             process.settings.entry(option).or_insert_with(|| value.to_owned());
         }
+        // The model has no renamed commands, and no other priority would help.
+        if process.rejects_promotion {
+            process.settings.insert("replica-priority", "0".to_owned());
+        }
     }
 }
 

@@ -10,11 +10,21 @@ pub(crate) struct Deployment {
     pub(crate) systems: Vec<System>,
     /// What the files leave open, and what was taken instead: one sentence each.
     pub(crate) assumed: Vec<String>,
+    /// The guesses that can turn the verdict.
+    pub(crate) conditions: Vec<Condition>,
     /// The names of directives that can change a result, but that no model has.
     pub(crate) not_modeled: BTreeSet<String>,
     pub(crate) files_read: usize,
     /// The files in folders that describe no deployment.
     pub(crate) files_skipped: usize,
+}
+
+/// A Sentinel whose host is a guess, because no Sentinel lists itself.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Condition {
+    pub(crate) sentinel: Address,
+    /// Whether its host was invented for it.
+    pub(crate) has_own_host: bool,
 }
 
 /// Processes that are simulated together. Each master that Sentinels monitor is a system.
@@ -55,6 +65,8 @@ pub(crate) struct Process {
     pub(crate) settings: Settings,
     /// Whether the files show that it has failed already.
     pub(crate) is_down: bool,
+    /// Whether it has renamed a command with which Sentinels would promote it.
+    pub(crate) rejects_promotion: bool,
 }
 
 /// Modeled options with valid values, both as the real system spells them: `appendonly` is `yes`.
@@ -134,6 +146,10 @@ impl System {
 }
 
 impl Process {
+    pub(crate) const fn new(address: Address, role: Role, settings: Settings) -> Self {
+        Self { address, role, settings, is_down: false, rejects_promotion: false }
+    }
+
     pub(crate) const fn master(&self) -> Option<&Address> {
         let Role::Replica { master } = &self.role else { return None };
         Some(master)

@@ -79,12 +79,21 @@ impl Failure {
         Self { fault, target, second: None }
     }
 
+    /// The deployment as it is.
+    pub(super) const fn none() -> Self {
+        Self::of(Fault::Down, Target::Zone { name: String::new(), hosts: BTreeSet::new() })
+    }
+
     pub(super) fn order(&self) -> Option<Order> {
         self.second.as_ref().map(|(order, _)| *order)
     }
 
     pub(super) const fn is_one_host_down(&self) -> bool {
         matches!(self, Self { fault: Fault::Down, target: Target::Host(_), second: None })
+    }
+
+    pub(super) const fn is_one_host_or_zone_down(&self) -> bool {
+        matches!(self, Self { fault: Fault::Down, second: None, .. })
     }
 
     /// Its kind for programs: `host-down`.
@@ -120,7 +129,7 @@ impl fmt::Display for Failure {
             Fault::Down => "goes down",
             Fault::Crash => "crashes",
             Fault::Cut => "is cut off",
-            Fault::Restart => "restarts",
+            Fault::Restart => "is killed and restarts",
             Fault::Pause => "pauses",
         };
         write!(f, "{} {} {verb}", self.target.kind(), self.target)?;

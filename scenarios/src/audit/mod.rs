@@ -30,8 +30,8 @@ use partitura::sweep::Workers;
 use advice::Advice;
 use case::Case;
 use change::Change;
-use deployment::{Deployment, Kind, Process, Role, System};
-use effect::Summary;
+use deployment::{Address, Deployment, Kind, Process, Role, System};
+use effect::{Summary, Writes};
 use failure::{Failure, Fault, Zones};
 pub(crate) use study::Seeds;
 use study::{Studies, Study};
@@ -60,6 +60,8 @@ pub(crate) struct Audit {
     /// The worst first.
     findings: Vec<Finding>,
     studies: Vec<Study>,
+    /// The groups that take no writes even without a failure.
+    already_stopped: Vec<String>,
     advice: Vec<Advice>,
 }
 
@@ -82,6 +84,8 @@ struct Row {
     /// Whether the master of the group fails.
     is_direct: bool,
     summary: Summary,
+    lasts_as_long_as_fault: bool,
+    loses_all_of_cut: bool,
     why: Vec<String>,
 }
 
@@ -96,6 +100,8 @@ impl Audit {
         let mut deployment = read::read(request.paths)?;
         defaults::complete(&mut deployment);
         changes.iter().try_for_each(|change| change.apply(&mut deployment.systems))?;
+        let is_moved = |process: &Address| changes.iter().any(|change| change.moves(process));
+        deployment.conditions.retain(|condition| !is_moved(&condition.sentinel));
         let systems = &deployment.systems;
         systems.iter().try_for_each(check)?;
         let zones = zones(request.zones, systems)?;
@@ -118,10 +124,19 @@ impl Audit {
             progress.inc(1);
         }
         findings.sort_by_key(Finding::rank);
+        let already_stopped = already_stopped(&findings, systems, &mut studies)?;
         progress.set_message("trying remedies");
         let advice = advice::for_findings(&findings, systems, &zones, &mut studies)?;
         studies.all.truncate(reasons.len());
-        Ok(Self { deployment, zones, changes, findings, studies: studies.all, advice })
+        Ok(Self {
+            deployment,
+            zones,
+            changes,
+            findings,
+            studies: studies.all,
+            already_stopped,
+            advice,
+        })
     }
 
     fn case<'a>(&'a self, finding: &'a Finding) -> Case<'a> {
@@ -138,6 +153,53 @@ impl Finding {
     fn rank(&self) -> impl Ord + use<> {
         (Reverse(self.worst().severity()), self.failure.order().map(Reverse), self.study)
     }
+}
+
+impl Row {
+    fn writes_text(&self) -> String {
+        if self.lasts_as_long_as_fault {
+            "stop until it ends".to_owned()
+        } else {
+            words::writes(&self.summary)
+        }
+    }
+
+    fn loss_text(&self) -> String {
+        if self.loses_all_of_cut {
+            "all of the cut".to_owned()
+        } else {
+            words::loss(self.summary.loss)
+        }
+    }
+}
+
+/// Runs a system without a failure, if every lost host seems to stop it.
+fn already_stopped(
+    findings: &[Finding],
+    systems: &[System],
+    studies: &mut Studies,
+) -> Result<Vec<String>, Problem> {
+    let failure = Failure::none();
+    let mut all = Vec::new();
+    for (position, system) in systems.iter().enumerate() {
+        let own = findings.iter().filter(|finding| finding.system == position);
+        let mut of_hosts = own.filter(|finding| finding.failure.is_one_host_down());
+        if of_hosts.any(|finding| finding.worst().writes != Writes::Stop) {
+            continue;
+        }
+        let case = Case::new(system, &failure);
+        let study = studies.of(&case, Seeds { least: 3, most: 3 })?;
+        let summaries = &studies.all[study].summaries;
+        let stopped =
+            case.groups.iter().filter(|group| summaries[group.probe].writes == Writes::Stop);
+        let names: Vec<String> = stopped.map(|group| group.name.clone()).collect();
+        if names.len() > 1 && names.len() == case.groups.len() {
+            all.push(words::all_shards(names.len()));
+        } else {
+            all.extend(names);
+        }
+    }
+    Ok(all)
 }
 
 fn check(system: &System) -> Result<(), Problem> {
@@ -219,6 +281,8 @@ fn rows(case: &Case<'_>, study: &Study, reasons: &Reasons) -> Vec<Row> {
         group: group.name.clone(),
         is_direct: case.nodes[case.probes[group.probe].leader].fails != [false; 2],
         summary: study.summaries[group.probe],
+        lasts_as_long_as_fault: study.lasts_as_long_as_fault(case.failure.fault, group.probe),
+        loses_all_of_cut: study.loses_all_of_cut(case.failure.fault, group.probe),
         why: whys[group.probe].clone(),
     });
     let mut rows: Vec<Row> = rows.collect();

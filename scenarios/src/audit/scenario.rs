@@ -159,7 +159,8 @@ fn client(case: &Case<'_>, writer: &Writer) -> Value {
         Kind::Sentinel => json!({"asks_sentinels": true, "contact": contact(Role::Sentinel)}),
         Kind::Cluster => json!({}),
         Kind::ZooKeeper => {
-            json!({"contact": contact(Role::Voter), "keeps_contact": true, "backoff": WRITE_INTERVAL})
+            let voters = contact(Role::Voter);
+            json!({"contact": voters, "keeps_contact": true, "backoff": WRITE_INTERVAL})
         }
         Kind::Etcd => json!({"contact": contact(Role::Voter), "keeps_contact": true}),
     };
@@ -171,9 +172,14 @@ fn steps(case: &Case<'_>, schedule: Schedule, writers: &[Writer]) -> Vec<Value> 
         case.nodes.iter().filter(|node| fits(node)).map(|node| node.name.as_str()).collect()
     };
     let mut steps = Vec::new();
-    let down = names(&|node| node.process.is_down);
-    if !down.is_empty() {
-        steps.push(json!({"at": "0ms", "do": {"crash": {"nodes": down}}}));
+    // A replica that has never had its data cannot replace its master.
+    let has_replicas =
+        |node: &Node<'_>| case.system.replicas_of(&node.process.address).next().is_some();
+    for (at, is_master) in [(Duration::ZERO, false), (schedule.synchronized, true)] {
+        let down = names(&|node| node.process.is_down && has_replicas(node) == is_master);
+        if !down.is_empty() {
+            steps.push(json!({"at": at, "do": {"crash": {"nodes": down}}}));
+        }
     }
     // ZooKeeper elects the last voter by itself.
     if case.system.kind == Kind::Etcd {

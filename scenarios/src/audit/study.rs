@@ -4,11 +4,12 @@ use std::collections::BTreeMap;
 
 use partitura::Problem;
 use partitura::sweep::Workers;
+use sim_engine::Duration;
 
 use super::case::{Case, Shape};
 use super::deployment::System;
 use super::effect::{Effect, Loss, Summary, Writes};
-use super::failure::Order;
+use super::failure::{Fault, Order};
 use super::scenario;
 use super::times::Schedule;
 
@@ -16,6 +17,8 @@ use super::times::Schedule;
 const RETRIES: u64 = 1;
 /// The same if they resume in other seeds: votes can be split several times in a row.
 const RETRIES_IN_DOUBT: u64 = 6;
+/// Times that differ by less count as equal: a client measures them only with its writes.
+const TOLERANCE: Duration = Duration::millis(500);
 
 /// The number of seeds of a case.
 #[derive(Clone, Copy, Debug)]
@@ -124,6 +127,30 @@ impl Sample {
 }
 
 impl Study {
+    /// Whether writes resume only because a cut or a pause ends.
+    pub(super) fn lasts_as_long_as_fault(&self, fault: Fault, probe: usize) -> bool {
+        let Effect { accepted_again, without_writes, outages, .. } = self.typical.effects[probe];
+        let Some(again) = accepted_again else { return false };
+        let Some(lasts) = self.typical.schedule.lasts else { return false };
+        // The end of a fault can cause a short outage of its own.
+        let has_begun_before = if outages == 1 {
+            again + TOLERANCE <= lasts + without_writes
+        } else {
+            lasts <= without_writes + TOLERANCE
+        };
+        matches!(fault, Fault::Cut | Fault::Pause)
+            && self.summaries[probe].writes == Writes::Resume
+            && again >= lasts
+            && has_begun_before
+    }
+
+    /// Whether a longer cut would lose more. A cut outlasts any bound of `min-replicas-to-write`.
+    pub(super) fn loses_all_of_cut(&self, fault: Fault, probe: usize) -> bool {
+        let Loss::Of(lost) = self.summaries[probe].loss else { return false };
+        let lasts = self.typical.schedule.lasts;
+        fault == Fault::Cut && lasts.is_some_and(|lasts| lasts <= lost + TOLERANCE)
+    }
+
     fn of(mut samples: Vec<Sample>) -> Self {
         let seeds = samples.len();
         let summary = |probe: usize| {

@@ -20,6 +20,8 @@ const RETRIES_MAX: Duration = Duration::secs(4_000);
 /// The times of one run, from its start.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Schedule {
+    /// The replicas have their data.
+    pub(super) synchronized: Duration,
     pub(super) writes_from: Duration,
     pub(super) first_fault: Duration,
     /// `None` if the first fault does not end.
@@ -137,6 +139,6 @@ impl Schedule {
         };
         let last_fault = first_fault + until_last;
         let end = last_fault + watched + pace.retry.times(retries).min(RETRIES_MAX);
-        Self { writes_from, first_fault, lasts, last_fault, end }
+        Self { synchronized: start, writes_from, first_fault, lasts, last_fault, end }
     }
 }

@@ -33,6 +33,10 @@ pub(super) fn writes(summary: &Summary) -> String {
     }
 }
 
+pub(super) fn all_shards(count: usize) -> String {
+    format!("all {count} shards")
+}
+
 /// The first names of a list, and the number of the others.
 pub(super) fn some_of(names: &[String], most: usize) -> String {
     match names.len().checked_sub(most) {

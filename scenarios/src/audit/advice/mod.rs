@@ -13,7 +13,7 @@ use super::effect::{Loss, Summary, Writes};
 use super::failure::{self, Failure, Fault, Zones};
 use super::study::{Seeds, Studies};
 use super::{Finding, words};
-use remedies::Remedy;
+use remedies::{Alternatives, Remedy};
 
 /// The number of stops of a system for which remedies are tried.
 const STOPS_MAX: usize = 3;
@@ -32,6 +32,13 @@ struct Adviser<'a> {
     systems: &'a [System],
     zones: &'a Zones,
     studies: &'a mut Studies,
+}
+
+/// A remedy that helps.
+struct Candidate {
+    advice: Advice,
+    /// The number of stops that it leaves.
+    stops: usize,
 }
 
 /// A group that stops: the host or zone that is down, and the position of the system.
@@ -54,14 +61,10 @@ pub(super) fn for_findings(
             _ => remedies::for_loss(system, &flaw.failure),
         };
         for alternatives in kinds {
-            for remedy in alternatives {
-                if all.iter().any(|advice| advice.remedy.changes == remedy.changes) {
-                    break;
-                }
-                if let Some(advice) = adviser.try_remedy(flaw, remedy, &stops)? {
-                    all.push(advice);
-                    break;
-                }
+            if let Some(best) = adviser.best(flaw, alternatives, &stops)?
+                && all.iter().all(|advice| advice.remedy.changes != best.remedy.changes)
+            {
+                all.push(best);
             }
         }
     }
@@ -113,13 +116,34 @@ impl Adviser<'_> {
         Ok(stops)
     }
 
+    /// Of the remedies that help, the first of those that leave the fewest stops.
+    fn best(
+        &mut self,
+        flaw: &Finding,
+        alternatives: Alternatives,
+        stops: &BTreeSet<Stop>,
+    ) -> Result<Option<Advice>, Problem> {
+        let mut candidates = Vec::new();
+        for remedy in alternatives {
+            let Some(candidate) = self.try_remedy(flaw, remedy, stops)? else { continue };
+            // The runs of a large system take long.
+            let is_enough = candidate.stops == 0 || self.systems[flaw.system].is_large();
+            candidates.push(candidate);
+            if is_enough {
+                break;
+            }
+        }
+        let best = candidates.into_iter().min_by_key(|candidate| candidate.stops);
+        Ok(best.map(|candidate| candidate.advice))
+    }
+
     /// A remedy helps if it lessens the flaw, and no other failure of a host then stops writes.
     fn try_remedy(
         &mut self,
         flaw: &Finding,
         remedy: Remedy,
         stops: &BTreeSet<Stop>,
-    ) -> Result<Option<Advice>, Problem> {
+    ) -> Result<Option<Candidate>, Problem> {
         let mut changed = self.systems.to_vec();
         if remedy.changes.iter().any(|change| change.apply(&mut changed).is_err()) {
             return Ok(None);
@@ -127,9 +151,24 @@ impl Adviser<'_> {
         let after = self.summaries(&changed[flaw.system], &flaw.failure)?;
         let after: Vec<Summary> = after.into_iter().map(|(_, summary)| summary).collect();
         let Some(gain) = gain(flaw, &after) else { return Ok(None) };
-        let is_safe = self.stops(&changed)?.is_subset(stops);
-        Ok(is_safe.then(|| Advice { remedy, result: format!("if {}, {gain}", flaw.failure) }))
+        let left = self.stops(&changed)?;
+        let result = format!("if {}, {gain}{}", flaw.failure, other_stops(flaw, &left));
+        let advice = Advice { remedy, result };
+        Ok(left.is_subset(stops).then_some(Candidate { advice, stops: left.len() }))
     }
+}
+
+/// The clause on the other hosts and zones whose loss still stops the system, or nothing.
+fn other_stops(flaw: &Finding, left: &BTreeSet<Stop>) -> String {
+    let own = flaw.failure.targets();
+    let others = left.iter().filter(|(target, system, _)| *system == flaw.system && *target != own);
+    let mut targets: Vec<String> = others.map(|(target, _, _)| target.clone()).collect();
+    targets.dedup();
+    if targets.is_empty() || flaw.failure.fault != Fault::Down {
+        return String::new();
+    }
+    let each = if targets.len() == 1 { "" } else { "any of " };
+    format!("; the loss of {each}{} still stops writes", words::some_of(&targets, 3))
 }
 
 /// What has become better, if anything.

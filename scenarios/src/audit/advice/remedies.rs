@@ -17,7 +17,7 @@ pub(in crate::audit) struct Remedy {
     pub(in crate::audit) cost: String,
 }
 
-/// Remedies of one kind, of which the first that helps is enough.
+/// Remedies of one kind, of which one is enough. The simplest comes first.
 pub(super) type Alternatives = Vec<Remedy>;
 
 fn remedy(title: String, changes: Vec<Change>, cost: &str) -> Remedy {
@@ -34,7 +34,10 @@ fn option(system: &System, name: &str, value: &dyn std::fmt::Display, cost: &str
 
 pub(super) fn for_loss(system: &System, failure: &Failure) -> Vec<Alternatives> {
     if failure.fault == Fault::Restart {
-        return vec![option(system, "appendonly", &"yes", "each write goes to the disk")];
+        // A server that restarts with the option, but has no such file yet, starts empty.
+        let title = "Set `appendonly yes`, first with `CONFIG SET` and then in the file";
+        let changes = vec![Change::new(&system.name, "appendonly", &"yes")];
+        return vec![vec![remedy(title.to_owned(), changes, "each write goes to the disk")]];
     }
     // Replicas that are cut off with their master still count for it.
     let is_inside = |process: &&Process| failure.target.contains(&process.address);
@@ -74,9 +77,13 @@ pub(super) fn for_stop(system: &System, target: &Target) -> Vec<Alternatives> {
     }
     let majority = system.processes.iter().filter(|process| votes(process)).count() / 2 + 1;
     if usize::try_from(highest("quorum")).is_ok_and(|quorum| quorum > majority) {
-        all.push(option(system, "quorum", &majority, "fewer Sentinels can start a failover"));
+        // It needs no new process.
+        all.insert(0, option(system, "quorum", &majority, "fewer Sentinels can start a failover"));
     }
-    if has("replica-priority", "0") {
+    let is_barred = |process: &Process| {
+        process.number("replica-priority") == Some(0) && !process.rejects_promotion
+    };
+    if system.processes.iter().any(is_barred) {
         all.push(option(system, "replica-priority", &100, "any replica can become master"));
     }
     if has("cluster-replica-no-failover", "yes") {
@@ -196,6 +203,24 @@ impl<'d> Layout<'d> {
         all
     }
 
+    /// Gives a vote to a member that has the data already.
+    fn promotions(&self) -> Alternatives {
+        let noun = if self.system.kind == Kind::Etcd { "learner" } else { "observer" };
+        let observers = self.system.processes.iter().filter(|process| {
+            process.role == Role::Observer
+                && !process.is_down
+                && !self.target.contains(&process.address)
+        });
+        let promotion = |Process { address, .. }: &Process| {
+            remedy(
+                format!("Promote the {noun} {address} to a voter"),
+                vec![Change::new(address, "role", &"voter")],
+                "a change of the membership",
+            )
+        };
+        observers.take(CHOICES_MAX).map(promotion).collect()
+    }
+
     /// Spreads Sentinels or members over more hosts, or adds some.
     fn voters(&self) -> Alternatives {
         let lost: Vec<&Process> =
@@ -209,7 +234,7 @@ impl<'d> Layout<'d> {
         let new = [NEW_HOST, "new-host-2"];
         let mut choices: Vec<&[&str]> = others.chunks(1).collect();
         choices.extend([&new[..1]].into_iter().chain(others.get(..2)).chain([&new[..]]));
-        let mut all = Vec::new();
+        let mut all = self.promotions();
         for hosts in choices.iter().filter(|hosts| hosts.len() < lost.len()) {
             let moved = &lost[lost.len() - hosts.len()..];
             let changes = moved

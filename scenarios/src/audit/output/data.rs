@@ -6,14 +6,16 @@ use quick_junit::{NonSuccessKind, Report, TestCase, TestCaseStatus, TestSuite};
 use serde::Serialize;
 use serde_json::{Value, json};
 
-use super::Output;
+use super::{Output, conditions_text};
 use crate::audit::effect::{Loss, Percentiles, Writes};
-use crate::audit::{Finding, Row, words};
+use crate::audit::{Finding, Row};
 
 #[derive(Serialize)]
 struct AuditJson<'a> {
     format: &'static str,
     passed: bool,
+    conditions: Vec<String>,
+    already_stopped: &'a [String],
     results: Vec<ResultJson<'a>>,
     advice: Vec<Value>,
     assumed: Vec<String>,
@@ -30,6 +32,7 @@ struct ResultJson<'a> {
     system: &'static str,
     group: &'a str,
     writes: Writes,
+    lasts_as_long_as_fault: bool,
     accepted_again_ms: Option<Percentiles>,
     without_writes_ms: Option<Percentiles>,
     /// `None` if all unsaved writes are lost.
@@ -42,7 +45,13 @@ struct ResultJson<'a> {
 }
 
 fn why(row: &Row) -> String {
-    if row.summary.is_harmless() { "no write fails".to_owned() } else { row.why.join("; ") }
+    if row.summary.is_harmless() {
+        "no write fails".to_owned()
+    } else if row.why.is_empty() {
+        "the failure itself delays writes".to_owned()
+    } else {
+        row.why.join("; ")
+    }
 }
 
 impl Output<'_> {
@@ -61,6 +70,7 @@ impl Output<'_> {
             system: audit.deployment.systems[finding.system].kind.title(),
             group: &row.group,
             writes: row.summary.writes,
+            lasts_as_long_as_fault: row.lasts_as_long_as_fault,
             accepted_again_ms: row.summary.accepted_again_ms,
             without_writes_ms: row.summary.without_writes_ms,
             lost_ms: match row.summary.loss {
@@ -77,11 +87,15 @@ impl Output<'_> {
         let advice = audit.advice.iter().map(|advice| {
             let remedy = &advice.remedy;
             let set: Vec<String> = remedy.changes.iter().map(ToString::to_string).collect();
-            json!({"change": remedy.title, "result": advice.result, "cost": remedy.cost, "set": set})
+            json!({
+                "change": remedy.title, "result": advice.result, "cost": remedy.cost, "set": set,
+            })
         });
         let whole = AuditJson {
             format: "partitura-audit/1",
             passed: self.passes(),
+            conditions: audit.deployment.conditions.chunks(1).filter_map(conditions_text).collect(),
+            already_stopped: &audit.already_stopped,
             results: results.collect(),
             advice: advice.collect(),
             assumed: audit.assumed(),
@@ -108,7 +122,7 @@ impl Output<'_> {
             }
             let mut case = TestCase::new(finding.failure.to_string(), status);
             case.set_classname(row.group.clone());
-            case.set_system_out(format!("writes {}", words::writes(&row.summary)));
+            case.set_system_out(format!("writes {}", row.writes_text()));
             suite.add_test_case(case);
         }
         let mut report = Report::new("partitura");

@@ -17,12 +17,13 @@ use sim_engine::Duration;
 
 use super::advice::Advice;
 use super::defaults::version_note;
+use super::deployment::Condition;
 use super::effect::{Loss, Writes};
 use super::{Audit, Finding, Row, failure, scenario, words};
 
 /// What holds for every audit.
-const ENVIRONMENT: &str = "Messages take up to 1 ms, the data is small, and clients give up a write \
-    after 0.2 s and try again at once.";
+const ENVIRONMENT: &str = "Messages take up to 1 ms, the data is small, and clients give up a \
+    write after 0.2 s and try again at once.";
 
 /// The limits beyond which an audit fails.
 #[derive(Clone, Copy, Debug)]
@@ -47,9 +48,9 @@ impl Output<'_> {
         let outage = summary.without_writes_ms.map_or(0, |times| times.p95);
         let group = &row.group;
         let what = if summary.writes == Writes::Stop
-            && (finding.failure.is_one_host_down() || self.limits.outage.is_some())
+            && (finding.failure.is_one_host_or_zone_down() || self.limits.outage.is_some())
         {
-            format!("writes to {group} stop")
+            format!("writes to {} stop", stopped(finding, row))
         } else if self.limits.outage.is_some_and(|limit| outage > limit.as_millis()) {
             format!("the outage of {group}, {}, exceeds `--max-outage`", words::seconds(outage))
         } else if self.limits.loss.is_some_and(|limit| summary.loss > Loss::Of(limit)) {
@@ -72,13 +73,35 @@ impl Output<'_> {
     }
 
     fn verdict(&self) -> String {
-        match self.breaches().as_slice() {
-            [] if self.limits.outage.or(self.limits.loss).is_some() => {
-                "✓ writes survive the loss of any one host, and no limit is exceeded".to_owned()
+        let audit = self.audit;
+        if !audit.already_stopped.is_empty() {
+            let groups = words::some_of(&audit.already_stopped, 3);
+            return format!("✕ writes are already stopped, without any failure: {groups}");
+        }
+        let (verdict, conjunction) = match self.breaches().as_slice() {
+            [] => (self.survival(), "if"),
+            [only] => (format!("✕ {only}"), "provided that"),
+            [first, others @ ..] => {
+                (format!("✕ {first} (and {} more)", others.len()), "provided that")
             }
-            [] => "✓ writes survive the loss of any one host".to_owned(),
-            [only] => format!("✕ {only}"),
-            [first, others @ ..] => format!("✕ {first} (and {} more)", others.len()),
+        };
+        match conditions_text(&audit.deployment.conditions) {
+            Some(conditions) => format!("{verdict}, {conjunction} {conditions}"),
+            None => verdict,
+        }
+    }
+
+    /// The verdict of an audit that passes.
+    fn survival(&self) -> String {
+        let zone = if self.audit.zones.is_empty() { "" } else { " or zone" };
+        let has_limits = self.limits.outage.or(self.limits.loss).is_some();
+        let limits = if has_limits { ", and no limit is exceeded" } else { "" };
+        let verdict = format!("✓ writes survive the loss of any one host{zone}{limits}");
+        let pairs = self.audit.findings.iter().filter(|finding| finding.failure.second.is_some());
+        let all = pairs.clone().count();
+        match pairs.filter(|finding| finding.worst().writes == Writes::Stop).count() {
+            0 => verdict,
+            stops => format!("{verdict} (they stop in {stops} of {all} pairs of failures)"),
         }
     }
 
@@ -101,6 +124,39 @@ impl Output<'_> {
         files.add("report.html", page);
         Ok(files)
     }
+}
+
+/// The group of a row that stops, or all groups if even the mildest row stops.
+fn stopped(finding: &Finding, row: &Row) -> String {
+    match finding.rows.as_slice() {
+        [_, .., mildest] if mildest.summary.writes == Writes::Stop => {
+            words::all_shards(finding.rows.len())
+        }
+        _ => row.group.clone(),
+    }
+}
+
+/// `this Sentinel runs on 10.0.2.23; otherwise add ...`, unless nothing was guessed.
+fn conditions_text(conditions: &[Condition]) -> Option<String> {
+    let option = quoted(&format!("{}/host=HOST", conditions.first()?.sentinel));
+    let host = |condition: &Condition| {
+        if condition.has_own_host {
+            "a host of its own".to_owned()
+        } else {
+            condition.sentinel.host.clone()
+        }
+    };
+    let hosts: Vec<String> = conditions.iter().map(host).collect();
+    if let [host] = hosts.as_slice() {
+        return Some(format!("this Sentinel runs on {host}; otherwise add `--set {option}`"));
+    }
+    let hosts = if conditions.iter().all(|condition| condition.has_own_host) {
+        "hosts of their own".to_owned()
+    } else {
+        words::some_of(&hosts, 5)
+    };
+    let count = conditions.len();
+    Some(format!("{count} Sentinels run on {hosts}; otherwise move each, as in `--set {option}`"))
 }
 
 fn scenario_path(finding: &Finding) -> String {
@@ -132,6 +188,13 @@ impl Audit {
 
     fn assumed(&self) -> Vec<String> {
         let mut all = self.deployment.assumed.clone();
+        let processes = self.deployment.systems.iter().flat_map(|system| &system.processes);
+        let down = processes.filter(|process| process.is_down);
+        let down: BTreeSet<String> = down.map(|process| process.address.to_string()).collect();
+        if !down.is_empty() {
+            let down = Vec::from_iter(down).join(", ");
+            all.push(format!("What the files show as down stays down: {down}."));
+        }
         if self.deployment.systems.iter().any(|system| system.kind.is_ensemble()) {
             all.push("The member that fails first is the leader.".to_owned());
         }

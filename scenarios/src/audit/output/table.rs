@@ -40,7 +40,10 @@ pub(super) fn rest(audit: &Audit) -> Option<String> {
 impl Entry<'_> {
     /// The cells below [`HEAD`]. Of several shards, a line has the worst.
     pub(super) fn lines(&self) -> Vec<[String; 4]> {
-        let class = |row: &Row| (row.summary.writes, row.summary.loss == Loss::None, row.is_direct);
+        let class = |row: &Row| {
+            let is_lossless = row.summary.loss == Loss::None;
+            (row.summary.writes, row.lasts_as_long_as_fault, is_lossless, row.is_direct)
+        };
         let mut failure = self.finding.failure.to_string();
         let line = |rows: &[Row]| {
             let group = match rows {
@@ -51,12 +54,7 @@ impl Entry<'_> {
                 _ if failure.is_empty() => format!("{} other shards", rows.len()),
                 _ => format!("{} shards", rows.len()),
             };
-            [
-                std::mem::take(&mut failure),
-                group,
-                words::writes(&rows[0].summary),
-                words::loss(rows[0].summary.loss),
-            ]
+            [std::mem::take(&mut failure), group, rows[0].writes_text(), rows[0].loss_text()]
         };
         self.finding.rows.chunk_by(|one, next| class(one) == class(next)).map(line).collect()
     }

@@ -14,6 +14,7 @@ const FILE_BYTES_MAX: usize = 8 << 20;
 const TOTAL_BYTES_MAX: usize = 200 << 20;
 const HEAD_BYTES: u64 = 64 << 10;
 const ENTRIES_MAX: usize = 50_000;
+const DOCUMENTS: [&str; 3] = ["md", "csv", "tsv"];
 
 pub(super) struct Input {
     pub(super) path: String,
@@ -40,11 +41,13 @@ pub(super) fn collect(arguments: &[String]) -> Result<Vec<Input>, Problem> {
             if is_named || !(name.starts_with('.') || name == "partitura-out") {
                 pending.extend(entries(&file)?.into_iter().rev().map(|entry| (entry, false)));
             }
-        } else if name == "truth.tsv" || file.extension().is_some_and(|ending| ending == "md") {
+        } else if file.extension().is_some_and(|ending| DOCUMENTS.iter().any(|own| ending == *own))
+        {
             // Documents quote configurations. `audit folder/*` names them by accident.
             inputs.push(Input { path, text: String::new(), is_named: false });
         } else {
-            let text = text_of(&path, is_named)?;
+            let is_skipped = !is_named && paths::is_backup(name);
+            let text = if is_skipped { String::new() } else { text_of(&path, is_named)? };
             bytes += text.len();
             inputs.push(Input { path, text, is_named });
         }

@@ -1,6 +1,6 @@
 //! Recognizes the format of a single line.
 
-use super::line::{Line, is_among, is_digits, is_hex, is_name};
+use super::line::{Line, is_among, is_digits, is_hex, is_name, unquoted};
 use super::options::{canonical, is_relevant};
 use crate::audit::deployment::Kind;
 
@@ -80,7 +80,14 @@ fn of_info(line: Line<'_>) -> Option<Clue> {
 }
 
 fn of_zookeeper(line: Line<'_>) -> Option<Clue> {
-    let key = line.assignment('=')?.0.to_ascii_lowercase();
+    let (key, value) = line.property()?;
+    let key = key.to_ascii_lowercase();
+    // Without `=`, a property looks like a sentence, or like a line of YAML.
+    let is_yaml = matches!(line.path.rsplit('.').next(), Some("yaml" | "yml"));
+    let is_prose = value.is_empty() || value.contains(' ') || is_among(&key, "group weight");
+    if (is_yaml || is_prose) && !line.text.contains('=') {
+        return None;
+    }
     let is_distinctive =
         is_among(&key, ZOOKEEPER) || key.strip_prefix("server.").is_some_and(is_digits);
     let is_known = is_distinctive
@@ -89,9 +96,16 @@ fn of_zookeeper(line: Line<'_>) -> Option<Clue> {
     is_known.then_some(Clue { format: Format::ZooKeeper, key, is_distinctive })
 }
 
-/// The flag and its value in `election-timeout: 1000` or `ETCD_ELECTION_TIMEOUT=1000`.
+/// What follows the dashes of `--flag=value`, in a command of several lines or in a list of YAML.
+pub(super) fn argument(line: Line<'_>) -> Option<&str> {
+    let text = line.text.strip_prefix("- ").unwrap_or(line.text);
+    unquoted(text.trim_end_matches('\\')).strip_prefix("--").filter(|rest| rest.contains('='))
+}
+
+/// The flag and its value in `name: a`, `ETCD_NAME=a` or `--name=a`.
 pub(super) fn etcd_flag(line: Line<'_>) -> Option<(String, &str)> {
-    let (name, value) = match line.text.trim_start_matches("export ").strip_prefix("ETCD_") {
+    let variable = line.text.trim_start_matches("export ").strip_prefix("ETCD_");
+    let (name, value) = match variable.or_else(|| argument(line)) {
         Some(text) => Line { text, ..line }.assignment('=')?,
         None => line.assignment(':').filter(|(name, _)| !name.contains('_'))?,
     };
@@ -104,6 +118,8 @@ fn of_etcd(line: Line<'_>) -> Option<Clue> {
     let is_known = is_distinctive
         || is_among(&key, "name discovery initial-cluster-state")
         || is_relevant(Kind::Etcd, &key);
+    // A manifest has other things with a `name`.
+    let key = if argument(line).is_some() { format!("--{key}") } else { key };
     is_known.then_some(Clue { format: Format::EtcdConf, key, is_distinctive })
 }
 

@@ -1,5 +1,7 @@
 //! The settings of each process, from its file, its running state, or its peers.
 
+use std::collections::BTreeSet;
+
 use partitura::Problem;
 
 use super::line::{Line, is_among};
@@ -9,6 +11,10 @@ use crate::audit::deployment::{Address, Kind, Process, Role, Settings};
 
 /// Options that exist to set one replica apart from the others.
 const INDIVIDUAL: &str = "replica-priority cluster-replica-no-failover";
+const INDIVIDUAL_DEFAULTS: &str = "100 no";
+
+/// The individual options that a replica has taken, each with the port of its configuration.
+type Taken = BTreeSet<(&'static str, Option<u16>)>;
 
 /// Where a statement about a process comes from. A later origin overrides an earlier one.
 #[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
@@ -41,9 +47,11 @@ pub(super) fn configure(
 ) -> Result<(), Problem> {
     let mut of_peer: Option<Settings> = None;
     let mut without_file = Vec::new();
+    let mut taken = Taken::new();
     for process in processes {
         let applying = applying(&process.address, layers, notes);
         process.settings = merged(kind, &process.address, &applying, notes)?;
+        limit_individual(process, &applying, &mut taken, notes);
         if applying.iter().any(|layer| matches!(layer.origin, Origin::File | Origin::Running)) {
             of_peer.get_or_insert_with(|| process.settings.clone());
         } else {
@@ -65,6 +73,29 @@ pub(super) fn configure(
         }
     }
     Ok(())
+}
+
+/// Leaves an individual option of a layer without an owner to the first replica.
+fn limit_individual(
+    process: &mut Process,
+    layers: &[&Layer<'_>],
+    taken: &mut Taken,
+    notes: &mut Notes,
+) {
+    for name in INDIVIDUAL.split(' ') {
+        let deciding = layers.iter().rfind(|layer| layer.settings.contains_key(name));
+        let Some(layer) = deciding.filter(|layer| layer.owner.is_none()) else { continue };
+        if process.settings.get(name).is_none_or(|value| is_among(value, INDIVIDUAL_DEFAULTS)) {
+            continue;
+        }
+        notes.assume(
+            "`replica-priority` and `cluster-replica-no-failover` in a configuration that names \
+             no process apply to the first replica only.",
+        );
+        if process.master().is_none() || !taken.insert((name, layer.port)) {
+            process.settings.remove(name);
+        }
+    }
 }
 
 /// The layers of a process, weakest first. Those without an owner stand in for missing ones.

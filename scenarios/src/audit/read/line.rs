@@ -44,6 +44,17 @@ impl<'a> Line<'a> {
         Some((unquoted(key), unquoted(value)))
     }
 
+    /// The two sides of a Java property, which `=`, `:` or white space separates.
+    pub(super) fn property(self) -> Option<(&'a str, &'a str)> {
+        let (key, rest) = self.text.split_at(self.text.find(['=', ':', ' ', '\t'])?);
+        let rest = rest.trim_start();
+        if !is_name(key) || rest.starts_with('=') {
+            return self.assignment('=');
+        }
+        let rest = rest.strip_prefix(':').unwrap_or(rest);
+        Some((key, unquoted(rest.split_once(" #").map_or(rest, |(value, _)| value))))
+    }
+
     pub(super) fn problem(self, what: impl Into<String>, hint: &str) -> Problem {
         Problem {
             origin: Some(self.path.to_owned()),

@@ -90,6 +90,7 @@ fn of_inputs(inputs: &[Input]) -> Result<Deployment, Problem> {
     Ok(Deployment {
         systems,
         assumed: notes.sentences(),
+        conditions: notes.conditions,
         not_modeled: notes.not_modeled,
         files_read: used.len(),
         files_skipped: inputs.len().saturating_sub(used.len()),

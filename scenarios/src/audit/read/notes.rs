@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use partitura::document::quoted;
 
-use crate::audit::deployment::{Address, Kind, Process, Role};
+use crate::audit::deployment::{Address, Condition, Kind, Process, Role};
 
 #[derive(Default)]
 pub(super) struct Notes {
@@ -13,6 +13,7 @@ pub(super) struct Notes {
     outdated: BTreeSet<&'static str>,
     defaulted: BTreeSet<&'static str>,
     unknown_hosts: usize,
+    pub(super) conditions: Vec<Condition>,
     pub(super) not_modeled: BTreeSet<String>,
 }
 

@@ -114,6 +114,7 @@ impl<'a> Splitter<'a> {
         let has_several = match format {
             Format::Conf => repeats("port"),
             Format::ZooKeeper => repeats("clientport") || repeats("server.1"),
+            Format::EtcdConf if keys.contains("--name") => repeats("--name"),
             Format::EtcdConf => repeats("name"),
             _ => true,
         };

@@ -1,6 +1,8 @@
+//! What the readers make of configuration files and replies.
+
 use partitura::Problem;
 
-use super::{Input, of_inputs, setting};
+use super::{Input, of_inputs, paths, setting};
 use crate::audit::deployment::{Deployment, Kind, Role};
 
 const SENTINEL: &str = "port 26379
@@ -196,4 +198,137 @@ fn every_prefix_is_read_or_has_a_hint() {
             assert!(problem.is_none_or(|problem| problem.hint.is_some()));
         }
     }
+}
+
+/// The value of an option for each server, by address.
+fn values(deployment: &Deployment, option: &str) -> Vec<Option<u64>> {
+    let processes = deployment.systems[0].processes.iter();
+    let servers = processes.filter(|process| process.role != Role::Sentinel);
+    servers.map(|server| server.number(option)).collect()
+}
+
+#[test]
+fn guessed_host_of_a_sentinel_is_a_condition() {
+    let guessed = piped(SENTINEL).conditions;
+    assert_eq!(guessed.len(), 1);
+    assert_eq!(guessed[0].sentinel.to_string(), "192.0.2.2:26379");
+    assert!(piped(&format!("bind 192.0.2.2\n{SENTINEL}")).conditions.is_empty());
+}
+
+#[test]
+fn renamed_command_prevents_a_promotion_unless_sentinels_have_its_name() {
+    for (of_server, of_sentinel, is_rejected) in [
+        ("CONFIG \"\"", "", true),
+        ("slaveof hunter2", "", true),
+        ("slaveof hunter2", "sentinel rename-command shop SLAVEOF hunter2", false),
+        ("REPLICAOF \"\"", "", false),
+        ("FLUSHALL \"\"", "", false),
+    ] {
+        let server =
+            format!("bind 192.0.2.2\nreplicaof 192.0.2.1 6379\nrename-command {of_server}");
+        let sentinel = format!("{SENTINEL}{of_sentinel}");
+        let deployment = of_texts(&[("r.conf", server.as_str()), ("s.conf", sentinel.as_str())]);
+        let deployment = deployment.unwrap();
+        let replica = &deployment.systems[0].processes[2];
+        assert_eq!(replica.rejects_promotion, is_rejected, "{of_server}");
+        assert!(!format!("{deployment:?}").contains("hunter2"));
+    }
+}
+
+#[test]
+fn suspected_node_is_up() {
+    let deployment = piped(&nodes().replace("slave,fail", "slave,fail?"));
+    assert!(!deployment.systems[0].processes[2].is_down);
+    assert!(deployment.assumed.concat().contains("`fail?`"));
+}
+
+#[test]
+fn quoted_reply_has_the_same_nodes() {
+    let quoted = format!("\"{}\"", nodes().replace('\n', "\\n"));
+    assert_eq!(piped(&quoted), piped(&nodes()));
+}
+
+#[test]
+fn priority_without_an_address_applies_to_one_replica() {
+    let sentinel = format!("{SENTINEL}sentinel known-replica shop 192.0.2.3 6379");
+    let server = "replicaof 192.0.2.1 6379\nreplica-priority 0";
+    let deployment = of_texts(&[("r.conf", server), ("s.conf", sentinel.as_str())]).unwrap();
+    assert_eq!(values(&deployment, "replica-priority"), [None, Some(0), None]);
+}
+
+#[test]
+fn weights_and_groups_are_refused() {
+    for (lines, start) in [("weight.1=3", "-:7:1"), ("group.1=1\ngroup.2=2", "-:8:1")] {
+        let message = error(&[("-", format!("{ZOO}{lines}").as_str())]);
+        assert!(message.starts_with(start) && message.contains("not modeled"), "{message}");
+    }
+    assert_eq!(addresses(&piped(&format!("{ZOO}group.1=1:2\nweight.1=1"))).len(), 3);
+}
+
+#[test]
+fn long_reply_without_the_usual_options_is_truncated() {
+    let options: Vec<String> = (0..50).map(|number| format!("option-{number}\n1")).collect();
+    let head = format!("appendonly\nno\n{}", options.join("\n"));
+    assert!(error(&[("-", head.as_str())]).contains("truncated"));
+    let whole = format!("{head}\nport\n6379\nsave\n\nmin-slaves-to-write\n1\n");
+    let deployment = of_texts(&[("get.txt", whole.as_str()), ("s.conf", SENTINEL)]).unwrap();
+    assert_eq!(values(&deployment, "min-replicas-to-write"), [Some(1); 2]);
+}
+
+#[test]
+fn include_takes_the_longest_suffix_and_then_the_nearest_folder() {
+    let includes = "include /etc/common.conf\ninclude /etc/conf.d/*.conf";
+    let master = format!("bind 192.0.2.1\nport 6379\n{includes}");
+    let replica = format!("bind 192.0.2.2\nreplicaof 192.0.2.1 6379\n{includes}");
+    let deployment = of_texts(&[
+        ("x/common.conf", "min-replicas-to-write 1"),
+        ("x/a/redis.conf", master.as_str()),
+        ("x/b/redis.conf", replica.as_str()),
+        ("x/b/conf.d/local.conf", "replica-priority 7"),
+    ])
+    .unwrap();
+    assert_eq!(values(&deployment, "min-replicas-to-write"), [Some(1); 2]);
+    assert_eq!(values(&deployment, "replica-priority"), [None, Some(7)]);
+}
+
+#[test]
+fn fragment_beside_a_configuration_is_no_server() {
+    let deployment = of_texts(&[
+        ("192.0.2.2/extra.conf", "min-replicas-to-write 1"),
+        ("192.0.2.2/redis.conf", "bind 192.0.2.2\nreplicaof 192.0.2.1 6379"),
+    ])
+    .unwrap();
+    assert_eq!(values(&deployment, "min-replicas-to-write"), [None; 2]);
+}
+
+#[test]
+fn backups_are_recognized() {
+    let names = ["a.conf.bak", "a.orig", "a.conf.dpkg-dist", "a.rpmnew", "a.rpmsave", "a.conf~"];
+    assert!(names.into_iter().all(paths::is_backup));
+    assert!(!paths::is_backup("bak.conf"));
+}
+
+#[test]
+fn arguments_of_etcd_are_read() {
+    let manifest = "metadata:\n  name: etcd\nspec:\n  - command:\n    - etcd\n    \
+        - --initial-cluster=one=http://192.0.2.1:2380\n    - --name=one\n    \
+        - --election-timeout=2500\n    name: etcd\n";
+    let command = "--name=one \\\n  --election-timeout=2500 \\\n  \
+        --initial-cluster=one=http://192.0.2.1:2380";
+    assert_eq!(values(&piped(manifest), "election-timeout"), [Some(2500)]);
+    assert_eq!(piped(command), piped(manifest));
+}
+
+#[test]
+fn separators_of_properties_agree() {
+    for separator in [": ", ":", " ", " = "] {
+        assert_eq!(piped(&ZOO.replace('=', separator)), piped(ZOO), "{separator}");
+    }
+}
+
+#[test]
+fn incomplete_sentinel_files_are_refused() {
+    assert!(error(&[("-", SENTINEL.replace("26379 cc", "263").as_str())]).contains("truncated"));
+    let message = error(&[("-", "port 26379\nsentinel monitor shop 192.0.2.1 6379 2")]);
+    assert!(message.starts_with("-:2:1") && message.contains("`SENTINEL sentinels"), "{message}");
 }

@@ -26,7 +26,7 @@ Examples:
   redis-cli cluster nodes | partitura audit - --set cluster-node-timeout=5000
   partitura audit configs/ --zone a=10.0.0.1,10.0.0.2 --max-outage 30s --junit audit.xml
 
-It only reads files. It exits with 1 if one lost host stops writes, or a limit is exceeded.";
+It only reads files. It exits with 1 if a lost host or zone stops writes, or a limit is exceeded.";
 
 #[derive(Debug, Args)]
 #[command(after_help = AFTER_HELP)]

@@ -1,11 +1,11 @@
-//! Parses the YAML and environment files of etcd, and the output of `etcdctl member list`.
+//! Parses the files and the arguments of etcd, and the output of `etcdctl member list`.
 
 use partitura::Problem;
 use serde_json::Value;
 
 use super::{Member, View};
 use crate::audit::deployment::{Address, Kind, Settings};
-use crate::audit::read::format::{Format, cells, etcd_flag};
+use crate::audit::read::format::{Format, argument, cells, etcd_flag};
 use crate::audit::read::layers::Origin;
 use crate::audit::read::line::{Line, is_among, is_hex, unquoted};
 use crate::audit::read::notes::Notes;
@@ -31,8 +31,13 @@ pub(super) fn views<'a>(
 /// The top-level keys. Lines that are indented further continue the value.
 fn flags<'a>(section: &Section<'a>) -> Vec<(Line<'a>, String, String)> {
     let mut flags: Vec<(Line<'a>, String, String)> = Vec::new();
+    let has_arguments = section.lines.iter().any(|&line| argument(line).is_some());
     for &line in &section.lines {
-        let is_variable = line.text.contains("ETCD_");
+        let is_variable = line.text.contains("ETCD_") || argument(line).is_some();
+        // The other keys of a manifest, such as its `name`, are not those of etcd.
+        if has_arguments && !is_variable {
+            continue;
+        }
         match flags.last_mut() {
             Some((at, _, value)) if line.indent > at.indent && !is_variable => {
                 value.push_str(&line.words().concat());

@@ -281,5 +281,6 @@ fn process(kind: Kind, member: &Member<'_>, views: &[View<'_>], notes: &mut Note
         role: if member.is_observer { Role::Observer } else { Role::Voter },
         settings: Settings::new(),
         is_down: member.is_down,
+        rejects_promotion: false,
     }
 }

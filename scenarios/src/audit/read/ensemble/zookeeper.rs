@@ -39,7 +39,7 @@ fn is_old_dynamic_file(path: &str, configurations: &[&Section<'_>]) -> bool {
     }
     let current: Vec<&str> = siblings()
         .flat_map(|section| &section.lines)
-        .filter_map(|line| line.assignment('='))
+        .filter_map(|line| line.property())
         .filter(|(key, _)| key.eq_ignore_ascii_case("dynamicConfigFile"))
         .map(|(_, value)| file_name(value))
         .collect();
@@ -61,8 +61,9 @@ fn my_id(path: &str, sections: &[Section<'_>]) -> Option<u64> {
 fn parse<'a>(section: &Section<'a>, notes: &mut Notes) -> Result<View<'a>, Problem> {
     let mut view = View { at: section.start(), ..View::default() };
     let mut settings = Settings::new();
+    check_majority(section)?;
     for &at in &section.lines {
-        let Some((key, value)) = at.assignment('=') else {
+        let Some((key, value)) = at.property() else {
             if at.text.starts_with("server.") || at.text.starts_with(['{', '<', '$']) {
                 return Err(at.invalid("a line must be `KEY=VALUE`"));
             }
@@ -102,6 +103,24 @@ fn parse<'a>(section: &Section<'a>, notes: &mut Notes) -> Result<View<'a>, Probl
     }
     view.settings = (!settings.is_empty() || view.client_port.is_some()).then_some(settings);
     Ok(view)
+}
+
+/// With groups or weights, a quorum is not a majority of the voters, as it is in the model.
+fn check_majority(section: &Section<'_>) -> Result<(), Problem> {
+    let mut first_group = None;
+    for &at in &section.lines {
+        let Some((key, value)) = at.property() else { continue };
+        let what = match key.split_once('.') {
+            Some(("weight", _)) if value != "1" => "a `weight` other than 1 is not modeled",
+            Some(("group", id)) if *first_group.get_or_insert(id) != id => {
+                "more than one `group` is not modeled"
+            }
+            _ => continue,
+        };
+        let hint = "to audit the ensemble with plain majorities, remove `group.N` and `weight.N`";
+        return Err(at.problem(what, hint));
+    }
+    Ok(())
 }
 
 /// `host:2888:3888[|host:2888:3888][:role][;[host:]2181]`.

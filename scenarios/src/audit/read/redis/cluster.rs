@@ -68,7 +68,7 @@ fn is_superseded(view: View<'_, '_>, views: &[View<'_, '_>]) -> bool {
     let Some(id) = view.source.id else { return false };
     view.table.is_file
         && views.iter().filter(|other| !other.table.is_file).any(|other| {
-            other.source.id == Some(id) || other.table.nodes.get(id).is_some_and(Node::is_down)
+            other.source.id == Some(id) || other.table.nodes.get(id).is_some_and(Node::is_suspected)
         })
 }
 
@@ -152,8 +152,12 @@ fn processes(
         if node.has("nofailover") {
             settings.insert("cluster-replica-no-failover", "yes".to_owned());
         }
-        let is_down = views.iter().filter_map(|view| view.table.nodes.get(id)).any(Node::is_down);
-        processes.push(Process { address: address.clone(), role, settings, is_down });
+        let mut reports = views.iter().filter_map(|view| view.table.nodes.get(id));
+        let is_down = reports.clone().any(Node::is_down);
+        if !is_down && reports.any(Node::is_suspected) {
+            notes.assume("A node with `fail?` is up: the flag is only the suspicion of one node.");
+        }
+        processes.push(Process { is_down, ..Process::new(address.clone(), role, settings) });
     }
     Ok(processes)
 }

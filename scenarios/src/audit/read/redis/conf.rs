@@ -12,6 +12,10 @@ use crate::audit::read::options::{self, canonical};
 use crate::audit::read::sections::Section;
 use crate::audit::read::{PROCESSES_MAX, address, too_large};
 
+/// A file without any of these can be a part of the configuration of any server.
+const IDENTIFYING: &str =
+    "port tls-port bind replicaof replica-announce-ip cluster-enabled sentinel";
+
 pub(super) struct Directive<'a> {
     pub(super) at: Line<'a>,
     /// In its canonical form.
@@ -28,6 +32,10 @@ impl<'a> Directive<'a> {
     fn value(&self) -> String {
         self.arguments.join(" ")
     }
+}
+
+pub(super) fn is_fragment(section: &Section<'_>) -> bool {
+    !section.lines.iter().any(|line| is_among(&canonical(line.first_word()), IDENTIFYING))
 }
 
 pub(super) fn parse<'a>(section: &Section<'a>, notes: &mut Notes) -> Result<Source<'a>, Problem> {
@@ -59,6 +67,15 @@ pub(super) fn parse<'a>(section: &Section<'a>, notes: &mut Notes) -> Result<Sour
         options::note_unmodeled(Kind::Sentinel, &directive.name, &directive.value(), notes);
         read_sentinel(&mut source, directive)?;
     }
+    // Sentinel writes an id into each of these lines. Without it, the port may be cut.
+    let has_id = |directive: &Directive<'_>| directive.arguments.len() > 3;
+    let mut peers = of_sentinel.iter().filter(|directive| directive.name == "known-sentinel");
+    if let Some(peer) = peers.next_back()
+        && !has_id(peer)
+        && peers.any(has_id)
+    {
+        return Err(peer.at.truncated("the last `known-sentinel` has no id"));
+    }
     directives.extend(of_sentinel);
     read_address(&mut source, &directives, "announce")?;
     Ok(source)
@@ -80,6 +97,11 @@ pub(super) fn read_server<'a>(
                 _ => return Err(at.invalid("`replicaof` takes a host and a port")),
             };
             source.upstream = Some(Upstream { at, master });
+        }
+        if directive.name == "rename-command"
+            && let &[command, new_name] = directive.arguments.as_slice()
+        {
+            source.renames.insert(command.to_ascii_uppercase(), new_name);
         }
         // The kind is not known yet, and a cluster has all options of a server.
         options::note_unmodeled(Kind::Cluster, &directive.name, &value, notes);
@@ -141,7 +163,7 @@ fn read_sentinel<'a>(source: &mut Source<'a>, directive: &Directive<'a>) -> Resu
         source.id = subject;
     }
     let is_peer = is_among(name, "known-replica known-sentinel");
-    if !is_peer && !options::is_of_sentinel(name) {
+    if !is_peer && name != "rename-command" && !options::is_of_sentinel(name) {
         return Ok(());
     }
     let monitor = source
@@ -150,6 +172,12 @@ fn read_sentinel<'a>(source: &mut Source<'a>, directive: &Directive<'a>) -> Resu
         .find(|monitor| Some(monitor.name) == subject)
         .ok_or_else(|| at.invalid("the master must have a line `sentinel monitor`"))?;
     let arguments = directive.arguments.get(1..).unwrap_or_default();
+    if name == "rename-command" {
+        if let &[command, new_name] = arguments {
+            monitor.renames.insert(command.to_ascii_uppercase(), new_name);
+        }
+        return Ok(());
+    }
     if !is_peer {
         return options::store(
             Kind::Sentinel,

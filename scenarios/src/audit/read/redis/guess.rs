@@ -5,11 +5,13 @@ use std::collections::BTreeSet;
 use super::owner::Known;
 use super::source::Source;
 use super::{SENTINEL_PORT, SERVER_PORT};
-use crate::audit::deployment::Address;
+use crate::audit::deployment::{Address, Condition};
 use crate::audit::read::layers::Origin;
 use crate::audit::read::notes::Notes;
 
 const BY_ROLE: &str = "A file without an address belongs to a process with its role and port.";
+const BESIDE_SERVER: &str =
+    "A Sentinel whose address no file shows is on a server's host that has no other.";
 
 /// `None` leaves the source without an owner: its settings then apply to several processes.
 pub(super) fn owner(
@@ -114,25 +116,30 @@ fn sentinel(
     }
     let missing = alike.iter().filter(|other| other.owner.is_none()).count();
     let port = source.port.unwrap_or(SENTINEL_PORT);
-    beside_server(servers.into_iter(), &known.sentinels, missing, port, notes)
-        .unwrap_or_else(|| notes.own_host(port))
+    unlisted_sentinel(servers.into_iter(), &known.sentinels, missing, port, notes)
 }
 
-/// An address on the host of a server, if as many of them lack a Sentinel as Sentinels a host.
-pub(super) fn beside_server<'s>(
+/// An address on the host of a server, if as many of them lack a Sentinel as Sentinels a host, or
+/// else on a host of its own. The verdict states the guess.
+pub(super) fn unlisted_sentinel<'s>(
     servers: impl Iterator<Item = &'s Address>,
     sentinels: &BTreeSet<Address>,
     missing: usize,
     port: u16,
     notes: &mut Notes,
-) -> Option<Address> {
+) -> Address {
     let mut hosts: BTreeSet<String> = servers.map(|server| server.host.clone()).collect();
     for sentinel in sentinels {
         hosts.remove(&sentinel.host);
     }
-    if hosts.len() != missing {
-        return None;
-    }
-    notes.assume("A Sentinel whose address no file shows is on a server's host that has no other.");
-    Some(Address { host: hosts.pop_first()?, port })
+    let host = hosts.first().filter(|_| hosts.len() == missing).cloned();
+    let has_own_host = host.is_none();
+    let address = if let Some(host) = host {
+        notes.assume(BESIDE_SERVER);
+        Address { host, port }
+    } else {
+        notes.own_host(port)
+    };
+    notes.conditions.push(Condition { sentinel: address.clone(), has_own_host });
+    address
 }

@@ -7,6 +7,7 @@ mod include;
 mod info;
 mod nodes;
 mod owner;
+mod rename;
 mod replication;
 mod reply;
 mod sentinel;
@@ -34,8 +35,13 @@ pub(super) fn systems<'a>(
     notes: &mut Notes,
 ) -> Result<Vec<Found<'a>>, Problem> {
     let mut sources = Vec::new();
+    let mut files = sections.iter().filter(|section| section.format == Format::Conf);
+    let has_whole_file = files.any(|section| !conf::is_fragment(section));
     for section in sections {
         match section.format {
+            Format::Conf if has_whole_file && conf::is_fragment(section) => {
+                sources.push(Source { upstream: None, ..conf::parse(section, notes)? });
+            }
             Format::Conf => sources.push(conf::parse(section, notes)?),
             Format::Info => sources.push(info::parse(section)?),
             Format::Nodes => sources.push(nodes::parse(section, notes)?),
@@ -47,6 +53,7 @@ pub(super) fn systems<'a>(
         return Err(too_large());
     }
     owner::attribute(&mut sources, notes)?;
+    remove_unused_fragments(&mut sources, notes);
     let mut systems = cluster::systems(&sources, notes)?;
     let links = Links::of(&sources, &addresses(&systems), notes)?;
     systems.extend(sentinel::systems(&sources, &links, notes)?);
@@ -56,6 +63,22 @@ pub(super) fn systems<'a>(
         system.processes.sort_by(|one, other| one.address.cmp(&other.address));
     }
     Ok(systems)
+}
+
+/// A fragment is not in effect if the file of its server does not include it.
+fn remove_unused_fragments(sources: &mut Vec<Source<'_>>, notes: &mut Notes) {
+    let whole =
+        sources.iter().filter(|source| source.is_server_file() && source.upstream.is_some());
+    let configured: BTreeSet<Address> = whole.filter_map(|source| source.owner.clone()).collect();
+    sources.retain(|source| {
+        let is_unused = source.is_server_file()
+            && source.upstream.is_none()
+            && source.owner.as_ref().is_some_and(|owner| configured.contains(owner));
+        if is_unused {
+            notes.assume("A part of a configuration that no `include` names is left out.");
+        }
+        !is_unused
+    });
 }
 
 fn addresses(systems: &[Found<'_>]) -> BTreeSet<Address> {

@@ -8,7 +8,7 @@ use partitura::Problem;
 use super::source::Source;
 use crate::audit::deployment::Address;
 use crate::audit::read::layers::Origin;
-use crate::audit::read::line::{Line, is_among, is_hex};
+use crate::audit::read::line::{Line, is_among, is_hex, unquoted};
 use crate::audit::read::notes::Notes;
 use crate::audit::read::options::canonical;
 use crate::audit::read::sections::Section;
@@ -42,7 +42,12 @@ impl Node<'_> {
     }
 
     pub(super) fn is_down(&self) -> bool {
-        self.has("fail") || self.has("fail?") || self.has("noaddr")
+        self.has("fail") || self.has("noaddr")
+    }
+
+    /// Whether it is down, or the node that lists it has no reply from it.
+    pub(super) fn is_suspected(&self) -> bool {
+        self.is_down() || self.has("fail?")
     }
 
     pub(super) fn address(&self) -> Option<Address> {
@@ -52,8 +57,13 @@ impl Node<'_> {
 
 pub(super) fn parse<'a>(section: &Section<'a>, notes: &mut Notes) -> Result<Source<'a>, Problem> {
     let mut source = Source::new(section, Origin::Status);
-    let mut table = Table::default();
-    for &line in &section.lines {
+    let mut table = Table { end: section.start(), ..Table::default() };
+    // Some clients print the reply as one quoted string.
+    let lines = section
+        .lines
+        .iter()
+        .flat_map(|&line| unquoted(line.text).split("\\n").map(move |text| Line { text, ..line }));
+    for line in lines {
         let id = line.first_word();
         table.is_file |= id == "vars";
         if !is_hex(id) {
@@ -141,10 +151,15 @@ fn slots(
 /// Removes the entries of nodes that have not joined yet, or were replaced.
 fn remove_leftovers(table: &mut Table<'_>, notes: &mut Notes) {
     let masters: BTreeSet<&str> = table.nodes.values().filter_map(|node| node.master).collect();
-    let live: BTreeSet<Address> =
-        table.nodes.values().filter(|node| !node.is_down()).filter_map(Node::address).collect();
+    let live: BTreeSet<Address> = table
+        .nodes
+        .values()
+        .filter(|node| !node.is_suspected())
+        .filter_map(Node::address)
+        .collect();
     table.nodes.retain(|id, node| {
-        let is_replaced = node.is_down() && node.address().is_none_or(|old| live.contains(&old));
+        let is_replaced =
+            node.is_suspected() && node.address().is_none_or(|old| live.contains(&old));
         let is_leftover = is_replaced || node.has("handshake") || node.master == Some("-");
         let is_kept = !is_leftover || !node.slots.is_empty() || masters.contains(id);
         if !is_kept {

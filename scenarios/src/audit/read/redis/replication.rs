@@ -136,5 +136,5 @@ impl<'a> Links<'a> {
 }
 
 pub(super) fn process(address: Address, role: Role) -> Process {
-    Process { address, role, settings: Settings::new(), is_down: false }
+    Process::new(address, role, Settings::new())
 }

@@ -18,6 +18,10 @@ use crate::audit::read::sections::Section;
 /// The last field that every version prints for a master, a replica and a Sentinel.
 const LAST_FIELDS: [&str; 3] = ["parallel-syncs", "replica-repl-offset", "voted-leader-epoch"];
 const TRAILING_FIELDS: &str = "replica-announced notification-script client-reconfig-script";
+/// A reply with more options than a pattern such as `cluster*` selects is that to `CONFIG GET *`.
+const SELECTED_MAX: usize = 36;
+/// Options that every version has.
+const IN_EVERY_VERSION: [&str; 4] = ["port", "save", "min-replicas-to-write", "appendonly"];
 
 /// Values by their canonical names.
 #[derive(Default)]
@@ -69,6 +73,11 @@ pub(super) fn parse<'a>(
             sentinel.is_sentinel = true;
             read_instance(&mut sentinel, &record, notes)?;
         } else if record.fields.keys().any(|name| name == "save" || is_redis_directive(name)) {
+            if record.fields.len() > SELECTED_MAX {
+                for name in IN_EVERY_VERSION {
+                    record.require(name)?;
+                }
+            }
             let directives: Vec<Directive<'a>> = record
                 .fields
                 .into_iter()

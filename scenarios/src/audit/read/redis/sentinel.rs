@@ -6,7 +6,7 @@ use partitura::Problem;
 
 use super::replication::{Links, process};
 use super::source::{Monitor, Peer, Source};
-use super::{SENTINEL_PORT, configure_servers, guess};
+use super::{SENTINEL_PORT, configure_servers, guess, rename};
 use crate::audit::deployment::{Address, Kind, Process, Role};
 use crate::audit::read::address::is_ip;
 use crate::audit::read::layers::{self, Layer, Origin};
@@ -53,7 +53,11 @@ pub(super) fn systems<'a>(
     for group in &groups {
         let mut processes = group.servers(links, notes)?;
         configure_servers(Kind::Sentinel, &mut processes, sources, notes)?;
+        let files = group.views.iter().filter(|(source, _)| source.origin == Origin::File);
+        let renames: Vec<_> = files.map(|(_, monitor)| &monitor.renames).collect();
+        rename::mark_servers(&mut processes, &renames, sources, notes);
         let sentinels = group.sentinels(&processes, &mut counted, notes)?;
+        group.check_quorum(&sentinels)?;
         if processes.len() == 1 || sentinels.len() == 1 {
             notes.assume(
                 "A master has no replica or only one Sentinel, because the files show no more: \
@@ -201,6 +205,22 @@ impl<'s, 'a> Group<'s, 'a> {
         Ok(())
     }
 
+    /// A file that Sentinel has never rewritten lists no peers, although its quorum shows some.
+    fn check_quorum(&self, sentinels: &[Process]) -> Result<(), Problem> {
+        let is_unlisted = self.sentinels.is_empty()
+            && self.views.iter().all(|(source, _)| source.origin == Origin::File);
+        let quorum = sentinels.iter().filter_map(|sentinel| sentinel.number("quorum")).max();
+        let quorum = quorum.unwrap_or(0);
+        let count = sentinels.len();
+        if !is_unlisted || usize::try_from(quorum).is_ok_and(|quorum| quorum <= count) {
+            return Ok(());
+        }
+        let what =
+            format!("the quorum is {quorum}, but the files show only {count} of the Sentinels");
+        let hint = "add the other sentinel.conf files, or the output of `SENTINEL sentinels NAME`";
+        Err(self.current.at.problem(what, hint))
+    }
+
     /// `counted` has the addresses given to Sentinels that are only counted; masters share them.
     fn sentinels(
         &self,
@@ -222,8 +242,9 @@ impl<'s, 'a> Group<'s, 'a> {
                 .iter()
                 .find(|&address| !addresses.contains(address))
                 .cloned()
-                .or_else(|| guess::beside_server(hosts, &addresses, missing, SENTINEL_PORT, notes))
-                .unwrap_or_else(|| notes.own_host(SENTINEL_PORT));
+                .unwrap_or_else(|| {
+                    guess::unlisted_sentinel(hosts, &addresses, missing, SENTINEL_PORT, notes)
+                });
             if !counted.contains(&address) {
                 counted.push(address.clone());
             }

@@ -3,6 +3,7 @@
 use partitura::Problem;
 
 use super::nodes::Table;
+use super::rename::Renames;
 use crate::audit::deployment::{Address, Settings};
 use crate::audit::read::layers::{Layer, Origin};
 use crate::audit::read::line::Line;
@@ -26,6 +27,7 @@ pub(super) struct Source<'a> {
     /// The process, once it is attributed.
     pub(super) owner: Option<Address>,
     pub(super) settings: Settings,
+    pub(super) renames: Renames<'a>,
     pub(super) upstream: Option<Upstream<'a>>,
     /// From `INFO replication` or `SENTINEL replicas`.
     pub(super) replicas: Vec<Peer<'a>>,
@@ -60,6 +62,7 @@ pub(super) struct Monitor<'a> {
     pub(super) name: &'a str,
     pub(super) master: Peer<'a>,
     pub(super) settings: Settings,
+    pub(super) renames: Renames<'a>,
     pub(super) replicas: Vec<Peer<'a>>,
     pub(super) sentinels: Vec<Peer<'a>>,
     pub(super) replica_count: usize,
@@ -77,6 +80,10 @@ impl<'a> Source<'a> {
             origin,
             ..Self::default()
         }
+    }
+
+    pub(super) fn is_server_file(&self) -> bool {
+        self.origin == Origin::File && !self.is_sentinel
     }
 
     pub(super) fn master(&self) -> Option<&Address> {
@@ -117,6 +124,7 @@ impl<'a> Monitor<'a> {
             name,
             master,
             settings: Settings::new(),
+            renames: Renames::new(),
             replicas: Vec::new(),
             sentinels: Vec::new(),
             replica_count: 0,
