@@ -3,12 +3,18 @@
 //! Generic code is compiled in the crate that calls it. Here the optimizer sees the event loop
 //! together with the nodes, and the crates above need neither a copy nor much optimization.
 
-use sim_engine::{Instant, Outcome, Protocol, Spec, Trace};
+use sim_engine::{Branch, Instant, Outcome, Protocol, Spec, Trace};
 
 /// A protocol whose engine is compiled in this crate.
 pub trait Compiled: Protocol {
     /// Calls [`sim_engine::Simulation::execute`].
     fn execute(spec: Spec<Self::Node>, reseed: Option<(Instant, u64)>) -> (Outcome, Trace);
+
+    /// Calls [`sim_engine::Simulation::branch`].
+    #[doc(hidden)]
+    fn branch(spec: Spec<Self::Node>) -> Box<dyn Branch> {
+        sim_engine::Simulation::branch(spec)
+    }
 }
 
 /// Compiles the engine for the protocols of a folder.
@@ -21,6 +27,11 @@ macro_rules! compile {
                 reseed: Option<(sim_engine::Instant, u64)>,
             ) -> (sim_engine::Outcome, sim_engine::Trace) {
                 sim_engine::Simulation::execute(spec, reseed)
+            }
+
+            #[inline(never)]
+            fn branch(spec: sim_engine::Spec<Self::Node>) -> Box<dyn sim_engine::Branch> {
+                sim_engine::Simulation::branch(spec)
             }
         })+
     };

@@ -56,6 +56,17 @@ pub enum Delay {
 }
 
 impl Delay {
+    /// The minimum.
+    pub(crate) const fn shortest(&self) -> Duration {
+        match self {
+            Self::Fixed(min)
+            | Self::Uniform { min, .. }
+            | Self::Exponential { min, .. }
+            | Self::Pareto { min, .. } => *min,
+            Self::LogNormal { .. } => Duration::ZERO,
+        }
+    }
+
     /// The maximum, or about the 99th percentile if there is none.
     pub fn longest(&self) -> Duration {
         match self {

@@ -50,6 +50,9 @@ pub use conditions::{Delay, DiskSpec, Link};
 #[doc(hidden)]
 pub use deprecated::*;
 pub use engine::Simulation;
+// These serve the search of the crate `partitura`, and can change in any release.
+#[doc(hidden)]
+pub use engine::{Branch, BranchEnd};
 pub use id::{EventId, NodeId, OpId, Ticket};
 pub use network::{Filter, FilterAction, Room, RoomLink, Topology};
 pub use protocol::invariants::{
@@ -63,6 +66,8 @@ pub use protocol::node::{
     Payload, Port, Released, Reply, Role, RoleClass, Row, Span, Standing, StepContext, Timer,
     TimerSetting, TimerSlot, Tone, Topics, Wait, WaitKind,
 };
+#[doc(hidden)]
+pub use protocol::node::{Interception, Interference, Occasion, OccasionKind};
 pub use protocol::{
     EdgeBy, Exemption, InvariantInfo, InvariantKind, MutantClass, MutantInfo, Protocol, Recorded,
     RecordedEdge, RecordedNode, RecordedOption, Replay, SURVIVED, Scale, Setting, SetupError,

@@ -46,8 +46,9 @@ pub use invariants::{
     LeaderCompleteness, LinearizableHistory, LostWrites, Milestone, REGULARITY, REQUESTS_ANSWERED,
     RecoveringService, Recovers, RecoveryInvariant, RecoveryWatch, RegularHistory, Replicated,
     ReplicatedService, RequestsAnswered, StateMachineSafety, boxed, bug, client_history,
-    connection_fault, each_fact, each_recovery, impairment, liveness, node_fault, reply_limit,
-    round_trip, safety, slow_operations, too_slow, unsettled, with_clients,
+    connection_fault, copyable, copyable_fact, copyable_recovery, each_fact, each_recovery,
+    impairment, liveness, node_fault, reply_limit, round_trip, safety, slow_operations, too_slow,
+    unsettled, with_clients,
 };
 pub use lease::LeaseTerm;
 pub use log::{Entry, Log, LogStart};

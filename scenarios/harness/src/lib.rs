@@ -1,7 +1,9 @@
 //! Tests a distributed protocol of your own in the deterministic simulator Partitura.
 //!
-//! Write the protocol with the [`prelude`] and the [`kit`], add it to a [`Registry`], and run a
-//! scenario file with many seeds. A [`Test`] that fails minimizes the run and draws it.
+//! To test real code, such as a server on the crate `raft`, see [`cluster`].
+//!
+//! To model a protocol, write it with the [`prelude`] and the [`kit`], add it to a [`Registry`], and
+//! run a scenario file with many seeds. A [`Test`] that fails minimizes the run and draws it.
 //!
 //! ```no_run
 //! use partitura::prelude::*;
@@ -21,8 +23,11 @@
 // The hidden modules serve the crate `scenarios`. They can change in any release.
 #[doc(hidden)]
 pub mod check;
+pub mod cluster;
 #[doc(hidden)]
 pub mod document;
+#[doc(hidden)]
+pub mod explore;
 #[doc(hidden)]
 pub mod failure;
 #[cfg(test)]

@@ -11,6 +11,7 @@ use super::names::{MutantName, ScenarioName};
 use super::ranges::SeedRange;
 use crate::cli::commands::check_history::CheckHistoryArguments;
 use crate::cli::commands::explain::ExplainArguments;
+use crate::cli::commands::explore::ExploreArguments;
 use crate::cli::commands::gallery::GalleryArguments;
 use crate::cli::commands::merge::MergeArguments;
 use crate::cli::commands::new::NewArguments;
@@ -71,6 +72,8 @@ pub(super) enum Command {
     Test(Box<TestArguments>),
     /// Run a scenario with many seeds
     Sweep(Box<SweepArguments>),
+    /// Try every placement of a few faults in a small scenario
+    Explore(Box<ExploreArguments>),
     /// Combine the summaries of sweep shards
     Merge(MergeArguments),
     /// Minimize a run that violates an invariant
@@ -353,7 +356,7 @@ pub(crate) struct ConformArguments {
 }
 
 /// Parses a seed.
-fn seed(word: &str) -> Result<u64, String> {
+pub(super) fn seed(word: &str) -> Result<u64, String> {
     super::ranges::whole_number(word)
         .ok_or_else(|| format!("a seed is a whole number from 0 to {}", u64::MAX))
 }

@@ -60,7 +60,7 @@ fn file_name(name: &str) -> String {
 }
 
 /// FNV-1a, 32 bits: the same on every machine and with every compiler.
-fn fnv(text: &str) -> u32 {
+pub(super) fn fnv(text: &str) -> u32 {
     text.bytes().fold(0x811c_9dc5, |hash, byte| (hash ^ u32::from(byte)).wrapping_mul(0x0100_0193))
 }
 

@@ -7,7 +7,7 @@ use clap::Command;
 const GROUPS: [(&str, &[&str]); 5] = [
     ("Learn and teach", &["run", "list", "show", "explain", "gallery"]),
     ("Write scenarios", &["new", "schema", "upgrade", "untranslated"]),
-    ("Find bugs", &["test", "sweep", "merge", "shrink", "replay", "why", "mutants"]),
+    ("Find bugs", &["test", "sweep", "explore", "merge", "shrink", "replay", "why", "mutants"]),
     ("Check real systems", &["audit", "node", "check-history", "conform"]),
     ("Other commands", &["verify", "bench", "completions", "man"]),
 ];

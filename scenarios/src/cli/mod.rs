@@ -33,7 +33,6 @@ mod reference;
 mod steps;
 mod terms;
 mod trace;
-mod words;
 
 pub use pages::{pages, reference_pages};
 
@@ -177,6 +176,7 @@ fn answer(arguments: Arguments) -> Result<Answer, Problem> {
         Some(Command::Verify(verify)) => commands::verify::answer(&verify),
         Some(Command::Bench(bench)) => commands::bench::answer(&bench),
         Some(Command::Audit(audit)) => commands::audit::answer(&audit),
+        Some(Command::Explore(explore)) => commands::explore::answer(&explore),
         Some(Command::Conform(conform)) => commands::conform::answer(&conform),
         Some(Command::CheckHistory(check)) => commands::check_history::answer(&check),
         Some(Command::Completions(completions)) => Ok(manual::completions(&completions)),

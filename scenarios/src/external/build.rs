@@ -2,7 +2,7 @@
 
 use partitura::document::{Complaint, Path, note_read, typed};
 use partitura::file::ActionFile;
-use partitura::run::{Built, Draft, Logs, build_with};
+use partitura::run::{Built, Draft, Engine, Logs, build_with};
 
 use super::call::Call;
 use super::client::keep_clients_connected;
@@ -20,7 +20,8 @@ pub(crate) fn build(draft: &Draft<'_>) -> Result<Built, Complaint> {
         }
         (outcome, trace)
     };
-    let mut built = build_with::<External>(draft, Box::new(execute), keep_clients_connected)?;
+    let engine = Engine { execute: Box::new(execute), branch: None };
+    let mut built = build_with::<External>(draft, engine, keep_clients_connected)?;
     let path = Path::root().key("systems").index(draft.system).key("config");
     let config: Config = typed(&draft.file.systems[draft.system].config, &path)?;
     check_operations(draft, &built, config.workload, &path)?;

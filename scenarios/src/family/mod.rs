@@ -4,7 +4,7 @@
 //! This module is no part of the API.
 
 use partitura::Entry;
-use partitura::run::{CatalogEntry, build_with};
+use partitura::run::{CatalogEntry, Engine, Start, build_with};
 use protocols::compiled::Compiled;
 use schemars::JsonSchema;
 use sim_engine::{Durable, Node};
@@ -103,7 +103,12 @@ where
     <<P::Node as Node>::Durable as Durable>::Initial: JsonSchema,
 {
     Entry {
-        build: |draft| build_with::<P>(draft, Box::new(P::execute), |_, _| {}),
+        build: |draft| {
+            // The player has no search, which would only enlarge its engine.
+            let branch: Option<Start<P::Node>> =
+                if cfg!(player_engine) { None } else { Some(Box::new(P::branch)) };
+            build_with::<P>(draft, Engine { execute: Box::new(P::execute), branch }, |_, _| {})
+        },
         ..Entry::described::<P>()
     }
 }

@@ -7,6 +7,7 @@ mod selection;
 mod told;
 
 mod acceptance;
+mod audit;
 mod bad_input;
 mod catalog;
 mod check_history;
@@ -20,6 +21,7 @@ mod conform_staging;
 mod defaults;
 mod engine_file;
 mod exemptions;
+mod explore;
 mod figures;
 mod first_steps;
 mod followed;

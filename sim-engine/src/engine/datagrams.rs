@@ -220,7 +220,7 @@ impl<N: Node> Simulation<N> {
     #[inline(always)]
     #[expect(clippy::inline_always, reason = "a call for each message costs several percent")]
     fn deliver(&mut self, envelope: Envelope<N::Message>) {
-        if self.plan.has_waiting_steps() {
+        if self.plan.has_waiting_steps() || self.plan.interceptions.is_active {
             return self.deliver_rarely(envelope);
         }
         let Envelope { from, to, id, message } = envelope;
@@ -234,6 +234,9 @@ impl<N: Node> Simulation<N> {
     /// Does the same without another inlined copy of the step, and triggers waiting steps.
     #[inline(never)]
     pub(super) fn deliver_rarely(&mut self, envelope: Envelope<N::Message>) {
+        if self.plan.interceptions.is_active && self.intercept_datagram(&envelope) {
+            return;
+        }
         let Envelope { from, to, id, message } = envelope;
         let event = self.count_delivery(from, to, id);
         self.show_delivery(from, to, &message, event);

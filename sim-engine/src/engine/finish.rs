@@ -58,8 +58,7 @@ impl<N: Node> Simulation<N> {
         }
     }
 
-    /// Runs the final checks and returns the outcome.
-    pub fn finish(mut self) -> (Outcome, Trace) {
+    pub(super) fn check_at_end(&mut self) {
         let last = EventId(self.last_id);
         let end = End {
             at: self.now,
@@ -72,6 +71,11 @@ impl<N: Node> Simulation<N> {
         for index in self.invariants.check_all(now, |invariant| invariant.at_end(&end)) {
             self.record_violation(None, None, index);
         }
+    }
+
+    /// Runs the final checks and returns the outcome.
+    pub fn finish(mut self) -> (Outcome, Trace) {
+        self.check_at_end();
         // After a run has gone quiet, its states last for the rest of its duration.
         let until = if self.stopped == Stopped::Quiet { self.until } else { self.now };
         let leaders = std::mem::take(&mut self.leaders).finish(until);

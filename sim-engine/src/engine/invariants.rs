@@ -66,6 +66,20 @@ impl<N: Node> InvariantChecks<N> {
         }
     }
 
+    pub(super) fn duplicate(&self) -> Option<Self> {
+        let mut invariants = Vec::with_capacity(self.invariants.len());
+        for invariant in &self.invariants {
+            invariants.push(invariant.duplicate()?);
+        }
+        Some(Self {
+            invariants,
+            violated: self.violated.clone(),
+            readers: self.readers.clone(),
+            delivery_readers: self.delivery_readers.clone(),
+            node_readers: self.node_readers.clone(),
+        })
+    }
+
     pub(super) fn is_empty(&self) -> bool {
         self.invariants.is_empty()
     }

@@ -1,5 +1,6 @@
 //! The event loop: take the next event, step the node, check the invariants, dispatch the effects.
 
+mod branch;
 mod by_hand;
 mod clients;
 mod connections;
@@ -19,6 +20,7 @@ mod stalls;
 mod step;
 mod timers;
 
+pub use branch::{Branch, BranchEnd};
 pub(crate) use by_hand::MessageAction;
 
 use crate::conditions::DiskSpec;
@@ -223,6 +225,7 @@ impl<N: Node> Simulation<N> {
             simulation.effects.keep_meanings();
         }
         simulation.node_list.late.extend(&spec.late);
+        simulation.begin_interceptions();
         simulation.start(&spec.late, spec.operations);
         simulation
     }
@@ -244,31 +247,6 @@ impl<N: Node> Simulation<N> {
             simulation.reseed_after(at, seed);
         }
         simulation.run()
-    }
-
-    /// Runs up to and including `at`, then replaces all random streams by those of `seed`.
-    /// Messages in flight and running timers keep their times. The outcome has the new seed.
-    pub fn reseed_after(&mut self, at: Instant, seed: u64) {
-        self.process_until(at);
-        self.seed = seed;
-        let rng_set = RngSet::new(seed);
-        self.network.reseed(&rng_set);
-        for id in self.node_list.ids() {
-            let rng = &mut self.rng[id.index()];
-            *rng = NodeRngs { nonces: rng.nonces, ..NodeRngs::new(id.number(), &rng_set) };
-            self.hosts[id.index()].reseed(id.number(), &rng_set);
-        }
-    }
-
-    /// Runs up to and including `at`, so that the run can go on.
-    fn process_until(&mut self, at: Instant) {
-        let until = self.until;
-        self.until = at.min(until);
-        self.process_events();
-        self.until = until;
-        if self.stopped == Stopped::Time {
-            self.stopped = Stopped::Quiet;
-        }
     }
 
     /// Not inlined, so that the loop is compiled once.

@@ -24,7 +24,7 @@ const LAYERS: [(&str, &str); 5] = [
     (
         "scenarios/harness/src",
         "document file check/nodes run/protocol run/registry check fake run output sweep failure \
-         test tests step_tests",
+         explore test cluster tests step_tests",
     ),
     (
         "scenarios/src",

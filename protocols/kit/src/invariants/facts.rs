@@ -4,6 +4,8 @@ use std::fmt::Debug;
 
 use sim_engine::{EventId, Invariant, InvariantInfo, Look, Node, Reads, Violation};
 
+use super::copyable::copyable;
+
 /// A condition on the facts of a run. [`each_fact`] turns it into an [`Invariant`].
 pub trait FactInvariant<N: Node>: Debug + Default + 'static {
     /// The description.
@@ -26,7 +28,12 @@ pub fn each_fact<N: Node, I: FactInvariant<N>>() -> Box<dyn Invariant<N>> {
     Box::new(EachFact { condition: I::default(), exercised: 0 })
 }
 
-#[derive(Debug)]
+/// Like [`each_fact`], and [`copyable`].
+pub fn copyable_fact<N: Node, I: FactInvariant<N> + Clone>() -> Box<dyn Invariant<N>> {
+    copyable(EachFact { condition: I::default(), exercised: 0 })
+}
+
+#[derive(Clone, Debug)]
 struct EachFact<I> {
     condition: I,
     exercised: u64,

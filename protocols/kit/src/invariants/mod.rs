@@ -1,5 +1,6 @@
 //! Invariants that protocols share.
 
+mod copyable;
 mod facts;
 mod info;
 mod linearizable;
@@ -10,11 +11,14 @@ mod regular;
 mod replicated;
 mod survivors;
 
-pub use facts::{Checked, FactInvariant, each_fact};
+pub use copyable::copyable;
+pub use facts::{Checked, FactInvariant, copyable_fact, each_fact};
 pub use info::{boxed, bug, liveness, safety};
 pub use linearizable::{LINEARIZABILITY, LinearizableHistory, client_history};
 pub use lost::LostWrites;
-pub use progress::{RecoveryInvariant, each_recovery, round_trip, slow_operations, too_slow};
+pub use progress::{
+    RecoveryInvariant, copyable_recovery, each_recovery, round_trip, slow_operations, too_slow,
+};
 pub use recovery::{
     REQUESTS_ANSWERED, RecoveringService, Recovers, RecoveryWatch, RequestsAnswered,
     connection_fault, impairment, node_fault, reply_limit, with_clients,

@@ -4,6 +4,7 @@ use std::fmt::Debug;
 
 use sim_engine::{Duration, Invariant, Look, Node, Phase, Reads, Recovery, Violation};
 
+use super::copyable::copyable;
 use super::recovery::{RecoveryWatch, reply_limit};
 use crate::role::ClientTimes;
 
@@ -27,7 +28,12 @@ pub fn each_recovery<N: Node, I: RecoveryInvariant<N>>() -> Box<dyn Invariant<N>
     Box::<EachRecovery<I>>::default()
 }
 
-#[derive(Debug, Default)]
+/// Like [`each_recovery`], and [`copyable`].
+pub fn copyable_recovery<N: Node, I: RecoveryInvariant<N> + Clone>() -> Box<dyn Invariant<N>> {
+    copyable(EachRecovery::<I>::default())
+}
+
+#[derive(Clone, Debug, Default)]
 struct EachRecovery<I> {
     condition: I,
     watch: RecoveryWatch,

@@ -26,7 +26,7 @@ use crate::atomic_commit::facts::Fact;
 use crate::atomic_commit::message::Message;
 use crate::atomic_commit::participant::Participant;
 use crate::atomic_commit::state::{Log, Txn};
-use crate::kit::{LINEARIZABILITY, each_fact, liveness, safety};
+use crate::kit::{LINEARIZABILITY, copyable, copyable_fact, liveness, safety};
 
 const AGREEMENT: InvariantInfo = safety(
     "agreement",
@@ -103,19 +103,19 @@ pub(super) fn of(phases: Phases) -> Vec<Box<dyn Invariant<CommitNode>>> {
     let has_limits = phases == Phases::Three;
     let with_limits = |invariant| if has_limits { WithLimits::boxed(invariant) } else { invariant };
     let mut all: Vec<Box<dyn Invariant<CommitNode>>> = vec![
-        with_limits(each_fact::<_, Agreement>()),
-        with_limits(Box::<Integrity>::default()),
-        Box::<CommitValidity>::default(),
-        Box::<AbortValidity>::default(),
-        Box::<Termination>::default(),
-        Box::<StrictTwoPhaseLocking>::default(),
-        Box::<TotalBalance>::default(),
-        each_fact::<_, NonBlocking>(),
-        Box::<LinearizableTransactions>::default(),
-        Box::<NodesRejoin>::default(),
+        with_limits(copyable_fact::<_, Agreement>()),
+        with_limits(copyable(Integrity::default())),
+        copyable(CommitValidity::default()),
+        copyable(AbortValidity::default()),
+        copyable(Termination::default()),
+        copyable(StrictTwoPhaseLocking::default()),
+        copyable(TotalBalance::default()),
+        copyable_fact::<_, NonBlocking>(),
+        copyable(LinearizableTransactions::default()),
+        copyable(NodesRejoin::default()),
     ];
     if phases == Phases::Two {
-        all.push(Box::<NoUnilateralDecision>::default());
+        all.push(copyable(NoUnilateralDecision::default()));
     }
     all
 }

@@ -321,6 +321,11 @@ impl Invariant<CommitNode> for WithLimits {
         })
     }
 
+    fn duplicate(&self) -> Option<Box<dyn Invariant<CommitNode>>> {
+        let invariant = self.invariant.duplicate()?;
+        Some(Box::new(Self { invariant, suspicions: self.suspicions.clone() }))
+    }
+
     fn exercised(&self) -> u64 {
         self.invariant.exercised()
     }

@@ -30,7 +30,7 @@ pub(super) enum Binding {
 }
 
 /// A check of the client history whose violations are exempt if they have known causes.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(super) struct WithCauses<I> {
     check: I,
     binding: Binding,

@@ -19,8 +19,8 @@ use super::state::{Registers, Version};
 use crate::kit::time_bounds::{Delays, Replies};
 use crate::kit::{
     Checked, FactInvariant, LINEARIZABILITY, LinearizableHistory, REGULARITY, REQUESTS_ANSWERED,
-    RecoveringService, RecoveryInvariant, RegularHistory, RequestsAnswered, each_fact,
-    each_recovery, impairment, to_u64,
+    RecoveringService, RecoveryInvariant, RegularHistory, RequestsAnswered, copyable,
+    copyable_fact, copyable_recovery, impairment, to_u64,
 };
 use crate::quorum::server::Replica;
 use causes::{Binding, WithCauses};
@@ -47,12 +47,12 @@ pub(super) const INFO: &[InvariantInfo] = &[
 pub(super) fn all() -> Vec<Box<dyn Invariant<QuorumNode>>> {
     let linearizable = LinearizableHistory::new(Model::Register, &[]);
     vec![
-        each_fact::<_, Durability>(),
-        each_fact::<_, VersionUniqueness>(),
-        Box::new(WithCauses::new(RegularHistory::default(), Binding::Writes)),
-        Box::new(WithCauses::new(linearizable, Binding::WritesAndReads)),
-        Box::<RequestsAnswered<QuorumNode>>::default(),
-        each_recovery::<_, Convergence>(),
+        copyable_fact::<_, Durability>(),
+        copyable_fact::<_, VersionUniqueness>(),
+        copyable(WithCauses::new(RegularHistory::default(), Binding::Writes)),
+        copyable(WithCauses::new(linearizable, Binding::WritesAndReads)),
+        copyable(RequestsAnswered::default()),
+        copyable_recovery::<_, Convergence>(),
     ]
 }
 

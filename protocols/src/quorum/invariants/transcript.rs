@@ -29,11 +29,11 @@ struct Line {
 }
 
 /// The messages of each client, in the order of their events.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(super) struct Transcript(VecMap<NodeId, Vec<Line>>);
 
 /// A write that was sent, or a read that has returned.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(super) struct Access {
     pub(super) key: Key,
     pub(super) is_write: bool,

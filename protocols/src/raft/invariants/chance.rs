@@ -13,7 +13,7 @@ const REPEATED: u64 = 3;
 
 /// Suspends a liveness property that repeated elections have kept from holding, if the settings
 /// make such a series likely and the time limit does not allow for it.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(super) struct UnlessUnlucky<I> {
     property: I,
     /// The highest term at the begin of the recovery.

@@ -31,7 +31,7 @@ struct Origin {
 }
 
 /// The client history is linearizable.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(super) struct LinearizableLog {
     check: LinearizableHistory,
     origins: BTreeMap<Command, Origin>,

@@ -39,7 +39,7 @@ use sim_engine::{Invariant, InvariantInfo, Look, NodeId};
 use super::RaftNode;
 use crate::kit::{
     ElectionSafety, FactInvariant, LINEARIZABILITY, LeaderCompleteness, REQUESTS_ANSWERED,
-    RequestsAnswered, StateMachineSafety, boxed, each_fact, liveness, safety,
+    RequestsAnswered, StateMachineSafety, copyable, copyable_fact, liveness, safety,
 };
 use crate::raft::server::Server;
 
@@ -139,33 +139,40 @@ type Constructor = fn() -> Box<dyn Invariant<RaftNode>>;
 
 /// The invariants of one Raft group: all but linearizability.
 pub(crate) const OF_GROUP: &[Constructor] = &[
-    each_fact::<_, ElectionSafety>,
-    boxed::<_, LeaderAppendOnly>,
-    boxed::<_, LogMatching>,
-    each_fact::<_, LeaderCompleteness>,
-    each_fact::<_, StateMachineSafety>,
-    boxed::<_, VoteUniqueness>,
-    boxed::<_, Monotonicity>,
-    boxed::<_, Durability>,
-    boxed::<_, CommittedLogAppendOnly>,
-    each_fact::<_, CurrentTermCommit>,
-    each_fact::<_, ExactlyOnce>,
-    boxed::<_, UnlessUnlucky<ElectionLiveness>>,
-    boxed::<_, UnlessUnlucky<RequestsAnswered<_>>>,
-    boxed::<_, UnlessUnlucky<FollowersCatchUp>>,
-    boxed::<_, NoDisruptiveRejoin>,
-    boxed::<_, IsolatedLeaderStepsDown>,
-    boxed::<_, TermBeginsWithElection>,
-    boxed::<_, VoteGranting>,
-    each_fact::<_, QuorumOverlap>,
-    boxed::<_, NoStaleReads>,
+    copyable_fact::<_, ElectionSafety>,
+    with_default::<LeaderAppendOnly>,
+    with_default::<LogMatching>,
+    copyable_fact::<_, LeaderCompleteness>,
+    copyable_fact::<_, StateMachineSafety>,
+    with_default::<VoteUniqueness>,
+    with_default::<Monotonicity>,
+    with_default::<Durability>,
+    with_default::<CommittedLogAppendOnly>,
+    copyable_fact::<_, CurrentTermCommit>,
+    copyable_fact::<_, ExactlyOnce>,
+    with_default::<UnlessUnlucky<ElectionLiveness>>,
+    with_default::<UnlessUnlucky<RequestsAnswered<_>>>,
+    with_default::<UnlessUnlucky<FollowersCatchUp>>,
+    with_default::<NoDisruptiveRejoin>,
+    with_default::<IsolatedLeaderStepsDown>,
+    with_default::<TermBeginsWithElection>,
+    with_default::<VoteGranting>,
+    copyable_fact::<_, QuorumOverlap>,
+    with_default::<NoStaleReads>,
 ];
 
 /// Creates all invariants for a run.
 pub(super) fn all() -> Vec<Box<dyn Invariant<RaftNode>>> {
     let mut all: Vec<_> = OF_GROUP.iter().map(|create| create()).collect();
-    all.push(boxed::<_, LinearizableLog>());
+    all.push(with_default::<LinearizableLog>());
     all
+}
+
+fn with_default<I>() -> Box<dyn Invariant<RaftNode>>
+where
+    I: Invariant<RaftNode> + Clone + Default + 'static,
+{
+    copyable(I::default())
 }
 
 /// The state of a running server.

@@ -27,7 +27,7 @@ pub(crate) struct Timing<'a> {
 }
 
 /// Why the settings guarantee no progress.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(super) struct Obstacle {
     /// The kind of obstacle, for the summary of a sweep.
     kind: &'static str,

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use sim_engine::faults::Recover;
-use sim_engine::{ChaosKind, Delay, Duration, Fault, Selector};
+use sim_engine::{ChaosKind, Delay, Duration, Fault, Interference, Selector};
 
 use super::nodes::nodes_of;
 use super::topology::topology;
@@ -142,6 +142,9 @@ fn check_step(step: &StepFile, end: Duration, systems: &[&str], path: &Path) -> 
             return Err(Complaint::new(&path.key("min"), "`min` must be greater than 0"));
         }
     }
+    if let ActionFile::Intercept { with, .. } = step.action {
+        check_interception(step, with, path)?;
+    }
     for (index, name) in step.only.iter().flatten().enumerate() {
         if !systems.contains(&name.as_str()) {
             let path = path.key("only").index(index);
@@ -152,6 +155,18 @@ fn check_step(step: &StepFile, end: Duration, systems: &[&str], path: &Path) -> 
         return Err(Complaint::new(&path.key("only"), "`only` must name at least one system"));
     }
     Ok(())
+}
+
+fn check_interception(step: &StepFile, with: Interference, path: &Path) -> Checked {
+    if step.at.is_none() || step.repeat.is_some() {
+        return Err(Complaint::new(path, "`intercept` requires `at`, and has no `repeat`"));
+    }
+    match with {
+        Interference::Hold { lasts } | Interference::Crash { lasts: Some(lasts), .. } => {
+            check_length(lasts, &path.key("do").key("intercept").key("with"))
+        }
+        Interference::Lose {} | Interference::Crash { .. } => Ok(()),
+    }
 }
 
 /// Checks `lasts`, `within` and `repeat`.

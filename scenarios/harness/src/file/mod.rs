@@ -18,6 +18,7 @@ mod topology;
 mod translations;
 mod upgrade;
 mod values;
+pub mod words;
 
 #[doc(hidden)]
 pub use bounds::limits;

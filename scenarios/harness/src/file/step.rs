@@ -10,7 +10,7 @@ use serde::de::{DeserializeSeed, EnumAccess, IntoDeserializer, VariantAccess, Vi
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
 use serde_json::Value;
 use sim_engine::faults::{Restart, Selectors};
-use sim_engine::{Duration, Fault, Operation};
+use sim_engine::{Duration, Fault, Interference, Operation};
 
 use super::bounds::REPEATS_MAX;
 use super::schema;
@@ -167,6 +167,16 @@ pub enum ActionFile {
         /// The longest time that the timer lasts.
         max: Duration,
     },
+    /// Applies a fault to one exact input of a node, as `explore` does. The step needs `at`.
+    Intercept {
+        /// The name of the node.
+        node: String,
+        /// The number of messages, or for a crash of steps, that pass first, counted from `at`.
+        #[serde(default)]
+        skip: u32,
+        /// The fault.
+        with: Interference,
+    },
     /// Starts nodes that are `late`.
     Start {
         /// A selector for the nodes.
@@ -214,8 +224,18 @@ impl RestartFile {
 }
 
 /// The actions that are no faults.
-const OTHER_ACTIONS: [&str; 9] =
-    ["client", "admin", "hold", "drop", "deliver", "release", "fire", "shorten", "start"];
+const OTHER_ACTIONS: [&str; 10] = [
+    "client",
+    "admin",
+    "hold",
+    "drop",
+    "deliver",
+    "release",
+    "fire",
+    "shorten",
+    "intercept",
+    "start",
+];
 
 impl<'de> Deserialize<'de> for ActionFile {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
@@ -332,6 +352,7 @@ impl ActionFile {
             Self::Release(_) => "release",
             Self::Fire { .. } => "fire",
             Self::Shorten { .. } => "shorten",
+            Self::Intercept { .. } => "intercept",
             Self::Start { .. } => "start",
             Self::Move(_) => "restart",
             Self::Mark => "mark",

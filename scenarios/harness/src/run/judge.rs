@@ -4,7 +4,7 @@
 //! exercised also leave the expectation unmet.
 
 use reports::sweep::Expected;
-use sim_engine::{Exemption, InvariantResult, Outcome, Status, Stopped};
+use sim_engine::{Exemption, InvariantResult, Outcome, Status, Stopped, ViolationRecord};
 
 use super::names::known;
 use super::protocol::Entry;
@@ -100,6 +100,13 @@ impl Expectation {
             Some(Exemption { invariant: it.name, reason })
         };
         outcome.invariants.iter().filter_map(exemption).collect()
+    }
+
+    /// True if it expects or accepts this violation of an invariant.
+    pub(crate) fn allows(&self, invariant: &str, violation: &ViolationRecord) -> bool {
+        let expect = &self.expect;
+        expect.violates.iter().chain(&expect.may_violate).any(|name| name == invariant)
+            || (expect.exemptions && violation.exemption.is_some())
     }
 
     /// The invariants that must be violated.
@@ -198,8 +205,7 @@ fn judge_invariant(
     };
     let name = invariant.name;
     match &invariant.violation {
-        Some(_) if names(&expect.violates) || names(&expect.may_violate) => None,
-        Some(violation) if expect.exemptions && violation.exemption.is_some() => None,
+        Some(violation) if expectation.allows(name, violation) => None,
         Some(violation) => {
             Some(format!("`{name}` was violated at {}: {}", violation.at, violation.why))
         }

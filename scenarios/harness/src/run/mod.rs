@@ -40,4 +40,4 @@ pub use randomize::{Randomized, randomized};
 pub use registry::{CatalogEntry, Registry};
 pub use report::{recorded, report};
 pub use standalone::without;
-pub use typed::build_with;
+pub use typed::{Engine, Start, build_with};

@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 
 use serde_json::Value;
 use sim_engine::{
-    Duration, Exemption, History, InvariantInfo, Meaning, Mutant, Outcome, Recording, Topology,
-    Trace,
+    Branch, Duration, Exemption, History, Interception, InvariantInfo, Meaning, Mutant, Outcome,
+    Recording, Topology, Trace,
 };
 
 use super::incident::{Deviation, Incident, Observer};
@@ -92,6 +92,7 @@ pub fn prepare(
             file: &scenario.file,
             system: index,
             entry,
+            setup: scenario.registry.setup.as_deref(),
             mutant: mutant.map(|(mutant, _)| mutant),
             node_specs,
             topology: topology.as_ref(),
@@ -199,6 +200,16 @@ impl Prepared {
     #[doc(hidden)]
     pub fn history(&self, seed: u64) -> History {
         self.runner.history(seed)
+    }
+
+    /// Begins the run of `seed` with more faults; `None` if the servers are external programs.
+    pub(crate) fn branch(
+        &self,
+        seed: u64,
+        faults: Vec<Interception>,
+        is_watched: bool,
+    ) -> Option<Box<dyn Branch>> {
+        self.runner.branch(seed, faults, is_watched)
     }
 
     /// Runs `seed` with another continuation.

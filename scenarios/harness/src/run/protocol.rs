@@ -1,13 +1,14 @@
 //! A protocol without its types.
 
+use std::any::Any;
 use std::ops::Range;
 use std::sync::{Arc, Mutex};
 
 use schemars::{JsonSchema, Schema, SchemaGenerator};
 use sim_engine::{
-    Delay, Durable, Duration, Exemption, History, Instant, InvariantInfo, Meaning, Mutant,
-    MutantInfo, Node, Operation, Outcome, PlannedOperation, Protocol, Recorded, Recording, Setting,
-    Topology, Trace,
+    Branch, Delay, Durable, Duration, Exemption, History, Instant, Interception, InvariantInfo,
+    Meaning, Mutant, MutantInfo, Node, Operation, Outcome, PlannedOperation, Protocol, Recorded,
+    Recording, Setting, Topology, Trace,
 };
 
 use super::incident::Observer;
@@ -69,7 +70,13 @@ pub(crate) trait Runner: std::fmt::Debug {
     fn emitted(&self, seed: u64, facts: Facts, timetable: &Timetable) -> (Outcome, Trace);
     /// Runs without invariants.
     fn history(&self, seed: u64) -> History;
-
+    /// Begins a run with more faults, for a search; `None` if the servers are external programs.
+    fn branch(
+        &self,
+        seed: u64,
+        faults: Vec<Interception>,
+        is_watched: bool,
+    ) -> Option<Box<dyn Branch>>;
     fn drawn(&self, seed: u64) -> Drawn;
     /// The indexes of the steps of the file that inject or end a fault.
     fn fault_steps(&self) -> Vec<usize>;
@@ -196,6 +203,8 @@ pub struct Draft<'s> {
     pub file: &'s ScenarioFile,
     pub system: usize,
     pub(crate) entry: &'s Entry,
+    /// What the entry needs beside its constants; see `Registry::with_setup`.
+    pub(crate) setup: Option<&'s (dyn Any + Send + Sync)>,
     pub(crate) mutant: Option<Mutant>,
     pub(crate) node_specs: Vec<NodeFile<'s>>,
     pub(crate) topology: Option<&'s Topology>,

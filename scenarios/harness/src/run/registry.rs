@@ -1,5 +1,6 @@
 //! The protocols and scenarios that names refer to.
 
+use std::any::Any;
 use std::sync::Arc;
 
 use sim_engine::Protocol;
@@ -11,6 +12,7 @@ use super::protocol::Entry;
 pub struct Registry {
     protocols: Arc<[Entry]>,
     catalog: &'static [CatalogEntry],
+    pub(super) setup: Option<Arc<dyn Any + Send + Sync>>,
 }
 
 /// A scenario of the catalog.
@@ -33,7 +35,7 @@ impl Registry {
     /// A registry of these protocols, which also loads the scenarios of `catalog` by name.
     #[doc(hidden)]
     pub fn of(protocols: &[Entry], catalog: &'static [CatalogEntry]) -> Self {
-        Self { protocols: protocols.into(), catalog }
+        Self { protocols: protocols.into(), catalog, setup: None }
     }
 
     /// The registry with one more protocol.
@@ -45,7 +47,12 @@ impl Registry {
     pub fn with<P: Protocol + 'static>(&self) -> Self {
         assert!(self.find(P::NAME).is_none(), "two protocols are called `{}`", P::NAME);
         let protocols = self.protocols.iter().copied().chain([Entry::of::<P>()]);
-        Self { protocols: protocols.collect(), catalog: self.catalog }
+        Self { protocols: protocols.collect(), ..self.clone() }
+    }
+
+    /// The registry with a value for the `build` of its entries, such as the closures of a test.
+    pub(crate) fn with_setup(self, setup: Arc<dyn Any + Send + Sync>) -> Self {
+        Self { setup: Some(setup), ..self }
     }
 
     /// All protocols, in the order in which they were added.

@@ -2,8 +2,8 @@
 
 use serde_json::Value;
 use sim_engine::{
-    Action, Chaos, ChaosKind, Duration, Instant, KindOptions, Meaning, NodeList, Rate, Repeat,
-    Selector, Span, Step, Trigger,
+    Action, Chaos, ChaosKind, Duration, Instant, Interception, KindOptions, Meaning, NodeList,
+    Rate, Repeat, Selector, Span, Step, Trigger,
 };
 
 use super::judge::Line;
@@ -68,11 +68,22 @@ pub(crate) fn moving_steps(
     Ok(moving)
 }
 
-/// Declares the planned steps that shorten timers.
-pub(crate) fn add_timer_limits<R>(file: &ScenarioFile, lines: &[Line], nodes: &mut NodeList<R>) {
+/// Declares the planned steps that shorten timers or intercept inputs.
+pub(crate) fn add_node_steps<R>(file: &ScenarioFile, lines: &[Line], nodes: &mut NodeList<R>) {
     for (index, line) in (0..).zip(lines) {
-        if let ActionFile::Shorten { timer, min, max } = &file.steps[line.index].action {
+        let step = &file.steps[line.index];
+        if let ActionFile::Shorten { timer, min, max } = &step.action {
             nodes.shorten_at_step(index, timer.clone(), Span { min: *min, max: *max });
+        }
+        if let ActionFile::Intercept { node, skip, with } = &step.action {
+            let interception = Interception {
+                at: Instant::ZERO + step.at.expect("the step is checked"),
+                node: nodes.find(node).expect("the name is checked"),
+                skip: *skip,
+                with: *with,
+                step: (!step.may_miss).then_some(index),
+            };
+            nodes.interceptions.push(interception);
         }
     }
 }

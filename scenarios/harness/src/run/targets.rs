@@ -94,6 +94,15 @@ impl Targets<'_> {
                 self.names.timer(timer, &path.key("timer"))?;
                 Action::Mark
             }
+            // The node list has this, too.
+            ActionFile::Intercept { node: name, .. } => {
+                let nodes = &self.names.node_list;
+                if nodes.find(name).is_none() {
+                    let known = nodes.iter().map(|(_, node_spec)| node_spec.name.as_str());
+                    return Err(Complaint::unknown(&node, "node", name, known));
+                }
+                Action::Mark
+            }
             ActionFile::Start { node: whom } => Action::Start { nodes: self.one(whom, &node)? },
             ActionFile::Move(restart) => Action::Fault(self.fault(&restart.fault(), path)?),
             ActionFile::Mark => Action::Mark,

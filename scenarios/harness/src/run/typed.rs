@@ -1,15 +1,16 @@
 //! The generic part. It is small because it is compiled for each protocol.
 
 use sim_engine::{
-    Action, Chaos, DiskSpec, Durable, Duration, Fault, FilterAction, History, Instant, Link,
-    Mutant, Node, NodeId, NodeList, NodeSpec, Outcome, PlannedOperation, Protocol, Recording, Role,
-    SetupError, SetupPart, Simulation, Spec, Step, Topology, Trace, Trigger,
+    Action, Branch, Chaos, DiskSpec, Durable, Duration, Fault, FilterAction, History, Instant,
+    Interception, Link, Mutant, Node, NodeId, NodeList, NodeSpec, Outcome, PlannedOperation,
+    Protocol, Recording, Role, SetupError, SetupPart, Simulation, Spec, Step, Topology, Trace,
+    Trigger,
 };
 
 use super::incident::{Observer, Spelling};
 use super::names::Names;
 use super::protocol::{Built, Delays, Draft, Drawn, Extent, Facts, Fork, Runner, Timetable};
-use super::steps::{AdminFile, Planned, add_timer_limits, moving_steps, plan_chaos, plan_steps};
+use super::steps::{AdminFile, Planned, add_node_steps, moving_steps, plan_chaos, plan_steps};
 use super::workload::Workloads;
 use crate::check::{NodeFile, nodes_path};
 use crate::document::{Complaint, Path, suggest, typed};
@@ -17,11 +18,24 @@ use crate::file::{OperationAtFile, step_of_fault};
 
 /// Types the parts that belong to the protocol, and checks all names.
 pub(crate) fn build<P: Protocol + 'static>(draft: &Draft<'_>) -> Result<Built, Complaint> {
-    build_with::<P>(draft, Box::new(Simulation::execute), |_, _| {})
+    let branch: Start<P::Node> = Box::new(Simulation::branch);
+    let engine = Engine { execute: Box::new(Simulation::execute), branch: Some(branch) };
+    build_with::<P>(draft, engine, |_, _| {})
 }
 
 /// Executes a run, which may continue with another seed after some time.
 type Execute<N> = Box<dyn Fn(Spec<N>, Option<(Instant, u64)>) -> (Outcome, Trace)>;
+
+/// Begins a run that a search can fork.
+pub type Start<N> = Box<dyn Fn(Spec<N>) -> Box<dyn Branch>>;
+
+/// The engine for one type of nodes.
+#[expect(missing_debug_implementations, reason = "it has only closures")]
+pub struct Engine<N: Node> {
+    pub execute: Execute<N>,
+    /// `None` if its runs cannot be explored.
+    pub branch: Option<Start<N>>,
+}
 
 /// Changes a random fault.
 type Adjust<N> = fn(&mut Action<<N as Node>::Admin>, &NodeList<<N as Node>::Role>);
@@ -29,7 +43,7 @@ type Adjust<N> = fn(&mut Action<<N as Node>::Admin>, &NodeList<<N as Node>::Role
 /// Like `build`, with other ways to execute runs and to draw faults.
 pub fn build_with<P: Protocol + 'static>(
     draft: &Draft<'_>,
-    execute: Execute<P::Node>,
+    engine: Engine<P::Node>,
     adjust: Adjust<P::Node>,
 ) -> Result<Built, Complaint> {
     let file = draft.file;
@@ -49,7 +63,7 @@ pub fn build_with<P: Protocol + 'static>(
     let Planned { steps, lines, subjects } = plan_steps(file, system, &names)?;
     let lesson = super::lesson::check(file, system, &names)?;
     node_list.moving_steps = moving_steps(draft, &lines, P::KEEPS_ADDRESSES)?;
-    add_timer_limits(file, &lines, &mut node_list);
+    add_node_steps(file, &lines, &mut node_list);
     let spellings = steps.iter().filter_map(spelling::<<P::Node as Node>::Admin>).collect();
     let steps = steps.into_iter().map(administered).collect::<Result<_, _>>()?;
     let subtitle = super::subtitle::subtitle::<P>(draft, &config, &node_list);
@@ -58,7 +72,7 @@ pub fn build_with<P: Protocol + 'static>(
     let late = node_list.ids().zip(&draft.node_specs).filter(|(_, node_spec)| node_spec.is_late);
     let has_clients = node_list.iter().any(|(_, node_spec)| node_spec.is_client);
     let runner = Typed::<P> {
-        execute,
+        engine,
         adjust,
         durables,
         late: late.map(|(id, _)| id).collect(),
@@ -94,7 +108,7 @@ pub fn build_with<P: Protocol + 'static>(
 
 /// A run without its seed.
 struct Typed<P: Protocol> {
-    execute: Execute<P::Node>,
+    engine: Engine<P::Node>,
     adjust: Adjust<P::Node>,
     config: <P::Node as Node>::Config,
     node_list: NodeList<<P::Node as Node>::Role>,
@@ -126,7 +140,7 @@ impl<P: Protocol> Runner for Typed<P> {
         }
         let mut spec = Spec { invariants, recording: extent.recording, ..self.scheduled(seed) };
         spec.node_list.detailed = extent.detailed;
-        (self.execute)(spec, None)
+        (self.engine.execute)(spec, None)
     }
 
     fn emitted(&self, seed: u64, facts: Facts, timetable: &Timetable) -> (Outcome, Trace) {
@@ -146,11 +160,23 @@ impl<P: Protocol> Runner for Typed<P> {
             recording: Recording::Facts(facts),
             ..self.spec(seed, timetable.until)
         };
-        (self.execute)(spec, None)
+        (self.engine.execute)(spec, None)
     }
 
     fn history(&self, seed: u64) -> History {
-        (self.execute)(self.scheduled(seed), None).0.history
+        (self.engine.execute)(self.scheduled(seed), None).0.history
+    }
+
+    fn branch(
+        &self,
+        seed: u64,
+        faults: Vec<Interception>,
+        is_watched: bool,
+    ) -> Option<Box<dyn Branch>> {
+        let mut spec = Spec { invariants: P::invariants(), ..self.scheduled(seed) };
+        spec.node_list.interceptions.extend(faults);
+        spec.node_list.is_watched = is_watched;
+        Some(self.engine.branch.as_ref()?(spec))
     }
 
     fn fault_steps(&self) -> Vec<usize> {
@@ -170,7 +196,7 @@ impl<P: Protocol> Runner for Typed<P> {
         let operations = self.workloads.draw(seed);
         let invariants = P::invariants();
         let spec = Spec { steps, operations, invariants, ..self.spec(seed, self.until) };
-        (self.execute)(spec, None).0
+        (self.engine.execute)(spec, None).0
     }
 
     fn forked(&self, seed: u64, fork: Fork<'_>) -> Outcome {
@@ -188,7 +214,7 @@ impl<P: Protocol> Runner for Typed<P> {
         }
         let invariants = P::invariants();
         let spec = Spec { steps, operations, invariants, ..self.spec(seed, fork.until) };
-        (self.execute)(spec, Some((fork.at, fork.seed))).0
+        (self.engine.execute)(spec, Some((fork.at, fork.seed))).0
     }
 
     fn recovery_time(&self, delays: Delays) -> Result<Duration, &'static str> {

@@ -37,6 +37,10 @@ impl Workers {
         Self { jobs: jobs.map_or_else(cpus, usize::from) }
     }
 
+    pub(crate) fn count(&self) -> u64 {
+        u64::try_from(self.jobs).unwrap_or(u64::MAX)
+    }
+
     /// Calls `work` for each number, with a value that each thread prepares once.
     ///
     /// Stops after the lowest number whose result ends the range, for any number of threads, and at
@@ -89,7 +93,7 @@ impl Workers {
             wall_s: Seconds(wall),
             cpu_s: Seconds(cpu),
             seeds_per_second: u64::try_from(rate).unwrap_or(u64::MAX),
-            jobs: u64::try_from(self.jobs).unwrap_or(u64::MAX),
+            jobs: self.count(),
         }
     }
 }

@@ -1,7 +1,10 @@
 //! Sweeps and regressions inside `cargo test`.
 
+mod explore;
 mod files;
 mod regressions;
+mod repeatable;
+mod saved;
 #[cfg(test)]
 mod tests;
 mod verdict;
@@ -18,9 +21,13 @@ use crate::check::Scenario;
 use crate::document::Problem;
 use crate::failure::{Failure, shrink};
 use crate::output::command;
+use crate::run::prepare;
 use crate::sweep::{Extent, Kept, Sweep, Workers, guarded, panics_are_results};
-use files::write;
+use saved::Saved;
 use verdict::Results;
+
+/// The number of seeds that run twice, if the servers are real code.
+const REPEATED_SEEDS: usize = 10;
 
 /// Runs all systems of a scenario with many seeds, on all cores, and compares them with its
 /// expectation, as `partitura sweep` does.
@@ -32,6 +39,8 @@ pub struct Test {
     mutant: Option<String>,
     randomizes: bool,
     out: PathBuf,
+    /// True if the servers are real code, which may have randomness of its own.
+    is_of_code: bool,
 }
 
 impl Test {
@@ -43,7 +52,12 @@ impl Test {
             mutant: None,
             randomizes: false,
             out: PathBuf::from("partitura-out/failures"),
+            is_of_code: false,
         }
+    }
+
+    pub(crate) fn of_code(scenario: &Scenario) -> Self {
+        Self { is_of_code: true, ..Self::new(scenario) }
     }
 
     /// Sets the seeds.
@@ -68,6 +82,7 @@ impl Test {
 
     /// Runs the seeds. For the first unexpected violation of each invariant, it writes a minimized
     /// failure file, and its figure with the extension `svg`. A test that passes writes nothing.
+    /// If the variable `PARTITURA_REPLAY` names such a file, the test runs only that one.
     ///
     /// # Errors
     ///
@@ -77,29 +92,48 @@ impl Test {
             return Err(Problem::new(format!("the range {:?} has no seed", self.seeds)).into());
         }
         catch_panics();
+        if let Some(result) = self.replay_on_request() {
+            return result;
+        }
         let workers = Workers::new(None);
         let mut results = Results::default();
         for system in self.scenario.systems() {
             let sweep = self.sweep(system);
             // Reports invalid random settings once, not as a panic in each seed.
             sweep.of_seed(sweep.from)?;
+            self.check_repeats(system, self.seeds.clone().take(REPEATED_SEEDS))?;
             let mut summary = sweep.run(&workers, &Kept::default(), &|_| (), &mut |_| Ok(()))?;
             sweep.judge(&mut summary, &self.seeds, Extent::Whole, &workers)?;
             summary.notes().iter().for_each(|sentence| note(&summary.label(), sentence));
             results.add(summary.expectation, sentences(&summary));
             let unexpected = summary.violated.iter().filter(|violated| !violated.expected);
             for violated in unexpected.filter(|violated| violated.is_invariant()) {
-                // The violation counts even if it does not recur, or cannot be written.
-                match guarded(|| self.save(&sweep, violated, &workers)) {
-                    Ok(path) => results.failures.push(path),
-                    Err(problem) => results.sentences.push(format!(
-                        "no failure file: {problem}; `{}` repeats the run",
-                        violated.command
-                    )),
+                if let Err(TestError::Failed { unmet, .. }) =
+                    self.check_repeats(system, [violated.first_seed])
+                {
+                    results.sentences.extend(unmet);
+                    continue;
                 }
+                results.add_failure(guarded(|| self.minimize(&sweep, violated, &workers)));
             }
         }
         results.verdict()
+    }
+
+    /// Fails if the servers are real code, and one of these seeds has two different runs.
+    fn check_repeats(
+        &self,
+        system: &str,
+        seeds: impl IntoIterator<Item = u64>,
+    ) -> Result<(), TestError> {
+        if !self.is_of_code {
+            return Ok(());
+        }
+        let prepared = prepare(&self.scenario, system, self.mutant.as_deref())?;
+        match seeds.into_iter().find_map(|seed| repeatable::difference(&prepared, seed)) {
+            Some(unmet) => Err(TestError::Failed { unmet, failures: vec![], schedules: vec![] }),
+            None => Ok(()),
+        }
     }
 
     fn sweep<'s>(&'s self, system: &'s str) -> Sweep<'s> {
@@ -124,23 +158,29 @@ impl Test {
         }
     }
 
-    /// Minimizes the first run with a violation, and writes it with its figure. Returns its path.
-    fn save(
+    /// Minimizes the first run with a violation, and writes it with its figure.
+    fn minimize(
         &self,
         sweep: &Sweep<'_>,
         violated: &Violated,
         workers: &Workers,
-    ) -> Result<PathBuf, Problem> {
+    ) -> Result<Saved, Problem> {
         let seed = violated.first_seed;
         let (scenario, prepared) = sweep.of_seed(seed)?;
-        let command = violated.command.clone();
+        let command = if self.is_of_code { test_command() } else { violated.command.clone() };
         let failure = Failure::of(&scenario, &prepared, seed, &violated.invariant, command)?;
         let small = guarded(|| shrink(&failure, workers));
-        let failure = small.map_or(failure, |small| small.failure);
-        // Tests of several mutants may share the folder.
-        let mutant = sweep.mutant.map(|mutant| format!("+{mutant}")).unwrap_or_default();
-        write(&failure, &self.out, &format!("{}{mutant}", failure.name()))
+        self.save(&small.map_or(failure, |small| small.failure))
     }
+}
+
+/// The name of the test on this thread.
+pub(crate) fn running_test() -> Option<String> {
+    std::thread::current().name().filter(|name| *name != "main").map(str::to_owned)
+}
+
+fn test_command() -> String {
+    running_test().map_or("cargo test".to_owned(), |name| format!("cargo test {name}"))
 }
 
 fn catch_panics() {

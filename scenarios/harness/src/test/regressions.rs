@@ -69,7 +69,8 @@ impl Test {
         let regression = replay(registry, &path.to_string_lossy(), &[], &Workers::new(None))?;
         let Some(accepted) = regression.recheck.accepted() else {
             let unmet = vec![regression.replayed.why];
-            return Err(TestError::Failed { unmet, failures: vec![path.to_owned()] });
+            let failures = vec![path.to_owned()];
+            return Err(TestError::Failed { unmet, failures, schedules: Vec::new() });
         };
         replace(path, &accepted.text()).map_err(|error| unwritable(path, &error).into())
     }

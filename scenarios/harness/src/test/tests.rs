@@ -19,7 +19,7 @@ fn passing_test_writes_nothing() {
 #[test]
 fn failure_is_saved_with_its_figure_and_replayed() {
     let test = votes("failing").mutant("vote-not-durable");
-    let Err(TestError::Failed { unmet, failures }) = test.run() else { panic!("no failure") };
+    let Err(TestError::Failed { unmet, failures, .. }) = test.run() else { panic!("no failure") };
     assert!(unmet[0].contains("in 2 of 2 seeds, first in seed 3"), "{unmet:?}");
     assert!(failures[0].with_extension("svg").is_file(), "{failures:?}");
     Test::regressions(&fake::registry(), &test.out).unwrap();
@@ -54,7 +54,7 @@ fn file_that_judges_nothing_is_undecided_until_it_is_accepted() {
 #[test]
 fn violation_is_reported_if_its_file_cannot_be_written() {
     let test = votes("unwritable").mutant("vote-not-durable").out("Cargo.toml/failures");
-    let Err(TestError::Failed { unmet, failures }) = test.run() else { panic!("no failure") };
+    let Err(TestError::Failed { unmet, failures, .. }) = test.run() else { panic!("no failure") };
     assert!(unmet[0].contains("first in seed 3") && failures.is_empty(), "{unmet:?}");
     assert!(unmet.last().unwrap().starts_with("no failure file: cannot write"), "{unmet:?}");
 }

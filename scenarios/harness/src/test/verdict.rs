@@ -5,6 +5,7 @@ use std::path::PathBuf;
 
 use reports::sweep::Judgment;
 
+use super::saved::Saved;
 use crate::document::Problem;
 
 /// The reason why a test did not pass. `Debug` prints the same text as `Display`, so that a test
@@ -20,6 +21,8 @@ pub enum TestError {
         unmet: Vec<String>,
         /// The failure files that violate an invariant.
         failures: Vec<PathBuf>,
+        /// The runs that this test has written, in words, each with the command that repeats it.
+        schedules: Vec<String>,
     },
     /// No expectation is violated, but a check used up its budget or judged no run.
     #[non_exhaustive]
@@ -39,10 +42,13 @@ impl fmt::Display for TestError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Invalid(problem) => problem.fmt(f),
-            Self::Failed { unmet, failures } => {
+            Self::Failed { unmet, failures, schedules } => {
                 write!(f, "not as expected")?;
                 unmet.iter().try_for_each(|sentence| write!(f, "\n  {sentence}"))?;
-                failures.iter().try_for_each(|path| write!(f, "\n  failure: {}", path.display()))
+                failures
+                    .iter()
+                    .try_for_each(|path| write!(f, "\n  failure: {}", path.display()))?;
+                schedules.iter().try_for_each(|schedule| write!(f, "\n\n{schedule}"))
             }
             Self::Undecided { open } => {
                 write!(f, "undecided")?;
@@ -66,6 +72,7 @@ pub(super) struct Results {
     worst: Option<Judgment>,
     pub(super) sentences: Vec<String>,
     pub(super) failures: Vec<PathBuf>,
+    schedules: Vec<String>,
 }
 
 impl Results {
@@ -76,11 +83,23 @@ impl Results {
         }
     }
 
+    /// A violation counts even if it does not recur, or cannot be written.
+    pub(super) fn add_failure(&mut self, saved: Result<Saved, Problem>) {
+        match saved {
+            Ok(Saved { path, text }) => {
+                self.failures.push(path);
+                self.schedules.push(text);
+            }
+            Err(problem) => self.sentences.push(format!("no failure file: {problem}")),
+        }
+    }
+
     pub(super) fn verdict(self) -> Result<(), TestError> {
         match self.worst {
             Some(Judgment::Met) => Ok(()),
             Some(Judgment::NotMet) => {
-                Err(TestError::Failed { unmet: self.sentences, failures: self.failures })
+                let Self { sentences: unmet, failures, schedules, .. } = self;
+                Err(TestError::Failed { unmet, failures, schedules })
             }
             Some(Judgment::Undecided) | None => Err(TestError::Undecided { open: self.sentences }),
         }

@@ -6,6 +6,7 @@ pub(crate) mod check_history;
 pub(crate) mod conform;
 mod contrast;
 pub(crate) mod explain;
+pub(crate) mod explore;
 pub(crate) mod gallery;
 pub(crate) mod list;
 pub(crate) mod merge;

@@ -5,6 +5,7 @@ use std::fmt::Write;
 
 use partitura::check::nodes_of;
 use partitura::document::Problem;
+use partitura::file::words::{action, lasting, when};
 use partitura::file::{EXTERNAL, Holds, ScenarioFile, StepFile, SystemFile, VariantFile};
 use partitura::run::prepare;
 use reports::lang::{padded, template, translate};
@@ -13,7 +14,6 @@ use serde_json::Value;
 use crate::cli::answer::Answer;
 use crate::cli::args::ShowArguments;
 use crate::cli::output::wrapped;
-use crate::cli::words::{action, lasting, when};
 use crate::cli::{input, output};
 use crate::program_line::program_line;
 use crate::scenario::Scenario;

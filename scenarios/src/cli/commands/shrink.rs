@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 
 use partitura::document::{Problem, suggest};
 use partitura::failure::{Failure, Shrunk, Small, shrink};
+use partitura::file::words::{action, when};
 use partitura::file::{Named, current_name, is_failure_file};
 use partitura::run::{Prepared, prepare, run};
 use partitura::sweep::{Clock, Workers, guarded};
@@ -18,7 +19,6 @@ use crate::cli::args::{Format, ShrinkArguments};
 use crate::cli::commands::replay::{recurring, report_of_failure};
 use crate::cli::mishaps::Mishaps;
 use crate::cli::program::localize;
-use crate::cli::words::{action, when};
 use crate::cli::{command, files, folder, input, output};
 use crate::scenario::Scenario;
 use crate::scenario::randomized;
@@ -180,7 +180,7 @@ fn usual_file(failure: &Failure, arguments: &ShrinkArguments) -> PathBuf {
 }
 
 /// The failure file and its figure beside it.
-fn write(failure: &Failure, file: &Path) -> Result<(), Problem> {
+pub(super) fn write(failure: &Failure, file: &Path) -> Result<(), Problem> {
     let command = format!("partitura replay {}", command::quoted(&file.display().to_string()));
     let figure = guarded(|| Ok(output::figure(&report_of_failure(failure, command)?)));
     let name = file.file_name().unwrap_or_default();

@@ -4,10 +4,11 @@
 use super::stream::{Content, Due, Segment, Stream};
 use super::table::{ACCEPTOR, End, StreamId};
 use crate::engine::Simulation;
+use crate::engine::in_flight::Envelope;
 use crate::engine::queue::Kind;
 use crate::id::{EventId, NodeId};
 use crate::network::{Attempt, Outgoing, Passage};
-use crate::protocol::node::{Disconnection, Node, Payload};
+use crate::protocol::node::{Disconnection, Interference, Node, Payload};
 use crate::time::{Duration, Instant};
 use crate::trace::{DropCause, EventKind};
 
@@ -149,10 +150,36 @@ impl<N: Node> Simulation<N> {
             }
             return self.schedule_retry(id);
         }
+        if self.plan.interceptions.is_active && self.intercept_segment(id) {
+            return;
+        }
         let Some(segment) = self.stream(id).and_then(Stream::take_first) else { return };
         self.schedule_arrival(id);
         self.receive_segment(id, segment);
         self.remove_if_closed(id.connection());
+    }
+
+    /// Returns true if the message that arrives is lost or held. Either way it is sent again.
+    #[cold]
+    fn intercept_segment(&mut self, id: StreamId) -> bool {
+        let first = self.stream(id).and_then(|stream| stream.first_mail());
+        let Some(Envelope { from, to, id: event, message }) =
+            first.and_then(|mail| self.mail.get(mail))
+        else {
+            return false;
+        };
+        let header = Envelope { from, to, id: event, message: message.kind() };
+        let Some(interference) = self.intercept_arrival(header, true) else { return false };
+        let now = self.now;
+        let stream = self.stream(id).expect("it has the message");
+        stream.requeue();
+        if let Interference::Hold { lasts } = interference {
+            stream.set_retry(now + lasts);
+            self.schedule_stream(id, now + lasts);
+        } else {
+            self.schedule_retry(id);
+        }
+        true
     }
 
     /// A segment was lost: schedules a retransmission unless the sender's machine is down.

@@ -185,6 +185,16 @@ impl Stream {
         Some(self.retry_at)
     }
 
+    /// Replaces the time of the next attempt.
+    pub(super) const fn set_retry(&mut self, at: Instant) {
+        self.retry_at = at;
+    }
+
+    /// The message in the first segment, if it has one.
+    pub(super) fn first_mail(&self) -> Option<u32> {
+        self.segments.front()?.content.mail()
+    }
+
     /// Removes the first segment, which has arrived.
     #[inline]
     pub(super) fn take_first(&mut self) -> Option<Segment> {

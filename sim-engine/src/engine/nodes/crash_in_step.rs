@@ -3,8 +3,9 @@
 use crate::engine::Simulation;
 use crate::id::{EventId, NodeId};
 use crate::protocol::invariants::Moment;
-use crate::protocol::node::{Effect, Event, Node, Payload, Released, Timer};
+use crate::protocol::node::{Effect, Event, Force, Node, Payload, Released, Timer};
 use crate::scenario::faults::{CrashInStep, CrashOf};
+use crate::time::Duration;
 use crate::trace::CrashCause;
 
 /// A crash that is scheduled for a future step.
@@ -15,6 +16,7 @@ pub(crate) struct PendingCrash {
     after: u32,
     /// The event that injected it.
     began: EventId,
+    is_intercepted: bool,
 }
 
 impl<N: Node> Simulation<N> {
@@ -25,8 +27,8 @@ impl<N: Node> Simulation<N> {
         began: EventId,
     ) {
         for id in &fault.nodes {
-            let pending_crash =
-                PendingCrash { of: fault.of, on: fault.on.clone(), after: fault.after, began };
+            let CrashInStep { of, on, after, .. } = fault.clone();
+            let pending_crash = PendingCrash { of, on, after, began, is_intercepted: false };
             self.rare(*id).pending_crash = Some(pending_crash);
         }
     }
@@ -46,12 +48,58 @@ impl<N: Node> Simulation<N> {
     /// True if a pending crash applies to a step with this input.
     #[cold]
     #[inline(never)]
-    pub(in crate::engine) fn can_crash_in(&self, id: NodeId, event: &Event<N>) -> bool {
+    pub(in crate::engine) fn can_crash_in(&mut self, id: NodeId, event: &Event<N>) -> bool {
+        if self.plan.interceptions.is_active && self.hosts[id.index()].node.is_some() {
+            self.count_step(id, event_name(event));
+        }
         let pending_crash =
             self.hosts[id.index()].rare.as_ref().and_then(|rare| rare.pending_crash.as_ref());
         pending_crash.is_some_and(|pending_crash| {
             pending_crash.on.as_ref().is_none_or(|on| on == event_name(event))
         })
+    }
+
+    /// Schedules a crash in the step that begins, if that is intercepted.
+    fn count_step(&mut self, id: NodeId, name: &'static str) {
+        if let Some((after, began)) = self.intercept_step(id, name) {
+            let on = Some(name.to_owned());
+            let crash =
+                PendingCrash { of: CrashOf::Machine, on, after, began, is_intercepted: true };
+            self.rare(id).pending_crash = Some(crash);
+        }
+    }
+
+    /// For each counted effect of the current step, whether a crash after it can differ from one
+    /// after the previous effect. A power failure erases writes that are not synced, and what waits
+    /// for them.
+    fn visible_effects(&self, id: NodeId) -> Vec<bool> {
+        let may_be_durable = self.disk_spec.sync.shortest() == Duration::ZERO || self.is_faulty(id);
+        let mut is_waiting = !self.hosts[id.index()].disk.is_clear();
+        let mut is_visible = false;
+        let mut all = Vec::new();
+        for Released { effect, .. } in self.effects.released() {
+            is_visible |= match effect {
+                Effect::Persist { force, .. } => {
+                    is_waiting |= *force == Force::Sync && !may_be_durable;
+                    may_be_durable
+                }
+                Effect::SendNow { .. }
+                | Effect::TransmitNow { .. }
+                | Effect::EmitNow(_)
+                | Effect::Halt => true,
+                Effect::Send { .. }
+                | Effect::Transmit { .. }
+                | Effect::Dial { .. }
+                | Effect::Close(_)
+                | Effect::Finish { .. }
+                | Effect::Emit(_) => !is_waiting,
+                Effect::SetTimer { .. } | Effect::CancelTimer(_) => false,
+            };
+            if is_observable(effect) {
+                all.push(std::mem::take(&mut is_visible));
+            }
+        }
+        all
     }
 
     /// Counts wrong clock readings of a step, then crashes the node if a crash is due in this step.
@@ -65,6 +113,10 @@ impl<N: Node> Simulation<N> {
         can_crash_in: bool,
     ) -> bool {
         self.count_clock_faults(id);
+        if self.plan.interceptions.awaits_effects() {
+            let are_visible = self.visible_effects(id);
+            self.plan.interceptions.list_effects(&are_visible);
+        }
         let rare = self.hosts[id.index()].rare.as_ref();
         match rare.and_then(|rare| rare.pending_crash.clone()) {
             Some(pending_crash) if can_crash_in => {
@@ -79,6 +131,9 @@ impl<N: Node> Simulation<N> {
     #[cold]
     #[inline(never)]
     pub(super) fn crash_after_sync(&mut self, id: NodeId, event: EventId) -> bool {
+        if self.plan.interceptions.is_active {
+            self.count_sync(id);
+        }
         let host = &mut self.hosts[id.index()];
         let Some(rare) = host.rare.as_mut() else { return false };
         let Some(pending_crash) = rare.pending_crash.clone() else { return false };
@@ -102,6 +157,16 @@ impl<N: Node> Simulation<N> {
         true
     }
 
+    /// The end of a sync counts as a step if it releases effects.
+    fn count_sync(&mut self, id: NodeId) {
+        let ready = self.hosts[id.index()].disk.ready();
+        let counted = ready.filter(|effect| is_observable(effect)).count();
+        if counted > 0 {
+            self.count_step(id, "synced");
+            self.plan.interceptions.list_effects(&vec![true; counted]);
+        }
+    }
+
     /// Applies the effects of a step up to the crash. Returns false, with nothing applied, if the
     /// step has fewer effects.
     fn apply_effects_until_crash(
@@ -118,6 +183,9 @@ impl<N: Node> Simulation<N> {
         if !enough {
             return false;
         }
+        // Timers and syncs that the crash erases must not change the durations of later ones, or
+        // no two intercepted crashes would lead to the same run.
+        let rng = pending_crash.is_intercepted.then(|| self.rng[id.index()].clone());
         for is_counted in counted {
             if left == 0 {
                 break;
@@ -126,6 +194,9 @@ impl<N: Node> Simulation<N> {
             left -= usize::from(is_counted);
         }
         self.effects.truncate(next);
+        if let Some(rng) = rng {
+            self.rng[id.index()] = rng;
+        }
         let host = &mut self.hosts[id.index()];
         if let Some(rare) = &mut host.rare {
             rare.pending_crash = None;

@@ -30,7 +30,7 @@ struct OpenFault {
 }
 
 impl InjectedFaults {
-    fn record_injection(&mut self, kind: &'static str, effective: u64) {
+    pub(super) fn record_injection(&mut self, kind: &'static str, effective: u64) {
         match self.injected.iter_mut().find(|(name, ..)| *name == kind) {
             Some((_, injected, already)) => {
                 *injected += 1;

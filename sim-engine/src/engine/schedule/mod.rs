@@ -5,6 +5,7 @@
 
 mod captions;
 mod faults;
+mod interceptions;
 mod lasting;
 mod matches;
 mod network_faults;
@@ -28,6 +29,7 @@ use crate::scenario::{
 use crate::trace::EventKind;
 use captions::TriggerDetails;
 use faults::InjectedFaults;
+use interceptions::Interceptions;
 use lasting::Lasting;
 
 /// The progress of the schedule.
@@ -42,6 +44,7 @@ pub(super) struct Plan<A> {
     /// Details of the events that triggered steps, by step.
     pub(super) trigger_details: BTreeMap<u32, TriggerDetails>,
     pub(super) injected_faults: InjectedFaults,
+    pub(super) interceptions: Interceptions,
     pub(super) lasting: Lasting,
     /// The recovery window, if faults have ended.
     pub(super) recovery: Option<Window>,
@@ -58,6 +61,7 @@ impl<A> Plan<A> {
             bound: BTreeMap::new(),
             trigger_details: BTreeMap::new(),
             injected_faults: InjectedFaults::default(),
+            interceptions: Interceptions::default(),
             lasting: Lasting::default(),
             recovery: None,
             timer_limits: Vec::new(),
@@ -80,7 +84,8 @@ impl<A> Plan<A> {
     pub(super) fn missed_and_idle(&self) -> (Vec<u32>, Vec<u32>) {
         let missed =
             (0_u32..).zip(&self.executed).filter(|(_, executed)| !**executed).map(|(n, _)| n);
-        (missed.collect(), self.idle.clone())
+        let idle = self.idle.iter().copied().chain(self.interceptions.unmet_steps());
+        (missed.collect(), idle.collect())
     }
 }
 

@@ -102,6 +102,12 @@ pub trait Invariant<N: Node>: Debug {
         Vec::new()
     }
 
+    /// Returns a copy with the same state. If all invariants of a run have one, a search for faults
+    /// simulates the common beginning of its runs only once.
+    fn duplicate(&self) -> Option<Box<dyn Invariant<N>>> {
+        None
+    }
+
     /// Returns how often the invariant was exercised. At 0 its status is `not-exercised` instead of
     /// `held`.
     fn exercised(&self) -> u64;

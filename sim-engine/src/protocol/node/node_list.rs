@@ -8,6 +8,7 @@ use std::sync::Arc;
 
 use super::Span;
 use super::declared::Declared;
+use super::interception::Interception;
 use super::internals::Internals;
 use super::outage::Shards;
 use crate::id::NodeId;
@@ -48,6 +49,12 @@ pub struct NodeList<R> {
     /// these periods, which are in order.
     #[doc(hidden)]
     pub detailed: Option<Vec<Range<Instant>>>,
+    /// The faults at exact inputs, until the run begins.
+    #[doc(hidden)]
+    pub interceptions: Vec<Interception>,
+    /// Whether the run lists the occasions that follow these faults.
+    #[doc(hidden)]
+    pub is_watched: bool,
     /// The addresses that have changed.
     pub(crate) addresses: BTreeMap<NodeId, u32>,
     /// How often the disks of nodes were wiped.
@@ -130,6 +137,8 @@ impl<R> NodeList<R> {
             moving_steps: Vec::new(),
             timer_limits: Vec::new(),
             detailed: None,
+            interceptions: Vec::new(),
+            is_watched: false,
             addresses: BTreeMap::new(),
             wipes: BTreeMap::new(),
             disk_errors: BTreeSet::new(),

@@ -1,9 +1,11 @@
 //! Describes the steps of a scenario.
 
-use partitura::file::{ActionFile, StepFile, WhenFile};
+use sim_engine::Interference;
+
+use super::step::{ActionFile, StepFile, WhenFile};
 
 /// Describes when a step is executed.
-pub(super) fn when(step: &StepFile) -> String {
+pub fn when(step: &StepFile) -> String {
     let after = step.after.map(|after| format!("{after} after ")).unwrap_or_default();
     let only = match &step.only {
         Some(systems) => format!(" (only {})", systems.join(", ")),
@@ -20,7 +22,7 @@ pub(super) fn when(step: &StepFile) -> String {
 }
 
 /// Describes how long a step lasts and how often it is repeated.
-pub(super) fn lasting(step: &StepFile) -> String {
+pub fn lasting(step: &StepFile) -> String {
     let lasts = step.lasts.map(|lasts| format!(", for {lasts}")).unwrap_or_default();
     let repeat = step.repeat.map(|repeat| match repeat.every {
         Some(every) => format!(", {} times, every {every}", repeat.times),
@@ -60,7 +62,7 @@ fn ordinal(n: u32) -> String {
 }
 
 /// Describes what a step does.
-pub(super) fn action(action: &ActionFile) -> String {
+pub fn action(action: &ActionFile) -> String {
     let kind = action.kind();
     match action {
         ActionFile::Fault(fault) => fault.sentence(),
@@ -81,7 +83,22 @@ pub(super) fn action(action: &ActionFile) -> String {
         ActionFile::Shorten { timer, min, max } => {
             format!("the {timer} timer lasts {min} to {max} from now on")
         }
+        ActionFile::Intercept { node, skip, with } => intercepted(node, *skip, *with),
         ActionFile::Start { node } => format!("start {node}"),
+    }
+}
+
+fn intercepted(node: &str, skip: u32, with: Interference) -> String {
+    let next = if skip == 0 { "next".to_owned() } else { ordinal(skip.saturating_add(1)) };
+    match with {
+        Interference::Lose {} => format!("lose the {next} message that reaches {node}"),
+        Interference::Hold { lasts } => {
+            format!("hold the {next} message that reaches {node}, for {lasts}")
+        }
+        Interference::Crash { after, lasts } => {
+            let lasts = lasts.map(|lasts| format!(", for {lasts}")).unwrap_or_default();
+            format!("crash {node} in its {next} step, after {after} of its effects{lasts}")
+        }
     }
 }
 

@@ -1,0 +1,255 @@
+//! Runs a user's server as a node of the engine.
+
+use std::fmt;
+use std::sync::Arc;
+
+use protocols_kit::{
+    ClientOptions, ClientTimes, Cx, EventOf, Out, Response, Role, Service, ServiceNode, servers,
+};
+use serde::Deserialize;
+use sim_engine::{
+    Duration, Event, Instant, Mutant, Never, NodeId, NodeView, Operation, Rng, RngPurpose,
+    RoleClass, Standing,
+};
+
+use super::client::{AtMostOnce, addressee};
+use super::server::{Action, Context, Server};
+use super::sessions::{Input, Sessions};
+use super::values::{Append, Disk, Fact, Timer, Wire, opaque};
+use crate::sweep::catch;
+
+pub(super) type HostNode<S> = ServiceNode<Host<S>>;
+
+/// The settings of the system.
+#[derive(Clone, Copy, Debug, Deserialize)]
+#[serde(deny_unknown_fields, default)]
+pub(super) struct Config {
+    client_retry: Duration,
+    client_give_up: Duration,
+    #[serde(skip)]
+    pub(super) mutant: Option<Mutant>,
+}
+
+impl Default for Config {
+    fn default() -> Self {
+        Self {
+            client_retry: Duration::millis(30),
+            client_give_up: Duration::millis(300),
+            mutant: None,
+        }
+    }
+}
+
+impl Config {
+    pub(super) const fn client_times(&self) -> ClientTimes {
+        ClientTimes { client_retry: self.client_retry, client_give_up: self.client_give_up }
+    }
+}
+
+/// The process of a user's server.
+pub(super) struct Host<S: Server> {
+    /// `None` before the first step, and after a panic.
+    server: Option<S>,
+    context: Context<S>,
+    /// The records for the first step. Later, the copy that the engine applies each write to.
+    disk: Disk<S>,
+    /// The number of records so far, and that up to the last sync that was requested.
+    written: usize,
+    synced: usize,
+    term: Option<u64>,
+    sessions: Sessions<S::Message>,
+}
+
+opaque!(Host);
+
+impl<S: Server> Clone for Host<S> {
+    fn clone(&self) -> Self {
+        unreachable!("only a run whose invariants can be copied is copied, and closures cannot")
+    }
+}
+
+impl<S: Server> fmt::Debug for Host<S> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Host").field("id", &self.context.id).finish_non_exhaustive()
+    }
+}
+
+impl<S: Server> Service for Host<S> {
+    type Config = Config;
+    type Role = Role;
+    type Message = Wire<S>;
+    type Port = Never;
+    type Timer = Timer;
+    type Durable = Disk<S>;
+    type Command = Operation;
+    type Admin = Never;
+    type Fact = Fact;
+    type Router = AtMostOnce;
+
+    const HAS_CLIENT_TIMES: bool = true;
+
+    fn client(cx: &Cx<'_, Self>) -> ClientOptions {
+        cx.node_spec().role.options(cx.config().client_times(), cx.node_list())
+    }
+
+    fn boot(cx: &Cx<'_, Self>, disk: &Disk<S>) -> Self {
+        let context = Context {
+            id: server_id(cx.id()),
+            servers: servers(cx.node_list()).last().map_or(0, server_id),
+            now: std::time::Duration::ZERO,
+            rng: Rng::new(0, RngPurpose::Choice, 0),
+            mutant: cx.config().mutant,
+            actions: Vec::new(),
+        };
+        let written = disk.0.len();
+        Self {
+            server: None,
+            context,
+            disk: disk.clone(),
+            written,
+            synced: written,
+            term: None,
+            sessions: Sessions::new(cx.incarnation(), cx.monotonic()),
+        }
+    }
+
+    fn step(&mut self, cx: &mut Cx<'_, Self>, event: EventOf<Self>, out: &mut Out<Self>) {
+        let tick = u64::try_from(S::TICK.as_nanos()).unwrap_or(u64::MAX / 2);
+        let is_routine = matches!(
+            event,
+            Event::Timer(_) | Event::Message { message: Wire::Peer { is_routine: true, .. }, .. }
+        );
+        match event {
+            Event::Started => {
+                self.context.rng = Rng::new(cx.choose(u64::MAX), RngPurpose::Choice, 0);
+                out.set_timer_between(Timer::Tick, Duration::ZERO, Duration::nanos(tick));
+            }
+            Event::Timer(_) => {
+                let early = Duration::nanos(tick - tick / 10);
+                out.set_timer_between(Timer::Tick, early, Duration::nanos(tick + tick / 10));
+            }
+            Event::DiskFailed => return out.halt(),
+            _ => {}
+        }
+        let now = cx.monotonic();
+        self.context.now = std::time::Duration::from_nanos(now.nanos());
+        let term = catch(|| {
+            self.deliver(event, now);
+            self.server.as_ref().and_then(S::leads)
+        });
+        self.release_actions(is_routine, now, out);
+        match term {
+            Ok(term) => self.set_term(term, out),
+            Err(message) => {
+                self.server = None;
+                out.emit_now(Fact::Panicked(in_one_line(&message)));
+                out.halt();
+            }
+        }
+    }
+
+    fn standing(&self) -> Standing {
+        match self.term {
+            Some(epoch) => {
+                Standing { role: "leader", class: RoleClass::Leader, leads: true, epoch }
+            }
+            None => Standing { role: "server", class: RoleClass::Follower, leads: false, epoch: 0 },
+        }
+    }
+
+    fn view(&self) -> NodeView {
+        NodeView::default()
+    }
+}
+
+impl<S: Server> Host<S> {
+    /// The server, unless it waits for a sync: real code would not have reached this state yet.
+    pub(super) fn settled(&self, disk: &Disk<S>) -> Option<&S> {
+        self.server.as_ref().filter(|_| disk.0.len() >= self.synced)
+    }
+
+    fn deliver(&mut self, event: EventOf<Self>, now: Instant) {
+        let cx = &mut self.context;
+        let Some(server) = &mut self.server else {
+            let records = self.disk.0.drain(..).map(Arc::unwrap_or_clone);
+            self.server = Some(S::boot(cx, records.collect()));
+            return;
+        };
+        match event {
+            Event::Timer(_) => server.on_tick(cx),
+            Event::Message { from, message: Wire::Peer { message, stamp, .. } } => match stamp {
+                Some(stamp) => self.sessions.receive(server_id(from), stamp, message, now),
+                None => server.on_message(cx, server_id(from), message),
+            },
+            Event::Message { message: Wire::Request(request, once), .. } if once.is_first() => {
+                server.on_request(cx, request);
+            }
+            _ => {}
+        }
+        while S::IS_ORDERED
+            && let Some((peer, input)) = self.sessions.take(now)
+        {
+            match input {
+                Input::Connected => server.on_connected(cx, peer),
+                Input::Message(message) => server.on_message(cx, peer, message),
+            }
+        }
+    }
+
+    /// Figures take what follows a tick and changes no disk for a heartbeat.
+    fn release_actions(&mut self, follows_tick: bool, now: Instant, out: &mut Out<Self>) {
+        let is_send = |action: &Action<_, _>| matches!(action, Action::Send { .. });
+        let is_routine = follows_tick && self.context.actions.iter().all(is_send);
+        let mut actions = self.context.actions.drain(..).peekable();
+        while let Some(action) = actions.next() {
+            match action {
+                Action::Send { to, message } => {
+                    let stamp = S::IS_ORDERED.then(|| self.sessions.stamp(to, now));
+                    out.send(node_id(to), Wire::Peer { message, is_routine, stamp });
+                }
+                Action::Write(record) => {
+                    self.written += 1;
+                    let append = Append(Some(Arc::new(record)));
+                    // A power failure can tear only the last write, so that should be a record.
+                    if actions.next_if(|next| matches!(next, Action::Sync)).is_some() {
+                        self.synced = self.written;
+                        out.persist(&mut self.disk, append);
+                    } else {
+                        out.persist_lazily(&mut self.disk, append);
+                    }
+                }
+                Action::Sync if self.synced == self.written => {}
+                Action::Sync => {
+                    self.synced = self.written;
+                    out.persist(&mut self.disk, Append(None));
+                }
+                Action::Answer { request, answer } => {
+                    let (client, seq) = addressee(request);
+                    out.send(client, Wire::Response(Response { seq, answer }));
+                }
+                Action::Note(text) => out.emit(Fact::Note(text)),
+            }
+        }
+        self.disk.0.clear();
+    }
+
+    fn set_term(&mut self, term: Option<u64>, out: &mut Out<Self>) {
+        let before = std::mem::replace(&mut self.term, term);
+        if let Some(term) = term.filter(|term| Some(*term) != before) {
+            out.emit(Fact::BecameLeader { term });
+        }
+    }
+}
+
+/// The servers are the first nodes.
+fn server_id(node: NodeId) -> u64 {
+    u64::from(node.number()) + 1
+}
+
+fn node_id(server: u64) -> NodeId {
+    NodeId::new(u16::try_from(server - 1).expect("`Context::send` checks the id"))
+}
+
+pub(super) fn in_one_line(message: &str) -> String {
+    message.split_whitespace().collect::<Vec<_>>().join(" ")
+}

@@ -1,0 +1,100 @@
+//! A user's servers as a protocol of a registry.
+
+use std::marker::PhantomData;
+use std::sync::Arc;
+
+use protocols_kit::{REFUSALS, bug, safety};
+use sim_engine::{
+    Invariant, InvariantInfo, Lexicon, Mutant, MutantInfo, Protocol, Simulation, Spec,
+};
+
+use super::host::{Config, HostNode};
+use super::invariants::{Closure, SUPPLIED, supplied};
+use super::server::Server;
+use super::values::{FACTS, MESSAGES, TIMERS};
+use crate::document::{Complaint, Path};
+use crate::run::{Built, Draft, Engine, Entry, Registry, build_with};
+
+pub(super) const NAME: &str = "cluster";
+
+struct Hosted<S>(PhantomData<S>);
+
+impl<S: Server> Protocol for Hosted<S> {
+    type Node = HostNode<S>;
+    const NAME: &'static str = NAME;
+    const ABOUT: &'static str = "the servers of a test";
+    const LEXICON: Lexicon = Lexicon { epoch: "term", epoch_sign: "T", cells: "Log" };
+    const INVARIANTS: &'static [InvariantInfo] = SUPPLIED;
+    const REFUSALS: &'static [&'static str] = REFUSALS;
+    const MUTANTS: &'static [MutantInfo] = &[];
+    const FACTS: &'static [&'static str] = FACTS;
+    const MESSAGES: &'static [&'static str] = MESSAGES;
+    const TIMERS: &'static [&'static str] = TIMERS;
+    const ROLES: &'static [&'static str] = &["leader", "server", "client"];
+
+    fn invariants() -> Vec<Box<dyn Invariant<HostNode<S>>>> {
+        supplied()
+    }
+
+    fn check(config: &Config) -> Result<(), String> {
+        if S::TICK.is_zero() {
+            return Err("`Server::TICK` must be greater than 0".to_owned());
+        }
+        config.client_times().check()
+    }
+
+    fn subtitle(_: &Config) -> Vec<String> {
+        Vec::new()
+    }
+}
+
+/// What a test adds to the protocol at run time.
+pub(super) struct Setup<S> {
+    pub(super) servers: u16,
+    pub(super) closures: Vec<Closure<S>>,
+}
+
+/// The registry with the one protocol of a test.
+pub(super) fn registry<S: Server>(setup: Setup<S>, mutant: Option<&'static str>) -> Registry {
+    let own = setup.closures.iter().map(|closure| safety(closure.name, closure.name, closure.name));
+    let invariants: Vec<InvariantInfo> = SUPPLIED.iter().copied().chain(own).collect();
+    let mutants = mutant.map(|name| bug(Mutant(name), name, &[]));
+    // The tables of a protocol are constants. These few bytes stay until the tests end.
+    let entry = Entry {
+        invariants: invariants.leak(),
+        mutants: Vec::from_iter(mutants).leak(),
+        build: build::<S>,
+        ..Entry::of::<Hosted<S>>()
+    };
+    Registry::of(&[entry], &[]).with_setup(Arc::new(setup))
+}
+
+fn build<S: Server>(draft: &Draft<'_>) -> Result<Built, Complaint> {
+    let setup: &Setup<S> =
+        draft.setup.and_then(|setup| setup.downcast_ref()).expect("`registry` has added it");
+    // The ids of servers are their positions, so a minimized run must keep them all.
+    let servers = usize::from(setup.servers);
+    let is_server = |node: &crate::check::NodeFile<'_>| node.role.get("server").is_some();
+    if draft.node_specs.iter().take_while(|node| is_server(node)).count() != servers
+        || draft.node_specs.iter().skip(servers).any(is_server)
+    {
+        let what = format!("the nodes must be the {servers} servers of the test, and then clients");
+        return Err(Complaint::new(&Path::root().key("nodes"), what));
+    }
+    let closures = setup.closures.clone();
+    let execute = move |spec, reseed| Simulation::execute(completed(spec, &closures), reseed);
+    let closures = setup.closures.clone();
+    let branch = move |spec| Simulation::branch(completed(spec, &closures));
+    let engine = Engine { execute: Box::new(execute), branch: Some(Box::new(branch)) };
+    build_with::<Hosted<S>>(draft, engine, |_, _| {})
+}
+
+fn completed<S: Server>(mut spec: Spec<HostNode<S>>, closures: &[Closure<S>]) -> Spec<HostNode<S>> {
+    spec.config.mutant = spec.mutant;
+    // The order is that of the entry. An observer stays last, and a run without checks has none.
+    if spec.invariants.len() >= SUPPLIED.len() {
+        let end = SUPPLIED.len();
+        spec.invariants.splice(end..end, closures.iter().map(Closure::invariant));
+    }
+    spec
+}

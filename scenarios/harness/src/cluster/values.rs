@@ -1,0 +1,282 @@
+//! The messages, records, timers and facts of the engine that carry those of a user.
+//!
+//! The engine compares and hashes its values, and a user's types need not allow that. They are left
+//! out: the digest of a run covers the time and the route of each message, and all replies.
+
+use std::fmt::{self, Debug};
+use std::hash::{Hash, Hasher};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+
+use protocols_kit::{ClientTimers, Response};
+use sim_engine::{Caption, Detail, Durable, Never, NodeId, Payload, Rng, TimerSlot};
+
+use super::server::{Request, Server};
+use super::sessions::Stamp;
+
+/// The most characters of a label.
+const LABEL_MAX: usize = 28;
+/// The size of every message and record, for limits of bandwidth.
+const BYTES: u32 = 100;
+
+/// Implements `Eq` and `Hash` without regard to the content.
+macro_rules! opaque {
+    ($($type:ident),*) => {$(
+        impl<S: Server> PartialEq for $type<S> {
+            fn eq(&self, other: &Self) -> bool {
+                std::ptr::eq(self, other)
+            }
+        }
+
+        impl<S: Server> Eq for $type<S> {}
+
+        impl<S: Server> std::hash::Hash for $type<S> {
+            fn hash<H: std::hash::Hasher>(&self, _: &mut H) {}
+        }
+    )*};
+}
+pub(super) use opaque;
+
+opaque!(Wire, Append);
+
+/// A message in the network.
+pub(super) enum Wire<S: Server> {
+    Peer { message: S::Message, is_routine: bool, stamp: Option<Stamp> },
+    Request(Request, Once),
+    Response(Response),
+}
+
+/// Shared by the duplicates of a request, so that only one reaches the server, as over TCP.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Once(Arc<AtomicBool>);
+
+impl Once {
+    pub(super) fn is_first(&self) -> bool {
+        !self.0.swap(true, Ordering::Relaxed)
+    }
+}
+
+impl<S: Server> Clone for Wire<S> {
+    fn clone(&self) -> Self {
+        match self {
+            Self::Peer { message, is_routine, stamp } => {
+                Self::Peer { message: message.clone(), is_routine: *is_routine, stamp: *stamp }
+            }
+            Self::Request(request, once) => Self::Request(*request, once.clone()),
+            Self::Response(response) => Self::Response(response.clone()),
+        }
+    }
+}
+
+impl<S: Server> Debug for Wire<S> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Peer { message, .. } => message.fmt(f),
+            Self::Request(request, _) => request.fmt(f),
+            Self::Response(response) => response.fmt(f),
+        }
+    }
+}
+
+impl<S: Server> fmt::Display for Wire<S> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Peer { message, .. } => f.write_str(&shortened(&S::label(message))),
+            Self::Request(request, _) => write!(f, "{}", request.operation),
+            Self::Response(response) => write!(f, "{response}"),
+        }
+    }
+}
+
+fn shortened(text: &str) -> String {
+    match text.char_indices().nth(LABEL_MAX) {
+        Some((end, _)) => format!("{}…", &text[..end]),
+        None => text.to_owned(),
+    }
+}
+
+pub(super) const MESSAGES: &[&str] = &["Message", "Request", "Response"];
+
+impl<S: Server> Payload for Wire<S> {
+    fn kind(&self) -> &'static str {
+        match self {
+            Self::Peer { .. } => "Message",
+            Self::Request(..) => "Request",
+            Self::Response(_) => "Response",
+        }
+    }
+
+    fn bytes(&self) -> u32 {
+        BYTES
+    }
+
+    fn epoch(&self) -> Option<u64> {
+        None
+    }
+
+    fn is_routine(&self) -> bool {
+        matches!(self, Self::Peer { is_routine: true, .. })
+    }
+}
+
+/// A write to the disk; `None` for a sync alone, and if a power failure has left nothing of it.
+pub(super) struct Append<S: Server>(pub(super) Option<Arc<S::Record>>);
+
+impl<S: Server> Clone for Append<S> {
+    fn clone(&self) -> Self {
+        Self(self.0.clone())
+    }
+}
+
+impl<S: Server> Debug for Append<S> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match &self.0 {
+            Some(record) => record.fmt(f),
+            None => f.write_str("sync"),
+        }
+    }
+}
+
+impl<S: Server> fmt::Display for Append<S> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&shortened(&format!("{self:?}")))
+    }
+}
+
+/// The records on a disk.
+pub(super) struct Disk<S: Server>(pub(super) Vec<Arc<S::Record>>);
+
+impl<S: Server> Clone for Disk<S> {
+    fn clone(&self) -> Self {
+        Self(self.0.clone())
+    }
+}
+
+impl<S: Server> Default for Disk<S> {
+    fn default() -> Self {
+        Self(Vec::new())
+    }
+}
+
+impl<S: Server> Debug for Disk<S> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.0.fmt(f)
+    }
+}
+
+impl<S: Server> PartialEq for Disk<S> {
+    fn eq(&self, other: &Self) -> bool {
+        self.0.iter().map(Arc::as_ptr).eq(other.0.iter().map(Arc::as_ptr))
+    }
+}
+
+impl<S: Server> Eq for Disk<S> {}
+
+impl<S: Server> Hash for Disk<S> {
+    fn hash<H: Hasher>(&self, _: &mut H) {}
+}
+
+impl<S: Server> Durable for Disk<S> {
+    type Delta = Append<S>;
+    type Initial = Never;
+
+    fn apply(&mut self, append: &Append<S>) {
+        self.0.extend(append.0.clone());
+    }
+
+    fn bytes(_: &Append<S>) -> u32 {
+        BYTES
+    }
+
+    fn tear(append: &Append<S>, rng: &mut Rng) -> Option<Append<S>> {
+        let rest = append.0.as_deref().and_then(|record| S::torn(record, rng.bits()));
+        Some(Append(rest.map(Arc::new)))
+    }
+
+    fn initial(never: &Never, _: &dyn Fn(&str) -> Option<NodeId>) -> Result<Self, String> {
+        match *never {}
+    }
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub(super) enum Timer {
+    Tick,
+    Retry,
+    GiveUp,
+}
+
+pub(super) const TIMERS: &[&str] = &["tick", "retry", "give-up"];
+
+impl Timer {
+    const fn number(self) -> u16 {
+        match self {
+            Self::Tick => 0,
+            Self::Retry => 1,
+            Self::GiveUp => 2,
+        }
+    }
+}
+
+impl sim_engine::Timer for Timer {
+    const PLAIN: u16 = 3;
+
+    fn slot(self) -> TimerSlot {
+        TimerSlot::Plain(self.number())
+    }
+
+    fn name(self) -> &'static str {
+        TIMERS[usize::from(self.number())]
+    }
+
+    fn named(name: &str) -> Option<Self> {
+        [Self::Tick, Self::Retry, Self::GiveUp].into_iter().find(|timer| timer.name() == name)
+    }
+}
+
+impl ClientTimers for Timer {
+    const RETRY: Self = Self::Retry;
+    const GIVE_UP: Self = Self::GiveUp;
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub(super) enum Fact {
+    BecameLeader { term: u64 },
+    Note(String),
+    Panicked(String),
+}
+
+pub(super) const FACTS: &[&str] = &["became-leader", "note", "panicked"];
+
+impl sim_engine::Fact for Fact {
+    fn name(&self) -> &'static str {
+        match self {
+            Self::BecameLeader { .. } => "became-leader",
+            Self::Note(_) => "note",
+            Self::Panicked(_) => "panicked",
+        }
+    }
+
+    fn details(&self) -> Vec<(&'static str, Detail)> {
+        match self {
+            Self::BecameLeader { term } => vec![("term", Detail::Number(*term))],
+            Self::Note(text) | Self::Panicked(text) => vec![("text", Detail::Text(text.clone()))],
+        }
+    }
+
+    fn weight(&self) -> u8 {
+        match self {
+            Self::Note(_) => 70,
+            Self::BecameLeader { .. } => 85,
+            Self::Panicked(_) => 95,
+        }
+    }
+
+    fn caption(&self) -> Option<Caption> {
+        let template = match self {
+            Self::BecameLeader { .. } => "{node} becomes leader of term {term}.",
+            Self::Note(_) => "{node} {text}.",
+            Self::Panicked(_) => "{node} panics.",
+        };
+        Some(Caption { template, values: self.details() })
+    }
+}

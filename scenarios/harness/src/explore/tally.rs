@@ -1,0 +1,85 @@
+//! The results of many runs, summed in the order of the search.
+
+use sim_engine::{BranchEnd, Status, Stopped, ViolationRecord};
+
+use super::placement::Placement;
+
+/// The runs that violate one invariant, with or without a known limit as their cause.
+#[derive(Clone, Debug)]
+pub struct Found {
+    pub invariant: &'static str,
+    pub runs: u64,
+    /// The faults of the first of these runs. No other one has fewer.
+    pub faults: Vec<Placement>,
+    pub violation: ViolationRecord,
+}
+
+/// A run that has panicked.
+#[derive(Clone, Debug)]
+pub struct Panic {
+    pub faults: Vec<Placement>,
+    pub message: String,
+}
+
+#[derive(Clone, Debug, Default)]
+pub struct Tally {
+    pub runs: u64,
+    /// The placements of a last fault that lead to the run of another.
+    pub skipped: u64,
+    /// The runs that reached a limit, or in which a check used up its budget.
+    pub undecided: u64,
+    pub found: Vec<Found>,
+    pub panic: Option<Box<Panic>>,
+    /// True if the time limit has left out some runs.
+    pub is_cut_short: bool,
+    /// A bit for each invariant that was judged in some run.
+    pub(super) judged: u64,
+}
+
+impl Tally {
+    pub(super) fn add_run(&mut self, faults: &[Placement], end: Result<BranchEnd, String>) {
+        self.runs += 1;
+        let end = match end {
+            Ok(end) => end,
+            Err(message) => {
+                let faults = faults.to_vec();
+                self.panic.get_or_insert(Box::new(Panic { faults, message }));
+                return;
+            }
+        };
+        let mut is_undecided = matches!(end.stopped, Stopped::EventLimit | Stopped::MailLimit);
+        for (index, result) in end.invariants.into_iter().enumerate() {
+            let status = result.status();
+            is_undecided |= status == Status::Undecided;
+            self.judged |= u64::from(matches!(status, Status::Held | Status::Violated)) << index;
+            if let Some(violation) = result.violation {
+                let faults = faults.to_vec();
+                self.add_found(Found { invariant: result.name, runs: 1, faults, violation });
+            }
+        }
+        self.undecided += u64::from(is_undecided);
+    }
+
+    /// Adds the results of later runs.
+    pub(super) fn add(&mut self, later: Self) {
+        self.runs += later.runs;
+        self.skipped += later.skipped;
+        self.undecided += later.undecided;
+        self.is_cut_short |= later.is_cut_short;
+        self.judged |= later.judged;
+        self.panic = self.panic.take().or(later.panic);
+        for found in later.found {
+            self.add_found(found);
+        }
+    }
+
+    fn add_found(&mut self, new: Found) {
+        let is_alike = |known: &&mut Found| {
+            known.invariant == new.invariant && known.violation.exemption == new.violation.exemption
+        };
+        match self.found.iter_mut().find(is_alike) {
+            Some(known) => known.runs += new.runs,
+            None => self.found.push(new),
+        }
+    }
+}

@@ -1,0 +1,54 @@
+//! The search for every placement of a few faults, as a test.
+
+use reports::sweep::Judgment;
+
+use super::verdict::{Results, TestError};
+use super::{Test, catch_panics, note};
+use crate::document::Problem;
+use crate::explore::Search;
+use crate::sweep::{Workers, guarded};
+
+impl Test {
+    /// Tries every placement of up to this number of faults in the scenario's own seed, as
+    /// `partitura explore` does. For each violated invariant, it writes a run with the fewest
+    /// faults as a failure file, with its figure.
+    ///
+    /// # Errors
+    ///
+    /// Any result but a pass is an error. So is a search that would take more than an hour.
+    pub fn explore(&self, faults: u8) -> Result<(), TestError> {
+        if self.randomizes {
+            return Err(Problem::new("`explore` cannot be combined with `randomize`").into());
+        }
+        catch_panics();
+        if let Some(result) = self.replay_on_request() {
+            return result;
+        }
+        let workers = Workers::new(None);
+        let mut results = Results::default();
+        for system in self.scenario.systems() {
+            let mut search = Search::new(&self.scenario, system, self.mutant.as_deref());
+            search.faults = faults;
+            search.estimate(&workers)?;
+            self.check_repeats(system, [search.seed])?;
+            let explored = search.run(&workers, &|_| ())?;
+            let mut sentences = vec![explored.statement()];
+            sentences.extend(explored.open());
+            if let Some(panic) = &explored.total.panic {
+                sentences.push(panic.message.clone());
+                sentences.extend(explored.schedule(&panic.faults));
+            }
+            if explored.judgment() == Judgment::Met {
+                note(system, &explored.statement());
+                explored.notes().iter().for_each(|(heading, text)| note(heading, text));
+            }
+            for found in explored.total.found.iter().filter(|found| !explored.is_expected(found)) {
+                sentences.push(found.headline());
+                let failure = guarded(|| search.failure(found, super::test_command()));
+                results.add_failure(failure.and_then(|failure| self.save(&failure)));
+            }
+            results.add(explored.judgment(), sentences);
+        }
+        results.verdict()
+    }
+}

@@ -1,0 +1,50 @@
+//! Finds randomness that does not come from the seed: such a run cannot be minimized or repeated.
+
+use sim_engine::{EventKind, NodeId, Recording, Trace, TraceEvent};
+
+use crate::run::{Prepared, run};
+
+/// The pairs of recorded runs that may be equal by chance before the search gives up.
+const ATTEMPTS_MAX: usize = 10;
+
+const HINT: &str = "the servers use randomness, a clock or an order that is not in the seed, such \
+    as `rand::rng`, `Instant::now` or the order of a `HashMap`; use `Context::random` and \
+    `Context::now`";
+
+/// Runs a seed twice. Returns sentences on the first difference, if there is one.
+pub(super) fn difference(prepared: &Prepared, seed: u64) -> Option<Vec<String>> {
+    let outcome = || run(prepared, seed, Recording::Nothing).outcome;
+    if outcome().digest == outcome().digest {
+        return None;
+    }
+    let trace = || run(prepared, seed, Recording::Everything).trace;
+    let mut sentences = vec![format!("seed {seed} does not repeat its run")];
+    sentences.extend(
+        (0..ATTEMPTS_MAX).find_map(|_| first_events(&trace(), &trace())).into_iter().flatten(),
+    );
+    sentences.push(format!("hint: {HINT}"));
+    Some(sentences)
+}
+
+fn first_events(first: &Trace, second: &Trace) -> Option<[String; 2]> {
+    let events = |trace| described(trace).chain([format!("the run ends at {}", trace.end)]);
+    let (one, other) = events(first).zip(events(second)).find(|(one, other)| one != other)?;
+    Some([format!("the first event that differs: {one}"), format!("in the other run: {other}")])
+}
+
+/// What the servers and clients do. Deliveries and timers follow from that.
+fn described(trace: &Trace) -> impl Iterator<Item = String> {
+    let name = |node: NodeId| trace.node_list.name(node);
+    trace.events.iter().filter_map(move |TraceEvent { at, node, what, .. }| {
+        let does = match what {
+            EventKind::Sent { to, label, .. } => format!("sends `{label}` to {}", name(*to)),
+            EventKind::Written { label, .. } => format!("writes `{label}`"),
+            EventKind::Fact(fact) => {
+                format!("emits `{}` ({})", fact.name, fact.details_text(&trace.node_list))
+            }
+            EventKind::Finished { ending, .. } => format!("gets the result {ending:?}"),
+            _ => return None,
+        };
+        Some(format!("at {at}, {} {does}", name((*node)?)))
+    })
+}

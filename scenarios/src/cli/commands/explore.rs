@@ -1,0 +1,272 @@
+//! `partitura explore`: tries every placement of a few faults.
+
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+use clap::Args;
+use indicatif::{ProgressBar, ProgressStyle};
+use partitura::Problem;
+use partitura::explore::{Explored, Found, Search};
+use partitura::sweep::{Clock, Workers, cpu_time, guarded};
+use reports::lang::wrap_columns;
+use reports::sweep::{Judgment, Seconds};
+use serde_json::{Value, json};
+
+use crate::cli::answer::{Answer, MET, UNDECIDED, UNMET};
+use crate::cli::args::{Format, seed};
+use crate::cli::commands::shrink::write;
+use crate::cli::mishaps::Mishaps;
+use crate::cli::names::{MutantName, ScenarioName};
+use crate::cli::program::localize;
+use crate::cli::ranges::{Shard, budget};
+use crate::cli::{advice, command, folder, input, output, progress};
+use crate::scenario::Scenario;
+
+/// A search that is expected to take longer says so first.
+const SILENT_MAX: Duration = Duration::from_secs(10);
+/// The width of a note after its heading.
+const NOTE_COLUMNS: usize = 86;
+
+#[derive(Debug, Args)]
+pub(crate) struct ExploreArguments {
+    /// Scenario: NAME, NAME@VARIANT or a file
+    #[arg(value_name = "SCENARIO", value_parser = ScenarioName, hide_possible_values = true)]
+    name: String,
+    /// The most faults in one run, from 1 to 8
+    #[arg(long, value_name = "K", default_value_t = 1)]
+    #[arg(value_parser = clap::value_parser!(u8).range(1..=8))]
+    faults: u8,
+    /// Time from a crash to its restart [default: the longest delay of a message]
+    #[arg(long, value_name = "TIME", value_parser = length)]
+    down: Option<sim_engine::Duration>,
+    /// Time for which a message is held back [default: a quarter of the duration]
+    #[arg(long, value_name = "TIME", value_parser = length)]
+    hold: Option<sim_engine::Duration>,
+    /// Random seed of delays and timeouts [default: set by the scenario]
+    #[arg(long, value_name = "N", allow_negative_numbers = true, value_parser = seed)]
+    seed: Option<u64>,
+    /// Run only this system of the scenario
+    #[arg(long, value_name = "NAME")]
+    system: Option<String>,
+    /// Override a field of the scenario; repeatable
+    #[arg(long = "set", value_name = "PATH=VALUE")]
+    sets: Vec<String>,
+    /// Run a mutant
+    #[arg(long, value_name = "NAME", value_parser = MutantName, hide_possible_values = true)]
+    mutant: Option<String>,
+    /// Number of threads [default: number of CPUs]
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..=1024))]
+    jobs: Option<u16>,
+    /// Run only part I of N parts
+    #[arg(long, value_name = "I/N")]
+    shard: Option<Shard>,
+    /// Time limit, such as 60s or 5m; runs that are left make the result undecided
+    #[arg(long, value_name = "TIME", value_parser = budget)]
+    budget: Option<Duration>,
+    /// Output format: text or json
+    #[arg(long, value_enum, hide_possible_values = true, default_value_t = Format::Text)]
+    format: Format,
+    /// Directory for failure files [default: partitura-out/SCENARIO-explore-K[+CHANGES]]
+    #[arg(long, value_name = "DIR", conflicts_with = "no_files")]
+    out: Option<PathBuf>,
+    /// Write no files
+    #[arg(long)]
+    no_files: bool,
+}
+
+fn length(text: &str) -> Result<sim_engine::Duration, String> {
+    let length: sim_engine::Duration = text.parse()?;
+    if length == sim_engine::Duration::ZERO || length > sim_engine::Duration::secs(86_400) {
+        return Err("the time must be greater than 0, and at most 24 hours".to_owned());
+    }
+    Ok(length)
+}
+
+/// The search of one system, with its result.
+struct Done<'s> {
+    system: &'s str,
+    search: Search<'s>,
+    explored: Explored,
+    /// The failure file of each finding.
+    files: Vec<Option<PathBuf>>,
+    cpu: Duration,
+}
+
+pub(crate) fn answer(arguments: &ExploreArguments) -> Result<Answer, Problem> {
+    let scenario = input::scenario(&arguments.name)?.with_sets(&arguments.sets)?;
+    let systems = arguments.system.as_deref().map_or(scenario.systems(), |system| vec![system]);
+    let folder = arguments.folder(&scenario)?;
+    let workers = Workers::new(arguments.jobs);
+    let deadline = arguments.budget.and_then(|budget| Clock::now().checked_add(budget));
+    let mut planned = Vec::new();
+    for system in systems {
+        let mut search = arguments.search(&scenario, system);
+        search.deadline = deadline;
+        planned.push((system, search.estimate(&workers)?, search));
+    }
+    advice::before_runs(planned.iter().map(|(_, estimate, _)| estimate.runs).max().unwrap_or(0));
+    let mut mishaps = Mishaps::default();
+    let mut all = Vec::new();
+    for (system, estimate, search) in planned {
+        if estimate.time > arguments.budget.map_or(SILENT_MAX, |budget| budget.min(SILENT_MAX)) {
+            progress::note(&format!("note: the whole search of {system} needs {estimate}"));
+        }
+        let style = ProgressStyle::with_template("{bar:32} {human_pos} of about {human_len} runs");
+        let bar = progress::add(ProgressBar::new(estimate.runs))
+            .with_style(style.expect("the template is valid"));
+        let before = cpu_time();
+        let explored = search.run(&workers, &|_| bar.inc(1));
+        let cpu = cpu_time().saturating_sub(before);
+        bar.finish_and_clear();
+        let explored = explored?;
+        let command = arguments.command(&scenario, system);
+        let save = |found| {
+            let folder = folder.as_deref()?;
+            mishaps.keep(guarded(|| save(&search, found, &command, folder)))
+        };
+        let files = explored.total.found.iter().map(save).collect();
+        all.push(Done { system, search, explored, files, cpu });
+    }
+    let code = match all.iter().map(|done| done.explored.judgment()).min() {
+        Some(Judgment::Met) => MET,
+        Some(Judgment::NotMet) => UNMET,
+        Some(Judgment::Undecided) | None => UNDECIDED,
+    };
+    let label = scenario.label();
+    let out = match arguments.format {
+        Format::Text => {
+            localize(&all.iter().map(|done| done.text(&label)).collect::<Vec<_>>().join("\n"))
+        }
+        Format::Json => {
+            output::pretty(&all.iter().map(|done| done.json(&label)).collect::<Value>())
+        }
+    };
+    Ok(mishaps.report(Answer { out, code, ..Answer::default() }))
+}
+
+impl ExploreArguments {
+    fn search<'s>(&'s self, scenario: &'s Scenario, system: &'s str) -> Search<'s> {
+        let mut search = Search::new(scenario, system, self.mutant.as_deref());
+        search.faults = self.faults;
+        search.seed = self.seed.unwrap_or(search.seed);
+        search.lengths.down = self.down.unwrap_or(search.lengths.down);
+        search.lengths.hold = self.hold.unwrap_or(search.lengths.hold);
+        search.shard = self.shard.map_or(search.shard, |shard| (shard.number, shard.of));
+        search
+    }
+
+    /// The options that change the search, apart from `--set`, `--mutant` and `--faults`.
+    fn options(&self) -> impl Iterator<Item = (&'static str, String)> {
+        let options = [
+            ("down", self.down.map(sim_engine::Duration::exact)),
+            ("hold", self.hold.map(sim_engine::Duration::exact)),
+            ("seed", self.seed.map(|seed| seed.to_string())),
+            ("shard", self.shard.map(|shard| format!("{}/{}", shard.number, shard.of))),
+        ];
+        options.into_iter().filter_map(|(name, value)| Some((name, value?)))
+    }
+
+    fn command(&self, scenario: &Scenario, system: &str) -> String {
+        let name = command::quoted(scenario.argument());
+        let mut words = vec![format!("partitura explore {name} --faults {}", self.faults)];
+        words.extend(command::changes(Some(system), &self.sets, self.mutant.as_deref()));
+        words.extend(self.options().map(|(name, value)| format!("--{name} {value}")));
+        words.join(" ")
+    }
+
+    fn folder(&self, scenario: &Scenario) -> Result<Option<PathBuf>, Problem> {
+        if self.no_files {
+            return Ok(None);
+        }
+        let name = format!("{}-explore-{}", folder::scenario_name(scenario), self.faults);
+        let options = self.options().map(|(name, value)| format!("{name}={value}"));
+        let changes: Vec<String> = self.sets.iter().cloned().chain(options).collect();
+        let usual = || folder::of_run(&name, &changes, self.mutant.as_deref());
+        let folder = self.out.clone().unwrap_or_else(usual);
+        folder::check_path(&folder)?;
+        Ok(Some(folder))
+    }
+}
+
+/// Writes the first run of a finding, with its figure. Returns the path of its file.
+fn save(
+    search: &Search<'_>,
+    found: &Found,
+    command: &str,
+    folder: &Path,
+) -> Result<PathBuf, Problem> {
+    let failure = search.failure(found, command.to_owned())?;
+    // One invariant can be violated by a bug, and by several known limits.
+    let mut name = failure.name();
+    if let Some(limit) = found.violation.exemption {
+        name = format!("{name}-limit-{:08x}", folder::fnv(limit));
+    }
+    let file = folder.join(format!("{name}.json"));
+    write(&failure, &file)?;
+    Ok(file)
+}
+
+impl Done<'_> {
+    fn findings(&self) -> impl Iterator<Item = (&Found, Option<&Path>)> {
+        self.explored.total.found.iter().zip(self.files.iter().map(Option::as_deref))
+    }
+
+    fn text(&self, scenario: &str) -> String {
+        let explored = &self.explored;
+        let (sign, _) = explored.judgment().words();
+        let mut lines = vec![format!("{scenario} · {}", self.system)];
+        lines.push(format!("{sign} {}", explored.statement()));
+        lines.extend(explored.open().iter().map(|reason| format!("  undecided: {reason}")));
+        if let Some(panic) = &explored.total.panic {
+            lines.push(format!("\n  ✕ a run has {}", panic.message));
+            lines.extend(
+                explored.schedule(&panic.faults).iter().map(|line| format!("      {line}")),
+            );
+        }
+        for (found, file) in self.findings() {
+            let expected = if explored.is_expected(found) { " (expected)" } else { "" };
+            lines.push(format!("\n  ✕ {}{expected}", found.headline()));
+            let mut details = explored.schedule(&found.faults);
+            details.push(format!("at {}: {}", found.violation.at, found.violation.why));
+            details.extend(found.violation.exemption.map(|limit| format!("known limit: {limit}")));
+            let path = file.map(|file| command::quoted(&file.display().to_string()));
+            details.extend(path.map(|path| format!("partitura replay {path}")));
+            lines.extend(details.iter().map(|line| format!("      {line}")));
+        }
+        lines.push(String::new());
+        let time = ("CPU time", format!("{} s", Seconds(self.cpu)));
+        for (mut heading, note) in explored.notes().into_iter().chain([time]) {
+            for line in wrap_columns(&note, NOTE_COLUMNS) {
+                lines.push(format!("  {:12}{line}", std::mem::take(&mut heading)));
+            }
+        }
+        lines.join("\n") + "\n"
+    }
+
+    fn json(&self, scenario: &str) -> Value {
+        let Self { system, search, explored, cpu, .. } = self;
+        let violated = self.findings().map(|(found, file)| {
+            json!({
+                "invariant": found.invariant, "runs": found.runs,
+                "expected": explored.is_expected(found), "known_limit": found.violation.exemption,
+                "faults": explored.schedule(&found.faults), "why": found.violation.why,
+                "failure": file.map(|file| file.display().to_string()),
+            })
+        });
+        let panic = explored.total.panic.as_ref().map(
+            |panic| json!({"message": panic.message, "faults": explored.schedule(&panic.faults)}),
+        );
+        let (shard, shards) = search.shard;
+        json!({
+            "format": "partitura-explore/1", "scenario": scenario, "system": system,
+            "seed": search.seed.to_string(), "faults": search.faults,
+            "down": search.lengths.down, "hold": search.lengths.hold,
+            "shard": format!("{shard}/{shards}"), "expectation": explored.judgment(),
+            "statement": explored.statement(), "complete": !explored.total.is_cut_short,
+            "runs": explored.total.runs, "runs_by_faults": explored.runs,
+            "skipped": explored.total.skipped, "undecided": explored.total.undecided,
+            "not_judged": explored.unjudged, "violated": violated.collect::<Value>(),
+            "panic": panic, "cpu_s": Seconds(*cpu),
+        })
+    }
+}

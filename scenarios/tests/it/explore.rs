@@ -1,0 +1,71 @@
+//! `partitura explore`: what it finds without hints, its failure files, and what it refuses.
+
+#![expect(clippy::unwrap_used, reason = "a test that cannot be set up must fail")]
+
+use serde_json::Value;
+
+use crate::folder::{Folder, assert_result};
+
+fn folder() -> Folder {
+    let folder = Folder::new("explore");
+    folder.file("commit.json", include_str!("../../examples/explore/commit.json"));
+    folder.file("election.json", include_str!("../../examples/explore/election.json"));
+    folder.file("register.json", include_str!("../../examples/explore/register.json"));
+    folder
+}
+
+/// The exit code, and the result of the first system.
+fn explore(folder: &Folder, words: &str) -> (i32, Value) {
+    let (code, out, notes) = folder.texts(&format!("explore {words} --format json"));
+    let results: Value = out.parse().unwrap_or_else(|_| panic!("{out}{notes}"));
+    (code, results[0].clone())
+}
+
+/// Asserts that the search finds this violation with this number of faults and no fewer, and that
+/// its file repeats it. Returns the faults.
+fn assert_finds(words: &str, invariant: &str, why: &str, faults: usize) -> String {
+    let folder = folder();
+    let (code, result) = explore(&folder, &format!("{words} --faults {faults}"));
+    let mut violated = result["violated"].as_array().unwrap().iter();
+    let found =
+        violated.find(|found| found["invariant"] == invariant && found.to_string().contains(why));
+    let found = found.unwrap_or_else(|| panic!("{result:#}"));
+    assert_eq!((code, found["faults"].as_array().unwrap().len()), (1, faults), "{found:#}");
+    let (_, out, notes) = folder.texts(&format!("replay {}", found["failure"].as_str().unwrap()));
+    assert!(out.contains(&format!("`{invariant}` is violated again")), "{out}{notes}");
+    found["faults"].to_string()
+}
+
+#[test]
+fn one_crash_of_the_coordinator_blocks_two_phase_commit() {
+    let faults = assert_finds("commit.json --system 2pc", "non-blocking", "in doubt", 1);
+    assert!(faults.contains("co crashes for good"), "{faults}");
+}
+
+#[test]
+fn one_crash_divides_three_phase_commit_with_timeouts() {
+    let faults = assert_finds("commit.json --system 3pc", "agreement", "its own timeout", 1);
+    assert!(faults.contains("co crashes"), "{faults}");
+}
+
+#[test]
+#[cfg_attr(unoptimized, ignore = "many runs: cargo test --release")]
+fn quorum_reads_go_back_in_time_unless_they_write_back() {
+    assert_finds("register.json", "linearizability", "`read x -> nil` of c2", 2);
+    let (code, result) =
+        explore(&folder(), "register.json --faults 2 --set config.reads=write-back");
+    assert_eq!((code, &result["complete"]), (0, &Value::Bool(true)), "{result:#}");
+}
+
+#[test]
+fn a_vote_that_is_not_durable_is_cast_twice() {
+    assert_finds("election.json --mutant vote-not-durable", "vote-uniqueness", "voted for", 1);
+    assert_result(&folder(), "explore election.json", 0, "no violation in all");
+}
+
+#[test]
+fn a_search_that_cannot_finish_is_refused_with_its_estimate() {
+    let folder = folder();
+    let (code, _, notes) = folder.texts("explore election.json --faults 8 --no-files");
+    assert!(code == 2 && notes.contains("this search needs about"), "{notes}");
+}
