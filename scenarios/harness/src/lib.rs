@@ -2,8 +2,8 @@
 //!
 //! To test real code, such as a server on the crate `raft`, see [`cluster`].
 //!
-//! To model a protocol, write it with the [`prelude`] and the [`kit`], add it to a [`Registry`], and
-//! run a scenario file with many seeds. A [`Test`] that fails minimizes the run and draws it.
+//! To model a protocol, write it with the [`prelude`] and the [`kit`], add it to a [`Registry`],
+//! and run a scenario file with many seeds. A [`Test`] that fails minimizes the run and draws it.
 //!
 //! ```no_run
 //! use partitura::prelude::*;

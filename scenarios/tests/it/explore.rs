@@ -39,7 +39,7 @@ fn assert_finds(words: &str, invariant: &str, why: &str, faults: usize) -> Strin
 #[test]
 fn one_crash_of_the_coordinator_blocks_two_phase_commit() {
     let faults = assert_finds("commit.json --system 2pc", "non-blocking", "in doubt", 1);
-    assert!(faults.contains("co crashes for good"), "{faults}");
+    assert!(faults.contains("co crashes after"), "{faults}");
 }
 
 #[test]

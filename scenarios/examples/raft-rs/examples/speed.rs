@@ -29,7 +29,9 @@ const DURATION: Duration = Duration::from_secs(6);
 const FAULTS_FROM: Duration = Duration::from_millis(200);
 const FAULTS_UNTIL: Duration = Duration::from_secs(4);
 const TICK: Duration = Duration::from_millis(10);
-const RETRY: Duration = Duration::from_millis(10);
+const RETRY: Duration = Duration::from_millis(30);
+/// The steps of turmoil's clock: its default, and one that is faster but rounds delays more.
+const RESOLUTIONS: [Duration; 2] = [Duration::from_millis(1), Duration::from_millis(5)];
 const GIVE_UP: Duration = Duration::from_millis(300);
 
 /// The first byte of a datagram to a server.
@@ -249,10 +251,11 @@ impl Fault {
     }
 }
 
-fn run_on_turmoil(seed: u64, successes: &Arc<AtomicU64>) -> turmoil::Result {
+fn run_on_turmoil(seed: u64, resolution: Duration, successes: &Arc<AtomicU64>) -> turmoil::Result {
     let mut rng = Rng::with_seed(seed);
     let mut sim = turmoil::Builder::new()
         .rng_seed(seed)
+        .tick_duration(resolution)
         .min_message_latency(Duration::from_millis(1))
         .max_message_latency(Duration::from_millis(10))
         .build();
@@ -307,16 +310,18 @@ fn main() -> turmoil::Result {
     };
     let speed = |since: ProcessTime| seeds as f64 / since.elapsed().as_secs_f64();
 
-    let successes = Arc::new(AtomicU64::new(0));
-    let start = ProcessTime::now();
-    for seed in 0..seeds {
-        run_on_turmoil(seed, &successes)?;
+    for resolution in RESOLUTIONS {
+        let successes = Arc::new(AtomicU64::new(0));
+        let start = ProcessTime::now();
+        for seed in 0..seeds {
+            run_on_turmoil(seed, resolution, &successes)?;
+        }
+        println!(
+            "turmoil, steps of {resolution:?}: {:.0} seeds per CPU second, {:.0} operations served",
+            speed(start),
+            successes.load(Ordering::Relaxed) as f64 / seeds as f64,
+        );
     }
-    println!(
-        "turmoil:   {:.0} seeds per CPU second, {:.0} successful operations per seed",
-        speed(start),
-        successes.load(Ordering::Relaxed) as f64 / seeds as f64,
-    );
 
     let start = ProcessTime::now();
     Cluster::<Store>::new(SERVERS as u16)

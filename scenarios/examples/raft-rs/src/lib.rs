@@ -140,7 +140,8 @@ impl Store {
 
     /// Lets 10 ms pass.
     pub fn tick(&mut self, io: &mut impl Io) {
-        // `raft` draws its timeouts from `thread_rng`, but only a tick reads them.
+        // `raft` draws its timeouts from `thread_rng`, but only a tick reads them. The setter is
+        // hidden from its documentation.
         if !io.is_mutant("own-timeouts") {
             if self.node.raft.election_elapsed == 0 {
                 self.election_timeout = ELECTION_TICKS + io.random(ELECTION_TICKS as u64) as usize;

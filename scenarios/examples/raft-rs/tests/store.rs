@@ -57,7 +57,7 @@ fn the_store_is_clean_in_many_seeds() -> Result<(), TestError> {
 /// A follower loses an entry that it has acknowledged, and `raft` panics when it is committed.
 #[test]
 fn sending_before_persisting_is_caught() {
-    assert_violates(cluster().mutant("send-before-persist"), "no-panic");
+    assert_violates(cluster().seeds(0..20).mutant("send-before-persist"), "no-panic");
 }
 
 /// A deposed leader, or a new one that has not caught up, returns an old value.
@@ -70,7 +70,7 @@ fn reading_without_read_index_is_caught() {
 #[test]
 fn losing_the_applied_index_is_caught() {
     let counters = cluster().set(r#"workload.0.mix={"read":2,"increment":1}"#);
-    assert_violates(counters.mutant("lost-applied-index"), "linearizability");
+    assert_violates(counters.seeds(0..20).mutant("lost-applied-index"), "linearizability");
 }
 
 #[test]

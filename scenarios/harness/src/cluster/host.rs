@@ -142,7 +142,7 @@ impl<S: Server> Service for Host<S> {
             Ok(term) => self.set_term(term, out),
             Err(message) => {
                 self.server = None;
-                out.emit_now(Fact::Panicked(in_one_line(&message)));
+                out.emit_now(Fact::Panicked(in_one_line(&without_registry(&message))));
                 out.halt();
             }
         }
@@ -153,7 +153,7 @@ impl<S: Server> Service for Host<S> {
             Some(epoch) => {
                 Standing { role: "leader", class: RoleClass::Leader, leads: true, epoch }
             }
-            None => Standing { role: "server", class: RoleClass::Follower, leads: false, epoch: 0 },
+            None => Standing { role: "member", class: RoleClass::Follower, leads: false, epoch: 0 },
         }
     }
 
@@ -248,6 +248,13 @@ fn server_id(node: NodeId) -> u64 {
 
 fn node_id(server: u64) -> NodeId {
     NodeId::new(u16::try_from(server - 1).expect("`Context::send` checks the id"))
+}
+
+/// Begins the place of a panic in a dependency with its crate, which is the same on each machine.
+fn without_registry(message: &str) -> String {
+    let in_crate = |(_, rest): (&str, &str)| Some(rest.split_once('/')?.1.to_owned());
+    let place = message.split_once("/registry/src/").and_then(in_crate);
+    place.map_or_else(|| message.to_owned(), |place| format!("panicked at {place}"))
 }
 
 pub(super) fn in_one_line(message: &str) -> String {

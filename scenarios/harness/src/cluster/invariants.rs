@@ -9,7 +9,8 @@ use protocols_kit::{
     impairment, liveness, safety, servers,
 };
 use sim_engine::{
-    Duration, Ending, Invariant, InvariantInfo, Look, NodeId, Reads, Recovery, Role as _, Violation,
+    Duration, Ending, Invariant, InvariantInfo, Look, NodeId, Operation, Reads, Recovery,
+    Role as _, Violation,
 };
 
 use super::host::{Config, HostNode, in_one_line};
@@ -21,7 +22,7 @@ const NO_PANIC: InvariantInfo = safety("no-panic", "no server panics", "no serve
 const SERVES_AGAIN: InvariantInfo = liveness(
     "serves-again",
     "clients are served after faults",
-    "after the faults end, an operation succeeds within a limited time",
+    "after the faults end, reads and updates succeed within a limited time",
 );
 pub(super) const SUPPLIED: &[InvariantInfo] = &[NO_PANIC, LINEARIZABILITY, SERVES_AGAIN];
 
@@ -147,21 +148,22 @@ impl<S: Server> RecoveryInvariant<HostNode<S>> for ServesAgain {
 
     fn check(&self, recovery: &Recovery<'_, HostNode<S>>) -> Result<u64, Violation> {
         let window = recovery.window;
+        // An early success would hide servers that stop again, and reads would hide updates.
         let middle = window.since + Duration::nanos(window.length().as_nanos() / 2);
-        let mut attempts = Vec::new();
-        for record in &recovery.history.operations {
-            let Some(ended) = record.ended.as_ref().filter(|ended| ended.at >= window.since) else {
-                continue;
-            };
-            if !matches!(ended.ending, Ending::Unknown(_)) {
-                return Ok(1);
+        let late = recovery.history.operations.iter().filter(|record| record.invoked_at >= middle);
+        let (reads, updates): (Vec<_>, Vec<_>) =
+            late.partition(|record| matches!(record.operation, Operation::Read { .. }));
+        let mut served = 0;
+        for (kind, records) in [("read", reads), ("update", updates)] {
+            let ends: Vec<_> = records.iter().filter_map(|record| record.ended.as_ref()).collect();
+            if ends.iter().any(|ended| !matches!(ended.ending, Ending::Unknown(_))) {
+                served += 1;
+            } else if ends.len() >= ATTEMPTS_MIN {
+                let length = window.length();
+                let why = format!("no {kind} succeeds at the end of the {length} after the faults");
+                return Err(Violation::new(why, ends.iter().map(|ended| ended.event)));
             }
-            attempts.extend((record.invoked_at >= middle).then_some(ended.event));
         }
-        if attempts.len() < ATTEMPTS_MIN {
-            return Ok(0);
-        }
-        let why = format!("no operation succeeds in the {} after the faults", window.length());
-        Err(Violation::new(why, attempts))
+        Ok(served)
     }
 }

@@ -26,6 +26,7 @@ use std::path::{Path, PathBuf};
 use serde_json::{Value, json};
 
 use crate::document::Problem;
+use crate::failure::failure_files;
 use crate::run::{Registry, without};
 use crate::test::{Test, running_test};
 use invariants::{Closure, SUPPLIED};
@@ -108,7 +109,8 @@ impl<S: Server> Cluster<S> {
     }
 
     /// Tries every placement of up to this number of faults in a short run without random ones;
-    /// see [`Test::explore`].
+    /// see [`Test::explore`]. It lasts 600 ms unless `duration` is [set](Self::set), and does not
+    /// check that clients are served again.
     pub fn explore(&self, faults: u8) -> Result<(), TestError> {
         let mut scenario = without(&self.scenario(), &["chaos"]);
         scenario["duration"] = json!("600ms");
@@ -117,11 +119,19 @@ impl<S: Server> Cluster<S> {
 
     /// Replays the failure files in a folder; see [`Test::regressions`].
     pub fn regressions(&self, folder: impl AsRef<Path>) -> Result<(), TestError> {
-        Test::regressions(&self.registry()?, folder)
+        let files = failure_files(folder.as_ref())?;
+        let mutants: Vec<&str> = files.iter().filter_map(|file| mutant_of(file)).collect();
+        Test::regressions(&self.registry(&mutants)?, folder)
+    }
+
+    /// Accepts a failure file whose run no longer judges its invariant; see [`Test::accept`].
+    pub fn accept(&self, file: impl AsRef<Path>) -> Result<(), TestError> {
+        Test::accept(&self.registry(&[])?, file)
     }
 
     fn test(&self, scenario: &Value) -> Result<Test, Problem> {
-        let scenario = self.registry()?.parse("the test", &scenario.to_string())?;
+        let scenario =
+            self.registry(self.mutant.as_slice())?.parse("the test", &scenario.to_string())?;
         let mut test = Test::of_code(&scenario.with_sets(&self.sets)?).seeds(self.seeds.clone());
         if let Some(mutant) = self.mutant {
             test = test.mutant(mutant);
@@ -132,7 +142,7 @@ impl<S: Server> Cluster<S> {
         Ok(test)
     }
 
-    fn registry(&self) -> Result<Registry, Problem> {
+    fn registry(&self, mutants: &[&'static str]) -> Result<Registry, Problem> {
         let mut names: Vec<&str> = SUPPLIED.iter().map(|info| info.name).collect();
         for name in self.closures.iter().map(|closure| closure.name) {
             if names.contains(&name) {
@@ -141,12 +151,12 @@ impl<S: Server> Cluster<S> {
             names.push(name);
         }
         // These names become part of the names of files.
-        if let Some(name) = names.iter().chain(&self.mutant).find(|name| kebab(name) != **name) {
+        if let Some(name) = names.iter().chain(mutants).find(|name| kebab(name) != **name) {
             let hint = "write it in kebab-case, such as `one-leader`".to_owned();
             return Err(Problem::new(format!("invalid name `{name}`")).hint(hint));
         }
         let setup = Setup { servers: self.servers, closures: self.closures.clone() };
-        Ok(protocol::registry(setup, self.mutant))
+        Ok(protocol::registry(setup, mutants))
     }
 
     fn scenario(&self) -> Value {
@@ -182,6 +192,12 @@ impl<S: Server> Cluster<S> {
             },
         })
     }
+}
+
+/// The mutant that a failure file names. Its replay reports what is wrong with the file.
+fn mutant_of(file: &str) -> Option<&'static str> {
+    let failure: Value = serde_json::from_slice(&std::fs::read(file).ok()?).ok()?;
+    Some(failure["run"]["systems"][0]["mutant"].as_str()?.to_owned().leak())
 }
 
 /// The words of a name in lower case, with hyphens between them.

@@ -30,7 +30,7 @@ impl<S: Server> Protocol for Hosted<S> {
     const FACTS: &'static [&'static str] = FACTS;
     const MESSAGES: &'static [&'static str] = MESSAGES;
     const TIMERS: &'static [&'static str] = TIMERS;
-    const ROLES: &'static [&'static str] = &["leader", "server", "client"];
+    const ROLES: &'static [&'static str] = &["leader", "member", "client"];
 
     fn invariants() -> Vec<Box<dyn Invariant<HostNode<S>>>> {
         supplied()
@@ -55,14 +55,14 @@ pub(super) struct Setup<S> {
 }
 
 /// The registry with the one protocol of a test.
-pub(super) fn registry<S: Server>(setup: Setup<S>, mutant: Option<&'static str>) -> Registry {
+pub(super) fn registry<S: Server>(setup: Setup<S>, mutants: &[&'static str]) -> Registry {
     let own = setup.closures.iter().map(|closure| safety(closure.name, closure.name, closure.name));
     let invariants: Vec<InvariantInfo> = SUPPLIED.iter().copied().chain(own).collect();
-    let mutants = mutant.map(|name| bug(Mutant(name), name, &[]));
+    let mutants = mutants.iter().map(|name| bug(Mutant(name), name, &[]));
     // The tables of a protocol are constants. These few bytes stay until the tests end.
     let entry = Entry {
         invariants: invariants.leak(),
-        mutants: Vec::from_iter(mutants).leak(),
+        mutants: mutants.collect::<Vec<_>>().leak(),
         build: build::<S>,
         ..Entry::of::<Hosted<S>>()
     };

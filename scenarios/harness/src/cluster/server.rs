@@ -19,7 +19,8 @@ pub trait Server: Sized + 'static {
     const TICK: Duration = Duration::from_millis(10);
 
     /// Whether the messages of a peer arrive once, in order and without gaps, as over TCP. A loss
-    /// or a restart then begins a new [connection](Self::on_connected).
+    /// or a restart then begins a new [connection](Self::on_connected). Only the receiver learns
+    /// of it, with the next message, so peers need heartbeats.
     const IS_ORDERED: bool = false;
 
     /// Starts the server, for the first time or after a crash, with the records on its disk.
@@ -113,7 +114,7 @@ impl<S: Server> Context<S> {
         self.mutant.is_some_and(|mutant| mutant.0 == name)
     }
 
-    /// Sends a message to the server `to`.
+    /// Sends a message to the server `to`, which can be this one.
     ///
     /// # Panics
     ///

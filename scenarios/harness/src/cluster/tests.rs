@@ -28,6 +28,7 @@ impl Server for Register {
         }
         match operation {
             _ if cx.id() > 1 || cx.is_mutant("never-serves") => cx.redirect(id),
+            Operation::Write { .. } if cx.is_mutant("only-reads") => {}
             Operation::Write { key, value } => {
                 assert!(!cx.is_mutant("panics") || self.values.is_empty(), "a second write");
                 self.values.insert(key, value);
@@ -56,7 +57,7 @@ fn report(cluster: &Cluster<Register>, result: Result<(), TestError>) -> String 
     if !failures.is_empty() {
         assert!(failures.iter().all(|file| file.with_extension("svg").is_file()), "{error}");
         let folder = cluster.out.as_ref().unwrap();
-        cluster.regressions(folder).unwrap();
+        self::cluster().regressions(folder).unwrap();
         std::fs::remove_dir_all(folder).unwrap();
     }
     error.to_string()
@@ -115,6 +116,9 @@ fn a_closure_remembers_its_own_run_only() {
 fn servers_that_never_serve_do_not_pass() {
     let cluster = cluster().mutant("never-serves").seeds(0..1);
     assert!(report(&cluster, cluster.run()).contains("`serves-again` was violated"));
+    assert!(matches!(cluster.explore(1), Err(TestError::Undecided { .. })));
+    let cluster = cluster.mutant("only-reads");
+    assert!(report(&cluster, cluster.run()).contains("no update succeeds"));
 }
 
 #[test]

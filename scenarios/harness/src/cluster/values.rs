@@ -14,8 +14,8 @@ use sim_engine::{Caption, Detail, Durable, Never, NodeId, Payload, Rng, TimerSlo
 use super::server::{Request, Server};
 use super::sessions::Stamp;
 
-/// The most characters of a label.
-const LABEL_MAX: usize = 28;
+/// The most characters of a label. A figure would replace a longer one by `Message`.
+const LABEL_MAX: usize = 20;
 /// The size of every message and record, for limits of bandwidth.
 const BYTES: u32 = 100;
 

@@ -26,6 +26,7 @@ use sim_engine::{Instant, Occasion, Recording, Stopped};
 use crate::check::{Scenario, nodes_of};
 use crate::document::Problem;
 use crate::failure::Failure;
+use crate::file::{ActionFile, StepFile};
 use crate::run::{prepare, run};
 use crate::sweep::{Clock, Workers, catch};
 use walk::{Shortcuts, Walk};
@@ -81,6 +82,12 @@ impl<'s> Search<'s> {
         if walk.prepared.is_external() {
             let what = "the runs of an external program cannot be explored";
             return Err(Problem::new(what).hint("`sweep` tries random faults".to_owned()));
+        }
+        // Its faults would hide the occasions before them.
+        let is_placed = |step: &StepFile| matches!(step.action, ActionFile::Intercept { .. });
+        if self.scenario.file.steps.iter().any(is_placed) {
+            let what = "a scenario with an `intercept` step cannot be explored";
+            return Err(Problem::new(what).hint("remove it, and allow one more fault".to_owned()));
         }
         let outcome = catch(|| run(&walk.prepared, self.seed, Recording::Nothing).outcome);
         if let Ok(outcome) = outcome

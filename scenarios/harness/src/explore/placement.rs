@@ -71,6 +71,9 @@ impl Placement {
             (OccasionKind::Arrival { from, .. }, Interference::Hold { lasts }) => {
                 format!("{} is held back for {lasts}", message(from))
             }
+            (OccasionKind::Arrival { from, is_on_link: true, .. }, _) => {
+                format!("{} is lost once, and sent again", message(from))
+            }
             (OccasionKind::Arrival { from, .. }, _) => format!("{} is lost", message(from)),
             (OccasionKind::Effects { after, .. }, with) => {
                 let effects = match after {
@@ -84,10 +87,10 @@ impl Placement {
                     _ => format!("of its step on {input}"),
                 };
                 let end = match with {
-                    Interference::Crash { lasts: Some(lasts), .. } => format!("for {lasts}"),
-                    _ => "for good".to_owned(),
+                    Interference::Crash { lasts: Some(lasts), .. } => format!(" for {lasts}"),
+                    _ => String::new(),
                 };
-                format!("{node} crashes {end}, {effects} {step}")
+                format!("{node} crashes{end} {effects} {step}")
             }
         }
     }

@@ -1,5 +1,7 @@
 //! The results of many runs, summed in the order of the search.
 
+use std::collections::BTreeMap;
+
 use sim_engine::{BranchEnd, Status, Stopped, ViolationRecord};
 
 use super::placement::Placement;
@@ -32,6 +34,8 @@ pub struct Tally {
     pub panic: Option<Box<Panic>>,
     /// True if the time limit has left out some runs.
     pub is_cut_short: bool,
+    /// By invariant: the runs whose faults exceeded what it tolerates.
+    pub suspended: BTreeMap<&'static str, u64>,
     /// A bit for each invariant that was judged in some run.
     pub(super) judged: u64,
 }
@@ -52,6 +56,9 @@ impl Tally {
             let status = result.status();
             is_undecided |= status == Status::Undecided;
             self.judged |= u64::from(matches!(status, Status::Held | Status::Violated)) << index;
+            if status == Status::Suspended {
+                *self.suspended.entry(result.name).or_default() += 1;
+            }
             if let Some(violation) = result.violation {
                 let faults = faults.to_vec();
                 self.add_found(Found { invariant: result.name, runs: 1, faults, violation });
@@ -67,6 +74,9 @@ impl Tally {
         self.undecided += later.undecided;
         self.is_cut_short |= later.is_cut_short;
         self.judged |= later.judged;
+        for (invariant, runs) in later.suspended {
+            *self.suspended.entry(invariant).or_default() += runs;
+        }
         self.panic = self.panic.take().or(later.panic);
         for found in later.found {
             self.add_found(found);

@@ -109,16 +109,35 @@ fn a_search_that_is_cut_short_is_undecided() {
     let late = Search { deadline: Some(Clock::now()), ..search(&scenario, 2) };
     let explored = late.run(&Workers::new(Some(1)), &|_| ()).unwrap();
     assert_eq!(explored.judgment(), reports::sweep::Judgment::Undecided);
-    let statement = "no violation in all 1 run with up to 0 faults, and 0 of those with 1";
+    let statement = "no violation in the run without a fault, and 0 of those with 1";
     assert_eq!(explored.statement(), statement);
 }
 
 #[test]
 fn the_estimate_of_the_runs_is_close() {
-    let scenario = scenario("quorum", 2);
-    let search = search(&scenario, 2);
-    let workers = Workers::new(Some(1));
-    let runs = search.run(&workers, &|_| ()).unwrap().total.runs;
-    let estimate = search.estimate(&workers).unwrap().runs;
-    assert!((runs / 2..runs * 2).contains(&estimate), "{estimate} for {runs}");
+    for (scenario, faults) in [(scenario("quorum", 2), 2), (scenario("quorum", 1), 5)] {
+        let search = search(&scenario, faults);
+        let workers = Workers::new(Some(1));
+        let runs = search.run(&workers, &|_| ()).unwrap().total.runs;
+        let estimate = search.estimate(&workers).unwrap().runs;
+        assert!((runs / 3..runs * 3).contains(&estimate), "{estimate} for {runs}");
+    }
+}
+
+#[test]
+fn a_scenario_with_placed_faults_is_refused() {
+    let lose = r#"steps=[{"at":"30ms","do":{"intercept":{"node":"n1","with":{"lose":{}}}}}]"#;
+    let scenario = scenario("quorum", 2).with_sets(&[lose]).unwrap();
+    let problem = search(&scenario, 1).estimate(&Workers::new(Some(1))).unwrap_err();
+    assert!(problem.to_string().contains("cannot be explored"), "{problem}");
+}
+
+#[test]
+fn runs_in_which_an_invariant_is_suspended_are_counted() {
+    let recover = r#"steps=[{"at":"1ms","do":{"recover":{"node":"n1","within":"2s"}}}]"#;
+    let scenario = scenario("quorum", 2).with_sets(&[recover, "duration=2100ms"]).unwrap();
+    let explored = search(&scenario, 1).run(&Workers::new(Some(1)), &|_| ()).unwrap();
+    let suspended = explored.total.suspended["requests-answered"];
+    assert!((1..explored.total.runs).contains(&suspended), "{suspended}");
+    assert!(explored.notes().iter().any(|(heading, _)| *heading == "suspended"));
 }

@@ -74,7 +74,8 @@ impl Explored {
             let runs = runs(self.total.undecided);
             open.push(format!("{runs} reached the limit of events, or the budget of a check"));
         }
-        if self.total.judged == 0 {
+        // A part can be empty if there are more parts than occasions.
+        if self.total.judged == 0 && self.total.runs > 0 {
             open.push("no run has judged an invariant".to_owned());
         }
         open
@@ -84,11 +85,13 @@ impl Explored {
     pub fn statement(&self) -> String {
         let invariants: std::collections::BTreeSet<&str> =
             self.total.found.iter().map(|found| found.invariant).collect();
+        let is_expected = self.total.found.iter().all(|found| self.is_expected(found));
+        let as_expected = if is_expected { ", as expected," } else { "" };
         let result = match invariants.len() {
             0 if self.total.panic.is_some() => "a panic".to_owned(),
             0 => "no violation".to_owned(),
-            1 => "1 invariant is violated".to_owned(),
-            several => format!("{several} invariants are violated"),
+            1 => format!("1 invariant is violated{as_expected}"),
+            several => format!("{several} invariants are violated{as_expected}"),
         };
         let of_part = match self.shard {
             (_, 1) => String::new(),
@@ -96,9 +99,15 @@ impl Explored {
         };
         let all = |number, most: usize| {
             let most = u64::try_from(most).unwrap_or(u64::MAX);
-            format!("all {}{of_part} with up to {}", runs(number), count(most, "fault"))
+            match most {
+                0 => "the run without a fault".to_owned(),
+                _ => format!("all {}{of_part} with up to {}", runs(number), count(most, "fault")),
+            }
         };
         let covered = match self.runs.split_last() {
+            Some((last, [0])) if self.total.is_cut_short => {
+                format!("{}{of_part} with 1 fault", runs(*last))
+            }
             Some((last, whole)) if self.total.is_cut_short => {
                 let complete = all(whole.iter().sum(), whole.len() - 1);
                 format!("{complete}, and {} of those with {}", grouped(*last), whole.len())
@@ -111,18 +120,35 @@ impl Explored {
 
     /// What the statement rests on, by heading.
     pub fn notes(&self) -> Vec<(&'static str, String)> {
-        let Lengths { down, hold } = self.lengths;
+        let down = self.lengths.down.exact();
+        let hold = self.lengths.hold.exact();
         let faults = format!(
-            "a server loses power before or after any effect of any step, for good or for {down}; \
-             any message is lost, or held back for {hold}"
+            "a server loses power before or after any effect of any step, and returns after \
+             {down} or only if the scenario restarts it; any message is held back for {hold}, or \
+             lost (a connection sends it again)"
         );
         let seed = self.seed;
-        let fixed =
-            format!("delays, timeouts and the scenario's own steps are those of seed {seed}");
+        let fixed = format!(
+            "delays, timeouts and the scenario's own steps and faults are those of seed {seed}; \
+             no partition, pause, duplicate or crash of a client is added"
+        );
         let skipped = format!("{} that repeat the run of another", grouped(self.total.skipped));
         let mut notes = vec![("faults", faults), ("not varied", fixed), ("skipped", skipped)];
         if !self.unjudged.is_empty() {
             notes.push(("not judged", self.unjudged.join(", ")));
+        }
+        let suspended = self.total.suspended.iter();
+        let suspended: Vec<String> =
+            suspended.map(|(name, number)| format!("{name} in {}", runs(*number))).collect();
+        if !suspended.is_empty() {
+            let why = "the faults exceed what they tolerate";
+            notes.push(("suspended", format!("{}: {why}", suspended.join(", "))));
+        }
+        let is_found = |name: &&String| self.total.found.iter().any(|one| one.invariant == *name);
+        let missing = self.expectation.violates().iter().filter(|name| !is_found(name));
+        let missing: Vec<&str> = missing.map(String::as_str).collect();
+        if !missing.is_empty() {
+            notes.push(("not found", format!("the expected violation of {}", missing.join(", "))));
         }
         notes
     }
@@ -138,8 +164,11 @@ impl Explored {
 impl Found {
     /// `is violated in 12 runs, first with 1 fault`.
     pub fn headline(&self) -> String {
-        let faults = count(self.faults.len().try_into().unwrap_or(u64::MAX), "fault");
-        format!("`{}` is violated in {}, first with {faults}", self.invariant, runs(self.runs))
+        let first = match self.faults.len().try_into().unwrap_or(u64::MAX) {
+            0 => "even without an added fault".to_owned(),
+            faults => format!("first with {}", count(faults, "fault")),
+        };
+        format!("`{}` is violated in {}, {first}", self.invariant, runs(self.runs))
     }
 }
 

@@ -258,6 +258,17 @@ impl Failure {
         Ok(self.ready()?.find_violation(&self.invariant))
     }
 
+    /// A violation of its own invariant, or else one of another that the run does not allow.
+    pub(crate) fn any_violation(&self) -> Result<Option<(&'static str, ViolationRecord)>, Problem> {
+        let ready = self.ready()?;
+        let results = ready.outcome().invariants.into_iter();
+        let violated = results.filter_map(|result| Some((result.name, result.violation?)));
+        let counts = |(name, violation): &(&str, ViolationRecord)| {
+            *name == self.invariant || !ready.prepared.expectation.allows(name, violation)
+        };
+        Ok(violated.filter(counts).min_by_key(|(name, _)| *name != self.invariant))
+    }
+
     /// The failure itself if its run still violates the invariant, or else a nearby one that does.
     pub fn recurring(self, workers: &Workers) -> Result<Option<Self>, Problem> {
         let ready = self.ready()?;

@@ -1,11 +1,13 @@
 //! The search for every placement of a few faults, as a test.
 
 use reports::sweep::Judgment;
+use sim_engine::{Ending, Recording};
 
 use super::verdict::{Results, TestError};
 use super::{Test, catch_panics, note};
 use crate::document::Problem;
 use crate::explore::Search;
+use crate::run::{prepare, run};
 use crate::sweep::{Workers, guarded};
 
 impl Test {
@@ -31,6 +33,10 @@ impl Test {
             search.faults = faults;
             search.estimate(&workers)?;
             self.check_repeats(system, [search.seed])?;
+            if self.is_of_code && !self.serves_without_faults(system, search.seed)? {
+                let open = "no operation succeeds even without a fault; set a longer `duration`";
+                results.add(Judgment::Undecided, vec![open.to_owned()]);
+            }
             let explored = search.run(&workers, &|_| ())?;
             let mut sentences = vec![explored.statement()];
             sentences.extend(explored.open());
@@ -50,5 +56,12 @@ impl Test {
             results.add(explored.judgment(), sentences);
         }
         results.verdict()
+    }
+
+    fn serves_without_faults(&self, system: &str, seed: u64) -> Result<bool, Problem> {
+        let prepared = prepare(&self.scenario, system, self.mutant.as_deref())?;
+        let operations = run(&prepared, seed, Recording::Nothing).outcome.history.operations;
+        let mut ends = operations.iter().filter_map(|record| record.ended.as_ref());
+        Ok(ends.any(|ended| matches!(ended.ending, Ending::Ok(_))))
     }
 }

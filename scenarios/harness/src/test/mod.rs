@@ -180,7 +180,9 @@ pub(crate) fn running_test() -> Option<String> {
 }
 
 fn test_command() -> String {
-    running_test().map_or("cargo test".to_owned(), |name| format!("cargo test {name}"))
+    let profile = if cfg!(debug_assertions) { "" } else { " --release" };
+    let selection = running_test().map(|name| format!(" -- --include-ignored --exact {name}"));
+    format!("cargo test{profile}{}", selection.unwrap_or_default())
 }
 
 fn catch_panics() {

@@ -50,13 +50,11 @@ impl Test {
 
 /// Runs a failure once, on this thread, for a debugger or for `println!`.
 fn replay(mut failure: Failure, path: &Path) -> Result<(), TestError> {
-    let Some(violation) = failure.find_violation()? else {
-        note(
-            REPLAY,
-            &format!("this run no longer violates `{}`; no seed was run", failure.invariant),
-        );
+    let Some((invariant, violation)) = failure.any_violation()? else {
+        note(REPLAY, "this run violates no invariant; no seed was run");
         return Ok(());
     };
+    invariant.clone_into(&mut failure.invariant);
     failure.at = violation.at.to_string();
     failure.why = violation.why;
     let mut results = Results::default();

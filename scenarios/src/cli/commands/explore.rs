@@ -265,7 +265,8 @@ impl Done<'_> {
             "statement": explored.statement(), "complete": !explored.total.is_cut_short,
             "runs": explored.total.runs, "runs_by_faults": explored.runs,
             "skipped": explored.total.skipped, "undecided": explored.total.undecided,
-            "not_judged": explored.unjudged, "violated": violated.collect::<Value>(),
+            "not_judged": explored.unjudged, "suspended": explored.total.suspended,
+            "violated": violated.collect::<Value>(),
             "panic": panic, "cpu_s": Seconds(*cpu),
         })
     }

@@ -30,7 +30,7 @@ const NEARBY: &str = "nearby.json";
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct ReplayArguments {
-    /// Failure file written by `sweep` or `shrink`
+    /// Failure file written by `sweep`, `shrink` or `explore`
     #[arg(value_name = "FILE")]
     file: String,
     /// Override a field of its run, such as config.acks=all; null restores a default; repeatable

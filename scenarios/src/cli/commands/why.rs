@@ -15,7 +15,7 @@ use crate::cli::{command, folder, input, output};
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct WhyArguments {
-    /// Failure file written by `sweep` or `shrink`
+    /// Failure file written by `sweep`, `shrink` or `explore`
     #[arg(value_name = "FAILURE")]
     file: String,
     /// Number of reruns from each of up to 20 earlier times

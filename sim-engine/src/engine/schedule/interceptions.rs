@@ -177,7 +177,8 @@ impl<N: Node> Simulation<N> {
         self.plan.injected_faults.record_effect(KIND);
         self.meter.note_change(at);
         self.report_lossy_link(from, to);
-        if matches!(interference, Interference::Hold { .. }) {
+        // A link delivers a lost message later.
+        if is_on_link || matches!(interference, Interference::Hold { .. }) {
             let event = self.next_id();
             self.record(event, from, Some(id), |_| EventKind::Held { message: id, to });
         }
