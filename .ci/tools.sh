@@ -24,6 +24,13 @@ from_pypi() {
     "$tools/venv/bin/pip" install --quiet --disable-pip-version-check "$@"
 }
 
+# The release build of the tests, with overflow checks. Libraries are not optimized unless Cargo.toml
+# names them: those of the tests would take minutes.
+optimized_tests() {
+    CARGO_PROFILE_RELEASE_OVERFLOW_CHECKS=true cargo --config 'profile.release.package."*".opt-level=0' \
+        test --release -p scenarios -p protocols --test it "$@"
+}
+
 # A checksum of the files that Git has or would add below these paths.
 checksum_of() {
     git ls-files -zco --exclude-standard "$@" | LC_ALL=C sort -z | while read -rd '' file; do

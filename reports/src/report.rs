@@ -1,8 +1,8 @@
 //! A finished run with its descriptions: the input of every format.
 
 use sim_engine::{
-    Ending, EventKind, InvariantInfo, Meaning, Outcome, Status, Topology, Trace, TraceEvent,
-    ViolationRecord,
+    Ending, EventId, EventKind, InvariantInfo, Meaning, Outcome, Status, Topology, Trace,
+    TraceEvent, ViolationRecord,
 };
 
 use crate::lang::{self, Language};
@@ -214,7 +214,8 @@ pub(crate) fn violations(trace: &Trace) -> impl Iterator<Item = (&TraceEvent, &'
 pub(crate) fn wrong_reply<'a>(trace: &'a Trace, violation: &TraceEvent) -> Option<&'a TraceEvent> {
     let EventKind::Violated { witness, .. } = &violation.what else { return None };
     let is_of_history = trace.meanings(violation).contains(&Meaning::InconsistentHistory);
-    let last = witness.iter().max().filter(|_| is_of_history)?;
+    // A write that it contradicts can end later.
+    let last = declared_end(trace, violation).or(witness.iter().max()).filter(|_| is_of_history)?;
     let first = trace.events.partition_point(|event| event.id < *last);
     let mut events = trace.events[first..].iter().take_while(|event| event.id == *last);
     events.find(|event| matches!(event.what, EventKind::Finished { ending: Ending::Ok(_), .. }))
@@ -222,11 +223,17 @@ pub(crate) fn wrong_reply<'a>(trace: &'a Trace, violation: &TraceEvent) -> Optio
 
 /// The earlier event with which a violation was complete, if it is found only after the run.
 pub(crate) fn shows_at<'a>(trace: &'a Trace, violation: &TraceEvent) -> Option<&'a TraceEvent> {
-    let declared = trace.meanings(violation).iter().find_map(|meaning| match meaning {
-        Meaning::ShowsAt(id) => trace.events.iter().find(|event| event.id == *id),
+    wrong_reply(trace, violation).or_else(|| {
+        let declared = declared_end(trace, violation)?;
+        trace.events.iter().find(|event| event.id == *declared)
+    })
+}
+
+fn declared_end<'a>(trace: &'a Trace, violation: &TraceEvent) -> Option<&'a EventId> {
+    trace.meanings(violation).iter().find_map(|meaning| match meaning {
+        Meaning::ShowsAt(id) => Some(id),
         _ => None,
-    });
-    declared.or_else(|| wrong_reply(trace, violation))
+    })
 }
 
 /// True if an unmet expectation is about an invariant. Reports and summaries list them as texts, in

@@ -58,6 +58,16 @@ fn quorum_reads_go_back_in_time_unless_they_write_back() {
 }
 
 #[test]
+#[cfg_attr(unoptimized, ignore = "many runs: cargo test --release")]
+fn the_figure_blames_the_read_although_the_write_ends_later() {
+    let folder = folder();
+    let (_, result) = explore(&folder, "register.json --faults 2");
+    let failure = result["violated"][0]["failure"].as_str().unwrap();
+    let figure = folder.read(&failure.replace(".json", ".svg"));
+    assert!(figure.contains("c2: read x, ! wrong"), "{figure}");
+}
+
+#[test]
 fn a_vote_that_is_not_durable_is_cast_twice() {
     assert_finds("election.json --mutant vote-not-durable", "vote-uniqueness", "voted for", 1);
     assert_result(&folder(), "explore election.json", 0, "no violation in all");

@@ -37,6 +37,8 @@ pub struct LinearizableHistory {
     replicas: BTreeMap<Key, Vec<NodeId>>,
     answered: u64,
     is_undecided: bool,
+    /// The completion of the operation that no order explains.
+    unexplained: Option<EventId>,
 }
 
 impl LinearizableHistory {
@@ -49,6 +51,7 @@ impl LinearizableHistory {
             replicas: BTreeMap::new(),
             answered: 0,
             is_undecided: false,
+            unexplained: None,
         }
     }
 
@@ -95,11 +98,21 @@ impl LinearizableHistory {
                 self.is_undecided = true;
                 Ok(())
             }
-            Verdict::Illegal => Err(check.finding(STEPS).map_or_else(
-                || Violation::new("the client history is not linearizable", []),
-                |finding| violation(&history, end.history, &finding),
-            )),
+            Verdict::Illegal => {
+                let Some(finding) = check.finding(STEPS) else {
+                    return Err(Violation::new("the client history is not linearizable", []));
+                };
+                let refused = end.history.operations.get(finding.refused);
+                self.unexplained = refused.and_then(|record| Some(record.ended.as_ref()?.event));
+                Err(violation(&history, end.history, &finding))
+            }
         }
+    }
+
+    /// What the violation of [`Self::judge`] means, with the reply that is wrong.
+    pub fn violation_meanings(&self) -> Vec<Meaning> {
+        let shows_at = self.unexplained.map(Meaning::ShowsAt);
+        std::iter::once(Meaning::InconsistentHistory).chain(shows_at).collect()
     }
 
     fn add_initial(&self, history: &mut ClientHistory) {
@@ -137,7 +150,7 @@ impl<N: Node> Invariant<N> for LinearizableHistory {
     }
 
     fn meanings(&self) -> Vec<Meaning> {
-        vec![Meaning::InconsistentHistory]
+        self.violation_meanings()
     }
 
     fn exercised(&self) -> u64 {

@@ -173,7 +173,7 @@ impl Invariant<CommitNode> for LinearizableTransactions {
     }
 
     fn meanings(&self) -> Vec<Meaning> {
-        vec![Meaning::InconsistentHistory]
+        self.check.violation_meanings()
     }
 
     fn exercised(&self) -> u64 {

@@ -95,7 +95,7 @@ impl Invariant<HdfsNode> for Linearizability {
     }
 
     fn meanings(&self) -> Vec<Meaning> {
-        vec![Meaning::InconsistentHistory]
+        self.history.violation_meanings()
     }
 
     fn is_undecided(&self) -> bool {

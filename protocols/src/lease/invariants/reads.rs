@@ -128,7 +128,7 @@ impl Invariant<LeaseNode> for Linearizable {
     }
 
     fn meanings(&self) -> Vec<Meaning> {
-        vec![Meaning::InconsistentHistory]
+        self.check.violation_meanings()
     }
 
     fn exercised(&self) -> u64 {

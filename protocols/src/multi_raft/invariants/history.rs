@@ -39,7 +39,7 @@ impl Invariant<MultiRaftNode> for StoreHistory {
     }
 
     fn meanings(&self) -> Vec<Meaning> {
-        vec![Meaning::InconsistentHistory]
+        self.0.violation_meanings()
     }
 
     fn exercised(&self) -> u64 {

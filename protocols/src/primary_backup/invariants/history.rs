@@ -94,7 +94,7 @@ impl Invariant<BackupNode> for Linearizable {
     }
 
     fn meanings(&self) -> Vec<Meaning> {
-        vec![Meaning::InconsistentHistory]
+        self.check.violation_meanings()
     }
 
     fn exercised(&self) -> u64 {

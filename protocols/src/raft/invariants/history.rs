@@ -156,7 +156,7 @@ impl Invariant<RaftNode> for LinearizableLog {
     }
 
     fn meanings(&self) -> Vec<Meaning> {
-        vec![Meaning::InconsistentHistory]
+        self.check.violation_meanings()
     }
 
     fn exercised(&self) -> u64 {

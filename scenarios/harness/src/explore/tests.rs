@@ -134,7 +134,7 @@ fn a_scenario_with_placed_faults_is_refused() {
 
 #[test]
 fn runs_in_which_an_invariant_is_suspended_are_counted() {
-    let recover = r#"steps=[{"at":"1ms","do":{"recover":{"node":"n1","within":"2s"}}}]"#;
+    let recover = r#"steps=[{"at":"1ms","may_miss":true,"do":{"recover":{"nodes":"all nodes","within":"2s"}}}]"#;
     let scenario = scenario("quorum", 2).with_sets(&[recover, "duration=2100ms"]).unwrap();
     let explored = search(&scenario, 1).run(&Workers::new(Some(1)), &|_| ()).unwrap();
     let suspended = explored.total.suspended["requests-answered"];
