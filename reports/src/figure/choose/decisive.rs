@@ -2,7 +2,7 @@
 //!
 //! Any that has no room is reported.
 
-use sim_engine::{EventKind, NodeId, TraceEvent};
+use sim_engine::{Action, DropCause, EventId, EventKind, Instant, NodeId, TraceEvent};
 
 use super::fold::Chosen;
 use super::pick::is_open;
@@ -12,9 +12,26 @@ use crate::story::{Op, Scene, Story, Window, words};
 /// The indices of the decisive messages.
 pub(super) fn messages(scene: &Scene<'_>) -> Vec<usize> {
     if !scene.lesson.is_declared() {
-        return Vec::new();
+        return intercepted(scene);
     }
     (0..scene.messages.len()).filter(|i| scene.lesson.has_message(scene.messages[*i].id)).collect()
+}
+
+/// The indices of the messages in the figure that a step loses or holds back as they arrive.
+fn intercepted(scene: &Scene<'_>) -> Vec<usize> {
+    let marks: Vec<Instant> = scene.steps_with(&Action::Mark).map(|step| step.at).collect();
+    let message = |event: &TraceEvent| match event.what {
+        EventKind::Held { message, .. }
+        | EventKind::Dropped { message, why: DropCause::Directed, .. } => Some(message),
+        _ => None,
+    };
+    let at_marks = scene.events().filter(|event| marks.binary_search(&event.at).is_ok());
+    let ids: Vec<EventId> = at_marks.filter_map(message).collect();
+    let window = Window::of(scene);
+    let is_shown = |i: &usize| {
+        ids.contains(&scene.messages[*i].id) && moments_of(scene, *i).all(|at| window.holds(at))
+    };
+    (0..scene.messages.len()).filter(is_shown).collect()
 }
 
 /// The indices of the operations whose end is decisive, or one of whose messages is.

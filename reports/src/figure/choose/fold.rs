@@ -230,12 +230,10 @@ impl<'s, 'a> Ranking<'s, 'a> {
                 .find(|round| step.sign.is_none() && self.moments(round).any(|at| at == step.at))
         });
         let causes = if self.scene.failure.is_some() { usize::MAX } else { 1 };
-        let rounds = self.chain.chunks(1).take(causes).chain(rounds);
+        let losses = self.rounds.iter().filter(|it| it.is_told_loss).map(|it| &it.messages[..]);
+        let rounds = self.chain.chunks(1).take(causes).chain(rounds).chain(losses);
         let is_outside = |at| lens.is_none_or(|lens| !lens.holds(at));
         let rounds = rounds.filter(|round| self.moments(round).all(is_outside));
-        let losses = self.rounds.iter().filter(|it| it.is_told_loss).map(|it| &it.messages[..]);
-        // A message that is held back can arrive in the lens.
-        let rounds = rounds.chain(losses.filter(|round| self.moments(round).any(is_outside)));
         // The lens of a failure detection has no arrows of its own.
         let is_enlarged = |i: &usize| has_arrows && !moments_of(self.scene, *i).any(is_outside);
         let decisive = self.decisive.iter().copied().filter(|i| !is_enlarged(i)).collect();

@@ -3,8 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use sim_engine::{
-    Action, Direct, DropCause, Ending, EventId, EventKind, FilterAction, Instant, NodeId,
-    RoleClass, TraceEvent,
+    Action, Direct, DropCause, Ending, EventId, EventKind, FilterAction, Instant, NodeId, RoleClass,
 };
 
 use super::fold::{Chosen, SCORE_MIN};
@@ -196,7 +195,6 @@ pub(super) fn score(scene: &Scene<'_>, story: &Story, chosen: &Chosen, rounds: &
     if chosen.detail == Detail::Full || !lesson::is_crowded(scene) {
         show_a_loss(scene, story, rounds);
     }
-    show_intercepted(scene, rounds);
 }
 
 /// True if the next step is one of a receiver and is about these messages.
@@ -235,24 +233,6 @@ fn show_a_loss(scene: &Scene<'_>, story: &Story, rounds: &mut [Round]) {
         let is_told = story.steps.iter().any(|it| it.at == fault && it.fault != Some(Sign::Crash));
         rounds[i].is_told_loss = is_told;
         rounds[i].score = score.max(if is_told { 2 * SCORE_MIN } else { SCORE_MIN });
-    }
-}
-
-/// A message that a step loses or holds back as it arrives is always drawn.
-fn show_intercepted(scene: &Scene<'_>, rounds: &mut [Round]) {
-    let marks: BTreeSet<Instant> = scene.steps_with(&Action::Mark).map(|step| step.at).into_set();
-    let message = |event: &TraceEvent| match event.what {
-        EventKind::Held { message, .. }
-        | EventKind::Dropped { message, why: DropCause::Directed, .. } => Some(message),
-        _ => None,
-    };
-    let at_marks = scene.events().filter(|event| marks.contains(&event.at));
-    let intercepted: BTreeSet<EventId> = at_marks.filter_map(message).into_set();
-    for round in rounds {
-        if round.messages.iter().any(|index| intercepted.contains(&scene.messages[*index].id)) {
-            round.is_told_loss = true;
-            round.score = round.score.max(4 * SCORE_MIN);
-        }
     }
 }
 
