@@ -134,8 +134,9 @@ fn a_scenario_with_placed_faults_is_refused() {
 
 #[test]
 fn runs_in_which_an_invariant_is_suspended_are_counted() {
-    let recover = r#"steps=[{"at":"1ms","may_miss":true,"do":{"recover":{"nodes":"all nodes","within":"2s"}}}]"#;
-    let scenario = scenario("quorum", 2).with_sets(&[recover, "duration=2100ms"]).unwrap();
+    let recover = json!({"recover": {"nodes": "all nodes", "within": "2s"}});
+    let steps = format!("steps={}", json!([{"at": "1ms", "may_miss": true, "do": recover}]));
+    let scenario = scenario("quorum", 2).with_sets(&[steps.as_str(), "duration=2100ms"]).unwrap();
     let explored = search(&scenario, 1).run(&Workers::new(Some(1)), &|_| ()).unwrap();
     let suspended = explored.total.suspended["requests-answered"];
     assert!((1..explored.total.runs).contains(&suspended), "{suspended}");
