@@ -88,6 +88,13 @@ fn a_failure_has_its_schedule_its_figure_and_its_command() {
 }
 
 #[test]
+fn a_failure_that_cannot_be_written_still_has_its_command() {
+    let below_a_file = concat!(env!("CARGO_MANIFEST_DIR"), "/Cargo.toml/failures");
+    let text = cluster().mutant("no-sync").out(below_a_file).run().unwrap_err().to_string();
+    assert!(text.contains("no failure file") && text.contains("` repeats the run"), "{text}");
+}
+
+#[test]
 fn a_panic_is_a_finding_with_its_seed_and_its_place() {
     let cluster = cluster().mutant("panics").seeds(7..8);
     let text = report(&cluster, cluster.run());

@@ -114,7 +114,12 @@ impl Test {
                     results.sentences.extend(unmet);
                     continue;
                 }
-                results.add_failure(guarded(|| self.minimize(&sweep, violated, &workers)));
+                let command =
+                    if self.is_of_code { test_command() } else { violated.command.clone() };
+                let saved = guarded(|| self.minimize(&sweep, violated, &command, &workers));
+                let with_command =
+                    |problem| Problem::new(format!("{problem}; `{command}` repeats the run"));
+                results.add_failure(saved.map_err(with_command));
             }
         }
         results.verdict()
@@ -163,11 +168,12 @@ impl Test {
         &self,
         sweep: &Sweep<'_>,
         violated: &Violated,
+        command: &str,
         workers: &Workers,
     ) -> Result<Saved, Problem> {
         let seed = violated.first_seed;
         let (scenario, prepared) = sweep.of_seed(seed)?;
-        let command = if self.is_of_code { test_command() } else { violated.command.clone() };
+        let command = command.to_owned();
         let failure = Failure::of(&scenario, &prepared, seed, &violated.invariant, command)?;
         let small = guarded(|| shrink(&failure, workers));
         self.save(&small.map_or(failure, |small| small.failure))
