@@ -1,0 +1,98 @@
+//! Completes a deployment with the defaults of the real systems, and notes where the models differ.
+
+use super::deployment::{Deployment, Kind, Role, System, Version};
+
+type Defaults = &'static [(&'static str, &'static str)];
+
+// Each list has the options whose default differs in the model, and those that an audit reads.
+const SERVER: Defaults = &[
+    ("appendonly", "no"),
+    ("client-output-buffer-limit", "replica 256mb 64mb 60"),
+    ("min-replicas-max-lag", "10"),
+    ("min-replicas-to-write", "0"),
+    ("repl-diskless-sync-delay", "5"),
+    ("save", "3600 1 300 100 60 10000"),
+];
+const CLUSTER: Defaults = &[("cluster-node-timeout", "15000")];
+const BEFORE_REDIS_7: Defaults = &[("repl-diskless-sync", "no")];
+const SENTINEL: Defaults = &[("down-after-milliseconds", "30000"), ("failover-timeout", "180000")];
+/// The limits have no default in ZooKeeper: these are those of `zoo_sample.cfg`.
+const ZOOKEEPER: Defaults = &[("initLimit", "10"), ("syncLimit", "5"), ("tickTime", "3000")];
+const ETCD: Defaults = &[("election-timeout", "1000"), ("heartbeat-interval", "100")];
+const SINCE_ETCD_3_5: Defaults = &[("pre-vote", "true")];
+
+pub(super) fn complete(deployment: &mut Deployment) {
+    for system in &mut deployment.systems {
+        add_defaults(system);
+        if system.kind.is_ensemble() {
+            deployment.assumed.extend(unify(system));
+        }
+    }
+}
+
+pub(super) fn add_defaults(system: &mut System) {
+    let number = system.version.as_ref().map_or(&[][..], |version| &version.number);
+    let is_before = |release: &[u32]| !number.is_empty() && number < release;
+    for process in &mut system.processes {
+        let lists = match system.kind {
+            Kind::ZooKeeper => vec![ZOOKEEPER],
+            Kind::Etcd if is_before(&[3, 5]) => vec![ETCD],
+            Kind::Etcd => vec![ETCD, SINCE_ETCD_3_5],
+            _ if process.role == Role::Sentinel => vec![SENTINEL],
+            kind => {
+                let mut lists = vec![SERVER];
+                lists.extend((kind == Kind::Cluster).then_some(CLUSTER));
+                lists.extend(is_before(&[7]).then_some(BEFORE_REDIS_7));
+                lists
+            }
+        };
+        for (option, value) in lists.concat() {
+            process.settings.entry(option).or_insert_with(|| value.to_owned());
+        }
+        // The model has no renamed commands, and no other priority would help.
+        if process.rejects_promotion {
+            process.settings.insert("replica-priority", "0".to_owned());
+        }
+    }
+}
+
+/// The model of an ensemble has one configuration: that of the member that waits longest.
+fn unify(system: &mut System) -> Option<String> {
+    let slowest = system
+        .processes
+        .iter()
+        .max_by_key(|process| {
+            let factors = ["tickTime", "syncLimit", "election-timeout"].into_iter();
+            factors.filter_map(|option| process.number(option)).fold(1, u64::saturating_mul)
+        })?
+        .clone();
+    let mut differs = false;
+    for process in &mut system.processes {
+        let own = std::mem::replace(&mut process.settings, slowest.settings.clone());
+        differs |= own.iter().any(|(option, value)| {
+            slowest.settings.get(option).is_some_and(|other| other != value)
+        });
+    }
+    differs.then(|| {
+        format!("The settings of the members differ; all have those of {}.", slowest.address)
+    })
+}
+
+/// A sentence, unless the version is that of the model.
+pub(super) fn version_note(system: &System) -> Option<String> {
+    let (model, [major, minor]) = match system.kind {
+        Kind::ZooKeeper => ("ZooKeeper", [3, 8]),
+        Kind::Etcd => ("etcd", [3, 4]),
+        Kind::Replication | Kind::Sentinel | Kind::Cluster => ("Redis", [7, 0]),
+    };
+    let follows = format!("the model follows {model} {major}.{minor}");
+    let Some(Version { product, number }) = &system.version else {
+        return Some(format!("The files show no version; {follows}."));
+    };
+    if *product == model && number.starts_with(&[major, minor]) {
+        return None;
+    }
+    let number: Vec<String> = number.iter().map(u32::to_string).collect();
+    let version = format!("{product} {}", number.join("."));
+    Some(format!("The servers run {}; {follows}.", version.trim_end()))
+}

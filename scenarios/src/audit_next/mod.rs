@@ -1,0 +1,307 @@
+//! `partitura audit`: what each failure does to a deployment, from its configuration files.
+//!
+//! ```text
+//! files ──read──> Deployment ──failure──> Case ──scenario, study──> Finding ──> advice, output
+//! ```
+
+mod advice;
+mod case;
+mod change;
+mod defaults;
+mod deployment;
+mod effect;
+mod failure;
+pub(crate) mod output;
+mod read;
+mod scenario;
+mod study;
+mod times;
+mod why;
+mod words;
+
+use std::cmp::Reverse;
+use std::collections::BTreeSet;
+
+use indicatif::ProgressBar;
+use partitura::Problem;
+use partitura::document::suggest;
+use partitura::sweep::Workers;
+
+use advice::Advice;
+use case::Case;
+use change::Change;
+use deployment::{Address, Deployment, Kind, Process, Role, System};
+use effect::{Summary, Writes};
+use failure::{Failure, Fault, Zones};
+pub(crate) use study::Seeds;
+use study::{Studies, Study};
+use why::Reasons;
+
+/// The most results, each for one failure and one group.
+const ROWS_MAX: usize = 200_000;
+/// The most processes of one system.
+const PROCESSES_MAX: usize = 250;
+
+/// What to audit, as the command line states it.
+#[derive(Debug)]
+pub(crate) struct Request<'a> {
+    pub(crate) paths: &'a [String],
+    pub(crate) zones: &'a [String],
+    pub(crate) sets: &'a [String],
+    pub(crate) has_pairs: bool,
+    pub(crate) seeds: Option<Seeds>,
+}
+
+#[derive(Debug)]
+pub(crate) struct Audit {
+    deployment: Deployment,
+    zones: Zones,
+    changes: Vec<Change>,
+    /// The worst first.
+    findings: Vec<Finding>,
+    studies: Vec<Study>,
+    /// The groups that take no writes even without a failure.
+    already_stopped: Vec<String>,
+    advice: Vec<Advice>,
+}
+
+/// What one failure does to one system.
+#[derive(Debug)]
+struct Finding {
+    /// The positions of its system and of its study.
+    system: usize,
+    study: usize,
+    failure: Failure,
+    /// The name of its files.
+    name: String,
+    /// The worst first.
+    rows: Vec<Row>,
+}
+
+#[derive(Debug)]
+struct Row {
+    group: String,
+    /// Whether the master of the group fails.
+    is_direct: bool,
+    summary: Summary,
+    lasts_as_long_as_fault: bool,
+    loses_all_of_cut: bool,
+    why: Vec<String>,
+}
+
+impl Audit {
+    pub(crate) fn run(
+        request: &Request<'_>,
+        workers: Workers,
+        progress: &ProgressBar,
+    ) -> Result<Self, Problem> {
+        let changes = request.sets.iter().map(|text| Change::parse(text));
+        let changes: Vec<Change> = changes.collect::<Result<_, _>>()?;
+        let mut deployment = read::read(request.paths)?;
+        defaults::complete(&mut deployment);
+        changes.iter().try_for_each(|change| change.apply(&mut deployment.systems))?;
+        let is_moved = |process: &Address| changes.iter().any(|change| change.moves(process));
+        deployment.conditions.retain(|condition| !is_moved(&condition.sentinel));
+        let systems = &deployment.systems;
+        systems.iter().try_for_each(check)?;
+        let zones = zones(request.zones, systems)?;
+        let failures = failures(systems, &zones, request.has_pairs)?;
+        progress.set_length(failures.len().try_into().unwrap_or(u64::MAX));
+
+        let mut studies = Studies::new(workers);
+        let mut reasons = Vec::new();
+        let mut names = BTreeSet::new();
+        let mut findings = Vec::new();
+        for (system, failure) in failures {
+            let case = Case::new(&systems[system], &failure);
+            let study = studies.of(&case, request.seeds.unwrap_or(Seeds::usual(case.system)))?;
+            if study == reasons.len() {
+                reasons.push(Reasons::of(&case, &studies.all[study])?);
+            }
+            let rows = rows(&case, &studies.all[study], &reasons[study]);
+            let name = unused_name(&case, &mut names);
+            findings.push(Finding { system, study, failure, name, rows });
+            progress.inc(1);
+        }
+        findings.sort_by_key(Finding::rank);
+        let already_stopped = already_stopped(&findings, systems, &mut studies)?;
+        progress.set_message("trying remedies");
+        let advice = advice::for_findings(&findings, systems, &zones, &mut studies)?;
+        studies.all.truncate(reasons.len());
+        Ok(Self {
+            deployment,
+            zones,
+            changes,
+            findings,
+            studies: studies.all,
+            already_stopped,
+            advice,
+        })
+    }
+
+    fn case<'a>(&'a self, finding: &'a Finding) -> Case<'a> {
+        Case::new(&self.deployment.systems[finding.system], &finding.failure)
+    }
+}
+
+impl Finding {
+    fn worst(&self) -> &Summary {
+        &self.rows[0].summary
+    }
+
+    /// Of equal results, that of the more likely failure comes first.
+    fn rank(&self) -> impl Ord + use<> {
+        (Reverse(self.worst().severity()), self.failure.order().map(Reverse), self.study)
+    }
+}
+
+impl Row {
+    fn writes_text(&self) -> String {
+        if self.lasts_as_long_as_fault {
+            "stop until it ends".to_owned()
+        } else {
+            words::writes(&self.summary)
+        }
+    }
+
+    fn loss_text(&self) -> String {
+        if self.loses_all_of_cut {
+            "all of the cut".to_owned()
+        } else {
+            words::loss(self.summary.loss)
+        }
+    }
+}
+
+/// Runs a system without a failure, if every lost host seems to stop it.
+fn already_stopped(
+    findings: &[Finding],
+    systems: &[System],
+    studies: &mut Studies,
+) -> Result<Vec<String>, Problem> {
+    let failure = Failure::none();
+    let mut all = Vec::new();
+    for (position, system) in systems.iter().enumerate() {
+        let own = findings.iter().filter(|finding| finding.system == position);
+        let mut of_hosts = own.filter(|finding| finding.failure.is_one_host_down());
+        if of_hosts.any(|finding| finding.worst().writes != Writes::Stop) {
+            continue;
+        }
+        let case = Case::new(system, &failure);
+        let study = studies.of(&case, Seeds { least: 3, most: 3 })?;
+        let summaries = &studies.all[study].summaries;
+        let stopped =
+            case.groups.iter().filter(|group| summaries[group.probe].writes == Writes::Stop);
+        let names: Vec<String> = stopped.map(|group| group.name.clone()).collect();
+        if names.len() > 1 && names.len() == case.groups.len() {
+            all.push(words::all_shards(names.len()));
+        } else {
+            all.extend(names);
+        }
+    }
+    Ok(all)
+}
+
+fn check(system: &System) -> Result<(), Problem> {
+    let name = &system.name;
+    let takes_writes = |process: &Process| match system.kind {
+        Kind::Cluster => !process.slots().is_empty(),
+        _ => matches!(process.role, Role::Master { .. } | Role::Voter),
+    };
+    if !system.processes.iter().any(takes_writes) {
+        let hint = "a cluster needs a master with slots, and an ensemble a voter".to_owned();
+        return Err(Problem::new(format!("no process of `{name}` takes writes")).hint(hint));
+    }
+    let count = system.processes.len();
+    if count > PROCESSES_MAX {
+        return Err(Problem::new(format!(
+            "`{name}` has {count} processes; the limit is {PROCESSES_MAX}"
+        )));
+    }
+    times::check(system)
+}
+
+/// Parses each `NAME=HOST,...`.
+fn zones(texts: &[String], systems: &[System]) -> Result<Zones, Problem> {
+    let known = failure::hosts(systems);
+    let mut zones = Zones::new();
+    for text in texts {
+        let is_name = |(name, _): &(&str, _)| !name.is_empty() && !name.contains(char::is_control);
+        let (name, hosts) = text
+            .split_once('=')
+            .filter(is_name)
+            .ok_or_else(|| Problem::new("`--zone` must have the form NAME=HOST,..."))?;
+        for text in hosts.split(',').map(str::trim) {
+            let host = read::valid_host(text)
+                .filter(|host| known.contains(host.as_str()))
+                .ok_or_else(|| {
+                    Problem::new(format!("`--zone {name}`: no process runs on `{text}`"))
+                        .hint(suggest(text, known.iter().copied()))
+                })?;
+            zones.entry(name.to_owned()).or_default().insert(host);
+        }
+    }
+    Ok(zones)
+}
+
+/// Each failure with the position of the system on which it is tried.
+fn failures(
+    systems: &[System],
+    zones: &Zones,
+    has_pairs: bool,
+) -> Result<Vec<(usize, Failure)>, Problem> {
+    let mut all = Vec::new();
+    let mut rows = 0;
+    for (position, system) in systems.iter().enumerate() {
+        let mut own = failure::of_machines(Fault::Down, systems, zones);
+        own.extend(failure::of_machines(Fault::Cut, systems, zones));
+        own.extend(failure::of_processes(system));
+        if has_pairs {
+            own.extend(failure::pairs(system));
+        }
+        rows += own.len() * Case::new(system, &own[0]).groups.len();
+        if rows > ROWS_MAX {
+            let hint = if has_pairs {
+                "leave out `--failures 2`"
+            } else {
+                "audit fewer systems at a time"
+            };
+            return Err(Problem::new(format!("an audit has at most {ROWS_MAX} results"))
+                .hint(hint.to_owned()));
+        }
+        all.extend(own.into_iter().map(|failure| (position, failure)));
+    }
+    Ok(all)
+}
+
+fn rows(case: &Case<'_>, study: &Study, reasons: &Reasons) -> Vec<Row> {
+    let whys: Vec<_> =
+        (0..case.probes.len()).map(|probe| reasons.lines(case, study, probe)).collect();
+    let rows = case.groups.iter().map(|group| Row {
+        group: group.name.clone(),
+        is_direct: case.nodes[case.probes[group.probe].leader].fails != [false; 2],
+        summary: study.summaries[group.probe],
+        lasts_as_long_as_fault: study.lasts_as_long_as_fault(case.failure.fault, group.probe),
+        loses_all_of_cut: study.loses_all_of_cut(case.failure.fault, group.probe),
+        why: whys[group.probe].clone(),
+    });
+    let mut rows: Vec<Row> = rows.collect();
+    rows.sort_by_key(|row| {
+        let (stops, loss, outage) = row.summary.severity();
+        Reverse((stops, loss, row.summary.writes, row.is_direct, outage))
+    });
+    rows
+}
+
+/// `orders-host-down-10.0.3.31`.
+fn unused_name(case: &Case<'_>, used: &mut BTreeSet<String>) -> String {
+    let text = format!("{}-{}-{}", case.system.name, case.failure.kind(), case.failure.targets());
+    let plain =
+        |c: char| if c.is_ascii_alphanumeric() || c == '.' { c.to_ascii_lowercase() } else { '-' };
+    let mut name: String = text.chars().take(120).map(plain).collect();
+    if used.contains(&name) {
+        name = format!("{name}_{}", used.len());
+    }
+    used.insert(name.clone());
+    name
+}

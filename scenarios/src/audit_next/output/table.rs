@@ -1,0 +1,69 @@
+//! The table for people: equivalent failures are one entry, and similar shards one line.
+
+use crate::audit::effect::Loss;
+use crate::audit::{Audit, Finding, Row, words};
+
+pub(super) const HEAD: [&str; 4] = ["failure", "group", "writes", "lost"];
+/// A longer list of slots is cut.
+const GROUP_MAX: usize = 32;
+
+pub(super) struct Entry<'a> {
+    pub(super) finding: &'a Finding,
+    /// The targets of the equivalent failures.
+    alike: Vec<String>,
+}
+
+/// The failures with an effect, the worst first.
+pub(super) fn entries(audit: &Audit) -> Vec<Entry<'_>> {
+    let harmful = audit.findings.iter().filter(|finding| !finding.worst().is_harmless());
+    let harmful: Vec<&Finding> = harmful.collect();
+    let classes =
+        harmful.chunk_by(|one, next| (one.study, one.system) == (next.study, next.system));
+    classes
+        .map(|class| Entry {
+            finding: class[0],
+            alike: class[1..]
+                .iter()
+                .map(|other| other.failure.targets().replace(',', "+"))
+                .collect(),
+        })
+        .collect()
+}
+
+/// The sentence on the failures that the table leaves out.
+pub(super) fn rest(audit: &Audit) -> Option<String> {
+    let harmless = audit.findings.iter().filter(|finding| finding.worst().is_harmless()).count();
+    (harmless > 0)
+        .then(|| format!("Writes are unaffected by {}.", super::counted(harmless, "other failure")))
+}
+
+impl Entry<'_> {
+    /// The cells below [`HEAD`]. Of several shards, a line has the worst.
+    pub(super) fn lines(&self) -> Vec<[String; 4]> {
+        let class = |row: &Row| {
+            let is_lossless = row.summary.loss == Loss::None;
+            (row.summary.writes, row.lasts_as_long_as_fault, is_lossless, row.is_direct)
+        };
+        let mut failure = self.finding.failure.to_string();
+        let line = |rows: &[Row]| {
+            let group = match rows {
+                [row] if row.group.chars().count() > GROUP_MAX => {
+                    row.group.chars().take(GROUP_MAX).chain(['…']).collect()
+                }
+                [row] => row.group.clone(),
+                _ if failure.is_empty() => format!("{} other shards", rows.len()),
+                _ => format!("{} shards", rows.len()),
+            };
+            [std::mem::take(&mut failure), group, rows[0].writes_text(), rows[0].loss_text()]
+        };
+        self.finding.rows.chunk_by(|one, next| class(one) == class(next)).map(line).collect()
+    }
+
+    pub(super) fn remarks(&self) -> Vec<String> {
+        let mut remarks = self.finding.rows[0].why.clone();
+        if !self.alike.is_empty() {
+            remarks.push(format!("likewise {}", words::some_of(&self.alike, 4)));
+        }
+        remarks
+    }
+}

@@ -1,0 +1,93 @@
+//! The product and its version, from logs and the output of status commands.
+
+use super::files::Input;
+use super::line::{is_among, is_hex, lines};
+use super::paths::closeness;
+use crate::audit::deployment::{Kind, Version};
+
+/// The text before a version number, in lower case, and the product.
+const MARKERS: &[(&str, &str)] = &[
+    ("valkey version=", "Valkey"),
+    ("valkey_version:", "Valkey"),
+    ("redis version=", "Redis"),
+    ("started, redis version ", "Redis"),
+    ("redis_version:", "Redis"),
+    ("zookeeper version: ", "ZooKeeper"),
+    ("environment:zookeeper.version=", "ZooKeeper"),
+    ("etcd version: ", "etcd"),
+    ("\"etcd-version\":\"", "etcd"),
+    ("\"etcdserver\":\"", "etcd"),
+];
+
+const VALKEY_DIRECTIVES: &str =
+    "primaryauth primaryuser dual-channel-replication-enabled extended-redis-compatibility";
+
+/// The versions in the input, each with the path of its file.
+pub(super) struct Versions<'a>(Vec<(&'a str, Version)>);
+
+impl<'a> Versions<'a> {
+    pub(super) fn of(inputs: &'a [Input]) -> Self {
+        let mut versions = Vec::new();
+        for input in inputs {
+            let content = lines(&input.path, &input.text).filter(|line| line.has_content());
+            versions.extend(content.filter_map(|line| Some((line.path, of_line(line.text)?))));
+        }
+        Self(versions)
+    }
+
+    pub(super) fn paths(&self) -> Vec<&'a str> {
+        self.0.iter().map(|(path, _)| *path).collect()
+    }
+
+    /// The version in the file nearest to `path`. In a log, the last start counts.
+    pub(super) fn nearest(&self, kind: Kind, path: &str) -> Option<Version> {
+        let products = match kind {
+            Kind::Replication | Kind::Sentinel | Kind::Cluster => "Redis Valkey",
+            Kind::ZooKeeper => "ZooKeeper",
+            Kind::Etcd => "etcd",
+        };
+        // Valkey also reports a `redis_version`.
+        let (_, nearest) =
+            self.0.iter().filter(|(_, version)| is_among(version.product, products)).max_by_key(
+                |(file, version)| (closeness(file, path), version.product == "Valkey"),
+            )?;
+        self.0
+            .iter()
+            .filter(|(_, version)| version.product == nearest.product)
+            .max_by_key(|(file, version)| (!version.number.is_empty(), closeness(file, path)))
+            .map(|(_, version)| version.clone())
+    }
+}
+
+pub(super) fn of_line(text: &str) -> Option<Version> {
+    let text = text.to_ascii_lowercase();
+    let marked = MARKERS.iter().find_map(|&(marker, product)| {
+        Some(Version { product, number: number(text.split_once(marker)?.1)? })
+    });
+    if marked.is_some() {
+        return marked;
+    }
+    if let Some(number) = of_endpoint_status(&text) {
+        return Some(Version { product: "etcd", number });
+    }
+    let directive = text.split('"').nth(1).filter(|_| text.starts_with(char::is_numeric));
+    let directive = directive.or_else(|| text.split_whitespace().next())?;
+    is_among(directive, VALKEY_DIRECTIVES)
+        .then(|| Version { product: "Valkey", number: Vec::new() })
+}
+
+fn of_endpoint_status(text: &str) -> Option<Vec<u32>> {
+    if text.starts_with("[{\"endpoint\"") {
+        return number(text.split_once("\"version\":\"")?.1);
+    }
+    let mut cells = text.trim_start_matches('|').split(['|', ',']).map(str::trim);
+    let endpoint = cells.next()?;
+    let id = cells.next()?;
+    if endpoint.contains(':') && is_hex(id) { number(cells.next()?) } else { None }
+}
+
+fn number(text: &str) -> Option<Vec<u32>> {
+    let dotted = text.split(|letter: char| letter != '.' && !letter.is_ascii_digit()).next()?;
+    let parts: Vec<u32> = dotted.split('.').map_while(|part| part.parse().ok()).collect();
+    (parts.len() == 3).then_some(parts)
+}

@@ -1,0 +1,231 @@
+//! The reasons of outages and losses, from the recording of a typical run.
+
+use std::collections::BTreeMap;
+
+use partitura::Problem;
+use reports::Report;
+use reports::formats::{OutageReason, outage_reasons};
+use sim_engine::Instant;
+
+use super::case::{Case, Node};
+use super::deployment::{Kind, Role};
+use super::effect::{Effect, Loss, Writes};
+use super::failure::{Fault, Order};
+use super::scenario;
+use super::study::Study;
+use super::words::{seconds, some_of};
+
+/// A part is left out if the longest one is this many times as long.
+const RATIO_MAX: u64 = 10;
+const PARTS_MAX: usize = 4;
+/// A shorter part would read `0.0 s`.
+const MILLIS_MIN: u64 = 50;
+/// The settings of the simulated clients, which no deployment has.
+const OWN_SETTINGS: &str = "client_";
+
+/// The reasons for each probe of a study, with the names of the case that was recorded.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Reasons {
+    outages: Vec<Vec<OutageReason>>,
+    names: Vec<String>,
+    /// The position of the master of each slot that begins a range.
+    masters: BTreeMap<String, usize>,
+}
+
+pub(super) fn recorded(case: &Case<'_>, study: &Study, command: String) -> Result<Report, Problem> {
+    let typical = &study.typical;
+    let prepared = scenario::prepared(&scenario::file(case, typical.seed, typical.schedule))?;
+    Ok(partitura::run::abridged(&prepared, typical.seed, command))
+}
+
+impl Reasons {
+    pub(super) fn of(case: &Case<'_>, study: &Study) -> Result<Self, Problem> {
+        if study.summaries.iter().all(|summary| summary.writes == Writes::Unaffected) {
+            return Ok(Self::default());
+        }
+        let report = recorded(case, study, String::new())?;
+        let mut outages =
+            outage_reasons(&report, Instant::ZERO + study.typical.schedule.last_fault);
+        let writers = scenario::writers(case).into_iter().take(case.probes.len());
+        let first_slots = |(position, node): (usize, &Node<'_>)| -> Vec<_> {
+            node.process.slots().iter().map(|range| (range.start().to_string(), position)).collect()
+        };
+        Ok(Self {
+            outages: writers
+                .map(|writer| outages.remove(&writer.name).unwrap_or_default())
+                .map(|parts| main_parts(with_distinct_lacks(parts, case)))
+                .collect(),
+            names: case.nodes.iter().map(|node| node.name.clone()).collect(),
+            masters: case.nodes.iter().enumerate().flat_map(first_slots).collect(),
+        })
+    }
+
+    /// The lines for one probe of a case with the same shape.
+    pub(super) fn lines(&self, case: &Case<'_>, study: &Study, probe: usize) -> Vec<String> {
+        let summary = study.summaries[probe];
+        let parts = self.outages.get(probe).filter(|_| summary.writes != Writes::Unaffected);
+        let line = |part: &OutageReason| {
+            let clause = self.renamed(&part.clause, case);
+            let setting = part.setting.as_ref().filter(|text| !text.starts_with(OWN_SETTINGS));
+            let setting = setting.map(|setting| format!(" ({setting})")).unwrap_or_default();
+            // The length of what does not end is that of the run.
+            if summary.writes == Writes::Stop && !part.is_wait {
+                return Some(format!("{clause}{setting}"));
+            }
+            let millis = part.length.as_millis();
+            (millis >= MILLIS_MIN).then(|| format!("{}: {clause}{setting}", seconds(millis)))
+        };
+        let mut lines: Vec<String> = parts.into_iter().flatten().filter_map(line).collect();
+        if summary.writes == Writes::Stop || study.lasts_as_long_as_fault(case.failure.fault, probe)
+        {
+            let recorded = lines.join("; ");
+            lines.extend(obstacles(case, probe, &recorded));
+        }
+        let Effect { outages, without_writes, .. } = study.typical.effects[probe];
+        if outages > 1 && summary.writes == Writes::Resume {
+            lines.push(format!(
+                "{outages} outages last {} in all",
+                seconds(without_writes.as_millis())
+            ));
+        }
+        if summary.seeds < study.seeds {
+            let verb = if summary.writes == Writes::Stop { "stop" } else { "fail" };
+            lines.push(format!("writes {verb} in {} of {} seeds", summary.seeds, study.seeds));
+        }
+        lines.extend(of_loss(case, study, probe));
+        lines
+    }
+
+    /// Replaces the names and slots of the recorded case by the addresses and slots of this one.
+    fn renamed(&self, clause: &str, case: &Case<'_>) -> String {
+        let mut previous = "";
+        let words = clause.split(' ').map(|text| {
+            let word = bare(text);
+            let is_slot = std::mem::replace(&mut previous, word) == "slot";
+            let own = if let Some(position) = self.names.iter().position(|name| name == word) {
+                case.nodes[position].process.address.to_string()
+            } else if let Some(master) = self.masters.get(word).filter(|_| is_slot) {
+                case.nodes[*master].process.slots()[0].start().to_string()
+            } else if word.trim_end_matches(char::is_numeric) == "app" {
+                "the client".to_owned()
+            } else if word.trim_end_matches(char::is_numeric) == "local" {
+                "a local client".to_owned()
+            } else {
+                word.to_owned()
+            };
+            own + &text[word.len()..]
+        });
+        words.collect::<Vec<_>>().join(" ")
+    }
+}
+
+/// A word of a clause without what follows it.
+fn bare(text: &str) -> &str {
+    text.trim_end_matches("'s").trim_end_matches([',', ':', ';'])
+}
+
+/// Joins what several nodes lack, and leaves out what nodes lack that the client cannot reach.
+fn with_distinct_lacks(parts: Vec<OutageReason>, case: &Case<'_>) -> Vec<OutageReason> {
+    let position = |word: &str| case.nodes.iter().position(|node| node.name == bare(word));
+    let lack = |clause: &str| -> String {
+        clause.split(' ').filter(|&word| position(word).is_none()).collect()
+    };
+    let mut kept: Vec<OutageReason> = Vec::new();
+    for part in parts {
+        let subject = part.clause.split(' ').next().and_then(position);
+        let is_cut_off = case.failure.fault == Fault::Cut
+            && subject.is_some_and(|subject| case.nodes[subject].fails[0]);
+        if part.is_blocked && is_cut_off {
+            continue;
+        }
+        let same = kept.iter().position(|earlier| {
+            earlier.is_blocked && part.is_blocked && lack(&earlier.clause) == lack(&part.clause)
+        });
+        match same {
+            Some(index) => kept[index].length = kept[index].length + part.length,
+            None => kept.push(part),
+        }
+    }
+    kept
+}
+
+/// What the processes that are left cannot do, unless the `recorded` reasons say so.
+fn obstacles(case: &Case<'_>, probe: usize, recorded: &str) -> Vec<String> {
+    let mut lines = Vec::new();
+    // In a sequence, the master at the last fault depends on the run.
+    let is_sequence = case.failure.order().is_some_and(|order| order != Order::Together);
+    if is_sequence || case.failure.fault == Fault::Restart {
+        return lines;
+    }
+    let leader = case.probes[probe].leader;
+    let master = &case.nodes[leader];
+    let is_left = |node: &&Node<'_>| !node.process.is_down && !node.fails[0];
+    let replicas = case.nodes.iter().filter(|node| node.master == Some(leader)).filter(is_left);
+    let replicas: Vec<_> = replicas.map(|node| node.process).collect();
+    if is_left(&master) {
+        let needed = master.process.number("min-replicas-to-write").unwrap_or(0);
+        let is_short = usize::try_from(needed).is_ok_and(|needed| replicas.len() < needed);
+        if is_short && !recorded.contains("min-replicas-to-write") {
+            let address = &master.process.address;
+            lines.push(format!(
+                "{address} has too few replicas to take writes (min-replicas-to-write {needed})"
+            ));
+        }
+    } else if case.system.kind == Kind::Sentinel {
+        let sentinels = case.nodes.iter().filter(|node| node.process.role == Role::Sentinel);
+        let all = sentinels.clone().count();
+        let left = sentinels.filter(is_left).count();
+        let majority = all / 2 + 1;
+        if left < majority && !recorded.contains("majority") {
+            lines.push(format!(
+                "a failover needs a majority of all Sentinels ({majority} of {all}), and has {left}"
+            ));
+        }
+        let is_barred =
+            replicas.iter().all(|replica| replica.number("replica-priority") == Some(0));
+        if is_barred && !replicas.is_empty() && !recorded.contains("replica-priority") {
+            let has_renamed = replicas.iter().any(|replica| replica.rejects_promotion);
+            let setting = if has_renamed { "rename-command" } else { "replica-priority 0" };
+            let names: Vec<_> =
+                replicas.iter().map(|replica| replica.address.to_string()).collect();
+            lines.push(format!("{} cannot be promoted ({setting})", some_of(&names, 3)));
+        }
+    }
+    lines
+}
+
+/// The longest parts, in their order.
+fn main_parts(mut parts: Vec<OutageReason>) -> Vec<OutageReason> {
+    let mut lengths: Vec<u64> = parts.iter().map(|part| part.length.as_millis()).collect();
+    lengths.sort_unstable_by(|one, other| other.cmp(one));
+    let least = lengths.get(PARTS_MAX - 1).copied().unwrap_or(0);
+    parts.retain(|part| {
+        part.is_blocked || part.length.as_millis() >= least.max(lengths[0] / RATIO_MAX)
+    });
+    parts
+}
+
+fn of_loss(case: &Case<'_>, study: &Study, probe: usize) -> Option<String> {
+    let master = &case.nodes[case.probes[probe].leader];
+    let address = &master.process.address;
+    let setting = |option: &str| match master.process.settings.get(option) {
+        Some(value) if !value.is_empty() => format!("{option} {value}"),
+        _ => format!("{option} \"\""),
+    };
+    Some(match (study.summaries[probe].loss, study.typical.schedule.lasts) {
+        (Loss::None, _) => return None,
+        (Loss::AllUnsaved, _) => format!(
+            "{address} returns as master with only what it has saved ({}, {})",
+            setting("appendonly"),
+            setting("save")
+        ),
+        (Loss::Of(_), Some(lasts)) if case.failure.fault == Fault::Cut && master.fails[0] => {
+            format!(
+                "in a cut of {}, {address} acknowledges writes that its successor lacks ({})",
+                seconds(lasts.as_millis()),
+                setting("min-replicas-to-write")
+            )
+        }
+        (Loss::Of(_), _) => "a master acknowledges writes before its successor has them".to_owned(),
+    })
+}
