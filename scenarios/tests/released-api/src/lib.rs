@@ -31,5 +31,9 @@ pub mod r2b9f94b {
     pub mod shipped;
 }
 
+pub mod e04fd88 {
+    pub mod cluster;
+}
+
 pub mod globs;
 pub mod renamed;

@@ -24,7 +24,8 @@ TESTDATA = CHECKOUT / "scenarios/tests/testdata"
 SCENARIOS = """split-brain raft-three-rooms raft-disk-lies raft-leadership-transfer raft-pause-and-lease
     raft-read-paths txn3-partition-diverges txn2-deadlock quorum-new-old-inversion
     zab-minority-proposal cap-two-node-choice rcl-moved-redirect kafka-idempotent-producer
-    es-refresh-visibility""".split()
+    es-refresh-visibility vrrp-failover-timing mvcc-write-skew qjm-deposed-stale-read
+    hbase-paused-regionserver registry-cp-partition""".split()
 FAILING = "raft-figure8-indirect-commit --mutant commit-old-term"
 SHRUNK = "txn3-partition-diverges"
 SWEPT = "raft-pause-and-lease"
@@ -61,6 +62,9 @@ OUTPUTS = [
     ("conform recording.json --seeds 2 --format json", None),
     ("verify raft-elect --seeds 1 --format json", None),
     ("bench raft-elect --seconds 1 --format json", None),
+    ("audit deployment --seeds 2 --no-files --format json", None),
+    ("audit deployment --seeds 2 --failures 2 --out audited", "audited/audit.json"),
+    ("explore explore.json --no-files --format json", None),
 ]
 
 # As in `it/releases/outputs.rs`: objects whose keys are data, with the number of levels of such keys.
@@ -201,7 +205,10 @@ def keys(value: object, path: str = "", levels: int = 0) -> Iterator[str]:
         yield f"{path}: {kinds.get(type(value), 'number')}"
 
 
-def record_outputs(scratch: Path) -> None:
+def record_outputs(commands: Mapping[str, object], scratch: Path) -> None:
+    if "audit" in commands:
+        shutil.copytree(CHECKOUT / "scenarios/examples/deployment", FOLDER / "deployment")
+        shutil.copy(CHECKOUT / "scenarios/examples/explore/commit.json", FOLDER / "explore.json")
     source = json.loads((FOLDER / "scenarios/split-brain.json").read_text())
     source["systems"] = [{**source["systems"][0], "name": name} for name in ("one", "two")]
     del source["variants"]
@@ -209,6 +216,8 @@ def record_outputs(scratch: Path) -> None:
     copy = shutil.copytree(FOLDER, scratch / "copy")
     outputs = []
     for command, file in OUTPUTS:
+        if command.split()[0] in ("audit", "explore") and "audit" not in commands:
+            continue
         text = run(command, folder=copy).stdout
         text = (copy / file).read_text() if file else text
         try:
@@ -241,6 +250,6 @@ with tempfile.TemporaryDirectory() as scratch:
     record_failures_and_summaries(Path(scratch))
     # The keys of JSON outputs are stable since format 2.
     if "upgrade" in commands:
-        record_outputs(Path(scratch))
+        record_outputs(commands, Path(scratch))
     if "untranslated" in commands:
         record_translation()
