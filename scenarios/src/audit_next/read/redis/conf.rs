@@ -77,8 +77,12 @@ pub(super) fn parse<'a>(section: &Section<'a>, notes: &mut Notes) -> Result<Sour
     // Since Redis 6.2, `monitor` can follow the other directives of its master.
     of_sentinel.sort_by_key(|directive| directive.name != "monitor");
     for directive in &of_sentinel {
-        options::note_unmodeled(Kind::Sentinel, &directive.name, &directive.value(), notes);
         read_sentinel(&mut source, directive)?;
+        // What a Compose file only implies has the place of `monitor`, and is not reported.
+        let place = (directive.at.path, directive.at.number);
+        if source.monitors.iter().all(|monitor| (monitor.at.path, monitor.at.number) != place) {
+            options::note_unmodeled(Kind::Sentinel, &directive.name, &directive.value(), notes);
+        }
     }
     // Sentinel writes an id into each of these lines. Without it, the port may be cut.
     let has_id = |directive: &Directive<'_>| directive.arguments.len() > 3;
@@ -254,9 +258,7 @@ fn read_monitor<'a>(source: &mut Source<'a>, directive: &Directive<'a>) -> Resul
     }
     options::store(Kind::Sentinel, at, "quorum", quorum, &mut monitor.settings)?;
     monitor.login = source.access.to_servers.clone();
-    // In a container, the name of a service can stand for its fixed address.
-    monitor.is_unresolved =
-        source.container.is_none() && !address::is_ip(&monitor.master.address.host);
+    monitor.is_unresolved = !address::is_ip(&monitor.master.address.host);
     source.monitors.push(monitor);
     Ok(())
 }

@@ -120,7 +120,7 @@ fn sentinels_send_each_other_their_own_password() {
 #[test]
 fn words_are_split_as_in_redis() {
     let split = |text| words::split(Line { text, ..Line::default() }).ok();
-    for text in [r##"p "a #b'""##, r"p 'a #b\''", r#"p a"\x20#\x62'""#] {
+    for text in [r#"p "a #b'""#, r"p 'a #b\''", r#"p a"\x20#\x62'""#] {
         assert_eq!(split(text), Some(vec![b"p".to_vec(), b"a #b'".to_vec()]), "{text}");
     }
     assert_eq!(split("p #a"), Some(vec![b"p".to_vec(), b"#a".to_vec()]));
