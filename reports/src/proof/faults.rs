@@ -1,0 +1,123 @@
+//! The faults that the paths of a proof have met.
+
+use std::collections::BTreeSet;
+
+use sim_engine::{CrashCause, EventKind, FaultView, NodeId, TraceEvent};
+
+use super::index::Index;
+use super::paths::{Paths, receiver};
+use crate::story::faults;
+
+/// The most faults in a proof. The latest ones stay.
+const BANDS_MAX: usize = 5;
+
+/// A fault with its duration.
+#[derive(Clone, Debug)]
+pub(crate) struct Band<'t> {
+    pub(crate) began: &'t TraceEvent,
+    /// `None` if it outlasts the proof.
+    pub(crate) ended: Option<&'t TraceEvent>,
+    /// The nodes that it strikes or cuts off; none for a fault of the whole network.
+    pub(crate) nodes: Vec<NodeId>,
+    /// As a part of a sentence.
+    pub(crate) clause: String,
+}
+
+impl Band<'_> {
+    pub(crate) const fn is_crash(&self) -> bool {
+        matches!(self.began.what, EventKind::Crashed { .. })
+    }
+}
+
+/// Those without which the violation does not occur, and the crashes of the drawn nodes. If no run
+/// has tried that, all that have touched the paths.
+pub(super) fn of<'t>(index: &Index<'t>, paths: &Paths<'t>, violated: &TraceEvent) -> Vec<Band<'t>> {
+    let nodes = paths.nodes();
+    let (Some(first), Some(last)) = (paths.steps.keys().next(), paths.steps.keys().next_back())
+    else {
+        return Vec::new();
+    };
+    let last = paths.arrows.keys().copied().fold(*last, Ord::max);
+    let needed = faults::needed(index.trace, violated);
+    let begins = faults::all(index.trace).into_iter().filter(|event| index.get(event.id).is_some());
+    let mut bands: Vec<Band<'t>> = begins.filter_map(|began| band(index, began, &nodes)).collect();
+    bands.retain(|band| {
+        let is_needed = needed.iter().any(|fault| fault.id == band.began.id);
+        let is_meanwhile = band.began.id <= last && band.ended.is_none_or(|end| end.id >= *first);
+        let can_matter = needed.is_empty() || band.is_crash();
+        is_needed || (is_meanwhile && can_matter && touches(band, paths, &nodes))
+    });
+    bands.split_off(bands.len().saturating_sub(BANDS_MAX))
+}
+
+fn band<'t>(
+    index: &Index<'t>,
+    began: &'t TraceEvent,
+    drawn: &BTreeSet<NodeId>,
+) -> Option<Band<'t>> {
+    let mut later = index.events.iter().copied().skip_while(|event| event.id <= began.id);
+    let mut clause = faults::told(index.trace, &[began]).pop()?.clause;
+    let (ended, nodes) = match &began.what {
+        EventKind::Crashed { death, .. } => {
+            let name = index.name(began.node?);
+            match death {
+                CrashCause::Machine => clause = format!("{name} loses power"),
+                CrashCause::Process => clause = format!("{name} is killed"),
+                CrashCause::Halt => {}
+            }
+            let is_restart = |event: &&TraceEvent| {
+                event.node == began.node && matches!(event.what, EventKind::Started { .. })
+            };
+            (later.find(is_restart), vec![began.node?])
+        }
+        EventKind::FaultBegan(view) => {
+            let is_end = |event: &&TraceEvent| matches!(event.what, EventKind::FaultEnded { began: own, .. } if own == began.id);
+            (later.find(is_end), struck(view, drawn, index))
+        }
+        EventKind::Step { meant, .. } => {
+            (Some(began), meant.iter().flat_map(|found| found.node_specs.clone()).collect())
+        }
+        _ => return None,
+    };
+    Some(Band { began, ended, nodes, clause })
+}
+
+/// The node of a fault, or the drawn nodes on the smaller side of a partition or a cut.
+fn struck(view: &FaultView, drawn: &BTreeSet<NodeId>, index: &Index<'_>) -> Vec<NodeId> {
+    let all = || index.trace.node_list.ids();
+    let side = match view {
+        FaultView::Node { node, .. } => return vec![*node],
+        FaultView::Network { .. } => Vec::new(),
+        FaultView::Partition { groups } => {
+            let rest = all().filter(|id| groups.iter().all(|group| !group.contains(id))).collect();
+            let largest = groups.iter().chain([&rest]).max_by_key(|group| group.len()).cloned();
+            all().filter(|id| largest.as_ref().is_none_or(|group| !group.contains(id))).collect()
+        }
+        FaultView::Cut { from, to, .. } => [from, to]
+            .into_iter()
+            .flatten()
+            .min_by_key(|side| side.len())
+            .cloned()
+            .unwrap_or_default(),
+    };
+    side.into_iter().filter(|node| drawn.contains(node)).collect()
+}
+
+fn touches(band: &Band<'_>, paths: &Paths<'_>, drawn: &BTreeSet<NodeId>) -> bool {
+    let pairs = || drawn.iter().flat_map(|from| drawn.iter().map(move |to| (*from, *to)));
+    match &band.began.what {
+        EventKind::FaultBegan(FaultView::Partition { groups }) => {
+            let side = |node| groups.iter().position(|group| group.contains(&node));
+            pairs().any(|(from, to)| side(from) != side(to))
+        }
+        EventKind::FaultBegan(cut @ FaultView::Cut { .. }) => {
+            pairs().any(|(from, to)| from != to && cut.cuts(from, to))
+        }
+        EventKind::FaultBegan(FaultView::Network { .. }) => paths.arrows.values().any(|arrow| {
+            receiver(arrow.sent).is_some()
+                && band.began.id < arrow.sent.id
+                && band.ended.is_none_or(|end| arrow.sent.id < end.id)
+        }),
+        _ => band.nodes.iter().any(|node| drawn.contains(node)),
+    }
+}

@@ -1,0 +1,166 @@
+//! The steps of a trace: an input of a node, such as a message or a timer, with its effects.
+
+use std::collections::BTreeMap;
+
+use sim_engine::{
+    EventId, EventKind, Instant, Key, Meaning, NodeId, NodeView, OpId, Operation, Trace, TraceEvent,
+};
+
+use crate::sort::Sort;
+use crate::story::words;
+
+/// The key and the value of a client's write.
+pub(super) type Write = (Key, i64);
+
+/// The events of a trace up to some time.
+#[derive(Debug)]
+pub(super) struct Index<'t> {
+    pub(super) trace: &'t Trace,
+    /// By id, without snapshots.
+    pub(super) events: Vec<&'t TraceEvent>,
+    /// The effects of each input, and the arrivals, losses and copies of each message.
+    consequences: BTreeMap<EventId, Vec<&'t TraceEvent>>,
+}
+
+pub(super) const fn is_input(event: &TraceEvent) -> bool {
+    matches!(
+        event.what,
+        EventKind::Started { .. }
+            | EventKind::Crashed { .. }
+            | EventKind::Delivered { .. }
+            | EventKind::TimerFired { .. }
+            | EventKind::Invoked { .. }
+            | EventKind::LinkUp { .. }
+            | EventKind::LinkDown { .. }
+            | EventKind::Synced { .. }
+            | EventKind::DiskFailed { .. }
+    )
+}
+
+/// The value that an operation stores.
+pub(super) const fn written(operation: &Operation) -> Option<Write> {
+    match *operation {
+        Operation::Write { key, value }
+        | Operation::Append { key, value }
+        | Operation::Cas { key, new: value, .. } => Some((key, value)),
+        _ => None,
+    }
+}
+
+impl<'t> Index<'t> {
+    pub(super) fn until(trace: &'t Trace, end: Instant) -> Self {
+        let is_kept =
+            |event: &&TraceEvent| event.at <= end && !matches!(event.what, EventKind::Viewed(_));
+        let mut events: Vec<&TraceEvent> = trace.events.iter().filter(is_kept).collect();
+        events.order_by(|event| event.id);
+        let mut consequences: BTreeMap<EventId, Vec<&TraceEvent>> = BTreeMap::new();
+        for event in &events {
+            let cause = match event.what {
+                EventKind::Delivered { message, .. }
+                | EventKind::Dropped { message, .. }
+                | EventKind::Duplicated { message } => Some(message),
+                _ => event.cause,
+            };
+            if let Some(cause) = cause {
+                consequences.entry(cause).or_default().push(event);
+            }
+        }
+        Self { trace, events, consequences }
+    }
+
+    pub(super) fn get(&self, id: EventId) -> Option<&'t TraceEvent> {
+        let position = self.events.binary_search_by_key(&id, |event| event.id).ok()?;
+        Some(self.events[position])
+    }
+
+    /// The events up to and including one, backward.
+    pub(super) fn back_from(&self, id: EventId) -> impl Iterator<Item = &'t TraceEvent> {
+        self.events[..self.events.partition_point(|event| event.id <= id)].iter().rev().copied()
+    }
+
+    /// The input of the step that an event belongs to. An event without one stands for itself.
+    pub(super) fn step_of(&self, event: &'t TraceEvent) -> &'t TraceEvent {
+        if is_input(event) {
+            return event;
+        }
+        let cause = event.cause.and_then(|cause| self.get(cause));
+        cause.filter(|cause| cause.node == event.node).unwrap_or(event)
+    }
+
+    /// What a node does in a step, in order. A command of an administrator is no input of its node,
+    /// so the first effect stands for that step.
+    pub(super) fn effects(&self, step: &'t TraceEvent) -> impl Iterator<Item = &'t TraceEvent> {
+        let cause = if is_input(step) { step.id } else { step.cause.unwrap_or(step.id) };
+        let all = self.consequences.get(&cause).into_iter().flatten().copied();
+        all.filter(move |event| event.node == step.node && !is_input(event))
+    }
+
+    /// The event that has sent a message, or the original of a copy.
+    pub(super) fn sent(&self, arrival: &TraceEvent) -> Option<&'t TraceEvent> {
+        let (EventKind::Delivered { message, .. } | EventKind::Dropped { message, .. }) =
+            arrival.what
+        else {
+            return None;
+        };
+        let event = self.get(message)?;
+        match event.what {
+            EventKind::Duplicated { message } => self.get(message),
+            _ => Some(event),
+        }
+    }
+
+    /// The arrival or the loss of a message; `None` while it is on its way.
+    pub(super) fn end_of(&self, sent: &TraceEvent) -> Option<&'t TraceEvent> {
+        let mut later = self.consequences.get(&sent.id)?.iter().copied();
+        later.find(|event| {
+            matches!(event.what, EventKind::Delivered { .. } | EventKind::Dropped { .. })
+        })
+    }
+
+    /// The operation that an event begins or ends.
+    pub(super) fn operation(&self, event: &TraceEvent) -> Option<Call<'t>> {
+        let (EventKind::Invoked { op, .. } | EventKind::Finished { op, .. }) = event.what else {
+            return None;
+        };
+        let (invoked, operation) =
+            self.back_from(event.id).find_map(|event| match &event.what {
+                EventKind::Invoked { op: own, operation } if *own == op => Some((event, operation)),
+                _ => None,
+            })?;
+        let is_end = |event: &&TraceEvent| matches!(event.what, EventKind::Finished { op: own, .. } if own == op);
+        Some(Call { op, operation, invoked, finished: self.events.iter().copied().find(is_end) })
+    }
+
+    /// The writes on whose values an event depends.
+    pub(super) fn carried(&self, event: &TraceEvent) -> impl Iterator<Item = Write> + use<'t> {
+        self.trace.meanings(event).iter().filter_map(|meaning| match *meaning {
+            Meaning::DependsOn { key, value } => Some((key, value)),
+            _ => None,
+        })
+    }
+
+    /// The state of a node before an event, or after the step that it begins.
+    pub(super) fn view(&self, node: NodeId, before: EventId) -> Option<&'t NodeView> {
+        self.trace.events.iter().rev().find_map(|event| match &event.what {
+            EventKind::Viewed(view) if event.node == Some(node) && event.id < before => Some(view),
+            _ => None,
+        })
+    }
+
+    pub(super) fn name(&self, node: NodeId) -> String {
+        words::name(&self.trace.node_list, node)
+    }
+
+    pub(super) fn is_client(&self, node: NodeId) -> bool {
+        self.trace.node_list.node_spec(node).is_client
+    }
+}
+
+/// A client's operation.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Call<'t> {
+    pub(super) op: OpId,
+    pub(super) operation: &'t Operation,
+    pub(super) invoked: &'t TraceEvent,
+    pub(super) finished: Option<&'t TraceEvent>,
+}

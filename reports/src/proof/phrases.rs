@@ -1,0 +1,125 @@
+//! Events and states in a few words.
+
+use sim_engine::{
+    CrashCause, Ending, EventId, EventKind, NodeId, NodeView, Operation, Reply, Standing,
+    TraceEvent,
+};
+
+use super::index::{Call, Index};
+use crate::timeline::one_line;
+
+/// The label of a message.
+pub(super) fn label(sent: &TraceEvent) -> String {
+    let EventKind::Sent { kind, label, .. } = &sent.what else { return String::new() };
+    one_line(if label.is_empty() { kind } else { label })
+}
+
+/// `ok`, `nil`, `unknown`.
+pub(super) fn result(ending: &Ending) -> String {
+    match ending {
+        Ending::Ok(Reply::Done) => "ok".to_owned(),
+        Ending::Ok(reply) => reply.to_string(),
+        Ending::Failed(_) => "failed".to_owned(),
+        Ending::Unknown(_) => "unknown".to_owned(),
+    }
+}
+
+/// `read x → nil`.
+pub(super) fn completed(operation: &Operation, ending: &Ending) -> String {
+    format!("{operation} → {}", result(ending))
+}
+
+impl Call<'_> {
+    pub(super) fn text(&self) -> String {
+        match self.finished.map(|event| &event.what) {
+            Some(EventKind::Finished { ending, .. }) => completed(self.operation, ending),
+            _ => format!("{}, no reply yet", self.operation),
+        }
+    }
+}
+
+impl Index<'_> {
+    /// `leader T2`.
+    pub(super) fn standing(&self, standing: Standing) -> String {
+        let sign = self.trace.lexicon.epoch_sign;
+        if standing.epoch == 0 || sign.is_empty() {
+            standing.role.to_owned()
+        } else {
+            format!("{} · {sign}{}", standing.role, standing.epoch)
+        }
+    }
+
+    /// What a node does in an event, as the predicate of a sentence.
+    pub(super) fn predicate(&self, event: &TraceEvent) -> Option<String> {
+        Some(match &event.what {
+            EventKind::Sent { to, .. } => format!("sends {} to {}", label(event), self.name(*to)),
+            EventKind::Delivered { from, .. } => {
+                format!("receives {} from {}", label(self.sent(event)?), self.name(*from))
+            }
+            EventKind::Written { label, forced: true } => format!("syncs {label}"),
+            EventKind::Written { label, forced: false } => format!("writes {label} without a sync"),
+            EventKind::Fact(fact) => {
+                let details = fact.details_text(&self.trace.node_list);
+                one_line(&format!("emits {} {details}", fact.name))
+            }
+            EventKind::StateChanged(standing) => format!("becomes {}", self.standing(*standing)),
+            EventKind::TimerSet { timer, due } => {
+                let length = crate::story::words::length((*due - event.at).as_nanos());
+                format!("sets the {timer} timer to {length}")
+            }
+            EventKind::TimerFired { timer, .. } => format!("acts on the {timer} timer"),
+            EventKind::Dialed { to, .. } => format!("dials {}", self.name(*to)),
+            EventKind::LinkClosed { .. } => "closes a link".to_owned(),
+            EventKind::LinkDown { .. } => "loses a link".to_owned(),
+            EventKind::Finished { ending, .. } => format!("returns {}", result(ending)),
+            EventKind::Started { incarnation: 0 } => "starts".to_owned(),
+            EventKind::Started { .. } => "restarts".to_owned(),
+            EventKind::Crashed { death: CrashCause::Halt, .. } => "exits".to_owned(),
+            EventKind::Crashed { .. } => "crashes".to_owned(),
+            _ => return None,
+        })
+    }
+
+    /// How the state of a node differs between two events: `term 2 → 1`.
+    pub(super) fn changes(&self, node: NodeId, earlier: EventId, later: EventId) -> Vec<String> {
+        let (Some(before), Some(after)) = (self.view(node, earlier), self.view(node, later)) else {
+            return Vec::new();
+        };
+        let changed = differences(before, after).into_iter();
+        changed
+            .map(|Difference { name, values: [old, new] }| format!("{name} {old} → {new}"))
+            .collect()
+    }
+}
+
+/// A part of the state in two views.
+#[derive(Debug)]
+pub(super) struct Difference {
+    pub(super) name: String,
+    pub(super) values: [String; 2],
+}
+
+/// The first entry of the logs that differs, then the named values that do.
+pub(super) fn differences(one: &NodeView, other: &NodeView) -> Vec<Difference> {
+    let views = [one, other];
+    let entry = |view: &NodeView, index: u64| {
+        let cell = view.cells.iter().find(|cell| cell.index == index);
+        cell.map(|cell| (cell.epoch, cell.value.clone()))
+    };
+    // A view can omit the beginning of its log.
+    let first = views.iter().filter_map(|view| Some(view.cells.first()?.index)).max().unwrap_or(0);
+    let indexes = views.iter().flat_map(|view| &view.cells).map(|cell| cell.index);
+    let index =
+        indexes.filter(|index| *index >= first && entry(one, *index) != entry(other, *index)).min();
+    let of_log = index.map(|index| Difference {
+        name: format!("entry {index}"),
+        values: views.map(|view| entry(view, index).map_or("–".to_owned(), |(_, value)| value)),
+    });
+    let of_rows = one.rows.iter().filter_map(|row| {
+        let twin = other.rows.iter().find(|twin| twin.name == row.name)?;
+        let values = [row.value.clone(), twin.value.clone()];
+        (row.value != twin.value).then(|| Difference { name: row.name.to_owned(), values })
+    });
+    let is_visible = |difference: &Difference| difference.values[0] != difference.values[1];
+    of_log.into_iter().filter(is_visible).chain(of_rows).collect()
+}
