@@ -1,7 +1,7 @@
 //! A finished run with its descriptions: the input of every format.
 
 use sim_engine::{
-    Ending, EventId, EventKind, InvariantInfo, Meaning, Outcome, Status, Topology, Trace,
+    Ending, EventId, EventKind, InvariantInfo, Meaning, Outcome, Status, Stopped, Topology, Trace,
     TraceEvent, ViolationRecord,
 };
 
@@ -91,9 +91,12 @@ impl Report {
         self.unmet.is_empty()
     }
 
-    /// True if a check that ended without a verdict is all that keeps the run from being as
-    /// expected.
+    /// True if a limit, or a check that ended without a verdict, is all that keeps the run from
+    /// being as expected.
     pub fn is_undecided(&self) -> bool {
+        if matches!(self.outcome.stopped, Stopped::EventLimit | Stopped::MailLimit) {
+            return self.unmet.len() == 1;
+        }
         let invariants = self.outcome.invariants.iter();
         let undecided =
             invariants.filter(|invariant| invariant.status() == Status::Undecided).count();
@@ -169,12 +172,6 @@ impl Report {
                 && self.unmet.iter().any(|sentence| is_about(sentence, name))
         };
         violations.filter(|(name, _)| is_unmet(name)).min_by_key(|(_, violation)| violation.event)
-    }
-
-    /// The earlier event with which the violation of an invariant was complete.
-    pub(crate) fn shows_at(&self, invariant: &str) -> Option<&TraceEvent> {
-        let (violation, _) = violations(&self.trace).find(|(_, name)| *name == invariant)?;
-        shows_at(&self.trace, violation)
     }
 
     /// The description of an invariant.

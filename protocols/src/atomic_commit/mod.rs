@@ -264,6 +264,7 @@ impl Protocol for TwoPhaseCommit {
     type Node = CommitNode;
 
     const NAME: &'static str = "two-phase-commit";
+    const RELY_ON_DISKS: &'static [&'static str] = &["integrity", "total-balance"];
     const TITLE: &'static str = "2PC";
     const ABOUT: &'static str = "all participants of a transaction commit it, or none does";
     const LEXICON: Lexicon = LEXICON;
@@ -313,6 +314,7 @@ impl Protocol for ThreePhaseCommit {
     type Node = CommitNode;
 
     const NAME: &'static str = "three-phase-commit";
+    const RELY_ON_DISKS: &'static [&'static str] = &["integrity", "total-balance"];
     const TITLE: &'static str = "3PC";
     const ABOUT: &'static str =
         "atomic commit that does not block if every missing reply means a crash";

@@ -1,8 +1,8 @@
 //! The invariants. Linearizability is judged against the committed log, which orders all writes.
 
 use sim_engine::{
-    Delivery, DiskSpec, EventId, Invariant, InvariantInfo, Link, Look, Meaning, NodeId, NodeList,
-    Protocol, Reads, Recovery, Violation,
+    Delivery, DiskSpec, EventId, Invariant, InvariantInfo, Link, Look, Meaning, Moment, NodeId,
+    NodeList, Protocol, Reads, Recovery, Violation,
 };
 
 use super::ConsulNode;
@@ -15,7 +15,7 @@ use crate::embedded::converted;
 use crate::gossip::Gossip;
 use crate::hosted::lost_majority;
 use crate::kit::time_bounds::{Delays, Replies, Timeout};
-use crate::kit::{boxed, safety, to_u64};
+use crate::kit::{ReplicatedService as _, boxed, safety, to_u64};
 use crate::raft::{self, Raft};
 use crate::registry::{
     self, Consistency, DEAD_INSTANCES_REMOVED, LIVE_INSTANCES_LISTED, Registry, RegistryRole,
@@ -26,8 +26,8 @@ use crate::vec_map::VecMap;
 const CATALOG_LINEARIZABLE: InvariantInfo = safety(
     "catalog-linearizable",
     "consistent lookups are current",
-    "a confirmed write is committed, and a `consistent` lookup returns the committed catalog of \
-     some time between its request and its reply",
+    "a confirmed write is committed and stays in the log, and a `consistent` lookup returns the \
+     committed catalog of some time between its request and its reply",
 );
 
 pub(super) const INFO: &[InvariantInfo] =
@@ -59,6 +59,9 @@ struct Applied {
     change: Option<(Change, NodeId)>,
     /// What a lookup returns after it.
     healthy: Vec<NodeId>,
+    /// The digest of the log up to it.
+    digest: Option<u64>,
+    event: EventId,
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -70,6 +73,56 @@ struct Begun {
 }
 
 impl CatalogLinearizable {
+    /// Notes an entry that a server has applied, or compares it with the first one at its index.
+    fn apply(
+        &mut self,
+        look: &Look<'_, ConsulNode>,
+        server: &raft::Server,
+        index: u64,
+        event: EventId,
+    ) -> Result<(), Violation> {
+        let digest = server.memory().log.digest_at(index);
+        let position = usize::try_from(index - 1).expect("a log fits in memory");
+        if let Some(first) = self.entries.get(position) {
+            if digest.zip(first.digest).is_none_or(|(own, first)| own == first) {
+                return Ok(());
+            }
+            let name = look.node_list().name(look.node);
+            let why = format!("{name} replaces the committed entry at log index {index}");
+            return Err(Violation::new(why, [first.event, event]));
+        }
+        if position == self.entries.len() {
+            let command = server.command_at(index);
+            let change = command.and_then(|command| Change::of(look.node_list(), command));
+            if let Some((change, instance)) = change {
+                self.catalog.apply(change, instance);
+            }
+            self.entries.push(Applied { change, healthy: self.catalog.healthy(), digest, event });
+        }
+        Ok(())
+    }
+
+    /// After a crash, some server still has the last change of the catalog, and so all others.
+    fn check_survival(&self, look: &Look<'_, ConsulNode>) -> Result<(), Violation> {
+        let Some(position) = self.entries.iter().rposition(|entry| entry.change.is_some()) else {
+            return Ok(());
+        };
+        let Applied { digest: Some(digest), event, .. } = self.entries[position] else {
+            return Ok(());
+        };
+        let index = to_u64(position) + 1;
+        let has_entry = |id| {
+            let running = look.memory(id).and_then(|node| node.server()?.catalog_server());
+            let state = running.map_or(look.durable(id), |server| server.raft().memory());
+            state.log.covers(index, digest)
+        };
+        if registry::servers(look.node_list()).any(has_entry) {
+            return Ok(());
+        }
+        let why = format!("no server has the committed change at log index {index} any more");
+        Err(Violation::new(why, [event, look.event]))
+    }
+
     fn check(&mut self, rpc: Rpc, result: &Return, begun: Begun) -> Result<(), &'static str> {
         let (before, meanwhile) = self.entries.split_at(begun.entries);
         let (is_explained, what) = match (rpc.query, result) {
@@ -101,7 +154,7 @@ impl Invariant<ConsulNode> for CatalogLinearizable {
     }
 
     fn reads(&self, _: &ConsulConfig) -> Reads {
-        Reads::FACTS.and(Reads::MESSAGES)
+        Reads::FACTS.and(Reads::MESSAGES).and(Reads::INCARNATIONS)
     }
 
     fn reads_deliveries(&self) -> bool {
@@ -120,17 +173,13 @@ impl Invariant<ConsulNode> for CatalogLinearizable {
         let relayed = self.relayed.take();
         // Without it, a crash in this step has hidden the entries.
         let server = look.memory(look.node).and_then(|node| node.server()?.catalog_server());
-        for (_, fact) in look.facts() {
-            if let (Fact::Raft(raft::Fact::Applied { index, .. }), Some(server)) = (fact, server)
-                && *index == to_u64(self.entries.len()) + 1
-            {
-                let command = server.raft().command_at(*index);
-                let change = command.and_then(|command| Change::of(look.node_list(), command));
-                if let Some((change, instance)) = change {
-                    self.catalog.apply(change, instance);
-                }
-                self.entries.push(Applied { change, healthy: self.catalog.healthy() });
+        for (event, fact) in look.facts() {
+            if let (Fact::Raft(raft::Fact::Applied { index, .. }), Some(server)) = (fact, server) {
+                self.apply(look, server.raft(), *index, event)?;
             }
+        }
+        if look.moment == Moment::Crash {
+            self.check_survival(look)?;
         }
         for (event, _, message) in look.sent() {
             match message {

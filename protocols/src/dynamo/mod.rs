@@ -74,6 +74,7 @@ impl Protocol for Dynamo {
     type Node = DynamoNode;
 
     const NAME: &'static str = "dynamo";
+    const RELY_ON_DISKS: &'static [&'static str] = &["no-lost-updates", "no-stale-reads"];
     const TITLE: &'static str = "Dynamo";
     const ABOUT: &'static str = "a key-value store that keeps concurrent writes as siblings";
     const LEXICON: Lexicon = Lexicon { epoch: "epoch", epoch_sign: "", cells: "Log" };

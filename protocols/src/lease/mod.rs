@@ -50,6 +50,7 @@ impl Protocol for Lease {
     type Node = LeaseNode;
 
     const NAME: &'static str = "lease";
+    const RELY_ON_DISKS: &'static [&'static str] = &["cache-consistency"];
     const TITLE: &'static str = "Leases";
     const ABOUT: &'static str = "caches serve reads under leases, and writes wait for them";
     const LEXICON: Lexicon = Lexicon { epoch: "state", epoch_sign: "", cells: "Values" };

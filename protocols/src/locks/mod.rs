@@ -138,6 +138,7 @@ impl Protocol for Locks {
     type Node = LockNode;
 
     const NAME: &'static str = "distributed-lock";
+    const RELY_ON_DISKS: &'static [&'static str] = &["fencing-order", "no-interleaved-writes"];
     const ABOUT: &'static str = "a lock in a database, in Redis or in ZooKeeper guards a store";
     const LEXICON: Lexicon = Lexicon { epoch: "holder", epoch_sign: "", cells: "Locks" };
     const INVARIANTS: &'static [InvariantInfo] = invariants::INFO;

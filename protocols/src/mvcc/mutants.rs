@@ -9,6 +9,7 @@ pub(super) const READ_NEWEST: Mutant = Mutant("read-ignores-snapshot");
 pub(super) const LAST_COMMITTER_WINS: Mutant = Mutant("last-committer-wins");
 pub(super) const VACUUM_IGNORES_SNAPSHOTS: Mutant = Mutant("vacuum-ignores-snapshots");
 pub(super) const COMMIT_BEFORE_SYNC: Mutant = Mutant("commit-before-sync");
+pub(super) const ROLLBACK_LOGS_COMMIT: Mutant = Mutant("rollback-logs-commit");
 pub(super) const NO_RECONNECT: Mutant = Mutant("client-never-reconnects");
 
 const WRONG_READ: &[&str] = &["snapshot-reads", "isolation"];
@@ -26,6 +27,11 @@ pub(super) const ALL: &[MutantInfo] = &[
         COMMIT_BEFORE_SYNC,
         "a commit is visible and acknowledged before it is on disk",
         &["commits-are-durable", "snapshot-reads"],
+    ),
+    bug(
+        ROLLBACK_LOGS_COMMIT,
+        "a rollback writes a commit record",
+        &["commits-are-durable", "snapshot-reads", "isolation"],
     ),
     bug(
         NO_RECONNECT,

@@ -55,6 +55,7 @@ impl Protocol for Paxos {
     type Node = PaxosNode;
 
     const NAME: &'static str = "paxos";
+    const RELY_ON_DISKS: &'static [&'static str] = &["acceptor-durability", "chosen-value-kept"];
     const TITLE: &'static str = "Paxos";
     const ABOUT: &'static str = "consensus on one value among proposers, acceptors and learners";
     const LEXICON: Lexicon = Lexicon { epoch: "ballot", epoch_sign: "B", cells: "Slots" };
@@ -114,6 +115,7 @@ impl Protocol for MultiPaxos {
     type Node = PaxosNode;
 
     const NAME: &'static str = "multi-paxos";
+    const RELY_ON_DISKS: &'static [&'static str] = &["acceptor-durability", "chosen-value-kept"];
     const TITLE: &'static str = "Multi-Paxos";
     const ABOUT: &'static str = "a replicated log with one instance of Paxos for each slot";
     const LEXICON: Lexicon = Paxos::LEXICON;

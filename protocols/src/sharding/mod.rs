@@ -66,6 +66,7 @@ impl Protocol for Sharding {
     type Node = ShardingNode;
 
     const NAME: &'static str = "sharding";
+    const RELY_ON_DISKS: &'static [&'static str] = &["keys-at-owners"];
     const TITLE: &'static str = "Sharding";
     const ABOUT: &'static str = "a store that places keys by hash, ring, range or chunk";
     const LEXICON: Lexicon = Lexicon { epoch: "map", epoch_sign: "M", cells: "Log" };

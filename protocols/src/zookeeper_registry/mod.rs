@@ -105,6 +105,7 @@ impl Protocol for ZookeeperRegistry {
     type Node = RegistryNode;
 
     const NAME: &'static str = "zookeeper-registry";
+    const RELY_ON_DISKS: &'static [&'static str] = &["registration-has-znode"];
     const TITLE: &'static str = "ZooKeeper";
     const ABOUT: &'static str = "a service registry of ephemeral nodes in ZooKeeper";
     const LEXICON: Lexicon = Zab::LEXICON;

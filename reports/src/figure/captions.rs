@@ -168,8 +168,7 @@ fn violations(report: &Report) -> Vec<String> {
     let sentences = all.into_iter().map(|(violation, name)| {
         let why =
             if is_full { violation.why.clone() } else { words::first_clauses(&violation.why) };
-        let at = report.shows_at(name).map_or(violation.at, |event| event.at);
-        format!("{name} is violated at {}: {why}", words::moment(at))
+        format!("{name} is violated at {}: {why}", words::moment(violation.at))
     });
     let rest = (!others.is_empty()).then(|| format!("Also violated: {}", others.join(" · ")));
     sentences.chain(rest).collect()

@@ -11,7 +11,7 @@ use super::{clients, incident, obstacles};
 use crate::lang::{fragment, padded, translate, wrap_columns};
 use crate::measure::Holders;
 use crate::preset::Detail;
-use crate::report::{Report, is_about, violations};
+use crate::report::Report;
 use crate::story::{Story, reasons, words};
 
 /// A longer message of a violation is complete only with `--detail full`.
@@ -210,7 +210,7 @@ impl Writer {
                 }
                 None => self.wrapped(&line, 21 + width, &short),
                 Some(violation) => {
-                    self.violation(report, invariant.name, violation, &line, 21 + width);
+                    self.violation(report, violation, &line, 21 + width);
                 }
             }
         }
@@ -227,12 +227,6 @@ impl Writer {
             (Style::Bad, format!("  ✕ {}", padded("not as expected", 15)))
         };
         for unmet in &report.unmet {
-            // The violation stands above, with the time at which it shows.
-            let mut violated = violations(&report.trace).map(|(_, name)| name);
-            let repeated =
-                violated.find(|name| is_about(unmet, name) && report.shows_at(name).is_some());
-            let unmet =
-                &repeated.map_or_else(|| unmet.clone(), |name| format!("`{name}` was violated"));
             let head = self.paint(style, &head);
             self.wrapped(&format!("{head}  "), 21, unmet);
         }
@@ -242,16 +236,14 @@ impl Writer {
     fn violation(
         &mut self,
         report: &Report,
-        invariant: &str,
         violation: &ViolationRecord,
         head: &str,
         indent: usize,
     ) {
-        let at = report.shows_at(invariant).map_or(violation.at, |event| event.at);
         let is_whole = report.detail == Detail::Full || violation.why.len() <= WHY_MAX;
         let why =
             if is_whole { violation.why.clone() } else { words::first_clauses(&violation.why) };
-        self.wrapped(head, indent, &format!("at {}: {why}", words::moment(at)));
+        self.wrapped(head, indent, &format!("at {}: {why}", words::moment(violation.at)));
         let events: Vec<_> = violation.witness.iter().map(ToString::to_string).collect();
         if !events.is_empty() {
             let events = format!("witnesses: events {}", events.join(", "));

@@ -16,6 +16,7 @@ mod help;
 mod index;
 mod input;
 mod language;
+mod limit;
 mod manual;
 mod mishaps;
 mod names;

@@ -40,6 +40,13 @@ pub(super) fn read(pairs: &[Pair<'_>]) -> Result<Requests, Fault> {
                 }
                 for part in parts.items() {
                     let call = consumer.call(part, is_ok)?;
+                    // A transaction keeps its sends if its poll has no result.
+                    let is_poll = matches!(call, KafkaCall::Poll { .. });
+                    let has_result = part.items().get(1).is_some_and(|logs| logs.edn != Edn::Nil);
+                    if is_ok && is_poll && !has_result {
+                        consumer.offsets.clear();
+                        continue;
+                    }
                     requests.add(index, pair, Call::Log(call), consumer.is_final);
                 }
             }

@@ -16,6 +16,9 @@ pub(crate) enum Gap {
     NoSuccess,
     /// Clients tried updates, but none was acknowledged and no read shows one.
     NoUpdate,
+    /// Clients have only read, so nothing supports the inferred model. Not even a contradiction
+    /// counts then.
+    NoModel,
 }
 
 impl Reading {
@@ -29,6 +32,11 @@ impl Reading {
             || requests.any(|request| matches!(request.completion, Completion::Ok(_)));
         if !has_success {
             return Some(Gap::NoSuccess);
+        }
+        let only_reads = objects.operations.iter().all(|operation| operation.call.only_looks())
+            && !transactions.iter().flat_map(|transaction| &transaction.operations).any(is_write);
+        if self.is_guessed && only_reads && self.requests.history.is_empty() {
+            return Some(Gap::NoModel);
         }
         let lacks_update =
             objects_stay_unchanged(objects, self.workload) || keys_stay_unwritten(transactions);
@@ -76,9 +84,12 @@ const fn is_empty(value: &Value) -> bool {
     }
 }
 
+const fn is_write(step: &MicroOp) -> bool {
+    matches!(step, MicroOp::Append(..) | MicroOp::Write(..))
+}
+
 /// True if transactions write, and no committed one writes or reads a value.
 fn keys_stay_unwritten(transactions: &[Transaction]) -> bool {
-    let is_write = |step: &MicroOp| matches!(step, MicroOp::Append(..) | MicroOp::Write(..));
     let shows_write = |step: &MicroOp| match step {
         MicroOp::Append(..) | MicroOp::Write(..) => true,
         MicroOp::Read(_, seen) => seen.is_some(),

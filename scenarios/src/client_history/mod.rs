@@ -180,6 +180,8 @@ pub struct Reading {
     /// What was ignored, and what is doubtful.
     pub remarks: Remarks,
     pub(crate) requests: Requests,
+    /// True if neither the model nor the initial value was given.
+    is_guessed: bool,
 }
 
 impl Reading {
@@ -191,6 +193,7 @@ impl Reading {
             transactions: Transactions::default(),
             remarks: Remarks::default(),
             requests: Requests::default(),
+            is_guessed: false,
         }
     }
 }
@@ -210,6 +213,10 @@ pub fn read_with(text: &str, options: &Options) -> Result<Reading, Problem> {
         Some(Gap::NoSuccess) => reading.remarks.warn_of_no_success(),
         Some(Gap::NoUpdate) => {
             let warning = "no update succeeded, so the history shows nothing";
+            reading.remarks.warnings.push(warning.to_owned());
+        }
+        Some(Gap::NoModel) => {
+            let warning = "the history has no update, so its model is unknown";
             reading.remarks.warnings.push(warning.to_owned());
         }
         None => {}
@@ -289,12 +296,14 @@ fn of_events(
     places: &mut Places,
 ) -> Result<Reading, Fault> {
     let mut reading = Reading::of(Workload::Objects(Model::Register));
-    let Reading { workload, recorded, transactions, remarks, requests } = &mut reading;
+    let Reading { workload, recorded, transactions, remarks, requests, .. } = &mut reading;
     let events = table::events(text, format, options, remarks)?;
-    let pairs = pairs::pairs(&events, options, recorded, places, remarks)?;
+    let mut pairs = pairs::pairs(&events, options, recorded, places, remarks)?;
     let inferred =
         || requests::workload(&pairs, options).or_else(|| transactions::workload(&pairs));
-    *workload = match options.workload.or_else(inferred) {
+    let known = options.workload.or_else(inferred);
+    pairs::discard_missing_results(&mut pairs, known, remarks);
+    *workload = match known {
         Some(workload) if workload.has_transactions() => {
             *transactions =
                 transactions::read(text, &pairs, workload, (options, &recorded.history))?;
@@ -317,7 +326,8 @@ fn of_events(
 
 /// Applies the options that do not depend on the format.
 fn finish(mut reading: Reading, options: &Options, places: &Places) -> Result<Reading, Problem> {
-    let Reading { workload, recorded, transactions, remarks, requests } = &mut reading;
+    reading.is_guessed = options.workload.is_none() && options.initial.is_none();
+    let Reading { workload, recorded, transactions, remarks, requests, .. } = &mut reading;
     if recorded.history.operations.len() + transactions.history.len() + requests.count() == 0 {
         let may_be_misread = places.is_empty() && options.format.is_none();
         let hint = may_be_misread.then(|| "set the format with `--input-format`".to_owned());

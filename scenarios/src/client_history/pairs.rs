@@ -2,10 +2,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::node::{Fault, Node};
+use super::node::{Edn, Fault, Node, Shape};
 use super::origins::Places;
 use super::table::Event;
-use super::{Annotation, Options, Recorded, Remarks};
+use super::{Annotation, Options, Recorded, Remarks, Workload};
 
 /// An invocation with its completion.
 #[derive(Clone, Debug)]
@@ -127,6 +127,47 @@ pub(super) fn pairs<'e>(
     }
     compare_with_times(&mut pairs, recorded, remarks);
     Ok(pairs)
+}
+
+/// Makes the outcome of each operation unknown that has succeeded without its result: that is not
+/// an empty one.
+pub(super) fn discard_missing_results(
+    pairs: &mut [Pair<'_>],
+    workload: Option<Workload>,
+    remarks: &mut Remarks,
+) {
+    let mut count = 0;
+    for pair in pairs.iter_mut().filter(|pair| lacks_result(pair, workload)) {
+        pair.completion = None;
+        pair.ended = 0;
+        count += 1;
+    }
+    remarks.warnings.extend((count > 0).then(|| {
+        format!("{count} of the successful operations have no result, so they are not judged")
+    }));
+}
+
+/// `workload` is `None` for objects whose model is still to be inferred.
+fn lacks_result(pair: &Pair<'_>, workload: Option<Workload>) -> bool {
+    let Some(success) = pair.success() else { return false };
+    let name = pair.invocation.f.as_str();
+    match workload {
+        Some(Workload::Kafka) => {
+            let value = success.value();
+            let is_poll = |part: &Node| part.items().first().and_then(Node::word) == Some("poll");
+            let is_empty = |poll: &Node| poll.items().get(1).is_none_or(|it| it.edn == Edn::Nil);
+            name == "poll" && value.items().iter().all(|part| is_poll(part) && is_empty(part))
+        }
+        Some(workload) if workload.has_transactions() => false,
+        // Nil is no result in Maelstrom's workloads, but it is the value of an empty object.
+        Some(workload) if workload.model().is_none() => {
+            matches!(name, "read" | "echo" | "generate") && success.shape == Shape::Nil
+        }
+        Some(_) | None => {
+            (pair.is_read() || matches!(name, "contains" | "dequeue" | "drain"))
+                && !success.has_value()
+        }
+    }
 }
 
 /// A drain needs a moment for each of its dequeues.

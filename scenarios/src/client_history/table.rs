@@ -55,6 +55,11 @@ impl Event<'_> {
         nested(&self.f, self.parse(at..end))
     }
 
+    /// False if the event has no `:value`, not even nil.
+    pub(super) fn has_value(&self) -> bool {
+        !self.value.is_empty()
+    }
+
     pub(super) const fn has_key(&self) -> bool {
         self.key != 0
     }

@@ -79,3 +79,14 @@ fn a_search_that_cannot_finish_is_refused_with_its_estimate() {
     let (code, _, notes) = folder.texts("explore election.json --faults 8 --no-files");
     assert!(code == 2 && notes.contains("this search needs about"), "{notes}");
 }
+
+#[test]
+fn a_search_is_green_only_if_it_has_judged_what_the_scenario_requires() {
+    let folder = folder();
+    let search = |expect: &str| format!("explore election.json --set expect={expect}");
+    let unjudged = search(r#"{"holds":["election-liveness"]}"#);
+    assert_result(&folder, &unjudged, 3, "1 fault, but none has judged `election-liveness`");
+    let absent = search(r#"{"violates":["log-matching"]}"#);
+    assert_result(&folder, &absent, 1, "but none has the expected violation of `log-matching`");
+    assert_result(&folder, "explore election.json --shard 9999/10000", 3, "this part has no run");
+}

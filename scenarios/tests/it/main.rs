@@ -54,6 +54,7 @@ mod registries;
 mod regressions;
 mod releases;
 mod report;
+mod round_trip;
 mod samples;
 mod schema;
 mod slides;

@@ -214,6 +214,12 @@ fn failure_during_a_lag_is_undecided() {
 }
 
 #[test]
+fn a_lag_excuses_no_wrong_final_read_unless_a_timer_has_acted() {
+    let flags = "-w g-counter --nodes 2 --rate 20 --time-limit 1 --convergence 1";
+    expect_of_faulty(&format!("lonely {flags} => 1 violated eventual-visibility"));
+}
+
+#[test]
 fn programs_of_found_files_start_only_if_asked_or_named() {
     let folder = folder();
     folder.file("script", "touch started");

@@ -4,6 +4,8 @@ import itertools
 import json
 import signal
 import sys
+import threading
+import time
 
 BEHAVIOR = sys.argv[1]
 me, peers, is_ready = None, [], False
@@ -26,6 +28,15 @@ def init(body):
 
 
 def add(body):
+    if BEHAVIOR == "lonely":
+        if not amounts:
+            # A timer that never acts, and a lag that is the program's own.
+            threading.Thread(target=time.sleep, args=[3600], daemon=True).start()
+        amounts.append(body["delta"])
+        end = time.monotonic() + (0.3 if len(amounts) == 2 else 0)
+        while time.monotonic() < end:
+            pass
+        return None
     if BEHAVIOR == "forgetful":
         return amounts.append(body["delta"] if len(amounts) % 10 else 0)
     while True:
@@ -36,6 +47,8 @@ def add(body):
 
 
 def read(body):
+    if BEHAVIOR == "lonely":
+        return {"value": sum(amounts)}
     if BEHAVIOR == "stale":
         return {"value": (yield "seq-kv", {"type": "read", "key": "sum"}).get("value", 0)}
     if BEHAVIOR == "stale-cas":

@@ -69,6 +69,7 @@ impl<N: Node> Simulation<N> {
         };
         let now = (self.now, last);
         for index in self.invariants.check_all(now, |invariant| invariant.at_end(&end)) {
+            self.invariants.date_by_history(index, &self.history);
             self.record_violation(None, None, index);
         }
     }

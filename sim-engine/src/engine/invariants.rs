@@ -7,7 +7,7 @@ use crate::id::{EventId, NodeId};
 use crate::protocol::invariants::{
     Bits, Delivery, Invariant, Look, Moment, Reads, Violation, known, there_is,
 };
-use crate::protocol::node::{Node, NodeList};
+use crate::protocol::node::{History, Meaning, Node, NodeList, OperationRecord};
 use crate::time::Instant;
 use crate::trace::{EventKind, InvariantResult, ViolationRecord};
 
@@ -28,6 +28,15 @@ pub(super) struct InvariantChecks<N: Node> {
     delivery_readers: Bits,
     /// For each node, the invariants that read its role.
     node_readers: Vec<u64>,
+    /// The first disk that was wiped.
+    wipe: Option<Wipe>,
+}
+
+/// A wiped disk, and the invariants that have relied on it.
+#[derive(Clone, Debug)]
+struct Wipe {
+    reason: String,
+    suspends: &'static [&'static str],
 }
 
 impl<N: Node> InvariantChecks<N> {
@@ -63,6 +72,7 @@ impl<N: Node> InvariantChecks<N> {
             readers,
             delivery_readers,
             node_readers,
+            wipe: None,
         }
     }
 
@@ -77,6 +87,7 @@ impl<N: Node> InvariantChecks<N> {
             readers: self.readers.clone(),
             delivery_readers: self.delivery_readers.clone(),
             node_readers: self.node_readers.clone(),
+            wipe: self.wipe.clone(),
         })
     }
 
@@ -126,6 +137,11 @@ impl<N: Node> InvariantChecks<N> {
             return false;
         }
         let Violation { why, witness, exemption } = violation;
+        let meanings = self.invariants[index].meanings();
+        let earlier = meanings.iter().find_map(|meaning| {
+            if let Meaning::ViolatedAt(earlier) = meaning { Some(*earlier) } else { None }
+        });
+        let at = earlier.map_or(at, |earlier| earlier.min(at));
         self.violated[index] = Some(ViolationRecord { at, event, why, witness, exemption });
         true
     }
@@ -146,6 +162,37 @@ impl<N: Node> InvariantChecks<N> {
             }
         }
         violated
+    }
+
+    /// Dates a violation that the end of the run has found by the operation that completes it.
+    pub(super) fn date_by_history(&mut self, index: usize, history: &History) {
+        let Some(violation) = &mut self.violated[index] else { return };
+        let meanings = self.invariants[index].meanings();
+        let declared = meanings.iter().find_map(|meaning| {
+            if let Meaning::ShowsAt(event) = meaning { Some(event) } else { None }
+        });
+        let is_of_history = meanings.contains(&Meaning::InconsistentHistory);
+        let Some(last) = declared.or(violation.witness.last().filter(|_| is_of_history)) else {
+            return;
+        };
+        let time = |record: &OperationRecord| match &record.ended {
+            Some(ended) if ended.event == *last => Some(ended.at),
+            _ => (record.invoked == *last).then_some(record.invoked_at),
+        };
+        violation.at = history.operations.iter().find_map(time).unwrap_or(violation.at);
+    }
+
+    pub(super) fn note_wipe(&mut self, node: NodeId, node_list: &NodeList<N::Role>) {
+        self.wipe.get_or_insert_with(|| Wipe {
+            reason: format!("{} has lost its disk", node_list.name(node)),
+            suspends: node_list.rely_on_disks,
+        });
+    }
+
+    fn suspension_reason(&self, invariant: &dyn Invariant<N>) -> Option<String> {
+        let wipe = self.wipe.as_ref().filter(|wipe| wipe.suspends.contains(&invariant.name()));
+        let of_wipe = wipe.map(|wipe| wipe.reason.as_str());
+        invariant.suspension_reason().or(of_wipe).map(str::to_owned)
     }
 
     /// Shows the command of an administrator to every invariant.
@@ -169,7 +216,7 @@ impl<N: Node> InvariantChecks<N> {
             name: invariant.name(),
             exercised: invariant.exercised(),
             violation: violated.clone(),
-            suspended: invariant.suspension_reason().map(str::to_owned),
+            suspended: self.suspension_reason(invariant.as_ref()),
             is_undecided: invariant.is_undecided(),
         })
         .collect()

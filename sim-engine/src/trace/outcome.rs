@@ -83,7 +83,7 @@ pub struct InvariantResult {
 /// A violated invariant in an outcome.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ViolationRecord {
-    /// The time at which the violation was detected.
+    /// The time at which the violation was complete. A check of a history detects it later.
     pub at: Instant,
     /// The event at which the violation was detected.
     pub event: EventId,

@@ -3,8 +3,8 @@
 use std::collections::BTreeSet;
 
 use sim_engine::{
-    Delivery, End, EventId, Invariant, Look, Meaning, Moment, NodeId, Operation, OperationRecord,
-    Reads, Violation,
+    Delivery, End, EventId, Instant, Invariant, Look, Meaning, Moment, NodeId, Operation,
+    OperationRecord, Reads, Violation,
 };
 
 use super::WRITES_SURVIVE;
@@ -30,7 +30,7 @@ pub(super) struct WritesSurvive {
     /// Those that were still not synced when that copy failed.
     exposed: BTreeSet<Document>,
     /// The last time that a copy became primary or began to recover.
-    last_change: Option<EventId>,
+    last_change: Option<(EventId, Instant)>,
     lost: LostWrites,
     /// A replica lacks a write that its primary has.
     is_incomplete: bool,
@@ -119,7 +119,7 @@ impl Invariant<Node> for WritesSurvive {
             self.lineage.note(fact, event, look);
             match *fact {
                 Fact::BecamePrimary { .. } | Fact::RecoveryStarted { .. } => {
-                    self.last_change = Some(event);
+                    self.last_change = Some((event, look.at));
                 }
                 Fact::Acknowledged { write, .. } if is_async => {
                     self.unsynced.push(Unsynced { node: look.node, write });
@@ -161,6 +161,7 @@ impl Invariant<Node> for WritesSurvive {
             let writes = holders().flat_map(|holder| &holder.writes).copied();
             lost.judge(end.history, name, writes, limit).err()
         };
+        self.lost.date(self.last_change);
         let loss = judge(&mut self.lost, 0);
         self.is_incomplete = loss.is_none();
         let ranks = 1..copies.iter().map(Vec::len).max().unwrap_or(0);
@@ -173,7 +174,7 @@ impl Invariant<Node> for WritesSurvive {
     }
 
     fn meanings(&self) -> Vec<Meaning> {
-        if self.is_incomplete { Vec::new() } else { self.lost.meanings(self.last_change) }
+        if self.is_incomplete { Vec::new() } else { self.lost.meanings(None) }
     }
 
     fn measured(&self) -> Option<(&'static str, u64)> {

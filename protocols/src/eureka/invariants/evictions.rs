@@ -166,7 +166,7 @@ impl Invariant<EurekaNode> for SelfPreservation {
             return Ok(());
         }
         let why = format!(
-            "{} evicts {} after {} heartbeats, with a threshold of {threshold}",
+            "{} evicts {} after {} heartbeats, with a threshold of {threshold} before the eviction",
             look.node_list().name(look.node),
             look.node_list().name(instance),
             heartbeats.last_window

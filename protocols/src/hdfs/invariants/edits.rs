@@ -3,7 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use sim_engine::{EventId, Invariant, Look, NodeId, Operation, Reads, Violation};
+use sim_engine::{EventId, Invariant, Look, Moment, NodeId, Operation, Reads, Violation};
 
 use super::ACKNOWLEDGED_EDITS_SURVIVE;
 use crate::hdfs::HdfsNode;
@@ -57,6 +57,19 @@ impl AcknowledgedEditsSurvive {
         }
     }
 
+    /// Only a wipe takes an edit from a disk without a takeover.
+    fn check_wipe(&self, look: &Look<'_, HdfsNode>) -> Result<(), Violation> {
+        let journals = of_kind(look.node_list(), JOURNAL_NODE).map(|id| &look.durable(id).journal);
+        let segments: Vec<&Segment> = journals.flat_map(|files| files.segments.values()).collect();
+        let is_stored =
+            |request| segments.iter().any(|segment| segment.edits.contains(&Edit::Update(request)));
+        let Some(lost) = self.acknowledged.iter().find(|edit| !is_stored(edit.request)) else {
+            return Ok(());
+        };
+        let why = format!("the acknowledged `{}` is on no JournalNode", lost.request);
+        Err(Violation::new(why, [lost.event, look.event]))
+    }
+
     /// Checks the acknowledgments from the position `from` on. A NameNode can become active after
     /// its successor, so the epochs order them, and not the time.
     fn check(&mut self, look: &Look<'_, HdfsNode>, from: usize) -> Result<(), Violation> {
@@ -87,11 +100,14 @@ impl Invariant<HdfsNode> for AcknowledgedEditsSurvive {
     }
 
     fn reads(&self, _: &HdfsConfig) -> Reads {
-        Reads::MESSAGES.and(Reads::FACTS).and(Reads::DISKS)
+        Reads::MESSAGES.and(Reads::FACTS).and(Reads::DISKS).and(Reads::INCARNATIONS)
     }
 
     fn look(&mut self, look: &Look<'_, HdfsNode>) -> Result<(), Violation> {
         self.count_copies(look);
+        if look.moment == Moment::Crash && look.node_list().wipes(look.node) > 0 {
+            self.check_wipe(look)?;
+        }
         let known = self.acknowledged.len();
         for (event, to, message) in look.sent() {
             match message {

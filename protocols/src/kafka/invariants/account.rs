@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use sim_engine::{End, EventId, NodeId, Operation, Violation};
+use sim_engine::{End, EventId, Instant, NodeId, Operation, Violation};
 
 use super::{Look, broker};
 use crate::kafka::KafkaNode;
@@ -50,7 +50,7 @@ pub(super) struct Account {
     pub(super) is_unclean_requested: bool,
     pub(super) dropped: BTreeMap<Operation, Cause>,
     /// The last time that a leader began, or a follower truncated.
-    pub(super) settled: Option<EventId>,
+    pub(super) settled: Option<(EventId, Instant)>,
     pub(super) checks: u64,
     pub(super) violation: Option<Violation>,
 }
@@ -214,7 +214,7 @@ impl Account {
             return;
         }
         if end < observed.end {
-            self.settled = Some(look.event);
+            self.settled = Some((look.event, look.at));
         }
         let has_begun = std::mem::replace(&mut observed.led_epoch, led_epoch) != led_epoch;
         let has_risen =
@@ -267,7 +267,7 @@ impl Account {
         self.committed = self.committed.min(common);
         self.leader = Some(look.node);
         self.leader_epoch = leader_epoch;
-        self.settled = Some(look.event);
+        self.settled = Some((look.event, look.at));
     }
 
     /// The leader has confirmed a record to its producer.
@@ -294,7 +294,7 @@ impl Account {
             let why = format!(
                 "{name} committed records before offset {offset} that a later leader lacks"
             );
-            let witness = self.settled.into_iter().chain([look.event]);
+            let witness = self.settled.map(|(event, _)| event).into_iter().chain([look.event]);
             self.violation.get_or_insert_with(|| Violation::new(why, witness));
         } else if end.offset > self.committed {
             self.committed = end.offset;

@@ -133,11 +133,12 @@ impl Invariant<KafkaNode> for WritesSurvive {
         let only_leader =
             accounts.first().filter(|_| accounts.len() == 1).and_then(|own| own.leader);
         let holder = only_leader.map_or("the topic", |leader| end.node_list().name(leader));
+        self.lost.date(accounts.iter().filter_map(|account| account.settled).max());
         self.lost.judge(end.history, holder, remaining, limit)
     }
 
     fn meanings(&self) -> Vec<Meaning> {
-        self.lost.meanings(self.ledger.accounts.iter().filter_map(|account| account.settled).max())
+        self.lost.meanings(None)
     }
 
     fn measured(&self) -> Option<(&'static str, u64)> {

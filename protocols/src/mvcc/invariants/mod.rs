@@ -41,7 +41,8 @@ const FIRST_COMMITTER_WINS: InvariantInfo = safety(
 const COMMITS_ARE_DURABLE: InvariantInfo = safety(
     "commits-are-durable",
     "acknowledged commits are on disk",
-    "all writes of a transaction are on disk, in one record, before its commit is acknowledged",
+    "all writes of a transaction are on disk, in one record, before its commit is acknowledged, \
+     and stay there; no other transaction reaches the disk",
 );
 
 pub(super) const INFO: &[InvariantInfo] =
@@ -100,7 +101,9 @@ impl<R: Rule> Invariant<MvccNode> for AtEnd<R> {
         if R::BLAMES_REPLY {
             return vec![Meaning::InconsistentHistory];
         }
-        self.last_witness.map(Meaning::ShowsAt).into_iter().collect()
+        let at = self.last_witness.and_then(|event| self.notes.time_of(event));
+        let shows_at = self.last_witness.map(Meaning::ShowsAt);
+        shows_at.into_iter().chain(at.map(Meaning::ViolatedAt)).collect()
     }
 
     fn exercised(&self) -> u64 {

@@ -3,7 +3,9 @@
 use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 
-use sim_engine::{End, Ended, Ending, EventId, Key, Look, Moment, NodeId, OperationRecord, Reply};
+use sim_engine::{
+    End, Ended, Ending, EventId, Instant, Key, Look, Moment, NodeId, OperationRecord, Reply,
+};
 
 use crate::mvcc::MvccNode;
 use crate::mvcc::operation::Statement;
@@ -13,6 +15,7 @@ use crate::mvcc::state::{Record, Writes};
 #[derive(Clone, Debug)]
 pub(super) struct Stored {
     pub(super) event: EventId,
+    at: Instant,
     pub(super) client: NodeId,
     pub(super) writes: Writes,
 }
@@ -23,22 +26,35 @@ pub(super) struct Notes {
     stored: Vec<Stored>,
     /// The crashes, with which clients leave their transactions.
     crashes: Vec<(NodeId, EventId)>,
+    /// The first time that the disk has lost its commits.
+    wipe: Option<(EventId, Instant)>,
 }
 
 impl Notes {
     pub(super) fn note(&mut self, look: &Look<'_, MvccNode>) {
         if look.moment == Moment::Crash {
             self.crashes.push((look.node, look.event));
+            let is_server = !look.node_list().node_spec(look.node).is_client;
+            if is_server && !self.stored.is_empty() && look.durable(look.node).last_commit == 0 {
+                self.wipe.get_or_insert((look.event, look.at));
+            }
         }
         for record in look.synced {
             if let Record::Commit { client, writes } = record {
                 self.stored.push(Stored {
                     event: look.event,
+                    at: look.at,
                     client: *client,
                     writes: writes.clone(),
                 });
             }
         }
+    }
+
+    /// The time of an event of the disk.
+    pub(super) fn time_of(&self, event: EventId) -> Option<Instant> {
+        let mut all = self.stored.iter().map(|commit| (commit.event, commit.at)).chain(self.wipe);
+        all.find_map(|(own, at)| (own == event).then_some(at))
     }
 
     fn has_crashed(&self, client: NodeId, after: EventId, before: EventId) -> bool {
@@ -87,6 +103,8 @@ impl Transaction<'_> {
 pub(super) struct Observed<'h> {
     pub(super) transactions: Vec<Transaction<'h>>,
     pub(super) stored: &'h [Stored],
+    /// The event with which the disk has lost the earlier ones.
+    pub(super) wipe: Option<EventId>,
     /// For each stored commit: the index of its transaction.
     owners: Vec<Option<usize>>,
     /// For each key: its values, each with the first snapshot that contains it.
@@ -117,7 +135,13 @@ impl<'h> Observed<'h> {
             least = least.max(*snapshot);
             *snapshot = least;
         }
-        Self { transactions, stored, owners, chains, acknowledged }
+        let wipe = notes.wipe.map(|(event, _)| event);
+        Self { transactions, stored, wipe, owners, chains, acknowledged }
+    }
+
+    /// The first stored commit that no transaction has asked for.
+    pub(super) fn ownerless(&self) -> Option<&'h Stored> {
+        Some(&self.stored[self.owners.iter().position(Option::is_none)?])
     }
 
     fn version(&self, key: Key, snapshot: usize) -> Option<&(usize, i64)> {

@@ -2,7 +2,7 @@
 
 use sim_engine::{End, EventId, Key, Reply, Violation};
 
-use super::observed::{Observed, Transaction, success};
+use super::observed::{Observed, Stored, Transaction, success};
 use super::{COMMITS_ARE_DURABLE, FIRST_COMMITTER_WINS, Rule, SNAPSHOT_READS};
 use crate::mvcc::MvccNode;
 use crate::mvcc::operation::Statement;
@@ -99,6 +99,13 @@ impl Rule for CommitsAreDurable {
     const NAME: &'static str = COMMITS_ARE_DURABLE.name;
 
     fn check(run: &Observed<'_>, end: &End<'_, MvccNode>) -> Result<usize, Violation> {
+        if let Some(Stored { event, client, writes, .. }) = run.ownerless() {
+            let client = end.node_list().name(*client);
+            let writes = assignments(writes.clone());
+            let why =
+                format!("the disk has a commit of {writes}, which {client} has not committed");
+            return Err(Violation::new(why, [*event]));
+        }
         let mut acknowledged = 0;
         for transaction in &run.transactions {
             let writes = transaction.writes();
@@ -106,11 +113,13 @@ impl Rule for CommitsAreDurable {
                 continue;
             };
             acknowledged += 1;
-            if transaction.position.is_none_or(|position| reply < run.stored[position].event) {
+            let stored = transaction.position.map(|position| run.stored[position].event);
+            let wipe = run.wipe.filter(|wipe| stored.is_some_and(|stored| stored < *wipe));
+            if wipe.is_some() || stored.is_none_or(|stored| reply < stored) {
                 let client = end.node_list().name(transaction.client);
                 let why =
                     format!("{client} has committed {}, which is not on disk", assignments(writes));
-                return Err(Violation::new(why, [reply]));
+                return Err(Violation::new(why, wipe.into_iter().chain([reply])));
             }
         }
         Ok(acknowledged)

@@ -5,7 +5,9 @@ use sim_engine::{Key, LinkId, NodeId, Reply, Ticket};
 use super::{Commit, Cx, Database, Kind, Out, Transaction, Waiter, set_limit, shown};
 use crate::kit::{Answer, Request};
 use crate::mvcc::message::{Alarm, Fact, Message};
-use crate::mvcc::mutants::{COMMIT_BEFORE_SYNC, DIRTY_READ, LAST_COMMITTER_WINS, READ_NEWEST};
+use crate::mvcc::mutants::{
+    COMMIT_BEFORE_SYNC, DIRTY_READ, LAST_COMMITTER_WINS, READ_NEWEST, ROLLBACK_LOGS_COMMIT,
+};
 use crate::mvcc::operation::{ABORTED, CONCURRENT_UPDATE, ROLLED_BACK, Statement};
 use crate::mvcc::state::{Record, Writes};
 
@@ -32,7 +34,13 @@ impl Database {
         out.cancel_timer(Alarm::Idle(client.number()));
         match (statement, kind) {
             (Statement::Abort, _) | (Statement::Commit, Kind::Aborted) => {
-                self.end(client, out);
+                let ended = self.end(client, out);
+                if cx.mutant(ROLLBACK_LOGS_COMMIT)
+                    && let Some(Transaction { writes, .. }) = ended
+                    && !writes.is_empty()
+                {
+                    out.persist_in_background(&mut self.disk, Record::Commit { client, writes });
+                }
                 let is_asked = statement == Statement::Abort;
                 let answer = if is_asked { DONE } else { Answer::Refused(ROLLED_BACK) };
                 self.respond(cx, client, &request, answer, out);

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use sim_engine::{
-    Delivery, End, EventId, Invariant, Look, Meaning, NodeId, Reads, Recovery, Violation,
+    Delivery, End, EventId, Instant, Invariant, Look, Meaning, NodeId, Reads, Recovery, Violation,
 };
 
 use super::failovers::Failovers;
@@ -23,7 +23,7 @@ pub(super) struct WritesSurvive {
     /// The last index of each log, and the digest up to it.
     ends: BTreeMap<NodeId, (u64, Option<u64>)>,
     /// The last promotion, or the last time that a node replaced entries.
-    settled: Option<EventId>,
+    settled: Option<(EventId, Instant)>,
 }
 
 impl Invariant<BackupNode> for WritesSurvive {
@@ -53,7 +53,7 @@ impl Invariant<BackupNode> for WritesSurvive {
         let is_replaced = earlier.is_some_and(|(end, digest)| durable.log.digest_at(end) != digest);
         if durable.led > self.led || is_replaced {
             self.led = self.led.max(durable.led);
-            self.settled = Some(look.event);
+            self.settled = Some((look.event, look.at));
         }
         Ok(())
     }
@@ -64,11 +64,12 @@ impl Invariant<BackupNode> for WritesSurvive {
         let requests = end.durable(primary).log.entries().iter().filter_map(|it| *it.payload());
         let remaining = requests.map(|request| request.operation);
         let limit = |record: &_| Some(self.failovers.exposed(record, end.config()).next()?.limit);
+        self.lost.date(self.settled);
         self.lost.judge(end.history, end.node_list().name(primary), remaining, limit)
     }
 
     fn meanings(&self) -> Vec<Meaning> {
-        self.lost.meanings(self.settled)
+        self.lost.meanings(None)
     }
 
     fn measured(&self) -> Option<(&'static str, u64)> {

@@ -25,7 +25,7 @@ pub(super) struct SinglePrimary {
     /// The number of requests that each server had accepted at its latest step.
     requests: VecMap<NodeId, u64>,
     /// The event in which the second of two primaries began.
-    overlap_began: Option<EventId>,
+    overlap_began: Option<(EventId, Instant)>,
     exercised: u64,
 }
 
@@ -128,9 +128,9 @@ impl SinglePrimary {
         check(self, until.max(last.certain_until(at)), last.until)
     }
 
-    /// The first witness of an overlap is its begin.
+    /// An overlap begins with the latest primary.
     fn note_begin(&mut self, result: Result<(), Violation>) -> Result<(), Violation> {
-        result.inspect_err(|violation| self.overlap_began = violation.witness.first().copied())
+        result.inspect_err(|_| self.overlap_began = self.latest.map(|new| (new.event, new.since)))
     }
 }
 
@@ -164,7 +164,8 @@ impl Invariant<BackupNode> for SinglePrimary {
     }
 
     fn meanings(&self) -> Vec<Meaning> {
-        self.overlap_began.map(Meaning::ShowsAt).into_iter().collect()
+        let dated = |(event, at)| vec![Meaning::ShowsAt(event), Meaning::ViolatedAt(at)];
+        self.overlap_began.map(dated).unwrap_or_default()
     }
 
     fn exercised(&self) -> u64 {

@@ -29,7 +29,7 @@ const RESET: &str = "CLUSTER RESET deletes the keys of a replica (Redis, cluster
 #[derive(Clone, Debug)]
 pub(super) struct Write {
     /// The last event with which a server gave it up.
-    pub(super) given_up_in: Option<EventId>,
+    pub(super) given_up_in: Option<(EventId, Instant)>,
     pub(super) version: Version,
     pub(super) entry: Entry,
     /// `None` for an administrator.
@@ -169,8 +169,8 @@ pub(super) fn violation(lost: &[&Write], all: u64, node_list: &NodeList<RedisRol
     let causes: Vec<String> = causes.collect();
     let count = match (lost.len(), all) {
         (1, 1) => "the only acknowledged write is lost".to_owned(),
-        (1, _) => format!("1 of the run's {all} acknowledged writes is lost"),
-        (n, _) => format!("{n} of the run's {all} acknowledged writes are lost"),
+        (1, _) => format!("1 of {all} acknowledged writes is lost"),
+        (n, _) => format!("{n} of {all} acknowledged writes are lost"),
     };
     let why = format!("{count}; {}", causes.join("; "));
     let unexplained = || lost.iter().filter(|write| write.exemption().is_none());

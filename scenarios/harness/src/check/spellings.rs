@@ -248,6 +248,12 @@ fn with_dotted_keys(object: Object) -> Object {
 fn is_ours(key: &str, spelling: &Spelling, value: &Value) -> bool {
     key == spelling.field()
         && match (value, spelling.unit) {
+            // Our name has our unit: 85 for `renewal_percent`, where the option has 0.85.
+            (Value::Number(number), Unit::Custom(convert))
+                if key != spelling.option && convert(&number.to_string()).is_err() =>
+            {
+                number.is_u64()
+            }
             (Value::Number(_), unit) => {
                 matches!(unit, Unit::Number | Unit::AtLeast(_) | Unit::Bytes)
             }

@@ -3,11 +3,13 @@
 use std::fmt;
 
 use reports::sweep::{Judgment, count};
+use sim_engine::InvariantKind;
 
 use super::Search;
 use super::estimate::Estimate;
 use super::placement::{Lengths, Placement};
 use super::tally::{Found, Tally};
+use crate::document::quoted;
 use crate::run::{Expectation, Prepared};
 
 /// The result of a search.
@@ -24,6 +26,8 @@ pub struct Explored {
     lengths: Lengths,
     shard: (u64, u64),
     names: Vec<String>,
+    /// The names of the liveness properties.
+    liveness: Vec<&'static str>,
     expectation: Expectation,
 }
 
@@ -44,7 +48,10 @@ impl Explored {
         let unjudged = unjudged.map(|(_, info)| info.name).collect();
         let Search { seed, faults, lengths, shard, .. } = *search;
         let expectation = prepared.expectation.clone();
-        Self { total, runs, unjudged, seed, faults, lengths, shard, names, expectation }
+        let liveness =
+            prepared.invariants.iter().filter(|info| info.kind == InvariantKind::Liveness);
+        let liveness = liveness.map(|info| info.name).collect();
+        Self { total, runs, unjudged, seed, faults, lengths, shard, names, liveness, expectation }
     }
 
     /// True if the scenario expects or allows this violation.
@@ -55,9 +62,14 @@ impl Explored {
     /// The verdict. Only invariants count: faults may prevent all else that a scenario expects.
     pub fn judgment(&self) -> Judgment {
         let is_unexpected = |found| !self.is_expected(found);
-        if self.total.panic.is_some() || self.total.found.iter().any(is_unexpected) {
+        let is_whole = self.shard.1 == 1 && self.open().is_empty();
+        let lacks_violation = !self.not_violated().is_empty();
+        if self.total.panic.is_some()
+            || self.total.found.iter().any(is_unexpected)
+            || (lacks_violation && is_whole)
+        {
             Judgment::NotMet
-        } else if self.open().is_empty() {
+        } else if self.open().is_empty() && !lacks_violation {
             Judgment::Met
         } else {
             Judgment::Undecided
@@ -74,11 +86,43 @@ impl Explored {
             let runs = runs(self.total.undecided);
             open.push(format!("{runs} reached the limit of events, or the budget of a check"));
         }
-        // A part can be empty if there are more parts than occasions.
-        if self.total.judged == 0 && self.total.runs > 0 {
+        if self.total.runs == 0 && !self.total.is_cut_short {
+            open.push("this part has no run; use fewer parts".to_owned());
+        } else if self.total.judged == 0 {
             open.push("no run has judged an invariant".to_owned());
+        } else if !self.not_held().is_empty() {
+            open.push(format!("`expect.holds` requires {}", quoted(&self.not_held())));
         }
         open
+    }
+
+    /// The invariants of `expect.holds` that no run has judged.
+    fn not_held(&self) -> Vec<&str> {
+        let required = self.expectation.holds().iter().map(String::as_str);
+        required.filter(|name| self.unjudged.contains(name)).collect()
+    }
+
+    /// The invariants of `expect.violates` that no run has violated.
+    fn not_violated(&self) -> Vec<&str> {
+        let required = self.expectation.violates().iter().map(String::as_str);
+        required.filter(|name| self.total.found.iter().all(|one| one.invariant != *name)).collect()
+    }
+
+    /// What the runs have not shown, as clauses.
+    fn reservations(&self) -> Vec<String> {
+        let mut clauses = Vec::new();
+        if !self.not_held().is_empty() {
+            clauses.push(format!("none has judged {}", quoted(&self.not_held())));
+        }
+        if !self.not_violated().is_empty() {
+            let names = quoted(&self.not_violated());
+            clauses.push(format!("none has the expected violation of {names}"));
+        }
+        let suspensions = self.liveness.iter().filter_map(|name| self.total.suspended.get(name));
+        if let Some(most) = suspensions.max().filter(|most| **most > self.total.runs / 2) {
+            clauses.push(format!("liveness was suspended in {}", grouped(*most)));
+        }
+        clauses
     }
 
     /// `no violation in all 41,230 runs with up to 2 faults`.
@@ -115,7 +159,9 @@ impl Explored {
             _ => all(self.total.runs, self.faults.into()),
         };
         let word = if invariants.is_empty() { "in" } else { "among" };
-        format!("{result} {word} {covered}")
+        let reservations = self.reservations();
+        let but = if reservations.is_empty() { "" } else { ", but " };
+        format!("{result} {word} {covered}{but}{}", reservations.join(", and "))
     }
 
     /// What the statement rests on, by heading.
@@ -143,12 +189,6 @@ impl Explored {
         if !suspended.is_empty() {
             let why = "the faults exceed what they tolerate";
             notes.push(("suspended", format!("{}: {why}", suspended.join(", "))));
-        }
-        let is_found = |name: &&String| self.total.found.iter().any(|one| one.invariant == *name);
-        let missing = self.expectation.violates().iter().filter(|name| !is_found(name));
-        let missing: Vec<&str> = missing.map(String::as_str).collect();
-        if !missing.is_empty() {
-            notes.push(("not found", format!("the expected violation of {}", missing.join(", "))));
         }
         notes
     }

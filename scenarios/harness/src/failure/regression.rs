@@ -64,7 +64,7 @@ pub fn replay(
         sentences.insert(usize::from(recheck.is_known_failure()), sentence);
     }
     let expectation = match (&recheck.finding, failure.mutant()) {
-        (Finding::Stopped, _) => Judgment::NotMet,
+        (Finding::Stopped, _) => Judgment::Undecided,
         (_, None) => recheck.judgment(),
         (finding, Some(mutant)) => {
             let judgment = judge_mutant(&failure, finding);

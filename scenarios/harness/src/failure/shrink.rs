@@ -7,7 +7,8 @@
 //! so the result does not depend on the number of threads.
 //!
 //! If the violation needs a mutant, a candidate counts only if it needs the mutant too. Otherwise
-//! the result could show another cause, such as a default setting with a weaker guarantee.
+//! the result could show another cause, such as a default setting with a weaker guarantee. A mutant
+//! that the violation does not need is removed first.
 
 use serde_json::{Value, json};
 use sim_engine::{Duration, ViolationRecord};
@@ -52,8 +53,13 @@ pub fn shrink_until(
     let Some(violation) = failure.find_violation()? else {
         return Err(Problem::new(format!("this run does not violate `{}`", failure.invariant)));
     };
-    let best = failure.clone();
-    let needs_mutant = failure.needs_mutant();
+    // Without the mutant, a known limit can take the place of the bug.
+    let correct = failure.without_mutant().and_then(|correct| {
+        let again = find_violation(&correct)?;
+        (again.exemption == violation.exemption).then_some((correct, again))
+    });
+    let (best, violation) = correct.unwrap_or_else(|| (failure.clone(), violation));
+    let needs_mutant = best.needs_mutant();
     let mut shrinker = Shrinker { workers, deadline, best, violation, needs_mutant, runs: 1 };
     shrinker.remove_parts()?;
     for _ in 0..ROUNDS_MAX {

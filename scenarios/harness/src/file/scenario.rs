@@ -62,7 +62,7 @@ pub struct ScenarioFile {
     /// The simulated time at which the run ends.
     pub duration: Duration,
     /// The largest number of events, such as deliveries and timers. A run that reaches it stops and
-    /// misses its expectation.
+    /// is undecided.
     #[serde(default = "million")]
     #[schemars(range(min = 1, max = EVENTS_MAX))]
     pub events_max: u64,

@@ -114,15 +114,19 @@ impl Expectation {
         &self.expect.violates
     }
 
+    /// The invariants that must be judged, and hold.
+    pub(crate) fn holds(&self) -> &[String] {
+        match &self.expect.holds {
+            Holds::All => &[],
+            Holds::Named(names) => names,
+        }
+    }
+
     /// The expected result of a sweep.
     pub(crate) fn expected(&self) -> Expected {
         let expect = &self.expect;
-        let holds = match &expect.holds {
-            Holds::All => Vec::new(),
-            Holds::Named(names) => names.clone(),
-        };
         Expected {
-            holds,
+            holds: self.holds().to_vec(),
             violates: expect.violates.clone(),
             may_violate: expect.may_violate.clone(),
             reaches: expect.reaches.clone(),
@@ -155,18 +159,17 @@ pub fn judge(expectation: &Expectation, outcome: &Outcome) -> Vec<String> {
 
 /// The unmet expectations that an outcome decides.
 pub(super) fn judge_outcome(expectation: &Expectation, outcome: &Outcome) -> Vec<String> {
-    let mut unmet = Vec::new();
-    match outcome.stopped {
-        Stopped::Time | Stopped::Quiet => {}
-        Stopped::EventLimit => {
-            let events = outcome.events;
-            unmet.push(format!("the run stopped at the limit of {events} events (`events_max`)"));
-        }
-        Stopped::MailLimit => unmet.push(format!(
-            "the run stopped at the limit of {} messages in flight",
-            outcome.messages.in_flight
-        )),
+    if let Some(limit) = limit(outcome) {
+        // What the run has not shown yet could still have come.
+        let violated = outcome.invariants.iter().filter(|result| result.violation.is_some());
+        let violated = violated.filter_map(|result| judge_invariant(expectation, result, outcome));
+        return [limit]
+            .into_iter()
+            .chain(violated)
+            .chain(forbidden(expectation, outcome))
+            .collect();
     }
+    let mut unmet = Vec::new();
     // Undecided invariants are reported separately.
     let may_be_broken = |invariant: &&InvariantResult| {
         matches!(invariant.status(), Status::Violated | Status::Undecided)
@@ -184,12 +187,32 @@ pub(super) fn judge_outcome(expectation: &Expectation, outcome: &Outcome) -> Vec
     let reaches = expectation.expect.reaches.iter();
     let reaches = reaches.filter(|name| !outcome.milestones.contains_key(name.as_str()));
     unmet.extend(reaches.map(|name| format!("no node emitted `{name}`")));
-    let never = expectation.expect.never.iter();
-    let never = never.filter(|name| outcome.milestones.contains_key(name.as_str()));
-    unmet.extend(never.map(|name| format!("a node emitted `{name}`")));
+    unmet.extend(forbidden(expectation, outcome));
     judge_steps(expectation, outcome, &mut unmet);
     judge_operations(expectation, outcome, &mut unmet);
     unmet
+}
+
+/// The limit that has stopped a run before its end.
+pub(super) fn limit(outcome: &Outcome) -> Option<String> {
+    match outcome.stopped {
+        Stopped::Time | Stopped::Quiet => None,
+        Stopped::EventLimit => {
+            let events = outcome.events;
+            Some(format!("the run stopped at the limit of {events} events (`events_max`)"))
+        }
+        Stopped::MailLimit => Some(format!(
+            "the run stopped at the limit of {} messages in flight",
+            outcome.messages.in_flight
+        )),
+    }
+}
+
+/// The facts of `expect.never` that a run has emitted.
+fn forbidden(expectation: &Expectation, outcome: &Outcome) -> Vec<String> {
+    let never = expectation.expect.never.iter();
+    let emitted = never.filter(|name| outcome.milestones.contains_key(name.as_str()));
+    emitted.map(|name| format!("a node emitted `{name}`")).collect()
 }
 
 fn judge_invariant(

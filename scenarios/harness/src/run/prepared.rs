@@ -9,7 +9,7 @@ use sim_engine::{
 };
 
 use super::incident::{Deviation, Incident, Observer};
-use super::judge::{Expectation, judge_outcome};
+use super::judge::{Expectation, judge_outcome, limit};
 use super::lesson::Lesson;
 use super::protocol::{
     Built, Delays, Draft, Drawn, Entry, Extent, Facts, Fork, Logs, Runner, Timetable,
@@ -249,7 +249,11 @@ pub(crate) fn run_with_deviations(
     }
     subjects::declare(&prepared.subjects, &mut trace);
     let evidence = evidence.unwrap_or_default();
-    let deviations = prepared.incident.deviations(&outcome, &evidence, &trace.node_list);
+    let mut deviations = prepared.incident.deviations(&outcome, &evidence, &trace.node_list);
+    // They describe the whole run.
+    if limit(&outcome).is_some() {
+        deviations.clear();
+    }
     let mut unmet = judge_outcome(&prepared.expectation, &outcome);
     unmet.extend(deviations.iter().map(|deviation| deviation.why.clone()));
     // The lesson is about the expected run.

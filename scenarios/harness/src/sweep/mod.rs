@@ -147,7 +147,8 @@ impl Sweep<'_> {
             let failing = result.failing(&expect, began.elapsed());
             progress(1);
             let is_last = failing.as_ref().is_some_and(|it| {
-                it.result == Reason::Timeout || (self.fails_fast && it.result != Reason::Undecided)
+                let is_open = matches!(it.result, Reason::Undecided | Reason::EventLimit);
+                it.result == Reason::Timeout || (self.fails_fast && !is_open)
             });
             ((result, failing), is_last)
         })?;

@@ -34,7 +34,7 @@ pub struct FailingSeed {
     pub names: Vec<String>,
 }
 
-/// The reason why a seed did not pass. All but `Undecided` are failures.
+/// The reason why a seed did not pass. All but `EventLimit` and `Undecided` are failures.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Reason {

@@ -22,7 +22,9 @@ pub(crate) fn has_failed(sweep: &SweepSummary) -> bool {
 pub(super) fn judge_sweep(sweep: &mut SweepSummary, gaps: &[Gap], extent: Extent) {
     sweep.never_reached = sweep.unreached().cloned().collect();
     let mut unmet = in_every_seed(sweep);
-    let is_open = !is_complete(sweep) || (extent == Extent::Shard && !gaps.is_empty());
+    // Another shard, or the rest of a run, can still close a gap.
+    let is_partial = extent == Extent::Shard || sweep.limited > 0;
+    let is_open = !is_complete(sweep) || (is_partial && !gaps.is_empty());
     let undecided = undecided(sweep);
     sweep.expectation = if !unmet.is_empty() || (!is_open && gaps.iter().any(Gap::is_miss)) {
         Judgment::NotMet
@@ -64,7 +66,7 @@ fn not_run(sweep: &SweepSummary, has_failed: bool) -> Vec<String> {
 pub(crate) const WHY_UNDECIDED: &str =
     "the check used up its budget, or a program's run had a lag or too few successful requests";
 
-/// Invariants that are undecided in some seeds.
+/// Invariants that are undecided in some seeds, and runs that a limit has stopped.
 fn undecided(sweep: &SweepSummary) -> Vec<String> {
     let run = count(sweep.seeds.run, "seed");
     let open = sweep.invariants.iter().filter(|invariant| invariant.undecided > 0);
@@ -72,7 +74,12 @@ fn undecided(sweep: &SweepSummary) -> Vec<String> {
         let InvariantTally { name, undecided, .. } = invariant;
         format!("`{name}` is undecided in {undecided} of {run}: {WHY_UNDECIDED}")
     };
-    open.map(describe).collect()
+    let mut sentences: Vec<String> = open.map(describe).collect();
+    if sweep.limited > 0 {
+        let n = sweep.limited;
+        sentences.push(format!("{n} of {run} stopped at the limit of events"));
+    }
+    sentences
 }
 
 /// The unmet expectations for all seeds.
@@ -99,10 +106,6 @@ fn in_every_seed(sweep: &SweepSummary) -> Vec<String> {
         if sweep.milestones.get(fact).is_some_and(|n| *n > 0) {
             unmet.push(format!("a node emitted `{fact}`"));
         }
-    }
-    if sweep.limited > 0 {
-        let n = sweep.limited;
-        unmet.push(format!("{n} of {run} stopped at the limit of events"));
     }
     unmet
 }

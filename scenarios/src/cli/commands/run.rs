@@ -17,7 +17,7 @@ use crate::cli::commands::run_files::locate_engine;
 use crate::cli::commands::runs::Runs;
 use crate::cli::exports::{Kind, draft_exports, exports};
 use crate::cli::{
-    captions, command, comparison, engine, folder, input, output, panic, premise, progress,
+    captions, command, comparison, engine, folder, input, limit, output, panic, premise, progress,
 };
 #[cfg(unix)]
 use crate::external::results as program_results;
@@ -62,7 +62,7 @@ pub(super) fn answer_for(
     let out = exported.unwrap_or_else(|| runs.print(&stories, &measured));
     let notes = drawn(&runs.systems) + &notes(&runs.reports, arguments) + too_long;
     let mut notes = notes + &advice(scenario, &runs.reports, arguments, has_texts);
-    notes.extend(runs.reports.iter().map(|report| on_long_run(scenario, report)));
+    notes.extend(runs.systems.iter().zip(&runs.reports).map(on_long_run));
     Ok(with_results(Answer { out, notes, code }, &runs.systems, arguments))
 }
 
@@ -258,13 +258,9 @@ fn needs_all_events(scenario: &Scenario, arguments: &RunArguments) -> bool {
 }
 
 /// How to get what a limit or an outline has left out.
-fn on_long_run(scenario: &Scenario, report: &Report) -> String {
-    let outcome = &report.outcome;
-    if outcome.stopped == Stopped::EventLimit {
-        let factor =
-            scenario.file.duration.as_nanos().div_ceil(outcome.simulated.as_nanos().max(1));
-        let events = outcome.events.saturating_mul(factor);
-        format!("note: at its rate so far, the whole run needs `--set events_max={events}`\n")
+fn on_long_run((system, report): (&Randomized, &Report)) -> String {
+    if report.outcome.stopped == Stopped::EventLimit {
+        limit::advice(system, &report.outcome)
     } else if report.trace.outlined().is_empty() {
         String::new()
     } else {

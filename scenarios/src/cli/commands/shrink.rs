@@ -32,6 +32,8 @@ struct Printed<'f> {
     invariant: &'f str,
     why: &'f str,
     settings: Vec<String>,
+    /// The mutant that the failure had, but does not need.
+    dropped_mutant: Option<&'f str>,
     shrunk: Option<Shrunk>,
     runs: u64,
     file: String,
@@ -58,7 +60,8 @@ pub(crate) fn answer(arguments: &ShrinkArguments) -> Result<Answer, Problem> {
     let began = Clock::now();
     let mut mishaps = Mishaps::default();
     let small = mishaps.keep(guarded(|| shrink(&found, &workers)));
-    let Small { failure, runs } = small.unwrap_or(Small { failure: found, runs: 0 });
+    let Small { failure, runs } = small.unwrap_or(Small { failure: found.clone(), runs: 0 });
+    let dropped_mutant = found.mutant().filter(|_| failure.mutant().is_none());
     let is_written = mishaps.keep(write(&failure, &file)).is_some();
     let out = match arguments.format {
         Format::Json => output::pretty(&Printed {
@@ -69,6 +72,7 @@ pub(crate) fn answer(arguments: &ShrinkArguments) -> Result<Answer, Problem> {
             invariant: &failure.invariant,
             why: &failure.why,
             settings: failure.settings(),
+            dropped_mutant,
             shrunk: failure.shrunk,
             runs,
             file: file.display().to_string(),
@@ -79,7 +83,7 @@ pub(crate) fn answer(arguments: &ShrinkArguments) -> Result<Answer, Problem> {
                 began.elapsed().as_secs(),
                 began.elapsed().subsec_millis() / 100
             );
-            localize(&in_words(&failure, &time, is_written.then_some(&file))?)
+            localize(&in_words(&failure, dropped_mutant, &time, is_written.then_some(&file))?)
         }
     };
     Ok(mishaps.report(Answer { out, notes, code: MET }))
@@ -212,11 +216,20 @@ fn needs(failure: &Failure, scenario: &Scenario) -> String {
     format!("{} and {}", parts.join(", "), last.as_deref().unwrap_or("no fault"))
 }
 
-fn in_words(failure: &Failure, time: &str, file: Option<&Path>) -> Result<String, Problem> {
+fn in_words(
+    failure: &Failure,
+    dropped_mutant: Option<&str>,
+    time: &str,
+    file: Option<&Path>,
+) -> Result<String, Problem> {
     let scenario = Scenario::from(failure.scenario()?);
     let Failure { invariant, at, why, .. } = failure;
     let needs = needs(failure, &scenario);
-    let mut out = format!("`{invariant}` is violated at {at}: {why}\nIt fails with {needs}.\n\n");
+    let mut out = format!("`{invariant}` is violated at {at}: {why}\nIt fails with {needs}.\n");
+    if let Some(name) = dropped_mutant {
+        let _infallible = writeln!(out, "The mutant `{name}` is not needed, and was removed.");
+    }
+    out.push('\n');
     for (index, step) in scenario.file.steps.iter().enumerate() {
         let _infallible = writeln!(out, "  {index:>2}  {}: {}", when(step), action(&step.action));
     }

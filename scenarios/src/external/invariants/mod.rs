@@ -203,7 +203,8 @@ impl Invariant<Proxy> for AtEnd {
         let is_unserved = self.info.kind == InvariantKind::Liveness && matches!(judged, Ok(None));
         session.tally.unserved_checks += u64::from(is_unserved);
         // A timeout can lose a request silently. To give a wrong answer, it has to send something.
-        let may_be_timeout = self.info.kind == InvariantKind::Liveness || session.has_own_timer;
+        let lacks_answers = [PROGRESS, EACH_TYPE, AVAILABILITY].contains(&self.info);
+        let may_be_timeout = lacks_answers || session.has_own_timer;
         if let Err(violation) = &judged
             && may_be_timeout
             && session.pace.lag.is_some()

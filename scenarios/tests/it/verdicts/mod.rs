@@ -2,10 +2,14 @@
 
 mod cluster;
 mod consensus;
+mod histories;
 mod judged;
 mod leases;
+mod limits;
 mod outages;
 mod redis;
 mod servers;
 mod stores;
+mod times;
+mod total_loss;
 mod zookeeper;

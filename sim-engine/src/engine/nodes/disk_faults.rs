@@ -106,6 +106,7 @@ impl<N: Node> Simulation<N> {
                     *self.node_list.wipes.entry(id).or_default() += 1;
                 }
                 if is_wiped {
+                    self.invariants.note_wipe(id, &self.node_list);
                     self.check_and_dispatch(id, cause, Moment::Crash);
                 }
                 u64::from(is_wiped)

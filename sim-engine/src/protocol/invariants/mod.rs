@@ -96,8 +96,8 @@ pub trait Invariant<N: Node>: Debug {
         None
     }
 
-    /// Returns what the violation that was just found means to figures. Called only in recorded
-    /// runs. An invariant that wraps another one forwards this.
+    /// Returns what the violation that was just found means to figures, and when it was complete.
+    /// An invariant that wraps another one forwards this.
     fn meanings(&self) -> Vec<Meaning> {
         Vec::new()
     }

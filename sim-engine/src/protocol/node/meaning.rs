@@ -404,6 +404,9 @@ pub enum Meaning {
     WrongReplyTo(NodeId),
     /// Violation: it is found at the end of the run, but was complete with this event.
     ShowsAt(EventId),
+    /// Violation: the time of its [`ShowsAt`](Self::ShowsAt), which the outcome then reports. The
+    /// invocation or the reply of an operation needs none.
+    ViolatedAt(Instant),
     /// Step: without its fault, the run does not violate this invariant.
     NeededFor(&'static str),
     /// Timer: belongs to the workload instead of the protocol, and is not drawn.

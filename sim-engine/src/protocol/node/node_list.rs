@@ -55,6 +55,9 @@ pub struct NodeList<R> {
     /// Whether the run lists the occasions that follow these faults.
     #[doc(hidden)]
     pub is_watched: bool,
+    /// [`Protocol::RELY_ON_DISKS`](crate::Protocol::RELY_ON_DISKS).
+    #[doc(hidden)]
+    pub rely_on_disks: &'static [&'static str],
     /// The addresses that have changed.
     pub(crate) addresses: BTreeMap<NodeId, u32>,
     /// How often the disks of nodes were wiped.
@@ -139,6 +142,7 @@ impl<R> NodeList<R> {
             detailed: None,
             interceptions: Vec::new(),
             is_watched: false,
+            rely_on_disks: &[],
             addresses: BTreeMap::new(),
             wipes: BTreeMap::new(),
             disk_errors: BTreeSet::new(),

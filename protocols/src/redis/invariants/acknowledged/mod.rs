@@ -3,8 +3,8 @@
 mod administrator;
 
 use sim_engine::{
-    Delivery, Effect, End, Ending, EventId, Invariant, Look, Meaning, Moment, NodeId, Reads,
-    Released, Violation,
+    Delivery, Effect, End, Ending, EventId, Instant, Invariant, Look, Meaning, Moment, NodeId,
+    Reads, Released, Violation,
 };
 
 use super::histories::{Histories, Version};
@@ -12,6 +12,7 @@ use super::holder::{Cause, Holder};
 use super::losses::{Loss, Write, last_of_keys, violation};
 use super::moves::{Migrations, Record, Target};
 use super::{server, slot, stepped};
+use crate::kit::to_u64;
 use crate::redis::config::RedisConfig;
 use crate::redis::facts::Fact;
 use crate::redis::message::Message;
@@ -41,7 +42,7 @@ pub struct AcknowledgedWrites {
     acknowledged: u64,
     lost: u64,
     /// The event with which the last copy of the lost writes was gone.
-    lost_in: Option<EventId>,
+    lost_in: Option<(EventId, Instant)>,
 }
 
 /// The commands that a server has received since its start.
@@ -144,16 +145,21 @@ impl Invariant<RedisNode> for AcknowledgedWrites {
         // A write that has moved may have been lost elsewhere, and later.
         let gone = |write: &&Write| {
             let event = write.given_up_in.filter(|_| write.moves.is_empty())?;
-            Some(event.max(write.event))
+            Some(event.max((write.event, write.at)))
         };
-        let events: Option<Vec<EventId>> = lost.iter().map(gone).collect();
+        let events: Option<Vec<_>> = lost.iter().map(gone).collect();
         self.lost_in = events.and_then(|events| events.into_iter().max());
-        Err(violation(&lost, self.acknowledged, end.node_list()))
+        let is_earlier = |write: &&Write| self.lost_in.is_none_or(|(last, _)| write.event <= last);
+        let earlier = self.writes.iter().filter(|write| write.is_acknowledged).filter(is_earlier);
+        Err(violation(&lost, to_u64(earlier.count()), end.node_list()))
     }
 
     fn meanings(&self) -> Vec<Meaning> {
-        let shows_at = self.lost_in.map(Meaning::ShowsAt);
-        [Meaning::LostWrites(self.lost)].into_iter().chain(shows_at).collect()
+        let mut meanings = vec![Meaning::LostWrites(self.lost)];
+        if let Some((event, at)) = self.lost_in {
+            meanings.extend([Meaning::ShowsAt(event), Meaning::ViolatedAt(at)]);
+        }
+        meanings
     }
 
     fn measured(&self) -> Option<(&'static str, u64)> {
@@ -253,7 +259,7 @@ impl AcknowledgedWrites {
                 // The successor has confirmed the whole stream, so it must have lost it first.
                 write.is_left_behind |= is_handover && write.loss.is_none();
                 write.lose(loss);
-                write.given_up_in = Some(look.event);
+                write.given_up_in = Some((look.event, look.at));
             }
         }
         if cause != Cause::Other {

@@ -10,6 +10,7 @@ use sim_engine::{Delay, Duration};
 
 use super::Draw;
 use crate::check::Scenario;
+use crate::file::EVENTS_MAX;
 use crate::run::prepared::Prepared;
 use crate::run::protocol::Delays;
 
@@ -91,9 +92,18 @@ impl Draw<'_> {
         if self.chaos.within.is_none_or(|own| own < need) {
             let within = need.max(rest);
             self.change("chaos.within", json!(within));
-            self.change("duration", json!(until + within + AFTERWARDS));
+            self.stretch_run(until + within + AFTERWARDS);
             self.stretch_workloads(rest, within);
         }
+    }
+
+    /// The limit of events is meant for the duration of the file, so it grows with the run.
+    fn stretch_run(&mut self, duration: Duration) {
+        let file = &self.scenario.file;
+        let factor = duration.as_nanos().div_ceil(file.duration.as_nanos());
+        let events_max = file.events_max.saturating_mul(factor).min(EVENTS_MAX);
+        self.change("duration", json!(duration));
+        self.change("events_max", json!(events_max));
     }
 
     /// Keeps clients busy for the same share of a longer recovery. Otherwise one that is stuck

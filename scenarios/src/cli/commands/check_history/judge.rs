@@ -24,6 +24,8 @@ const FINDING_TIME_MIN: Duration = Duration::from_secs(1);
 const VISIBILITY: &str = "eventual-visibility";
 const NO_SUCCESS: &str = "No operation succeeded, so the history shows nothing.";
 const NO_UPDATE: &str = "No update succeeded, so the history shows nothing.";
+const NO_MODEL: &str =
+    "The history has no update, so its model is unknown; name it with `--model`.";
 const NO_POLL: &str = "No poll succeeded, so a lost message would not show.";
 const NO_FINAL_READ: &str =
     "No read succeeded after the last update, so a lost one would not show.";
@@ -142,7 +144,7 @@ impl Case<'_> {
         while verdict == Verdict::Undecided && check.is_search() && goes_on() {
             verdict = check.advance(STEPS);
         }
-        if verdict != Verdict::Illegal && gap.is_some() {
+        if gap == Some(Gap::NoModel) || (verdict != Verdict::Illegal && gap.is_some()) {
             verdict = Verdict::Undecided;
             remarks.obstacle = gap.map(gap_words);
         } else if verdict == Verdict::Undecided && !check.is_search() {
@@ -153,6 +155,7 @@ impl Case<'_> {
         let limit = self.arguments.budget.max(self.start.elapsed() + FINDING_TIME_MIN);
         let steps = FINDING_STEPS + FINDING_STEPS_EACH * operations;
         let finding = check.finding_while(steps, &mut || self.start.elapsed() < limit);
+        let finding = finding.filter(|_| verdict == Verdict::Illegal);
         let mut others = Vec::new();
         for (at, origin) in origins.of(finding.as_ref().map_or(&[], |finding| &finding.minimal)) {
             remarks.lines.insert(at, origin.line);
@@ -192,6 +195,7 @@ impl Case<'_> {
         let shared = Arc::clone(&transactions);
         let time_left = self.arguments.budget.saturating_sub(self.start.elapsed());
         let result = super::within(time_left, move || shared.check(level));
+        let result = if gap == Some(Gap::NoModel) { Some(Ok(())) } else { result };
         let describe = |at: &usize| {
             let outcome = match transactions.history[*at].completion {
                 Completion::Ok(_) => "ok",
@@ -297,6 +301,7 @@ const fn gap_words(gap: Gap) -> &'static str {
     match gap {
         Gap::NoSuccess => NO_SUCCESS,
         Gap::NoUpdate => NO_UPDATE,
+        Gap::NoModel => NO_MODEL,
     }
 }
 

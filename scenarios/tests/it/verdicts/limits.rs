@@ -1,0 +1,21 @@
+//! A run that outgrows a limit is undecided.
+
+use crate::folder::{Folder, assert_result};
+
+#[test]
+fn the_hint_of_a_limited_run_suffices() {
+    let folder = Folder::new("limit");
+    let (code, out, notes) = folder.texts("split-brain --set events_max=30 --no-files");
+    assert!(code == 3 && out.contains("undecided") && !out.contains("not as expected"), "{out}");
+    let hint = notes.split('`').nth(1).unwrap();
+    assert_result(&folder, &format!("split-brain {hint}"), 0, "held");
+    let sweep = "sweep split-brain --seeds 2 --set events_max=30";
+    assert_result(&folder, sweep, 3, "2 of 2 seeds stopped at the limit");
+}
+
+#[test]
+#[cfg_attr(unoptimized, ignore = "a million events: cargo test --release")]
+fn the_limit_grows_with_a_drawn_duration() {
+    let words = "sweep raft-chaos@etcd --randomize --seeds 94100462..94100463 --format json";
+    assert_result(&Folder::new("drawn-limit"), words, 0, r#""limited": 0"#);
+}

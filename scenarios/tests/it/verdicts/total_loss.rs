@@ -1,0 +1,95 @@
+//! No protocol reports durability as held after all its disks have been wiped.
+
+#![expect(clippy::unwrap_used, reason = "a test that cannot be set up must fail")]
+
+use scenarios::{Scenario, prepare, run};
+use serde_json::{Value, json};
+use sim_engine::{Duration, InvariantResult, Recording, Status};
+
+use crate::selection::protocols;
+
+/// The invariant that stands for the survival of writes; `None` if no write is meant to last.
+fn durability(protocol: &str) -> Option<&'static str> {
+    Some(match protocol {
+        "chord" | "eureka" | "gossip" | "vrrp" => return None,
+        "raft" | "multi-raft" | "zab" | "quorum" | "quorum-primary" => "durability",
+        "paxos" | "multi-paxos" => "acceptor-durability",
+        "two-phase-commit" | "three-phase-commit" => "integrity",
+        "consul" => "catalog-linearizable",
+        "distributed-lock" => "no-interleaved-writes",
+        "dynamo" => "no-lost-updates",
+        "hbase" => "acknowledged-puts-survive",
+        "hdfs" => "acknowledged-edits-survive",
+        "lease" => "cache-consistency",
+        "mvcc" => "commits-are-durable",
+        "sharding" => "keys-at-owners",
+        "zookeeper-registry" => "registration-has-znode",
+        _ => "acknowledged-writes-survive",
+    })
+}
+
+/// The template of a protocol, whose clients write, and then nothing more.
+fn template(protocol: &str) -> Value {
+    let path = format!("{}/templates/{protocol}.json", env!("CARGO_MANIFEST_DIR"));
+    let mut file: Value = std::fs::read_to_string(path).unwrap().parse().unwrap();
+    let end = file["duration"].clone();
+    for workload in file.get_mut("workload").and_then(Value::as_array_mut).into_iter().flatten() {
+        workload["until"] = end.clone();
+    }
+    file["expect"] = json!({});
+    file
+}
+
+/// Adds steps at the end of a scenario, 1 ms apart, and as much time again.
+fn followed_by(mut file: Value, actions: &[Value]) -> Value {
+    let end: Duration = file["duration"].as_str().unwrap().parse().unwrap();
+    let own = file["steps"].as_array().into_iter().flatten().cloned();
+    let step = |(action, millis)| json!({"at": end + Duration::millis(millis), "do": action});
+    file["steps"] = own.chain(actions.iter().zip(1..).map(step)).collect();
+    file["duration"] = json!(end.times(2));
+    file
+}
+
+fn result(file: &Value, invariant: &str) -> InvariantResult {
+    let scenario = Scenario::parse("loss.json", &file.to_string()).unwrap();
+    let prepared = prepare(&scenario, scenario.systems()[0], None).unwrap();
+    let results = run(&prepared, scenario.seed(), Recording::Nothing).outcome.invariants;
+    results.into_iter().find(|result| result.name == invariant).unwrap()
+}
+
+#[test]
+fn a_total_loss_is_violated_or_suspended_in_every_protocol() {
+    let all = json!({"node": "all nodes"});
+    let loss = ["crash", "wipe-disk", "restart"].map(|fault| json!({fault: all}));
+    let mut held = Vec::new();
+    for protocol in protocols().map(|entry| entry.name) {
+        let Some(invariant) = durability(protocol) else { continue };
+        let result = result(&followed_by(template(protocol), &loss), invariant);
+        let has_reason = result.suspended.as_ref().is_some_and(|why| why.contains("lost its disk"));
+        if result.violation.is_none() && !has_reason {
+            held.push(format!("{protocol}: {result:?}"));
+        }
+    }
+    assert_eq!(held, [""; 0]);
+}
+
+#[test]
+fn a_power_failure_of_all_nodes_is_no_loss() {
+    let all = json!({"node": "all nodes"});
+    let outage = ["crash", "restart"].map(|fault| json!({fault: all}));
+    for protocol in ["consul", "hdfs", "mvcc", "raft"] {
+        let file = followed_by(template(protocol), &outage);
+        let result = result(&file, durability(protocol).unwrap());
+        assert_eq!(result.status(), Status::Held, "{protocol}: {result:?}");
+    }
+}
+
+#[test]
+fn consul_notices_a_loss_through_disks_that_ignore_fsync() {
+    let servers = json!({"node": "server"});
+    let mut file = template("consul");
+    file["steps"] = json!([{"at": "0s", "do": {"lying-disk": servers}}]);
+    let file = followed_by(file, &[json!({"crash": servers})]);
+    let why = result(&file, "catalog-linearizable").violation.unwrap().why;
+    assert!(why.starts_with("no server has the committed change"), "{why}");
+}
