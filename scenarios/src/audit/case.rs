@@ -1,11 +1,13 @@
 //! A system under one failure, in an order that does not depend on addresses. Cases with the same
 //! [`Shape`] have the same runs, apart from names and slots.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::net::Ipv4Addr;
 
+use super::access::{Barrier, Purpose};
 use super::deployment::{Address, Kind, Process, Role, Settings, System};
-use super::failure::{Failure, Fault, Order};
+use super::failure::{self, Failure, Fault, Order};
+use super::names::ShortNames;
 
 /// The longest name of a node in a scenario.
 const NAME_MAX: usize = 24;
@@ -56,6 +58,15 @@ pub(super) struct Shape {
     order: Option<Order>,
     has_all_slots: bool,
     trees: Vec<Tree>,
+    pub(super) barriers: BTreeSet<StagedBarrier>,
+}
+
+/// A barrier between the nodes at two positions.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct StagedBarrier {
+    pub(super) from: usize,
+    pub(super) to: usize,
+    pub(super) purpose: Purpose,
 }
 
 /// A process with its replicas. In this order, a failing voter is the last one.
@@ -113,14 +124,18 @@ fn fails(process: &Process, failure: &Failure) -> [bool; 2] {
 }
 
 impl<'d> Case<'d> {
-    pub(super) fn new(system: &'d System, failure: &'d Failure) -> Self {
+    pub(super) fn new(system: &'d System, barriers: &[Barrier], failure: &'d Failure) -> Self {
         let roots = system.processes.iter().filter(|process| process.master().is_none());
         let (trees, processes) = in_order(roots, system, failure);
         assert_eq!(processes.len(), system.processes.len(), "each replica leads to a master");
+        // A port follows the name of a host with several processes.
+        let hosts = failure::hosts(std::slice::from_ref(system));
+        let room = if hosts.len() == processes.len() { LABEL_MAX } else { LABEL_MAX - 2 };
+        let labels = ShortNames::of(&hosts, room);
         let mut names = BTreeSet::new();
         let node = |process: &&'d Process| Node {
             process,
-            name: unused_name(process, system, &mut names),
+            name: unused_name(&process.address, system, &labels, &mut names),
             master: processes.iter().position(|other| Some(&other.address) == process.master()),
             fails: fails(process, failure),
         };
@@ -133,6 +148,7 @@ impl<'d> Case<'d> {
             order: failure.order(),
             has_all_slots: slots == 16_384,
             trees,
+            barriers: staged(barriers, &processes),
         };
         let mut case =
             Self { system, failure, nodes, groups: Vec::new(), probes: Vec::new(), shape };
@@ -162,22 +178,43 @@ impl<'d> Case<'d> {
         }
     }
 
+    /// Whether a client can wait for the master of a probe while another one replaces it. In a cut
+    /// of a cluster, the local client does so already.
+    pub(super) fn has_waiting_client(&self, probe: Probe) -> bool {
+        let keeps_connections = matches!(
+            (self.system.kind, self.failure.fault),
+            (Kind::Sentinel, Fault::Cut | Fault::Pause) | (Kind::Cluster, Fault::Pause)
+        );
+        keeps_connections && self.nodes[probe.leader].fails[0]
+    }
+
     /// The positions of the masters above a node, the nearest one first.
     pub(super) fn masters_of(&self, node: &Node<'_>) -> impl Iterator<Item = usize> {
         std::iter::successors(node.master, |master| self.nodes[*master].master)
     }
 }
 
+fn staged(barriers: &[Barrier], processes: &[&Process]) -> BTreeSet<StagedBarrier> {
+    let addresses = processes.iter().map(|process| &process.address);
+    let positions: BTreeMap<&Address, usize> = addresses.zip(0..).collect();
+    let stage = |barrier: &Barrier| StagedBarrier {
+        from: positions[&barrier.from],
+        to: positions[&barrier.to],
+        purpose: barrier.purpose,
+    };
+    barriers.iter().map(stage).collect()
+}
+
 /// `10.0.3.31` for the only process of its host, or else `3.31_6379`.
-fn short_name(address: &Address, system: &System) -> Option<String> {
+fn short_name(address: &Address, label: &str, system: &System) -> Option<String> {
     let Address { host, port } = address;
     let all = system.processes.iter().map(|process| &process.address);
     let is_alone = all.clone().all(|other| other.host != *host || other == address);
     if host.parse::<Ipv4Addr>().is_err() {
-        let label = host.split('.').next()?;
         // Without a digit, it could be a selector or a word of a reason. Clients are `app1`.
         let stem = label.trim_end_matches(char::is_numeric);
-        let is_distinct = label.contains(char::is_numeric) && !matches!(stem, "" | "app" | "local");
+        let is_distinct =
+            label.contains(char::is_numeric) && !matches!(stem, "" | "app" | "local" | "waiter");
         let is_valid = label.len() <= NAME_MAX && !label.contains(':');
         return (is_alone && is_distinct && is_valid).then(|| label.to_owned());
     }
@@ -192,16 +229,22 @@ fn short_name(address: &Address, system: &System) -> Option<String> {
 }
 
 /// A short name, or the address in the letters that a scenario allows: `10.0.3.31_6379`.
-fn unused_name(process: &Process, system: &System, used: &mut BTreeSet<String>) -> String {
-    let host = process.address.host.replace(|c: char| !c.is_ascii_alphanumeric() && c != '.', "-");
-    let port = process.address.port;
+fn unused_name(
+    address: &Address,
+    system: &System,
+    labels: &ShortNames<'_>,
+    used: &mut BTreeSet<String>,
+) -> String {
+    let label = labels.get(&address.host);
+    let plain = label.replace(|c: char| !c.is_ascii_alphanumeric() && c != '.', "-");
+    let port = address.port;
     let names = (1..=used.len() + 1).map(|number| {
         let end = if number == 1 { format!("_{port}") } else { format!("-{number}_{port}") };
-        let room = NAME_MAX - end.len();
-        let label = host.split('.').next().filter(|_| host.len() > room).unwrap_or(&host);
-        format!("{}{end}", &label[..room.min(label.len())])
+        // IPv6 addresses differ at their end.
+        let kept = &plain[plain.len().saturating_sub(NAME_MAX - end.len())..];
+        format!("{}{end}", kept.trim_start_matches(['-', '.']))
     });
-    let mut names = short_name(&process.address, system).into_iter().chain(names);
+    let mut names = short_name(address, label, system).into_iter().chain(names);
     let name = names.find(|name| !used.contains(name)).expect("there are more names than nodes");
     used.insert(name.clone());
     name

@@ -7,7 +7,7 @@ use partitura::document::suggest;
 
 use super::defaults::add_defaults;
 use super::deployment::{Address, Kind, Process, Role, Settings, System};
-use super::read;
+use super::{failure, read};
 
 /// `[SCOPE/]NAME=VALUE`. The scope is an address, a host, or the name of a system.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -52,15 +52,37 @@ impl Change {
         self.name == "host" && address.as_ref() == Some(process)
     }
 
-    /// An error never contains the value, which could be a password.
+    /// Whether both set the same option, to whatever values.
+    pub(super) fn has_same_subject(&self, other: &Self) -> bool {
+        self.scope == other.scope && self.name == other.name
+    }
+
+    /// The host and its machine, if this is `HOST/host=MACHINE`.
+    pub(super) fn placement(
+        &self,
+        systems: &[System],
+    ) -> Result<Option<(String, String)>, Problem> {
+        let scope = self.scope.as_deref().filter(|_| self.name == "host");
+        let Some(host) = scope.and_then(read::valid_host) else { return Ok(None) };
+        let known = failure::hosts(systems);
+        if !known.contains(host.as_str()) {
+            let hint = suggest(&host, known.iter().copied());
+            return Err(self.refusal(&format!("no process runs on `{host}`")).hint(hint));
+        }
+        let machine = read::valid_host(&self.value);
+        let machine = machine.ok_or_else(|| self.refusal("the value must be a host"))?;
+        Ok(Some((host, machine)))
+    }
+
+    /// It never contains the value, which could be a password.
+    fn refusal(&self, what: &str) -> Problem {
+        Problem { origin: Some(format!("--set {}", self.name)), ..Problem::new(what) }
+    }
+
     pub(super) fn apply(&self, systems: &mut [System]) -> Result<(), Problem> {
-        let refusal = |what: &str| Problem {
-            origin: Some(format!("--set {}", self.name)),
-            ..Problem::new(what)
-        };
         let mut has_applied = false;
         for system in systems.iter_mut() {
-            has_applied |= self.apply_to(system).map_err(|what| refusal(&what))?;
+            has_applied |= self.apply_to(system).map_err(|what| self.refusal(&what))?;
             add_defaults(system);
         }
         if has_applied {
@@ -74,7 +96,7 @@ impl Change {
             .filter(|_| !options.contains(&self.name.as_str()));
         let hint =
             "name a modeled option; a scope before `/` is HOST:PORT, a host or a master's name";
-        Err(refusal("this applies to no process").hint(similar.unwrap_or(hint.to_owned())))
+        Err(self.refusal("this applies to no process").hint(similar.unwrap_or(hint.to_owned())))
     }
 
     fn apply_to(&self, system: &mut System) -> Result<bool, String> {

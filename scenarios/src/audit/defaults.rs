@@ -1,6 +1,7 @@
 //! Completes a deployment with the defaults of the real systems, and notes where the models differ.
 
-use super::deployment::{Deployment, Kind, Role, System, Version};
+use super::access;
+use super::deployment::{Condition, Deployment, Kind, Role, System, Version};
 
 type Defaults = &'static [(&'static str, &'static str)];
 
@@ -27,22 +28,45 @@ pub(super) fn complete(deployment: &mut Deployment) {
         if system.kind.is_ensemble() {
             deployment.assumed.extend(unify(system));
         }
+        let mut conditions = access::conditions(system);
+        if let Some((warning, condition)) = unresolved_master(system) {
+            deployment.warnings.push(warning);
+            conditions.push(condition);
+        }
+        conditions.retain(|condition| !deployment.conditions.contains(condition));
+        deployment.conditions.extend(conditions);
     }
 }
 
+/// `createSentinelAddr` accepts only IP addresses by default. Earlier versions resolve any name.
+fn unresolved_master(system: &System) -> Option<(String, Condition)> {
+    let is_affected = !system.is_before(&[6, 2])
+        && system.processes.iter().any(|process| process.access.has_unresolved_master);
+    is_affected.then(|| {
+        let warning = format!(
+            "`sentinel monitor {}` has a host name: since Redis 6.2, Sentinel does not start \
+             without `sentinel resolve-hostnames yes`.",
+            system.name
+        );
+        let clause = "the Sentinels start although their master has a host name".to_owned();
+        let cure = "add `sentinel resolve-hostnames yes`".to_owned();
+        (warning, Condition::Unshown { clause, cure })
+    })
+}
+
 pub(super) fn add_defaults(system: &mut System) {
-    let number = system.version.as_ref().map_or(&[][..], |version| &version.number);
-    let is_before = |release: &[u32]| !number.is_empty() && number < release;
+    let is_before_etcd_3_5 = system.is_before(&[3, 5]);
+    let is_before_redis_7 = system.is_before(&[7]);
     for process in &mut system.processes {
         let lists = match system.kind {
             Kind::ZooKeeper => vec![ZOOKEEPER],
-            Kind::Etcd if is_before(&[3, 5]) => vec![ETCD],
+            Kind::Etcd if is_before_etcd_3_5 => vec![ETCD],
             Kind::Etcd => vec![ETCD, SINCE_ETCD_3_5],
             _ if process.role == Role::Sentinel => vec![SENTINEL],
             kind => {
                 let mut lists = vec![SERVER];
                 lists.extend((kind == Kind::Cluster).then_some(CLUSTER));
-                lists.extend(is_before(&[7]).then_some(BEFORE_REDIS_7));
+                lists.extend(is_before_redis_7.then_some(BEFORE_REDIS_7));
                 lists
             }
         };

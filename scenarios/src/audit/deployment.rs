@@ -4,14 +4,18 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::ops::RangeInclusive;
 
+use super::access::Access;
+use super::read::is_loopback;
+
 /// All that the files describe.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Deployment {
     pub(crate) systems: Vec<System>,
     /// What the files leave open, and what was taken instead: one sentence each.
     pub(crate) assumed: Vec<String>,
-    /// The guesses that can turn the verdict.
     pub(crate) conditions: Vec<Condition>,
+    /// What is wrong in the files, but is not simulated: one sentence each.
+    pub(crate) warnings: Vec<String>,
     /// The names of directives that can change a result, but that no model has.
     pub(crate) not_modeled: BTreeSet<String>,
     pub(crate) files_read: usize,
@@ -19,12 +23,23 @@ pub(crate) struct Deployment {
     pub(crate) files_skipped: usize,
 }
 
-/// A Sentinel whose host is a guess, because no Sentinel lists itself.
+/// A fact that no file shows, and that can turn the verdict.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Condition {
-    pub(crate) sentinel: Address,
-    /// Whether its host was invented for it.
-    pub(crate) has_own_host: bool,
+pub(crate) enum Condition {
+    /// The host of a Sentinel is a guess, because no Sentinel lists itself.
+    SentinelHost {
+        sentinel: Address,
+        /// Whether its host was invented for it.
+        has_own_host: bool,
+    },
+    /// These hosts are containers or pods, which can share a machine.
+    Containers { hosts: BTreeSet<String>, are_pods: bool },
+    Unshown {
+        /// Completes "provided that": `no member has joined since`.
+        clause: String,
+        /// What to give or run, in lower case and without a period, as a hint is.
+        cure: String,
+    },
 }
 
 /// Processes that are simulated together. Each master that Sentinels monitor is a system.
@@ -67,6 +82,7 @@ pub(crate) struct Process {
     pub(crate) is_down: bool,
     /// Whether it has renamed a command with which Sentinels would promote it.
     pub(crate) rejects_promotion: bool,
+    pub(crate) access: Access,
 }
 
 /// Modeled options with valid values, both as the real system spells them: `appendonly` is `yes`.
@@ -95,6 +111,12 @@ pub(crate) struct Address {
     /// An IP address, or a name in lower case.
     pub(crate) host: String,
     pub(crate) port: u16,
+}
+
+impl Address {
+    pub(crate) fn is_loopback(&self) -> bool {
+        is_loopback(&self.host)
+    }
 }
 
 impl fmt::Display for Address {
@@ -136,6 +158,12 @@ impl System {
         self.processes.len() > 12
     }
 
+    /// Whether the files show a version older than this release.
+    pub(crate) fn is_before(&self, release: &[u32]) -> bool {
+        let number = self.version.as_ref().map_or(&[][..], |version| &version.number);
+        !number.is_empty() && number < release
+    }
+
     pub(crate) fn find(&self, address: &Address) -> Option<&Process> {
         self.processes.iter().find(|process| process.address == *address)
     }
@@ -146,8 +174,9 @@ impl System {
 }
 
 impl Process {
-    pub(crate) const fn new(address: Address, role: Role, settings: Settings) -> Self {
-        Self { address, role, settings, is_down: false, rejects_promotion: false }
+    pub(crate) fn new(address: Address, role: Role, settings: Settings) -> Self {
+        let access = Access::default();
+        Self { address, role, settings, is_down: false, rejects_promotion: false, access }
     }
 
     pub(crate) const fn master(&self) -> Option<&Address> {

@@ -4,7 +4,7 @@ use serde::Serialize;
 use sim_engine::{Duration, Ending, History, Instant, Key, Operation, OperationRecord, Reply};
 
 use super::scenario::Writer;
-use super::times::{Schedule, WRITE_INTERVAL};
+use super::times::{Schedule, TOLERANCE, WRITE_INTERVAL};
 
 /// Writes have resumed if they succeed for this long at the end of a run.
 const STEADY: Duration = Duration::secs(1);
@@ -36,7 +36,9 @@ pub(super) struct Effect {
     /// The sum of the outages that have ended, and their number.
     pub(super) without_writes: Duration,
     pub(super) outages: u32,
+    /// The greatest of any client, and of those that time out.
     pub(super) loss: Loss,
+    pub(super) loss_with_timeout: Loss,
 }
 
 /// The effect in all runs of a case.
@@ -47,8 +49,9 @@ pub(super) struct Summary {
     pub(super) seeds: usize,
     pub(super) accepted_again_ms: Option<Percentiles>,
     pub(super) without_writes_ms: Option<Percentiles>,
-    /// The greatest of any run.
+    /// The greatest of any run: of any client, and of those that time out.
     pub(super) loss: Loss,
+    pub(super) loss_with_timeout: Loss,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
@@ -65,8 +68,13 @@ impl Effect {
         probe: usize,
         schedule: Schedule,
     ) -> Self {
-        let own = clients.iter().filter(|writer| writer.probe == probe);
-        let loss = own.map(|writer| loss(writes_of(history, writer))).max().unwrap_or(Loss::None);
+        let loss_of = |waits: bool| {
+            let own =
+                clients.iter().filter(|writer| writer.probe == probe && writer.waits == waits);
+            own.map(|writer| loss(writes_of(history, writer))).max().unwrap_or(Loss::None)
+        };
+        let loss_with_timeout = loss_of(false);
+        let loss = loss_of(true).max(loss_with_timeout);
         let fault = Instant::ZERO + schedule.last_fault;
         let mut failing_since = None;
         let mut without_writes = Duration::ZERO;
@@ -93,7 +101,7 @@ impl Effect {
                 Some(at) if outages > 0 => (Writes::Resume, Some(at - fault)),
                 Some(_) => (Writes::Unaffected, None),
             };
-        Self { writes, accepted_again, without_writes, outages, loss }
+        Self { writes, accepted_again, without_writes, outages, loss, loss_with_timeout }
     }
 }
 
@@ -156,7 +164,19 @@ impl Summary {
                 resumed.clone().filter_map(|effect| effect.accepted_again),
             ),
             without_writes_ms: Percentiles::of(resumed.map(|effect| effect.without_writes)),
-            loss: effects.iter().map(|effect| effect.loss).max().unwrap_or(Loss::None),
+            loss: effects.iter().map(|effect| effect.loss).fold(Loss::None, Loss::max),
+            loss_with_timeout: effects
+                .iter()
+                .map(|effect| effect.loss_with_timeout)
+                .fold(Loss::None, Loss::max),
+        }
+    }
+
+    /// Whether the client that waits loses more than the others.
+    pub(super) fn is_loss_of_waiting_client(&self) -> bool {
+        match self.loss_with_timeout {
+            Loss::Of(time) => self.loss > Loss::Of(time + TOLERANCE),
+            other => self.loss > other,
         }
     }
 

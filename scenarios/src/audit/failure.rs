@@ -1,12 +1,10 @@
 //! The failures that an audit tries.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::fmt;
 
 use super::deployment::{Address, System};
-
-/// The hosts of each zone.
-pub(crate) type Zones = BTreeMap<String, BTreeSet<String>>;
+use super::setup::Members;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Fault {
@@ -25,8 +23,15 @@ pub(super) enum Fault {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Target {
     Process(Address),
-    Host(String),
-    Zone { name: String, hosts: BTreeSet<String> },
+    /// A machine, with the hosts that run on it.
+    Host {
+        name: String,
+        hosts: BTreeSet<String>,
+    },
+    Zone {
+        name: String,
+        hosts: BTreeSet<String>,
+    },
 }
 
 /// When the second fault of a pair begins.
@@ -51,15 +56,14 @@ impl Target {
     pub(super) fn contains(&self, process: &Address) -> bool {
         match self {
             Self::Process(address) => address == process,
-            Self::Host(host) => *host == process.host,
-            Self::Zone { hosts, .. } => hosts.contains(&process.host),
+            Self::Host { hosts, .. } | Self::Zone { hosts, .. } => hosts.contains(&process.host),
         }
     }
 
     const fn kind(&self) -> &'static str {
         match self {
             Self::Process(_) => "process",
-            Self::Host(_) => "host",
+            Self::Host { .. } => "host",
             Self::Zone { .. } => "zone",
         }
     }
@@ -69,13 +73,13 @@ impl fmt::Display for Target {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Process(address) => address.fmt(f),
-            Self::Host(name) | Self::Zone { name, .. } => f.write_str(name),
+            Self::Host { name, .. } | Self::Zone { name, .. } => f.write_str(name),
         }
     }
 }
 
 impl Failure {
-    const fn of(fault: Fault, target: Target) -> Self {
+    pub(super) const fn of(fault: Fault, target: Target) -> Self {
         Self { fault, target, second: None }
     }
 
@@ -89,7 +93,7 @@ impl Failure {
     }
 
     pub(super) const fn is_one_host_down(&self) -> bool {
-        matches!(self, Self { fault: Fault::Down, target: Target::Host(_), second: None })
+        matches!(self, Self { fault: Fault::Down, target: Target::Host { .. }, second: None })
     }
 
     pub(super) const fn is_one_host_or_zone_down(&self) -> bool {
@@ -147,13 +151,6 @@ pub(super) fn hosts(systems: &[System]) -> BTreeSet<&str> {
     processes.map(|process| process.address.host.as_str()).collect()
 }
 
-/// The failures of each host and zone of a deployment.
-pub(super) fn of_machines(fault: Fault, systems: &[System], zones: &Zones) -> Vec<Failure> {
-    let hosts = hosts(systems).into_iter().map(|host| Target::Host(host.to_owned()));
-    let zones = zones.clone().into_iter().map(|(name, hosts)| Target::Zone { name, hosts });
-    hosts.chain(zones).map(|target| Failure::of(fault, target)).collect()
-}
-
 fn running(system: &System) -> Vec<Target> {
     let running = system.processes.iter().filter(|process| !process.is_down);
     running.map(|process| Target::Process(process.address.clone())).collect()
@@ -165,9 +162,11 @@ pub(super) fn of_processes(system: &System) -> Vec<Failure> {
 }
 
 /// Two hosts go down, or two processes of a small system crash.
-pub(super) fn pairs(system: &System) -> Vec<Failure> {
-    let hosts = hosts(std::slice::from_ref(system)).into_iter();
-    let hosts: Vec<Target> = hosts.map(|host| Target::Host(host.to_owned())).collect();
+pub(super) fn pairs(system: &System, machines: Members) -> Vec<Failure> {
+    let hosts = machines.into_iter().map(|(name, hosts)| Target::Host { name, hosts });
+    let is_used =
+        |host: &Target| system.processes.iter().any(|process| host.contains(&process.address));
+    let hosts: Vec<Target> = hosts.filter(is_used).collect();
     let mut all = pairs_of(Fault::Down, &hosts);
     if !system.is_large() {
         all.extend(pairs_of(Fault::Crash, &running(system)));

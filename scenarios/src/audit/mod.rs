@@ -4,6 +4,7 @@
 //! files ──read──> Deployment ──failure──> Case ──scenario, study──> Finding ──> advice, output
 //! ```
 
+mod access;
 mod advice;
 mod case;
 mod change;
@@ -11,9 +12,11 @@ mod defaults;
 mod deployment;
 mod effect;
 mod failure;
+mod names;
 pub(crate) mod output;
 mod read;
 mod scenario;
+mod setup;
 mod study;
 mod times;
 mod why;
@@ -24,18 +27,19 @@ use std::collections::BTreeSet;
 
 use indicatif::ProgressBar;
 use partitura::Problem;
-use partitura::document::suggest;
 use partitura::sweep::Workers;
 
-use advice::Advice;
+use access::{Barrier, Purpose};
+use advice::Plan;
 use case::Case;
 use change::Change;
-use deployment::{Address, Deployment, Kind, Process, Role, System};
-use effect::{Summary, Writes};
-use failure::{Failure, Fault, Zones};
+use deployment::{Address, Kind, Process, Role, System};
+use effect::{Loss, Summary, Writes};
+use failure::Failure;
+use setup::Setup;
 pub(crate) use study::Seeds;
 use study::{Studies, Study};
-use why::Reasons;
+use why::{Reasons, Why};
 
 /// The most results, each for one failure and one group.
 const ROWS_MAX: usize = 200_000;
@@ -54,15 +58,14 @@ pub(crate) struct Request<'a> {
 
 #[derive(Debug)]
 pub(crate) struct Audit {
-    deployment: Deployment,
-    zones: Zones,
+    setup: Setup,
     changes: Vec<Change>,
     /// The worst first.
     findings: Vec<Finding>,
     studies: Vec<Study>,
     /// The groups that take no writes even without a failure.
     already_stopped: Vec<String>,
-    advice: Vec<Advice>,
+    plan: Plan,
 }
 
 /// What one failure does to one system.
@@ -86,7 +89,9 @@ struct Row {
     summary: Summary,
     lasts_as_long_as_fault: bool,
     loses_all_of_cut: bool,
-    why: Vec<String>,
+    why: Why,
+    /// Without the barriers of the system, writes would not stop. This one is to blame.
+    barrier: Option<Barrier>,
 }
 
 impl Audit {
@@ -99,13 +104,8 @@ impl Audit {
         let changes: Vec<Change> = changes.collect::<Result<_, _>>()?;
         let mut deployment = read::read(request.paths)?;
         defaults::complete(&mut deployment);
-        changes.iter().try_for_each(|change| change.apply(&mut deployment.systems))?;
-        let is_moved = |process: &Address| changes.iter().any(|change| change.moves(process));
-        deployment.conditions.retain(|condition| !is_moved(&condition.sentinel));
-        let systems = &deployment.systems;
-        systems.iter().try_for_each(check)?;
-        let zones = zones(request.zones, systems)?;
-        let failures = failures(systems, &zones, request.has_pairs)?;
+        let setup = Setup::new(deployment, &changes, request.zones)?;
+        let failures = failures(&setup, request.has_pairs)?;
         progress.set_length(failures.len().try_into().unwrap_or(u64::MAX));
 
         let mut studies = Studies::new(workers);
@@ -113,7 +113,7 @@ impl Audit {
         let mut names = BTreeSet::new();
         let mut findings = Vec::new();
         for (system, failure) in failures {
-            let case = Case::new(&systems[system], &failure);
+            let case = setup.case(system, &failure);
             let study = studies.of(&case, request.seeds.unwrap_or(Seeds::usual(case.system)))?;
             if study == reasons.len() {
                 reasons.push(Reasons::of(&case, &studies.all[study])?);
@@ -124,24 +124,27 @@ impl Audit {
             progress.inc(1);
         }
         findings.sort_by_key(Finding::rank);
-        let already_stopped = already_stopped(&findings, systems, &mut studies)?;
+        let already_stopped = already_stopped(&findings, &setup, &mut studies)?;
+        blame_barriers(&mut findings, &setup, &mut studies)?;
         progress.set_message("trying remedies");
-        let advice = advice::for_findings(&findings, systems, &zones, &mut studies)?;
+        let plan = advice::for_findings(&findings, &setup, &mut studies)?;
         studies.all.truncate(reasons.len());
-        Ok(Self {
-            deployment,
-            zones,
-            changes,
-            findings,
-            studies: studies.all,
-            already_stopped,
-            advice,
-        })
+        Ok(Self { setup, changes, findings, studies: studies.all, already_stopped, plan })
     }
 
     fn case<'a>(&'a self, finding: &'a Finding) -> Case<'a> {
-        Case::new(&self.deployment.systems[finding.system], &finding.failure)
+        self.setup.case(finding.system, &finding.failure)
     }
+}
+
+/// The row that loses the most after a single failure, if any loses something.
+fn worst_loss(findings: &[Finding]) -> Option<(&Finding, &Row)> {
+    let single = findings.iter().filter(|finding| finding.failure.second.is_none());
+    let rows = single.flat_map(|finding| finding.rows.iter().map(move |row| (finding, row)));
+    let lossy = rows.filter(|(_, row)| row.summary.loss != Loss::None);
+    lossy.min_by_key(|(_, row)| {
+        Reverse((row.summary.loss == Loss::AllUnsaved, row.loses_all_of_cut, row.summary.loss))
+    })
 }
 
 impl Finding {
@@ -164,6 +167,21 @@ impl Row {
         }
     }
 
+    /// With the 5th and the 95th percentile.
+    fn writes_text_with_range(&self) -> String {
+        let range = (!self.lasts_as_long_as_fault).then(|| words::range(&self.summary));
+        self.writes_text() + &range.unwrap_or_default()
+    }
+
+    /// The loss as a noun.
+    fn lost_writes(&self) -> String {
+        match self.summary.loss {
+            Loss::AllUnsaved => "all unsaved writes".to_owned(),
+            _ if self.loses_all_of_cut => "all writes of a cut".to_owned(),
+            loss => format!("{} of writes", words::loss(loss)),
+        }
+    }
+
     fn loss_text(&self) -> String {
         if self.loses_all_of_cut {
             "all of the cut".to_owned()
@@ -176,19 +194,19 @@ impl Row {
 /// Runs a system without a failure, if every lost host seems to stop it.
 fn already_stopped(
     findings: &[Finding],
-    systems: &[System],
+    setup: &Setup,
     studies: &mut Studies,
 ) -> Result<Vec<String>, Problem> {
     let failure = Failure::none();
     let mut all = Vec::new();
-    for (position, system) in systems.iter().enumerate() {
+    for position in 0..setup.systems().len() {
         let own = findings.iter().filter(|finding| finding.system == position);
         let mut of_hosts = own.filter(|finding| finding.failure.is_one_host_down());
         if of_hosts.any(|finding| finding.worst().writes != Writes::Stop) {
             continue;
         }
-        let case = Case::new(system, &failure);
-        let study = studies.of(&case, Seeds { least: 3, most: 3 })?;
+        let case = setup.case(position, &failure);
+        let study = studies.of(&case, Seeds::FEW)?;
         let summaries = &studies.all[study].summaries;
         let stopped =
             case.groups.iter().filter(|group| summaries[group.probe].writes == Writes::Stop);
@@ -200,6 +218,41 @@ fn already_stopped(
         }
     }
     Ok(all)
+}
+
+/// Names a barrier in each row that would not stop without the barriers.
+fn blame_barriers(
+    findings: &mut [Finding],
+    setup: &Setup,
+    studies: &mut Studies,
+) -> Result<(), Problem> {
+    let is_stopped = |row: &Row| row.summary.writes == Writes::Stop || row.lasts_as_long_as_fault;
+    for Finding { system, failure, rows: stopped, .. } in findings {
+        let barriers = &setup.barriers[*system];
+        if barriers.is_empty() || !stopped.iter().any(is_stopped) {
+            continue;
+        }
+        let is_lost = |address: &Address| failure.target.contains(address);
+        let case = Case::new(&setup.systems()[*system], &[], failure);
+        let study = studies.of(&case, Seeds::FEW)?;
+        let open = rows(&case, &studies.all[study], &Reasons::default());
+        for row in stopped.iter_mut().filter(|row| is_stopped(row)) {
+            if open.iter().any(|other| other.group == row.group && is_stopped(other)) {
+                continue;
+            }
+            // A replica that cannot reach the lost master matters more than its other barriers.
+            let blamed = barriers.iter().min_by_key(|barrier| {
+                let is_of_replica = barrier.purpose == Purpose::Replicate && is_lost(&barrier.to);
+                (!barrier.is_present, is_lost(&barrier.from), !is_of_replica, is_lost(&barrier.to))
+            });
+            let Some(barrier) = blamed else { continue };
+            let reason = barrier.sentence.trim_end_matches('.').to_owned();
+            row.why.lines.insert(0, reason.clone());
+            row.why.main = Some(reason);
+            row.barrier = Some(barrier.clone());
+        }
+    }
+    Ok(())
 }
 
 fn check(system: &System) -> Result<(), Problem> {
@@ -221,45 +274,16 @@ fn check(system: &System) -> Result<(), Problem> {
     times::check(system)
 }
 
-/// Parses each `NAME=HOST,...`.
-fn zones(texts: &[String], systems: &[System]) -> Result<Zones, Problem> {
-    let known = failure::hosts(systems);
-    let mut zones = Zones::new();
-    for text in texts {
-        let is_name = |(name, _): &(&str, _)| !name.is_empty() && !name.contains(char::is_control);
-        let (name, hosts) = text
-            .split_once('=')
-            .filter(is_name)
-            .ok_or_else(|| Problem::new("`--zone` must have the form NAME=HOST,..."))?;
-        for text in hosts.split(',').map(str::trim) {
-            let host = read::valid_host(text)
-                .filter(|host| known.contains(host.as_str()))
-                .ok_or_else(|| {
-                    Problem::new(format!("`--zone {name}`: no process runs on `{text}`"))
-                        .hint(suggest(text, known.iter().copied()))
-                })?;
-            zones.entry(name.to_owned()).or_default().insert(host);
-        }
-    }
-    Ok(zones)
-}
-
 /// Each failure with the position of the system on which it is tried.
-fn failures(
-    systems: &[System],
-    zones: &Zones,
-    has_pairs: bool,
-) -> Result<Vec<(usize, Failure)>, Problem> {
+fn failures(setup: &Setup, has_pairs: bool) -> Result<Vec<(usize, Failure)>, Problem> {
     let mut all = Vec::new();
     let mut rows = 0;
-    for (position, system) in systems.iter().enumerate() {
-        let mut own = failure::of_machines(Fault::Down, systems, zones);
-        own.extend(failure::of_machines(Fault::Cut, systems, zones));
-        own.extend(failure::of_processes(system));
+    for (position, system) in setup.systems().iter().enumerate() {
+        let mut own = setup.single_failures(system);
         if has_pairs {
-            own.extend(failure::pairs(system));
+            own.extend(failure::pairs(system, setup.machines()));
         }
-        rows += own.len() * Case::new(system, &own[0]).groups.len();
+        rows += own.len() * setup.case(position, &own[0]).groups.len();
         if rows > ROWS_MAX {
             let hint = if has_pairs {
                 "leave out `--failures 2`"
@@ -276,7 +300,7 @@ fn failures(
 
 fn rows(case: &Case<'_>, study: &Study, reasons: &Reasons) -> Vec<Row> {
     let whys: Vec<_> =
-        (0..case.probes.len()).map(|probe| reasons.lines(case, study, probe)).collect();
+        (0..case.probes.len()).map(|probe| reasons.why(case, study, probe)).collect();
     let rows = case.groups.iter().map(|group| Row {
         group: group.name.clone(),
         is_direct: case.nodes[case.probes[group.probe].leader].fails != [false; 2],
@@ -284,6 +308,7 @@ fn rows(case: &Case<'_>, study: &Study, reasons: &Reasons) -> Vec<Row> {
         lasts_as_long_as_fault: study.lasts_as_long_as_fault(case.failure.fault, group.probe),
         loses_all_of_cut: study.loses_all_of_cut(case.failure.fault, group.probe),
         why: whys[group.probe].clone(),
+        barrier: None,
     });
     let mut rows: Vec<Row> = rows.collect();
     rows.sort_by_key(|row| {

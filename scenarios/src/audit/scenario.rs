@@ -5,7 +5,7 @@ use protocols::redis::cluster::key_slot;
 use serde_json::{Value, json};
 use sim_engine::Duration;
 
-use super::case::{Case, Node, Probe};
+use super::case::{Case, Node, Probe, StagedBarrier};
 use super::deployment::{Kind, Role, Settings};
 use super::failure::Fault;
 use super::times::{Schedule, WRITE_INTERVAL};
@@ -23,22 +23,32 @@ pub(super) struct Writer {
     /// The position of its probe.
     pub(super) probe: usize,
     /// Whether it is cut off together with its master.
-    pub(super) is_local: bool,
+    is_local: bool,
+    /// Whether it keeps its connection and has no timeout, as redis-py 5 by default.
+    pub(super) waits: bool,
 }
 
-/// One client for each probe, in their order, and then the local ones.
+/// One client for each probe, in their order, and then those that only show losses.
 pub(super) fn writers(case: &Case<'_>) -> Vec<Writer> {
-    let writer = |probe: usize, is_local: bool| {
-        let (name, key) = if is_local { ("local", "y") } else { ("app", "x") };
-        let name =
-            if case.probes.len() == 1 { name.to_owned() } else { format!("{name}{}", probe + 1) };
-        Writer { name, key: key_at(&case.nodes[case.probes[probe].leader], key), probe, is_local }
+    let writer = |probe: usize, name: &str, key: &str| Writer {
+        name: if case.probes.len() == 1 { name.to_owned() } else { format!("{name}{}", probe + 1) },
+        key: key_at(&case.nodes[case.probes[probe].leader], key),
+        probe,
+        is_local: false,
+        waits: false,
     };
-    let is_cut_off = |probe: &usize| {
-        case.failure.fault == Fault::Cut && case.nodes[case.probes[*probe].leader].fails[0]
-    };
-    let local = (0..case.probes.len()).filter(is_cut_off).map(|probe| writer(probe, true));
-    (0..case.probes.len()).map(|probe| writer(probe, false)).chain(local).collect()
+    let mut writers: Vec<Writer> =
+        (0..case.probes.len()).map(|probe| writer(probe, "app", "x")).collect();
+    for (position, probe) in case.probes.iter().enumerate() {
+        let is_local = case.failure.fault == Fault::Cut && case.nodes[probe.leader].fails[0];
+        if is_local {
+            writers.push(Writer { is_local, ..writer(position, "local", "y") });
+        }
+        if case.has_waiting_client(*probe) {
+            writers.push(Writer { is_local, waits: true, ..writer(position, "waiter", "z") });
+        }
+    }
+    writers
 }
 
 /// A key in the slots of a master.
@@ -71,7 +81,7 @@ pub(super) fn file(case: &Case<'_>, seed: u64, schedule: Schedule) -> Value {
     }
     let writers = writers(case);
     let servers = case.nodes.iter().map(|node| server(case, node, &common));
-    let clients = writers.iter().map(|writer| client(case, writer));
+    let clients = writers.iter().map(|writer| client(case, writer, schedule));
     let last_write = Duration::millis(schedule.end.as_millis() - 2 * GIVE_UP.as_millis());
     // The model of ZooKeeper has no counters. It acknowledges only what a majority has stored.
     let has_counters = kind != Kind::ZooKeeper;
@@ -82,11 +92,11 @@ pub(super) fn file(case: &Case<'_>, seed: u64, schedule: Schedule) -> Value {
             "every": WRITE_INTERVAL, "keys": [writer.key], "mix": {operation: 1},
         })
     });
-    // A local client may never reach the new master, so the other one shows what is left there.
-    let checks = writers.iter().filter(|writer| writer.is_local && has_counters).map(|local| {
+    // A further client may never reach the new master, so the first one shows what is left there.
+    let checks = writers[case.probes.len()..].iter().filter(|_| has_counters).map(|further| {
         json!({
-            "at": last_write + WRITE_INTERVAL, "client": writers[local.probe].name,
-            "operation": {"increment": {"key": local.key}},
+            "at": last_write + WRITE_INTERVAL, "client": writers[further.probe].name,
+            "operation": {"increment": {"key": further.key}},
         })
     });
     let title: String =
@@ -145,7 +155,7 @@ fn server(case: &Case<'_>, node: &Node<'_>, common: &Settings) -> Value {
 }
 
 /// A client that knows a process on its side of the failure, if there is one.
-fn client(case: &Case<'_>, writer: &Writer) -> Value {
+fn client(case: &Case<'_>, writer: &Writer, schedule: Schedule) -> Value {
     let Probe { leader } = case.probes[writer.probe];
     let contact = |role: Role| {
         let all = case.nodes.iter().filter(|node| node.process.role == role);
@@ -156,6 +166,11 @@ fn client(case: &Case<'_>, writer: &Writer) -> Value {
     };
     let settings = match case.system.kind {
         Kind::Replication => json!({"contact": case.nodes[leader].name, "keeps_contact": true}),
+        // It looks for another master only after its connection has closed, or after `READONLY`.
+        Kind::Sentinel if writer.waits => {
+            json!({"contact": case.nodes[leader].name, "give_up": schedule.end})
+        }
+        Kind::Cluster if writer.waits => json!({"give_up": schedule.end}),
         Kind::Sentinel => json!({"asks_sentinels": true, "contact": contact(Role::Sentinel)}),
         Kind::Cluster => json!({}),
         Kind::ZooKeeper => {
@@ -171,7 +186,10 @@ fn steps(case: &Case<'_>, schedule: Schedule, writers: &[Writer]) -> Vec<Value> 
     let names = |fits: &dyn Fn(&Node<'_>) -> bool| -> Vec<&str> {
         case.nodes.iter().filter(|node| fits(node)).map(|node| node.name.as_str()).collect()
     };
-    let mut steps = Vec::new();
+    let stage = |&StagedBarrier { from, to, purpose }: &StagedBarrier| {
+        purpose.step(&case.nodes[from].name, &case.nodes[to].name)
+    };
+    let mut steps: Vec<Value> = case.shape.barriers.iter().map(stage).collect();
     // A replica that has never had its data cannot replace its master.
     let has_replicas =
         |node: &Node<'_>| case.system.replicas_of(&node.process.address).next().is_some();

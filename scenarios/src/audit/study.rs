@@ -4,21 +4,18 @@ use std::collections::BTreeMap;
 
 use partitura::Problem;
 use partitura::sweep::Workers;
-use sim_engine::Duration;
 
 use super::case::{Case, Shape};
 use super::deployment::System;
 use super::effect::{Effect, Loss, Summary, Writes};
 use super::failure::{Fault, Order};
 use super::scenario;
-use super::times::Schedule;
+use super::times::{Schedule, TOLERANCE};
 
 /// The further attempts at a failover after which writes count as stopped.
 const RETRIES: u64 = 1;
 /// The same if they resume in other seeds: votes can be split several times in a row.
 const RETRIES_IN_DOUBT: u64 = 6;
-/// Times that differ by less count as equal: a client measures them only with its writes.
-const TOLERANCE: Duration = Duration::millis(500);
 
 /// The number of seeds of a case.
 #[derive(Clone, Copy, Debug)]
@@ -29,6 +26,9 @@ pub(crate) struct Seeds {
 }
 
 impl Seeds {
+    /// For a case that is only compared with a reported one.
+    pub(super) const FEW: Self = Self { least: 3, most: 3 };
+
     /// The runs of a large system take long.
     pub(super) const fn usual(system: &System) -> Self {
         Self { least: if system.is_large() { 5 } else { 20 }, most: 20 }

@@ -9,6 +9,8 @@ use super::failure::{Fault, Order};
 
 /// The time between two writes of a client.
 pub(super) const WRITE_INTERVAL: Duration = Duration::millis(100);
+/// Times that differ by less count as equal: a client measures them only with its writes.
+pub(super) const TOLERANCE: Duration = Duration::millis(500);
 /// The time for which a process is down if it restarts at once.
 const RESTART: Duration = Duration::millis(100);
 /// Clients write for this long before the first fault.
@@ -126,6 +128,10 @@ impl Schedule {
         let first_fault = writes_from + PRELUDE + phase;
         // Sentinels turn a former master into a replica after up to two rounds of `INFO`.
         let rejoining = start + Duration::secs(20);
+        // Until then it takes the writes of a client that has waited for it.
+        let is_awaited = case.system.kind == Kind::Sentinel
+            && case.probes.iter().any(|probe| case.has_waiting_client(*probe));
+        let aftermath = if is_awaited { rejoining } else { start + PRELUDE };
         let (lasts, until_last, watched) = match (case.failure.order(), case.failure.fault) {
             (Some(Order::AfterFailover), _) => (None, pace.reaction + rejoining, pace.reaction),
             (Some(Order::AfterReturn), _) => {
@@ -134,7 +140,7 @@ impl Schedule {
             (_, Fault::Down | Fault::Crash) => (None, Duration::ZERO, pace.reaction),
             (_, Fault::Restart) => (Some(RESTART), Duration::ZERO, pace.reaction),
             (_, Fault::Cut | Fault::Pause) => {
-                (Some(pace.reaction), Duration::ZERO, pace.reaction + start + PRELUDE)
+                (Some(pace.reaction), Duration::ZERO, pace.reaction + aftermath)
             }
         };
         let last_fault = first_fault + until_last;

@@ -13,7 +13,7 @@ use super::effect::{Effect, Loss, Writes};
 use super::failure::{Fault, Order};
 use super::scenario;
 use super::study::Study;
-use super::words::{seconds, some_of};
+use super::words::{self, seconds, some_of};
 
 /// A part is left out if the longest one is this many times as long.
 const RATIO_MAX: u64 = 10;
@@ -22,6 +22,7 @@ const PARTS_MAX: usize = 4;
 const MILLIS_MIN: u64 = 50;
 /// The settings of the simulated clients, which no deployment has.
 const OWN_SETTINGS: &str = "client_";
+const WAITING_CLIENT: &str = "a client that waits on its connection (redis-py 5)";
 
 /// The reasons for each probe of a study, with the names of the case that was recorded.
 #[derive(Clone, Debug, Default)]
@@ -30,6 +31,15 @@ pub(super) struct Reasons {
     names: Vec<String>,
     /// The position of the master of each slot that begins a range.
     masters: BTreeMap<String, usize>,
+}
+
+/// Why a failure has its effect on one group.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Why {
+    /// The reason of the worst part of the effect.
+    pub(super) main: Option<String>,
+    /// All reasons, with the times of the waits.
+    pub(super) lines: Vec<String>,
 }
 
 pub(super) fn recorded(case: &Case<'_>, study: &Study, command: String) -> Result<Report, Problem> {
@@ -60,26 +70,36 @@ impl Reasons {
         })
     }
 
-    /// The lines for one probe of a case with the same shape.
-    pub(super) fn lines(&self, case: &Case<'_>, study: &Study, probe: usize) -> Vec<String> {
+    /// Explains one probe of a case with the same shape.
+    pub(super) fn why(&self, case: &Case<'_>, study: &Study, probe: usize) -> Why {
         let summary = study.summaries[probe];
-        let parts = self.outages.get(probe).filter(|_| summary.writes != Writes::Unaffected);
-        let line = |part: &OutageReason| {
-            let clause = self.renamed(&part.clause, case);
+        let is_stopped = summary.writes == Writes::Stop
+            || study.lasts_as_long_as_fault(case.failure.fault, probe);
+        let recorded = self.outages.get(probe).filter(|_| summary.writes != Writes::Unaffected);
+        // After a failover, the client has waited for the new master and not for the paused one.
+        let holds = |part: &&OutageReason| is_stopped || !part.clause.ends_with(" is paused");
+        let parts: Vec<&OutageReason> = recorded.into_iter().flatten().filter(holds).collect();
+        let clause = |part: &OutageReason| {
             let setting = part.setting.as_ref().filter(|text| !text.starts_with(OWN_SETTINGS));
             let setting = setting.map(|setting| format!(" ({setting})")).unwrap_or_default();
+            self.renamed(&part.clause, case) + &setting
+        };
+        let line = |part: &OutageReason| {
             // The length of what does not end is that of the run.
             if summary.writes == Writes::Stop && !part.is_wait {
-                return Some(format!("{clause}{setting}"));
+                return Some(clause(part));
             }
             let millis = part.length.as_millis();
-            (millis >= MILLIS_MIN).then(|| format!("{}: {clause}{setting}", seconds(millis)))
+            (millis >= MILLIS_MIN).then(|| format!("{}: {}", seconds(millis), clause(part)))
         };
-        let mut lines: Vec<String> = parts.into_iter().flatten().filter_map(line).collect();
-        if summary.writes == Writes::Stop || study.lasts_as_long_as_fault(case.failure.fault, probe)
-        {
-            let recorded = lines.join("; ");
-            lines.extend(obstacles(case, probe, &recorded));
+        let mut lines: Vec<String> = parts.iter().copied().filter_map(line).collect();
+        let longest = parts.iter().copied().max_by_key(|part| {
+            (is_stopped && part.is_blocked, is_stopped && !part.is_wait, part.length)
+        });
+        let mut main = longest.map(clause);
+        if is_stopped {
+            main = obstacles(case, probe, "").into_iter().next().or(main);
+            lines.extend(obstacles(case, probe, &lines.join("; ")));
         }
         let Effect { outages, without_writes, .. } = study.typical.effects[probe];
         if outages > 1 && summary.writes == Writes::Resume {
@@ -92,12 +112,17 @@ impl Reasons {
             let verb = if summary.writes == Writes::Stop { "stop" } else { "fail" };
             lines.push(format!("writes {verb} in {} of {} seeds", summary.seeds, study.seeds));
         }
-        lines.extend(of_loss(case, study, probe));
-        lines
+        let loss = of_loss(case, study, probe);
+        lines.extend(loss.clone());
+        Why { main: if summary.writes == Writes::Stop { main } else { loss.or(main) }, lines }
     }
 
     /// Replaces the names and slots of the recorded case by the addresses and slots of this one.
     fn renamed(&self, clause: &str, case: &Case<'_>) -> String {
+        // These clauses list the nodes on both sides, and the simulated clients among them.
+        if clause.starts_with("the network is partitioned") || clause.contains(" isolated from ") {
+            return case.failure.to_string();
+        }
         let mut previous = "";
         let words = clause.split(' ').map(|text| {
             let word = bare(text);
@@ -108,8 +133,6 @@ impl Reasons {
                 case.nodes[*master].process.slots()[0].start().to_string()
             } else if word.trim_end_matches(char::is_numeric) == "app" {
                 "the client".to_owned()
-            } else if word.trim_end_matches(char::is_numeric) == "local" {
-                "a local client".to_owned()
             } else {
                 word.to_owned()
             };
@@ -176,6 +199,12 @@ fn obstacles(case: &Case<'_>, probe: usize, recorded: &str) -> Vec<String> {
         let all = sentinels.clone().count();
         let left = sentinels.filter(is_left).count();
         let majority = all / 2 + 1;
+        let quorums = case.nodes.iter().filter(is_left);
+        let quorum = quorums.filter_map(|node| node.process.number("quorum")).min().unwrap_or(0);
+        if usize::try_from(quorum).is_ok_and(|quorum| left < quorum) {
+            let subject = if left == 1 { "Sentinel is" } else { "Sentinels are" };
+            lines.push(format!("{left} {subject} left, and the quorum is {quorum}"));
+        }
         if left < majority && !recorded.contains("majority") {
             lines.push(format!(
                 "a failover needs a majority of all Sentinels ({majority} of {all}), and has {left}"
@@ -212,20 +241,29 @@ fn of_loss(case: &Case<'_>, study: &Study, probe: usize) -> Option<String> {
         Some(value) if !value.is_empty() => format!("{option} {value}"),
         _ => format!("{option} \"\""),
     };
-    Some(match (study.summaries[probe].loss, study.typical.schedule.lasts) {
-        (Loss::None, _) => return None,
-        (Loss::AllUnsaved, _) => format!(
-            "{address} returns as master with only what it has saved ({}, {})",
-            setting("appendonly"),
-            setting("save")
-        ),
-        (Loss::Of(_), Some(lasts)) if case.failure.fault == Fault::Cut && master.fails[0] => {
-            format!(
-                "in a cut of {}, {address} acknowledges writes that its successor lacks ({})",
-                seconds(lasts.as_millis()),
-                setting("min-replicas-to-write")
-            )
+    let summary = study.summaries[probe];
+    let lasts = study.typical.schedule.lasts.filter(|_| master.fails[0]);
+    let (fault, lasts) = match (summary.loss, case.failure.fault, lasts) {
+        (Loss::None, _, _) => return None,
+        (Loss::AllUnsaved, _, _) => {
+            return Some(format!(
+                "{address} returns as master with only what it has saved ({}, {})",
+                setting("appendonly"),
+                setting("save")
+            ));
         }
-        (Loss::Of(_), _) => "a master acknowledges writes before its successor has them".to_owned(),
+        (Loss::Of(_), Fault::Cut, Some(lasts)) => ("in a cut", lasts),
+        (Loss::Of(_), Fault::Pause, Some(lasts)) => ("after a pause", lasts),
+        _ => return Some("a master acknowledges writes before its successor has them".to_owned()),
+    };
+    let when = format!("{fault} of {}", seconds(lasts.as_millis()));
+    let limit = setting("min-replicas-to-write");
+    Some(if summary.is_loss_of_waiting_client() {
+        format!(
+            "{when}, {WAITING_CLIENT} loses {} of writes to the old master ({limit})",
+            words::loss(summary.loss)
+        )
+    } else {
+        format!("{when}, {address} acknowledges writes that its successor lacks ({limit})")
     })
 }

@@ -1,6 +1,6 @@
 //! Times and effects in words.
 
-use super::effect::{Loss, Summary, Writes};
+use super::effect::{Loss, Percentiles, Summary, Writes};
 
 fn tenths(millis: u64) -> String {
     let tenths = (millis + 50) / 100;
@@ -19,18 +19,26 @@ pub(super) fn loss(loss: Loss) -> String {
     }
 }
 
-/// `resume after 6.3 s (5.9–6.8)`.
+/// `resume after 6.3 s`.
 pub(super) fn writes(summary: &Summary) -> String {
     match summary.accepted_again_ms {
-        Some(times) => format!(
-            "resume after {} ({}–{})",
-            seconds(times.p50),
-            tenths(times.p5),
-            tenths(times.p95)
-        ),
+        Some(times) => format!("resume after {}", seconds(times.p50)),
         None if summary.writes == Writes::Stop => "stop".to_owned(),
         None => "unaffected".to_owned(),
     }
+}
+
+/// ` (5.9–6.8)`, or nothing.
+pub(super) fn range(summary: &Summary) -> String {
+    let range = |times: Percentiles| format!(" ({}–{})", tenths(times.p5), tenths(times.p95));
+    summary.accepted_again_ms.map(range).unwrap_or_default()
+}
+
+/// A text that begins with a word, with a capital and a period.
+pub(super) fn sentence(text: &str) -> String {
+    let mut letters = text.chars();
+    let first = letters.next().map(|letter| letter.to_ascii_uppercase());
+    first.into_iter().chain(letters).chain(['.']).collect()
 }
 
 pub(super) fn all_shards(count: usize) -> String {

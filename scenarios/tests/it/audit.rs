@@ -59,6 +59,8 @@ fn sentinels_beside_their_master_cannot_replace_it_until_the_advice_is_taken() {
     assert_eq!(writes(&before, "192.0.2.3"), ["unaffected"]);
     let why = rows(&before, "host-down", "192.0.2.1")[0]["why"].as_str().unwrap();
     assert!(why.contains("quorum 2"), "{why}");
+    let reason = &rows(&before, "host-down", "192.0.2.1")[0]["reason"];
+    assert_eq!(reason, "1 Sentinel is left, and the quorum is 2");
 
     let change = before["advice"][0]["set"][0].as_str().unwrap();
     let (code, after) = audit(&folder, &format!("sentinel.conf --no-files --set {change}"));
@@ -73,7 +75,7 @@ fn sentinels_beside_their_master_cannot_replace_it_until_the_advice_is_taken() {
 fn limits_fail_a_deployment_that_survives_each_host() {
     let folder = folder("sentinel.conf", &SENTINEL.replace("192.0.2.1 26380", "192.0.2.3 26379"));
     let words = "audit sentinel.conf --seeds 2";
-    assert_result(&folder, words, 0, "writes survive the loss of any one host");
+    assert_result(&folder, words, 0, "writes resume after the loss of any one host");
     assert_result(&folder, &format!("{words} --max-outage 3s"), 1, "exceeds `--max-outage`");
     assert_result(&folder, &format!("{words} --max-loss 1s"), 1, "exceeds `--max-loss`");
 
@@ -132,6 +134,131 @@ fn each_row_has_a_scenario_and_no_output_has_a_password() {
     for file in scenarios.chain(["report.html", "audit.json", "../audit.xml"].map(str::to_owned)) {
         assert!(!folder.read(&format!("out/{file}")).contains(SECRET), "{file}");
     }
+}
+
+/// One Sentinel and one server on each of three hosts.
+fn spread_sentinels() -> String {
+    let peers = [2, 3].map(|host| {
+        let id = host.to_string().repeat(40);
+        format!(
+            "sentinel known-replica orders 192.0.2.{host} 6379\n\
+             sentinel known-sentinel orders 192.0.2.{host} 26379 {id}\n"
+        )
+    });
+    "bind 192.0.2.1\nport 26379\nsentinel monitor orders 192.0.2.1 6379 2\n\
+     sentinel down-after-milliseconds orders 5000\nsentinel failover-timeout orders 10000\n"
+        .to_owned()
+        + &peers.concat()
+}
+
+/// The exit code and the text of an audit.
+fn text(folder: &Folder, words: &str) -> (i32, String) {
+    let (code, out, notes) = folder.texts(&format!("audit {words} --seeds 2"));
+    (code, out + &notes)
+}
+
+#[test]
+#[cfg_attr(unoptimized, ignore = "many runs: cargo test --release")]
+fn a_client_that_waits_through_a_pause_loses_writes_until_the_old_master_is_demoted() {
+    let folder = folder("sentinel.conf", &spread_sentinels());
+    let (_, found) = audit(&folder, "sentinel.conf --no-files");
+    let lost = |row: &Value| row["lost_ms"].as_u64().unwrap();
+    // Redis 7.0 with redis-py 5.2 loses 10 s after a pause of 11 s, and 21 s in such a cut.
+    let pause = rows(&found, "process-pause", "192.0.2.1:6379")[0];
+    assert!((9_000..11_500).contains(&lost(pause)), "{pause}");
+    assert_eq!(pause["losing_client"], "waits");
+    assert_eq!(pause["lost_with_timeout_ms"], 0);
+    assert!(pause["reason"].as_str().unwrap().contains("redis-py 5"), "{pause}");
+    assert!(!pause["why"].as_str().unwrap().contains("is paused"), "{pause}");
+    let cut = rows(&found, "host-cut", "192.0.2.1")[0];
+    assert!((20_000..23_000).contains(&lost(cut)), "{cut}");
+
+    let (_, bounded) = audit(&folder, "sentinel.conf --no-files --set min-replicas-to-write=1");
+    assert!(lost(rows(&bounded, "process-pause", "192.0.2.1:6379")[0]) < 500);
+}
+
+#[test]
+#[cfg_attr(unoptimized, ignore = "many runs: cargo test --release")]
+fn the_answer_begins_with_the_hosts_and_ends_with_the_worst_loss() {
+    let folder = folder("sentinel.conf", &spread_sentinels());
+    let (code, brief) = text(&folder, "sentinel.conf");
+    let lines: Vec<&str> = brief.lines().collect();
+    assert_eq!(code, 0);
+    assert_eq!(lines[1], "  192.0.2.1  6379 master of orders, 26379 sentinel of orders");
+    assert_eq!(lines[5], "✓ writes resume after the loss of any one host");
+    let last = "✓ writes resume after the loss of any one host; worst loss: all unsaved";
+    assert!(lines.contains(&last) && lines.len() <= 45, "{brief}");
+    assert!(brief.contains("With 1 and 2 together, no lost host stops writes"), "{brief}");
+
+    let (_, full) = text(&folder, "sentinel.conf --detail full");
+    for detail in [" s: 192.0.2.", "scenarios/orders-host-down", "--set orders/appendonly=yes"] {
+        assert!(full.contains(detail) && !brief.contains(detail), "{detail}: {full}");
+    }
+}
+
+#[test]
+#[cfg_attr(unoptimized, ignore = "many runs: cargo test --release")]
+fn a_replica_without_masterauth_cannot_replace_its_master() {
+    let one_replica =
+        spread_sentinels().replace("sentinel known-replica orders 192.0.2.3 6379\n", "");
+    let login = format!("sentinel auth-pass orders {SECRET}\n");
+    let folder = folder("sentinel.conf", &(one_replica + &login));
+    let server = |host: u8| format!("bind 192.0.2.{host}\nport 6379\nrequirepass {SECRET}\n");
+    let masterauth = format!("masterauth {SECRET}\n");
+    let replica = server(2) + "replicaof 192.0.2.1 6379\n";
+    folder.file("master.conf", &(server(1) + &masterauth)).file("replica.conf", &replica);
+    let words = "sentinel.conf master.conf replica.conf --no-files";
+    let (code, found) = audit(&folder, words);
+    assert_eq!((code, writes(&found, "192.0.2.1")), (1, vec!["stop"]));
+    let row = rows(&found, "host-down", "192.0.2.1")[0];
+    for said in [&row["directive"], &found["verdict"], &found["advice"][0]["change"]] {
+        assert!(said.as_str().unwrap().contains("masterauth"), "{said}");
+    }
+    assert!(!found.to_string().contains(SECRET));
+
+    // The old master needs it only to rejoin.
+    folder.file("master.conf", &server(1)).file("replica.conf", &(replica + &masterauth));
+    let (code, found) = audit(&folder, words);
+    assert_eq!(code, 0);
+    assert!(found["warnings"][0].as_str().unwrap().contains("masterauth"), "{found}");
+}
+
+#[test]
+#[cfg_attr(unoptimized, ignore = "many runs: cargo test --release")]
+fn containers_survive_only_on_different_machines() {
+    let services = ["a", "b", "c"].map(|name| {
+        format!(
+            "  {name}:\n    image: quay.io/coreos/etcd:v3.5.9\n    command: etcd --name {name} \
+             --initial-cluster a=http://a:2380,b=http://b:2380,c=http://c:2380\n"
+        )
+    });
+    let folder = folder("compose.yml", &format!("services:\n{}", services.concat()));
+    let of = |words: &str| audit(&folder, &format!("compose.yml --no-files {words}"));
+    let is_conditional =
+        |found: &Value| found["verdict"].as_str().unwrap().contains("on different machines");
+    let (code, found) = of("");
+    assert!(code == 0 && is_conditional(&found), "{found}");
+    let (code, found) = of("--set a/host=m1 --set b/host=m2 --set c/host=m3");
+    assert!(code == 0 && !is_conditional(&found), "{found}");
+    let (code, found) = of("--set a/host=m1 --set b/host=m1 --set c/host=m2");
+    assert_eq!((code, writes(&found, "m1")), (1, vec!["stop"]));
+    assert_eq!(of("--zone m1=a,b --zone m2=c").0, 1);
+}
+
+#[test]
+#[cfg_attr(unoptimized, ignore = "many runs: cargo test --release")]
+fn long_names_keep_the_part_in_which_they_differ() {
+    let servers = [1, 2, 3].map(|id| {
+        format!("server.{id}=inventory-production-zk-{id}.europe.example.net:2888:3888\n")
+    });
+    let settings = "tickTime=500\ninitLimit=10\nsyncLimit=4\nclientPort=2181\n";
+    let folder = folder("zoo.cfg", &format!("{settings}{}", servers.concat()));
+    let (_, out) = text(&folder, "zoo.cfg --out out");
+    assert!(out.contains("host zk-1 goes down"), "{out}");
+    assert!(out.lines().all(|line| line.chars().count() <= 100), "{out}");
+    let name = "ensemble-host-down-inventory-production-zk-1.europe.example.net";
+    let scenario: Value = folder.read(&format!("out/scenarios/{name}.json")).parse().unwrap();
+    assert_eq!(scenario["steps"][0]["do"]["crash"]["nodes"][0], "zk-1");
 }
 
 #[test]

@@ -23,7 +23,11 @@ fn defaults(protocol: &str) -> Vec<(String, String)> {
     let row = |line: &str| {
         let cells: Vec<&str> = line.split(" | ").collect();
         let name = cells.first()?.strip_prefix("| `")?.split('`').next()?;
-        let default = cells.get(2)?.strip_prefix('`')?.strip_suffix('`')?;
+        let in_column = cells.get(2)?.strip_prefix('`').and_then(|cell| cell.strip_suffix('`'));
+        // A default that depends on a profile stands in the text.
+        let in_text = line.split_once("Default: ").and_then(|(_, rest)| rest.split_once(';'));
+        let in_text = in_text.map(|(first, _)| first.trim_matches('`'));
+        let default = in_column.or(in_text.filter(|text| !text.contains(' ')))?;
         Some((name.to_owned(), default.to_owned()))
     };
     table.lines().filter_map(row).collect()

@@ -1,25 +1,32 @@
 //! Simulates remedies for the worst failures, and keeps those that help.
 
 mod remedies;
+mod together;
 
 use std::collections::BTreeSet;
 
 use partitura::Problem;
 use sim_engine::Duration;
 
-use super::case::Case;
-use super::deployment::System;
 use super::effect::{Loss, Summary, Writes};
-use super::failure::{self, Failure, Fault, Zones};
+use super::failure::{Failure, Fault};
+use super::setup::Setup;
 use super::study::{Seeds, Studies};
 use super::{Finding, words};
 use remedies::{Alternatives, Remedy};
+pub(super) use together::Together;
 
 /// The number of stops of a system for which remedies are tried.
 const STOPS_MAX: usize = 3;
-const SEEDS: Seeds = Seeds { least: 3, most: 3 };
 /// A smaller loss is the usual price of asynchronous replication.
 const LOSS_MIN: Loss = Loss::Of(Duration::secs(1));
+
+#[derive(Clone, Debug)]
+pub(super) struct Plan {
+    pub(super) advice: Vec<Advice>,
+    /// `None` without advice.
+    pub(super) together: Option<Together>,
+}
 
 #[derive(Clone, Debug)]
 pub(super) struct Advice {
@@ -29,8 +36,7 @@ pub(super) struct Advice {
 }
 
 struct Adviser<'a> {
-    systems: &'a [System],
-    zones: &'a Zones,
+    setup: &'a Setup,
     studies: &'a mut Studies,
 }
 
@@ -47,28 +53,41 @@ type Stop = (String, usize, String);
 /// `findings` are in the order of their severity.
 pub(super) fn for_findings(
     findings: &[Finding],
-    systems: &[System],
-    zones: &Zones,
+    setup: &Setup,
     studies: &mut Studies,
-) -> Result<Vec<Advice>, Problem> {
-    let mut adviser = Adviser { systems, zones, studies };
-    let stops = adviser.stops(systems)?;
-    let mut all: Vec<Advice> = Vec::new();
+) -> Result<Plan, Problem> {
+    let mut adviser = Adviser { setup, studies };
+    let stops = adviser.stops(setup)?;
+    let mut advice: Vec<Advice> = Vec::new();
+    // The positions of the first advice for each flaw. Further advice is an alternative to it.
+    let mut preferred = Vec::new();
     for flaw in flaws(findings) {
-        let system = &systems[flaw.system];
-        let kinds = match flaw.failure.fault {
-            Fault::Down => remedies::for_stop(system, &flaw.failure.target),
-            _ => remedies::for_loss(system, &flaw.failure),
-        };
-        for alternatives in kinds {
-            if let Some(best) = adviser.best(flaw, alternatives, &stops)?
-                && all.iter().all(|advice| advice.remedy.changes != best.remedy.changes)
-            {
-                all.push(best);
+        let mut first = None;
+        for alternatives in kinds_of_remedies(flaw, setup) {
+            let Some(best) = adviser.best(flaw, alternatives, &stops)? else { continue };
+            let earlier = advice.iter().position(|given| given.remedy.overlaps(&best.remedy));
+            first = first.or(earlier).or(Some(advice.len()));
+            if earlier.is_none() {
+                advice.push(best);
             }
         }
+        preferred.extend(first);
     }
-    Ok(all)
+    let preferred = BTreeSet::from_iter(preferred);
+    let together = Together::of(&advice, &preferred, findings, setup, adviser.studies)?;
+    Ok(Plan { advice, together })
+}
+
+fn kinds_of_remedies(flaw: &Finding, setup: &Setup) -> Vec<Alternatives> {
+    let system = &setup.systems()[flaw.system];
+    if flaw.failure.fault != Fault::Down {
+        return remedies::for_loss(system, &flaw.failure);
+    }
+    // A further process would only hide the mistake in a file.
+    if flaw.rows.iter().any(|row| row.barrier.is_some()) {
+        return vec![vec![remedies::for_barriers(setup.barriers.iter().flatten())]];
+    }
+    remedies::for_stop(setup, system, &flaw.failure.target)
 }
 
 /// Of each system, the first stops and the worst loss of each kind.
@@ -78,7 +97,7 @@ fn flaws(findings: &[Finding]) -> Vec<&Finding> {
         let fault = finding.failure.fault;
         let room = match fault {
             Fault::Down if finding.worst().writes == Writes::Stop => STOPS_MAX,
-            Fault::Cut | Fault::Restart if finding.worst().loss >= LOSS_MIN => 1,
+            Fault::Cut | Fault::Restart | Fault::Pause if finding.worst().loss >= LOSS_MIN => 1,
             _ => 0,
         };
         let alike = flaws
@@ -95,20 +114,21 @@ impl Adviser<'_> {
     /// The groups of a system under a failure, by name.
     fn summaries(
         &mut self,
-        system: &System,
+        setup: &Setup,
+        system: usize,
         failure: &Failure,
     ) -> Result<Vec<(String, Summary)>, Problem> {
-        let case = Case::new(system, failure);
-        let study = self.studies.of(&case, SEEDS)?;
+        let case = setup.case(system, failure);
+        let study = self.studies.of(&case, Seeds::FEW)?;
         let summaries = &self.studies.all[study].summaries;
         Ok(case.groups.into_iter().map(|group| (group.name, summaries[group.probe])).collect())
     }
 
-    fn stops(&mut self, systems: &[System]) -> Result<BTreeSet<Stop>, Problem> {
+    fn stops(&mut self, setup: &Setup) -> Result<BTreeSet<Stop>, Problem> {
         let mut stops = BTreeSet::new();
-        for failure in failure::of_machines(Fault::Down, systems, self.zones) {
-            for (position, system) in systems.iter().enumerate() {
-                let groups = self.summaries(system, &failure)?.into_iter();
+        for failure in setup.failures_of_machines(Fault::Down) {
+            for position in 0..setup.systems().len() {
+                let groups = self.summaries(setup, position, &failure)?.into_iter();
                 let stopped = groups.filter(|(_, summary)| summary.writes == Writes::Stop);
                 stops.extend(stopped.map(|(group, _)| (failure.targets(), position, group)));
             }
@@ -127,7 +147,7 @@ impl Adviser<'_> {
         for remedy in alternatives {
             let Some(candidate) = self.try_remedy(flaw, remedy, stops)? else { continue };
             // The runs of a large system take long.
-            let is_enough = candidate.stops == 0 || self.systems[flaw.system].is_large();
+            let is_enough = candidate.stops == 0 || self.setup.systems()[flaw.system].is_large();
             candidates.push(candidate);
             if is_enough {
                 break;
@@ -144,11 +164,8 @@ impl Adviser<'_> {
         remedy: Remedy,
         stops: &BTreeSet<Stop>,
     ) -> Result<Option<Candidate>, Problem> {
-        let mut changed = self.systems.to_vec();
-        if remedy.changes.iter().any(|change| change.apply(&mut changed).is_err()) {
-            return Ok(None);
-        }
-        let after = self.summaries(&changed[flaw.system], &flaw.failure)?;
+        let Ok(changed) = remedy.applied_to(self.setup) else { return Ok(None) };
+        let after = self.summaries(&changed, flaw.system, &flaw.failure)?;
         let after: Vec<Summary> = after.into_iter().map(|(_, summary)| summary).collect();
         let Some(gain) = gain(flaw, &after) else { return Ok(None) };
         let left = self.stops(&changed)?;

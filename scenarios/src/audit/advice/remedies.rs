@@ -2,9 +2,13 @@
 
 use std::collections::BTreeSet;
 
+use partitura::Problem;
+
+use crate::audit::access::Barrier;
 use crate::audit::change::{Change, free_address};
 use crate::audit::deployment::{Address, Kind, Process, Role, System};
-use crate::audit::failure::{Failure, Fault, Target, hosts};
+use crate::audit::failure::{Failure, Fault, Target};
+use crate::audit::setup::Setup;
 
 /// The number of hosts and of replicas that are tried for one kind of remedy.
 const CHOICES_MAX: usize = 3;
@@ -15,13 +19,33 @@ pub(in crate::audit) struct Remedy {
     pub(in crate::audit) title: String,
     pub(in crate::audit) changes: Vec<Change>,
     pub(in crate::audit) cost: String,
+    /// Whether it lets all processes connect, which no `--set` can state.
+    pub(in crate::audit) lifts_barriers: bool,
+}
+
+impl Remedy {
+    pub(super) fn applied_to(&self, setup: &Setup) -> Result<Setup, Problem> {
+        let mut changed = setup.clone();
+        if self.lifts_barriers {
+            changed.lift_barriers();
+        }
+        changed.apply(&self.changes)?;
+        Ok(changed)
+    }
+
+    /// Whether both change the same thing, so that only one of them can be taken.
+    pub(super) fn overlaps(&self, other: &Self) -> bool {
+        let is_shared =
+            |change: &Change| other.changes.iter().any(|own| own.has_same_subject(change));
+        (self.lifts_barriers && other.lifts_barriers) || self.changes.iter().any(is_shared)
+    }
 }
 
 /// Remedies of one kind, of which one is enough. The simplest comes first.
 pub(super) type Alternatives = Vec<Remedy>;
 
 fn remedy(title: String, changes: Vec<Change>, cost: &str) -> Remedy {
-    Remedy { title, changes, cost: cost.to_owned() }
+    Remedy { title, changes, cost: cost.to_owned(), lifts_barriers: false }
 }
 
 fn option(system: &System, name: &str, value: &dyn std::fmt::Display, cost: &str) -> Alternatives {
@@ -30,6 +54,19 @@ fn option(system: &System, name: &str, value: &dyn std::fmt::Display, cost: &str
         vec![Change::new(&system.name, name, value)],
         cost,
     )]
+}
+
+/// Corrects each directive that keeps a process from connecting.
+pub(super) fn for_barriers<'b>(barriers: impl Iterator<Item = &'b Barrier>) -> Remedy {
+    let mut seen = BTreeSet::new();
+    let cures = barriers.map(|barrier| barrier.cure.clone());
+    let cures: Vec<String> = cures.filter(|cure| seen.insert(cure.clone())).collect();
+    let mut title = cures[..cures.len().min(CHOICES_MAX)].join(". ");
+    if cures.len() > CHOICES_MAX {
+        title = format!("{title}, and correct what the other warnings name");
+    }
+    let cost = "a restart of these processes, or `CONFIG SET`".to_owned();
+    Remedy { title, changes: Vec::new(), cost, lifts_barriers: true }
 }
 
 pub(super) fn for_loss(system: &System, failure: &Failure) -> Vec<Alternatives> {
@@ -55,8 +92,8 @@ pub(super) fn for_loss(system: &System, failure: &Failure) -> Vec<Alternatives> 
     )]]
 }
 
-pub(super) fn for_stop(system: &System, target: &Target) -> Vec<Alternatives> {
-    let layout = Layout::of(system, target);
+pub(super) fn for_stop(setup: &Setup, system: &System, target: &Target) -> Vec<Alternatives> {
+    let layout = Layout::of(setup, system, target);
     let mut all = vec![layout.switches(), layout.replicas(), layout.voters()];
     let highest = |name| {
         system.processes.iter().filter_map(|process| process.number(name)).max().unwrap_or(0)
@@ -111,29 +148,28 @@ const fn votes(process: &Process) -> bool {
 
 /// The processes on both sides of a failure.
 struct Layout<'d> {
+    setup: &'d Setup,
     system: &'d System,
     target: &'d Target,
     lost: Vec<&'d Process>,
 }
 
 impl<'d> Layout<'d> {
-    fn of(system: &'d System, target: &'d Target) -> Self {
+    fn of(setup: &'d Setup, system: &'d System, target: &'d Target) -> Self {
         let lost = system.processes.iter().filter(|process| target.contains(&process.address));
-        Self { system, target, lost: lost.collect() }
+        Self { setup, system, target, lost: lost.collect() }
     }
 
-    /// The other hosts, those with the fewest such processes first.
+    /// The other machines, those with the fewest such processes first.
     fn other_hosts(&self, counts: impl Fn(&Process) -> bool) -> Vec<&'d str> {
-        let lost: BTreeSet<&str> =
-            self.lost.iter().map(|process| process.address.host.as_str()).collect();
-        let mut others: Vec<&str> =
-            (&hosts(std::slice::from_ref(self.system)) - &lost).into_iter().collect();
+        let setup = self.setup;
+        let machine = |process: &'d Process| setup.machine_of(&process.address.host);
+        let lost: BTreeSet<&str> = self.lost.iter().copied().map(machine).collect();
+        let all: BTreeSet<&str> = self.system.processes.iter().map(machine).collect();
+        let mut others: Vec<&str> = all.difference(&lost).copied().collect();
         others.sort_by_key(|host| {
-            self.system
-                .processes
-                .iter()
-                .filter(|process| process.address.host == *host && counts(process))
-                .count()
+            let counted = self.system.processes.iter().filter(|process| counts(process));
+            counted.map(machine).filter(|own| own == host).count()
         });
         others.truncate(CHOICES_MAX);
         others

@@ -6,18 +6,29 @@ use quick_junit::{NonSuccessKind, Report, TestCase, TestCaseStatus, TestSuite};
 use serde::Serialize;
 use serde_json::{Value, json};
 
-use super::{Output, conditions_text};
+use super::Output;
+use super::hosts::Host;
+use super::verdict::Proviso;
+use crate::audit::access::Barrier;
+use crate::audit::advice::Advice;
 use crate::audit::effect::{Loss, Percentiles, Writes};
-use crate::audit::{Finding, Row};
+use crate::audit::{Finding, Row, worst_loss};
 
 #[derive(Serialize)]
 struct AuditJson<'a> {
     format: &'static str,
     passed: bool,
+    verdict: String,
     conditions: Vec<String>,
+    warnings: Vec<String>,
+    /// One of the results.
+    worst_loss: Option<ResultJson<'a>>,
+    hosts: Vec<Host<'a>>,
+    barriers: Vec<Value>,
     already_stopped: &'a [String],
     results: Vec<ResultJson<'a>>,
     advice: Vec<Value>,
+    advice_together: Option<Value>,
     assumed: Vec<String>,
     not_modeled: &'a BTreeSet<String>,
     versions: BTreeSet<String>,
@@ -38,8 +49,15 @@ struct ResultJson<'a> {
     /// `None` if all unsaved writes are lost.
     lost_ms: Option<u64>,
     loses_all_unsaved: bool,
+    /// `waits` if only the client without a timeout loses that much, or else `times-out`.
+    losing_client: Option<&'static str>,
+    /// As `lost_ms`, for the clients that time out.
+    lost_with_timeout_ms: Option<u64>,
+    /// The directive due to which writes stop.
+    directive: Option<&'static str>,
     seeds: usize,
     passed: bool,
+    reason: Option<&'a str>,
     why: String,
     command: String,
 }
@@ -47,11 +65,33 @@ struct ResultJson<'a> {
 fn why(row: &Row) -> String {
     if row.summary.is_harmless() {
         "no write fails".to_owned()
-    } else if row.why.is_empty() {
+    } else if row.why.lines.is_empty() {
         "the failure itself delays writes".to_owned()
     } else {
-        row.why.join("; ")
+        row.why.lines.join("; ")
     }
+}
+
+fn lost_ms(loss: Loss) -> Option<u64> {
+    match loss {
+        Loss::None => Some(0),
+        Loss::Of(time) => Some(time.as_millis()),
+        Loss::AllUnsaved => None,
+    }
+}
+
+fn advice_json(advice: &Advice) -> Value {
+    let remedy = &advice.remedy;
+    let set: Vec<String> = remedy.changes.iter().map(ToString::to_string).collect();
+    json!({"change": remedy.title, "result": advice.result, "cost": remedy.cost, "set": set})
+}
+
+fn barrier_json(barrier: &Barrier) -> Value {
+    json!({
+        "from": barrier.from.to_string(), "to": barrier.to.to_string(),
+        "directive": barrier.directive, "is_present": barrier.is_present,
+        "why": barrier.sentence, "cure": barrier.cure,
+    })
 }
 
 impl Output<'_> {
@@ -62,47 +102,58 @@ impl Output<'_> {
             .flat_map(|finding| finding.rows.iter().map(move |row| (finding, row)))
     }
 
-    pub(crate) fn json(&self) -> String {
-        let audit = self.audit;
-        let results = self.rows().map(|(finding, row)| ResultJson {
+    fn result<'r>(&self, finding: &Finding, row: &'r Row) -> ResultJson<'r> {
+        let summary = &row.summary;
+        let client = if summary.is_loss_of_waiting_client() { "waits" } else { "times-out" };
+        ResultJson {
             fault: finding.failure.kind(),
             target: finding.failure.targets(),
-            system: audit.deployment.systems[finding.system].kind.title(),
+            system: self.audit.setup.systems()[finding.system].kind.title(),
             group: &row.group,
-            writes: row.summary.writes,
+            writes: summary.writes,
             lasts_as_long_as_fault: row.lasts_as_long_as_fault,
-            accepted_again_ms: row.summary.accepted_again_ms,
-            without_writes_ms: row.summary.without_writes_ms,
-            lost_ms: match row.summary.loss {
-                Loss::None => Some(0),
-                Loss::Of(time) => Some(time.as_millis()),
-                Loss::AllUnsaved => None,
-            },
-            loses_all_unsaved: row.summary.loss == Loss::AllUnsaved,
-            seeds: audit.studies[finding.study].seeds,
+            accepted_again_ms: summary.accepted_again_ms,
+            without_writes_ms: summary.without_writes_ms,
+            lost_ms: lost_ms(summary.loss),
+            loses_all_unsaved: summary.loss == Loss::AllUnsaved,
+            losing_client: (summary.loss != Loss::None).then_some(client),
+            lost_with_timeout_ms: lost_ms(summary.loss_with_timeout),
+            directive: row.barrier.as_ref().map(|barrier| barrier.directive),
+            seeds: self.audit.studies[finding.study].seeds,
             passed: self.breach(finding, row).is_none(),
+            reason: row.why.main.as_deref(),
             why: why(row),
             command: self.command(finding),
-        });
-        let advice = audit.advice.iter().map(|advice| {
-            let remedy = &advice.remedy;
-            let set: Vec<String> = remedy.changes.iter().map(ToString::to_string).collect();
-            json!({
-                "change": remedy.title, "result": advice.result, "cost": remedy.cost, "set": set,
-            })
+        }
+    }
+
+    pub(crate) fn json(&self) -> String {
+        let audit = self.audit;
+        let deployment = &audit.setup.deployment;
+        let provisos = deployment.conditions.iter().map(Proviso::of);
+        let together = audit.plan.together.as_ref().map(|together| {
+            json!({"advice": together.taken, "result": together.result, "costs": together.costs})
         });
         let whole = AuditJson {
             format: "partitura-audit/1",
             passed: self.passes(),
-            conditions: audit.deployment.conditions.chunks(1).filter_map(conditions_text).collect(),
+            verdict: self.verdict().statement,
+            conditions: provisos
+                .map(|Proviso { clause, cure }| format!("{clause}; {cure}"))
+                .collect(),
+            warnings: audit.warnings(),
+            worst_loss: worst_loss(&audit.findings).map(|(finding, row)| self.result(finding, row)),
+            hosts: audit.hosts(),
+            barriers: audit.setup.barriers.iter().flatten().map(barrier_json).collect(),
             already_stopped: &audit.already_stopped,
-            results: results.collect(),
-            advice: advice.collect(),
+            results: self.rows().map(|(finding, row)| self.result(finding, row)).collect(),
+            advice: audit.plan.advice.iter().map(advice_json).collect(),
+            advice_together: together,
             assumed: audit.assumed(),
-            not_modeled: &audit.deployment.not_modeled,
+            not_modeled: &deployment.not_modeled,
             versions: audit.versions(),
-            files_read: audit.deployment.files_read,
-            files_skipped: audit.deployment.files_skipped,
+            files_read: deployment.files_read,
+            files_skipped: deployment.files_skipped,
         };
         serde_json::to_string_pretty(&whole).expect("all keys are strings") + "\n"
     }
@@ -122,7 +173,7 @@ impl Output<'_> {
             }
             let mut case = TestCase::new(finding.failure.to_string(), status);
             case.set_classname(row.group.clone());
-            case.set_system_out(format!("writes {}", row.writes_text()));
+            case.set_system_out(format!("writes {}", row.writes_text_with_range()));
             suite.add_test_case(case);
         }
         let mut report = Report::new("partitura");

@@ -4,10 +4,11 @@ use partitura::Problem;
 use partitura::output::files::Files;
 use reports::player::{page, prose};
 
-use super::Output;
+use super::hosts::Host;
 use super::table::{self, Entry, HEAD};
-use crate::audit::deployment::{Kind, Process, System};
+use super::{NAME_MAX, Output};
 use crate::audit::effect::{Loss, Summary, Writes};
+use crate::audit::names::ShortNames;
 use crate::audit::{failure, why, words};
 
 const FIGURES_MAX: usize = 3;
@@ -17,28 +18,20 @@ impl Output<'_> {
     pub(super) fn page(&self, files: &mut Files) -> Result<String, Problem> {
         let audit = self.audit;
         let entries = table::entries(audit);
-        let class = if self.passes() { "passed" } else { "stop" };
         let mut body = vec![
             format!("<h1>{}</h1>", prose(&audit.headline())),
-            format!("<p id=\"verdict\" class=\"{class}\">{}</p>", prose(&self.verdict())),
+            self.verdict_html(),
             "<h2>Hosts</h2><div id=\"hosts\">".to_owned(),
         ];
-        body.extend(
-            failure::hosts(&audit.deployment.systems).into_iter().map(|host| self.host(host)),
-        );
+        body.extend(audit.hosts().iter().map(|host| self.host(host)));
         body.push("</div>".to_owned());
-        if !audit.advice.is_empty() {
-            let items = audit
-                .advice
-                .iter()
-                .map(|advice| format!("{} `{}`", advice.sentences(), advice.options()));
-            body.push(format!("<h2>Advice, each change simulated alone</h2>{}", list(items)));
-        }
+        body.extend(self.advice());
         body.push(format!(
             "<h2>Failures, the worst first</h2><div id=\"table\"><table><tr><th>{}<th>why",
             HEAD.join("<th>")
         ));
-        body.extend(entries.iter().map(|entry| self.row(entry)));
+        let names = ShortNames::of(&failure::hosts(audit.setup.systems()), NAME_MAX);
+        body.extend(entries.iter().map(|entry| self.row(entry, &names)));
         body.push(format!("</table></div><p>{}</p>", table::rest(audit).unwrap_or_default()));
         body.push("<h2>The worst runs</h2>".to_owned());
         for Entry { finding, .. } in entries.iter().take(FIGURES_MAX) {
@@ -53,7 +46,7 @@ impl Output<'_> {
         body.push("<h2>What the results rest on</h2><dl>".to_owned());
         body.extend(
             audit
-                .notes()
+                .notes(true)
                 .into_iter()
                 .map(|(heading, notes)| format!("<dt>{heading}<dd>{}", list(notes))),
         );
@@ -61,56 +54,58 @@ impl Output<'_> {
         Ok(page(&audit.headline(), include_str!("page.css"), &body.join("\n")))
     }
 
-    fn host(&self, host: &str) -> String {
-        let audit = self.audit;
-        let own = audit.findings.iter().find(|finding| {
-            finding.failure.is_one_host_down() && finding.failure.targets() == host
+    fn verdict_html(&self) -> String {
+        let verdict = self.verdict();
+        let class = if self.passes() { "passed" } else { "stop" };
+        let warnings = self.audit.warnings().into_iter().map(|text| format!("Warning: {text}"));
+        let remarks = verdict.remarks.into_iter().chain(warnings);
+        let remarks: Vec<String> = remarks.map(|text| format!("<p>{}</p>", prose(&text))).collect();
+        let statement = prose(&verdict.statement);
+        format!("<p id=\"verdict\" class=\"{class}\">{statement}</p>{}", remarks.concat())
+    }
+
+    fn advice(&self) -> Option<String> {
+        let plan = &self.audit.plan;
+        let together = prose(&plan.together.as_ref()?.sentences(usize::MAX));
+        let items = plan.advice.iter().map(|advice| {
+            let options = advice.options().into_iter().map(|option| format!(" `{option}`"));
+            prose(&(advice.sentences() + &options.collect::<String>()))
+        });
+        let items = items.collect::<Vec<_>>().join("<li>");
+        Some(format!("<h2>Advice</h2><ol><li>{items}</ol><p>{together}</p>"))
+    }
+
+    fn host(&self, host: &Host<'_>) -> String {
+        let own = self.audit.findings.iter().find(|finding| {
+            finding.failure.is_one_host_down() && finding.failure.targets() == host.name
         });
         let worst = own.expect("each host is tried").worst();
-        let zones = audit.zones.iter().filter(|(_, hosts)| hosts.contains(host));
-        let title: Vec<&str> =
-            [host].into_iter().chain(zones.map(|(zone, _)| zone.as_str())).collect();
-        let processes = audit.deployment.systems.iter().flat_map(|system| {
-            let own = system.processes.iter().filter(|process| process.address.host == host);
-            own.map(move |process| described(system, process))
-        });
         format!(
-            "<section class=\"{}\"><h3>{}</h3>{}<p>Without it: writes {}</p></section>",
+            "<section class=\"{}\"><h3>{}</h3>{}<p>Without it: writes {}{}</p></section>",
             class(worst),
-            prose(&title.join(" · ")),
-            list(processes),
+            prose(&host.title()),
+            list(host.described()),
             words::writes(worst),
+            words::range(worst),
         )
     }
 
-    fn row(&self, entry: &Entry<'_>) -> String {
-        let lines = entry.lines();
+    /// The command has a row of its own, in which it has the whole width.
+    fn row(&self, entry: &Entry<'_>, names: &ShortNames<'_>) -> String {
+        let lines = entry.lines(true);
         let cell = |column: usize| {
-            lines.iter().map(|cells| prose(&cells[column])).collect::<Vec<_>>().join("<br>")
+            let texts = lines.iter().map(|cells| prose(&names.apply(&cells[column])));
+            texts.collect::<Vec<_>>().join("<br>")
         };
         let cells: Vec<String> = (0..HEAD.len()).map(cell).collect();
-        let remarks =
-            entry.remarks().into_iter().chain([format!("`{}`", self.command(entry.finding))]);
         format!(
-            "<tr class=\"{}\"><td>{}<td>{}",
+            "<tr class=\"{}\"><td>{}<td>{}<tr class=\"command\"><td colspan=\"5\">{}",
             class(entry.finding.worst()),
             cells.join("<td>"),
-            list(remarks)
+            list(entry.remarks().iter().map(|remark| names.apply(remark))),
+            prose(&format!("`{}`", self.command(entry.finding))),
         )
     }
-}
-
-/// `6379 replica of orders`.
-fn described(system: &System, process: &Process) -> String {
-    let master = process.master().and_then(|master| system.find(master)).unwrap_or(process);
-    let group = match system.kind {
-        Kind::Cluster if master.slots().is_empty() => "no slots".to_owned(),
-        Kind::Cluster => master.slots_text(),
-        Kind::ZooKeeper | Kind::Etcd => system.kind.title().to_owned(),
-        Kind::Replication | Kind::Sentinel => system.name.clone(),
-    };
-    let state = if process.is_down { ", down" } else { "" };
-    format!("`{}` {} of {group}{state}", process.address.port, process.role.word())
 }
 
 fn class(summary: &Summary) -> &'static str {

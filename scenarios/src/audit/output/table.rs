@@ -37,9 +37,17 @@ pub(super) fn rest(audit: &Audit) -> Option<String> {
         .then(|| format!("Writes are unaffected by {}.", super::counted(harmless, "other failure")))
 }
 
+pub(super) fn cut_group(group: &str) -> String {
+    if group.chars().count() > GROUP_MAX {
+        group.chars().take(GROUP_MAX).chain(['…']).collect()
+    } else {
+        group.to_owned()
+    }
+}
+
 impl Entry<'_> {
     /// The cells below [`HEAD`]. Of several shards, a line has the worst.
-    pub(super) fn lines(&self) -> Vec<[String; 4]> {
+    pub(super) fn lines(&self, has_ranges: bool) -> Vec<[String; 4]> {
         let class = |row: &Row| {
             let is_lossless = row.summary.loss == Loss::None;
             (row.summary.writes, row.lasts_as_long_as_fault, is_lossless, row.is_direct)
@@ -47,23 +55,29 @@ impl Entry<'_> {
         let mut failure = self.finding.failure.to_string();
         let line = |rows: &[Row]| {
             let group = match rows {
-                [row] if row.group.chars().count() > GROUP_MAX => {
-                    row.group.chars().take(GROUP_MAX).chain(['…']).collect()
-                }
-                [row] => row.group.clone(),
+                [row] => cut_group(&row.group),
                 _ if failure.is_empty() => format!("{} other shards", rows.len()),
                 _ => format!("{} shards", rows.len()),
             };
-            [std::mem::take(&mut failure), group, rows[0].writes_text(), rows[0].loss_text()]
+            let worst = &rows[0];
+            let writes =
+                if has_ranges { worst.writes_text_with_range() } else { worst.writes_text() };
+            [std::mem::take(&mut failure), group, writes, worst.loss_text()]
         };
         self.finding.rows.chunk_by(|one, next| class(one) == class(next)).map(line).collect()
     }
 
     pub(super) fn remarks(&self) -> Vec<String> {
-        let mut remarks = self.finding.rows[0].why.clone();
-        if !self.alike.is_empty() {
-            remarks.push(format!("likewise {}", words::some_of(&self.alike, 4)));
-        }
-        remarks
+        self.finding.rows[0].why.lines.iter().cloned().chain(self.likewise(4)).collect()
+    }
+
+    /// One sentence, or none.
+    pub(super) fn main_remark(&self) -> Option<String> {
+        let main = self.finding.rows[0].why.main.clone();
+        main.into_iter().chain(self.likewise(2)).reduce(|why, others| format!("{why}; {others}"))
+    }
+
+    fn likewise(&self, most: usize) -> Option<String> {
+        (!self.alike.is_empty()).then(|| format!("likewise {}", words::some_of(&self.alike, most)))
     }
 }

@@ -4,8 +4,11 @@ use std::net::IpAddr;
 
 use partitura::Problem;
 
-use super::line::{Line, is_digits, is_name};
+use super::line::{Line, is_among, is_digits, is_name};
 use crate::audit::deployment::Address;
+
+/// The host of all processes on loopback.
+pub(super) const LOOPBACK: &str = "127.0.0.1";
 
 /// An IP address in its canonical form, or a name in lower case.
 pub(in crate::audit) fn valid_host(text: &str) -> Option<String> {
@@ -56,6 +59,8 @@ pub(super) fn is_wildcard(host: &str) -> bool {
     host.parse::<IpAddr>().is_ok_and(|ip| ip.is_unspecified())
 }
 
-pub(super) fn is_loopback(host: &str) -> bool {
-    host == "localhost" || host.parse::<IpAddr>().is_ok_and(|ip| ip.is_loopback())
+pub(in crate::audit) fn is_loopback(host: &str) -> bool {
+    is_among(host, "localhost localhost.localdomain ip6-localhost ip6-loopback")
+        || host.ends_with(".localhost")
+        || host.parse::<IpAddr>().is_ok_and(|ip| ip.is_loopback())
 }

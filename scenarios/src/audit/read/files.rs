@@ -8,6 +8,7 @@ use std::path::{Path, PathBuf};
 use partitura::Problem;
 use partitura::document::{STDIN, note_read, read_lossy};
 
+use super::skipped::Reason;
 use super::{paths, version};
 
 const FILE_BYTES_MAX: usize = 8 << 20;
@@ -16,40 +17,46 @@ const HEAD_BYTES: u64 = 64 << 10;
 const ENTRIES_MAX: usize = 50_000;
 const DOCUMENTS: [&str; 3] = ["md", "csv", "tsv"];
 
+#[derive(Default)]
 pub(super) struct Input {
     pub(super) path: String,
+    /// The folder that was given, or that of a file that was given.
+    pub(super) root: String,
     /// Empty for a file that is not text, or is never used.
     pub(super) text: String,
     /// Whether it was an argument, as opposed to a file in a folder.
     pub(super) is_named: bool,
+    /// Why it is no configuration, if its name, size or first line shows that.
+    pub(super) skipped: Option<Reason>,
 }
 
 /// Reads each file once, whichever paths lead to it.
 pub(super) fn collect(arguments: &[String]) -> Result<Vec<Input>, Problem> {
-    let mut pending: Vec<(PathBuf, bool)> =
-        arguments.iter().rev().map(|path| (PathBuf::from(path), true)).collect();
+    let mut pending: Vec<(PathBuf, Option<String>)> =
+        arguments.iter().rev().map(|path| (PathBuf::from(path), None)).collect();
     let mut visited = BTreeSet::new();
     let mut inputs = Vec::new();
     let mut bytes = 0;
-    while let Some((file, is_named)) = pending.pop() {
+    while let Some((file, root)) = pending.pop() {
         if !visited.insert(file.canonicalize().unwrap_or_else(|_| file.clone())) {
             continue;
         }
         let path = file.to_string_lossy().into_owned();
         let name = paths::file_name(&path);
+        let is_named = root.is_none();
         if path != STDIN && file.is_dir() {
             if is_named || !(name.starts_with('.') || name == "partitura-out") {
-                pending.extend(entries(&file)?.into_iter().rev().map(|entry| (entry, false)));
+                let root = root.unwrap_or(path);
+                pending.extend(
+                    entries(&file)?.into_iter().rev().map(|entry| (entry, Some(root.clone()))),
+                );
             }
-        } else if file.extension().is_some_and(|ending| DOCUMENTS.iter().any(|own| ending == *own))
-        {
-            // Documents quote configurations. `audit folder/*` names them by accident.
-            inputs.push(Input { path, text: String::new(), is_named: false });
         } else {
-            let is_skipped = !is_named && paths::is_backup(name);
-            let text = if is_skipped { String::new() } else { text_of(&path, is_named)? };
-            bytes += text.len();
-            inputs.push(Input { path, text, is_named });
+            let root = root.unwrap_or_else(|| paths::folder(&path).to_owned());
+            let mut input = Input { path, root, is_named, ..Input::default() };
+            load(&mut input)?;
+            bytes += input.text.len();
+            inputs.push(input);
         }
         if bytes > TOTAL_BYTES_MAX || visited.len() + pending.len() > ENTRIES_MAX {
             let megabytes = TOTAL_BYTES_MAX >> 20;
@@ -72,22 +79,36 @@ fn unreadable(path: &Path, error: &std::io::Error) -> Problem {
     Problem { origin: Some(path.display().to_string()), ..Problem::new(error.to_string()) }
 }
 
-fn text_of(path: &str, is_named: bool) -> Result<String, Problem> {
+fn load(input: &mut Input) -> Result<(), Problem> {
+    let path = input.path.as_str();
+    if DOCUMENTS.contains(&paths::ending(path)) {
+        // Documents quote configurations. `audit folder/*` names them by accident.
+        input.is_named = false;
+        input.skipped = Some(Reason::Document);
+        return Ok(());
+    }
     let is_regular = path != STDIN && Path::new(path).is_file();
-    if !is_regular && !is_named {
-        return Ok(String::new());
+    if !input.is_named && (!is_regular || paths::is_backup(paths::file_name(path))) {
+        return Ok(());
     }
     match read_lossy(path, FILE_BYTES_MAX) {
-        Ok(lossy) if lossy.text.contains('\0') || lossy.text.starts_with("#!/") => {
-            Ok(String::new())
+        Ok(lossy) if lossy.text.contains('\0') => {}
+        Ok(lossy) => {
+            let is_script = lossy.text.starts_with("#!/") || paths::ending(path) == "sh";
+            input.skipped = is_script.then_some(Reason::Script);
+            input.text = lossy.text;
         }
-        Ok(lossy) => Ok(lossy.text),
-        Err(problem) => match is_regular.then(|| version_line(path)).flatten() {
-            Some(line) => Ok(line),
-            None if is_named => Err(problem),
-            None => Ok(String::new()),
-        },
+        Err(problem) => {
+            let bytes = fs::metadata(path).ok().and_then(|about| usize::try_from(about.len()).ok());
+            match is_regular.then(|| version_line(path)).flatten() {
+                Some(line) => input.text = line,
+                None if bytes > Some(FILE_BYTES_MAX) => input.skipped = Some(Reason::Oversized),
+                None if input.is_named => return Err(problem),
+                None => {}
+            }
+        }
     }
+    Ok(())
 }
 
 /// The line with the version at the head of a log that is too large to be read.

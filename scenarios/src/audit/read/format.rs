@@ -1,7 +1,8 @@
 //! Recognizes the format of a single line.
 
-use super::line::{Line, is_among, is_digits, is_hex, is_name, unquoted};
+use super::line::{Line, is_among, is_digits, is_hex, is_name};
 use super::options::{canonical, is_relevant};
+use super::paths::file_name;
 use crate::audit::deployment::Kind;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -10,12 +11,21 @@ pub(super) enum Format {
     Conf,
     /// `nodes.conf` or `CLUSTER NODES`.
     Nodes,
+    /// `redis-cli --cluster check`: all lines from the first `M:` or `S:` on.
+    ClusterCheck,
     /// `INFO` or `CLUSTER INFO`.
     Info,
     /// `CONFIG GET` or `SENTINEL`: names and values on alternating lines.
     Reply,
     ZooKeeper,
     MyId,
+    /// A Compose file, a manifest, or the file of etcd.
+    Yaml,
+    /// A unit of systemd.
+    Unit,
+    /// Command lines, and the variables of etcd.
+    Command,
+    /// The lines `flag=value` that `launch` makes of the three formats above.
     EtcdConf,
     EtcdMembers,
     EtcdJson,
@@ -26,6 +36,7 @@ const COMMON: &str = "bind port include dir pidfile logfile loglevel save hz dae
 const REDIS: &str = "replicaof cluster-enabled cluster-config-file protected-mode dbfilename \
     requirepass masterauth tls-port tls-replication tls-cluster tcp-backlog maxmemory-policy \
     replica-announce-ip replica-announce-port cluster-announce-ip cluster-announce-port";
+pub(super) const REDIS_PROGRAMS: &str = "redis-server redis-sentinel valkey-server valkey-sentinel";
 const SENTINEL: &str = "monitor myid announce-ip announce-port known-replica known-sentinel";
 const INFO: &str = "redis_version role connected_replicas sentinel_masters cluster_slots_assigned";
 const ZOOKEEPER: &str = "ticktime initlimit synclimit clientport dynamicconfigfile peertype";
@@ -45,7 +56,7 @@ pub(super) fn clue(line: Line<'_>) -> Option<Clue> {
     of_member(line)
         .or_else(|| of_info(line))
         .or_else(|| of_zookeeper(line))
-        .or_else(|| of_etcd(line))
+        .or_else(|| of_launch(line))
         .or_else(|| of_conf(line))
 }
 
@@ -57,6 +68,12 @@ fn of_member(line: Line<'_>) -> Option<Clue> {
         && (id.len() == 40 || rest.contains(&"connected"))
     {
         return found(Format::Nodes, id);
+    }
+    if let ["M:" | "S:", id, ..] = line.words().as_slice()
+        && is_hex(id)
+    {
+        // `--cluster create` prints each node twice, and they are still one list.
+        return found(Format::ClusterCheck, "");
     }
     match cells(line).as_slice() {
         [id, "started" | "unstarted", ..] if is_hex(id) => found(Format::EtcdMembers, id),
@@ -82,10 +99,9 @@ fn of_info(line: Line<'_>) -> Option<Clue> {
 fn of_zookeeper(line: Line<'_>) -> Option<Clue> {
     let (key, value) = line.property()?;
     let key = key.to_ascii_lowercase();
-    // Without `=`, a property looks like a sentence, or like a line of YAML.
-    let is_yaml = matches!(line.path.rsplit('.').next(), Some("yaml" | "yml"));
+    // Without `=`, a property looks like a sentence.
     let is_prose = value.is_empty() || value.contains(' ') || is_among(&key, "group weight");
-    if (is_yaml || is_prose) && !line.text.contains('=') {
+    if is_prose && !line.text.contains('=') {
         return None;
     }
     let is_distinctive =
@@ -96,31 +112,63 @@ fn of_zookeeper(line: Line<'_>) -> Option<Clue> {
     is_known.then_some(Clue { format: Format::ZooKeeper, key, is_distinctive })
 }
 
-/// What follows the dashes of `--flag=value`, in a command of several lines or in a list of YAML.
-pub(super) fn argument(line: Line<'_>) -> Option<&str> {
-    let text = line.text.strip_prefix("- ").unwrap_or(line.text);
-    unquoted(text.trim_end_matches('\\')).strip_prefix("--").filter(|rest| rest.contains('='))
+/// Whether only etcd has a flag of this name.
+pub(super) fn is_etcd_flag(name: &str) -> bool {
+    is_among(name, ETCD)
 }
 
-/// The flag and its value in `name: a`, `ETCD_NAME=a` or `--name=a`.
-pub(super) fn etcd_flag(line: Line<'_>) -> Option<(String, &str)> {
-    let variable = line.text.trim_start_matches("export ").strip_prefix("ETCD_");
-    let (name, value) = match variable.or_else(|| argument(line)) {
-        Some(text) => Line { text, ..line }.assignment('=')?,
-        None => line.assignment(':').filter(|(name, _)| !name.contains('_'))?,
+/// Whether a word, which can be quoted, begins like `--name` or `-name`.
+pub(super) fn is_flag(text: &str) -> bool {
+    let name = text.trim_start_matches(['"', '\'']).strip_prefix('-');
+    name.is_some_and(|name| name.trim_start_matches('-').starts_with(char::is_lowercase))
+}
+
+pub(super) fn mentions_product(text: &str) -> bool {
+    let text = text.to_ascii_lowercase();
+    ["redis", "valkey", "sentinel", "zookeeper", "etcd"].into_iter().any(|name| text.contains(name))
+}
+
+/// The command that starts a server, without the columns of `ps` or `systemctl status` before it.
+pub(super) fn command(line: Line<'_>) -> Option<&str> {
+    // Where the command would begin: after a number or a time, and before `NAME=VALUE` or `sudo`.
+    let mut start = Some(0);
+    let mut end = 0;
+    for piece in line.text.split_inclusive(char::is_whitespace) {
+        let word = piece.trim_end();
+        end += piece.len();
+        let is_program = file_name(word) == "etcd" || is_among(file_name(word), REDIS_PROGRAMS);
+        let mut following = line.text[end..].split_whitespace().take(2);
+        if is_program && !word.contains('=') && following.any(|next| next == "\\" || is_flag(next))
+        {
+            return Some(&line.text[start?..]);
+        }
+        if !word.is_empty() && !word.contains('=') && !is_among(word, "sudo exec nohup env") {
+            start = (!word.contains(char::is_alphabetic)).then_some(end);
+        }
+    }
+    None
+}
+
+/// A command, or a setting of etcd: `name: a`, `ETCD_NAME=a`, `--name=a` or `--name a`.
+fn of_launch(line: Line<'_>) -> Option<Clue> {
+    if command(line).is_some() {
+        return Some(Clue { format: Format::Command, key: "--".to_owned(), is_distinctive: true });
+    }
+    let text = line.text.trim_start_matches("export ").trim_start_matches("- ");
+    let (format, name) = if let Some(variable) = text.strip_prefix("ETCD_") {
+        (Format::Command, variable.split_once('=')?.0)
+    } else if is_flag(text) {
+        (Format::Command, text.trim_start_matches(['"', '\'', '-']).split(['=', ' ']).next()?)
+    } else {
+        (Format::Yaml, line.assignment(':').filter(|(name, _)| !name.contains('_'))?.0)
     };
-    is_name(name).then(|| (name.to_ascii_lowercase().replace('_', "-"), value))
-}
-
-fn of_etcd(line: Line<'_>) -> Option<Clue> {
-    let (key, _) = etcd_flag(line)?;
-    let is_distinctive = is_among(&key, ETCD);
+    let key = Some(name).filter(|name| is_name(name))?.to_ascii_lowercase().replace('_', "-");
+    let is_distinctive =
+        is_etcd_flag(&key) || (format == Format::Command && text.contains("-initial-cluster"));
     let is_known = is_distinctive
         || is_among(&key, "name discovery initial-cluster-state")
         || is_relevant(Kind::Etcd, &key);
-    // A manifest has other things with a `name`.
-    let key = if argument(line).is_some() { format!("--{key}") } else { key };
-    is_known.then_some(Clue { format: Format::EtcdConf, key, is_distinctive })
+    is_known.then_some(Clue { format, key, is_distinctive })
 }
 
 fn of_conf(line: Line<'_>) -> Option<Clue> {
@@ -147,6 +195,10 @@ pub(super) fn is_prompt(line: Line<'_>) -> bool {
     let word = line.first_word();
     if word.contains('=') || word.starts_with(['#', '{', '<']) {
         return word == "==>";
+    }
+    // `redis-cli --cluster check` begins its headings so.
+    if line.text.strip_prefix(">>> ").is_some_and(|rest| rest.starts_with(char::is_uppercase)) {
+        return false;
     }
     // A value of `INFO`, after its colon, can have `@` or end with `%`.
     let head = word.split(':').next().unwrap_or_default();

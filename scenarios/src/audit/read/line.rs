@@ -4,6 +4,8 @@ use std::str::FromStr;
 
 use partitura::{Position, Problem};
 
+pub(super) const UNFILLED: &str = "this line is an unfilled template";
+
 /// It has no `Debug`, because its text can contain a password.
 #[derive(Clone, Copy, Default)]
 pub(super) struct Line<'a> {
@@ -68,7 +70,7 @@ impl<'a> Line<'a> {
     pub(super) fn invalid(self, rule: &str) -> Problem {
         if self.text.contains("{{") || self.text.contains(['$', '<', '%']) {
             let hint = "give the file as it is on the server, with the values filled in";
-            return self.problem(format!("this line is an unfilled template: {rule}"), hint);
+            return self.problem(format!("{UNFILLED}: {rule}"), hint);
         }
         self.problem(rule, "correct the line, or copy it from the server again")
     }

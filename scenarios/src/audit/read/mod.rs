@@ -1,20 +1,26 @@
 //! Reads a deployment from configuration files and the output of commands.
 //!
-//! A text is split into sections of one format each. A section is parsed and attributed to a
-//! process, and the processes are grouped into systems. The input can contain passwords, so no
-//! message quotes a line or a value that was not validated.
+//! A text is split into sections of one format each. What starts a process becomes such a section
+//! too. A section is parsed and attributed to a process, and the processes are grouped into
+//! systems. The input can contain passwords, so no message quotes a line or a value that was not
+//! validated.
 
 mod address;
+mod containers;
 mod ensemble;
 mod files;
 mod format;
+mod launch;
 mod layers;
 mod line;
+mod loopback;
 mod notes;
 mod options;
 mod paths;
 mod redis;
 mod sections;
+mod several;
+mod skipped;
 #[cfg(test)]
 mod tests;
 mod version;
@@ -23,19 +29,22 @@ use std::collections::BTreeSet;
 
 use partitura::Problem;
 
-pub(super) use self::address::{valid_address, valid_host};
+pub(super) use self::address::{is_loopback, valid_address, valid_host};
 use self::files::Input;
+use self::format::Format;
+use self::launch::{Draft, Launches};
 use self::notes::Notes;
 pub(super) use self::options::{is_of_sentinel, setting};
+use self::sections::Section;
+use self::skipped::Reason;
 use self::version::Versions;
 use super::deployment::{Deployment, Kind, Process, System};
 
 const PROCESSES_MAX: usize = 1_000;
 const SECTIONS_MAX: usize = 10 * PROCESSES_MAX;
 
-const EXPECTED: &str = "give a sentinel.conf, redis.conf, nodes.conf, zoo.cfg or etcd's YAML file, \
-    or the output of `CLUSTER NODES`, `SENTINEL masters`, `INFO replication` or \
-    `etcdctl member list`";
+/// Each template that is skipped costs another reading of the rest.
+const TEMPLATES_MAX: usize = 32;
 
 /// A system, with one of the files that describe it.
 struct Found<'a> {
@@ -47,54 +56,159 @@ struct Found<'a> {
 
 /// Reads files, folders, and standard input for `-`.
 pub(crate) fn read(paths: &[String]) -> Result<Deployment, Problem> {
-    of_inputs(&files::collect(paths)?)
+    let inputs = files::collect(paths)?;
+    of_inputs(&inputs)
+        .map_err(|problem| several::with_folders(problem, &inputs, |part| of_inputs(part).is_ok()))
 }
 
 fn of_inputs(inputs: &[Input]) -> Result<Deployment, Problem> {
-    let mut notes = Notes::default();
-    let mut sections: Vec<sections::Section<'_>> = Vec::new();
+    let mut sections: Vec<Section<'_>> = Vec::new();
     for input in inputs {
         sections.extend(sections::split(input));
         if sections.len() > SECTIONS_MAX {
             return Err(too_large());
         }
     }
+    let launches = launch::read(&sections, inputs)?;
+    let mut notes = Notes::default();
+    for &sentence in &launches.assumed {
+        notes.assume(sentence);
+    }
+    let mut sections = configurations(sections, &launches, inputs, &mut notes)?;
     let versions = Versions::of(inputs);
     let mut used = redis::follow_includes(&mut sections, inputs, &mut notes)?;
-    used.extend(sections.iter().map(|section| section.path));
+    used.extend(sections.iter().flat_map(|section| [section.path, section.start().path]));
+    used.extend(launches.absorbed.iter().chain(&launches.projects).map(String::as_str));
     used.extend(versions.paths());
-    if let Some(input) =
-        inputs.iter().find(|input| input.is_named && !used.contains(input.path.as_str()))
-    {
-        let problem = Problem::new("this is no known configuration or output of a command");
-        return Err(
-            Problem { origin: Some(input.path.clone()), ..problem }.hint(EXPECTED.to_owned())
-        );
+    let unused = || inputs.iter().filter(|input| !used.contains(input.path.as_str()));
+    if let Some(input) = unused().find(|input| input.is_named) {
+        return Err(skipped::unknown(input));
     }
+    let files_skipped = unused().count();
 
-    let mut found = redis::systems(&sections, &mut notes)?;
-    found.extend(ensemble::systems(&sections, &mut notes)?);
+    let (found, templates) = without_templates(sections, inputs, &mut notes)?;
     if found.is_empty() {
-        return Err(Problem::new("the input describes no deployment").hint(EXPECTED.to_owned()));
+        return Err(skipped::no_deployment(inputs));
     }
     let processes = found.iter().flat_map(|system| &system.processes);
     let addresses: BTreeSet<_> = processes.map(|process| &process.address).collect();
     if addresses.len() > PROCESSES_MAX {
         return Err(too_large());
     }
+    if let Some((reason, path)) = skipped::most_telling(unused())
+        && reason >= Reason::Kubernetes
+    {
+        notes.assume(format!("{path} is {}, and is not read.", reason.noun()));
+    }
     let mut systems = Vec::new();
     for Found { path, kind, name, processes } in found {
         notes.missing_timeouts(kind, &processes);
         systems.push(System { kind, name, processes, version: versions.nearest(kind, path) });
     }
+    containers::note(&systems, &launches.containers, &mut notes);
     Ok(Deployment {
         systems,
         assumed: notes.sentences(),
         conditions: notes.conditions,
+        warnings: notes.warnings,
         not_modeled: notes.not_modeled,
-        files_read: used.len(),
-        files_skipped: inputs.len().saturating_sub(used.len()),
+        files_read: used.len().saturating_sub(templates),
+        files_skipped: files_skipped + templates,
     })
+}
+
+fn systems<'a>(sections: &[Section<'a>], notes: &mut Notes) -> Result<Vec<Found<'a>>, Problem> {
+    let mut found = redis::systems(sections, notes)?;
+    found.extend(ensemble::systems(sections, notes)?);
+    loopback::join(&mut found, notes);
+    Ok(found)
+}
+
+fn is_named(path: &str, inputs: &[Input]) -> bool {
+    inputs.iter().any(|input| input.is_named && input.path == path)
+}
+
+/// Replaces what starts a process with its configuration. Beside a Compose file, a configuration
+/// that no service uses is left out, unless it is given by name.
+fn configurations<'a>(
+    mut sections: Vec<Section<'a>>,
+    launches: &'a Launches,
+    inputs: &[Input],
+    notes: &mut Notes,
+) -> Result<Vec<Section<'a>>, Problem> {
+    sections.retain(|section| {
+        !matches!(section.format, Format::Yaml | Format::Unit | Format::Command)
+            && !launches.absorbed.contains(section.path)
+    });
+    sections.extend(launches.others.iter().map(Draft::section));
+    let of_compose: Vec<Section<'a>> = launches.drafts.iter().map(Draft::section).collect();
+    if sections.len() + of_compose.len() > SECTIONS_MAX {
+        return Err(too_large());
+    }
+    let has_table = of_compose.iter().any(|section| section.format == Format::Nodes);
+    let is_apart = |section: &mut Section<'a>| {
+        let is_file = matches!(section.format, Format::Conf | Format::ZooKeeper | Format::EtcdConf);
+        let is_left_over = has_table && section.format == Format::Nodes;
+        !of_compose.is_empty() && (is_file || is_left_over) && !is_named(section.path, inputs)
+    };
+    let apart: Vec<Section<'a>> = sections.extract_if(.., is_apart).collect();
+    if let Some(first) = apart.first() {
+        let own = systems(&apart, &mut Notes::default()).unwrap_or_default();
+        let is_deployment = |system: &Found<'_>| {
+            let is_left_over =
+                system.kind == Kind::Replication || (has_table && system.kind == Kind::Cluster);
+            system.processes.len() > 1 && (!is_left_over || of_compose.len() == 1)
+        };
+        if own.iter().any(is_deployment) {
+            let paths: BTreeSet<String> =
+                apart.iter().map(|section| section.path.to_owned()).collect();
+            return Err(several::listed(&[launches.projects.clone(), paths.into_iter().collect()]));
+        }
+        notes.assume(format!(
+            "A configuration that no service uses, such as {}, is left out.",
+            first.path
+        ));
+    }
+    sections.extend(of_compose);
+    Ok(sections)
+}
+
+/// The systems, and the number of templates that were skipped because filled-in files of their
+/// sort remain.
+fn without_templates<'a>(
+    mut sections: Vec<Section<'a>>,
+    inputs: &[Input],
+    notes: &mut Notes,
+) -> Result<(Vec<Found<'a>>, usize), Problem> {
+    let sort = |section: &Section<'_>| {
+        (section.format, section.lines.iter().any(|line| line.first_word() == "sentinel"))
+    };
+    let mut first_problem = None;
+    let mut count = 0;
+    while let Err(problem) = systems(&sections, &mut Notes::default()) {
+        let is_unfilled = problem.what.starts_with(line::UNFILLED);
+        let is_culprit = |section: &&Section<'a>| {
+            let has_problem = is_unfilled && problem.origin.as_deref() == Some(section.path);
+            (has_problem || skipped::is_template(section.path))
+                && section.host.is_none()
+                && !is_named(section.path, inputs)
+        };
+        let template = sections.iter().filter(is_culprit).find(|&template| {
+            sections
+                .iter()
+                .any(|other| other.path != template.path && sort(other) == sort(template))
+        });
+        let Some(path) = template.map(|section| section.path).filter(|_| count < TEMPLATES_MAX)
+        else {
+            let problem = first_problem.unwrap_or(problem);
+            return Err(skipped::explained(problem, inputs));
+        };
+        notes.assume(format!("{path} is an unfilled template, and is skipped."));
+        sections.retain(|section| section.path != path);
+        first_problem.get_or_insert(problem);
+        count += 1;
+    }
+    Ok((systems(&sections, notes)?, count))
 }
 
 fn too_large() -> Problem {

@@ -6,22 +6,34 @@ use partitura::document::quoted;
 
 use crate::audit::deployment::{Address, Condition, Kind, Process, Role};
 
+const OWN_HOST: &str = "A process whose address no file shows has a host of its own, `unknown-N`.";
+
 #[derive(Default)]
 pub(super) struct Notes {
-    assumed: Vec<&'static str>,
+    assumed: Vec<String>,
     /// What a file and the running process disagree on.
     outdated: BTreeSet<&'static str>,
     defaulted: BTreeSet<&'static str>,
     unknown_hosts: usize,
+    /// The addresses on those hosts that are still in use.
+    invented: BTreeSet<Address>,
     pub(super) conditions: Vec<Condition>,
+    pub(super) warnings: Vec<String>,
     pub(super) not_modeled: BTreeSet<String>,
 }
 
 impl Notes {
-    pub(super) fn assume(&mut self, sentence: &'static str) {
-        if !self.assumed.contains(&sentence) {
-            self.assumed.push(sentence);
-        }
+    pub(super) fn assume(&mut self, sentence: impl Into<String>) {
+        push_once(&mut self.assumed, sentence.into());
+    }
+
+    pub(super) fn warn(&mut self, sentence: String) {
+        push_once(&mut self.warnings, sentence);
+    }
+
+    /// Makes the verdict depend on a fact that no file shows.
+    pub(super) fn provided(&mut self, clause: String, cure: &str) {
+        push_once(&mut self.conditions, Condition::Unshown { clause, cure: cure.to_owned() });
     }
 
     pub(super) fn outdated(&mut self, directive: &'static str) {
@@ -30,9 +42,22 @@ impl Notes {
 
     /// An address for a process whose host no file shows.
     pub(super) fn own_host(&mut self, port: u16) -> Address {
-        self.assume("A process whose address no file shows has a host of its own, `unknown-N`.");
         self.unknown_hosts += 1;
-        Address { host: format!("unknown-{}", self.unknown_hosts), port }
+        let address = Address { host: format!("unknown-{}", self.unknown_hosts), port };
+        self.invented.insert(address.clone());
+        address
+    }
+
+    pub(super) fn is_invented(&self, address: &Address) -> bool {
+        self.invented.contains(address)
+    }
+
+    /// For a process whose host has become known.
+    pub(super) fn withdraw_guess(&mut self, address: &Address) {
+        self.invented.remove(address);
+        self.conditions.retain(|condition| {
+            !matches!(condition, Condition::SentinelHost { sentinel, .. } if sentinel == address)
+        });
     }
 
     /// Records the timeouts that decide the length of a failover, but are not set.
@@ -52,7 +77,10 @@ impl Notes {
     }
 
     pub(super) fn sentences(&self) -> Vec<String> {
-        let mut sentences: Vec<String> = self.assumed.iter().copied().map(str::to_owned).collect();
+        let mut sentences = self.assumed.clone();
+        if !self.invented.is_empty() {
+            sentences.push(OWN_HOST.to_owned());
+        }
         for (names, opening) in [
             (&self.outdated, "The running state differs from a file, and is used for"),
             (&self.defaulted, "The default is used where no file sets"),
@@ -63,5 +91,11 @@ impl Notes {
             }
         }
         sentences
+    }
+}
+
+fn push_once<T: PartialEq>(items: &mut Vec<T>, item: T) {
+    if !items.contains(&item) {
+        items.push(item);
     }
 }

@@ -10,9 +10,14 @@ pub(super) fn file_name(path: &str) -> &str {
     path.rsplit_once(is_separator).map_or(path, |(_, name)| name)
 }
 
+/// What follows the last dot in the name of a file.
+pub(super) fn ending(path: &str) -> &str {
+    file_name(path).rsplit_once('.').map_or("", |(_, ending)| ending)
+}
+
 /// Whether an editor or a package manager has left a file of this name behind.
 pub(super) fn is_backup(name: &str) -> bool {
-    let ending = name.rsplit_once('.').map_or("", |(_, ending)| ending);
+    let ending = ending(name);
     name.ends_with('~')
         || ending.starts_with("dpkg-")
         || matches!(ending, "bak" | "orig" | "rpmnew" | "rpmsave")

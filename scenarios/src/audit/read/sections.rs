@@ -5,19 +5,23 @@ use std::collections::BTreeSet;
 use partitura::document::STDIN;
 
 use super::files::Input;
-use super::format::{Clue, Format, clue, is_prompt, is_redis_directive};
+use super::format::{Clue, Format, clue, command, is_prompt, is_redis_directive};
 use super::line::{Line, is_among, is_digits, is_name, lines, unquoted};
 use super::options::canonical;
 use super::paths;
 
 /// More lines than any configuration has; the bound limits the memory for other files.
 const LINES_MAX: usize = 1_000_000;
+/// The endings of files that can hold the output of `ps`.
+const PASTES: &str = "txt out ps";
 
 pub(super) struct Section<'a> {
     pub(super) format: Format,
     pub(super) path: &'a str,
     /// The line with the command, in a paste.
     pub(super) prompt: &'a str,
+    /// The Compose service on which the process runs. Loopback in it means that container only.
+    pub(super) host: Option<&'a str>,
     pub(super) lines: Vec<Line<'a>>,
 }
 
@@ -40,9 +44,12 @@ struct Splitter<'a> {
 
 pub(super) fn split(input: &Input) -> Vec<Section<'_>> {
     let path = input.path.as_str();
+    if input.skipped.is_some() {
+        return Vec::new();
+    }
     let all: Vec<Line<'_>> = lines(path, &input.text).take(LINES_MAX).collect();
     if paths::file_name(path) == "myid" && all.first().is_some_and(|line| is_digits(line.text)) {
-        return vec![Section { format: Format::MyId, path, prompt: "", lines: all }];
+        return vec![Section { format: Format::MyId, path, prompt: "", host: None, lines: all }];
     }
     let mut splitter = Splitter {
         path,
@@ -52,25 +59,61 @@ pub(super) fn split(input: &Input) -> Vec<Section<'_>> {
         format: None,
         sections: Vec::new(),
     };
-    let mut rest = all.as_slice();
-    while !rest.is_empty() {
-        let (length, block) = block(rest);
-        let (taken, after) = rest.split_at(length.clamp(1, rest.len()));
-        if let Some((format, lines)) = block {
-            splitter.close();
-            splitter.emit(format, lines);
-        } else {
-            for &line in taken {
-                splitter.add(line);
+    if matches!(paths::ending(path), "yaml" | "yml") {
+        splitter.emit(Format::Yaml, all);
+    } else if whole_format(&all).is_none() {
+        splitter.add_all(&all);
+    } else {
+        let is_boundary = |line: &Line<'_>| line.indent == 0 && is_prompt(*line);
+        for part in all.chunk_by(|_, next| !is_boundary(next)) {
+            let (prompt, text) = part.split_at(usize::from(is_boundary(&part[0])));
+            splitter.add_all(prompt);
+            match whole_format(text) {
+                Some(format) => splitter.emit(format, text.to_vec()),
+                None => splitter.add_all(text),
             }
         }
-        rest = after;
     }
-    splitter.close();
+    // In a folder, a command can be in any program or Makefile.
+    let is_paste = input.is_named
+        || path == STDIN
+        || is_among(paths::ending(path), PASTES)
+        || (paths::ending(path).is_empty() && !path.ends_with("file"));
+    let has_command = |section: &Section<'_>| {
+        section.format == Format::Command
+            && section.lines.iter().any(|&line| command(line).is_some())
+    };
+    splitter.sections.retain(|section| is_paste || !has_command(section));
     splitter.sections
 }
 
+/// The format of a text that a parser reads as a whole.
+fn whole_format(lines: &[Line<'_>]) -> Option<Format> {
+    lines.iter().filter(|line| line.indent == 0).find_map(|line| match line.first_word() {
+        "[Service]" => Some(Format::Unit),
+        "services:" | "apiVersion:" => Some(Format::Yaml),
+        _ => None,
+    })
+}
+
 impl<'a> Splitter<'a> {
+    fn add_all(&mut self, mut rest: &[Line<'a>]) {
+        while !rest.is_empty() {
+            let (length, block) = block(rest);
+            let (taken, after) = rest.split_at(length.clamp(1, rest.len()));
+            if let Some((format, lines)) = block {
+                self.close();
+                self.emit(format, lines);
+            } else {
+                for &line in taken {
+                    self.add(line);
+                }
+            }
+            rest = after;
+        }
+        self.close();
+    }
+
     fn add(&mut self, line: Line<'a>) {
         if !line.has_content() {
             return;
@@ -93,7 +136,8 @@ impl<'a> Splitter<'a> {
     }
 
     fn emit(&mut self, format: Format, lines: Vec<Line<'a>>) {
-        self.sections.push(Section { format, path: self.path, prompt: self.prompt, lines });
+        let Self { path, prompt, .. } = *self;
+        self.sections.push(Section { format, path, prompt, host: None, lines });
     }
 
     fn close(&mut self) {
@@ -114,8 +158,8 @@ impl<'a> Splitter<'a> {
         let has_several = match format {
             Format::Conf => repeats("port"),
             Format::ZooKeeper => repeats("clientport") || repeats("server.1"),
-            Format::EtcdConf if keys.contains("--name") => repeats("--name"),
-            Format::EtcdConf => repeats("name"),
+            Format::Yaml | Format::Command => repeats("name"),
+            Format::ClusterCheck => false,
             _ => true,
         };
         let mut seen: BTreeSet<&str> = BTreeSet::new();

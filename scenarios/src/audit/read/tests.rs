@@ -3,7 +3,7 @@
 use partitura::Problem;
 
 use super::{Input, of_inputs, paths, setting};
-use crate::audit::deployment::{Deployment, Kind, Role};
+use crate::audit::deployment::{Condition, Deployment, Kind, Role};
 
 const SENTINEL: &str = "port 26379
 sentinel monitor shop 192.0.2.1 6379 2
@@ -25,13 +25,13 @@ server.1=192.0.2.1:2888:3888
 server.2=ZK2.example:2888:3888
 ";
 
-fn of_texts(files: &[(&str, &str)]) -> Result<Deployment, Problem> {
+pub(super) fn of_texts(files: &[(&str, &str)]) -> Result<Deployment, Problem> {
     let inputs: Vec<Input> = files
         .iter()
         .map(|&(path, text)| Input {
             path: path.to_owned(),
             text: text.to_owned(),
-            is_named: false,
+            ..Input::default()
         })
         .collect();
     of_inputs(&inputs)
@@ -211,7 +211,8 @@ fn values(deployment: &Deployment, option: &str) -> Vec<Option<u64>> {
 fn guessed_host_of_a_sentinel_is_a_condition() {
     let guessed = piped(SENTINEL).conditions;
     assert_eq!(guessed.len(), 1);
-    assert_eq!(guessed[0].sentinel.to_string(), "192.0.2.2:26379");
+    let Condition::SentinelHost { sentinel, .. } = &guessed[0] else { panic!("{guessed:?}") };
+    assert_eq!(sentinel.to_string(), "192.0.2.2:26379");
     assert!(piped(&format!("bind 192.0.2.2\n{SENTINEL}")).conditions.is_empty());
 }
 
@@ -331,4 +332,42 @@ fn incomplete_sentinel_files_are_refused() {
     assert!(error(&[("-", SENTINEL.replace("26379 cc", "263").as_str())]).contains("truncated"));
     let message = error(&[("-", "port 26379\nsentinel monitor shop 192.0.2.1 6379 2")]);
     assert!(message.starts_with("-:2:1") && message.contains("`SENTINEL sentinels"), "{message}");
+}
+
+#[test]
+fn loopback_is_one_host() {
+    let zoo =
+        "clientPort=2181\nserver.1=127.0.0.1:1:2\nserver.2=127.0.0.2:1:2\nserver.3=localhost:1:2";
+    assert_eq!(addresses(&piped(zoo)), ["127.0.0.1:2181", "127.0.0.1:2182", "127.0.0.1:2183"]);
+}
+
+#[test]
+fn pods_and_lists_that_can_have_grown_are_conditions() {
+    let pods = piped("server.1=zk-0.zk.shop.svc:1:2\nserver.2=zk-1.zk.shop.svc:1:2").conditions;
+    assert!(matches!(pods[..], [Condition::Containers { are_pods: true, .. }]));
+    let first = piped("etcd --name a --initial-cluster a=https://192.0.2.1:2380").conditions;
+    assert!(
+        matches!(&first[..], [Condition::Unshown { cure, .. }] if cure.contains("member list"))
+    );
+}
+
+#[test]
+fn template_is_skipped_only_beside_a_filled_file() {
+    let template = ("zoo.cfg.j2", "tickTime={{ tick }}");
+    let deployment = of_texts(&[("zoo.cfg", ZOO), template]).unwrap();
+    assert!(deployment.assumed.concat().contains("zoo.cfg.j2"));
+    assert!(error(&[("s.conf", SENTINEL), template]).contains("unfilled template"));
+}
+
+#[test]
+fn refusal_names_the_tool_and_a_command() {
+    for (path, text, tool) in [
+        ("values.yaml", "sentinel:\n  quorum: 2", "Helm"),
+        ("site.yml", "- hosts: all\n  roles: [redis]", "Ansible"),
+        ("redis.yaml", "apiVersion: apps/v1\nkind: StatefulSet", "Kubernetes"),
+    ] {
+        let message = error(&[(path, text)]);
+        assert!(message.starts_with(path) && message.contains(tool), "{message}");
+        assert!(message.contains("`redis-cli cluster nodes`"));
+    }
 }

@@ -3,6 +3,7 @@
 use super::files::Input;
 use super::line::{is_among, is_hex, lines};
 use super::paths::closeness;
+use super::skipped::Reason;
 use crate::audit::deployment::{Kind, Version};
 
 /// The text before a version number, in lower case, and the product.
@@ -28,7 +29,7 @@ pub(super) struct Versions<'a>(Vec<(&'a str, Version)>);
 impl<'a> Versions<'a> {
     pub(super) fn of(inputs: &'a [Input]) -> Self {
         let mut versions = Vec::new();
-        for input in inputs {
+        for input in inputs.iter().filter(|input| input.skipped != Some(Reason::Script)) {
             let content = lines(&input.path, &input.text).filter(|line| line.has_content());
             versions.extend(content.filter_map(|line| Some((line.path, of_line(line.text)?))));
         }

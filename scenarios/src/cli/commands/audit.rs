@@ -2,7 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
-use clap::Args;
+use clap::{Args, ValueEnum};
 use indicatif::{ProgressBar, ProgressStyle};
 use partitura::Problem;
 use partitura::output::command::quoted;
@@ -24,6 +24,7 @@ const AFTER_HELP: &str = "\
 Examples:
   partitura audit /etc/redis/sentinel.conf
   redis-cli cluster nodes | partitura audit - --set cluster-node-timeout=5000
+  partitura audit compose.yml --set redis-1/host=a --set sentinel-1/host=a
   partitura audit configs/ --zone a=10.0.0.1,10.0.0.2 --max-outage 30s --junit audit.xml
 
 It only reads files. It exits with 1 if a lost host or zone stops writes, or a limit is exceeded.";
@@ -41,7 +42,7 @@ pub(crate) struct AuditArguments {
     #[arg(long, value_name = "N", default_value_t = 1)]
     #[arg(value_parser = clap::value_parser!(u8).range(1..=2))]
     failures: u8,
-    /// Change an option, or the host, role or master of the process HOST:PORT; repeatable
+    /// Change an option, a host, or the role or master of the process HOST:PORT; repeatable
     #[arg(long = "set", value_name = "[SCOPE/]NAME=VALUE")]
     sets: Vec<String>,
     /// Fail if the 95th percentile of an outage is longer, such as 30s
@@ -59,6 +60,10 @@ pub(crate) struct AuditArguments {
     /// Also write a JUnit report
     #[arg(long, value_name = "FILE")]
     junit: Option<PathBuf>,
+    /// Text content: brief, or full with all waits and commands
+    #[arg(long, value_enum, value_name = "LEVEL", hide_possible_values = true)]
+    #[arg(default_value_t = Detail::Brief)]
+    detail: Detail,
     /// Output format: text or json
     #[arg(long, value_enum, hide_possible_values = true, default_value_t = Format::Text)]
     format: Format,
@@ -68,6 +73,12 @@ pub(crate) struct AuditArguments {
     /// Write no files
     #[arg(long)]
     no_files: bool,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+enum Detail {
+    Brief,
+    Full,
 }
 
 fn limit(text: &str) -> Result<Duration, String> {
@@ -104,7 +115,7 @@ pub(crate) fn answer(arguments: &AuditArguments) -> Result<Answer, Problem> {
     };
     write(&output, arguments.junit.as_deref())?;
     let out = match arguments.format {
-        Format::Text => localize(&output.text()),
+        Format::Text => localize(&output.text(arguments.detail == Detail::Full)),
         Format::Json => output.json(),
     };
     Ok(Answer { out, code: if output.passes() { MET } else { UNMET }, ..Answer::default() })

@@ -1,11 +1,11 @@
-//! Parses the files and the arguments of etcd, and the output of `etcdctl member list`.
+//! Parses the settings of etcd, and the output of `etcdctl member list`.
 
 use partitura::Problem;
 use serde_json::Value;
 
 use super::{Member, View};
 use crate::audit::deployment::{Address, Kind, Settings};
-use crate::audit::read::format::{Format, argument, cells, etcd_flag};
+use crate::audit::read::format::{Format, cells};
 use crate::audit::read::layers::Origin;
 use crate::audit::read::line::{Line, is_among, is_hex, unquoted};
 use crate::audit::read::notes::Notes;
@@ -28,50 +28,29 @@ pub(super) fn views<'a>(
     Ok(views)
 }
 
-/// The top-level keys. Lines that are indented further continue the value.
-fn flags<'a>(section: &Section<'a>) -> Vec<(Line<'a>, String, String)> {
-    let mut flags: Vec<(Line<'a>, String, String)> = Vec::new();
-    let has_arguments = section.lines.iter().any(|&line| argument(line).is_some());
-    for &line in &section.lines {
-        let is_variable = line.text.contains("ETCD_") || argument(line).is_some();
-        // The other keys of a manifest, such as its `name`, are not those of etcd.
-        if has_arguments && !is_variable {
-            continue;
-        }
-        match flags.last_mut() {
-            Some((at, _, value)) if line.indent > at.indent && !is_variable => {
-                value.push_str(&line.words().concat());
-            }
-            _ => flags.extend(etcd_flag(line).map(|(name, value)| {
-                let is_blank = is_among(value, "> >- | |- ~ null");
-                (line, name, if is_blank { String::new() } else { value.to_owned() })
-            })),
-        }
-    }
-    flags.retain(|(_, _, value)| !value.is_empty());
-    flags
-}
-
 fn configuration<'a>(section: &Section<'a>, notes: &mut Notes) -> Result<View<'a>, Problem> {
     let mut view = View { at: section.start(), ..View::default() };
     let mut settings = Settings::new();
-    for (at, flag, value) in flags(section) {
-        match flag.as_str() {
+    for &at in &section.lines {
+        let Some((flag, value)) = at.text.split_once('=') else { continue };
+        let value = unquoted(value);
+        match flag {
+            _ if value.is_empty() => {}
             "name" if value.contains(['{', '$', '<', '%']) => {
                 return Err(at.invalid("`name` must be the name of a member"));
             }
-            "name" => view.name = Some(value),
-            "initial-cluster" => read_initial_cluster(&mut view, at, &value)?,
+            "name" => view.name = Some(value.to_owned()),
+            "initial-cluster" => read_initial_cluster(&mut view, at, value)?,
             "initial-cluster-state" => view.has_joined = value == "existing",
             "discovery" | "discovery-srv" => view.has_peers = true,
             "advertise-client-urls" => {
-                let client = first_url(at, &value)?;
+                let client = first_url(at, value)?;
                 view.client_port = Some(client.port);
                 view.host = Some(client.host).filter(|host| !address::is_wildcard(host));
             }
             _ => {
-                options::note_unmodeled(Kind::Etcd, &flag, &value, notes);
-                options::store(Kind::Etcd, at, &flag, &value, &mut settings)?;
+                options::note_unmodeled(Kind::Etcd, flag, value, notes);
+                options::store(Kind::Etcd, at, flag, value, &mut settings)?;
             }
         }
     }
@@ -81,15 +60,17 @@ fn configuration<'a>(section: &Section<'a>, notes: &mut Notes) -> Result<View<'a
     {
         return Err(first.at.invalid("`initial-cluster` must list the `name` of its own file"));
     }
+    view.host = section.host.map(str::to_owned).or(view.host.take());
     view.settings = Some(settings);
     Ok(view)
 }
 
 fn read_initial_cluster<'a>(view: &mut View<'a>, at: Line<'a>, value: &str) -> Result<(), Problem> {
     view.members.clear();
-    for entry in value.split(',').filter(|entry| !entry.is_empty()) {
+    view.has_peers = true;
+    for entry in value.split(',').filter(|entry| !entry.trim().is_empty()) {
         let (name, url) = entry
-            .trim_matches([' ', '\\'])
+            .trim()
             .split_once('=')
             .ok_or_else(|| at.invalid("`initial-cluster` must be a list of `NAME=URL`"))?;
         // A member with several URLs has an entry for each.

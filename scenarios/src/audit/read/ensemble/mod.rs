@@ -13,6 +13,8 @@ use super::sections::Section;
 use super::{Found, PROCESSES_MAX, connected, only, paths, too_large};
 use crate::audit::deployment::{Address, Kind, Process, Role, Settings};
 
+const MEMBER_LIST: &str = "add the output of `etcdctl member list`";
+
 /// One file or output.
 #[derive(Default)]
 struct View<'a> {
@@ -113,6 +115,14 @@ pub(super) fn systems<'a>(
         for mut ensemble in ensembles(kind, views, notes)? {
             ensemble.iter_mut().for_each(attribute);
             let Some(list) = agreed_list(kind, &ensemble, notes)? else { continue };
+            // kubeadm gives each member a list that ends with itself.
+            let can_have_grown = list.has_joined || (list.members.len() == 1 && list.has_peers);
+            if kind == Kind::Etcd && list.origin == Origin::File && can_have_grown {
+                notes.provided(
+                    "no member has joined since this `initial-cluster` was written".to_owned(),
+                    MEMBER_LIST,
+                );
+            }
             let processes = processes(kind, list, &ensemble, notes)?;
             systems.push(Found {
                 path: list.at.path,
@@ -142,7 +152,7 @@ fn ensembles<'a>(
     for mut view in bare {
         if view.has_peers && !has_lists {
             let hint = match kind {
-                Kind::Etcd => "add the output of `etcdctl member list`",
+                Kind::Etcd => MEMBER_LIST,
                 _ => "add the file with the `server.N` lines",
             };
             return Err(view.at.problem("no file lists the members of this ensemble", hint));
@@ -276,11 +286,7 @@ fn process(kind: Kind, member: &Member<'_>, views: &[View<'_>], notes: &mut Note
     if !member.is_observer && own_view.is_some_and(|view| view.is_observer) {
         notes.assume("Despite `peerType=observer`, a server votes if its line lacks `:observer`.");
     }
-    Process {
-        address: Address { host, port },
-        role: if member.is_observer { Role::Observer } else { Role::Voter },
-        settings: Settings::new(),
-        is_down: member.is_down,
-        rejects_promotion: false,
-    }
+    let role = if member.is_observer { Role::Observer } else { Role::Voter };
+    let process = Process::new(Address { host, port }, role, Settings::new());
+    Process { is_down: member.is_down, ..process }
 }

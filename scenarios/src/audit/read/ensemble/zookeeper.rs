@@ -88,6 +88,7 @@ fn parse<'a>(section: &Section<'a>, notes: &mut Notes) -> Result<View<'a>, Probl
                 view.origin = Origin::Running;
                 view.name = Some(at.whole_number::<i64>("`serverId`", value)?.to_string());
             }
+            "myid" => view.name = Some(at.whole_number::<u64>("the id", value)?.to_string()),
             "peertype" => view.is_observer = is_among(&value.to_ascii_lowercase(), "observer 1"),
             "dynamicconfigfile" | "quorumport" => view.has_peers = true,
             _ => {
@@ -96,6 +97,7 @@ fn parse<'a>(section: &Section<'a>, notes: &mut Notes) -> Result<View<'a>, Probl
             }
         }
     }
+    view.host = section.host.map(str::to_owned).or(view.host.take());
     view.members.sort_by_key(|member| member.name.parse::<u64>().ok());
     if view.name.is_none() {
         let unbound = view.members.iter().filter(|member| address::is_wildcard(&member.peer.host));

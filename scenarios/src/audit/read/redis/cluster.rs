@@ -1,5 +1,6 @@
 //! Builds clusters from the tables of their nodes.
 
+use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
 use partitura::Problem;
@@ -21,10 +22,15 @@ pub(super) fn systems<'a>(
     sources: &[Source<'a>],
     notes: &mut Notes,
 ) -> Result<Vec<Found<'a>>, Problem> {
-    let views: Vec<View<'_, 'a>> = sources
+    let mut views: Vec<View<'_, 'a>> = sources
         .iter()
         .filter_map(|source| Some(View { source, table: source.table.as_ref()? }))
         .collect();
+    if views.iter().any(|view| view.table.assigned() > 0) {
+        for empty in views.extract_if(.., |view| view.table.assigned() == 0) {
+            notes.assume(format!("{} is left out: it lists no slots.", empty.source.path));
+        }
+    }
     let clusters = connected(views, |one, other| {
         one.table.nodes.keys().any(|id| other.table.nodes.contains_key(id))
             || (one.source.owner.is_some() && one.source.owner == other.source.owner)
@@ -33,7 +39,12 @@ pub(super) fn systems<'a>(
     for views in clusters {
         let (outdated, current): (Vec<View<'_, 'a>>, Vec<View<'_, 'a>>) =
             views.iter().copied().partition(|view| is_superseded(*view, &views));
-        let Some(&first) = current.first() else { continue };
+        // The others may have a node as idle, or not at all.
+        let fullest = current.iter().min_by_key(|view| {
+            let table = view.table;
+            Reverse(table.nodes.keys().filter(|id| !table.is_idle(id)).count())
+        });
+        let Some(&first) = fullest else { continue };
         for view in &current {
             compare(first.table, view.table)?;
         }
@@ -75,6 +86,9 @@ fn is_superseded(view: View<'_, '_>, views: &[View<'_, '_>]) -> bool {
 fn compare<'a>(one: &Table<'a>, other: &Table<'a>) -> Result<(), Problem> {
     for (left, right) in [(one, other), (other, one)] {
         for (id, node) in &left.nodes {
+            if left.is_idle(id) || (node.slots.is_empty() && right.is_idle(id)) {
+                continue;
+            }
             let Some(twin) = right.nodes.get(id) else {
                 return Err(node.at.contradicts(right.end, "that list ends without this node"));
             };
@@ -93,10 +107,6 @@ fn compare<'a>(one: &Table<'a>, other: &Table<'a>) -> Result<(), Problem> {
     Ok(())
 }
 
-fn assigned(table: &Table<'_>) -> usize {
-    table.nodes.values().flat_map(|node| &node.slots).map(ExactSizeIterator::len).sum()
-}
-
 /// Missing slots are more often a cut paste than a real gap, so a gap needs a confirmation.
 fn check_coverage(
     view: View<'_, '_>,
@@ -104,9 +114,9 @@ fn check_coverage(
     sources: &[Source<'_>],
     notes: &mut Notes,
 ) -> Result<(), Problem> {
-    let count = assigned(view.table);
+    let count = view.table.assigned();
     let is_confirmed = view.table.is_file
-        || views.iter().filter(|other| assigned(other.table) == count).count() > 1
+        || views.iter().filter(|other| other.table.assigned() == count).count() > 1
         || sources.iter().any(|source| source.slots_assigned == Some(count));
     if count < SLOTS && !is_confirmed {
         let what = format!("the output is truncated: {count} of {SLOTS} slots have a master");
@@ -117,7 +127,9 @@ fn check_coverage(
         let hint = "give the files of a cluster that has been created";
         return Err(view.table.end.problem("no node of this cluster has slots", hint));
     }
-    if views.iter().all(|other| other.source.id.is_none()) {
+    // Only `--cluster check` has no flags, and it counts the replicas itself.
+    let has_flags = view.table.nodes.values().any(|node| !node.flags.is_empty());
+    if has_flags && views.iter().all(|other| other.source.id.is_none()) {
         notes.assume("The list of nodes is taken as complete, although no line has `myself`.");
     }
     Ok(())

@@ -3,8 +3,8 @@
 use partitura::Problem;
 
 use super::source::{Monitor, Peer, Source, Upstream};
-use super::{SENTINEL_PORT, SERVER_PORT};
-use crate::audit::deployment::Kind;
+use super::{SENTINEL_PORT, SERVER_PORT, access};
+use crate::audit::deployment::{Address, Kind};
 use crate::audit::read::layers::Origin;
 use crate::audit::read::line::{Line, is_among};
 use crate::audit::read::notes::Notes;
@@ -35,7 +35,17 @@ impl<'a> Directive<'a> {
 }
 
 pub(super) fn is_fragment(section: &Section<'_>) -> bool {
-    !section.lines.iter().any(|line| is_among(&canonical(line.first_word()), IDENTIFYING))
+    section.host.is_none()
+        && !section.lines.iter().any(|line| is_among(&canonical(line.first_word()), IDENTIFYING))
+}
+
+/// Whether a directive that the section lacks is unset. The lines of a given file follow `include`.
+fn is_whole(section: &Section<'_>) -> bool {
+    let lacks_file = |(index, line): (usize, &Line<'_>)| {
+        line.first_word().eq_ignore_ascii_case("include")
+            && section.lines.get(index + 1).is_none_or(|next| next.path == line.path)
+    };
+    !is_fragment(section) && !section.lines.iter().enumerate().any(lacks_file)
 }
 
 pub(super) fn parse<'a>(section: &Section<'a>, notes: &mut Notes) -> Result<Source<'a>, Problem> {
@@ -53,19 +63,26 @@ pub(super) fn parse<'a>(section: &Section<'a>, notes: &mut Notes) -> Result<Sour
             directives.push(directive);
         }
     }
-    if of_sentinel.is_empty() {
+    source.is_sentinel = !of_sentinel.is_empty();
+    if is_whole(section) {
+        source.access = access::defaults(&source);
+    }
+    if !source.is_sentinel {
         source.port = Some(SERVER_PORT);
         source.upstream = Some(Upstream { at: source.at, master: None });
         read_server(&mut source, &directives, notes)?;
         return Ok(source);
     }
-    source.is_sentinel = true;
     source.port = Some(SENTINEL_PORT);
     // Since Redis 6.2, `monitor` can follow the other directives of its master.
     of_sentinel.sort_by_key(|directive| directive.name != "monitor");
     for directive in &of_sentinel {
-        options::note_unmodeled(Kind::Sentinel, &directive.name, &directive.value(), notes);
         read_sentinel(&mut source, directive)?;
+        // What a Compose file only implies has the place of `monitor`, and is not reported.
+        let place = (directive.at.path, directive.at.number);
+        if source.monitors.iter().all(|monitor| (monitor.at.path, monitor.at.number) != place) {
+            options::note_unmodeled(Kind::Sentinel, &directive.name, &directive.value(), notes);
+        }
     }
     // Sentinel writes an id into each of these lines. Without it, the port may be cut.
     let has_id = |directive: &Directive<'_>| directive.arguments.len() > 3;
@@ -78,6 +95,12 @@ pub(super) fn parse<'a>(section: &Section<'a>, notes: &mut Notes) -> Result<Sour
     }
     directives.extend(of_sentinel);
     read_address(&mut source, &directives, "announce")?;
+    access::read(&mut source, &directives)?;
+    if is_on(&directives, "resolve-hostnames")? {
+        for monitor in &mut source.monitors {
+            monitor.is_unresolved = false;
+        }
+    }
     Ok(source)
 }
 
@@ -107,6 +130,7 @@ pub(super) fn read_server<'a>(
         options::note_unmodeled(Kind::Cluster, &directive.name, &value, notes);
         options::store(Kind::Cluster, at, &directive.name, &value, &mut source.settings)?;
     }
+    access::read(source, directives)?;
     source.is_cluster = is_on(directives, "cluster-enabled")?;
     let prefix = if source.is_cluster { "cluster-announce" } else { "replica-announce" };
     read_address(source, directives, prefix)
@@ -116,7 +140,7 @@ fn last<'d, 'a>(directives: &'d [Directive<'a>], name: &str) -> Option<&'d Direc
     directives.iter().rfind(|directive| directive.name == name)
 }
 
-fn is_on(directives: &[Directive<'_>], name: &str) -> Result<bool, Problem> {
+pub(super) fn is_on(directives: &[Directive<'_>], name: &str) -> Result<bool, Problem> {
     let Some(directive) = last(directives, name) else { return Ok(false) };
     match directive.value().to_ascii_lowercase().as_str() {
         "yes" => Ok(true),
@@ -141,15 +165,29 @@ fn read_address(
     source.hosts.retain(|host| !address::is_wildcard(host));
     let has_tls = is_on(directives, "tls-replication")? || is_on(directives, "tls-cluster")?;
     let preferred = if has_tls { "tls-port" } else { "port" };
-    for name in [format!("{prefix}-port").as_str(), preferred, "port", "tls-port"] {
-        let Some(directive) = last(directives, name) else { continue };
-        let port = address::port(directive.at, &directive.value())?;
-        if port != 0 {
-            source.port = Some(port);
-            break;
-        }
+    let own = first_port(directives, &[preferred, "port", "tls-port"])?.or(source.port);
+    let announced = first_port(directives, &[format!("{prefix}-port").as_str()])?.or(own);
+    if source.container.is_none() {
+        source.port = announced;
+        return Ok(());
+    }
+    source.port = own;
+    if last(directives, &format!("{prefix}-ip")).is_some() {
+        let host = source.hosts.first().cloned();
+        source.announced = host.zip(announced).map(|(host, port)| Address { host, port });
     }
     Ok(())
+}
+
+/// The first of these ports that is set, and not 0.
+fn first_port(directives: &[Directive<'_>], names: &[&str]) -> Result<Option<u16>, Problem> {
+    for directive in names.iter().filter_map(|name| last(directives, name)) {
+        let port = address::port(directive.at, &directive.value())?;
+        if port != 0 {
+            return Ok(Some(port));
+        }
+    }
+    Ok(None)
 }
 
 fn read_sentinel<'a>(source: &mut Source<'a>, directive: &Directive<'a>) -> Result<(), Problem> {
@@ -163,7 +201,8 @@ fn read_sentinel<'a>(source: &mut Source<'a>, directive: &Directive<'a>) -> Resu
         source.id = subject;
     }
     let is_peer = is_among(name, "known-replica known-sentinel");
-    if !is_peer && name != "rename-command" && !options::is_of_sentinel(name) {
+    let is_of_master = is_among(name, "rename-command auth-pass auth-user config-epoch");
+    if !is_peer && !is_of_master && !options::is_of_sentinel(name) {
         return Ok(());
     }
     let monitor = source
@@ -172,9 +211,14 @@ fn read_sentinel<'a>(source: &mut Source<'a>, directive: &Directive<'a>) -> Resu
         .find(|monitor| Some(monitor.name) == subject)
         .ok_or_else(|| at.invalid("the master must have a line `sentinel monitor`"))?;
     let arguments = directive.arguments.get(1..).unwrap_or_default();
-    if name == "rename-command" {
-        if let &[command, new_name] = arguments {
-            monitor.renames.insert(command.to_ascii_uppercase(), new_name);
+    if is_of_master {
+        match (name, arguments) {
+            ("rename-command", &[command, new_name]) => {
+                monitor.renames.insert(command.to_ascii_uppercase(), new_name);
+            }
+            ("config-epoch", &[epoch]) => monitor.epoch = at.whole_number("an epoch", epoch)?,
+            ("auth-pass" | "auth-user", _) => access::read_login(&mut monitor.login, directive)?,
+            _ => {}
         }
         return Ok(());
     }
@@ -213,6 +257,8 @@ fn read_monitor<'a>(source: &mut Source<'a>, directive: &Directive<'a>) -> Resul
         return Err(too_large());
     }
     options::store(Kind::Sentinel, at, "quorum", quorum, &mut monitor.settings)?;
+    monitor.login = source.access.to_servers.clone();
+    monitor.is_unresolved = !address::is_ip(&monitor.master.address.host);
     source.monitors.push(monitor);
     Ok(())
 }

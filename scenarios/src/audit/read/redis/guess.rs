@@ -140,6 +140,6 @@ pub(super) fn unlisted_sentinel<'s>(
     } else {
         notes.own_host(port)
     };
-    notes.conditions.push(Condition { sentinel: address.clone(), has_own_host });
+    notes.conditions.push(Condition::SentinelHost { sentinel: address.clone(), has_own_host });
     address
 }

@@ -1,17 +1,24 @@
 //! Redis and Valkey: with Sentinels, as a cluster, or with replication alone.
 
+mod access;
+mod check;
 mod cluster;
 mod conf;
 mod guess;
 mod include;
 mod info;
+mod names;
 mod nodes;
 mod owner;
 mod rename;
 mod replication;
 mod reply;
+mod seed;
 mod sentinel;
 mod source;
+#[cfg(test)]
+mod tests;
+mod words;
 
 use std::collections::BTreeSet;
 
@@ -45,6 +52,7 @@ pub(super) fn systems<'a>(
             Format::Conf => sources.push(conf::parse(section, notes)?),
             Format::Info => sources.push(info::parse(section)?),
             Format::Nodes => sources.push(nodes::parse(section, notes)?),
+            Format::ClusterCheck => sources.push(check::parse(section, notes)?),
             Format::Reply => sources.extend(reply::parse(section, notes)?),
             _ => {}
         }
@@ -52,6 +60,8 @@ pub(super) fn systems<'a>(
     if sources.len() > SECTIONS_MAX {
         return Err(too_large());
     }
+    names::unify(&mut sources, notes)?;
+    seed::remove_seeds(&mut sources, notes);
     owner::attribute(&mut sources, notes)?;
     remove_unused_fragments(&mut sources, notes);
     let mut systems = cluster::systems(&sources, notes)?;
@@ -105,5 +115,6 @@ fn configure_servers(
             settings: &replica.settings,
         }));
     }
+    access::assign(kind, servers, sources, notes);
     layers::configure(kind, servers, &layers, notes)
 }

@@ -33,7 +33,20 @@ pub(super) struct Node<'a> {
     /// The id of the master, for a replica.
     pub(super) master: Option<&'a str>,
     pub(super) slots: Vec<RangeInclusive<u16>>,
-    flags: String,
+    pub(super) flags: String,
+}
+
+impl Table<'_> {
+    /// The number of slots that have a master.
+    pub(super) fn assigned(&self) -> usize {
+        self.nodes.values().flat_map(|node| &node.slots).map(ExactSizeIterator::len).sum()
+    }
+
+    /// Whether a node has no slots, master or replicas, as one that has just joined.
+    pub(super) fn is_idle(&self, id: &str) -> bool {
+        self.nodes.get(id).is_some_and(|node| node.slots.is_empty() && node.master.is_none())
+            && self.nodes.values().all(|node| node.master != Some(id))
+    }
 }
 
 impl Node<'_> {
@@ -115,7 +128,7 @@ fn node<'a>(at: Line<'a>, notes: &mut Notes) -> Result<Node<'a>, Problem> {
     })
 }
 
-fn slots(
+pub(super) fn slots(
     at: Line<'_>,
     words: &[&str],
     notes: &mut Notes,
@@ -169,7 +182,7 @@ fn remove_leftovers(table: &mut Table<'_>, notes: &mut Notes) {
     });
 }
 
-fn check(table: &Table<'_>) -> Result<(), Problem> {
+pub(super) fn check(table: &Table<'_>) -> Result<(), Problem> {
     let mut ranges: Vec<(u16, u16, Line<'_>)> = Vec::new();
     for node in table.nodes.values() {
         ranges.extend(node.slots.iter().map(|range| (*range.start(), *range.end(), node.at)));

@@ -85,7 +85,8 @@ type Rule = fn(&Source<'_>, &[Source<'_>], &Known) -> Option<Address>;
 pub(super) fn attribute(sources: &mut [Source<'_>], notes: &mut Notes) -> Result<(), Problem> {
     let mut known = Known::of(sources);
     // A host in the name of a file shows that its folder has the files of several processes.
-    let rules: [Rule; 6] = [by_content, by_name, by_siblings, by_path, by_siblings, by_neighbors];
+    let rules: [Rule; 7] =
+        [by_loopback, by_content, by_name, by_siblings, by_path, by_siblings, by_neighbors];
     for rule in rules {
         if known.servers.len() + known.sentinels.len() > PROCESSES_MAX {
             return Err(too_large());
@@ -117,6 +118,21 @@ pub(super) fn attribute(sources: &mut [Source<'_>], notes: &mut Notes) -> Result
 
 fn unowned(sources: &[Source<'_>]) -> Vec<usize> {
     (0..sources.len()).filter(|&index| sources[index].owner.is_none()).collect()
+}
+
+/// A process that reaches its master by loopback is on the host of that master.
+fn by_loopback(source: &Source<'_>, sources: &[Source<'_>], known: &Known) -> Option<Address> {
+    let monitored = source.monitors.iter().map(|monitor| &monitor.master.address);
+    let master = monitored.chain(source.master()).find(|master| master.is_loopback())?;
+    let host = source.hosts.iter().find(|host| is_loopback(host)).unwrap_or(&master.host);
+    let address = Address { host: host.clone(), port: source.port? };
+    let is_listed = by_content(source, sources, known)
+        .is_some_and(|listed| known.like(source).contains(&listed));
+    // Copies of one file are several processes, whose ports come from their command lines.
+    let is_taken = sources
+        .iter()
+        .any(|other| other.origin == source.origin && other.owner.as_ref() == Some(&address));
+    (!is_listed && !is_taken && source.fits(&address)).then_some(address)
 }
 
 fn by_content(source: &Source<'_>, _: &[Source<'_>], known: &Known) -> Option<Address> {

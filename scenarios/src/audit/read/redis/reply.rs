@@ -143,6 +143,9 @@ fn read_instance<'a>(
         let mut monitor = Monitor::new(name, name.text, peer)?;
         monitor.replica_count = record.count("num-replicas")?;
         monitor.sentinel_count = record.count("num-other-sentinels")?.saturating_add(1);
+        if let Some(epoch) = record.get("config-epoch") {
+            monitor.epoch = epoch.whole_number("an epoch", epoch.text)?;
+        }
         for (field, &at) in &record.fields {
             options::note_unmodeled(Kind::Sentinel, field, at.text, notes);
             if options::is_of_sentinel(field) {

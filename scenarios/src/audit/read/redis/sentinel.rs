@@ -1,5 +1,6 @@
 //! Builds a system for each master that Sentinels monitor.
 
+use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
 use partitura::Problem;
@@ -7,14 +8,18 @@ use partitura::Problem;
 use super::replication::{Links, process};
 use super::source::{Monitor, Peer, Source};
 use super::{SENTINEL_PORT, configure_servers, guess, rename};
+use crate::audit::access::Access;
 use crate::audit::deployment::{Address, Kind, Process, Role};
 use crate::audit::read::address::is_ip;
 use crate::audit::read::layers::{self, Layer, Origin};
 use crate::audit::read::notes::Notes;
-use crate::audit::read::{Found, PROCESSES_MAX, paths, too_large};
+use crate::audit::read::{Found, PROCESSES_MAX, only, paths, too_large};
 
 const COUNTED: &str = "Some replicas or Sentinels are only counted; a sentinel.conf, or the output \
     of `SENTINEL replicas` and `SENTINEL sentinels`, gives their addresses.";
+
+const ADD_SENTINELS: &str =
+    "add the other sentinel.conf files, or the output of `SENTINEL sentinels NAME`";
 
 type View<'s, 'a> = (&'s Source<'a>, &'s Monitor<'a>);
 
@@ -57,12 +62,9 @@ pub(super) fn systems<'a>(
         let renames: Vec<_> = files.map(|(_, monitor)| &monitor.renames).collect();
         rename::mark_servers(&mut processes, &renames, sources, notes);
         let sentinels = group.sentinels(&processes, &mut counted, notes)?;
-        group.check_quorum(&sentinels)?;
-        if processes.len() == 1 || sentinels.len() == 1 {
-            notes.assume(
-                "A master has no replica or only one Sentinel, because the files show no more: \
-                 a sentinel.conf lists them only after Sentinel has run with it.",
-            );
+        if !group.is_complete() {
+            group.check_quorum(&sentinels)?;
+            group.check_peers(processes.len(), sentinels.len(), groups.len() == 1, notes)?;
         }
         processes.extend(sentinels);
         let peers = group.replicas.iter().chain(&group.sentinels).copied();
@@ -128,17 +130,19 @@ impl<'s, 'a> Group<'s, 'a> {
                     .any(|(other, _)| other.origin != Origin::File && other.owner == file.owner)
         };
         let deciding = views.iter().filter(|(source, _)| !is_superseded(source));
-        let Some(&(_, current)) = deciding.min_by_key(|(source, _)| source.origin == Origin::File)
-        else {
-            return Ok(None);
-        };
+        let latest = deciding.min_by_key(|(source, monitor)| {
+            (source.origin == Origin::File, Reverse(monitor.epoch))
+        });
+        let Some(&(_, current)) = latest else { return Ok(None) };
         let master = &current.master.address;
         let mut replicas = Vec::new();
         let mut sentinels = Vec::new();
         for &(source, monitor) in &views {
             let other = &monitor.master.address;
             if other != master {
-                if !is_superseded(source) {
+                let is_before_failover =
+                    monitor.epoch < current.epoch && current.has_replica(other);
+                if !is_superseded(source) && !is_before_failover {
                     let what = format!("`{}` has two masters, {other} and {master}", current.name);
                     return Err(monitor.at.contradicts(current.at, &what));
                 }
@@ -186,13 +190,15 @@ impl<'s, 'a> Group<'s, 'a> {
         let Some(link) = links.get(server) else { return Ok(()) };
         let master = &self.current.master.address;
         let expected = (server != master).then_some(master);
-        let is_running = self.views.iter().any(|(source, _)| source.origin != Origin::File);
+        // After a failover, the files of the Sentinels are newer than a `replicaof` that differs.
+        let is_newer = self.current.epoch > 0
+            || self.views.iter().any(|(source, _)| source.origin != Origin::File);
         match link.master.as_ref() {
             named if named == expected => {}
             Some(named) if server != master && is_ip(&named.host) != is_ip(&master.host) => {
                 notes.assume("`replicaof` and the Sentinels name the same master in two ways.");
             }
-            _ if is_running && !link.is_running => notes.outdated("replicaof"),
+            _ if is_newer && !link.is_running => notes.outdated("replicaof"),
             None if !link.is_running => {
                 notes.assume("A replica that Sentinels list is one even without `replicaof`.");
             }
@@ -205,20 +211,66 @@ impl<'s, 'a> Group<'s, 'a> {
         Ok(())
     }
 
-    /// A file that Sentinel has never rewritten lists no peers, although its quorum shows some.
+    /// A file that Sentinel has never rewritten lists no peers, whereas Compose has all services.
+    fn is_complete(&self) -> bool {
+        !self.sentinels.is_empty()
+            || self
+                .views
+                .iter()
+                .any(|(source, _)| source.origin != Origin::File || source.container.is_some())
+    }
+
+    /// Without a replica, the only master is refused. One of several does not refuse the others.
+    fn check_peers(
+        &self,
+        servers: usize,
+        sentinels: usize,
+        is_only_master: bool,
+        notes: &mut Notes,
+    ) -> Result<(), Problem> {
+        let name = self.current.name;
+        if servers == 1 {
+            let cure =
+                "add the redis.conf of each replica, or the output of `SENTINEL replicas NAME`";
+            if is_only_master {
+                let what = format!("no file shows a replica of `{name}`");
+                return Err(self.current.at.problem(what, cure));
+            }
+            notes.provided(format!("`{name}` has no replica, as no file shows one"), cure);
+        }
+        if sentinels == 1 {
+            let clause = format!("`{name}` has only the one Sentinel that the files show");
+            notes.provided(clause, ADD_SENTINELS);
+        }
+        Ok(())
+    }
+
+    /// The quorum can show Sentinels that no file does.
     fn check_quorum(&self, sentinels: &[Process]) -> Result<(), Problem> {
-        let is_unlisted = self.sentinels.is_empty()
-            && self.views.iter().all(|(source, _)| source.origin == Origin::File);
         let quorum = sentinels.iter().filter_map(|sentinel| sentinel.number("quorum")).max();
         let quorum = quorum.unwrap_or(0);
         let count = sentinels.len();
-        if !is_unlisted || usize::try_from(quorum).is_ok_and(|quorum| quorum <= count) {
+        if usize::try_from(quorum).is_ok_and(|quorum| quorum <= count) {
             return Ok(());
         }
         let what =
             format!("the quorum is {quorum}, but the files show only {count} of the Sentinels");
-        let hint = "add the other sentinel.conf files, or the output of `SENTINEL sentinels NAME`";
-        Err(self.current.at.problem(what, hint))
+        Err(self.current.at.problem(what, ADD_SENTINELS))
+    }
+
+    /// A Sentinel without a file sends the servers the password on which the given files agree.
+    fn access(&self, sentinel: &Address) -> Access {
+        let files = self.views.iter().filter(|(source, _)| source.origin == Origin::File);
+        let own = files.clone().find(|(source, _)| source.owner.as_ref() == Some(sentinel));
+        let Some((source, monitor)) = own else {
+            let login = only(files.map(|(_, monitor)| &monitor.login));
+            return Access { to_servers: login.cloned().unwrap_or_default(), ..Access::default() };
+        };
+        Access {
+            to_servers: monitor.login.clone(),
+            has_unresolved_master: monitor.is_unresolved,
+            ..source.access.clone()
+        }
     }
 
     /// `counted` has the addresses given to Sentinels that are only counted; masters share them.
@@ -264,6 +316,7 @@ impl<'s, 'a> Group<'s, 'a> {
         layers::configure(Kind::Sentinel, &mut sentinels, &layers, notes)?;
         let majority = sentinels.len() / 2 + 1;
         for sentinel in &mut sentinels {
+            sentinel.access = self.access(&sentinel.address);
             sentinel.settings.entry("quorum").or_insert_with(|| {
                 notes.assume("Where no file gives `quorum`, it is a majority of the Sentinels.");
                 majority.to_string()

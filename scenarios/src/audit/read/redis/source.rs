@@ -4,6 +4,7 @@ use partitura::Problem;
 
 use super::nodes::Table;
 use super::rename::Renames;
+use crate::audit::access::{Access, Login};
 use crate::audit::deployment::{Address, Settings};
 use crate::audit::read::layers::{Layer, Origin};
 use crate::audit::read::line::Line;
@@ -16,17 +17,22 @@ pub(super) struct Source<'a> {
     pub(super) path: &'a str,
     pub(super) folder: &'a str,
     pub(super) prompt: &'a str,
+    /// The Compose service that runs the process.
+    pub(super) container: Option<&'a str>,
     pub(super) origin: Origin,
     pub(super) is_sentinel: bool,
     pub(super) is_cluster: bool,
     /// The announced host, then those of `bind`.
     pub(super) hosts: Vec<String>,
     pub(super) port: Option<u16>,
+    /// Where a process in a container is reached from outside.
+    pub(super) announced: Option<Address>,
     /// The run id, or the id of a cluster node.
     pub(super) id: Option<&'a str>,
     /// The process, once it is attributed.
     pub(super) owner: Option<Address>,
     pub(super) settings: Settings,
+    pub(super) access: Access,
     pub(super) renames: Renames<'a>,
     pub(super) upstream: Option<Upstream<'a>>,
     /// From `INFO replication` or `SENTINEL replicas`.
@@ -61,6 +67,11 @@ pub(super) struct Monitor<'a> {
     pub(super) at: Line<'a>,
     pub(super) name: &'a str,
     pub(super) master: Peer<'a>,
+    /// `config-epoch`, which each failover raises.
+    pub(super) epoch: u64,
+    pub(super) login: Login,
+    /// Whether the master is given by a name that Sentinel does not resolve.
+    pub(super) is_unresolved: bool,
     pub(super) settings: Settings,
     pub(super) renames: Renames<'a>,
     pub(super) replicas: Vec<Peer<'a>>,
@@ -77,6 +88,7 @@ impl<'a> Source<'a> {
             path: section.path,
             folder: paths::folder(section.path),
             prompt: section.prompt,
+            container: section.host,
             origin,
             ..Self::default()
         }
@@ -84,6 +96,32 @@ impl<'a> Source<'a> {
 
     pub(super) fn is_server_file(&self) -> bool {
         self.origin == Origin::File && !self.is_sentinel
+    }
+
+    /// Whether a Sentinel has written this, and not only its operator.
+    pub(super) fn has_run(&self) -> bool {
+        self.origin != Origin::File || self.id.is_some() || self.other_sentinels().next().is_some()
+    }
+
+    pub(super) fn in_container(&self) -> Option<Address> {
+        Some(Address { host: self.container?.to_owned(), port: self.port? })
+    }
+
+    /// The addresses of other processes, outside clusters.
+    pub(super) fn named_addresses(&mut self) -> Vec<&mut Address> {
+        let mut peers: Vec<&mut Peer<'a>> =
+            self.replicas.iter_mut().chain(&mut self.sentinels).collect();
+        for monitor in &mut self.monitors {
+            peers.push(&mut monitor.master);
+            peers.extend(monitor.replicas.iter_mut().chain(&mut monitor.sentinels));
+        }
+        let mut addresses = Vec::new();
+        addresses.extend(self.upstream.as_mut().and_then(|upstream| upstream.master.as_mut()));
+        for peer in peers {
+            addresses.push(&mut peer.address);
+            addresses.extend(peer.master.as_mut());
+        }
+        addresses
     }
 
     pub(super) fn master(&self) -> Option<&Address> {
@@ -123,6 +161,9 @@ impl<'a> Monitor<'a> {
             at,
             name,
             master,
+            epoch: 0,
+            login: Login::default(),
+            is_unresolved: false,
             settings: Settings::new(),
             renames: Renames::new(),
             replicas: Vec::new(),
@@ -130,5 +171,9 @@ impl<'a> Monitor<'a> {
             replica_count: 0,
             sentinel_count: 1,
         })
+    }
+
+    pub(super) fn has_replica(&self, address: &Address) -> bool {
+        self.replicas.iter().any(|replica| replica.address == *address)
     }
 }
