@@ -12,6 +12,8 @@ pub mod lang;
 pub mod measure;
 pub mod player;
 mod preset;
+#[doc(hidden)]
+pub mod proof;
 mod report;
 #[cfg(test)]
 mod sample;
@@ -25,8 +27,9 @@ pub mod why;
 pub use formats::{
     OutcomeJson, causes_dot, facts, jepsen, outcome_json, terminal, topology_dot, trace_jsonl,
 };
+pub use proof::why;
 pub use report::{Change, Contrast, Report, Source};
-pub use story::{Story, StoryStep, why};
+pub use story::{Story, StoryStep};
 
 #[doc(hidden)]
 #[deprecated = "renamed to `formats`"]

@@ -60,11 +60,11 @@ pub use protocol::invariants::{
 };
 pub use protocol::node::{
     Admin, Caption, Cell, ClientCommand, CustomOperation, Data, Detail, Dialer, Disconnection,
-    Durable, Effect, Effects, Ended, Ending, Event, Fact, FactSpan, FactView, Force, Health,
-    History, InitialWrite, Key, LedShards, Lexicon, LinkId, LinkView, Mark, Meaning, Mutant, Never,
-    Node, NodeList, NodeSpec, NodeView, Operation, OperationCounts, OperationRecord, Outage,
-    Payload, Port, Released, Reply, Role, RoleClass, Row, Span, Standing, StepContext, Timer,
-    TimerSetting, TimerSlot, Tone, Topics, Wait, WaitKind,
+    Durable, Effect, Effects, Ended, Ending, Event, Evidence, Fact, FactSpan, FactView, Force,
+    Health, History, InitialWrite, Key, LedShards, Lexicon, LinkId, LinkView, Mark, Meaning,
+    Mutant, Never, Node, NodeList, NodeSpec, NodeView, Operation, OperationCounts, OperationRecord,
+    Outage, Payload, Port, Released, Reply, Role, RoleClass, Row, Span, Standing, StepContext,
+    Timer, TimerSetting, TimerSlot, Tone, Topics, Wait, WaitKind,
 };
 #[doc(hidden)]
 pub use protocol::node::{Interception, Interference, Occasion, OccasionKind};

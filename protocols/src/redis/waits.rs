@@ -59,8 +59,11 @@ pub(super) fn lack_of_sentinels(
     all: Vec<NodeId>,
     found: Vec<NodeId>,
 ) -> Wait {
-    let what =
-        caption!("{node} needs more of the Sentinels {all} than {found} to agree", all, found);
+    let what = caption!(
+        "{node} lacks a quorum: of the Sentinels {all}, only {found} can agree",
+        all,
+        found
+    );
     Wait::new(WaitKind::Lack, what).by("quorum", &config.sentinel.quorum)
 }
 

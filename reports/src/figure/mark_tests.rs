@@ -254,7 +254,7 @@ fn violation_is_a_line_with_its_causal_chain() {
     s.push(ms(24), Some(n2), Some(got), violated);
     let report = report("A violation", s.trace(ms(60)));
     assert_eq!(
-        crate::story::why(&report.trace, "leader-completeness"),
+        crate::why(&report.trace, "leader-completeness"),
         [
             "10 ms: c1 invokes write x=1",
             "10 ms: c1 sends write x=1 to n1, received at 15 ms",

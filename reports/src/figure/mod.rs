@@ -43,6 +43,7 @@ pub use crate::preset::{Detail, Options, Preset, Theme};
 use sim_engine::NodeId;
 
 use crate::charts::Declared;
+use crate::proof::{self, Picture};
 use crate::report::Report;
 use crate::story::{Scene, Story};
 use layout::Layout;
@@ -82,6 +83,9 @@ fn themed(svg: String, theme: Theme) -> String {
 
 /// Renders one slide for each step of a run, in the light theme.
 pub fn steps(report: &Report) -> Vec<String> {
+    if let Some(pictures) = proof::pictures(report, Preset::Steps) {
+        return pictures.iter().map(|picture| crate::svg::without_rules(&picture.svg)).collect();
+    }
     let pages = slide::pages(lay_out(report, Preset::Steps));
     let prefix = Options::default().id_prefix;
     pages.iter().map(|page| crate::svg::without_rules(&draw::draw(&[(page, 0)], &prefix))).collect()
@@ -115,8 +119,13 @@ impl Drawing {
         let run = panel::Run::with(report, scene, story.clone(), preset);
         let layout = plan::best_of(&[run], preset).pop()?;
         let in_player = crate::svg::without_rules(&draw::draw(&[(&layout, 0)], "first"));
-        let page = slide::pages(layout).pop()?;
-        let file = draw::draw(&[(&page, 0)], &Options::on(preset).id_prefix);
+        let file = match proof::pictures(report, preset) {
+            Some(mut pictures) => pictures.pop()?.svg,
+            None => {
+                let page = slide::pages(layout).pop()?;
+                draw::draw(&[(&page, 0)], &Options::on(preset).id_prefix)
+            }
+        };
         Some(Self { file, in_player, story })
     }
 }
@@ -128,6 +137,11 @@ fn drawn(report: &Report, options: &Options) -> Figure {
     // A poster without a second run is an ordinary figure.
     let is_alone = options.preset == Preset::Poster;
     let preset = if is_alone { Preset::Figure } else { options.preset };
+    if let Some(Picture { svg, collisions }) =
+        proof::pictures(report, preset).and_then(|mut all| all.pop())
+    {
+        return Figure { svg, labels_omitted: Vec::new(), collisions };
+    }
     let concept = if preset == Preset::Slide { concept_slide::page(report) } else { None };
     let layout =
         concept.or_else(|| slide::pages(lay_out(report, preset)).pop()).unwrap_or_default();

@@ -7,6 +7,7 @@ use sim_engine::{Instant, InvariantKind, InvariantResult};
 
 use crate::comparison::MeasurementsJson;
 use crate::measure::Measured;
+use crate::proof::Proof;
 use crate::report::Report;
 use crate::story::outages::{self, Explained};
 use crate::story::{Millis, Story};
@@ -165,7 +166,7 @@ pub(super) fn with_story(report: &Report, story: Story) -> OutcomeJson {
             in_flight: outcome.messages.in_flight,
         },
         simulated_ms: Millis::from(Instant::ZERO + outcome.simulated),
-        expectation: if report.is_met() { "met" } else { "not-met" },
+        expectation: expectation(report),
         unmet: report.unmet.clone(),
         invariants: outcome.invariants.iter().map(|result| invariant(report, result)).collect(),
         milestones: outcome.milestones.clone(),
@@ -212,6 +213,16 @@ fn outage(report: &Report, explained: &Explained) -> Outage {
     }
 }
 
+fn expectation(report: &Report) -> &'static str {
+    if report.is_met() {
+        "met"
+    } else if report.is_undecided() {
+        "undecided"
+    } else {
+        "not-met"
+    }
+}
+
 fn invariant(report: &Report, result: &InvariantResult) -> Invariant {
     let violation = result.violation.as_ref();
     let kind = report.info(result.name).map_or_else(InvariantKind::default, |info| info.kind);
@@ -224,7 +235,8 @@ fn invariant(report: &Report, result: &InvariantResult) -> Invariant {
         why: violation.map(|violation| violation.why.clone()).or_else(|| result.suspended.clone()),
         exemption: violation.and_then(|violation| violation.exemption),
         witness: violation.map(|violation| violation.witness.iter().map(|event| event.0).collect()),
-        chain: violation.map(|_| crate::story::why(&report.trace, result.name)),
+        chain: violation
+            .map(|_| Proof::of(report, result.name).map(|proof| proof.texts()).unwrap_or_default()),
     }
 }
 

@@ -2,17 +2,15 @@
 
 use std::fmt::Write;
 
-use sim_engine::{
-    CauseGraph, Chain, Duration, FaultCount, InvariantResult, Meaning, Outage, Status,
-    ViolationRecord,
-};
+use sim_engine::{Duration, FaultCount, InvariantResult, Meaning, Outage, Status, ViolationRecord};
 
 use super::{clients, incident, obstacles};
 use crate::lang::{fragment, padded, translate, wrap_columns};
 use crate::measure::Holders;
 use crate::preset::Detail;
+use crate::proof::Proof;
 use crate::report::Report;
-use crate::story::{Story, reasons, words};
+use crate::story::{Story, words};
 
 /// A longer message of a violation is complete only with `--detail full`.
 const WHY_MAX: usize = 320;
@@ -254,11 +252,10 @@ impl Writer {
         }
     }
 
-    /// Writes the causal chain of the explained violation.
+    /// Writes the sentences of the proof of the explained violation.
     fn why(&mut self, report: &Report) {
-        let Some((violated, invariant)) = report.explained_violation() else { return };
-        let chain = Chain::of(&report.trace, &CauseGraph::of(&report.trace), violated.id);
-        let reasons = reasons(&report.trace, &chain, violated);
+        let Some(invariant) = report.proved_invariant() else { return };
+        let reasons = Proof::of(report, invariant).map(|proof| proof.lines()).unwrap_or_default();
         if reasons.len() < 2 {
             return;
         }
@@ -270,7 +267,7 @@ impl Writer {
             let number = self.paint(Style::Bold, &format!("{n:>5}"));
             let at = self.paint(Style::Dim, &format!("{:>9}", words::moment(reason.at)));
             // The list of invariants has the whole message of the violation.
-            self.wrapped(&format!("{number}  {at}  "), 18, &words::first_clauses(&reason.words));
+            self.wrapped(&format!("{number}  {at}  "), 18, &words::first_clauses(&reason.text));
         }
         self.line("");
     }

@@ -43,6 +43,13 @@ fn add(trace: &mut Trace, position: usize, meaning: Meaning) {
     trace.declare(position, meanings);
 }
 
+fn add_to(trace: &mut Trace, id: EventId, meaning: Meaning) {
+    let position = trace.events.iter().position(|event| event.id == id && !is_view(event));
+    if let Some(position) = position {
+        add(trace, position, meaning);
+    }
+}
+
 fn without_views(trace: &Trace) -> impl Iterator<Item = (usize, &TraceEvent)> {
     trace.events.iter().enumerate().filter(|(_, event)| !is_view(event))
 }
@@ -67,10 +74,8 @@ pub fn declare_write(trace: &mut Trace, varied: &Trace, (key, value): (Key, i64)
 
 /// Marks the first step in which a mutant acts, and notes how the run ends without it.
 pub fn declare_without_mutant(trace: &mut Trace, twin: &Trace, outcome: &Outcome) {
-    if let Some((step, clauses)) = divergence(trace, twin)
-        && let Some((position, _)) = without_views(trace).find(|(_, event)| event.id == step)
-    {
-        add(trace, position, Meaning::Diverges(clauses));
+    if let Some((step, clauses)) = divergence(trace, twin) {
+        add_to(trace, step, Meaning::Diverges(clauses));
     }
     let names: Vec<&str> = violations(trace).map(|(_, name)| name).collect();
     for invariant in names {
@@ -113,10 +118,7 @@ fn declare_ending(trace: &mut Trace, invariant: &str, change: &str, twin: &Outco
         (result != call.text()).then(|| format!("; {}: {result}", index.name(side.node)))
     });
     let sentence = format!("{change}: {verdict}{}", reply.unwrap_or_default());
-    let position = without_views(trace).find(|(_, event)| event.id == violated.id);
-    if let Some((position, _)) = position {
-        add(trace, position, Meaning::Twin(sentence));
-    }
+    add_to(trace, violated.id, Meaning::Twin(sentence));
 }
 
 /// The first step that differs between two runs, and what the node does in each.

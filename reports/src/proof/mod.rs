@@ -12,6 +12,7 @@ mod claim;
 mod experiments;
 mod faults;
 mod index;
+mod outage;
 mod page;
 mod paths;
 mod phrases;
@@ -20,13 +21,13 @@ mod sentences;
 pub use experiments::{
     declare_without_fault, declare_without_mutant, declare_write, writes_to_follow,
 };
-pub(crate) use page::{Picture, pictures};
+pub(crate) use page::Picture;
 
 use std::collections::BTreeSet;
 
 use sim_engine::{EventId, EventKind, Instant, InvariantKind, Meaning, NodeId, Trace, TraceEvent};
 
-use crate::preset::Detail;
+use crate::preset::{Detail, Preset};
 use crate::report::{Report, shows_at, violations};
 use crate::sort::Sort;
 use crate::story::words;
@@ -77,11 +78,10 @@ impl<'t> Proof<'t> {
 
     /// The proof that is the figure of a run: that of a failure, or of a violation without a lesson.
     pub(crate) fn as_figure(report: &'t Report) -> Option<Self> {
-        let unexpected = report.unexpected_violation().map(|(name, _)| name);
-        let invariant = unexpected.or(report.explained_violation().map(|(_, name)| name))?;
-        let is_failure = unexpected.is_some() || report.subject.is_some();
+        let is_failure = report.unexpected_violation().is_some() || report.subject.is_some();
         let is_wanted = report.detail == Detail::Lesson && (is_failure || !has_lesson(report));
-        Self::of(report, invariant).filter(|proof| is_wanted && !proof.sides.is_empty())
+        let invariant = report.proved_invariant().filter(|_| is_wanted)?;
+        Self::of(report, invariant).filter(|proof| !proof.sides.is_empty())
     }
 
     fn in_trace(trace: &'t Trace, invariant: &str, is_liveness: bool) -> Option<Self> {
@@ -92,10 +92,13 @@ impl<'t> Proof<'t> {
         } else {
             Claim::of(&index, violated)
         };
-        let follow = if is_liveness { attempts::paths } else { Paths::of };
         let mut paths = Paths::default();
         for depth in DEPTHS {
-            paths = follow(&index, &claim, depth);
+            paths = if is_liveness {
+                attempts::paths(&index, &claim, depth)
+            } else {
+                Paths::of(&index, &claim, depth)
+            };
             if paths.steps.len() <= STEPS_MAX && paths.nodes().len() <= LANES_MAX {
                 break;
             }
@@ -206,6 +209,12 @@ fn has_lesson(report: &Report) -> bool {
         meanings.any(|meaning| matches!(meaning, Meaning::Decisive { .. }))
             || (!is_variant && matches!(event.what, EventKind::Step { say: Some(_), .. }))
     })
+}
+
+/// The figure of a run, if that is a proof. With [`Preset::Steps`], each picture adds a sentence.
+pub(crate) fn pictures(report: &Report, preset: Preset) -> Option<Vec<Picture>> {
+    outage::pictures(report, preset)
+        .or_else(|| Some(page::pictures(report, &Proof::as_figure(report)?, preset)))
 }
 
 /// Explains a violation in a few sentences, oldest first. Empty if there is none.

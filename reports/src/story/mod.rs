@@ -30,7 +30,6 @@ mod sign;
 mod subjects;
 pub(crate) mod terms;
 pub(crate) mod versions;
-mod why;
 mod window;
 mod wipes;
 pub(crate) mod words;
@@ -40,8 +39,6 @@ pub(crate) use positions::Positions;
 pub(crate) use scene::{Condition, Fate, Fired, Message, Op, Scene, StateSpan};
 pub(crate) use sides::{Sides, group_names, named, sides};
 pub(crate) use sign::Sign;
-pub(crate) use why::reasons;
-pub use why::why;
 pub(crate) use window::{Window, before};
 pub(crate) use words::{Millis, and_list};
 

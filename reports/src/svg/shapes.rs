@@ -6,7 +6,18 @@ pub(crate) const SANS: &str =
     "Inter, 'Segoe UI', Roboto, 'Helvetica Neue', Arial, 'Liberation Sans', sans-serif";
 
 /// A document with a title, a description and both themes.
-pub(crate) fn page((w, h): (Px, Px), title: &str, about: &str, body: &str) -> String {
+pub(crate) fn page(size: (Px, Px), title: &str, about: &str, body: &str) -> String {
+    scaled_page(size, size, title, about, body)
+}
+
+/// The same with a body of the size `content`, which is scaled to fit and centered.
+pub(crate) fn scaled_page(
+    (w, h): (Px, Px),
+    content: (Px, Px),
+    title: &str,
+    about: &str,
+    body: &str,
+) -> String {
     let mut svg = Svg::default();
     let root = Element::new("svg").attr("xmlns", "http://www.w3.org/2000/svg").attr("role", "img");
     let root = root.attr("viewBox", &format!("0 0 {} {}", px(w), px(h)));
@@ -14,7 +25,14 @@ pub(crate) fn page((w, h): (Px, Px), title: &str, about: &str, body: &str) -> St
     svg.text(&Element::new("title"), title);
     svg.text(&Element::new("desc"), about);
     svg.put(&rect(Rect::new(0, 0, w, h)).fill(Token::Bg));
-    format!("{}<style>{}</style>\n{body}</svg>\n", svg.finish(), dark_style())
+    let head = format!("{}<style>{}</style>\n", svg.finish(), dark_style());
+    if content == (w, h) {
+        return format!("{head}{body}</svg>\n");
+    }
+    let view = format!("0 0 {} {}", px(content.0), px(content.1));
+    let mut inner = Svg::default();
+    inner.open(&Element::new("svg").attr("viewBox", &view).px("width", w).px("height", h));
+    format!("{head}{}{body}</svg>\n</svg>\n", inner.finish())
 }
 
 pub(crate) fn write(

@@ -1,5 +1,7 @@
 //! The scenario file of a case.
 
+use std::collections::BTreeMap;
+
 use partitura::{Prepared, Problem};
 use protocols::redis::cluster::key_slot;
 use serde_json::{Value, json};
@@ -115,7 +117,22 @@ pub(super) fn file(case: &Case<'_>, seed: u64, schedule: Schedule) -> Value {
         "workload": workload.collect::<Value>(),
         "operations": checks.collect::<Value>(),
         "expect": {"exemptions": true},
+        "figure": {"outage": outage(case, &writers)},
     })
+}
+
+/// The figure shows the outage of a client whose master fails, or else that of the first one.
+fn outage(case: &Case<'_>, writers: &[Writer]) -> Value {
+    let leader = |writer: &Writer| &case.nodes[case.probes[writer.probe].leader];
+    let affected = writers.iter().find(|writer| leader(writer).fails.contains(&true));
+    let mut hosts: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
+    for node in &case.nodes {
+        hosts.entry(&node.process.address.host).or_default().push(&node.name);
+    }
+    for local in writers.iter().filter(|writer| writer.is_local) {
+        hosts.entry(&leader(local).process.address.host).or_default().push(&local.name);
+    }
+    json!({"client": affected.unwrap_or(&writers[0]).name, "hosts": hosts})
 }
 
 /// The settings that all servers have, and those that all Sentinels have.

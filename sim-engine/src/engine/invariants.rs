@@ -28,13 +28,13 @@ pub(super) struct InvariantChecks<N: Node> {
     delivery_readers: Bits,
     /// For each node, the invariants that read its role.
     node_readers: Vec<u64>,
-    /// The first disk that was wiped.
-    wipe: Option<Wipe>,
+    /// The first disk that has lost synced writes.
+    disk_loss: Option<DiskLoss>,
 }
 
-/// A wiped disk, and the invariants that have relied on it.
+/// A loss of synced writes, and the invariants that have relied on them.
 #[derive(Clone, Debug)]
-struct Wipe {
+struct DiskLoss {
     reason: String,
     suspends: &'static [&'static str],
 }
@@ -72,7 +72,7 @@ impl<N: Node> InvariantChecks<N> {
             readers,
             delivery_readers,
             node_readers,
-            wipe: None,
+            disk_loss: None,
         }
     }
 
@@ -87,7 +87,7 @@ impl<N: Node> InvariantChecks<N> {
             readers: self.readers.clone(),
             delivery_readers: self.delivery_readers.clone(),
             node_readers: self.node_readers.clone(),
-            wipe: self.wipe.clone(),
+            disk_loss: self.disk_loss.clone(),
         })
     }
 
@@ -182,17 +182,23 @@ impl<N: Node> InvariantChecks<N> {
         violation.at = history.operations.iter().find_map(time).unwrap_or(violation.at);
     }
 
-    pub(super) fn note_wipe(&mut self, node: NodeId, node_list: &NodeList<N::Role>) {
-        self.wipe.get_or_insert_with(|| Wipe {
-            reason: format!("{} has lost its disk", node_list.name(node)),
+    /// `what` is what the node has lost.
+    pub(super) fn note_disk_loss(
+        &mut self,
+        node: NodeId,
+        what: &str,
+        node_list: &NodeList<N::Role>,
+    ) {
+        self.disk_loss.get_or_insert_with(|| DiskLoss {
+            reason: format!("{} has lost {what}", node_list.name(node)),
             suspends: node_list.rely_on_disks,
         });
     }
 
     fn suspension_reason(&self, invariant: &dyn Invariant<N>) -> Option<String> {
-        let wipe = self.wipe.as_ref().filter(|wipe| wipe.suspends.contains(&invariant.name()));
-        let of_wipe = wipe.map(|wipe| wipe.reason.as_str());
-        invariant.suspension_reason().or(of_wipe).map(str::to_owned)
+        let loss = self.disk_loss.as_ref().filter(|loss| loss.suspends.contains(&invariant.name()));
+        let of_loss = loss.map(|loss| loss.reason.as_str());
+        invariant.suspension_reason().or(of_loss).map(str::to_owned)
     }
 
     /// Shows the command of an administrator to every invariant.

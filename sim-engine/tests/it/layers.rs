@@ -17,7 +17,7 @@ const LAYERS: [(&str, &str); 5] = [
     ),
     (
         "reports/src",
-        "sort lang svg preset report sample story timeline measure comparison charts \
+        "sort lang svg preset report sample story timeline proof measure comparison charts \
          sweep history figure/choose figure/layout figure/marks \
          figure/tables figure/concepts figure/draw figure why player formats",
     ),

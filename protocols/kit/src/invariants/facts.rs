@@ -2,7 +2,7 @@
 
 use std::fmt::Debug;
 
-use sim_engine::{EventId, Invariant, InvariantInfo, Look, Node, Reads, Violation};
+use sim_engine::{EventId, Invariant, InvariantInfo, Look, Meaning, Node, Reads, Violation};
 
 use super::copyable::copyable;
 
@@ -18,6 +18,11 @@ pub trait FactInvariant<N: Node>: Debug + Default + 'static {
 
     /// Checks a fact that the node `look.node` emitted.
     fn check(&mut self, fact: &N::Fact, event: EventId, look: &Look<'_, N>) -> Checked;
+
+    /// See [`Invariant::meanings`].
+    fn meanings(&self) -> Vec<Meaning> {
+        Vec::new()
+    }
 }
 
 /// The result of a check: whether the condition applied to the fact.
@@ -59,5 +64,9 @@ impl<N: Node, I: FactInvariant<N>> Invariant<N> for EachFact<I> {
 
     fn exercised(&self) -> u64 {
         self.exercised
+    }
+
+    fn meanings(&self) -> Vec<Meaning> {
+        self.condition.meanings()
     }
 }

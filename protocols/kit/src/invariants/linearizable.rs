@@ -6,8 +6,8 @@ use history_checkers::{
     Answer, Call, ClientHistory, Finding, KeyId, Linearizability, Model, Value, ValueId, Verdict,
 };
 use sim_engine::{
-    End, Ending, EventId, History, Invariant, InvariantInfo, InvariantKind, Key, Look, Meaning,
-    Node, NodeId, Operation, OperationRecord, Reads, Reply, Violation,
+    End, Ending, EventId, Evidence, History, Invariant, InvariantInfo, InvariantKind, Key, Look,
+    Meaning, Node, NodeId, Operation, OperationRecord, Reads, Reply, Violation,
 };
 
 /// The default step limit for the history of a run: at most about a second, usually a few
@@ -39,6 +39,7 @@ pub struct LinearizableHistory {
     is_undecided: bool,
     /// The completion of the operation that no order explains.
     unexplained: Option<EventId>,
+    evidence: Vec<Meaning>,
 }
 
 impl LinearizableHistory {
@@ -52,6 +53,7 @@ impl LinearizableHistory {
             answered: 0,
             is_undecided: false,
             unexplained: None,
+            evidence: Vec::new(),
         }
     }
 
@@ -104,15 +106,17 @@ impl LinearizableHistory {
                 };
                 let refused = end.history.operations.get(finding.refused);
                 self.unexplained = refused.and_then(|record| Some(record.ended.as_ref()?.event));
+                self.evidence = evidence(end.history, &finding);
                 Err(violation(&history, end.history, &finding))
             }
         }
     }
 
-    /// What the violation of [`Self::judge`] means, with the reply that is wrong.
+    /// What the violation of [`Self::judge`] means, with the wrong reply and the evidence.
     pub fn violation_meanings(&self) -> Vec<Meaning> {
         let shows_at = self.unexplained.map(Meaning::ShowsAt);
-        std::iter::once(Meaning::InconsistentHistory).chain(shows_at).collect()
+        let evidence = self.evidence.iter().cloned();
+        std::iter::once(Meaning::InconsistentHistory).chain(shows_at).chain(evidence).collect()
     }
 
     fn add_initial(&self, history: &mut ClientHistory) {
@@ -209,6 +213,31 @@ fn violation(history: &ClientHistory, run: &History, finding: &Finding) -> Viola
     );
     let records = finding.minimal.iter().filter_map(|at| run.operations.get(*at));
     Violation::new(why, records.flat_map(events))
+}
+
+/// The operation that the refused one contradicts most directly, and the refused one. That is the
+/// last write that was complete before it, or a read that has already returned such a write.
+fn evidence(run: &History, finding: &Finding) -> Vec<Meaning> {
+    let Some(refused) = run.operations.get(finding.refused) else { return Vec::new() };
+    let directness = |other: &&OperationRecord| {
+        let is_complete = other.ended.as_ref().is_some_and(|ended| {
+            ended.event < refused.invoked && !matches!(ended.ending, Ending::Unknown(_))
+        });
+        (!is_source(other, refused), is_complete, other.invoked)
+    };
+    let others = finding.minimal.iter().filter(|at| **at != finding.refused);
+    let contradicted = others.filter_map(|at| run.operations.get(*at)).max_by_key(directness);
+    let sides = contradicted.into_iter().chain([refused]);
+    sides.map(|record| Evidence::of_operation(record).into()).collect()
+}
+
+/// Returns `true` if `read` has returned the value of `write`.
+fn is_source(write: &OperationRecord, read: &OperationRecord) -> bool {
+    let (Operation::Write { value, .. } | Operation::Cas { new: value, .. }) = write.operation
+    else {
+        return false;
+    };
+    read.ended.as_ref().is_some_and(|ended| ended.ending == Ending::Ok(Reply::Value(Some(value))))
 }
 
 fn events(record: &OperationRecord) -> impl Iterator<Item = EventId> + use<> {

@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 
 use sim_engine::{
-    End, Ending, EventId, Invariant, InvariantInfo, InvariantKind, Key, Look, Meaning, Node,
-    Operation, OperationRecord, Reads, Reply, Violation,
+    End, Ending, EventId, Evidence, Invariant, InvariantInfo, InvariantKind, Key, Look, Meaning,
+    Node, NodeId, Operation, OperationRecord, Reads, Reply, Violation,
 };
 
 /// The description of [`RegularHistory`].
@@ -23,11 +23,14 @@ pub const REGULARITY: InvariantInfo = InvariantInfo {
 #[derive(Clone, Copy, Debug, Default)]
 pub struct RegularHistory {
     exercised: u64,
+    /// The clients and the completions of the missed write and of the read.
+    stale_read: Option<[(NodeId, EventId); 2]>,
 }
 
 /// The interval of a write, in events. A write without a known result never ends.
 #[derive(Clone, Copy, Debug)]
 struct Write {
+    client: NodeId,
     value: i64,
     began: EventId,
     ended: EventId,
@@ -92,6 +95,7 @@ impl<N: Node> Invariant<N> for RegularHistory {
                 let found = value.map_or_else(|| "no value".to_owned(), |it| format!("{key}={it}"));
                 let newer = last.value;
                 let why = format!("{client} read {found} after {key}={newer} was written");
+                self.stale_read = Some([(last.client, last.ended), (record.client, ended)]);
                 return Err(Violation::new(why, [last.began, last.ended, record.invoked, ended]));
             }
         }
@@ -99,7 +103,10 @@ impl<N: Node> Invariant<N> for RegularHistory {
     }
 
     fn meanings(&self) -> Vec<Meaning> {
-        vec![Meaning::InconsistentHistory]
+        // An operation describes itself, so it needs no value.
+        let operations = self.stale_read.into_iter().flatten();
+        let sides = operations.map(|(client, end)| Meaning::from(Evidence::new(client, end, "")));
+        std::iter::once(Meaning::InconsistentHistory).chain(sides).collect()
     }
 
     fn exercised(&self) -> u64 {
@@ -115,7 +122,7 @@ fn write(record: &OperationRecord) -> Option<(Key, Write)> {
         Some(ended) if matches!(ended.ending, Ending::Failed(_)) => return None,
         Some(_) | None => EventId(u64::MAX),
     };
-    Some((key, Write { value, began: record.invoked, ended }))
+    Some((key, Write { client: record.client, value, began: record.invoked, ended }))
 }
 
 /// The key, the value and the end of a read that returned one.

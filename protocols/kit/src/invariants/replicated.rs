@@ -2,7 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use sim_engine::{EventId, InvariantInfo, Look, Node, NodeId, Reads, Topics, Violation};
+use sim_engine::{
+    EventId, Evidence, InvariantInfo, Key, Look, Meaning, Node, NodeId, Reads, Topics, Violation,
+};
 
 use super::facts::{Checked, FactInvariant};
 use super::info::safety;
@@ -47,6 +49,12 @@ pub trait Replicated: Node {
     /// Returns `true` if a log has this digest at `index`, or if a snapshot has replaced the entry.
     fn covers(log: &Self::Durable, index: u64, digest: u64) -> bool;
 
+    /// Returns the key and the value of the client's write at `index`, for the figure of a
+    /// violation; `None` for other entries.
+    fn write_at(_log: &Self::Durable, _index: u64) -> Option<(Key, i64)> {
+        None
+    }
+
     /// Returns `true` if the servers for which `has` is true are a quorum, in the configuration of
     /// this server.
     fn is_quorum(&self, has: &dyn Fn(NodeId) -> bool) -> bool;
@@ -77,6 +85,11 @@ pub trait ReplicatedService: Service {
     /// See [`Replicated::covers`].
     fn covers(log: &Self::Durable, index: u64, digest: u64) -> bool;
 
+    /// See [`Replicated::write_at`].
+    fn write_at(_log: &Self::Durable, _index: u64) -> Option<(Key, i64)> {
+        None
+    }
+
     /// See [`Replicated::is_quorum`].
     fn is_quorum(&self, has: &dyn Fn(NodeId) -> bool) -> bool;
 }
@@ -105,6 +118,10 @@ impl<S: ReplicatedService> Replicated for ServiceNode<S> {
         S::covers(log, index, digest)
     }
 
+    fn write_at(log: &S::Durable, index: u64) -> Option<(Key, i64)> {
+        S::write_at(log, index)
+    }
+
     fn is_quorum(&self, has: &dyn Fn(NodeId) -> bool) -> bool {
         self.server().is_some_and(|server| server.is_quorum(has))
     }
@@ -119,6 +136,7 @@ fn log<'a, N: Replicated>(look: &Look<'a, N>) -> Option<&'a N::Durable> {
 #[derive(Clone, Debug, Default)]
 pub struct ElectionSafety {
     leaders: BTreeMap<u64, (NodeId, EventId)>,
+    evidence: Vec<Meaning>,
 }
 
 impl<N: Replicated> FactInvariant<N> for ElectionSafety {
@@ -135,6 +153,10 @@ impl<N: Replicated> FactInvariant<N> for ElectionSafety {
     fn check(&mut self, fact: &N::Fact, event: EventId, look: &Look<'_, N>) -> Checked {
         let Some(Milestone::Elected { epoch }) = N::milestone(fact) else { return Ok(false) };
         self.elected(N::EPOCH, epoch, event, look)
+    }
+
+    fn meanings(&self) -> Vec<Meaning> {
+        self.evidence.clone()
     }
 }
 
@@ -153,9 +175,16 @@ impl ElectionSafety {
             let one = look.node_list().name(first);
             let two = look.node_list().name(look.node);
             let why = format!("{one} and {two} both became leader in {term} {epoch}");
+            let leads = |node, event| Evidence::new(node, event, format!("leads {term} {epoch}"));
+            self.evidence = vec![leads(first, earlier).into(), leads(look.node, event).into()];
             return Err(Violation::new(why, [earlier, event]));
         }
         Ok(true)
+    }
+
+    /// The evidence for the violation of [`Self::elected`].
+    pub fn violation_meanings(&self) -> Vec<Meaning> {
+        self.evidence.clone()
     }
 }
 
@@ -166,6 +195,7 @@ struct Commit {
     digest: u64,
     /// The epoch of the commit.
     epoch: u64,
+    leader: NodeId,
     event: EventId,
 }
 
@@ -174,6 +204,7 @@ struct Commit {
 pub struct LeaderCompleteness {
     /// By index, from 1.
     committed: Vec<Commit>,
+    evidence: Vec<Meaning>,
 }
 
 impl LeaderCompleteness {
@@ -181,6 +212,23 @@ impl LeaderCompleteness {
     fn extend(&mut self, index: u64, commit: impl Fn(u64) -> Commit) {
         self.committed.extend((length(&self.committed) + 1..=index).map(commit));
     }
+}
+
+/// The commit of the first write that `log` lacks, if a disk still has it.
+fn missing_write<N: Replicated>(
+    committed: &[Commit],
+    log: &N::Durable,
+    look: &Look<'_, N>,
+) -> Option<Evidence> {
+    let indexed = (1_u64..).zip(committed);
+    let mut missing = indexed.filter(|(index, commit)| !N::covers(log, *index, commit.digest));
+    missing.find_map(|(index, commit)| {
+        let mut disks = look.node_list().ids().map(|id| look.durable(id));
+        let disk = disks.find(|disk| N::digest_at(disk, index) == Some(commit.digest))?;
+        let (key, value) = N::write_at(disk, index)?;
+        let text = format!("commits {key}={value} at index {index}");
+        Some(Evidence::new(commit.leader, commit.event, text).about_write(key, value))
+    })
 }
 
 impl<N: Replicated> FactInvariant<N> for LeaderCompleteness {
@@ -202,7 +250,8 @@ impl<N: Replicated> FactInvariant<N> for LeaderCompleteness {
             Milestone::Elected { epoch } => epoch,
             Milestone::Committed { epoch, index } => {
                 let digest = |index| N::digest_at(log, index).unwrap_or(0);
-                self.extend(index, |index| Commit { digest: digest(index), epoch, event });
+                let leader = look.node;
+                self.extend(index, |index| Commit { digest: digest(index), epoch, leader, event });
                 return Ok(false);
             }
             Milestone::Applied { .. } => return Ok(false),
@@ -219,9 +268,17 @@ impl<N: Replicated> FactInvariant<N> for LeaderCompleteness {
                 "{name} became leader of {term} {epoch}, but its log lacks a committed entry at or \
                  before log index {index}"
             );
+            let unnamed = Evidence::new(last.leader, last.event, format!("commits index {index}"));
+            let commits = missing_write(&self.committed[..earlier], log, look).unwrap_or(unnamed);
+            let leads = Evidence::new(look.node, event, format!("leads {term} {epoch} without it"));
+            self.evidence = vec![commits.into(), leads.into()];
             return Err(Violation::new(why, [last.event, event]));
         }
         Ok(true)
+    }
+
+    fn meanings(&self) -> Vec<Meaning> {
+        self.evidence.clone()
     }
 }
 
@@ -231,6 +288,28 @@ impl<N: Replicated> FactInvariant<N> for LeaderCompleteness {
 pub struct StateMachineSafety {
     /// The first state at each index, its server and the event.
     applied: Vec<Option<(u64, NodeId, EventId)>>,
+    evidence: Vec<Meaning>,
+}
+
+/// The two servers whose states differ at `index`, with their writes there if those differ, too.
+fn different_states<N: Replicated>(
+    servers: [(NodeId, EventId); 2],
+    index: u64,
+    look: &Look<'_, N>,
+) -> Vec<Meaning> {
+    let writes = servers.map(|(node, _)| {
+        let in_memory = look.memory(node).and_then(N::memory);
+        N::write_at(in_memory.unwrap_or_else(|| look.durable(node)), index)
+    });
+    let side = |position: usize, which: &str| {
+        let (node, event) = servers[position];
+        let Some((key, value)) = writes[position].filter(|_| writes[0] != writes[1]) else {
+            return Evidence::new(node, event, format!("has {which} state at index {index}"));
+        };
+        let text = format!("applies {key}={value} at index {index}");
+        Evidence::new(node, event, text).about_write(key, value)
+    };
+    vec![side(0, "one").into(), side(1, "another").into()]
 }
 
 impl<N: Replicated> FactInvariant<N> for StateMachineSafety {
@@ -259,9 +338,14 @@ impl<N: Replicated> FactInvariant<N> for StateMachineSafety {
             let two = look.node_list().name(look.node);
             let why =
                 format!("{one} and {two} have different states after applying log index {index}");
+            self.evidence = different_states([(node, earlier), (look.node, event)], index, look);
             return Err(Violation::new(why, [earlier, event]));
         }
         Ok(earlier != event)
+    }
+
+    fn meanings(&self) -> Vec<Meaning> {
+        self.evidence.clone()
     }
 }
 

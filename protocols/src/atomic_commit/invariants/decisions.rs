@@ -1,6 +1,8 @@
 //! Invariants about decisions.
 
-use sim_engine::{EventId, Invariant, InvariantInfo, Look, NodeId, Reads, Violation};
+use sim_engine::{
+    EventId, Evidence, Invariant, InvariantInfo, Look, Meaning, NodeId, Reads, Violation,
+};
 
 use super::{Output, Table, outputs, slot};
 use crate::atomic_commit::CommitNode;
@@ -16,6 +18,11 @@ struct DecisionEvent {
     by: NodeId,
     decision: Decision,
     event: EventId,
+}
+
+/// A node decides: "commits T1", "aborts T1".
+fn decides(node: NodeId, event: EventId, txn: Txn, decision: Decision) -> Meaning {
+    Evidence::new(node, event, format!("{decision}s {txn}")).into()
 }
 
 /// The decision that a fact contains.
@@ -43,6 +50,7 @@ pub(super) fn stated(output: &Output<'_>) -> Option<(Txn, Decision)> {
 #[derive(Clone, Debug, Default)]
 pub struct Agreement {
     first: Vec<Option<DecisionEvent>>,
+    evidence: Vec<Meaning>,
 }
 
 impl FactInvariant<CommitNode> for Agreement {
@@ -62,9 +70,15 @@ impl FactInvariant<CommitNode> for Agreement {
                 "{one} decided to {} {txn}, but {two} decided to {decision} it",
                 first.decision
             );
+            let earlier = decides(first.by, first.event, txn, first.decision);
+            self.evidence = vec![earlier, decides(look.node, event, txn, decision)];
             return Err(Violation::new(why, [first.event, event]));
         }
         Ok(first.by != look.node)
+    }
+
+    fn meanings(&self) -> Vec<Meaning> {
+        self.evidence.clone()
     }
 }
 
@@ -74,6 +88,7 @@ impl FactInvariant<CommitNode> for Agreement {
 pub struct Integrity {
     made: Table<Option<(Decision, EventId)>>,
     exercised: u64,
+    evidence: Vec<Meaning>,
 }
 
 impl Integrity {
@@ -94,6 +109,8 @@ impl Integrity {
         }
         let name = look.node_list().name(look.node);
         let why = format!("{name} decided to {earlier} {txn} and later to {decision} it");
+        let reversed = decides(look.node, first, txn, earlier);
+        self.evidence = vec![reversed, decides(look.node, event, txn, decision)];
         Err(Violation::new(why, [first, event]))
     }
 }
@@ -118,6 +135,10 @@ impl Invariant<CommitNode> for Integrity {
 
     fn exercised(&self) -> u64 {
         self.exercised
+    }
+
+    fn meanings(&self) -> Vec<Meaning> {
+        self.evidence.clone()
     }
 }
 

@@ -5,7 +5,9 @@
 
 use std::sync::Arc;
 
-use sim_engine::{Delivery, End, EventId, Invariant, Look, Moment, NodeId, Reads, Violation};
+use sim_engine::{
+    Delivery, End, EventId, Invariant, Look, Meaning, Moment, NodeId, Reads, Violation,
+};
 
 use super::decisions::{decision, stated};
 use super::{Output, final_log, log_of, outputs, slot};
@@ -328,5 +330,9 @@ impl Invariant<CommitNode> for WithLimits {
 
     fn exercised(&self) -> u64 {
         self.invariant.exercised()
+    }
+
+    fn meanings(&self) -> Vec<Meaning> {
+        self.invariant.meanings()
     }
 }

@@ -1,6 +1,6 @@
 //! The invariants of elections and publications.
 
-use sim_engine::{EventId, Invariant, InvariantInfo, Look, Reads, Violation};
+use sim_engine::{EventId, Invariant, InvariantInfo, Look, Meaning, Reads, Violation};
 
 use super::lineage::{Limit, Lineage};
 use super::{LINEAGE, ONE_MASTER};
@@ -27,6 +27,10 @@ impl FactInvariant<Node> for OneMaster {
             _ => return Ok(false),
         };
         self.0.elected("term", *term, event, look)
+    }
+
+    fn meanings(&self) -> Vec<Meaning> {
+        self.0.violation_meanings()
     }
 }
 

@@ -29,7 +29,7 @@ pub(super) struct WritesSurvive {
     unsynced: Vec<Unsynced>,
     /// Those that were still not synced when that copy failed.
     exposed: BTreeSet<Document>,
-    /// The last time that a copy became primary or began to recover.
+    /// The last time that a copy became primary, began to recover, or crashed.
     last_change: Option<(EventId, Instant)>,
     lost: LostWrites,
     /// A replica lacks a write that its primary has.
@@ -95,7 +95,7 @@ impl Invariant<Node> for WritesSurvive {
         if config.is_async() {
             Reads::facts(STATES.and(FAILURES)).and(Reads::DISKS).and(Reads::MESSAGES)
         } else {
-            Reads::facts(STATES)
+            Reads::facts(STATES).and(Reads::INCARNATIONS)
         }
     }
 
@@ -127,6 +127,9 @@ impl Invariant<Node> for WritesSurvive {
                 Fact::TranslogFailed { .. } if is_async => self.note_failure(look.node),
                 _ => {}
             }
+        }
+        if look.moment == Moment::Crash && !look.node_list().node_spec(look.node).is_client {
+            self.last_change = Some((look.event, look.at));
         }
         if look.moment == Moment::Crash && is_async {
             self.note_failure(look.node);

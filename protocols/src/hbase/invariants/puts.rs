@@ -159,11 +159,11 @@ impl Invariant<HbaseNode> for AcknowledgedPutsSurvive {
     }
 
     fn reads(&self, _: &HbaseConfig) -> Reads {
-        Reads::DISKS.and(Reads::MESSAGES).and(Reads::FACTS)
+        Reads::DISKS.and(Reads::MESSAGES).and(Reads::FACTS).and(Reads::INCARNATIONS)
     }
 
     fn look(&mut self, look: &Look<'_, HbaseNode>) -> Result<(), Violation> {
-        if look.moment == Moment::Boot {
+        if look.moment != Moment::Step {
             self.check_files(look)?;
         }
         self.ledger.note_appends(look, |_| {});

@@ -1,6 +1,6 @@
 //! The fences hold: HDFS takes the edits of a region from one server at a time.
 
-use sim_engine::{EventId, Invariant, Look, Reads, Violation};
+use sim_engine::{EventId, Evidence, Invariant, Look, Meaning, NodeId, Reads, Violation};
 
 use super::ONE_WRITER_PER_REGION;
 use crate::hbase::HbaseNode;
@@ -27,6 +27,7 @@ pub(super) fn logged<'a>(
 pub(super) struct OneWriterPerRegion {
     owners: VecMap<Region, Owner>,
     exercised: u64,
+    evidence: Vec<Meaning>,
 }
 
 /// The open marker of the latest assignment.
@@ -34,6 +35,8 @@ pub(super) struct OneWriterPerRegion {
 struct Owner {
     server: ServerName,
     version: u64,
+    /// The node that has stored the marker, in `event`.
+    storage: NodeId,
     event: EventId,
 }
 
@@ -51,7 +54,8 @@ impl Invariant<HbaseNode> for OneWriterPerRegion {
             if let Change::OpenMarker { version } = change
                 && self.owners.get(&region).is_none_or(|owner| owner.version < version)
             {
-                self.owners.insert(region, Owner { server, version, event: look.event });
+                let owner = Owner { server, version, storage: look.node, event: look.event };
+                self.owners.insert(region, owner);
                 continue;
             }
             let Some(owner) = self.owners.get(&region) else { continue };
@@ -61,6 +65,11 @@ impl Invariant<HbaseNode> for OneWriterPerRegion {
                 let current = look.node_list().name(owner.server.node());
                 let why =
                     format!("{former} logs an edit of {region} after {current} has opened it");
+                let opens = format!("logs that {current} opens {region}");
+                let edits = format!("logs that {former} edits {region}");
+                let marker = Evidence::new(owner.storage, owner.event, opens);
+                let late = Evidence::new(look.node, look.event, edits);
+                self.evidence = vec![marker.into(), late.into()];
                 return Err(Violation::new(why, [owner.event, look.event]));
             }
         }
@@ -69,5 +78,9 @@ impl Invariant<HbaseNode> for OneWriterPerRegion {
 
     fn exercised(&self) -> u64 {
         self.exercised
+    }
+
+    fn meanings(&self) -> Vec<Meaning> {
+        self.evidence.clone()
     }
 }

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use sim_engine::{EventId, Invariant, Look, NodeId, Reads, Violation};
+use sim_engine::{EventId, Evidence, Invariant, Look, Meaning, NodeId, Reads, Violation};
 
 use super::ONE_WRITER_PER_EPOCH;
 use crate::hdfs::HdfsNode;
@@ -14,6 +14,7 @@ use crate::kit::to_u64;
 pub(super) struct OneWriterPerEpoch {
     /// The first call of each epoch.
     writers: BTreeMap<u64, (NodeId, EventId)>,
+    evidence: Vec<Meaning>,
 }
 
 impl Invariant<HdfsNode> for OneWriterPerEpoch {
@@ -33,6 +34,9 @@ impl Invariant<HdfsNode> for OneWriterPerEpoch {
                 let one = look.node_list().name(writer);
                 let other = look.node_list().name(look.node);
                 let why = format!("{one} and {other} both write in epoch {epoch}");
+                let side = |node, at| Evidence::new(node, at, format!("writes in epoch {epoch}"));
+                self.evidence =
+                    vec![side(writer, first_call).into(), side(look.node, event).into()];
                 return Err(Violation::new(why, [first_call, event]));
             }
         }
@@ -41,5 +45,9 @@ impl Invariant<HdfsNode> for OneWriterPerEpoch {
 
     fn exercised(&self) -> u64 {
         to_u64(self.writers.len())
+    }
+
+    fn meanings(&self) -> Vec<Meaning> {
+        self.evidence.clone()
     }
 }

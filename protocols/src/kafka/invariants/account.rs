@@ -303,11 +303,15 @@ impl Account {
         }
     }
 
-    /// The number of records of the latest leader that a replica may still have. One that is down
+    /// The number of records of the latest leader that a replica may still have. One that was killed
     /// can have what it had last.
     pub(super) fn surviving(&self, end: &End<'_, KafkaNode>) -> u64 {
         let kept = self.replicas.iter().map(|(id, observed)| match broker(end.memory(*id)) {
             Some(running) => self.common_prefix(running.log(self.partition)),
+            None if end.node_list().is_powered_off(*id) => {
+                let stored = end.durable(*id).replicas.get(self.partition.index());
+                stored.map_or(0, |replica| self.common_prefix(&replica.log))
+            }
             None => observed.reported_end,
         });
         kept.max().unwrap_or(0)

@@ -1,6 +1,6 @@
 //! Leader epochs and controller epochs.
 
-use sim_engine::{EventId, Invariant, InvariantInfo, Moment, NodeId, Reads, Violation};
+use sim_engine::{EventId, Invariant, InvariantInfo, Meaning, Moment, NodeId, Reads, Violation};
 
 use super::Look;
 use crate::kafka::config::Mode;
@@ -25,6 +25,10 @@ impl FactInvariant<KafkaNode> for OneLeader {
     fn check(&mut self, fact: &Fact, event: EventId, look: &Look<'_>) -> Checked {
         let Fact::BecameLeader { partition, leader_epoch, .. } = *fact else { return Ok(false) };
         self.0.entry(partition).or_default().elected("leader epoch", leader_epoch, event, look)
+    }
+
+    fn meanings(&self) -> Vec<Meaning> {
+        self.0.values().flat_map(ElectionSafety::violation_meanings).collect()
     }
 }
 

@@ -1,6 +1,8 @@
 //! The content of logs.
 
-use sim_engine::{EventId, Invariant, InvariantInfo, Moment, NodeId, Reads, Violation};
+use sim_engine::{
+    EventId, Evidence, Invariant, InvariantInfo, Meaning, Moment, NodeId, Reads, Violation,
+};
 
 use super::{Look, broker};
 use crate::kafka::config::Mode;
@@ -26,6 +28,7 @@ pub(super) struct LogMatching {
     /// notice that, so their logs can differ from there on for the rest of the run.
     reused: VecMap<Partition, u64>,
     exercised: u64,
+    evidence: Vec<Meaning>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -84,6 +87,11 @@ impl LogMatching {
             "the log of {two} before offset {end} in leader epoch {epoch} differs from the one \
              that {one} had there"
         );
+        let side = |node, event, which: &str| {
+            Meaning::from(Evidence::new(node, event, format!("has {which} log up to offset {end}")))
+        };
+        let earlier = side(first.node, first.event, "one");
+        self.evidence = vec![earlier, side(look.node, event, "another")];
         let is_reused = self.reused.get(&partition).is_some_and(|first| *first < end);
         Err(Violation::new(why, [first.event, event]).exempt_if(is_reused, RESUMED_EPOCH))
     }
@@ -120,5 +128,9 @@ impl Invariant<KafkaNode> for LogMatching {
 
     fn exercised(&self) -> u64 {
         self.exercised
+    }
+
+    fn meanings(&self) -> Vec<Meaning> {
+        self.evidence.clone()
     }
 }

@@ -3,8 +3,8 @@
 use std::collections::BTreeSet;
 
 use sim_engine::{
-    End, Instant, Invariant, InvariantInfo, Meaning, Moment, NodeId, Operation, OperationRecord,
-    Violation,
+    End, EventId, Instant, Invariant, InvariantInfo, Meaning, Moment, NodeId, Operation,
+    OperationRecord, Violation,
 };
 
 use super::account::Cause;
@@ -15,6 +15,7 @@ use crate::kafka::config::Acks;
 use crate::kafka::message::Api;
 use crate::kafka::topic::Partition;
 use crate::kit::{LostWrites, safety};
+use crate::vec_map::VecMap;
 
 pub(super) const INFO: InvariantInfo = safety(
     "acknowledged-writes-survive",
@@ -35,6 +36,8 @@ const LOST_TAIL: &str = "a broker that has lost records in a crash can lead agai
 pub(super) struct WritesSurvive {
     ledger: Ledger,
     lost: LostWrites,
+    /// The last crash or wipe of each node.
+    crashes: VecMap<NodeId, (EventId, Instant)>,
     /// With `acks=0`, the records that have not arrived. Within the timeout of a request, they
     /// are not lost yet.
     in_flight: Vec<Sent>,
@@ -94,6 +97,9 @@ impl Invariant<KafkaNode> for WritesSurvive {
 
     fn look(&mut self, look: &Look<'_>) -> Result<(), Violation> {
         self.ledger.note(look);
+        if look.moment == Moment::Crash {
+            self.crashes.insert(look.node, (look.event, look.at));
+        }
         if look.config().acks == Acks::Zero {
             self.note_unconfirmed(look);
         }
@@ -133,7 +139,10 @@ impl Invariant<KafkaNode> for WritesSurvive {
         let only_leader =
             accounts.first().filter(|_| accounts.len() == 1).and_then(|own| own.leader);
         let holder = only_leader.map_or("the topic", |leader| end.node_list().name(leader));
-        self.lost.date(accounts.iter().filter_map(|account| account.settled).max());
+        let crashes = self.crashes.iter().filter(|(id, _)| end.node_list().is_powered_off(**id));
+        let power_failures = crashes.map(|(_, crash)| *crash).filter(|_| !vanished.is_empty());
+        let changes = accounts.iter().filter_map(|account| account.settled);
+        self.lost.date(changes.chain(power_failures).max());
         self.lost.judge(end.history, holder, remaining, limit)
     }
 

@@ -1,6 +1,6 @@
 //! At most one client holds the lock.
 
-use sim_engine::{EventId, Invariant, InvariantInfo, Moment, NodeId, Violation};
+use sim_engine::{EventId, Evidence, Invariant, InvariantInfo, Meaning, Moment, NodeId, Violation};
 
 use super::expiring::ExpiringLocks;
 use super::sessions::Sessions;
@@ -28,6 +28,7 @@ pub(super) struct MutualExclusion {
     /// The holders whose overlap with the latest acquisition has no known limit.
     unexplained: Vec<NodeId>,
     exercised: u64,
+    evidence: Vec<Meaning>,
 }
 
 impl MutualExclusion {
@@ -64,6 +65,13 @@ impl MutualExclusion {
         });
         // A known limit must not hide another cause. Otherwise the latest holder is named.
         let worst = violations.max_by_key(|(acquired, it)| (it.exemption.is_none(), *acquired));
+        if let Some((acquired, _)) = &worst
+            && let Some((old, _)) = self.holders.iter().find(|(_, own)| *own == acquired)
+        {
+            let holds = Evidence::new(*old, *acquired, "holds the lock");
+            let takes = Evidence::new(new, event, "acquires the lock");
+            self.evidence = vec![holds.into(), takes.into()];
+        }
         self.holders.insert(new, event);
         worst.map_or(Ok(()), |(_, violation)| Err(violation))
     }
@@ -111,5 +119,9 @@ impl Invariant<LockNode> for MutualExclusion {
 
     fn exercised(&self) -> u64 {
         self.exercised
+    }
+
+    fn meanings(&self) -> Vec<Meaning> {
+        self.evidence.clone()
     }
 }

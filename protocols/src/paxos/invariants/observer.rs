@@ -4,7 +4,10 @@
 use std::collections::BTreeMap;
 use std::fmt::Debug;
 
-use sim_engine::{EventId, Invariant, InvariantInfo, Moment, NodeId, Reads, Violation};
+use sim_engine::{
+    EventId, Evidence, Invariant, InvariantInfo, Meaning, Moment, NodeId, Operation, Reads,
+    Violation,
+};
 
 use crate::kit::Checked;
 use crate::paxos::facts::Fact;
@@ -35,6 +38,10 @@ pub(super) trait ActionInvariant: Debug + Default + 'static {
     const INFO: InvariantInfo;
 
     fn check(&mut self, action: Action, event: EventId, look: &Look<'_>) -> Checked;
+
+    fn meanings(&self) -> Vec<Meaning> {
+        Vec::new()
+    }
 }
 
 #[derive(Debug, Default)]
@@ -62,6 +69,10 @@ impl<I: ActionInvariant> Invariant<PaxosNode> for EachAction<I> {
 
     fn exercised(&self) -> u64 {
         self.exercised
+    }
+
+    fn meanings(&self) -> Vec<Meaning> {
+        self.condition.meanings()
     }
 }
 
@@ -105,10 +116,23 @@ fn visit_actions(
 #[derive(Debug)]
 pub(super) struct Tally {
     pub(super) proposal: Proposal,
+    /// The proposer.
+    pub(super) by: NodeId,
     pub(super) proposed: EventId,
     pub(super) acceptors: Vec<NodeId>,
     /// The event that completed a majority.
     pub(super) chosen: Option<EventId>,
+}
+
+/// What a node does with a proposal, with the client's write in it.
+pub(super) fn side(node: NodeId, event: EventId, verb: &str, proposal: Proposal) -> Evidence {
+    let evidence = Evidence::new(node, event, format!("{verb} {proposal}"));
+    if let Value::Command(request) = proposal.value
+        && let Operation::Write { key, value } = request.operation
+    {
+        return evidence.about_write(key, value);
+    }
+    evidence
 }
 
 /// All proposals of a run, by slot.
@@ -131,6 +155,13 @@ impl Ledger {
         self.slot(slot).iter().filter_map(|tally| Some((tally.proposal, tally.chosen?)))
     }
 
+    /// Returns the vote with which a proposal was chosen.
+    pub(super) fn deciding_vote(&self, proposal: Proposal, look: &Look<'_>) -> Option<Evidence> {
+        let tally = self.slot(proposal.slot).iter().find(|tally| tally.proposal == proposal)?;
+        let acceptor = *tally.acceptors.get(majority(look.node_list()) - 1)?;
+        Some(side(acceptor, tally.chosen?, "completes a majority for", proposal))
+    }
+
     pub(super) fn record(
         &mut self,
         action: Action,
@@ -145,7 +176,9 @@ impl Ledger {
         let tallies = self.0.entry(proposal.slot).or_default();
         let known = tallies.iter().rposition(|tally| tally.proposal == proposal);
         let position = known.unwrap_or_else(|| {
-            tallies.push(Tally { proposal, proposed: event, acceptors: Vec::new(), chosen: None });
+            let acceptors = Vec::new();
+            let by = look.node;
+            tallies.push(Tally { proposal, by, proposed: event, acceptors, chosen: None });
             tallies.len() - 1
         });
         let tally = &mut tallies[position];

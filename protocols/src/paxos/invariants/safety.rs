@@ -2,9 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use sim_engine::{EventId, InvariantInfo, NodeId, Violation};
+use sim_engine::{EventId, InvariantInfo, Meaning, NodeId, Violation};
 
-use super::observer::{Action, ActionInvariant, Ledger, Look, News};
+use super::observer::{Action, ActionInvariant, Ledger, Look, News, side};
 use crate::kit::{Checked, safety};
 use crate::paxos::Server;
 use crate::paxos::roles::{PaxosRole, majority, nodes};
@@ -20,7 +20,10 @@ fn server<'a>(look: &Look<'a>) -> Option<&'a Server> {
 }
 
 #[derive(Debug, Default)]
-pub(super) struct Agreement(Ledger);
+pub(super) struct Agreement {
+    ledger: Ledger,
+    evidence: Vec<Meaning>,
+}
 
 impl ActionInvariant for Agreement {
     const INFO: InvariantInfo = safety(
@@ -30,10 +33,18 @@ impl ActionInvariant for Agreement {
     );
 
     fn check(&mut self, action: Action, event: EventId, look: &Look<'_>) -> Checked {
-        let Some(News::Chosen(new)) = self.0.record(action, event, look) else { return Ok(false) };
-        let other = self.0.chosen(new.slot).find(|(old, _)| old.value != new.value);
+        let Some(News::Chosen(new)) = self.ledger.record(action, event, look) else {
+            return Ok(false);
+        };
+        let other = self.ledger.chosen(new.slot).find(|(old, _)| old.value != new.value);
         let Some((old, earlier)) = other else { return Ok(true) };
+        let votes = [old, new].map(|proposal| self.ledger.deciding_vote(proposal, look));
+        self.evidence = votes.into_iter().flatten().map(Meaning::from).collect();
         Err(Violation::new(format!("majorities accepted {old} and {new}"), [earlier, event]))
+    }
+
+    fn meanings(&self) -> Vec<Meaning> {
+        self.evidence.clone()
     }
 }
 
@@ -138,7 +149,10 @@ impl AcceptorDurability {
 
 /// The first proposal for each slot and ballot.
 #[derive(Debug, Default)]
-pub(super) struct OneValuePerBallot(BTreeMap<(u64, u64), (Proposal, EventId)>);
+pub(super) struct OneValuePerBallot {
+    first: BTreeMap<(u64, u64), (Proposal, NodeId, EventId)>,
+    evidence: Vec<Meaning>,
+}
 
 impl ActionInvariant for OneValuePerBallot {
     const INFO: InvariantInfo = safety(
@@ -147,13 +161,20 @@ impl ActionInvariant for OneValuePerBallot {
         "all proposals for a slot with the same ballot have the same value",
     );
 
-    fn check(&mut self, action: Action, event: EventId, _: &Look<'_>) -> Checked {
+    fn check(&mut self, action: Action, event: EventId, look: &Look<'_>) -> Checked {
         let Action::Proposed(new) = action else { return Ok(false) };
-        let (old, earlier) = *self.0.entry((new.slot, new.ballot)).or_insert((new, event));
+        let (old, proposer, earlier) =
+            *self.first.entry((new.slot, new.ballot)).or_insert((new, look.node, event));
         if old == new {
             return Ok(true);
         }
+        let first = side(proposer, earlier, "proposes", old);
+        self.evidence = vec![first.into(), side(look.node, event, "proposes", new).into()];
         Err(Violation::new(format!("both {old} and {new} were proposed"), [earlier, event]))
+    }
+
+    fn meanings(&self) -> Vec<Meaning> {
+        self.evidence.clone()
     }
 }
 
@@ -189,7 +210,10 @@ impl ActionInvariant for SafeProposal {
 }
 
 #[derive(Debug, Default)]
-pub(super) struct ChosenValueKept(Ledger);
+pub(super) struct ChosenValueKept {
+    ledger: Ledger,
+    evidence: Vec<Meaning>,
+}
 
 impl ActionInvariant for ChosenValueKept {
     const INFO: InvariantInfo = safety(
@@ -201,18 +225,29 @@ impl ActionInvariant for ChosenValueKept {
 
     fn check(&mut self, action: Action, event: EventId, look: &Look<'_>) -> Checked {
         // A value can be chosen after a proposal in a higher ballot.
-        let Some(News::Proposed(new) | News::Chosen(new)) = self.0.record(action, event, look)
+        let Some(News::Proposed(new) | News::Chosen(new)) = self.ledger.record(action, event, look)
         else {
             return Ok(false);
         };
-        let lowest = self.0.chosen(new.slot).min_by_key(|(proposal, _)| proposal.ballot);
+        let lowest = self.ledger.chosen(new.slot).min_by_key(|(proposal, _)| proposal.ballot);
         let Some((chosen, completed)) = lowest else { return Ok(false) };
-        let higher = self.0.slot(new.slot).iter().filter(|it| it.proposal.ballot > chosen.ballot);
+        let tallies = self.ledger.slot(new.slot);
+        let higher = tallies.iter().filter(|it| it.proposal.ballot > chosen.ballot);
         let Some(other) = higher.clone().find(|it| it.proposal.value != chosen.value) else {
             return Ok(higher.count() > 0);
         };
         let why = format!("{chosen} is chosen, but {} was proposed", other.proposal);
+        let mut sides = vec![side(other.by, other.proposed, "proposes", other.proposal)];
+        sides.extend(self.ledger.deciding_vote(chosen, look));
+        if completed < other.proposed {
+            sides.reverse();
+        }
+        self.evidence = sides.into_iter().map(Meaning::from).collect();
         Err(Violation::new(why, [completed, other.proposed]))
+    }
+
+    fn meanings(&self) -> Vec<Meaning> {
+        self.evidence.clone()
     }
 }
 

@@ -20,6 +20,8 @@ pub(super) struct WritesSurvive {
     lost: LostWrites,
     /// The greatest epoch that a node has led.
     led: u64,
+    /// The node that has led it.
+    primary: Option<NodeId>,
     /// The last index of each log, and the digest up to it.
     ends: BTreeMap<NodeId, (u64, Option<u64>)>,
     /// The last promotion, or the last time that a node replaced entries.
@@ -32,7 +34,7 @@ impl Invariant<BackupNode> for WritesSurvive {
     }
 
     fn reads(&self, config: &BackupConfig) -> Reads {
-        if config.can_lose_writes() { Reads::MESSAGES.and(Reads::DISKS) } else { Reads::NOTHING }
+        if config.can_lose_writes() { Reads::MESSAGES.and(Reads::DISKS) } else { Reads::DISKS }
     }
 
     fn reads_deliveries(&self) -> bool {
@@ -46,13 +48,18 @@ impl Invariant<BackupNode> for WritesSurvive {
     }
 
     fn look(&mut self, look: &Look<'_, BackupNode>) -> Result<(), Violation> {
-        self.failovers.note_step(look);
+        if look.config().can_lose_writes() {
+            self.failovers.note_step(look);
+        }
         let durable = look.durable(look.node);
         let index = durable.end().index;
         let earlier = self.ends.insert(look.node, (index, durable.log.digest_at(index)));
         let is_replaced = earlier.is_some_and(|(end, digest)| durable.log.digest_at(end) != digest);
         if durable.led > self.led || is_replaced {
-            self.led = self.led.max(durable.led);
+            if durable.led > self.led {
+                self.led = durable.led;
+                self.primary = Some(look.node);
+            }
             self.settled = Some((look.event, look.at));
         }
         Ok(())
@@ -60,7 +67,9 @@ impl Invariant<BackupNode> for WritesSurvive {
 
     fn at_end(&mut self, end: &End<'_, BackupNode>) -> Result<(), Violation> {
         let latest = end.node_list().ids().max_by_key(|id| end.durable(*id).led);
-        let Some(primary) = latest else { return Ok(()) };
+        // After a wipe, no disk may name a primary.
+        let named = latest.filter(|id| end.durable(*id).led > 0);
+        let Some(primary) = named.or(self.primary).or(latest) else { return Ok(()) };
         let requests = end.durable(primary).log.entries().iter().filter_map(|it| *it.payload());
         let remaining = requests.map(|request| request.operation);
         let limit = |record: &_| Some(self.failovers.exposed(record, end.config()).next()?.limit);

@@ -1,8 +1,8 @@
 //! Invariants about an old and a new primary.
 
 use sim_engine::{
-    Delivery, Duration, End, EventId, Instant, Invariant, Look, Meaning, NodeId, NodeList, Payload,
-    Reads, Violation,
+    Delivery, Duration, End, EventId, Evidence, Instant, Invariant, Look, Meaning, NodeId,
+    NodeList, Payload, Reads, Violation,
 };
 
 use super::drift::Reading;
@@ -27,6 +27,7 @@ pub(super) struct SinglePrimary {
     /// The event in which the second of two primaries began.
     overlap_began: Option<(EventId, Instant)>,
     exercised: u64,
+    evidence: Vec<Meaning>,
 }
 
 /// The latest step of a primary.
@@ -128,9 +129,19 @@ impl SinglePrimary {
         check(self, until.max(last.certain_until(at)), last.until)
     }
 
-    /// An overlap begins with the latest primary.
-    fn note_begin(&mut self, result: Result<(), Violation>) -> Result<(), Violation> {
-        result.inspect_err(|_| self.overlap_began = self.latest.map(|new| (new.event, new.since)))
+    /// An overlap with `old` begins with the latest primary.
+    fn note_overlap(&mut self, old: NodeId, violation: &Violation) {
+        self.overlap_began = self.latest.map(|new| (new.event, new.since));
+        self.evidence.clear();
+        let Some(new) = self.latest.filter(|new| new.server != old) else { return };
+        let sides = violation.witness.iter().map(|event| {
+            if *event == new.event {
+                Evidence::new(new.server, *event, "becomes primary")
+            } else {
+                Evidence::new(old, *event, "is still primary")
+            }
+        });
+        self.evidence.extend(sides.map(Meaning::from));
     }
 }
 
@@ -148,8 +159,7 @@ impl Invariant<BackupNode> for SinglePrimary {
     }
 
     fn look(&mut self, look: &Look<'_, BackupNode>) -> Result<(), Violation> {
-        let result = self.check_step(look);
-        self.note_begin(result)
+        self.check_step(look).inspect_err(|violation| self.note_overlap(look.node, violation))
     }
 
     fn at_end(&mut self, end: &End<'_, BackupNode>) -> Result<(), Violation> {
@@ -157,15 +167,18 @@ impl Invariant<BackupNode> for SinglePrimary {
         let violations = self.primaries.iter().filter_map(|(&server, last)| {
             let until = last.certain_until(end.at);
             let acted = Acted { server, until, witness: last.event, claim: last.until };
-            self.check(acted, end.node_list(), end.config(), read).err()
+            Some((server, self.check(acted, end.node_list(), end.config(), read).err()?))
         });
-        let worst = violations.min_by_key(|violation| violation.exemption.is_some());
-        self.note_begin(worst.map_or(Ok(()), Err))
+        let worst = violations.min_by_key(|(_, violation)| violation.exemption.is_some());
+        let Some((old, violation)) = worst else { return Ok(()) };
+        self.note_overlap(old, &violation);
+        Err(violation)
     }
 
     fn meanings(&self) -> Vec<Meaning> {
-        let dated = |(event, at)| vec![Meaning::ShowsAt(event), Meaning::ViolatedAt(at)];
-        self.overlap_began.map(dated).unwrap_or_default()
+        let dated = |(event, at)| [Meaning::ShowsAt(event), Meaning::ViolatedAt(at)];
+        let began = self.overlap_began.into_iter().flat_map(dated);
+        began.chain(self.evidence.iter().cloned()).collect()
     }
 
     fn exercised(&self) -> u64 {

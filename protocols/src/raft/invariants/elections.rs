@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use sim_engine::{EventId, Invariant, Look, NodeId, Reads, Violation};
+use sim_engine::{EventId, Evidence, Invariant, Look, Meaning, NodeId, Reads, Violation};
 
 use crate::raft::config::{Profile, RaftConfig};
 use crate::raft::facts::{Fact, LogEnd, VoteDecision};
@@ -14,6 +14,7 @@ use crate::raft::{RaftNode, topics};
 pub(super) struct VoteUniqueness {
     votes: BTreeMap<(NodeId, u64), (NodeId, EventId)>,
     exercised: u64,
+    evidence: Vec<Meaning>,
 }
 
 /// The vote in a message from `sender` to `receiver`: its term and the candidate.
@@ -48,6 +49,10 @@ impl Invariant<RaftNode> for VoteUniqueness {
                 let one = name(first);
                 let two = name(candidate);
                 let why = format!("{voter} voted for {one} and for {two} in term {term}");
+                let side = |event, name: &str| {
+                    Evidence::new(look.node, event, format!("votes for {name} in term {term}"))
+                };
+                self.evidence = vec![side(earlier, one).into(), side(event, two).into()];
                 return Err(Violation::new(why, [earlier, event]));
             }
         }
@@ -56,6 +61,10 @@ impl Invariant<RaftNode> for VoteUniqueness {
 
     fn exercised(&self) -> u64 {
         self.exercised
+    }
+
+    fn meanings(&self) -> Vec<Meaning> {
+        self.evidence.clone()
     }
 }
 

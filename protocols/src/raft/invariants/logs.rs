@@ -2,12 +2,13 @@
 
 use std::collections::BTreeMap;
 
-use sim_engine::{EventId, Invariant, Look, Meaning, Moment, NodeId, Reads, Violation};
+use sim_engine::{EventId, Evidence, Invariant, Look, Meaning, Moment, NodeId, Reads, Violation};
 
 use super::{entry_mut, server};
+use crate::kit::ReplicatedService;
 use crate::raft::config::RaftConfig;
 use crate::raft::facts::{EtcdFact, Fact};
-use crate::raft::server::Role;
+use crate::raft::server::{Role, Server};
 use crate::raft::state::{Delta, Durable, Log};
 use crate::raft::{RaftNode, topics};
 
@@ -87,6 +88,7 @@ pub(super) struct LogMatching {
     /// Servers whose initial disk was checked.
     known: Vec<bool>,
     exercised: u64,
+    evidence: Vec<Meaning>,
 }
 
 /// The first occurrence of an entry.
@@ -97,6 +99,40 @@ struct Seen {
     digest: u64,
     node: NodeId,
     event: EventId,
+}
+
+/// What a server does with the entry that `disk` has at `index`: "has x=2 at index 4".
+fn entry_at(node: NodeId, event: EventId, verb: &str, disk: &Durable, index: u64) -> Evidence {
+    let side = |what: String| Evidence::new(node, event, format!("{verb} {what} at index {index}"));
+    match <Server as ReplicatedService>::write_at(disk, index) {
+        Some((key, value)) => side(format!("{key}={value}")).about_write(key, value),
+        None => side(format!("an entry of term {}", disk.log.term_at(index).unwrap_or(0))),
+    }
+}
+
+/// Returns a disk that still has the log with this digest at `index`.
+fn disk_with<'a>(look: &Look<'a, RaftNode>, index: u64, digest: u64) -> Option<&'a Durable> {
+    let mut disks = look.node_list().ids().map(|id| look.durable(id));
+    disks.find(|disk| disk.log.digest_at(index) == Some(digest))
+}
+
+/// Names the last entries up to `index` that differ, if a disk still has the log that came first.
+fn different_logs(first: Seen, index: u64, look: &Look<'_, RaftNode>) -> Vec<Meaning> {
+    let own = look.durable(look.node);
+    let named = disk_with(look, index, first.digest).and_then(|other| {
+        (1..=index).rev().find_map(|at| {
+            other.log.entry(at).zip(own.log.entry(at))?;
+            let one = entry_at(first.node, first.event, "has", other, at);
+            let two = entry_at(look.node, look.event, "has", own, at);
+            (one.value != two.value).then_some([one, two])
+        })
+    });
+    let sides = named.unwrap_or_else(|| {
+        let one = format!("has one log up to index {index}");
+        let two = format!("has another log up to index {index}");
+        [Evidence::new(first.node, first.event, one), Evidence::new(look.node, look.event, two)]
+    });
+    sides.map(Meaning::from).into()
 }
 
 impl LogMatching {
@@ -133,6 +169,7 @@ impl LogMatching {
                     "{one} and {two} both have an entry of term {term} at log index {index}, but \
                      their logs differ before it"
                 );
+                self.evidence = different_logs(first, index, look);
                 return Err(Violation::new(why, [first.event, look.event]));
             }
         }
@@ -184,6 +221,10 @@ impl Invariant<RaftNode> for LogMatching {
     fn exercised(&self) -> u64 {
         self.exercised
     }
+
+    fn meanings(&self) -> Vec<Meaning> {
+        self.evidence.clone()
+    }
 }
 
 /// A server never removes a committed entry from its disk and never commits a missing one (section
@@ -191,11 +232,12 @@ impl Invariant<RaftNode> for LogMatching {
 /// replace the copy of a server that has not reached that term.
 #[derive(Clone, Debug, Default)]
 pub(super) struct CommittedLogAppendOnly {
-    /// By committed index, from 1: the digest of the log up to it, the event, and its term.
-    committed: Vec<(u64, EventId, u64)>,
+    /// By committed index, from 1: the digest of the log up to it, the event, its term and leader.
+    committed: Vec<(u64, EventId, u64, NodeId)>,
     /// The last committed index that each server's disk is known to have.
     held: Vec<u64>,
     exercised: u64,
+    evidence: Vec<Meaning>,
 }
 
 /// Returns `true` if the latest configuration that a running server has applied contains this one.
@@ -215,7 +257,7 @@ impl CommittedLogAppendOnly {
             let from = u64::try_from(self.committed.len()).unwrap_or(u64::MAX) + 1;
             for index in from..=*index {
                 let digest = leader.durable.log.digest_at(index).unwrap_or(0);
-                self.committed.push((digest, event, *term));
+                self.committed.push((digest, event, *term, look.node));
             }
         }
         self.committed.len() > before
@@ -230,7 +272,7 @@ impl CommittedLogAppendOnly {
             return false;
         }
         let from = usize::try_from(before).unwrap_or(usize::MAX);
-        for (digest, _, term) in self.committed.get(from..).unwrap_or_default() {
+        for (digest, _, term, _) in self.committed.get(from..).unwrap_or_default() {
             if disk.term < *term || !log.covers(*held + 1, *digest) {
                 break;
             }
@@ -239,7 +281,7 @@ impl CommittedLogAppendOnly {
         *held > before
     }
 
-    fn digest(&self, index: u64) -> Option<(u64, EventId, u64)> {
+    fn digest(&self, index: u64) -> Option<(u64, EventId, u64, NodeId)> {
         self.committed.get(usize::try_from(index.checked_sub(1)?).ok()?).copied()
     }
 }
@@ -283,7 +325,7 @@ impl Invariant<RaftNode> for CommittedLogAppendOnly {
         }
         let log = &look.durable(look.node).log;
         let held = *entry_mut(&mut self.held, look.node);
-        if let Some((digest, event, _)) = self.digest(held)
+        if let Some((digest, event, _, leader)) = self.digest(held)
             && !log.covers(held, digest)
         {
             let name = look.node_list().name(look.node);
@@ -302,6 +344,12 @@ impl Invariant<RaftNode> for CommittedLogAppendOnly {
                     "{name} removed committed entries at or before log index {held} from its disk"
                 )
             };
+            let commits = disk_with(look, held, digest).map_or_else(
+                || Evidence::new(leader, event, format!("commits index {held}")),
+                |disk| entry_at(leader, event, "commits", disk, held),
+            );
+            let removes = Evidence::new(look.node, look.event, "removes it from its disk");
+            self.evidence = vec![commits.into(), removes.into()];
             return Err(Violation::new(why, [event, look.event]));
         }
         let truncates =
@@ -319,7 +367,7 @@ impl Invariant<RaftNode> for CommittedLogAppendOnly {
     }
 
     fn meanings(&self) -> Vec<Meaning> {
-        vec![Meaning::AboutDisk]
+        std::iter::once(Meaning::AboutDisk).chain(self.evidence.iter().cloned()).collect()
     }
 
     fn exercised(&self) -> u64 {

@@ -2,7 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use sim_engine::{Delivery, EventId, Invariant, Look, Operation, Reads, Violation};
+use sim_engine::{
+    Delivery, EventId, Evidence, Invariant, Look, Meaning, NodeId, Operation, Reads, Violation,
+};
 
 use super::leases::{DRIFT, Promises};
 use crate::raft::config::RaftConfig;
@@ -14,12 +16,20 @@ use crate::raft::{RaftNode, topics};
 /// Reads through the log are not checked here.
 #[derive(Clone, Debug, Default)]
 pub(super) struct NoStaleReads {
-    /// The highest committed index and the event of its commit.
-    committed: (u64, EventId),
+    /// The commit of the highest index.
+    committed: Option<Commit>,
     /// The latest read of each session: its sequence number, and `committed` when it was sent.
-    requested: BTreeMap<u64, (u64, (u64, EventId))>,
+    requested: BTreeMap<u64, (u64, Option<Commit>)>,
     promises: Promises,
     exercised: u64,
+    evidence: Vec<Meaning>,
+}
+
+#[derive(Clone, Copy, Debug)]
+struct Commit {
+    index: u64,
+    leader: NodeId,
+    event: EventId,
 }
 
 impl Invariant<RaftNode> for NoStaleReads {
@@ -52,24 +62,30 @@ impl Invariant<RaftNode> for NoStaleReads {
         }
         for (event, fact) in look.facts() {
             if let Fact::Committed { index, .. } = fact
-                && *index > self.committed.0
+                && self.committed.is_none_or(|known| *index > known.index)
             {
-                self.committed = (*index, event);
+                self.committed = Some(Commit { index: *index, leader: look.node, event });
             }
             let Fact::Upkeep(Upkeep::ReadServed { session, seq, index }) = fact else { continue };
-            let Some((_, (floor, earlier))) =
+            let Some((_, committed)) =
                 self.requested.get(session).filter(|(requested, _)| requested == seq).copied()
             else {
                 // The client has given up this read.
                 continue;
             };
             self.exercised += 1;
-            if *index < floor {
+            if let Some(Commit { index: floor, leader, event: earlier }) = committed
+                && *index < floor
+            {
                 let name = look.node_list().name(look.node);
                 let why = format!(
                     "{name} answered a read from its state at log index {index}, but index {floor} \
                      was committed before the client sent it"
                 );
+                let commits = Evidence::new(leader, earlier, format!("commits index {floor}"));
+                let answers = format!("answers a read from index {index}");
+                let stale = Evidence::new(look.node, event, answers);
+                self.evidence = vec![commits.into(), stale.into()];
                 let violation = Violation::new(why, [earlier, event]);
                 return Err(violation.exempt_if(self.promises.has_drifted(look), DRIFT));
             }
@@ -79,5 +95,9 @@ impl Invariant<RaftNode> for NoStaleReads {
 
     fn exercised(&self) -> u64 {
         self.exercised
+    }
+
+    fn meanings(&self) -> Vec<Meaning> {
+        self.evidence.clone()
     }
 }

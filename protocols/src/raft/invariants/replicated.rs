@@ -1,11 +1,11 @@
 //! What the facts of Raft mean for the invariants of replicated logs.
 
-use sim_engine::{NodeId, Topics};
+use sim_engine::{Key, NodeId, Operation, Topics};
 
 use crate::kit::{Milestone, ReplicatedService};
 use crate::raft::facts::{Fact, Upkeep};
 use crate::raft::server::Server;
-use crate::raft::state::Durable;
+use crate::raft::state::{Durable, Payload};
 use crate::raft::topics;
 
 impl ReplicatedService for Server {
@@ -37,6 +37,15 @@ impl ReplicatedService for Server {
 
     fn covers(durable: &Durable, index: u64, digest: u64) -> bool {
         durable.log.covers(index, digest)
+    }
+
+    fn write_at(durable: &Durable, index: u64) -> Option<(Key, i64)> {
+        match *durable.log.entry(index)?.payload() {
+            Payload::Command { operation: Operation::Write { key, value }, .. } => {
+                Some((key, value))
+            }
+            _ => None,
+        }
     }
 
     fn is_quorum(&self, has: &dyn Fn(NodeId) -> bool) -> bool {

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use sim_engine::{Invariant, Look, Moment, Reads, Violation};
+use sim_engine::{EventId, Evidence, Invariant, Look, Meaning, Moment, NodeId, Reads, Violation};
 
 use super::{slot, stepped};
 use crate::redis::RedisNode;
@@ -21,6 +21,7 @@ pub struct ReplicationPrefix {
     streams: VecMap<ReplicationId, Stream>,
     servers: Vec<Progress>,
     exercised: u64,
+    evidence: Vec<Meaning>,
 }
 
 /// What the master of a history has written.
@@ -31,6 +32,8 @@ struct Stream {
     /// The commands with the offsets of their last bytes, from the backlog with which the history
     /// began. Commands that have left the backlog within one step are missing.
     commands: Vec<(u64, Entry)>,
+    /// The steps of the master, each with the last offset after it.
+    steps: Vec<(u64, NodeId, EventId)>,
 }
 
 #[derive(Clone, Copy, Debug, Default)]
@@ -50,8 +53,9 @@ impl Stream {
     }
 
     /// Adds the new commands of the master.
-    fn record(&mut self, master: &Server) {
+    fn record(&mut self, master: &Server, look: &Look<'_, RedisNode>) {
         self.extend_to(master.position().offset);
+        self.steps.push((self.written, look.node, look.event));
         let known = self.commands.last().map_or(0, |(end, _)| *end);
         if let Some(backlog) = master.backlog() {
             self.commands.extend(backlog.commands_after(known).cloned());
@@ -69,6 +73,21 @@ impl Stream {
             .get(index)
             .filter(|(end, entry)| *end == offset || *end < offset + entry.bytes())
     }
+
+    /// The master and the step in which it reached `offset`, or else its last step.
+    fn writer(&self, offset: u64) -> Option<(NodeId, EventId)> {
+        let reached = self.steps.iter().find(|(written, ..)| *written >= offset);
+        reached.or(self.steps.last()).map(|(_, master, event)| (*master, *event))
+    }
+}
+
+/// A server has this command in its stream.
+fn has_command(node: NodeId, event: EventId, entry: &Entry, offset: u64) -> Meaning {
+    let mut evidence = Evidence::new(node, event, format!("has {entry} at offset {offset}"));
+    if let Entry::Set { key, item } = entry {
+        evidence = evidence.about_write(*key, item.value.number);
+    }
+    evidence.into()
 }
 
 impl ReplicationPrefix {
@@ -116,6 +135,11 @@ impl ReplicationPrefix {
         if offset > stream.written {
             let written = stream.written;
             let why = format!("{name} is at offset {offset}, but its masters wrote only {written}");
+            let master = stream.writer(written).map(|(node, event)| {
+                Evidence::new(node, event, format!("writes only up to offset {written}"))
+            });
+            let ahead = Evidence::new(look.node, look.event, format!("is at offset {offset}"));
+            self.evidence = master.into_iter().chain([ahead]).map(Meaning::from).collect();
             return Err(Violation::new(why, [look.event]));
         }
         let Some(backlog) = replica.backlog() else { return Ok(()) };
@@ -125,6 +149,10 @@ impl ReplicationPrefix {
                     "{name} has executed `{executed}` at offset {end}, where its master wrote \
                      `{written}`"
                 );
+                let writer = stream.writer(*end);
+                let master = writer.map(|(node, event)| has_command(node, event, written, *end));
+                let own = has_command(look.node, look.event, executed, *end);
+                self.evidence = master.into_iter().chain([own]).collect();
                 return Err(Violation::new(why, [look.event]));
             }
         }
@@ -173,7 +201,7 @@ impl Invariant<RedisNode> for ReplicationPrefix {
         }
         // A step can also write and then make the master a replica.
         if is_master || before.is_master && earlier.is_some() {
-            self.streams.entry(position.id).or_default().record(server);
+            self.streams.entry(position.id).or_default().record(server, look);
             return Ok(());
         }
         if before.is_starting && before.interrupted == Some(position.id) {
@@ -185,5 +213,9 @@ impl Invariant<RedisNode> for ReplicationPrefix {
 
     fn exercised(&self) -> u64 {
         self.exercised
+    }
+
+    fn meanings(&self) -> Vec<Meaning> {
+        self.evidence.clone()
     }
 }

@@ -8,7 +8,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use history_checkers::{Answer, Call, ClientHistory, KeyId, Linearizability, Model, Verdict};
-use sim_engine::{End, EventId, Invariant, InvariantInfo, Look, Reads, Violation};
+use sim_engine::{End, EventId, Invariant, InvariantInfo, Look, Meaning, Reads, Violation};
 
 use super::info;
 use crate::kit::client_history;
@@ -125,6 +125,10 @@ impl Invariant<ZabNode> for SequentialConsistency {
         let why = format!("the order of the zxids does not explain `{what}` of {client}");
         let ended = record.ended.as_ref().map(|ended| ended.event);
         Err(Violation::new(why, std::iter::once(record.invoked).chain(ended)))
+    }
+
+    fn meanings(&self) -> Vec<Meaning> {
+        vec![Meaning::InconsistentHistory]
     }
 
     fn exercised(&self) -> u64 {

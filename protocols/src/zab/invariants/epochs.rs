@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use sim_engine::{EventId, InvariantInfo, Look, NodeId, Reads, Violation};
+use sim_engine::{EventId, Evidence, InvariantInfo, Look, Meaning, NodeId, Reads, Violation};
 
 use super::info;
 use crate::kit::{Checked, FactInvariant};
@@ -62,7 +62,8 @@ impl FactInvariant<ZabNode> for EpochOrder {
 #[derive(Debug, Default)]
 pub struct PrimaryIntegrity {
     /// The length of the history that each leader inherited.
-    inherited: BTreeMap<u64, (u64, EventId)>,
+    inherited: BTreeMap<u64, (u64, NodeId, EventId)>,
+    evidence: Vec<Meaning>,
 }
 
 impl FactInvariant<ZabNode> for PrimaryIntegrity {
@@ -80,22 +81,31 @@ impl FactInvariant<ZabNode> for PrimaryIntegrity {
     fn check(&mut self, fact: &Fact, event: EventId, look: &Look<'_, ZabNode>) -> Checked {
         let (epoch, index) = match fact {
             Fact::HistoryCommitted { epoch, index, .. } => {
-                self.inherited.insert(*epoch, (*index, event));
+                self.inherited.insert(*epoch, (*index, look.node, event));
                 (*epoch, *index)
             }
             Fact::Committed { zxid, index, .. } => (zxid.epoch, *index),
             _ => return Ok(false),
         };
         let later = self.inherited.range(epoch + 1..);
-        let lacking = later.into_iter().find(|(_, (length, _))| *length < index);
-        if let Some((later, (_, earlier))) = lacking {
+        let lacking = later.into_iter().find(|(_, (length, ..))| *length < index);
+        if let Some((later, (_, leader, earlier))) = lacking {
             let name = look.node_list().name(look.node);
             let why = format!(
                 "{name} committed a transaction in epoch {epoch}, after the leader of epoch \
                  {later} began without it"
             );
+            let lacks = format!("begins epoch {later} without index {index}");
+            let begins = Evidence::new(*leader, *earlier, lacks);
+            let commits =
+                Evidence::new(look.node, event, format!("commits index {index} in epoch {epoch}"));
+            self.evidence = vec![begins.into(), commits.into()];
             return Err(Violation::new(why, [*earlier, event]));
         }
         Ok(true)
+    }
+
+    fn meanings(&self) -> Vec<Meaning> {
+        self.evidence.clone()
     }
 }

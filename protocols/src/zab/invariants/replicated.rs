@@ -1,11 +1,11 @@
 //! What the facts of ZAB mean for the invariants of replicated logs.
 
-use sim_engine::{NodeId, Topics};
+use sim_engine::{Key, NodeId, Topics};
 
 use crate::kit::{Milestone, ReplicatedService};
 use crate::zab::facts::Fact;
 use crate::zab::server::Server;
-use crate::zab::state::Durable;
+use crate::zab::state::{Change, Durable};
 use crate::zab::topics::{APPLIES, COMMITS, ROLES};
 
 impl ReplicatedService for Server {
@@ -38,6 +38,15 @@ impl ReplicatedService for Server {
 
     fn covers(durable: &Durable, index: u64, digest: u64) -> bool {
         durable.log.covers(index, digest)
+    }
+
+    fn write_at(durable: &Durable, index: u64) -> Option<(Key, i64)> {
+        match durable.log.entry(index)?.payload().change {
+            Change::Create { path, value, .. } | Change::Set { path, value, .. } => {
+                path.child.is_none().then_some((path.key, value))
+            }
+            _ => None,
+        }
     }
 
     fn is_quorum(&self, has: &dyn Fn(NodeId) -> bool) -> bool {

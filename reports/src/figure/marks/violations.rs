@@ -37,7 +37,7 @@ pub(super) fn marks(frame: &Frame<'_>) -> Vec<Mark> {
         taken.push(x);
         let culprit = shown.node.and_then(|node| frame.lanes.y(node)).unwrap_or(top + 300);
         let id = format!("violation-{}", taken.len());
-        let title = format!("{invariant} is violated at {}: {why}", words::moment(event.at));
+        let title = format!("{invariant} is violated at {}: {why}", words::moment(shown.at));
         let line = ViolationLine { id, x, top, bottom, culprit, has_line, title };
         marks.extend(has_line.then(|| label(frame, event, invariant, &line).into()));
         marks.push(Mark::Violation(line));

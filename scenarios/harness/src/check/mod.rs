@@ -143,7 +143,9 @@ impl Scenario {
             // The decisive events name nodes and systems, and a figure of charts names those.
             let is_outdated = self.file.figure.as_ref().is_some_and(|figure| match field {
                 Some("systems") if words.split(['.', '=']).nth(2) == Some("config") => false,
-                Some("nodes" | "cast" | "systems") => !figure.shows.is_empty(),
+                Some("nodes" | "cast" | "systems") => {
+                    !figure.shows.is_empty() || figure.outage.is_some()
+                }
                 Some("charts") => figure.chart.is_some(),
                 _ => false,
             });

@@ -52,10 +52,10 @@ impl Varied {
 }
 
 impl super::ScenarioFile {
-    /// True if it says what its figure shows.
+    /// True if it says what the figure of its lesson shows.
     #[doc(hidden)]
-    pub const fn has_figure(&self) -> bool {
-        self.figure.is_some()
+    pub fn has_figure(&self) -> bool {
+        self.figure.as_ref().is_some_and(|figure| figure.outage.is_none())
     }
 
     /// True if the comparison of its systems is its figure.

@@ -24,6 +24,9 @@ pub(crate) struct FigureFile {
     /// `shows` is then optional.
     #[serde(default)]
     pub(crate) comparison: bool,
+    /// The figure shows the waits of an outage to scale, in any run that has one. It excludes
+    /// `shows`, `chart` and `comparison`.
+    pub(crate) outage: Option<OutageFile>,
     /// What is not drawn unless it is decisive: `insets`, `lens`, `tables`, `summaries`, `timers`,
     /// `waits`, `members`, `causes`, `compression`, `messages`, or kinds of messages.
     #[serde(default)]
@@ -38,6 +41,17 @@ pub(crate) struct FigureFile {
     /// The named values that lanes show as tags, wherever they change: `broker epoch`.
     #[serde(default)]
     pub(crate) tags: Vec<String>,
+}
+
+/// The outage that a figure shows.
+#[derive(Clone, Debug, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct OutageFile {
+    /// The client whose longest outage is drawn.
+    pub(crate) client: String,
+    /// The names of the nodes of each host. They are drawn in one band.
+    #[serde(default)]
+    pub(crate) hosts: BTreeMap<String, Vec<String>>,
 }
 
 /// The most entries in `shows`, and the greatest `count` of each.

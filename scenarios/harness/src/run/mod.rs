@@ -6,11 +6,11 @@
 mod captions;
 mod custom;
 mod entry;
+mod experiments;
 mod incident;
 mod judge;
 mod lesson;
 mod names;
-mod needed;
 mod outline;
 mod prepared;
 mod protocol;

@@ -38,7 +38,7 @@ pub fn abridged(prepared: &Prepared, seed: u64, command: String) -> Report {
         in_outline(prepared, seed, periods)
     };
     assert_eq!(outcome, second.outcome, "recording must not change a run");
-    super::needed::declare(prepared, seed, &mut second);
+    super::experiments::declare(prepared, seed, &mut second);
     report(prepared, second, command)
 }
 

@@ -256,6 +256,9 @@ pub(crate) fn run_with_deviations(
     }
     let mut unmet = judge_outcome(&prepared.expectation, &outcome);
     unmet.extend(deviations.iter().map(|deviation| deviation.why.clone()));
+    if matches!(recording, Recording::Everything) {
+        prepared.figure.declare_outage(&mut trace);
+    }
     // The lesson is about the expected run.
     if unmet.is_empty() && matches!(recording, Recording::Everything) {
         prepared.figure.declare(&mut trace);

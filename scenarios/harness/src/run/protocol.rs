@@ -7,8 +7,8 @@ use std::sync::{Arc, Mutex};
 use schemars::{JsonSchema, Schema, SchemaGenerator};
 use sim_engine::{
     Branch, Delay, Durable, Duration, Exemption, History, Instant, Interception, InvariantInfo,
-    Meaning, Mutant, MutantInfo, Node, Operation, Outcome, PlannedOperation, Protocol, Recorded,
-    Recording, Setting, Topology, Trace,
+    Key, Meaning, Mutant, MutantInfo, Node, Operation, Outcome, PlannedOperation, Protocol,
+    Recorded, Recording, Setting, Topology, Trace,
 };
 
 use super::incident::Observer;
@@ -80,12 +80,42 @@ pub(crate) trait Runner: std::fmt::Debug {
     fn drawn(&self, seed: u64) -> Drawn;
     /// The indexes of the steps of the file that inject or end a fault.
     fn fault_steps(&self) -> Vec<usize>;
-    /// Runs with one of these steps replaced by a mark.
-    fn without_fault(&self, seed: u64, step: usize) -> Outcome;
+    /// Runs with one change.
+    fn varied(&self, seed: u64, variation: Variation, recording: Recording) -> (Outcome, Trace);
     /// Runs a scenario without random faults as `seed` does, and differently after the fork.
     fn forked(&self, seed: u64, fork: Fork<'_>) -> Outcome;
     /// [`Protocol::recovery_time`] with these durations of messages and syncs.
     fn recovery_time(&self, delays: Delays) -> Result<Duration, &'static str>;
+}
+
+/// A change that shows what a violation depends on.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Variation {
+    /// The step with this index is replaced by a mark.
+    WithoutStep(usize),
+    WithoutMutant,
+    /// The operations on a key have another value in place of one.
+    OtherValue {
+        key: Key,
+        value: i64,
+        other: i64,
+    },
+}
+
+impl Variation {
+    pub(super) fn apply(self, operation: &mut Operation) {
+        let Self::OtherValue { key: varied, value, other } = self else { return };
+        let values = match operation {
+            Operation::Write { key, value } | Operation::Append { key, value }
+                if *key == varied =>
+            {
+                vec![value]
+            }
+            Operation::Cas { key, old, new } if *key == varied => vec![old, new],
+            _ => Vec::new(),
+        };
+        values.into_iter().filter(|own| **own == value).for_each(|own| *own = other);
+    }
 }
 
 /// What is recorded of a run.

@@ -67,6 +67,6 @@ fn record(prepared: &Prepared, seed: u64) -> Run {
     };
     let mut run = run(prepared, seed, recording);
     assert_eq!(first.outcome, run.outcome, "recording must not change a run");
-    super::needed::declare(prepared, seed, &mut run);
+    super::experiments::declare(prepared, seed, &mut run);
     run
 }

@@ -9,7 +9,9 @@ use sim_engine::{
 
 use super::incident::{Observer, Spelling};
 use super::names::Names;
-use super::protocol::{Built, Delays, Draft, Drawn, Extent, Facts, Fork, Runner, Timetable};
+use super::protocol::{
+    Built, Delays, Draft, Drawn, Extent, Facts, Fork, Runner, Timetable, Variation,
+};
 use super::steps::{AdminFile, Planned, add_node_steps, moving_steps, plan_chaos, plan_steps};
 use super::workload::Workloads;
 use crate::check::{NodeFile, nodes_path};
@@ -189,15 +191,24 @@ impl<P: Protocol> Runner for Typed<P> {
         (0..self.steps.len()).filter(is_fault).collect()
     }
 
-    fn without_fault(&self, seed: u64, step: usize) -> Outcome {
-        let mut steps = self.steps.clone();
-        steps[step].action = Action::Mark;
-        steps[step].lasts = None;
-        steps.extend(self.chaos(seed));
-        let operations = self.workloads.draw(seed);
-        let invariants = P::invariants();
-        let spec = Spec { steps, operations, invariants, ..self.spec(seed, self.until) };
-        (self.engine.execute)(spec, None).0
+    fn varied(&self, seed: u64, variation: Variation, recording: Recording) -> (Outcome, Trace) {
+        let mut spec = Spec { invariants: P::invariants(), recording, ..self.scheduled(seed) };
+        match variation {
+            Variation::WithoutStep(step) => {
+                spec.steps[step].action = Action::Mark;
+                spec.steps[step].lasts = None;
+            }
+            Variation::WithoutMutant => spec.mutant = None,
+            Variation::OtherValue { .. } => {
+                for step in &mut spec.steps {
+                    if let Action::Client { operation, .. } = &mut step.action {
+                        variation.apply(operation);
+                    }
+                }
+                spec.operations.iter_mut().for_each(|plan| variation.apply(&mut plan.operation));
+            }
+        }
+        (self.engine.execute)(spec, None)
     }
 
     fn forked(&self, seed: u64, fork: Fork<'_>) -> Outcome {

@@ -27,10 +27,6 @@ impl Notes {
         push_once(&mut self.assumed, sentence.into());
     }
 
-    pub(super) fn warn(&mut self, sentence: String) {
-        push_once(&mut self.warnings, sentence);
-    }
-
     /// Makes the verdict depend on a fact that no file shows.
     pub(super) fn provided(&mut self, clause: String, cure: &str) {
         push_once(&mut self.conditions, Condition::Unshown { clause, cure: cure.to_owned() });

@@ -11,10 +11,10 @@ use partitura::file::{Named, current_name, is_failure_file};
 use partitura::run::{Prepared, prepare, run};
 use partitura::sweep::{Clock, Workers, guarded};
 use serde::Serialize;
-use sim_engine::{Recording, ViolationRecord};
+use sim_engine::{Outcome, Recording, Stopped, ViolationRecord};
 
 use crate::cli::advice;
-use crate::cli::answer::{Answer, MET, UNMET, io_problem};
+use crate::cli::answer::{Answer, MET, UNDECIDED, UNMET, io_problem};
 use crate::cli::args::{Format, ShrinkArguments};
 use crate::cli::commands::replay::{recurring, report_of_failure};
 use crate::cli::mishaps::Mishaps;
@@ -44,7 +44,7 @@ pub(crate) fn answer(arguments: &ShrinkArguments) -> Result<Answer, Problem> {
         Some(failure) => failure,
         None => match find_failure(arguments)? {
             Ok(failure) => failure,
-            Err(out) => return Ok(Answer { out, code: UNMET, ..Answer::default() }),
+            Err(answer) => return Ok(answer),
         },
     };
     let workers = Workers::new(arguments.jobs);
@@ -107,8 +107,8 @@ fn load_failure(arguments: &ShrinkArguments) -> Result<Option<Failure>, Problem>
     input::parse_failure(&arguments.name, &text).map(Some)
 }
 
-/// Runs the scenario. Returns its violation as a failure, or a sentence if there is none.
-fn find_failure(arguments: &ShrinkArguments) -> Result<Result<Failure, String>, Problem> {
+/// Runs the scenario. Returns its violation as a failure, or the answer if there is none.
+fn find_failure(arguments: &ShrinkArguments) -> Result<Result<Failure, Answer>, Problem> {
     let scenario = input::scenario(&arguments.name)?.with_sets(&arguments.sets)?;
     let Some(seed) = arguments.seed else {
         return Err(Problem::new("`--seed N` is missing")
@@ -119,6 +119,7 @@ fn find_failure(arguments: &ShrinkArguments) -> Result<Result<Failure, String>, 
         None => scenario.systems(),
     };
     let mutant = arguments.mutant.as_deref();
+    let mut is_limited = false;
     for system in systems {
         let (scenario, prepared) = if arguments.randomize {
             let drawn = randomized(&scenario, system, mutant, seed)?;
@@ -127,7 +128,9 @@ fn find_failure(arguments: &ShrinkArguments) -> Result<Result<Failure, String>, 
             (scenario.clone(), prepare(&scenario, system, mutant)?)
         };
         let wanted = arguments.invariant.as_deref();
-        if let Some((invariant, _)) = first_violation(&prepared, seed, wanted)? {
+        let outcome = run(&prepared, seed, Recording::Nothing).outcome;
+        is_limited |= matches!(outcome.stopped, Stopped::EventLimit | Stopped::MailLimit);
+        if let Some((invariant, _)) = first_violation(&prepared, outcome, wanted)? {
             let mut changes = command::changes(Some(system), &arguments.sets, mutant);
             changes.extend(arguments.randomize.then(|| "--randomize".to_owned()));
             changes.push(format!("--seed {seed}"));
@@ -137,13 +140,19 @@ fn find_failure(arguments: &ShrinkArguments) -> Result<Result<Failure, String>, 
     }
     let what = arguments.invariant.as_ref();
     let what = what.map_or("any invariant".to_owned(), |name| format!("`{name}`"));
-    Ok(Err(format!("seed {seed} does not violate {what}: nothing to shrink\n")))
+    let (result, code) = if is_limited {
+        (" before it stops at the limit of events: raise `events_max`", UNDECIDED)
+    } else {
+        (": nothing to shrink", UNMET)
+    };
+    let out = format!("seed {seed} does not violate {what}{result}\n");
+    Ok(Err(Answer { out, code, ..Answer::default() }))
 }
 
 /// The first violation of the run, or that of the invariant `wanted`.
 fn first_violation(
     prepared: &Prepared,
-    seed: u64,
+    outcome: Outcome,
     wanted: Option<&str>,
 ) -> Result<Option<(&'static str, ViolationRecord)>, Problem> {
     let names = prepared.invariants.iter().map(|info| info.name);
@@ -156,7 +165,6 @@ fn first_violation(
         let what = format!("`{}` has no invariant `{wanted}`", prepared.protocol);
         return Err(Problem::new(what).hint(suggest(wanted, names)));
     }
-    let outcome = run(prepared, seed, Recording::Nothing).outcome;
     let invariants = outcome.invariants.into_iter();
     let violation =
         invariants.filter(|invariant| wanted.is_none_or(|wanted| wanted == invariant.name));

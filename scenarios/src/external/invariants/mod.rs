@@ -117,7 +117,9 @@ pub(super) fn reported(config: &Config) -> &'static [InvariantInfo] {
 
 pub(super) fn all() -> Vec<Box<dyn Invariant<Proxy>>> {
     let at_end = |info, check| {
-        Box::new(AtEnd { info, check, window: None, suspension: None, exercised: Some(0) })
+        let evidence = Vec::new();
+        let exercised = Some(0);
+        Box::new(AtEnd { info, check, window: None, suspension: None, exercised, evidence })
     };
     vec![
         each_fact::<_, NodeProtocol>(),
@@ -141,6 +143,13 @@ fn linearizability(run: &Observed<'_>) -> Judged {
     let check: &mut dyn Invariant<Proxy> = &mut LinearizableHistory::new(Model::Store, REFUSALS);
     check.at_end(run.end)?;
     Ok(usize::try_from(check.exercised()).ok().filter(|_| !check.is_undecided()))
+}
+
+/// Repeats the check of a history that is not linearizable, for its evidence.
+fn contradicting_operations(end: &End<'_, Proxy>) -> Vec<Meaning> {
+    let mut check = LinearizableHistory::new(Model::Store, REFUSALS);
+    let violated = check.judge(end, None).is_err().then(|| check.violation_meanings());
+    violated.into_iter().flatten().filter(|it| matches!(it, Meaning::Evidence(_))).collect()
 }
 
 #[derive(Debug, Default)]
@@ -168,6 +177,7 @@ struct AtEnd {
     window: Option<Window>,
     suspension: Option<String>,
     exercised: Option<usize>,
+    evidence: Vec<Meaning>,
 }
 
 impl Invariant<Proxy> for AtEnd {
@@ -215,6 +225,9 @@ impl Invariant<Proxy> for AtEnd {
             judged = Ok(None);
         }
         self.exercised = judged.clone().unwrap_or(Some(1));
+        if judged.is_err() && self.info == LINEARIZABILITY {
+            self.evidence = contradicting_operations(end);
+        }
         judged.map(drop)
     }
 
@@ -227,7 +240,8 @@ impl Invariant<Proxy> for AtEnd {
     }
 
     fn meanings(&self) -> Vec<Meaning> {
-        Vec::from_iter((self.info == LINEARIZABILITY).then_some(Meaning::InconsistentHistory))
+        let of_history = (self.info == LINEARIZABILITY).then_some(Meaning::InconsistentHistory);
+        of_history.into_iter().chain(self.evidence.iter().cloned()).collect()
     }
 
     fn exercised(&self) -> u64 {

@@ -9,6 +9,8 @@ fn the_hint_of_a_limited_run_suffices() {
     assert!(code == 3 && out.contains("undecided") && !out.contains("not as expected"), "{out}");
     let hint = notes.split('`').nth(1).unwrap();
     assert_result(&folder, &format!("split-brain {hint}"), 0, "held");
+    assert_result(&folder, "split-brain --set events_max=30 --format json", 3, r#""undecided","#);
+    assert_eq!(folder.texts("shrink split-brain --set events_max=30 --seed 1").0, 3);
     let sweep = "sweep split-brain --seeds 2 --set events_max=30";
     assert_result(&folder, sweep, 3, "2 of 2 seeds stopped at the limit");
 }

@@ -34,7 +34,8 @@ fn a_loss_counts_only_earlier_writes() {
 #[test]
 fn shrink_drops_a_mutant_that_the_failure_does_not_need() {
     let folder = Folder::new("needless");
-    let words = "shrink quorum-new-old-inversion --seed 0 --mutant count-duplicates --out small.json";
+    let words =
+        "shrink quorum-new-old-inversion --seed 0 --mutant count-duplicates --out small.json";
     let (code, out, notes) = folder.texts(words);
     assert!(code == 0 && out.contains("`count-duplicates` is not needed"), "{out}{notes}");
     assert!(!out.contains("the mutant"), "{out}");

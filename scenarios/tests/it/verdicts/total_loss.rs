@@ -4,7 +4,7 @@
 
 use scenarios::{Scenario, prepare, run};
 use serde_json::{Value, json};
-use sim_engine::{Duration, InvariantResult, Recording, Status};
+use sim_engine::{Duration, Instant, InvariantResult, Recording, Status};
 
 use crate::selection::protocols;
 
@@ -57,15 +57,13 @@ fn result(file: &Value, invariant: &str) -> InvariantResult {
     results.into_iter().find(|result| result.name == invariant).unwrap()
 }
 
-#[test]
-fn a_total_loss_is_violated_or_suspended_in_every_protocol() {
-    let all = json!({"node": "all nodes"});
-    let loss = ["crash", "wipe-disk", "restart"].map(|fault| json!({fault: all}));
+/// Asserts that no protocol holds its durability in the file that is made from its template.
+fn assert_never_held(with_loss: impl Fn(Value) -> Value) {
     let mut held = Vec::new();
     for protocol in protocols().map(|entry| entry.name) {
         let Some(invariant) = durability(protocol) else { continue };
-        let result = result(&followed_by(template(protocol), &loss), invariant);
-        let has_reason = result.suspended.as_ref().is_some_and(|why| why.contains("lost its disk"));
+        let result = result(&with_loss(template(protocol)), invariant);
+        let has_reason = result.suspended.as_ref().is_some_and(|why| why.contains("has lost"));
         if result.violation.is_none() && !has_reason {
             held.push(format!("{protocol}: {result:?}"));
         }
@@ -73,10 +71,42 @@ fn a_total_loss_is_violated_or_suspended_in_every_protocol() {
     assert_eq!(held, [""; 0]);
 }
 
+fn on_all_nodes(faults: &[&str]) -> Vec<Value> {
+    faults.iter().map(|fault| json!({*fault: {"node": "all nodes"}})).collect()
+}
+
+#[test]
+fn a_total_loss_is_violated_or_suspended_in_every_protocol() {
+    for faults in [&["crash", "wipe-disk", "restart"][..], &["crash", "wipe-disk"]] {
+        assert_never_held(|file| followed_by(file, &on_all_nodes(faults)));
+    }
+}
+
+#[test]
+fn so_is_a_power_failure_of_disks_that_ignore_fsync() {
+    let with_loss = |mut file: Value| {
+        let first = json!({"at": "0s", "do": on_all_nodes(&["lying-disk"])[0]});
+        let own = file["steps"].as_array().into_iter().flatten().cloned();
+        file["steps"] = [first].into_iter().chain(own).collect();
+        followed_by(file, &on_all_nodes(&["crash"]))
+    };
+    assert_never_held(with_loss);
+}
+
+#[test]
+fn a_loss_is_not_dated_before_its_wipe() {
+    for protocol in ["elasticsearch", "kafka", "primary-backup"] {
+        let file = template(protocol);
+        let end: Duration = file["duration"].as_str().unwrap().parse().unwrap();
+        let file = followed_by(file, &on_all_nodes(&["crash", "wipe-disk"]));
+        let violation = result(&file, "acknowledged-writes-survive").violation.unwrap();
+        assert!(violation.at > Instant::ZERO + end, "{protocol}: {violation:?}");
+    }
+}
+
 #[test]
 fn a_power_failure_of_all_nodes_is_no_loss() {
-    let all = json!({"node": "all nodes"});
-    let outage = ["crash", "restart"].map(|fault| json!({fault: all}));
+    let outage = on_all_nodes(&["crash", "restart"]);
     for protocol in ["consul", "hdfs", "mvcc", "raft"] {
         let file = followed_by(template(protocol), &outage);
         let result = result(&file, durability(protocol).unwrap());

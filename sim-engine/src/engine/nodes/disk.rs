@@ -213,6 +213,11 @@ impl<N: Node> Disk<N> {
         self.waiting.pop_front().map(|waiting| (waiting.cause, waiting.effect))
     }
 
+    /// True if it has reported writes as durable that are not.
+    pub(crate) fn has_ignored_a_sync(&self) -> bool {
+        self.reported > self.on_platter
+    }
+
     /// Simulates a power failure: writes that are not durable, and effects that wait, are lost.
     /// Returns the number of lost writes.
     pub(crate) fn crash(&mut self) -> u32 {

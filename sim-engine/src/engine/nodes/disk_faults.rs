@@ -106,7 +106,8 @@ impl<N: Node> Simulation<N> {
                     *self.node_list.wipes.entry(id).or_default() += 1;
                 }
                 if is_wiped {
-                    self.invariants.note_wipe(id, &self.node_list);
+                    self.node_list.powered_off.insert(id);
+                    self.invariants.note_disk_loss(id, "its disk", &self.node_list);
                     self.check_and_dispatch(id, cause, Moment::Crash);
                 }
                 u64::from(is_wiped)
@@ -284,6 +285,12 @@ impl<N: Node> Simulation<N> {
         if death == CrashCause::Machine && self.hosts[id.index()].disk.is_syncing() {
             self.notice_slow_sync(id);
         }
+        if death == CrashCause::Machine {
+            self.node_list.powered_off.insert(id);
+            if self.hosts[id.index()].disk.has_ignored_a_sync() {
+                self.invariants.note_disk_loss(id, "synced writes", &self.node_list);
+            }
+        }
         let tears = self.has_condition(id, DiskCondition::Tear);
         let host = &mut self.hosts[id.index()];
         match (death, &mut host.condition) {
@@ -321,6 +328,7 @@ impl<N: Node> Simulation<N> {
     /// first.
     #[inline]
     pub(in crate::engine) fn open_disk(&mut self, id: NodeId) {
+        self.node_list.powered_off.remove(&id);
         if self.hosts[id.index()].disk.open() == AfterWrite::StartSync {
             let length = self.draw_sync_duration(id);
             self.start_sync(id, length);

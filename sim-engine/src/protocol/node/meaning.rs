@@ -371,6 +371,14 @@ pub enum Meaning {
     /// First event: the figure omits a part such as `lens` or `tables`, or the messages of this
     /// [kind](super::Payload::kind). Decisive events stay.
     Omits(String),
+    /// First event: the figure shows the waits of an outage.
+    #[doc(hidden)]
+    ShowsOutage {
+        /// The client that has the outage.
+        client: NodeId,
+        /// The name of each host, with its nodes.
+        hosts: Vec<(String, Vec<NodeId>)>,
+    },
 
     // Others.
     /// Step of a node, see [`Effects::explain`](super::Effects::explain): a rule keeps the system
@@ -407,6 +415,22 @@ pub enum Meaning {
     /// Violation: the time of its [`ShowsAt`](Self::ShowsAt), which the outcome then reports. The
     /// invocation or the reply of an operation needs none.
     ViolatedAt(Instant),
+    /// Violation: one of its two sides.
+    Evidence(Box<super::Evidence>),
+    /// Violation: how the same seed ends without its mutant, or without a fault.
+    #[doc(hidden)]
+    Twin(String),
+    /// Input of a node: the mutant first acts in this step, as these clauses say.
+    #[doc(hidden)]
+    Diverges(String),
+    /// Any event: it would differ if this write of a client had another value.
+    #[doc(hidden)]
+    DependsOn {
+        /// The key.
+        key: super::Key,
+        /// The value.
+        value: i64,
+    },
     /// Step: without its fault, the run does not violate this invariant.
     NeededFor(&'static str),
     /// Timer: belongs to the workload instead of the protocol, and is not drawn.

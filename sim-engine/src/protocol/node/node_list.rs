@@ -64,6 +64,8 @@ pub struct NodeList<R> {
     pub(crate) wipes: BTreeMap<NodeId, u32>,
     /// The nodes whose disks have refused a write or failed a sync.
     pub(crate) disk_errors: BTreeSet<NodeId>,
+    /// The nodes that are down, and whose kernels have no writes either.
+    pub(crate) powered_off: BTreeSet<NodeId>,
     /// The nodes that do not start with the run.
     pub(crate) late: BTreeSet<NodeId>,
 }
@@ -146,6 +148,7 @@ impl<R> NodeList<R> {
             addresses: BTreeMap::new(),
             wipes: BTreeMap::new(),
             disk_errors: BTreeSet::new(),
+            powered_off: BTreeSet::new(),
             late: BTreeSet::new(),
         }
     }
@@ -166,6 +169,12 @@ impl<R> NodeList<R> {
     /// invariants: the node can crash before it is notified.
     pub fn had_disk_error(&self, id: NodeId) -> bool {
         self.disk_errors.contains(&id)
+    }
+
+    /// Returns `true` if a node is down after a power failure or a wipe. It then has only its
+    /// durable state, whereas the kernel keeps the writes of a killed process.
+    pub fn is_powered_off(&self, id: NodeId) -> bool {
+        self.powered_off.contains(&id)
     }
 
     /// Returns `true` if a node does not start with the run, even if it has started since. This

@@ -4,7 +4,8 @@ use std::collections::BTreeSet;
 
 use crate::redis::invariants::own_config;
 use sim_engine::{
-    Delivery, Duration, EventId, Instant, Invariant, InvariantInfo, NodeId, Reads, Violation,
+    Delivery, Duration, EventId, Evidence, Instant, Invariant, InvariantInfo, Meaning, NodeId,
+    Reads, Violation,
 };
 
 use super::evidence::files;
@@ -181,11 +182,14 @@ pub(super) struct OneOwnerPerEpoch {
     ballots: Ballots,
     /// The epoch on the disk of each master.
     epochs: Vec<Option<u32>>,
+    /// The step in which each master saved that epoch.
+    saved: VecMap<NodeId, EventId>,
     /// The `currentEpoch` on the disk of each replica.
     replica_epochs: Vec<Option<u32>>,
     /// The epochs that masters took without votes, with the limit of Redis that allows it.
     unelected: VecMap<(NodeId, u32), &'static str>,
     exercised: u64,
+    evidence: Vec<Meaning>,
 }
 
 impl OneOwnerPerEpoch {
@@ -201,6 +205,9 @@ impl OneOwnerPerEpoch {
         for file in files(look) {
             let epoch = file.master(look.node).is_none().then(|| file.config_epoch(look.node));
             let before = std::mem::replace(slot(&mut self.epochs, look.node), epoch);
+            if before != epoch {
+                self.saved.insert(look.node, look.event);
+            }
             if let Some((before, epoch)) = before.zip(epoch)
                 && before < epoch
             {
@@ -237,7 +244,7 @@ impl OneOwnerPerEpoch {
         }
     }
 
-    fn check(&self, event: EventId, look: &Step<'_>, findings: &mut Findings) {
+    fn check(&mut self, event: EventId, look: &Step<'_>, findings: &mut Findings) {
         let own = &look.durable(look.node).nodes;
         if !own.exists() {
             return;
@@ -250,9 +257,17 @@ impl OneOwnerPerEpoch {
                 && file.config_epoch(other) == epoch
             {
                 let exemption = self.exemption([look.node, other], epoch);
-                let other = look.node_list().name(other);
-                let what = format!("and {other} claim slots {slots} in epoch {epoch}");
-                findings.extend([Violation { exemption, ..violation(look, event, &what) }]);
+                let name = look.node_list().name(other);
+                let what = format!("and {name} claim slots {slots} in epoch {epoch}");
+                let found = Violation { exemption, ..violation(look, event, &what) };
+                findings.extend([found.clone()]);
+                if findings.0 == Some(found) {
+                    let owns = format!("owns slots in epoch {epoch}");
+                    let owner = self.saved.get(&other).map(|at| Evidence::new(other, *at, owns));
+                    let text = format!("claims the same slots in epoch {epoch}");
+                    let claims = Evidence::new(look.node, event, text);
+                    self.evidence = owner.into_iter().chain([claims]).map(Meaning::from).collect();
+                }
             }
         }
     }
@@ -300,5 +315,9 @@ impl Invariant<RedisNode> for OneOwnerPerEpoch {
 
     fn exercised(&self) -> u64 {
         self.exercised
+    }
+
+    fn meanings(&self) -> Vec<Meaning> {
+        self.evidence.clone()
     }
 }

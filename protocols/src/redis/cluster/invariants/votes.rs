@@ -1,7 +1,8 @@
 //! The votes of masters.
 
 use sim_engine::{
-    Delivery, EventId, Instant, Invariant, InvariantInfo, Moment, NodeId, Reads, Violation,
+    Delivery, EventId, Evidence, Instant, Invariant, InvariantInfo, Meaning, Moment, NodeId, Reads,
+    Violation,
 };
 
 use super::evidence::{Vote, files, votes};
@@ -20,6 +21,7 @@ const VOTE_TIME_LOST: &str = "the time of a vote does not survive a restart (Red
 pub(super) struct VoteUniqueness {
     /// For each master and epoch, the request that got the vote.
     requests: VecMap<(NodeId, u32), EventId>,
+    evidence: Vec<Meaning>,
 }
 
 impl VoteUniqueness {
@@ -41,7 +43,12 @@ impl Invariant<RedisNode> for VoteUniqueness {
 
     fn look(&mut self, look: &Step<'_>) -> Result<(), Violation> {
         for Vote { event, cause, epoch } in votes(look) {
-            if *self.requests.entry((look.node, epoch)).or_insert(cause) != cause {
+            let earlier = *self.requests.entry((look.node, epoch)).or_insert(cause);
+            if earlier != cause {
+                let first = Evidence::new(look.node, earlier, format!("votes in epoch {epoch}"));
+                let again =
+                    Evidence::new(look.node, event, format!("votes again in epoch {epoch}"));
+                self.evidence = vec![first.into(), again.into()];
                 return Err(violation(look, event, &format!("votes twice in epoch {epoch}")));
             }
         }
@@ -50,6 +57,10 @@ impl Invariant<RedisNode> for VoteUniqueness {
 
     fn exercised(&self) -> u64 {
         u64::try_from(self.requests.len()).unwrap_or(u64::MAX)
+    }
+
+    fn meanings(&self) -> Vec<Meaning> {
+        self.evidence.clone()
     }
 }
 

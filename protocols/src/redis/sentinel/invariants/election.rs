@@ -2,7 +2,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use sim_engine::{EventId, InvariantInfo, InvariantKind, Look, NodeId, Reads, Violation};
+use sim_engine::{
+    EventId, Evidence, InvariantInfo, InvariantKind, Look, Meaning, NodeId, Reads, Violation,
+};
 
 use super::unsaved::{UNSAVED, Unsaved};
 use crate::kit::quorum::majority;
@@ -20,6 +22,7 @@ use crate::vec_map::VecMap;
 pub struct OneLeaderPerEpoch {
     leaders: VecMap<u64, (NodeId, EventId)>,
     unsaved: Unsaved,
+    evidence: Vec<Meaning>,
 }
 
 impl FactInvariant<RedisNode> for OneLeaderPerEpoch {
@@ -46,8 +49,14 @@ impl FactInvariant<RedisNode> for OneLeaderPerEpoch {
         }
         let name = |node| look.node_list().name(node);
         let why = format!("{} and {} lead in epoch {epoch}", name(first), name(look.node));
+        let leads = |node, event| Evidence::new(node, event, format!("leads epoch {epoch}"));
+        self.evidence = vec![leads(first, at).into(), leads(look.node, event).into()];
         let exemption = self.unsaved.limit_of(*epoch);
         Err(Violation { exemption, ..Violation::new(why, [at, event]) })
+    }
+
+    fn meanings(&self) -> Vec<Meaning> {
+        self.evidence.clone()
     }
 }
 

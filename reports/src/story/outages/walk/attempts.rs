@@ -10,7 +10,7 @@ use super::Walk;
 use crate::story::outages::faults::{Hindrance, Hop};
 use crate::story::outages::landmarks::{Change, ended_rule, waits};
 use crate::story::outages::{Kind, Reason, standstill};
-use crate::story::{Window, words};
+use crate::story::{Fate, Window, words};
 
 /// The pauses or attempts in a row that count for their timer.
 const REPEATS_MAX: usize = 3;
@@ -158,10 +158,24 @@ impl<'s, 'a> Walk<'s, 'a> {
             if change.node == node {
                 change.event.at < interval.to
             } else {
-                !change.is_candidacy && self.leg.hops.iter().any(is_asked)
+                let is_announced = change.event.at < interval.to && self.has_reached(change, node);
+                is_announced || (!change.is_candidacy && self.leg.hops.iter().any(is_asked))
             }
         };
         recent.filter(|change| !self.passed.contains(&change.event.id)).find(matters).copied()
+    }
+
+    /// True if the step of an unblocking fact has sent a client a message that has arrived, such as
+    /// `+switch-master`. The next attempt then needs no request to that node.
+    fn has_reached(&self, change: &Change<'_>, client: NodeId) -> bool {
+        if !matches!(change.event.what, EventKind::Fact(_)) || !self.scene.is_client(client) {
+            return false;
+        }
+        let events = self.scene.events_between(change.event.at, change.event.at);
+        events.filter_map(|event| self.scene.message(event.id)).any(|message| {
+            (message.from, message.to) == (change.node, client)
+                && matches!(message.fate, Fate::Arrived { at, .. } if at <= self.leg.began_at)
+        })
     }
 
     /// The last fault that has ended since a time, and was in the way of the attempt. Beside a new

@@ -4,7 +4,7 @@ use sim_engine::{Instant, Meaning, NodeId};
 
 use super::{Entry, Lesson, Measure, Wanted};
 use crate::document::{Complaint, Path, nearest, suggest};
-use crate::file::{SHOWN_MAX, ScenarioFile, ShownFile};
+use crate::file::{OutageFile, SHOWN_MAX, ScenarioFile, ShownFile};
 use crate::run::captions::placeholders;
 use crate::run::names::Names;
 
@@ -31,12 +31,17 @@ pub(crate) fn check(
 ) -> Result<Lesson, Complaint> {
     let Some(figure) = &file.figure else { return Ok(Lesson::default()) };
     let root = Path::root().key("figure");
-    let needs_events = figure.chart.is_none() && !figure.comparison;
+    let is_of_events = figure.chart.is_none() && !figure.comparison;
+    if figure.outage.is_some() && !(is_of_events && figure.shows.is_empty()) {
+        return Err(Complaint::new(&root, "`outage` excludes `shows`, `chart` and `comparison`"));
+    }
+    let needs_events = is_of_events && figure.outage.is_none();
     if !(usize::from(needs_events)..=SHOWN_MAX).contains(&figure.shows.len()) {
         let what = format!("`shows` must have 1 to {SHOWN_MAX} entries");
         return Err(Complaint::new(&root.key("shows"), what));
     }
-    let mut lesson = Lesson::default();
+    let outage = figure.outage.as_ref().map(|file| outage(file, names, &root.key("outage")));
+    let mut lesson = Lesson { outage: outage.transpose()?, ..Lesson::default() };
     for (index, shown) in figure.shows.iter().enumerate() {
         let path = root.key("shows").index(index);
         if !applies(file, shown, system, &path)? {
@@ -84,6 +89,21 @@ pub(crate) fn check(
         lesson.options.push(Meaning::Tags(figure.tags.clone()));
     }
     Ok(lesson)
+}
+
+fn outage(file: &OutageFile, names: &Names<'_>, path: &Path) -> Result<Meaning, Complaint> {
+    let [client] = names.clients(&file.client, &path.key("client"))?[..] else {
+        return Err(Complaint::new(&path.key("client"), "`client` must name one client"));
+    };
+    let mut hosts = Vec::new();
+    for (host, members) in &file.hosts {
+        let mut ids = Vec::new();
+        for (index, name) in members.iter().enumerate() {
+            ids.extend(nodes(name, names, &path.key("hosts").key(host).index(index))?);
+        }
+        hosts.push((host.clone(), ids));
+    }
+    Ok(Meaning::ShowsOutage { client, hosts })
 }
 
 fn applies(

@@ -17,6 +17,8 @@ pub(crate) struct Lesson {
     entries: Vec<Entry>,
     /// What it omits, and the columns of its tables.
     options: Vec<Meaning>,
+    /// Selects the figure of an outage, which is no lesson.
+    outage: Option<Meaning>,
 }
 
 /// An entry of `figure.shows`.
@@ -75,6 +77,14 @@ impl Lesson {
             meanings.push(meaning);
             trace.declare(index, meanings);
         }
+    }
+
+    /// Selects the figure of an outage. It needs no particular events, so any run can have it.
+    pub(super) fn declare_outage(&self, trace: &mut Trace) {
+        let (Some(outage), Some(first)) = (&self.outage, trace.events.first()) else { return };
+        let mut meanings = trace.meanings(first).to_vec();
+        meanings.push(outage.clone());
+        trace.declare(0, meanings);
     }
 
     /// The position of the first entry that a trace lacks.
